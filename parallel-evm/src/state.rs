@@ -146,7 +146,8 @@ impl PreState for MemoryState {
             balance: account.balance,
             code_hash: account.code_hash,
             code: None,
-            ..AccountInfo::default()
+            // Not `..default()`: that counts a reference to one empty code, which all threads would fight over.
+            account_id: None,
         }))
     }
 

@@ -201,7 +201,7 @@ impl PreState for WorldState {
             balance: fields.balance,
             code_hash: fields.code_hash,
             code: None,
-            ..AccountInfo::default()
+            account_id: None,
         }))
     }
 
