@@ -13,6 +13,10 @@ const LOOP_WEIGHT: f64 = 0.03;
 const LEAST: f64 = 0.1;
 /// Blocks that take less count for less, ps: what they take beside their work is no work.
 const WHOLE_PS: f64 = 5e8;
+/// Relative error beyond which a measurement counts by its distance, and no longer by the square of it.
+const OUTLYING: f64 = 0.1;
+/// Fits, each weighted by the errors of the one before.
+const REWEIGHTINGS: usize = 8;
 
 /// Prices by class, ps, and what a unit of each precompile costs beyond its class.
 pub fn prices<'s>(
@@ -21,7 +25,7 @@ pub fn prices<'s>(
     base: &CostProfile,
 ) -> Vec<f64> {
     let prior = WorkClass::names().map(|class| base.unit_ps.get(class).map_or(1.0, |ps| (*ps).max(1) as f64));
-    let fitted = |rows: &[Row]| fit::fit_above(rows, &prior, BASE_WEIGHT, LEAST);
+    let fitted = |rows: &[Row]| robustly(rows, &prior);
     let (special, plain): (Vec<&Sample>, Vec<&Sample>) = loops.iter().partition(|one| calls_precompiles(one));
     // Precompiles of one class take unlike times: what each takes is known before the rest is fitted.
     let without: Vec<Row> = plain.iter().map(|one| row(one, 1.0, &[])).collect();
@@ -42,6 +46,20 @@ pub fn prices<'s>(
     let beyond: Vec<f64> = beyond.collect();
     prices.extend(beyond);
     prices
+}
+
+/// Least squares under Huber's loss. A block that is one tight loop runs twice as fast as usual code, and would lower the prices
+/// of all others.
+fn robustly(rows: &[Row], prior: &[f64]) -> Vec<f64> {
+    let fitted = |rows: &[Row]| fit::fit_above(rows, prior, BASE_WEIGHT, LEAST);
+    (0..REWEIGHTINGS).fold(fitted(rows), |prices, _| {
+        let weighted = |row: &Row| {
+            let time: f64 = row.units.iter().zip(&prices).map(|(units, price)| units * price).sum();
+            let error = (time / row.time - 1.0).abs();
+            Row { weight: row.weight * OUTLYING / error.max(OUTLYING), ..row.clone() }
+        };
+        fitted(&rows.iter().map(weighted).collect::<Vec<_>>())
+    })
 }
 
 fn calls_precompiles(sample: &Sample) -> bool {
@@ -126,6 +144,16 @@ mod tests {
         for one in &loops {
             assert!((one.predicted(&prices) - 1.0).abs() < 1e-6, "{prices:?}");
         }
+    }
+
+    #[test]
+    fn one_odd_block_hardly_moves_the_prices() {
+        let base = profile::named("revm43-memory-2026").unwrap();
+        let block = |n| sample(1e6, 0.0, [if n == 0 { 2_000.0 } else { 4_000.0 }, 0.0]);
+        let blocks: Vec<Sample> = (0..11).map(block).collect();
+        // Ten errors of 2 % balance the odd one's 2 * `OUTLYING`. Plain least squares would give 12 / 14.
+        let found = blocks[1].predicted(&prices(&[], blocks.iter(), &base));
+        assert!((found - 0.98).abs() < 1e-3, "{found}");
     }
 
     #[test]

@@ -40,6 +40,21 @@ pub fn took(loaded: &LoadedBlock, threads: NonZeroUsize) -> Result<Took, Execute
     Ok(Took { serial_ps, block_stm_ps: is_parallel.then_some(block_stm_ps), listed_ps })
 }
 
+/// The same for many blocks, in several passes: a machine may be slow for longer than all executions of one block take.
+pub fn all_took(blocks: &[&LoadedBlock], threads: NonZeroUsize) -> Result<Vec<Took>, ExecuteError> {
+    const PASSES: usize = 3;
+    let pass = || blocks.iter().map(|loaded| took(loaded, threads)).collect::<Result<Vec<_>, _>>();
+    let mut least = pass()?;
+    for _ in 1..PASSES {
+        for (least, again) in least.iter_mut().zip(pass()?) {
+            least.serial_ps = least.serial_ps.min(again.serial_ps);
+            least.block_stm_ps = least.block_stm_ps.zip(again.block_stm_ps).map(|(a, b)| a.min(b));
+            least.listed_ps = least.listed_ps.min(again.listed_ps);
+        }
+    }
+    Ok(least)
+}
+
 /// What the virtual cores make of a block, ps: the transactions alone.
 pub fn predicted_ps(trace: &BlockTrace, algorithm: Algorithm, cores: u32, rates: &Rates) -> u64 {
     replay(&trace.work(rates), algorithm, cores, &rates.costs).total_ps

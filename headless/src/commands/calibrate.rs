@@ -248,10 +248,9 @@ fn of_threads(
         return Ok("scheduling not measured on one core".to_owned());
     }
     let measured = recorded.iter().zip(blocks).filter(|(_, block)| block.time_ps >= TELLING_PS);
-    let measured: Vec<(&BlockTrace, Took)> = measured
-        .map(|(one, _)| Ok((&one.trace, threads::took(&one.loaded, most)?)))
-        .collect::<Result<_, ExecuteError>>()
-        .map_err(|error| Failure::Failed(error.to_string()))?;
+    let (traces, loaded): (Vec<_>, Vec<_>) = measured.map(|(one, _)| (&one.trace, &one.loaded)).unzip();
+    let took = threads::all_took(&loaded, most).map_err(|error| Failure::Failed(error.to_string()))?;
+    let measured: Vec<(&BlockTrace, Took)> = traces.into_iter().zip(took).collect();
     let rates = Rates::new(made).map_err(|error| Failure::Failed(error.to_string()))?;
     // Predicted over measured, both as shares of the serial time: an error in the prices is none of the scheduling.
     let ratios = |factor: f64, algorithm: Algorithm| -> Vec<f64> {
