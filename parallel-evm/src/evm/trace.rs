@@ -47,8 +47,8 @@ impl Trace {
         for ((address, slot), prefix) in &self.log.slots {
             reads.push(Access { location: Location::Slot(*address, *slot), prefix: *prefix });
         }
-        // Stable: of equal locations the first access comes first.
-        reads.sort_by_key(|access| access.location);
+        // Stable: of equal locations the first access comes first. Accesses are large: only their keys are sorted.
+        reads.sort_by_cached_key(|access| access.location);
         reads.dedup_by_key(|access| access.location);
         balances.sort_unstable_by_key(|usage| usage.address);
         let mut writes = Vec::new();

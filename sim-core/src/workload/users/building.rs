@@ -43,7 +43,7 @@ impl Users {
         if let Some(built) = self.repeat(request, &header, (&state, &nonces), terms) {
             return Ok(self.draft(request, header, built, nonces, terms));
         }
-        let pinned_pool = self.pinned_pool(request.slot);
+        let pinned_pool = self.pinned_pool(request.slot, &nonces);
         let pool = pinned_pool.as_ref().unwrap_or(&self.pool);
         let pinned = pinned_pool.is_some();
         let received = self.deliveries.open_for(request.slot, request.proposer, self.log.len(), fabric);
@@ -158,12 +158,13 @@ impl Users {
 
     /// A pool of just the pinned contents of a slot and of the slots before it: what a lost block leaves over
     /// is included later.
-    fn pinned_pool(&self, slot: u32) -> Option<Mempool> {
+    fn pinned_pool(&self, slot: u32, nonces: &Nonces) -> Option<Mempool> {
         let pinned = self.pinned.as_ref()?;
         let mut pool = Mempool::new(POOL_CAPACITY);
         let slots = pinned.range(slot.saturating_sub(PINNED_SLOTS)..=slot);
-        for id in slots.flat_map(|(_, ids)| ids.iter()) {
-            if let Some(ix) = self.find(id) {
+        for ix in slots.flat_map(|(_, ids)| ids.iter()).filter_map(|id| self.find(id)) {
+            let transaction = self.log.get(ix);
+            if transaction.nonce >= nonces.get(transaction.sender) {
                 // A transaction may be listed twice: in a lost block and in a later one.
                 let _ = pool.insert(&self.log, ix);
             }
