@@ -26,6 +26,9 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use terminal::Shown;
 
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// The program, called by `name`.
 pub fn main(name: &str) -> ExitCode {
     let task = match args::parse(name) {

@@ -26,6 +26,10 @@ use std::{
     time::{Duration, Instant},
 };
 
+/// As in `lightcone`; plain revm is measured with it too.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() {
     let mut arguments = std::env::args().skip(1);
     let (mut files, mut repeat, mut threads, mut reports) = (Vec::new(), 15, vec![1, 2], false);
@@ -204,6 +208,7 @@ fn measure(file: &str, options: &Options<'_>, sums: &mut Sums) {
         }
         took.push(at_once(&serial, block, state));
         let started = Instant::now();
+        listed.announce(block);
         let list = BlockAccessList::decode(&encoded).expect("a list");
         let decoded = started.elapsed();
         let output = listed.execute_listed(block, state, &list).expect("a right list");

@@ -86,7 +86,7 @@ impl Executor {
     }
 
     /// Whether blocks that are [too small to gain](is_small), and all blocks if there is but one thread, are executed
-    /// serially by the parallel engine (the default).
+    /// serially by the parallel engine (the default). With an access list that goes for blocks below a tenth of a millisecond.
     #[must_use]
     pub const fn with_small_blocks_serial(mut self, serially: bool) -> Self {
         self.options.small_serially = serially;
@@ -119,6 +119,21 @@ impl Executor {
     /// The engine in use.
     pub const fn engine(&self) -> Engine {
         self.engine
+    }
+
+    /// Says that a block is about to be [executed with its access list](Self::execute_listed), so that sleeping threads wake up
+    /// while the caller decodes the list. They stay awake for half a millisecond. Results do not depend on it.
+    pub fn announce(&self, block: &Block) {
+        parallel::rouse(block, self.threads_for(block));
+    }
+
+    /// Threads that a block is worth, if none of its transactions waits for another.
+    fn threads_for(&self, block: &Block) -> usize {
+        let is_tiny = || self.options.small_serially && block_picos(block) < TINY_PICOS;
+        match self.engine {
+            Engine::Parallel { threads } if self.options.stress.is_some() || !is_tiny() => threads.get(),
+            _ => 1,
+        }
     }
 
     /// Executes a block on the given state, which is not changed.
@@ -158,10 +173,7 @@ impl Executor {
             return Err(ExecuteError::ListWithPrograms);
         }
         let borrowed = &Borrowed(pre);
-        let threads = match self.engine {
-            Engine::Serial => 1,
-            Engine::Parallel { threads } => threads.get(),
-        };
+        let threads = self.threads_for(block);
         if let Some(output) = parallel::listed::execute(block, list, borrowed, self.options, threads) {
             return output;
         }
@@ -185,17 +197,7 @@ impl Executor {
 pub fn is_small(block: &Block) -> bool {
     const SMALL_PICOS: u64 = 500_000_000;
     const SMALL_EACH_PICOS: u64 = 2_000_000;
-    const TRANSFER_PICOS: u64 = 500_000;
-    const CALL_PICOS: u64 = 1_500_000;
-    const GAS_PICOS: u64 = 120;
-    let picos = |tx: &TxEnv| {
-        let gas = tx.gas_limit.min(block.env.gas_limit).saturating_sub(21_000);
-        match tx.data.is_empty() {
-            true => TRANSFER_PICOS,
-            false => gas.saturating_mul(GAS_PICOS).saturating_add(CALL_PICOS),
-        }
-    };
-    let total = block.transactions.iter().map(picos).fold(0_u64, u64::saturating_add);
+    let total = block_picos(block);
     let count = block.transactions.len() as u64;
     let calls = block.transactions.iter().filter(|tx| !tx.data.is_empty()).count() as u64;
     // A handful of calls among many transfers, with less gas than would make up for these, keeps no second thread busy.
@@ -205,9 +207,28 @@ pub fn is_small(block: &Block) -> bool {
     }
     let mut chains: HashMap<(Address, TxKind), u64> = HashMap::default();
     for tx in block.transactions.iter().filter(|tx| !tx.data.is_empty()) {
-        *chains.entry((tx.caller, tx.kind)).or_default() += picos(tx);
+        *chains.entry((tx.caller, tx.kind)).or_default() += picos(block, tx);
     }
     chains.into_values().max().is_some_and(|longest| longest > total / 5 * 4)
+}
+
+/// A block that takes less is over before a thread has woken up, ps.
+const TINY_PICOS: u64 = 100_000_000;
+
+/// Serial time of a transaction as [`is_small`] estimates it, ps.
+fn picos(block: &Block, tx: &TxEnv) -> u64 {
+    const TRANSFER_PICOS: u64 = 500_000;
+    const CALL_PICOS: u64 = 1_500_000;
+    const GAS_PICOS: u64 = 120;
+    let gas = tx.gas_limit.min(block.env.gas_limit).saturating_sub(21_000);
+    match tx.data.is_empty() {
+        true => TRANSFER_PICOS,
+        false => gas.saturating_mul(GAS_PICOS).saturating_add(CALL_PICOS),
+    }
+}
+
+fn block_picos(block: &Block) -> u64 {
+    block.transactions.iter().map(|tx| picos(block, tx)).fold(0, u64::saturating_add)
 }
 
 struct Borrowed<'p, P: ?Sized>(&'p P);

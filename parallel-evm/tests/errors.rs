@@ -267,6 +267,19 @@ impl PreState for Cursed {
 }
 
 #[test]
+fn with_an_access_list_a_failing_pre_state_is_blamed_on_the_same_transaction() {
+    let block = block(vec![transfer(0, OTHER), transfer(1, CURSED), transfer(2, OTHER)]);
+    let list = parallel_evm::access_list(&block, &state()).unwrap();
+    let list = parallel_evm::BlockAccessList::decode(&list).unwrap();
+    for (threads, panics) in [(1, false), (1, true), (2, false), (2, true)] {
+        let cursed = Cursed { state: state(), panics };
+        let executor =
+            Executor::parallel(NonZeroUsize::new(threads).unwrap()).with_small_blocks_serial(false);
+        assert_eq!(executor.execute_listed(&block, &cursed, &list).unwrap_err(), error_of(&block, &cursed));
+    }
+}
+
+#[test]
 fn a_failing_or_panicking_pre_state_is_an_error_of_the_transaction_that_met_it() {
     // Calls the cursed account from within a contract, too: a failure inside a frame.
     let mut state = state();

@@ -48,6 +48,8 @@ fn fault(change: impl Fn(&mut Vec<AccountChanges>)) -> (Option<usize>, ListFault
     };
     let outcomes = [1, 2, 4].map(|threads| {
         let executor = Executor::parallel(NonZeroUsize::new(threads).unwrap()).with_reports(threads == 2);
+        let executor = executor.with_small_blocks_serial(false);
+        executor.announce(&block);
         match executor.execute_listed(&block, &state, &list) {
             Err(ExecuteError::AccessList { index, fault }) => (index, *fault),
             other => panic!("{other:?}"),
@@ -74,6 +76,29 @@ fn a_right_list_is_accepted() {
     let empty = Block { transactions: Vec::new(), ..block };
     let none = BlockAccessList::decode(&access_list(&empty, &state).unwrap()).unwrap();
     assert!(Executor::serial().execute_listed(&empty, &state, &none).unwrap().receipts.is_empty());
+}
+
+#[test]
+fn what_a_reverted_creation_looked_at_is_listed_and_checked() {
+    let (mut block, state) = block();
+    // Writes slot 6 and reverts.
+    let data = vec![0x60, 1, 0x60, 6, 0x55, 0x5f, 0x5f, 0xfd].into();
+    block.transactions[0] = TxEnv { kind: TxKind::Create, data, ..block.transactions[0].clone() };
+    let serial = Executor::serial().execute(&block, &state).unwrap();
+    assert!(!serial.receipts[0].success);
+    let listed = |list: &[u8]| {
+        Executor::serial().execute_listed(&block, &state, &BlockAccessList::decode(list).unwrap())
+    };
+    let list = access_list(&block, &state).unwrap();
+    assert!(listed(&list).unwrap().same_results(&serial));
+    let address = user(1).create(0);
+    let mut accounts = Vec::<AccountChanges>::decode(&mut &list[..]).unwrap();
+    accounts.iter_mut().find(|account| account.address == address).unwrap().storage_reads.clear();
+    let fault = ListFault::Missing(entry(address, ListPart::Slot(U256::from(6)))).into();
+    assert_eq!(
+        listed(&alloy_rlp::encode(&accounts)).unwrap_err(),
+        ExecuteError::AccessList { index: Some(0), fault }
+    );
 }
 
 #[test]

@@ -41,8 +41,14 @@ impl Effects {
         self.slots.clear();
         self.newborn.clear();
         self.fee = fee;
-        for (address, account) in journal.iter_mut().filter(|(_, account)| account.is_touched()) {
-            self.account(*address, account, clearing);
+        for (address, account) in journal.iter_mut() {
+            // A creation that was reverted leaves an account without code, and the slots that it looked at.
+            if account.is_created_locally() || account.info.code_hash == KECCAK_EMPTY {
+                self.newborn.extend(account.storage.keys().map(|slot| (*address, *slot)));
+            }
+            if account.is_touched() {
+                self.account(*address, account, clearing);
+            }
         }
         journal.clear();
     }
@@ -64,9 +70,6 @@ impl Effects {
             // `is_created` alone may also mean: touched into being before EIP-161.
             account.is_created_locally().then_some(Reset::Created)
         };
-        if account.is_created_locally() {
-            self.newborn.extend(account.storage.keys().map(|slot| (address, *slot)));
-        }
         let existed = !account.is_loaded_as_not_existing();
         let (mut place, mut before_balance, mut before_nonce) = (None, U256::ZERO, 0);
         let mut before_code = KECCAK_EMPTY;

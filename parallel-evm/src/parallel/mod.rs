@@ -40,6 +40,13 @@ use std::{
 use sync::lock;
 use view::{ReadLog, TxView};
 
+/// Wakes the helpers for a block on so many threads, and returns their number.
+pub(crate) fn rouse(block: &Block, threads: usize) -> usize {
+    let helpers = threads.min(block.transactions.len()).saturating_sub(1);
+    POOL.rouse(helpers);
+    helpers
+}
+
 /// Executes a block on so many threads, the calling one included.
 pub(crate) fn execute(
     block: &Block,
@@ -49,9 +56,8 @@ pub(crate) fn execute(
 ) -> Result<BlockOutput, ExecuteError> {
     let started = Instant::now();
     let count = block.transactions.len();
-    let helpers = threads.min(count).saturating_sub(1);
     // They wake up while memory is set up.
-    POOL.rouse(helpers);
+    let helpers = rouse(block, threads);
     let run = Run {
         block,
         options,

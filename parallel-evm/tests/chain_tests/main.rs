@@ -192,7 +192,7 @@ fn everywhere(block: &Block, state: &MemoryState) -> Result<Result<BlockOutput, 
     }
     if let Ok(list) = parallel_evm::access_list(block, state) {
         let list = BlockAccessList::decode(&list).map_err(|fault| fault.to_string())?;
-        let executor = Executor::parallel(NonZeroUsize::new(2).unwrap());
+        let executor = Executor::parallel(NonZeroUsize::new(2).unwrap()).with_small_blocks_serial(false);
         same("with its access list", executor.execute_listed(block, state, &list))?;
     }
     Ok(serial)

@@ -85,12 +85,12 @@ impl BlockAccessList {
         }
         let mut list = Self {
             encoded: Bytes::copy_from_slice(encoded),
-            accounts: Vec::new(),
             by_address: HashMap::default(),
             // About what main-net blocks have.
+            accounts: Vec::with_capacity(encoded.len() / 64),
             slots: Vec::with_capacity(encoded.len() / 48),
-            balances: Vec::new(),
-            nonces: Vec::new(),
+            balances: Vec::with_capacity(encoded.len() / 64),
+            nonces: Vec::with_capacity(encoded.len() / 128),
             codes: Vec::new(),
             values: Vec::with_capacity(encoded.len() / 96),
             made: Vec::new(),

@@ -26,6 +26,8 @@ use list::{by, of};
 use revm::primitives::{Address, B256, U256, hardfork::SpecId};
 use std::{
     collections::BTreeMap,
+    ops::Range,
+    panic::{AssertUnwindSafe, catch_unwind},
     sync::{
         Mutex, PoisonError,
         atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst},
@@ -51,12 +53,12 @@ pub(crate) fn execute(
     if let Some(entry) = list.outside(count as u32) {
         return Some(Err(ExecuteError::AccessList { index: None, fault: ListFault::Outside(entry).into() }));
     }
-    let helpers = threads.min(count).saturating_sub(1);
-    POOL.rouse(helpers);
+    let helpers = super::rouse(block, threads);
     let run = Run {
         block,
         options,
         told: Told::new(list, pre),
+        tasks: tasks(block),
         next: Line(AtomicUsize::new(0)),
         stop_at: AtomicUsize::new(usize::MAX),
         is_untold: AtomicBool::new(false),
@@ -78,6 +80,28 @@ pub(crate) fn execute(
     }))
 }
 
+/// What a thread claims at once.
+enum Task {
+    /// Put the block's changes in order.
+    Delta,
+    Transactions(Range<usize>),
+}
+
+/// Transactions without input that are claimed at once: claiming one costs a good part of what a transfer does.
+const TRANSFERS_A_TASK: usize = 8;
+
+/// The changes come first: they follow from the list alone, and at the end everybody would wait for them.
+fn tasks(block: &Block) -> Vec<Task> {
+    let mut tasks = vec![Task::Delta];
+    let mut first = 0;
+    let runs = block.transactions.chunk_by(|a, b| a.data.is_empty() && b.data.is_empty());
+    for run in runs.flat_map(|run| run.chunks(TRANSFERS_A_TASK)) {
+        tasks.push(Task::Transactions(first..first + run.len()));
+        first += run.len();
+    }
+    tasks
+}
+
 /// A finished transaction.
 struct Done {
     index: usize,
@@ -90,6 +114,7 @@ struct Run<'b> {
     block: &'b Block,
     options: Options,
     told: Told<'b>,
+    tasks: Vec<Task>,
     next: Line<AtomicUsize>,
     /// Transactions from here on need not be executed: a lower one failed.
     stop_at: AtomicUsize,
@@ -109,20 +134,7 @@ impl Run<'_> {
         let mut runner = Runner::new(self.block, &view, self.options, false);
         let count = self.block.transactions.len();
         let (mut own, mut cleared) = (Vec::with_capacity(count), Vec::new());
-        loop {
-            let index = self.next.0.fetch_add(1, SeqCst);
-            if index > count || self.is_untold.load(SeqCst) {
-                break;
-            }
-            if index == count {
-                match self.told.delta() {
-                    Ok(delta) => *lock(&self.delta) = Some(delta),
-                    Err(error) => {
-                        self.fail(count, ExecuteError::State { index: count.saturating_sub(1), error })
-                    }
-                }
-                break;
-            }
+        for index in std::iter::from_fn(|| self.claim()).flatten() {
             if index >= self.stop_at.load(SeqCst) {
                 continue;
             }
@@ -163,6 +175,28 @@ impl Run<'_> {
         }
         lock(&self.cleared).extend(cleared);
         lock(&self.done).push(own);
+    }
+
+    /// The next transactions that nobody has.
+    fn claim(&self) -> Option<Range<usize>> {
+        while !self.is_untold.load(SeqCst) {
+            match self.tasks.get(self.next.0.fetch_add(1, SeqCst))? {
+                Task::Delta => self.make_delta(),
+                Task::Transactions(range) => return Some(range.clone()),
+            }
+        }
+        None
+    }
+
+    /// A failure here ranks behind those of all transactions: they ask for the same accounts, and tell who needed them.
+    fn make_delta(&self) {
+        let count = self.block.transactions.len();
+        let index = count.saturating_sub(1);
+        match catch_unwind(AssertUnwindSafe(|| self.told.delta())) {
+            Ok(Ok(delta)) => *lock(&self.delta) = Some(delta),
+            Ok(Err(error)) => self.fail(count, ExecuteError::State { index, error }),
+            Err(_) => self.fail(count, ExecuteError::WorkerPanicked { index }),
+        }
     }
 
     fn fail(&self, index: usize, error: ExecuteError) {

@@ -16,7 +16,10 @@ use revm::{
 use std::{
     cell::{Cell, RefCell},
     collections::BTreeMap,
-    sync::OnceLock,
+    sync::{
+        OnceLock,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
 };
 
 /// What all threads know of a block's state.
@@ -25,13 +28,21 @@ pub(super) struct Told<'b> {
     pre: &'b dyn PreState,
     /// As before the block; there once somebody has looked.
     accounts: Vec<OnceLock<(AccountRead, Option<Bytecode>)>>,
-    slots: Vec<OnceLock<U256>>,
+    slots: Vec<KnownSlot>,
+}
+
+#[derive(Default)]
+struct KnownSlot {
+    /// As before the block; there once somebody has looked.
+    value: OnceLock<U256>,
+    /// Looked at after its account's storage began anew, which says nothing of `value`.
+    is_touched: AtomicBool,
 }
 
 impl<'b> Told<'b> {
     pub(super) fn new(list: &'b BlockAccessList, pre: &'b dyn PreState) -> Self {
         let accounts = std::iter::repeat_with(OnceLock::new).take(list.accounts.len()).collect();
-        let slots = std::iter::repeat_with(OnceLock::new).take(list.slots.len()).collect();
+        let slots = std::iter::repeat_with(KnownSlot::default).take(list.slots.len()).collect();
         Self { list, pre, accounts, slots }
     }
 
@@ -73,7 +84,7 @@ impl<'b> Told<'b> {
 
     /// A new contract looked at a slot.
     pub(super) fn touch(&self, slot: u32) {
-        self.slots[slot as usize].get_or_init(|| U256::ZERO);
+        self.slots[slot as usize].is_touched.store(true, Relaxed);
     }
 
     /// Something that the list has and that nobody touched. A beneficiary is listed whether it gets anything or not.
@@ -86,7 +97,9 @@ impl<'b> Told<'b> {
             let slots = account.slots.start as usize..account.slots.end as usize;
             let own = self.list.slots[slots.clone()].iter().zip(&self.slots[slots]);
             let mut own = own.filter(|(slot, _)| slot.values.is_empty());
-            if let Some((slot, _)) = own.find(|(_, known)| known.get().is_none()) {
+            if let Some((slot, _)) =
+                own.find(|(_, known)| known.value.get().is_none() && !known.is_touched.load(Relaxed))
+            {
                 return Some(ListEntry { address, part: ListPart::Slot(slot.key) });
             }
         }
@@ -184,10 +197,10 @@ impl View for ToldView<'_, '_> {
             return Ok(*value);
         }
         if (1..=index).contains(&told.list.accounts[number as usize].destroyed) {
-            told.slots[at as usize].get_or_init(|| U256::ZERO);
+            told.touch(at);
             return Ok(U256::ZERO);
         }
-        let known = &told.slots[at as usize];
+        let known = &told.slots[at as usize].value;
         if let Some(value) = known.get() {
             return Ok(*value);
         }
@@ -202,5 +215,26 @@ impl View for ToldView<'_, '_> {
 
     fn block_hash(&self, number: u64) -> Result<B256, StateError> {
         self.told.pre.block_hash(number)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::MemoryState;
+    use alloy_eip7928::AccountChanges;
+
+    #[test]
+    fn a_contract_that_is_created_again_does_not_hide_its_old_storage_from_lower_transactions() {
+        let (address, slot, value) = (Address::repeat_byte(1), U256::from(5), U256::from(7));
+        let mut state = MemoryState::new();
+        state.insert_storage(address, slot, value);
+        let mut account = AccountChanges::new(address);
+        account.storage_reads.push(slot);
+        let list = BlockAccessList::decode(&alloy_rlp::encode(vec![account])).unwrap();
+        let told = Told::new(&list, &state);
+        // The higher transaction happens to be executed first.
+        told.touch(0);
+        assert_eq!(ToldView::new(&told).slot(address, None, slot), Ok(value));
     }
 }
