@@ -47,6 +47,7 @@ pub fn all() -> Vec<Check> {
         reality::RELAYS,
         columns::COLUMNS,
         bitcoin::GERVAIS,
+        bitcoin::INTERVALS,
         bitcoin::COMPACT,
         bitcoin::MEASURED,
         praos::CLUSTER,

@@ -27,6 +27,16 @@ pub const GERVAIS: Check = Check {
     run: gervais,
 };
 
+/// The same grid along its other axis.
+pub const INTERVALS: Check = Check {
+    name: "bitcoin-gervais-intervals",
+    question: "How long does a block take to reach the median node, and how many are lost, if blocks come more often?",
+    expected: "as in the authors' table for blocks that are announced first, at intervals that their network keeps up with: 0.1 MB every 60 and \
+               20 s, 0.5 MB every 150 and 60 s, 1 MB every 150 s",
+    run: intervals,
+    ..GERVAIS
+};
+
 /// What compact blocks save.
 pub const COMPACT: Check = Check {
     name: "bitcoin-compact-blocks",
@@ -147,7 +157,7 @@ enum Pools {
 }
 
 /// Bitcoin as the authors had it.
-fn network(nodes: u32, bytes: u64, payloads: u32, seed: u64, pools: Pools) -> Result<Plan> {
+fn network(nodes: u32, bytes: u64, interval_s: u64, seed: u64, pools: Pools) -> Result<Plan> {
     let mut edges = connections(nodes);
     if pools == Pools::AtOnce {
         let one = |node: u32| if node < POOLS { 0 } else { node };
@@ -162,8 +172,8 @@ fn network(nodes: u32, bytes: u64, payloads: u32, seed: u64, pools: Pools) -> Re
         timeout_ns: 1_200_000_000_000,
         compact: None,
     });
-    (study.payload_bytes, study.payloads, study.poisson) = (bytes, payloads, true);
-    (study.interval_ns, study.seed) = (600_000_000_000, seed);
+    (study.payload_bytes, study.payloads, study.poisson) = (bytes, BLOCKS, true);
+    (study.interval_ns, study.seed) = (interval_s * 1_000_000_000, seed);
     let mut stake: Vec<u64> = (0..nodes as usize).map(|n| HASH_POWER.get(n).copied().unwrap_or(0)).collect();
     let mut pool_bps = 100_000_000;
     if pools == Pools::AtOnce {
@@ -252,21 +262,36 @@ fn lost(record: &RunRecord) -> u32 {
 }
 
 fn gervais(effort: Effort) -> Result<Finding> {
+    grid(effort, &[(1_000, 600, 27.67, 0.0317), (100, 600, 3.18, 0.0032), (4_000, 600, 133.3, 0.1185)])
+}
+
+fn intervals(effort: Effort) -> Result<Finding> {
+    let cases = [
+        (100, 60, 3.313, 0.03305),
+        (100, 20, 3.675, 0.10683),
+        (500, 150, 14.668, 0.06057),
+        (500, 60, 19.41, 0.15189),
+        (1_000, 150, 32.463, 0.12142),
+    ];
+    grid(effort, &cases)
+}
+
+/// Rows of the authors' table: size in kB, interval and median in s, share of the blocks that is lost.
+fn grid(effort: Effort, cases: &[(u64, u64, f64, f64)]) -> Result<Finding> {
     let mut finding = Finding::default();
-    let cases = [(1_000, 27.67, 0.0317), (100, 3.18, 0.0032), (4_000, 133.3, 0.1185)];
-    for (kilobytes, median_s, stale) in cases.into_iter().take(effort.pick(1, 3)) {
+    for &(kilobytes, interval_s, median_s, stale) in cases.iter().take(effort.pick(1, cases.len())) {
         // A smaller network is faster: a pool has fewer neighbours to send its block to.
         let (nodes, runs) = (6_000, effort.pick(2, 20));
         let (mut times, mut in_vain, mut blocks) = (Vec::new(), 0, 0);
         for seed in 1..=runs {
-            let record = run(network(nodes, kilobytes * 1_000, BLOCKS, seed, Pools::Connected)?)?;
+            let record = run(network(nodes, kilobytes * 1_000, interval_s, seed, Pools::Connected)?)?;
             times.push(typical_mean(&record));
             in_vain += lost(&record);
             blocks += BLOCKS;
         }
         let error = (stale * (1.0 - stale) / f64::from(blocks)).sqrt();
         let sample = format!("{blocks} blocks, {nodes} nodes");
-        let case = |what: &str| format!("{kilobytes} kB: {what}");
+        let case = |what: &str| format!("{kilobytes} kB every {interval_s} s: {what}");
         finding.rows.push(Row::new(case("median"), median(times), within(median_s, 0.25), "s", &sample));
         // Of 660 blocks two or three would be lost.
         if effort == Effort::Full && stale > 0.01 {
@@ -289,7 +314,7 @@ fn measured(effort: Effort) -> Result<Finding> {
     let relayed = ("the same, pools have blocks at once", late.1, late.2);
     let cases = [(early, Pools::Connected), (late, Pools::Connected), (relayed, Pools::AtOnce)];
     for ((case, kilobytes, seconds), pools) in cases {
-        let record = run(network(nodes, kilobytes * 1_000, BLOCKS, SEED, pools)?)?;
+        let record = run(network(nodes, kilobytes * 1_000, 600, SEED, pools)?)?;
         for ((who, share), seconds) in [("half", 0.5), ("nine tenths", 0.9)].into_iter().zip(seconds) {
             let name = format!("{case}: {who}");
             let sample = format!("{BLOCKS} blocks, {nodes} nodes");
