@@ -40,6 +40,31 @@ fn chunks_cost_an_item_once_on_a_line_and_not_once_a_hop() {
 }
 
 #[test]
+fn a_chunk_carries_its_branch_of_the_merkle_tree() {
+    for (chunks, hashes) in [(10, 4), (64, 6)] {
+        let record = run(&format!("topology: FullMesh, gossip: Chunks(chunks: {chunks}, over: Flood)"), 2);
+        let sent: u64 = record.nodes.iter().map(|node| node.sent_bytes[MessageKind::Block as usize]).sum();
+        assert_eq!(sent, 3 * (1_000_000 + chunks * hashes * 32));
+    }
+}
+
+#[test]
+fn a_node_decodes_one_item_after_the_other() {
+    let last_ms = |decode: &str| {
+        let network = format!("topology: FullMesh, bandwidth: \"100x\", gossip: Coded(decode: \"{decode}\")");
+        let scenario = parse(&network, 10, "Broadcast(payload: \"1 MB\", interval: \"2 s\")").unwrap();
+        let mut simulation = Simulation::new(scenario.base).expect("a sound plan");
+        simulation.run().expect("it runs");
+        last_ms(&simulation.finish())
+    };
+    // Each item takes 100 ms longer than there is until the next.
+    for ((slow, free), more) in last_ms("2.1 s").into_iter().zip(last_ms("0 s")).zip([2_100, 2_200, 2_300]) {
+        // Who relays first differs from item to item: 2.5 MB take 2 ms on a line.
+        assert!((slow - free).abs_diff(more) <= 3, "{slow} {free}");
+    }
+}
+
+#[test]
 fn chunks_that_wait_long_for_a_slow_line_are_not_forgotten() {
     // Chunks are queued for longer than the mesh remembers items.
     let gossip = "topology: RandomRegular(degree: 10), gossip: Chunks(), bandwidth: \"0.1x\"";

@@ -129,6 +129,12 @@ fn what_misleads_is_said_before_the_run() {
     for (set, path, more) in [
         (&[compact][..], "network.gossip", "workload.delivery=Gossip"),
         (&["consensus=Nakamoto(confirmations: 1)"], "consensus.confirmations", "consensus.confirmations=2"),
+        (&["network.gossip=Coded(redundancy: 1)"], "network.gossip", "network.gossip.redundancy=1.1"),
+        (
+            &["rollups=[Fleet(demand: (mix: {\"swap\": 1}, wasm: [\"swap\"]))]"],
+            "rollups.0.demand.wasm",
+            "rollups.0.preset=\"arbitrum-like\"",
+        ),
         (&[pools, stake], "nodes.stake", "nodes.count=100"),
         (&["workload=Fill(Precompile(sha256))"], "workload", "nodes.clients={\"geth\": 1}"),
         (&[blobs, "network.protocols.Blobs=Flood"], "network.protocols.Blobs", "chain.blobs.columns=0"),

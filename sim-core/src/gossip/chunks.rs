@@ -2,9 +2,9 @@
 //!
 //! **Captures.** A node passes a chunk on as soon as it has it, long before it has the rest: over several hops an item costs its
 //! size on a line once, not once a hop. With code among the chunks not all are needed. Chunks are never smaller than a packet, so
-//! that small items travel whole.
+//! that small items travel whole. Each carries its proof: a branch of the Merkle tree over all chunks.
 //!
-//! **Leaves out.** The proof that comes with a chunk, 200 to 400 bytes, and the time for checking it.
+//! **Leaves out.** The time for checking a proof, a few hashes, and for decoding.
 //!
 //! **Parameters.** [`ChunksPlan`]. **Source.** EIP-8411: 64 chunks, each with a branch of a Merkle tree; ethp2p: Reed-Solomon codes
 //! among them.
@@ -18,6 +18,9 @@ use crate::net::connections::PACKET_BYTES;
 use crate::net::fabric::{Cut, Fabric, Rebuild};
 use crate::net::items::Slot;
 
+/// A node of the Merkle tree, bytes.
+const HASH_BYTES: u64 = 32;
+
 /// The chunks of an item that `node` publishes; the item itself where it is too small.
 pub fn cut(plan: &ChunksPlan, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) -> Vec<Slot> {
     let bytes = fabric.item(slot).bytes;
@@ -28,7 +31,8 @@ pub fn cut(plan: &ChunksPlan, fabric: &mut Fabric, now: Moment, node: NodeId, sl
         return vec![slot];
     }
     let rebuild = Rebuild::Sets { sets: 1, needed: data as u32 };
-    let part_bytes = bytes.div_ceil(data);
+    let proof_bytes = HASH_BYTES * u64::from(count.next_power_of_two().ilog2());
+    let part_bytes = bytes.div_ceil(data) + proof_bytes;
     fabric.cut(
         now,
         node,

@@ -21,6 +21,9 @@ pub struct Preset {
     pub proof: Option<ProofPlan>,
 }
 
+/// The design that has contracts in WASM beside the EVM's: Stylus (docs.arbitrum.io).
+pub const WITH_WASM: &str = "arbitrum-like";
+
 /// All designs.
 pub fn all() -> Vec<Preset> {
     // A test reads the file, so a broken one cannot be committed.

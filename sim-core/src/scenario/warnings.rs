@@ -14,6 +14,7 @@ use super::tree::Sources;
 use super::units::Duration;
 use crate::chain::blob::BLOB_PAYLOAD_BYTES;
 use crate::execution::params::CostProfile;
+use crate::rollup::presets::WITH_WASM;
 
 /// Adds the warnings about one resolved plan.
 pub(super) fn look_over(context: &Context<'_>, plan: &Plan) {
@@ -262,9 +263,13 @@ fn rollups(context: &Context<'_>, plan: &Plan) {
         }
         let calls = |kind: &TxKind| fleet.demand.mix.iter().any(|(own, _)| own == kind);
         let is_called = |kind: &TxKind| calls(kind) || *kind == TxKind::Erc20 && calls(&TxKind::Swap);
-        if !fleet.demand.wasm.is_empty() && !fleet.demand.wasm.iter().any(is_called) {
-            let path = format!("rollups.{index}.demand.wasm");
+        let (wasm, path) = (&fleet.demand.wasm, format!("rollups.{index}.demand.wasm"));
+        if !wasm.is_empty() && !wasm.iter().any(is_called) {
             if_written(context, &path, "the mix calls none of these contracts");
+        } else if !wasm.is_empty() && fleet.preset != WITH_WASM {
+            let message =
+                format!("`{}` has no contracts in WASM; they run here as on `{WITH_WASM}`", fleet.preset);
+            context.warn(&path, message);
         }
         for field in ["delivery", "bundle"] {
             if_written(context, &format!("rollups.{index}.demand.{field}"), "gateways send at once");

@@ -251,8 +251,9 @@ impl<D: Dissemination> World<D> {
                 0 => self.whole(now, node, slot, from),
                 decode_ns => {
                     self.fabric.hold(slot);
+                    let delay_ns = self.fabric.decode(now, node, decode_ns);
                     let mut host = host!(self);
-                    host.task_timer(now, decode_ns, node, timer::WHOLE, (slot.0, from.0));
+                    host.task_timer(now, delay_ns, node, timer::WHOLE, (slot.0, from.0));
                 }
             }
         }

@@ -1,9 +1,9 @@
 //! Items that travel in parts: how they are cut, what of them is where, and which way the part came that was missing.
 //!
 //! **Captures.** Parts are items of their own: a dissemination protocol sends them like any other. A node has the whole as
-//! soon as it has enough parts ([`Rebuild`]) and has put them together.
+//! soon as it has enough parts ([`Rebuild`]) and has put them together, one item after the other on a core of its own.
 //!
-//! **Leaves out.** The proof that comes with a part, a few hundred bytes; the time for checking it.
+//! **Leaves out.** The time for checking a part; that decoding takes a core from execution.
 //!
 //! **Parameters.** [`Cut`].
 //!
@@ -58,6 +58,8 @@ pub(super) struct Parts {
     made: Vec<u32>,
     /// By node: parts in the queue of its downlink: slot, sender, and when the last bit came, ns.
     queued: Vec<Vec<(u32, u32, u64)>>,
+    /// By node: when it will have decoded all of which it has enough parts, ns.
+    decoded_at_ns: Vec<u64>,
     landed: Option<Landed>,
 }
 
@@ -155,7 +157,10 @@ impl Parts {
             ways + (whole.parts.capacity() + whole.there.capacity() + whole.rebuilt.capacity()) * 4
         };
         let queued: usize = self.queued.iter().map(|queued| queued.capacity() * 16).sum();
-        queued + self.made.capacity() * 4 + self.wholes.iter().flatten().map(|own| whole(own)).sum::<usize>()
+        queued
+            + self.decoded_at_ns.capacity() * 8
+            + self.made.capacity() * 4
+            + self.wholes.iter().flatten().map(|own| whole(own)).sum::<usize>()
     }
 }
 
@@ -296,6 +301,14 @@ impl Fabric {
         }
         whole.rebuilt[node] += 1;
         whole.rebuilt[node] == sets as u32
+    }
+
+    /// Gives a node work of decoding. Returns how long from now it is done, ns.
+    pub(crate) fn decode(&mut self, now: Moment, node: NodeId, decode_ns: u64) -> u64 {
+        self.parts.decoded_at_ns.resize(self.node_count as usize, 0);
+        let done_ns = &mut self.parts.decoded_at_ns[node.index()];
+        *done_ns = now.time.0.max(*done_ns) + decode_ns;
+        *done_ns - now.time.0
     }
 
     /// The part that has landed has been dealt with.

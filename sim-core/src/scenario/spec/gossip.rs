@@ -142,7 +142,7 @@ pub struct CodedSpec {
     pub fan_out: Option<u64>,
     /// After so long a node asks others for parts that it lacks. Allowed: 10 ms to 1 min. Default: never.
     pub repair: Option<Duration>,
-    /// Time for putting a megabyte together. Allowed: 0 to 10 s. Default: "0 ms".
+    /// Time for putting a megabyte together; a node does so for one item after the other. Allowed: 0 to 10 s. Default: "0 ms".
     pub decode: Option<Duration>,
 }
 

@@ -21,6 +21,24 @@ pub(super) fn look_over(context: &Context<'_>, plan: &Plan) {
         context.warn("network.protocols.Blobs", message);
     }
     compact(context, plan);
+    losses(context, plan);
+}
+
+/// Coded parts are never lost here, which is right only where the code makes up for those that would be.
+fn losses(context: &Context<'_>, plan: &Plan) {
+    const ONE: u64 = 1_000_000;
+    let network = &plan.network;
+    let arriving_ppm = ONE.saturating_sub(network.connections.loss_ppm);
+    let by_topic = network.protocols.iter().map(|(topic, own)| (format!("network.protocols.{topic:?}"), own));
+    for (path, own) in std::iter::once(("network.gossip".to_owned(), &network.gossip)).chain(by_topic) {
+        let GossipPlan::Coded(own) = own else { continue };
+        // A part makes two hops at least.
+        if own.redundancy_ppm * arriving_ppm / ONE * arriving_ppm / ONE < ONE {
+            let message = "the code cannot make up for `network.connections.loss`, and losses of coded parts are not \
+                           simulated: items arrive too early; raise `redundancy`";
+            context.warn(&path, message);
+        }
+    }
 }
 
 /// Why nothing is sent under a topic, if so.
