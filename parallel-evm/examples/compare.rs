@@ -7,6 +7,7 @@
 //! Times are medians of R repetitions (default 15); every variant runs once per repetition, so that what else
 //! happens on the machine hits all alike. Reading files and building pre-states is not measured. "At once" is what
 //! the machine gives: how many serial executions two threads complete in the time that one needs for one.
+//! `--passes P` goes through all files P times: a shared host can be slow for longer than one block's repetitions take.
 //! `--least` takes the least instead of the median: better where other programs disturb, and too good.
 //! "Listed" is the speed-up over the serial engine on the most threads when the block's access list is known, decoding it
 //! included.
@@ -34,10 +35,12 @@ fn main() {
     let mut arguments = std::env::args().skip(1);
     let (mut files, mut repeat, mut threads, mut reports) = (Vec::new(), 15, vec![1, 2], false);
     let (mut least, mut details, mut forced) = (false, false, false);
+    let mut passes = 1;
     while let Some(argument) = arguments.next() {
         let mut number = || arguments.next().expect("a value after the option");
         match argument.as_str() {
             "--repeat" => repeat = number().parse().expect("a number of repetitions"),
+            "--passes" => passes = number().parse().expect("a number of passes"),
             "--threads" => {
                 threads = number().split(',').map(|n| n.parse().expect("numbers of threads")).collect();
             }
@@ -49,7 +52,7 @@ fn main() {
         }
     }
     let kind = if least { "least" } else { "medians" };
-    println!("{}; {repeat} repetitions, {kind}\n", machine());
+    println!("{}; {passes} x {repeat} repetitions, {kind}\n", machine());
     let heads: Vec<_> =
         threads.iter().map(|n| format!(" {n} thr. | over revm | bound | of it | aborts |")).collect();
     println!(
@@ -66,9 +69,13 @@ fn main() {
         dependencies: Vec::new(),
     };
     let options = Options { repeat, threads: &threads, reports, least, details, forced };
-    for file in &files {
-        measure(file, &options, &mut sums);
+    let read = files.iter().map(|file| evm_block::read(file).unwrap_or_else(|error| panic!("{error}")));
+    let blocks = read.filter(|loaded| !loaded.block.transactions.is_empty());
+    let mut blocks: Vec<_> = blocks.map(|loaded| Measured::new(loaded, threads.len())).collect();
+    for _ in 0..passes {
+        blocks.iter_mut().for_each(|measured| measure(measured, &options));
     }
+    blocks.into_iter().for_each(|measured| report(measured, &options, &mut sums));
     summary(&threads, &sums);
 }
 
@@ -76,7 +83,10 @@ type Pick = fn(&Speed) -> bool;
 
 fn summary(threads: &[usize], sums: &Sums) {
     println!("\nserial / plain revm, geometric mean: {:.3}", mean(sums.overhead.iter().copied()));
-    println!("serial executions at once on two threads: {:.3}", mean(sums.at_once.iter().copied()));
+    println!(
+        "serial executions at once on two threads, of blocks that run in parallel: {:.3}",
+        mean(sums.at_once.iter().copied())
+    );
     for (n, speed) in threads.iter().zip(&sums.speed) {
         println!("{n} threads, geometric means and the worst:");
         let picks: [(&str, Pick); 3] = [
@@ -169,27 +179,43 @@ impl Options<'_> {
     }
 }
 
-fn measure(file: &str, options: &Options<'_>, sums: &mut Sums) {
-    let Options { repeat, threads, reports, .. } = *options;
-    let loaded = evm_block::read(file).unwrap_or_else(|error| panic!("{error}"));
-    let (block, state) = (&loaded.block, &loaded.pre_state);
-    if block.transactions.is_empty() {
-        return;
+/// A block and all times that it took.
+struct Measured {
+    loaded: evm_block::LoadedBlock,
+    /// Its access list.
+    encoded: Vec<u8>,
+    /// By variant: plain revm, serial, each number of threads, at once, listed.
+    times: Vec<Vec<Duration>>,
+    /// By transaction.
+    durations: Vec<Vec<Duration>>,
+    /// By number of threads.
+    aborts: Vec<u64>,
+}
+
+impl Measured {
+    fn new(loaded: evm_block::LoadedBlock, thread_counts: usize) -> Self {
+        Self {
+            encoded: access_list(&loaded.block, &loaded.pre_state).expect("a valid block"),
+            times: vec![Vec::new(); 4 + thread_counts],
+            durations: vec![Vec::new(); loaded.block.transactions.len()],
+            aborts: vec![0; thread_counts],
+            loaded,
+        }
     }
-    let output = Executor::serial().execute(block, state).expect("a valid block");
-    let conflicts = output.conflicts(block, state).expect("a state that answers");
+}
+
+fn measure(measured: &mut Measured, options: &Options<'_>) {
+    let Options { repeat, threads, reports, .. } = *options;
+    let Measured { loaded, encoded, times, durations, aborts } = measured;
+    let (block, state) = (&loaded.block, &loaded.pre_state);
     let serial = Executor::serial().with_reports(reports);
     let parallel: Vec<_> = threads
         .iter()
         .map(|n| Executor::parallel(NonZeroUsize::new(*n).expect("not zero")).with_reports(reports))
         .map(|executor| executor.with_small_blocks_serial(!options.forced))
         .collect();
-    let mut durations: Vec<Vec<Duration>> = vec![Vec::new(); block.transactions.len()];
-    let encoded = access_list(block, state).expect("a valid block");
     let most = NonZeroUsize::new(threads.iter().copied().max().unwrap_or(1)).expect("not zero");
     let listed = Executor::parallel(most).with_reports(reports);
-    let mut times = vec![Vec::new(); 4 + threads.len()];
-    let mut aborts = vec![0; threads.len()];
     for round in 0..=repeat {
         let mut took = Vec::new();
         let started = Instant::now();
@@ -202,14 +228,14 @@ fn measure(file: &str, options: &Options<'_>, sums: &mut Sums) {
             if at > 0 && options.details && round == repeat {
                 eprintln!("{}: {:?}", loaded.name, output.diagnostics);
             }
-            if at > 0 {
+            if at > 0 && round > 0 {
                 aborts[at - 1] += output.diagnostics.aborts;
             }
         }
         took.push(at_once(&serial, block, state));
         let started = Instant::now();
         listed.announce(block);
-        let list = BlockAccessList::decode(&encoded).expect("a list");
+        let list = BlockAccessList::decode(encoded).expect("a list");
         let decoded = started.elapsed();
         let output = listed.execute_listed(block, state, &list).expect("a right list");
         took.push(started.elapsed());
@@ -224,6 +250,15 @@ fn measure(file: &str, options: &Options<'_>, sums: &mut Sums) {
             durations.iter_mut().zip(timed.diagnostics.durations).for_each(|(all, took)| all.push(took));
         }
     }
+}
+
+/// Prints a block's row and adds it to the sums.
+fn report(measured: Measured, options: &Options<'_>, sums: &mut Sums) {
+    let Measured { loaded, times, durations, aborts, .. } = measured;
+    let (block, state) = (&loaded.block, &loaded.pre_state);
+    let (threads, rounds) = (options.threads, times[0].len());
+    let output = Executor::serial().execute(block, state).expect("a valid block");
+    let conflicts = output.conflicts(block, state).expect("a state that answers");
     let costs: Vec<u64> = durations.into_iter().map(|all| (options.middle(all) * 1e6) as u64).collect();
     let times: Vec<f64> = times.into_iter().map(|all| options.middle(all)).collect();
     let at_once = 2.0 * times[1] / times[2 + threads.len()];
@@ -237,7 +272,9 @@ fn measure(file: &str, options: &Options<'_>, sums: &mut Sums) {
         times[1] / times[0]
     );
     sums.overhead.push(times[1] / times[0]);
-    sums.at_once.push(at_once);
+    if !is_small(block) {
+        sums.at_once.push(at_once);
+    }
     for (at, n) in threads.iter().enumerate() {
         let total: u64 = costs.iter().sum();
         let bound = total as f64 / conflicts.fine.optimistic_replay(&costs, *n).max(1) as f64;
@@ -248,7 +285,7 @@ fn measure(file: &str, options: &Options<'_>, sums: &mut Sums) {
         row += &format!(
             " {speed_up:.2}{mark} | {over_plain:.2} | {bound:.2} | {:.2} | {:.1} |",
             speed_up / bound,
-            aborts[at] as f64 / (repeat + 1) as f64
+            aborts[at] as f64 / rounds as f64
         );
         let large = output.gas_used > 2_000_000;
         sums.speed[at].push(Speed { speed_up, over_plain, bound, parallel: !by_rule, large });

@@ -216,7 +216,7 @@ pub fn is_small(block: &Block) -> bool {
 const TINY_PICOS: u64 = 100_000_000;
 
 /// Serial time of a transaction as [`is_small`] estimates it, ps.
-fn picos(block: &Block, tx: &TxEnv) -> u64 {
+pub(crate) fn picos(block: &Block, tx: &TxEnv) -> u64 {
     const TRANSFER_PICOS: u64 = 500_000;
     const CALL_PICOS: u64 = 1_500_000;
     const GAS_PICOS: u64 = 120;

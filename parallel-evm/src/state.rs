@@ -128,6 +128,7 @@ impl MemoryState {
             if change.storage_cleared {
                 account.storage.clear();
             }
+            account.storage.reserve(change.storage.len().saturating_sub(account.storage.len()));
             for (slot, value) in &change.storage {
                 if value.is_zero() {
                     account.storage.remove(slot);

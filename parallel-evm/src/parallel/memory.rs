@@ -14,7 +14,7 @@ use super::{
     cells::{AccountCell, AccountEntry, SlotCell, SlotKey, SlotValue, Version},
     changes::changes,
     marks::Marks,
-    sync::{AtomicBool, MARKS, Mutex, SeqCst, lock},
+    sync::{MARKS, Mutex, lock},
 };
 use crate::{
     Block, PreState, StateDelta, StateError,
@@ -38,8 +38,8 @@ pub(super) struct Memory<'p> {
     slots: Box<[Shard<SlotKey, SlotCell>]>,
     written_accounts: Marks,
     written_slots: Marks,
-    /// Whether any storage was ever voided; spares the look at the account until then.
-    any_voided: AtomicBool,
+    /// Accounts whose storage was ever voided; spares the look at all others.
+    voided_accounts: Marks,
     /// Codes that committed transactions have set.
     codes: Mutex<BTreeMap<B256, Bytecode>>,
 }
@@ -113,6 +113,10 @@ impl Handle {
         (self.0 & ((1 << (32 - SHARD_BITS)) - 1)) as usize
     }
 
+    const fn mark(self) -> u64 {
+        Spread::of(self.0 as u64).mark()
+    }
+
     pub(super) const fn number(self) -> u32 {
         self.0
     }
@@ -170,7 +174,7 @@ impl<'p> Memory<'p> {
             slots: (0..1 << SHARD_BITS).map(|_| Shard::new(capacity)).collect(),
             written_accounts: Marks::new(MARKS.0),
             written_slots: Marks::new(MARKS.1),
-            any_voided: AtomicBool::new(false),
+            voided_accounts: Marks::new(MARKS.0),
             codes: Mutex::new(BTreeMap::new()),
         }
     }
@@ -203,7 +207,7 @@ impl<'p> Memory<'p> {
         let account = self.handle(address, place)?;
         let key = SlotKey { account, slot };
         let spread = Spread::slot(&key);
-        if self.is_unwritten(spread) {
+        if self.is_unwritten(account, spread) {
             let value = self.pre.storage(address, slot)?;
             return Ok(SlotSeen { value, version: Version::Pre, key, handle: None, blocker: None });
         }
@@ -227,8 +231,8 @@ impl<'p> Memory<'p> {
         account.is_some_and(|account| !account.is_empty_code_hash() && !account.code_hash.is_zero())
     }
 
-    fn is_unwritten(&self, slot: Spread) -> bool {
-        self.written_slots.is_clean(slot.mark()) && !self.any_voided.load(SeqCst)
+    fn is_unwritten(&self, account: Handle, slot: Spread) -> bool {
+        self.written_slots.is_clean(slot.mark()) && self.voided_accounts.is_clean(account.mark())
     }
 
     fn handle(&self, address: Address, place: Option<AccountId>) -> Result<Handle, StateError> {
@@ -251,7 +255,7 @@ impl<'p> Memory<'p> {
     /// The last transaction below `index` that voided the account's storage, and the highest estimate among
     /// those that touched the account.
     fn voided(&self, index: usize, account: Handle) -> (Option<u32>, Option<usize>) {
-        if !self.any_voided.load(SeqCst) {
+        if self.voided_accounts.is_clean(account.mark()) {
             return (None, None);
         }
         lock(&self.accounts[account.shard()].0).cells[account.cell()].voided(index, self.clearing)
@@ -284,7 +288,7 @@ impl<'p> Memory<'p> {
     /// Whether the transaction at `index` would read the same from a slot.
     pub(super) fn still_reads(&self, index: usize, seen: &SlotSeen) -> (bool, Option<usize>) {
         let spread = Spread::slot(&seen.key);
-        if seen.handle.is_none() && self.is_unwritten(spread) {
+        if seen.handle.is_none() && self.is_unwritten(seen.key.account, spread) {
             return (true, None);
         }
         let voided = self.voided(index, seen.key.account);
@@ -320,10 +324,10 @@ impl<'p> Memory<'p> {
         written.before.1.clone_from(&written.slots);
         written.clear();
         for (effect, slots) in effects.iter() {
-            if effect.change.reset.is_some() {
-                self.any_voided.store(true, SeqCst);
-            }
             let account = self.handle(effect.address, effect.place)?;
+            if effect.change.reset.is_some() {
+                self.voided_accounts.set(account.mark());
+            }
             self.written_accounts.set(Spread::account(&effect.address).mark());
             let mut cells = lock(&self.accounts[account.shard()].0);
             let cell = &mut cells.cells[account.cell()];
@@ -435,7 +439,7 @@ impl<'p> Memory<'p> {
             readers = readers.max(if disturbs { cell.readers } else { 0 });
             drop(cells);
             if facts.voids_storage(change) {
-                self.any_voided.store(true, SeqCst);
+                self.voided_accounts.set(account.mark());
             }
             corrected |= facts != effect.expected;
             effect.expected = facts;

@@ -1,12 +1,12 @@
 //! An access list, indexed.
 
 use super::fault::{ListEntry, ListFault, ListPart};
-use alloy_rlp::{Decodable, Header};
+use super::rlp::{index, items, one, word};
 use revm::{
-    primitives::{Address, B256, Bytes, HashMap, KECCAK_EMPTY, U256},
+    primitives::{Address, B256, Bytes, HashMap, U256},
     state::Bytecode,
 };
-use std::ops::Range;
+use std::{ops::Range, sync::OnceLock};
 
 /// No block has so many transactions.
 const MOST: u32 = 1 << 24;
@@ -26,7 +26,7 @@ pub struct BlockAccessList {
     pub(super) slots: Vec<ListedSlot>,
     pub(super) balances: Vec<After<U256>>,
     pub(super) nonces: Vec<After<u64>>,
-    pub(super) codes: Vec<After<(B256, Bytecode)>>,
+    pub(super) codes: Vec<After<ListedCode>>,
     pub(super) values: Vec<After<U256>>,
     /// How many changes each transaction makes, counted from one.
     made: Vec<u32>,
@@ -50,6 +50,23 @@ pub(super) struct Listed {
 pub(super) struct ListedSlot {
     pub(super) key: U256,
     pub(super) values: Range<u32>,
+}
+
+/// A new code. It is hashed and analysed by the first thread that needs it, not while all wait for the list.
+#[derive(Clone, Debug)]
+pub(super) struct ListedCode {
+    bytes: Bytes,
+    analysed: OnceLock<(B256, Bytecode)>,
+}
+
+impl ListedCode {
+    pub(super) fn analysed(&self) -> &(B256, Bytecode) {
+        self.analysed.get_or_init(|| {
+            let code = Bytecode::new_raw_checked(self.bytes.clone());
+            let code = code.unwrap_or_else(|_| Bytecode::new_legacy(self.bytes.clone()));
+            (code.hash_slow(), code)
+        })
+    }
 }
 
 /// The changes in a range.
@@ -114,10 +131,10 @@ impl BlockAccessList {
         let mut written = items(&mut account)?;
         while !written.is_empty() {
             let mut slot = items(&mut written)?;
-            let key: U256 = one(&mut slot)?;
+            let key = word(&mut slot)?;
             let part = entry(ListPart::Slot(key));
             let is_next = self.slots[first..].last().is_none_or(|last| last.key < key);
-            let values = note(&mut self.values, &mut self.made, items(&mut slot)?, part, one)?;
+            let values = note(&mut self.values, &mut self.made, items(&mut slot)?, part, word)?;
             if !is_next || values.is_empty() || !slot.is_empty() {
                 return Err(ListFault::Order(part));
             }
@@ -126,7 +143,7 @@ impl BlockAccessList {
         let first_read = self.slots.len();
         let mut read = items(&mut account)?;
         while !read.is_empty() {
-            let key: U256 = one(&mut read)?;
+            let key = word(&mut read)?;
             if self.slots[first_read..].last().is_some_and(|last| last.key >= key) {
                 return Err(ListFault::Order(entry(ListPart::Slot(key))));
             }
@@ -141,21 +158,18 @@ impl BlockAccessList {
         }
         let made = &mut self.made;
         let balances = items(&mut account)?;
-        let balances = note(&mut self.balances, made, balances, entry(ListPart::Balance), one)?;
+        let balances = note(&mut self.balances, made, balances, entry(ListPart::Balance), word)?;
         let nonces = note(&mut self.nonces, made, items(&mut account)?, entry(ListPart::Nonce), one)?;
         let codes = note(&mut self.codes, made, items(&mut account)?, entry(ListPart::Code), |item| {
-            let bytes: Bytes = one(item)?;
-            let code =
-                Bytecode::new_raw_checked(bytes.clone()).unwrap_or_else(|_| Bytecode::new_legacy(bytes));
-            Ok((code.hash_slow(), code))
+            Ok(ListedCode { bytes: one(item)?, analysed: OnceLock::new() })
         })?;
         if !account.is_empty() {
             return Err(ListFault::Encoding(format!("account {address} has more than six parts")));
         }
         let own = of(&self.nonces, &nonces);
-        let is_end = |(at, (hash, _)): &&After<(B256, Bytecode)>| {
+        let is_end = |(at, code): &&After<ListedCode>| {
             let nonce = own.iter().find(|(by, _)| by == at);
-            *hash == KECCAK_EMPTY && nonce.is_none_or(|(_, nonce)| *nonce == 0)
+            code.bytes.is_empty() && nonce.is_none_or(|(_, nonce)| *nonce == 0)
         };
         let destroyed = of(&self.codes, &codes).iter().filter(is_end).map(|(by, _)| *by).max().unwrap_or(0);
         let slots = first as u32..self.slots.len() as u32;
@@ -211,7 +225,7 @@ impl BlockAccessList {
             let nonces = of(&self.nonces, &account.nonces).iter();
             let nonces = nonces.map(|(by, value)| (ListPart::Nonce, *by, U256::from(*value)));
             let codes = of(&self.codes, &account.codes).iter();
-            let codes = codes.map(|(by, (hash, _))| (ListPart::Code, *by, U256::from_be_bytes(hash.0)));
+            let codes = codes.map(|(by, code)| (ListPart::Code, *by, code.analysed().0.into()));
             let values = slots.iter().flat_map(|slot| {
                 of(&self.values, &slot.values)
                     .iter()
@@ -235,21 +249,8 @@ impl BlockAccessList {
     }
 }
 
-/// What is in the next list.
-fn items<'l>(rest: &mut &'l [u8]) -> Result<&'l [u8], ListFault> {
-    Header::decode_bytes(rest, true).map_err(broken)
-}
-
-/// The next value.
-fn one<T: Decodable>(rest: &mut &[u8]) -> Result<T, ListFault> {
-    T::decode(rest).map_err(broken)
-}
-
-fn broken(error: alloy_rlp::Error) -> ListFault {
-    ListFault::Encoding(error.to_string())
-}
-
 /// Adds changes in their order, and counts them.
+#[inline(always)]
 fn note<T>(
     all: &mut Vec<After<T>>,
     made: &mut Vec<u32>,
@@ -260,7 +261,7 @@ fn note<T>(
     let first = all.len();
     while !changes.is_empty() {
         let mut change = items(&mut changes)?;
-        let by: u32 = one(&mut change)?;
+        let by = index(&mut change)?;
         let by = Some(by).filter(|by| *by < MOST).ok_or(ListFault::Outside(entry))?;
         if all.len() > first && all[all.len() - 1].0 >= by {
             return Err(ListFault::Order(entry));

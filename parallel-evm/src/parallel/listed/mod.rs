@@ -4,11 +4,13 @@
 //! That the list is right follows by induction: each transaction, on what those before it are said to leave, must leave
 //! exactly what it is said to, and nothing may be listed that nobody touched.
 //!
-//! Before EIP-161 a touch could make an account exist, which no list tells. Such a block is executed without its list, which is
+//! Before EIP-161 a touch could make an account exist, which no list tells. A block in which that happens is executed without its list, which is
 //! then made anew and compared.
 
 mod fault;
 mod list;
+mod order;
+mod rlp;
 mod told;
 
 pub use fault::{ListEntry, ListFault, ListPart, ListValues};
@@ -23,18 +25,18 @@ use crate::{
     executor::Options,
 };
 use list::{by, of};
+use order::Order;
 use revm::primitives::{Address, B256, U256, hardfork::SpecId};
 use std::{
     collections::BTreeMap,
-    ops::Range,
     panic::{AssertUnwindSafe, catch_unwind},
     sync::{
-        Mutex, PoisonError,
+        Mutex, OnceLock, PoisonError,
         atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst},
     },
     time::Instant,
 };
-use told::{Told, ToldView};
+use told::{Told, ToldView, Touched};
 
 /// Executes a block with its access list on so many threads. `None`: it does what no list can tell.
 pub(crate) fn execute(
@@ -44,10 +46,6 @@ pub(crate) fn execute(
     options: Options,
     threads: usize,
 ) -> Option<Result<BlockOutput, ExecuteError>> {
-    // Touching an empty account could make it exist.
-    if !block.spec.is_enabled_in(SpecId::SPURIOUS_DRAGON) {
-        return None;
-    }
     let started = Instant::now();
     let count = block.transactions.len();
     if let Some(entry) = list.outside(count as u32) {
@@ -57,8 +55,10 @@ pub(crate) fn execute(
     let run = Run {
         block,
         options,
-        told: Told::new(list, pre),
-        tasks: tasks(block),
+        told: Told { list, pre },
+        threads: helpers + 1,
+        order: OnceLock::new(),
+        clearing: block.spec.is_enabled_in(SpecId::SPURIOUS_DRAGON),
         next: Line(AtomicUsize::new(0)),
         stop_at: AtomicUsize::new(usize::MAX),
         is_untold: AtomicBool::new(false),
@@ -80,33 +80,11 @@ pub(crate) fn execute(
     }))
 }
 
-/// What a thread claims at once.
-enum Task {
-    /// Put the block's changes in order.
-    Delta,
-    Transactions(Range<usize>),
-}
-
-/// Transactions without input that are claimed at once: claiming one costs a good part of what a transfer does.
-const TRANSFERS_A_TASK: usize = 8;
-
-/// The changes come first: they follow from the list alone, and at the end everybody would wait for them.
-fn tasks(block: &Block) -> Vec<Task> {
-    let mut tasks = vec![Task::Delta];
-    let mut first = 0;
-    let runs = block.transactions.chunk_by(|a, b| a.data.is_empty() && b.data.is_empty());
-    for run in runs.flat_map(|run| run.chunks(TRANSFERS_A_TASK)) {
-        tasks.push(Task::Transactions(first..first + run.len()));
-        first += run.len();
-    }
-    tasks
-}
-
 /// A finished transaction.
 struct Done {
     index: usize,
     receipt: Receipt,
-    report: Option<TxReport>,
+    report: Option<Box<TxReport>>,
 }
 
 /// One block's execution, shared by its threads.
@@ -114,7 +92,10 @@ struct Run<'b> {
     block: &'b Block,
     options: Options,
     told: Told<'b>,
-    tasks: Vec<Task>,
+    threads: usize,
+    order: OnceLock<Order>,
+    /// Whether touched empty accounts vanish (EIP-161).
+    clearing: bool,
     next: Line<AtomicUsize>,
     /// Transactions from here on need not be executed: a lower one failed.
     stop_at: AtomicUsize,
@@ -122,7 +103,8 @@ struct Run<'b> {
     is_untold: AtomicBool,
     /// Of the lowest index so far.
     failure: Mutex<Option<(usize, ExecuteError)>>,
-    done: Mutex<Vec<Vec<Done>>>,
+    /// By thread.
+    done: Mutex<Vec<(Vec<Done>, Touched)>>,
     delta: Mutex<Option<StateDelta>>,
     /// Accounts whose storage begins anew, which the list does not tell.
     cleared: Mutex<Vec<Address>>,
@@ -130,11 +112,12 @@ struct Run<'b> {
 
 impl Run<'_> {
     fn work(&self) {
-        let view = ToldView::new(&self.told);
+        let view = ToldView::new(self.told);
         let mut runner = Runner::new(self.block, &view, self.options, false);
         let count = self.block.transactions.len();
         let (mut own, mut cleared) = (Vec::with_capacity(count), Vec::new());
         for index in std::iter::from_fn(|| self.claim()).flatten() {
+            let index = *index as usize;
             if index >= self.stop_at.load(SeqCst) {
                 continue;
             }
@@ -164,25 +147,29 @@ impl Run<'_> {
                     continue;
                 }
             };
-            match self.confirm(index as u32, &executed, &mut cleared) {
+            match self.confirm(&view, index as u32, &executed, &mut cleared) {
                 Ok(true) => {}
                 Ok(false) => self.is_untold.store(true, SeqCst),
                 Err(error) => self.fail(index, error),
             }
-            let report = executed.report.take().map(|report| report.0);
+            let report = executed.report.take().map(|report| Box::new(report.0));
             own.push(Done { index, receipt: std::mem::take(&mut executed.receipt), report });
             runner.recycle(executed);
         }
         lock(&self.cleared).extend(cleared);
-        lock(&self.done).push(own);
+        drop(runner);
+        lock(&self.done).push((own, view.touched));
     }
 
-    /// The next transactions that nobody has.
-    fn claim(&self) -> Option<Range<usize>> {
+    /// The next transactions that nobody has. The first to come puts them in order, while the second makes the block's changes:
+    /// these follow from the list alone, and at the end everybody would wait for them.
+    fn claim(&self) -> Option<&[u32]> {
         while !self.is_untold.load(SeqCst) {
-            match self.tasks.get(self.next.0.fetch_add(1, SeqCst))? {
-                Task::Delta => self.make_delta(),
-                Task::Transactions(range) => return Some(range.clone()),
+            let order = || self.order.get_or_init(|| Order::new(self.block, self.threads));
+            match self.next.0.fetch_add(1, SeqCst) {
+                0 => _ = order(),
+                1 => self.make_delta(),
+                task => return order().batch(task - 2),
             }
         }
         None
@@ -210,6 +197,7 @@ impl Run<'_> {
     /// Whether a transaction does what the list says; false: it does what no list can tell. Notes who has new storage.
     fn confirm(
         &self,
+        view: &ToldView<'_>,
         index: u32,
         executed: &Executed,
         cleared: &mut Vec<Address>,
@@ -232,7 +220,10 @@ impl Run<'_> {
             let missing = |part| wrong(ListFault::Missing(ListEntry { address, part }));
             let number = number.ok_or_else(|| missing(ListPart::Account))?;
             let mut after = effect.given;
-            after.apply(&effect.change, true);
+            after.apply(&effect.change, self.clearing);
+            if !is_told(&effect.given, &after) {
+                return Ok(false);
+            }
             confirmed += self.fields(index, number, &effect.given, &after).map_err(wrong)?;
             if is_destroyed && effect.expected.existed {
                 confirmed += self.emptied(index, number).map_err(wrong)?;
@@ -247,16 +238,19 @@ impl Run<'_> {
         for (address, key) in &executed.effects.newborn {
             let at = list.account(address).and_then(|account| list.slot(account, *key));
             let entry = ListEntry { address: *address, part: ListPart::Slot(*key) };
-            self.told.touch(at.ok_or_else(|| wrong(ListFault::Missing(entry)))?);
+            view.touch(at.ok_or_else(|| wrong(ListFault::Missing(entry)))?);
         }
-        if let Some(fee) = executed.effects.fee.filter(|fee| !fee.is_zero()) {
+        if let Some(fee) = executed.effects.fee.filter(|fee| !fee.is_zero() || !self.clearing) {
             let address = self.block.env.beneficiary;
             let entry = ListEntry { address, part: ListPart::Balance };
             let number = list.account(&address).ok_or_else(|| wrong(ListFault::Missing(entry)))?;
             let given = self.told.account(number, index);
-            let given = given.map_err(|error| ExecuteError::State { index: index as usize, error })?.0;
+            let given = given.map_err(|error| ExecuteError::State { index: index as usize, error })?;
             let mut after = given;
-            after.credit_fee(fee, true);
+            after.credit_fee(fee, self.clearing);
+            if !is_told(&given, &after) {
+                return Ok(false);
+            }
             confirmed += self.fields(index, number, &given, &after).map_err(wrong)?;
         }
         if confirmed == list.made_by(index) {
@@ -302,7 +296,7 @@ impl Run<'_> {
         }
         if given.code_hash != after.code_hash {
             let number = |hash: B256| U256::from_be_bytes(hash.0);
-            let listed = by(of(&list.codes, &account.codes), index).map(|(hash, _)| number(*hash));
+            let listed = by(of(&list.codes, &account.codes), index).map(|code| number(code.analysed().0));
             changed += same(entry(ListPart::Code), listed, number(after.code_hash))?;
         }
         Ok(changed)
@@ -336,8 +330,9 @@ impl Run<'_> {
         if crashed && failure.is_none() {
             return Err(ExecuteError::WorkerPanicked { index: 0 });
         }
-        let mut all: Vec<Option<Done>> = std::iter::repeat_with(|| None).take(count).collect();
-        for done in inner(self.done).into_iter().flatten() {
+        let (mut done, touched): (Vec<_>, Vec<_>) = inner(self.done).into_iter().unzip();
+        let mut all: Vec<Option<&mut Done>> = std::iter::repeat_with(|| None).take(count).collect();
+        for done in done.iter_mut().flatten() {
             let index = done.index;
             all[index] = Some(done);
         }
@@ -348,12 +343,13 @@ impl Run<'_> {
                 return Err(error);
             }
             let done = done.expect("everything below the first failure was executed");
-            ledger.push_receipt(done.receipt, done.report);
+            ledger.push_receipt(std::mem::take(&mut done.receipt), done.report.take().map(|report| *report));
         }
         if let Some((_, error)) = failure {
             return Err(error);
         }
-        if let Some(entry) = self.told.untouched(self.block.env.beneficiary) {
+        let touched = touched.into_iter().reduce(Touched::union).expect("the caller has worked");
+        if let Some(entry) = touched.lacks(self.told.list, self.block.env.beneficiary) {
             return Err(ExecuteError::AccessList { index: None, fault: ListFault::Surplus(entry).into() });
         }
         let diagnostics = Diagnostics {
@@ -368,6 +364,11 @@ impl Run<'_> {
         }
         Ok(ledger.finish(delta, diagnostics))
     }
+}
+
+/// Whether a list tells if an account exists after a change: it takes one that changed to exist unless it is empty.
+fn is_told(given: &AccountRead, after: &AccountRead) -> bool {
+    given == after || !after.is_empty() || !after.exists && !given.is_empty()
 }
 
 /// One change, if it is the listed one.

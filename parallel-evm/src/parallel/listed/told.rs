@@ -2,7 +2,7 @@
 
 use super::{
     fault::{ListEntry, ListFault, ListPart},
-    list::{BlockAccessList, ListedSlot, before, of},
+    list::{BlockAccessList, ListedCode, ListedSlot, before, of},
 };
 use crate::{
     PreState, StateDelta, StateError,
@@ -16,94 +16,69 @@ use revm::{
 use std::{
     cell::{Cell, RefCell},
     collections::BTreeMap,
-    sync::{
-        OnceLock,
-        atomic::{AtomicBool, Ordering::Relaxed},
-    },
 };
 
-/// What all threads know of a block's state.
+/// What all threads know of a block's state. Nobody writes here, so they do not disturb each other.
+#[derive(Clone, Copy)]
 pub(super) struct Told<'b> {
     pub(super) list: &'b BlockAccessList,
-    pre: &'b dyn PreState,
-    /// As before the block; there once somebody has looked.
-    accounts: Vec<OnceLock<(AccountRead, Option<Bytecode>)>>,
-    slots: Vec<KnownSlot>,
+    pub(super) pre: &'b dyn PreState,
 }
 
-#[derive(Default)]
-struct KnownSlot {
-    /// As before the block; there once somebody has looked.
-    value: OnceLock<U256>,
-    /// Looked at after its account's storage began anew, which says nothing of `value`.
-    is_touched: AtomicBool,
+/// Which of a list's accounts and slots were looked at.
+pub(super) struct Touched {
+    accounts: Vec<Cell<bool>>,
+    slots: Vec<Cell<bool>>,
 }
 
-impl<'b> Told<'b> {
-    pub(super) fn new(list: &'b BlockAccessList, pre: &'b dyn PreState) -> Self {
-        let accounts = std::iter::repeat_with(OnceLock::new).take(list.accounts.len()).collect();
-        let slots = std::iter::repeat_with(KnownSlot::default).take(list.slots.len()).collect();
-        Self { list, pre, accounts, slots }
+impl Touched {
+    /// What either has.
+    pub(super) fn union(self, other: Self) -> Self {
+        for (own, other) in [(&self.accounts, other.accounts), (&self.slots, other.slots)] {
+            own.iter().zip(other).for_each(|(own, other)| own.set(own.get() | other.get()));
+        }
+        self
     }
 
-    fn first(&self, number: u32) -> Result<&(AccountRead, Option<Bytecode>), StateError> {
-        let known = &self.accounts[number as usize];
-        if let Some(known) = known.get() {
-            return Ok(known);
+    /// Something that the list has and that nobody touched. A beneficiary is listed whether it gets anything or not.
+    pub(super) fn lacks(&self, list: &BlockAccessList, beneficiary: Address) -> Option<ListEntry> {
+        for (account, is_touched) in list.accounts.iter().zip(&self.accounts) {
+            let address = account.address;
+            if !is_touched.get() && address != beneficiary {
+                return Some(ListEntry { address, part: ListPart::Account });
+            }
+            let mut slots = account.slots.start as usize..account.slots.end as usize;
+            if let Some(at) = slots.find(|at| !self.slots[*at].get() && list.slots[*at].values.is_empty()) {
+                return Some(ListEntry { address, part: ListPart::Slot(list.slots[at].key) });
+            }
         }
-        let (read, mut code) =
-            AccountRead::from_info(self.pre.account(self.list.accounts[number as usize].address)?);
-        if read.code_hash == KECCAK_EMPTY {
-            code = None;
-        } else if code.is_none() {
-            code = Some(self.pre.code(read.code_hash)?);
-        }
-        Ok(known.get_or_init(|| (read, code)))
+        None
+    }
+}
+
+impl Told<'_> {
+    /// An account before the transaction with an index.
+    pub(super) fn account(&self, number: u32, index: u32) -> Result<AccountRead, StateError> {
+        let mut read =
+            AccountRead::from_info(self.pre.account(self.list.accounts[number as usize].address)?).0;
+        self.update(&mut read, number, index);
+        Ok(read)
     }
 
-    /// An account before the transaction with an index, and its code if that is another than before the block.
-    pub(super) fn account(
-        &self,
-        number: u32,
-        index: u32,
-    ) -> Result<(AccountRead, Option<&Bytecode>), StateError> {
-        let mut read = self.first(number)?.0;
+    /// Enters what the transactions below an index change in an account; returns its code if they change that.
+    fn update(&self, read: &mut AccountRead, number: u32, index: u32) -> Option<&Bytecode> {
         let listed = &self.list.accounts[number as usize];
         let balance = before(of(&self.list.balances, &listed.balances), index);
         let nonce = before(of(&self.list.nonces, &listed.nonces), index);
-        let code = before(of(&self.list.codes, &listed.codes), index);
+        let code = before(of(&self.list.codes, &listed.codes), index).map(ListedCode::analysed);
         if balance.is_some() || nonce.is_some() || code.is_some() {
             read.balance = balance.copied().unwrap_or(read.balance);
             read.nonce = nonce.copied().unwrap_or(read.nonce);
             read.code_hash = code.map_or(read.code_hash, |(hash, _)| *hash);
-            // Since EIP-161.
+            // A block in which this is not so is executed without its list.
             read.exists = !read.is_empty();
         }
-        Ok((read, code.map(|(_, code)| code)))
-    }
-
-    /// A new contract looked at a slot.
-    pub(super) fn touch(&self, slot: u32) {
-        self.slots[slot as usize].is_touched.store(true, Relaxed);
-    }
-
-    /// Something that the list has and that nobody touched. A beneficiary is listed whether it gets anything or not.
-    pub(super) fn untouched(&self, beneficiary: Address) -> Option<ListEntry> {
-        for (account, known) in self.list.accounts.iter().zip(&self.accounts) {
-            let address = account.address;
-            if known.get().is_none() && address != beneficiary {
-                return Some(ListEntry { address, part: ListPart::Account });
-            }
-            let slots = account.slots.start as usize..account.slots.end as usize;
-            let own = self.list.slots[slots.clone()].iter().zip(&self.slots[slots]);
-            let mut own = own.filter(|(slot, _)| slot.values.is_empty());
-            if let Some((slot, _)) =
-                own.find(|(_, known)| known.value.get().is_none() && !known.is_touched.load(Relaxed))
-            {
-                return Some(ListEntry { address, part: ListPart::Slot(slot.key) });
-            }
-        }
-        None
+        code.map(|(_, code)| code)
     }
 
     /// What the block changes, if the list is right. Whose storage was cleared the list does not tell.
@@ -121,29 +96,51 @@ impl<'b> Told<'b> {
             if !has_fields && storage.is_empty() {
                 continue;
             }
-            let read = if has_fields { self.account(number, u32::MAX)?.0 } else { AccountRead::ABSENT };
+            let read = if has_fields { self.account(number, u32::MAX)? } else { AccountRead::ABSENT };
             let state = AccountState { info_written: has_fields, ..AccountState::new(read, None) };
             accounts.extend(state.delta(storage).map(|delta| (account.address, delta)));
         }
-        let codes = list.codes.iter().map(|(_, code)| code).filter(|(_, code)| !code.is_empty());
+        let codes = list.codes.iter().map(|(_, code)| code.analysed()).filter(|(_, code)| !code.is_empty());
         Ok(StateDelta { accounts: accounts.into_iter().collect(), codes: codes.cloned().collect() })
     }
 }
 
 /// What one thread sees of it.
-pub(super) struct ToldView<'t, 'b> {
-    pub(super) told: &'t Told<'b>,
+pub(super) struct ToldView<'b> {
+    told: Told<'b>,
     index: Cell<u32>,
     /// What the running transaction wanted and the list does not have.
     fault: Cell<Option<ListFault>>,
-    /// By account: its code before the block, and whether the copy is this thread's own.
-    codes: RefCell<Vec<Option<(bool, Bytecode)>>>,
+    /// By account: the contracts that were used, as before the block.
+    contracts: RefCell<Vec<Option<Box<Contract>>>>,
+    pub(super) touched: Touched,
 }
 
-impl<'t, 'b> ToldView<'t, 'b> {
-    pub(super) fn new(told: &'t Told<'b>) -> Self {
-        let codes = RefCell::new(vec![None; told.list.accounts.len()]);
-        Self { told, index: Cell::new(0), fault: Cell::new(None), codes }
+struct Contract {
+    read: AccountRead,
+    code: Bytecode,
+    /// Whether the copy of the code is this thread's own.
+    is_own: bool,
+}
+
+impl<'b> ToldView<'b> {
+    pub(super) fn new(told: Told<'b>) -> Self {
+        let (accounts, slots) = (told.list.accounts.len(), told.list.slots.len());
+        Self {
+            told,
+            index: Cell::new(0),
+            fault: Cell::new(None),
+            contracts: RefCell::new(std::iter::repeat_with(|| None).take(accounts).collect()),
+            touched: Touched {
+                accounts: vec![Cell::new(false); accounts],
+                slots: vec![Cell::new(false); slots],
+            },
+        }
+    }
+
+    /// A slot was looked at.
+    pub(super) fn touch(&self, slot: u32) {
+        self.touched.slots[slot as usize].set(true);
     }
 
     /// From now on shows the state before the transaction with this index.
@@ -161,29 +158,33 @@ impl<'t, 'b> ToldView<'t, 'b> {
         StateError::Backend("the access list does not have it".to_owned())
     }
 
-    fn code_of(&self, number: u32) -> Option<Bytecode> {
-        let mut codes = self.codes.borrow_mut();
-        let known = &mut codes[number as usize];
-        match known {
-            Some((true, code)) => return Some(code.clone()),
-            Some((own, code)) => (*own, *code) = (true, own_copy(code)),
-            None => *known = Some((false, self.told.first(number).ok()?.1.clone()?)),
+    /// An account as before the block, with its code.
+    fn first(&self, number: u32, address: Address) -> Result<(AccountRead, Option<Bytecode>), StateError> {
+        let known = &mut self.contracts.borrow_mut()[number as usize];
+        if let Some(contract) = known {
+            if !contract.is_own {
+                (contract.is_own, contract.code) = (true, own_copy(&contract.code));
+            }
+            return Ok((contract.read, Some(contract.code.clone())));
         }
-        known.as_ref().map(|(_, code)| code.clone())
+        let (read, code) = AccountRead::from_info(self.told.pre.account(address)?);
+        if read.code_hash == KECCAK_EMPTY {
+            return Ok((read, None));
+        }
+        let code = code.map_or_else(|| self.told.pre.code(read.code_hash), Ok)?;
+        *known = Some(Box::new(Contract { read, code: code.clone(), is_own: false }));
+        Ok((read, Some(code)))
     }
 }
 
-impl View for ToldView<'_, '_> {
+impl View for ToldView<'_> {
     fn account(&self, address: Address) -> Result<Given, StateError> {
         let Some(number) = self.told.list.account(&address) else {
             return Err(self.lacks(address, ListPart::Account));
         };
-        let (read, code) = self.told.account(number, self.index.get())?;
-        let code = match code {
-            Some(code) => Some(code.clone()),
-            None if read.code_hash == KECCAK_EMPTY => None,
-            None => self.code_of(number),
-        };
+        self.touched.accounts[number as usize].set(true);
+        let (mut read, code) = self.first(number, address)?;
+        let code = self.told.update(&mut read, number, self.index.get()).cloned().or(code);
         Ok(Given { read, code, place: AccountId::new(number as usize) })
     }
 
@@ -192,25 +193,21 @@ impl View for ToldView<'_, '_> {
         let number = place.map(|place| place.get() as u32).or_else(|| told.list.account(&address));
         let number = number.ok_or_else(|| self.lacks(address, ListPart::Account))?;
         let at = told.list.slot(number, slot).ok_or_else(|| self.lacks(address, ListPart::Slot(slot)))?;
+        self.touch(at);
         let changes = of(&told.list.values, &told.list.slots[at as usize].values);
         if let Some(value) = before(changes, index) {
             return Ok(*value);
         }
         if (1..=index).contains(&told.list.accounts[number as usize].destroyed) {
-            told.touch(at);
             return Ok(U256::ZERO);
         }
-        let known = &told.slots[at as usize].value;
-        if let Some(value) = known.get() {
-            return Ok(*value);
-        }
-        let value = told.pre.storage(address, slot)?;
-        Ok(*known.get_or_init(|| value))
+        told.pre.storage(address, slot)
     }
 
     fn code(&self, hash: B256) -> Result<Bytecode, StateError> {
-        let listed = self.told.list.codes.iter().find(|(_, (own, _))| *own == hash);
-        listed.map_or_else(|| self.told.pre.code(hash), |(_, (_, code))| Ok(code.clone()))
+        let listed =
+            self.told.list.codes.iter().map(|(_, code)| code.analysed()).find(|(own, _)| *own == hash);
+        listed.map_or_else(|| self.told.pre.code(hash), |(_, code)| Ok(code.clone()))
     }
 
     fn block_hash(&self, number: u64) -> Result<B256, StateError> {
@@ -232,9 +229,9 @@ mod tests {
         let mut account = AccountChanges::new(address);
         account.storage_reads.push(slot);
         let list = BlockAccessList::decode(&alloy_rlp::encode(vec![account])).unwrap();
-        let told = Told::new(&list, &state);
+        let view = ToldView::new(Told { list: &list, pre: &state });
         // The higher transaction happens to be executed first.
-        told.touch(0);
-        assert_eq!(ToldView::new(&told).slot(address, None, slot), Ok(value));
+        view.touch(0);
+        assert_eq!(view.slot(address, None, slot), Ok(value));
     }
 }

@@ -1,10 +1,10 @@
 //! Small programs, each for one trap. Arguments are words of the input; `GG` stands for all the gas there is to
-//! pass on.
+//! pass on, `II` for [`INIT_OF_SUICIDAL`].
 
 use parallel_evm::{Bytes, SpecId};
 
-/// Deploys code that destroys itself in favour of the address it is given.
-pub const INIT_OF_SUICIDAL: &str = "63600035ff6000526004601cf3";
+/// Counts in slot 0, and deploys code that logs so many bytes and destroys itself in favour of the address it is given.
+pub const INIT_OF_SUICIDAL: &str = "600054600101600055696000546000a0600035ff600052600a6016f3";
 
 /// What `GG` is before EIP-150, when asking for more than is left, after the call's own cost, fails: the block's
 /// number. Elsewhere it is GAS.
@@ -37,9 +37,9 @@ pub const PROGRAMS: [&str; 24] = [
     // destroys itself in favour of an address
     "600035 ff",
     // creates (CREATE2, salt given, value passed on) a suicidal contract and stores its address
-    "6c63600035ff6000526004601cf3 600052 600035 600d6013 34 f5 600055 00",
+    "7b II 600052 600035 601c6004 34 f5 600055 00",
     // the same with CREATE: the address depends on the creator's nonce
-    "6c63600035ff6000526004601cf3 600052 600d6013 34 f0 600055 00",
+    "7b II 600052 601c6004 34 f0 600055 00",
     // passes the value on to an address
     "6000600060006000 34 600035 GG f1 600055 00",
     // pays 5 wei of its own to an address, if it has them
@@ -74,10 +74,10 @@ pub const PROGRAMS: [&str; 24] = [
     // borrows the program of an address, with the value paid to itself
     "6000600060006000 34 600035 GG f2 600055 00",
     // creates the suicidal contract (CREATE2) and has it destroy itself in favour of the second word
-    "6c63600035ff6000526004601cf3 600052 600035 600d6013 34 f5 602035600052 60006000602060006000 85 GG f1 \
+    "7b II 600052 600035 601c6004 34 f5 602035600052 60006000602060006000 85 GG f1 \
      600055 00",
     // creates the suicidal contract (CREATE2), then reverts
-    "6c63600035ff6000526004601cf3 600052 600035 600d6013 34 f5 60006000fd",
+    "7b II 600052 600035 601c6004 34 f5 60006000fd",
     // calls an address that may change nothing
     "6000600060006000 600035 GG fa 600055 00",
 ];
@@ -85,7 +85,7 @@ pub const PROGRAMS: [&str; 24] = [
 /// A program's code under a fork.
 pub fn code(text: &str, spec: SpecId) -> Bytes {
     let gas = if spec.is_enabled_in(SpecId::TANGERINE) { "5a" } else { "43" };
-    bytes(&text.replace("GG", gas).replace(' ', ""))
+    bytes(&text.replace("GG", gas).replace("II", INIT_OF_SUICIDAL).replace(' ', ""))
 }
 
 pub fn bytes(text: &str) -> Bytes {
