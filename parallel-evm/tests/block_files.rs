@@ -53,6 +53,17 @@ fn error(name: &str, content: &[u8]) -> BlockFileError {
 }
 
 #[test]
+fn a_block_of_amsterdam_has_a_slot_and_logs_its_transfers() {
+    let text = BLOCK.replace("OSAKA", "Amsterdam").replace(r#""gas_limit": 21000"#, r#""gas_limit": 300000"#);
+    assert!(error("no-slot.json", text.as_bytes()).to_string().contains("slot_number"));
+    let text = text.replace(r#""number": 1,"#, r#""number": 1, "slotNumber": "0x20","#);
+    let loaded = evm_block::read(&Scratch::new("slot.json", text.as_bytes()).0).unwrap();
+    assert_eq!(loaded.block.env.slot_num, 32);
+    let output = parallel_evm::Executor::serial().execute(&loaded.block, &loaded.pre_state).unwrap();
+    assert_eq!(output.receipts[0].logs.len(), 1, "EIP-7708");
+}
+
+#[test]
 fn a_block_is_read_plain_and_gzipped_and_verified() {
     for (name, content) in [("1.json", BLOCK.as_bytes().to_vec()), ("2.json.gz", gzip(BLOCK))] {
         let file = Scratch::new(name, &content);

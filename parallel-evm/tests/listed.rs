@@ -3,10 +3,12 @@
 use alloy_eip7928::{
     AccountChanges, BalanceChange, BlockAccessIndex, NonceChange, SlotChanges, StorageChange,
 };
+use alloy_primitives::hex;
 use alloy_rlp::Decodable;
 use parallel_evm::{
-    Address, Block, BlockAccessList, BlockEnv, ExecuteError, Executor, ListEntry, ListFault, ListPart,
-    ListValues, MemoryState, SpecId, TxEnv, TxKind, U256, access_list, contracts::erc20,
+    Address, B256, Block, BlockAccessList, BlockEnv, BlockOutput, Bytecode, Bytes, ExecuteError, Executor,
+    ListEntry, ListFault, ListPart, ListValues, MemoryState, SpecId, TxEnv, TxKind, U256, access_list,
+    contracts::erc20,
 };
 use std::num::NonZeroUsize;
 
@@ -209,4 +211,80 @@ fn what_no_list_may_hold_is_refused() {
     for broken in [&[][..], &[0x80], &[0xc0, 0], &[0xc1], &[0xff; 9], b"not a list"] {
         assert!(matches!(BlockAccessList::decode(broken), Err(ListFault::Encoding(_))), "{broken:?}");
     }
+}
+
+/// Calls in the life of a contract that a factory can create again: `w` counts in its slot 0, `d` looks there and destroys it,
+/// `D` does so without a look, `c` creates it. `t` touches an empty account instead.
+fn life(steps: &str) -> (Block, MemoryState, Address) {
+    let code = |text: &str| Bytes::from(hex::decode(text.replace(' ', "")).unwrap());
+    let runtime = "36600d57 600054600101600055 5b 36601357 00 5b 36600114601e57 600054 5b 33ff";
+    let init = format!("6021 80 600b 6000 39 6000 f3 {runtime}");
+    let (factory, empty) = (user(0xfa), user(0xee));
+    let contract = factory.create2_from_code(B256::ZERO, code(&init));
+    let (mut block, mut state) = block();
+    state.insert_contract(factory, Bytecode::new_raw(code("366000600037 6000 36 6000 6000 f5")));
+    state.insert_contract(contract, Bytecode::new_raw(code(runtime)));
+    state.insert_storage(contract, U256::ZERO, U256::from(7));
+    state.insert_balance(empty, U256::ZERO);
+    block.spec = SpecId::SHANGHAI;
+    block.transactions.truncate(steps.len());
+    for (tx, step) in block.transactions.iter_mut().zip(steps.chars()) {
+        let (to, data) = match step {
+            'w' => (contract, ""),
+            'D' => (contract, "01"),
+            'd' => (contract, "0101"),
+            'c' => (factory, init.as_str()),
+            _ => (empty, "01"),
+        };
+        (tx.kind, tx.data) = (TxKind::Call(to), code(data));
+    }
+    (block, state, contract)
+}
+
+fn with_changed_list(steps: &str, change: impl Fn(&mut AccountChanges)) -> Result<BlockOutput, ExecuteError> {
+    let (block, state, contract) = life(steps);
+    let mut accounts = Vec::<AccountChanges>::decode(&mut &access_list(&block, &state).unwrap()[..]).unwrap();
+    change(of(&mut accounts, contract));
+    let list = BlockAccessList::decode(&alloy_rlp::encode(&accounts)).unwrap();
+    Executor::serial().execute_listed(&block, &state, &list)
+}
+
+#[test]
+fn every_short_life_of_a_contract_is_executed_as_without_a_list() {
+    for number in 0..4_usize.pow(5) {
+        let steps: String = std::iter::once('w')
+            .chain((0..5).map(|at| ['w', 'd', 'D', 'c'][number >> (2 * at) & 3]))
+            .collect();
+        for steps in [&steps[..], &steps[1..]] {
+            let (block, state, _) = life(steps);
+            let listed = with_changed_list(steps, |_| {}).unwrap_or_else(|error| panic!("{steps}: {error}"));
+            assert!(listed.same_results(&Executor::serial().execute(&block, &state).unwrap()), "{steps}");
+        }
+    }
+    let reborn = with_changed_list("wDcw", |_| {}).unwrap();
+    assert_eq!(reborn.state.accounts[&life("").2].storage[&U256::ZERO], U256::ONE);
+    let goes_on =
+        |account: &mut AccountChanges| account.storage_changes[0].changes[1].new_value = U256::from(9);
+    assert!(with_changed_list("wDcw", goes_on).is_err(), "counting on from the first life");
+}
+
+#[test]
+fn a_destruction_empties_exactly_the_slots_that_it_looked_at() {
+    let slot = |key: u64| entry(life("").2, ListPart::Slot(U256::from(key)));
+    let rejected = |fault: ListFault| ExecuteError::AccessList { index: Some(0), fault: fault.into() };
+    let another = |account: &mut AccountChanges| {
+        account.storage_changes.push(SlotChanges { slot: U256::ONE, ..account.storage_changes[0].clone() });
+    };
+    assert_eq!(with_changed_list("d", another).unwrap_err(), rejected(ListFault::Surplus(slot(1))));
+    let only_read =
+        |account: &mut AccountChanges| account.storage_reads.push(account.storage_changes.remove(0).slot);
+    assert_eq!(with_changed_list("d", only_read).unwrap_err(), rejected(ListFault::Missing(slot(0))));
+}
+
+#[test]
+fn a_wrong_entry_is_told_though_a_later_transaction_does_what_no_list_tells() {
+    // The touch has input, and so is executed first.
+    let error =
+        with_changed_list("wt", |account| account.storage_changes[0].changes[0].new_value = U256::MAX);
+    assert!(matches!(error, Err(ExecuteError::AccessList { index: Some(0), .. })), "{error:?}");
 }

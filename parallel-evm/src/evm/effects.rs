@@ -17,6 +17,8 @@ pub(crate) struct Effects {
     pub(crate) fee: Option<U256>,
     /// Slots that new contracts looked at, for which no state was asked.
     pub(crate) newborn: Vec<(Address, U256)>,
+    /// Slots of destroyed accounts that it looked at and that were not zero.
+    pub(crate) wiped: Vec<(Address, U256)>,
 }
 
 /// What a transaction does to one account.
@@ -40,6 +42,7 @@ impl Effects {
         self.accounts.clear();
         self.slots.clear();
         self.newborn.clear();
+        self.wiped.clear();
         self.fee = fee;
         for (address, account) in journal.iter_mut() {
             // A creation that was reverted leaves an account without code, and the slots that it looked at.
@@ -95,6 +98,9 @@ impl Effects {
         if reset != Some(Reset::Destroyed) {
             self.slots
                 .extend(account.changed_storage_slots().map(|(slot, value)| (*slot, value.present_value)));
+        } else {
+            let held = account.storage.iter().filter(|(_, value)| !value.original_value.is_zero());
+            self.wiped.extend(held.map(|(slot, _)| (address, *slot)));
         }
         let slots = self.slots.len() - before;
         // Even if it has a nonce here: unless that mattered, it may turn out to have none.

@@ -129,8 +129,7 @@ impl<'v> Runner<'v> {
                 Ok(Some(receipt)) => {
                     executed.receipt = receipt;
                     if speculative {
-                        // Since EIP-161, as where transfers are executed here.
-                        conclude(&mut db.log, tx, true);
+                        conclude(&mut db.log, tx, self.block.spec);
                         std::mem::swap(&mut executed.accounts, &mut db.log.accounts);
                     }
                     return Outcome::Executed(executed);
@@ -165,7 +164,7 @@ impl<'v> Runner<'v> {
         let db = &mut self.evm.ctx.journaled_state.database;
         executed.receipt = receipt(tx, result);
         if noting.observations {
-            conclude(&mut db.log, tx, clearing);
+            conclude(&mut db.log, tx, self.block.spec);
         }
         if self.options.reports {
             let log = std::mem::take(&mut db.log);
@@ -205,7 +204,8 @@ fn check_form(tx: &TxEnv) -> Result<(), InvalidReason> {
 }
 
 /// Adds what a valid transaction's outcome depends on besides what its programs looked at.
-fn conclude(log: &mut AccessLog, tx: &TxEnv, clearing: bool) {
+fn conclude(log: &mut AccessLog, tx: &TxEnv, spec: SpecId) {
+    let clearing = spec.is_enabled_in(SpecId::SPURIOUS_DRAGON);
     // More than any balance: then the transaction would have been invalid.
     let needed = tx.max_balance_spending().unwrap_or_default();
     let authorises = !tx.authorization_list.is_empty();
@@ -223,6 +223,15 @@ fn conclude(log: &mut AccessLog, tx: &TxEnv, clearing: bool) {
                 let (read, has_code) = (loaded.read, loaded.has_code());
                 loaded.emptiness_seen(read.balance, read.nonce, has_code, clearing);
             }
+        }
+        // Gas depends on whether the payee is empty (EIP-2780), and the place of a new contract (EIP-8037).
+        let is_payee = !tx.value.is_zero() && tx.kind == TxKind::Call(loaded.address);
+        if spec.is_enabled_in(SpecId::AMSTERDAM)
+            && loaded.address != tx.caller
+            && (is_payee || log.nonces_matter)
+        {
+            let (read, has_code) = (loaded.read, loaded.has_code());
+            loaded.emptiness_seen(read.balance, read.nonce, has_code, clearing);
         }
         if log.huge {
             loaded.balance_seen();

@@ -91,6 +91,9 @@ struct Env {
     prev_randao: Option<B256>,
     #[serde(alias = "excessBlobGas")]
     excess_blob_gas: Option<Number<u64>>,
+    /// Since Amsterdam (EIP-7843).
+    #[serde(alias = "slotNumber")]
+    slot_number: Option<Number<u64>>,
     /// The update fraction of the blob base fee, where it is not the fork's own (EIP-7892).
     #[serde(alias = "blobFeeFraction")]
     blob_fee_fraction: Option<Number<u64>>,
@@ -208,8 +211,9 @@ pub(super) fn parse(path: &Path, content: &[u8]) -> Result<LoadedBlock, BlockFil
 }
 
 fn convert(name: String, file: File) -> Result<LoadedBlock, String> {
-    let spec =
-        spec(&file.spec).ok_or_else(|| format!("spec is {:?}; known are {}", file.spec, FORKS.join(", ")))?;
+    let spec = spec(&file.spec).ok_or_else(|| {
+        format!("spec is {:?}; known are {}, and AMSTERDAM (not final)", file.spec, FORKS.join(", "))
+    })?;
     let tx_count = given(file.expected.tx_count).unwrap_or(file.transactions.len());
     if tx_count != file.transactions.len() {
         return Err(format!("expects {tx_count} transactions but holds {}", file.transactions.len()));
@@ -321,13 +325,16 @@ pub(super) const FORKS: [&str; SPECS.len()] = {
     names
 };
 
+/// Rules that are not final.
+const DRAFTS: [(&str, SpecId); 1] = [("AMSTERDAM", SpecId::AMSTERDAM)];
+
 /// `SPURIOUS_DRAGON`, `SpuriousDragon` and `spurious dragon` are the same.
 fn spec(name: &str) -> Option<SpecId> {
     let letters = |name: &str| -> String {
         name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_uppercase).collect()
     };
     let wanted = letters(name);
-    SPECS.iter().find(|(known, _)| letters(known) == wanted).map(|(_, spec)| *spec)
+    SPECS.iter().chain(&DRAFTS).find(|(known, _)| letters(known) == wanted).map(|(_, spec)| *spec)
 }
 
 /// The most excess blob gas a file may state, in update fractions. The price per blob gas grows e-fold with each: here
@@ -335,6 +342,9 @@ fn spec(name: &str) -> Option<SpecId> {
 const EXCESS_BLOB_GAS_MAX_FRACTIONS: u64 = 45;
 
 fn env(env: &Env, spec: SpecId) -> Result<BlockEnv, String> {
+    if spec.is_enabled_in(SpecId::AMSTERDAM) && given(env.slot_number).is_none() {
+        return Err("env.slot_number is missing; contracts can ask for it since AMSTERDAM".to_owned());
+    }
     let update_fraction = match given(env.blob_fee_fraction) {
         Some(fraction) => fraction,
         None if spec.is_enabled_in(SpecId::PRAGUE) => BLOB_BASE_FEE_UPDATE_FRACTION_PRAGUE,
@@ -357,7 +367,7 @@ fn env(env: &Env, spec: SpecId) -> Result<BlockEnv, String> {
         prevrandao: env.prev_randao.filter(|_| spec.is_enabled_in(SpecId::MERGE)),
         blob_excess_gas_and_price: given(env.excess_blob_gas)
             .map(|excess| BlobExcessGasAndPrice::new(excess, update_fraction)),
-        slot_num: 0,
+        slot_num: given(env.slot_number).unwrap_or(0),
     })
 }
 

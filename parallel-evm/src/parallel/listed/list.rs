@@ -30,6 +30,8 @@ pub struct BlockAccessList {
     pub(super) values: Vec<After<U256>>,
     /// How many changes each transaction makes, counted from one.
     made: Vec<u32>,
+    /// A contract is destroyed and created again. The list runs the storage of its two lives together.
+    pub(super) has_rebirth: bool,
 }
 
 /// An account, and where its changes are.
@@ -40,7 +42,7 @@ pub(super) struct Listed {
     pub(super) balances: Range<u32>,
     pub(super) nonces: Range<u32>,
     pub(super) codes: Range<u32>,
-    /// The last transaction that destroyed it, counted from one: then its storage vanished, which is not listed. None since
+    /// The first transaction that destroyed it, counted from one: then its storage vanished, which is not listed. None since
     /// Cancun.
     pub(super) destroyed: u32,
 }
@@ -111,6 +113,7 @@ impl BlockAccessList {
             codes: Vec::new(),
             values: Vec::with_capacity(encoded.len() / 96),
             made: Vec::new(),
+            has_rebirth: false,
         };
         while !accounts.is_empty() {
             let account = items(&mut accounts)?;
@@ -127,7 +130,7 @@ impl BlockAccessList {
         if self.accounts.last().is_some_and(|last| last.address >= address) {
             return Err(ListFault::Order(entry(ListPart::Account)));
         }
-        let first = self.slots.len();
+        let (first, first_value) = (self.slots.len(), self.values.len());
         let mut written = items(&mut account)?;
         while !written.is_empty() {
             let mut slot = items(&mut written)?;
@@ -171,7 +174,13 @@ impl BlockAccessList {
             let nonce = own.iter().find(|(by, _)| by == at);
             code.bytes.is_empty() && nonce.is_none_or(|(_, nonce)| *nonce == 0)
         };
-        let destroyed = of(&self.codes, &codes).iter().filter(is_end).map(|(by, _)| *by).max().unwrap_or(0);
+        let destroyed = of(&self.codes, &codes).iter().filter(is_end).map(|(by, _)| *by).next().unwrap_or(0);
+        if destroyed > 0 {
+            let nonces = own.iter().map(|(by, _)| by);
+            let codes = of(&self.codes, &codes).iter().map(|(by, _)| by);
+            let values = self.values[first_value..].iter().map(|(by, _)| by);
+            self.has_rebirth |= nonces.chain(codes).chain(values).any(|by| *by > destroyed);
+        }
         let slots = first as u32..self.slots.len() as u32;
         self.accounts.push(Listed { address, slots, balances, nonces, codes, destroyed });
         Ok(())

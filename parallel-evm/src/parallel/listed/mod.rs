@@ -4,8 +4,8 @@
 //! That the list is right follows by induction: each transaction, on what those before it are said to leave, must leave
 //! exactly what it is said to, and nothing may be listed that nobody touched.
 //!
-//! Before EIP-161 a touch could make an account exist, which no list tells. A block in which that happens is executed without its list, which is
-//! then made anew and compared.
+//! Old rules allow what no list tells: an empty account that comes or goes by a touch, a contract that is destroyed and created
+//! again. A block in which that happens is executed without its list, which is then made anew and compared.
 
 mod fault;
 mod list;
@@ -32,7 +32,7 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::{
         Mutex, OnceLock, PoisonError,
-        atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst},
+        atomic::{AtomicUsize, Ordering::SeqCst},
     },
     time::Instant,
 };
@@ -51,6 +51,9 @@ pub(crate) fn execute(
     if let Some(entry) = list.outside(count as u32) {
         return Some(Err(ExecuteError::AccessList { index: None, fault: ListFault::Outside(entry).into() }));
     }
+    if list.has_rebirth {
+        return None;
+    }
     let helpers = super::rouse(block, threads);
     let run = Run {
         block,
@@ -61,7 +64,7 @@ pub(crate) fn execute(
         clearing: block.spec.is_enabled_in(SpecId::SPURIOUS_DRAGON),
         next: Line(AtomicUsize::new(0)),
         stop_at: AtomicUsize::new(usize::MAX),
-        is_untold: AtomicBool::new(false),
+        untold_at: AtomicUsize::new(usize::MAX),
         failure: Mutex::new(None),
         done: Mutex::new(Vec::new()),
         delta: Mutex::new(None),
@@ -70,7 +73,8 @@ pub(crate) fn execute(
     let ready = Instant::now();
     let crashed = POOL.run(helpers, &|| run.work());
     let done = Instant::now();
-    if run.is_untold.load(SeqCst) {
+    // What comes first in the block decides, not what a thread met first.
+    if run.untold_at.load(SeqCst) < lock(&run.failure).as_ref().map_or(usize::MAX, |(index, _)| *index) {
         return None;
     }
     Some(run.finish(crashed).map(|mut output| {
@@ -99,8 +103,8 @@ struct Run<'b> {
     next: Line<AtomicUsize>,
     /// Transactions from here on need not be executed: a lower one failed.
     stop_at: AtomicUsize,
-    /// Something happened that no list can tell.
-    is_untold: AtomicBool,
+    /// The lowest transaction that did what no list can tell.
+    untold_at: AtomicUsize,
     /// Of the lowest index so far.
     failure: Mutex<Option<(usize, ExecuteError)>>,
     /// By thread.
@@ -149,7 +153,10 @@ impl Run<'_> {
             };
             match self.confirm(&view, index as u32, &executed, &mut cleared) {
                 Ok(true) => {}
-                Ok(false) => self.is_untold.store(true, SeqCst),
+                Ok(false) => {
+                    self.untold_at.fetch_min(index, SeqCst);
+                    self.stop_at.fetch_min(index, SeqCst);
+                }
                 Err(error) => self.fail(index, error),
             }
             let report = executed.report.take().map(|report| Box::new(report.0));
@@ -164,7 +171,7 @@ impl Run<'_> {
     /// The next transactions that nobody has. The first to come puts them in order, while the second makes the block's changes:
     /// these follow from the list alone, and at the end everybody would wait for them.
     fn claim(&self) -> Option<&[u32]> {
-        while !self.is_untold.load(SeqCst) {
+        loop {
             let order = || self.order.get_or_init(|| Order::new(self.block, self.threads));
             match self.next.0.fetch_add(1, SeqCst) {
                 0 => _ = order(),
@@ -172,7 +179,6 @@ impl Run<'_> {
                 task => return order().batch(task - 2),
             }
         }
-        None
     }
 
     /// A failure here ranks behind those of all transactions: they ask for the same accounts, and tell who needed them.
@@ -225,14 +231,11 @@ impl Run<'_> {
                 return Ok(false);
             }
             confirmed += self.fields(index, number, &effect.given, &after).map_err(wrong)?;
-            if is_destroyed && effect.expected.existed {
-                confirmed += self.emptied(index, number).map_err(wrong)?;
+            for (_, key) in executed.effects.wiped.iter().filter(|(of, _)| *of == address) {
+                confirmed += self.slot(index, number, *key, U256::ZERO).map_err(wrong)?;
             }
             for (key, value) in slots {
-                let part = ListPart::Slot(*key);
-                let at = list.slot(number, *key).ok_or_else(|| missing(part))?;
-                let listed = by(of(&list.values, &list.slots[at as usize].values), index).copied();
-                confirmed += same(ListEntry { address, part }, listed, *value).map_err(wrong)?;
+                confirmed += self.slot(index, number, *key, *value).map_err(wrong)?;
             }
         }
         for (address, key) in &executed.effects.newborn {
@@ -262,17 +265,12 @@ impl Run<'_> {
         Err(wrong(ListFault::Surplus(surplus)))
     }
 
-    /// How many slots a transaction empties by destroying their account: those that it had looked at are listed.
-    fn emptied(&self, index: u32, number: u32) -> Result<u32, ListFault> {
-        let (list, account) = (self.told.list, &self.told.list.accounts[number as usize]);
-        let mut emptied = 0;
-        for slot in &list.slots[account.slots.start as usize..account.slots.end as usize] {
-            if let Some(listed) = by(of(&list.values, &slot.values), index).copied() {
-                let entry = ListEntry { address: account.address, part: ListPart::Slot(slot.key) };
-                emptied += same(entry, Some(listed), U256::ZERO)?;
-            }
-        }
-        Ok(emptied)
+    /// One change of a slot, if it is the listed one.
+    fn slot(&self, index: u32, number: u32, key: U256, value: U256) -> Result<u32, ListFault> {
+        let list = self.told.list;
+        let entry = ListEntry { address: list.accounts[number as usize].address, part: ListPart::Slot(key) };
+        let at = list.slot(number, key).ok_or(ListFault::Missing(entry))?;
+        same(entry, by(of(&list.values, &list.slots[at as usize].values), index).copied(), value)
     }
 
     /// How many of an account's own fields a transaction changes, each to what the list says.
@@ -315,7 +313,10 @@ impl Run<'_> {
                     ListPart::Balance => after.balance != effect.given.balance,
                     ListPart::Nonce => after.nonce != effect.given.nonce,
                     ListPart::Code => after.code_hash != effect.given.code_hash,
-                    ListPart::Slot(key) => slots.iter().any(|(slot, _)| *slot == key),
+                    ListPart::Slot(key) => {
+                        slots.iter().any(|(slot, _)| *slot == key)
+                            || executed.effects.wiped.contains(&(entry.address, key))
+                    }
                 }
         };
         is_fee || executed.effects.iter().any(done)
@@ -327,7 +328,7 @@ impl Run<'_> {
         }
         let count = self.block.transactions.len();
         let mut failure = inner(self.failure);
-        if crashed && failure.is_none() {
+        if crashed {
             return Err(ExecuteError::WorkerPanicked { index: 0 });
         }
         let (mut done, touched): (Vec<_>, Vec<_>) = inner(self.done).into_iter().unzip();

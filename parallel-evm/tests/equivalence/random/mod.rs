@@ -20,8 +20,8 @@ use revm::context_interface::block::BlobExcessGasAndPrice;
 
 pub const CHAIN_ID: u64 = 1337;
 
-/// Every fork revm knows up to Osaka.
-pub const SPECS: [SpecId; 14] = [
+/// Every fork revm knows.
+pub const SPECS: [SpecId; 15] = [
     SpecId::FRONTIER,
     SpecId::HOMESTEAD,
     SpecId::TANGERINE,
@@ -36,6 +36,7 @@ pub const SPECS: [SpecId; 14] = [
     SpecId::CANCUN,
     SpecId::PRAGUE,
     SpecId::OSAKA,
+    SpecId::AMSTERDAM,
 ];
 
 /// What a transaction is meant to do; what came of it, its receipt and report tell.

@@ -14,6 +14,8 @@ pub fn spoil(random: &mut RandomBlock, draws: &mut Draws) -> usize {
     let block_gas_limit = random.block.env.gas_limit;
     let way = draws.below(WAYS);
     let spoils = match way {
+        // Amsterdam asks less of a transaction, and allows more init code.
+        5 | 13 if spec.is_enabled_in(SpecId::AMSTERDAM) => false,
         6 => basefee > 0,
         7..=11 => spec.is_enabled_in(SpecId::PRAGUE),
         13 => spec.is_enabled_in(SpecId::SHANGHAI),
