@@ -8,8 +8,10 @@ pub mod wasm;
 use parallel_evm::{Block, BlockOutput, ExecuteError, Executor, MemoryState, Precompile, WorkClass};
 use std::time::{Duration, Instant};
 
-/// Executions of each block; the fastest counts: what else the machine does only adds to it.
-const REPETITIONS: usize = 9;
+/// Executions of a block in a row; the fastest of all counts: what else the machine does only adds to it.
+const REPETITIONS: usize = 2;
+/// Passes over all blocks on threads: a shared machine can be slow for seconds.
+const PASSES: usize = 20;
 /// Rounds over all that prices are fitted to.
 const ROUNDS: usize = 27;
 

@@ -1,6 +1,7 @@
 //! What several threads cost each other, and what it costs to schedule transactions on them.
 
-use super::{REPETITIONS, timed};
+use super::{PASSES, REPETITIONS, timed};
+use crate::failure::Failure;
 use parallel_evm::evm_block::LoadedBlock;
 use parallel_evm::{BlockAccessList, ExecuteError, Executor, is_small};
 use sim_core::execution::params::Algorithm;
@@ -9,7 +10,7 @@ use sim_core::execution::trace::BlockTrace;
 use sim_core::execution::virtual_cores::{Costs, replay};
 use std::num::NonZeroUsize;
 use std::sync::Barrier;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// What a block took, the fastest of several executions each, ps.
 pub struct Took {
@@ -22,7 +23,7 @@ pub struct Took {
 }
 
 /// Measures a block on one thread and on several, in turn.
-pub fn took(loaded: &LoadedBlock, threads: NonZeroUsize) -> Result<Took, ExecuteError> {
+fn took(loaded: &LoadedBlock, threads: NonZeroUsize) -> Result<Took, ExecuteError> {
     let (block, state) = (&loaded.block, &loaded.pre_state);
     let serial = Executor::serial().with_reports(false);
     let parallel = Executor::parallel(threads).with_reports(false);
@@ -41,9 +42,11 @@ pub fn took(loaded: &LoadedBlock, threads: NonZeroUsize) -> Result<Took, Execute
 }
 
 /// The same for many blocks, in several passes: a machine may be slow for longer than all executions of one block take.
-pub fn all_took(blocks: &[&LoadedBlock], threads: NonZeroUsize) -> Result<Vec<Took>, ExecuteError> {
-    const PASSES: usize = 3;
-    let pass = || blocks.iter().map(|loaded| took(loaded, threads)).collect::<Result<Vec<_>, _>>();
+pub fn all_took(blocks: &[&LoadedBlock], threads: NonZeroUsize) -> Result<Vec<Took>, Failure> {
+    let one = |loaded: &LoadedBlock| {
+        took(loaded, threads).map_err(|error| Failure::Failed(format!("{}: {error}", loaded.name)))
+    };
+    let pass = || blocks.iter().map(|loaded| one(loaded)).collect::<Result<Vec<_>, _>>();
     let mut least = pass()?;
     for _ in 1..PASSES {
         for (least, again) in least.iter_mut().zip(pass()?) {
@@ -63,29 +66,28 @@ pub fn predicted_ps(trace: &BlockTrace, algorithm: Algorithm, cores: u32, rates:
 /// Speed of each of several threads that execute the same blocks at once, by that of one thread alone.
 pub fn efficiency(blocks: &[&LoadedBlock], threads: usize) -> f64 {
     let serial = Executor::serial().with_reports(false);
-    let all_once = || {
-        for loaded in blocks {
-            let _ = std::hint::black_box(serial.execute(&loaded.block, &loaded.pre_state));
+    let at_once = |loaded: &LoadedBlock, threads: usize| {
+        let ready = Barrier::new(threads);
+        std::thread::scope(|scope| {
+            let run = || {
+                ready.wait();
+                timed(|| serial.execute(&loaded.block, &loaded.pre_state)).ok()
+            };
+            let running: Vec<_> = (0..threads).map(|_| scope.spawn(run)).collect();
+            let took = running.into_iter().filter_map(|thread| thread.join().ok()?);
+            took.map(|took| took.as_secs_f64()).sum::<f64>() / threads as f64
+        })
+    };
+    let mut least = vec![(f64::INFINITY, f64::INFINITY); blocks.len()];
+    for _ in 0..PASSES {
+        for (loaded, (alone, together)) in blocks.iter().zip(&mut least) {
+            *alone = alone.min(at_once(loaded, 1));
+            *together = together.min(at_once(loaded, threads));
         }
-    };
-    let at_once = |threads: usize| {
-        let rounds = (0..5).map(|_| {
-            let ready = Barrier::new(threads);
-            std::thread::scope(|scope| {
-                let run = || {
-                    ready.wait();
-                    let started = Instant::now();
-                    all_once();
-                    started.elapsed()
-                };
-                let running: Vec<_> = (0..threads).map(|_| scope.spawn(run)).collect();
-                let took = running.into_iter().filter_map(|thread| thread.join().ok());
-                took.map(|took| took.as_secs_f64()).sum::<f64>() / threads as f64
-            })
-        });
-        rounds.fold(f64::INFINITY, f64::min)
-    };
-    (at_once(1) / at_once(threads).max(1e-9)).clamp(0.01, 1.0)
+    }
+    let mut speeds: Vec<f64> = least.iter().map(|(alone, together)| alone / together.max(1e-9)).collect();
+    speeds.sort_by(f64::total_cmp);
+    speeds.get(speeds.len() / 2).map_or(1.0, |median| median.clamp(0.01, 1.0))
 }
 
 /// The costs of scheduling, a number of times what they are.

@@ -20,6 +20,8 @@ use std::path::PathBuf;
 const TELLING_PS: f64 = 5e8;
 /// So much longer than the fastest execution takes the median one on a busy machine.
 const BUSY: f64 = 1.1;
+/// Speed of each of two threads below which they do not have a core each.
+const CROWDED: f64 = 0.75;
 /// Blocks that threads execute at once.
 const AT_ONCE: usize = 8;
 /// Blocks that run in parallel from which on they tell what scheduling costs.
@@ -108,6 +110,7 @@ pub fn calibrate(task: &CalibrateTask, out: &mut dyn Write) -> Result<(), Failur
             "warning: the machine is busy: the same work usually takes {more:.0} % longer than at best"
         );
         writeln!(terminal::stderr(), "{warning}")?;
+        made.source = format!("{}; {warning}", made.source);
     }
     let text = profile::write(&made);
     profile::parse(&text)
@@ -234,6 +237,12 @@ fn of_threads(
         let step = (found - last) / (next - known) as f64;
         efficiency.extend((1..=next - known).map(|n| (last + step * n as f64).round().max(1.0) as u64));
         writeln!(out, "{next} threads at once: each at {:.0} % of the speed of one alone", found / 1e4)?;
+        if next == 2 && found < CROWDED * 1e6 {
+            writeln!(
+                terminal::stderr(),
+                "warning: two threads hold each other up: the machine is busy, or they share a core"
+            )?;
+        }
     }
     // Beyond what was measured it falls as it does in the base.
     let (measured, last) = (efficiency.len(), efficiency[efficiency.len() - 1]);
@@ -249,7 +258,7 @@ fn of_threads(
     }
     let measured = recorded.iter().zip(blocks).filter(|(_, block)| block.time_ps >= TELLING_PS);
     let (traces, loaded): (Vec<_>, Vec<_>) = measured.map(|(one, _)| (&one.trace, &one.loaded)).unzip();
-    let took = threads::all_took(&loaded, most).map_err(|error| Failure::Failed(error.to_string()))?;
+    let took = threads::all_took(&loaded, most)?;
     let measured: Vec<(&BlockTrace, Took)> = traces.into_iter().zip(took).collect();
     let rates = Rates::new(made).map_err(|error| Failure::Failed(error.to_string()))?;
     // Predicted over measured, both as shares of the serial time: an error in the prices is none of the scheduling.

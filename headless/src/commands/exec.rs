@@ -77,9 +77,7 @@ pub fn exec(task: &ExecTask, out: &mut dyn Write) -> Result<(), Failure> {
             Ok(loaded) => {
                 let row = block(&loaded, threads, out)?;
                 if let Some(virtual_cores) = virtual_cores.as_mut().filter(|_| row.end != End::Failed) {
-                    virtual_cores
-                        .add(&loaded)
-                        .map_err(|error| Failure::Failed(format!("{}: {error}", loaded.name)))?;
+                    virtual_cores.add(loaded)?;
                 }
                 rows.push(row);
             }

@@ -1,6 +1,6 @@
 //! `exec --virtual-cores`: what the simulator's virtual cores make of the blocks, beside measured times.
 
-use crate::calibrate::threads::{predicted_ps, took};
+use crate::calibrate::threads::{Took, all_took, predicted_ps};
 use crate::failure::Failure;
 use crate::new_file;
 use crate::prices::{errors_in_words, profile};
@@ -20,6 +20,8 @@ use std::path::Path;
 
 /// Blocks that take less are no measure of errors, ps.
 const TELLING_PS: f64 = 5e8;
+/// Blocks that are kept in memory to be measured in turn.
+const TOGETHER: usize = 128;
 const ALGORITHMS: [(Algorithm, &str); 2] =
     [(Algorithm::BlockStm, "Block-STM"), (Algorithm::AccessList, "access list")];
 
@@ -27,8 +29,12 @@ const ALGORITHMS: [(Algorithm, &str); 2] =
 pub struct VirtualCores<'t> {
     task: &'t VirtualCoresTask,
     name: String,
+    /// Where its prices come from, those taken from a base too.
+    source: String,
     rates: Rates,
     threads: NonZeroUsize,
+    /// Not measured yet.
+    waiting: Vec<LoadedBlock>,
     rows: Vec<Row>,
 }
 
@@ -52,19 +58,37 @@ impl<'t> VirtualCores<'t> {
         let rates = Rates::new(&profile).map_err(|error| Failure::BadInput(error.to_string()))?;
         // As scenarios have it.
         let rates = rates.with_cached(&profile, CACHED_PPM);
-        Ok(Self { task, name: profile.name, rates, threads, rows: Vec::new() })
+        Ok(Self {
+            task,
+            name: profile.name,
+            source: profile.source,
+            rates,
+            threads,
+            waiting: Vec::new(),
+            rows: Vec::new(),
+        })
     }
 
     /// Takes a block that can be executed.
-    pub fn add(&mut self, loaded: &LoadedBlock) -> Result<(), ExecuteError> {
-        let (block, state) = (&loaded.block, &loaded.pre_state);
-        if block.transactions.is_empty() {
-            return Ok(());
+    pub fn add(&mut self, loaded: LoadedBlock) -> Result<(), Failure> {
+        if !loaded.block.transactions.is_empty() {
+            self.waiting.push(loaded);
         }
+        if self.waiting.len() < TOGETHER { Ok(()) } else { self.measure() }
+    }
+
+    fn measure(&mut self) -> Result<(), Failure> {
+        let failed = |error: ExecuteError| Failure::Failed(error.to_string());
+        let blocks = std::mem::take(&mut self.waiting);
+        let took = all_took(&blocks.iter().collect::<Vec<_>>(), self.threads)?;
+        blocks.iter().zip(&took).try_for_each(|(loaded, took)| self.add_rows(loaded, took)).map_err(failed)
+    }
+
+    fn add_rows(&mut self, loaded: &LoadedBlock, measured: &Took) -> Result<(), ExecuteError> {
+        let (block, state) = (&loaded.block, &loaded.pre_state);
         let reported = Executor::serial().execute(block, state)?;
         let senders: Vec<_> = block.transactions.iter().map(|tx| tx.caller).collect();
         let trace = BlockTrace::new(&reported.transactions, &senders, 0);
-        let measured = took(loaded, self.threads)?;
         let serial_ps = predicted_ps(&trace, Algorithm::Serial, 1, &self.rates);
         for (at, (algorithm, _)) in ALGORITHMS.into_iter().enumerate() {
             let time = |cores: u32| predicted_ps(&trace, algorithm, cores, &self.rates);
@@ -83,12 +107,14 @@ impl<'t> VirtualCores<'t> {
     }
 
     /// Writes the table and the plot.
-    pub fn finish(self, out: &mut dyn Write) -> Result<(), Failure> {
+    pub fn finish(mut self, out: &mut dyn Write) -> Result<(), Failure> {
+        self.measure()?;
         if self.rows.is_empty() {
             return Ok(());
         }
         let threads = self.threads;
         writeln!(out, "\non virtual cores, transactions alone, ms, by the prices of {}", self.name)?;
+        writeln!(out, "source: {}", self.source)?;
         write!(out, "{:<26} {:<12} {:>9}", "block", "", "serial")?;
         for cores in &self.task.cores {
             let mark = if self.is_extrapolated(*cores) { "*" } else { "" };
@@ -146,6 +172,9 @@ impl<'t> VirtualCores<'t> {
                 ratios.len(),
                 errors_in_words(&ratios)
             )?;
+            let own = telling().filter(|row| row.algorithm == at);
+            let times: Vec<f64> = own.filter_map(|row| row.over_measured.1).collect();
+            writeln!(out, "  and their time: {}", errors_in_words(&times))?;
         }
         self.task.plot.as_deref().map_or(Ok(()), |path| self.plot(path, out))
     }
