@@ -3,11 +3,12 @@
 mod common;
 
 use common::plan;
+use sim_core::chain::fee_market::{Eip1559, FeeMarketPlan, KeyedBy, cap::AccountCap};
 use sim_core::kernel::time::SimTime;
 use sim_core::scenario::plan::*;
-use sim_core::simulation::Resources;
 use sim_core::simulation::experiment::{Monitor, run_paired};
 use sim_core::simulation::lockstep::Lockstep;
+use sim_core::simulation::{Resources, Simulation};
 use std::num::NonZeroUsize;
 
 /// A base and arms that share its contents, one with an outage, and one that does not.
@@ -90,4 +91,34 @@ fn equal_runs_do_not_part() {
     let end = together.end();
     assert_eq!(together.parting(1, end, |_| true).unwrap(), None);
     assert_eq!(together.divergence(1), None);
+}
+
+#[test]
+fn a_run_that_takes_transactions_from_an_earlier_one_is_the_run_it_would_be_alone() {
+    let mut base = plan(40);
+    let WorkloadPlan::Users(users) = &mut base.chains[0].workload else { panic!("a plan with users") };
+    // Bodies are shared by the two thousand.
+    (users.rate_milli_tps, users.compute_iterations) = (600_000, 5);
+    let run = |plan: &Plan, resources: &Resources| {
+        let mut simulation = Simulation::with_resources(plan.clone(), resources).unwrap();
+        simulation.run_until(simulation.end(), u64::MAX).unwrap();
+        let record = simulation.finish();
+        (record.digest, record.transactions)
+    };
+    let shared = Resources::default();
+    assert!(run(&base, &shared).1.len() > 3 * 2_048);
+    let with =
+        |change| Plan { interventions: vec![Intervention { at_ns: 5_100_000_000, change }], ..base.clone() };
+    let mut declaring = base.clone();
+    let cap = AccountCap { keyed_by: KeyedBy::AccessList, cap_ppm: 500_000, base: Eip1559::MAINNET };
+    declaring.chains[0].fee_market = FeeMarketPlan::Cap(cap);
+    for (name, later) in [
+        ("the same", base.clone()),
+        ("more load", with(Change::Load { factor_ppm: 1_500_000 })),
+        ("an outage", with(Change::Kill { of: Scope::Region(0) })),
+        ("wallets that declare", declaring),
+        ("another seed", Plan { seed: base.seed + 1, ..base.clone() }),
+    ] {
+        assert!(run(&later, &shared) == run(&later, &Resources::default()), "{name}");
+    }
 }

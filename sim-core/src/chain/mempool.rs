@@ -38,8 +38,10 @@ impl TxIx {
 /// all but the newest few thousand.
 #[derive(Clone, Debug, Default)]
 pub struct TransactionLog {
+    /// Goes on beyond `len` while the log follows another.
     full: Vec<Arc<Vec<Transaction>>>,
     newest: Vec<Transaction>,
+    len: usize,
 }
 
 /// Transactions in a piece that clones share.
@@ -51,9 +53,32 @@ impl TransactionLog {
         Self::default()
     }
 
+    /// An empty log that is expected to get the transactions of another, and shares their bodies as long as it does.
+    pub(crate) fn following(other: &Self) -> Self {
+        Self { full: other.full.clone(), ..Self::default() }
+    }
+
+    /// Whether all its transactions are those of the log that it follows, and more are expected.
+    pub(crate) fn is_following(&self) -> bool {
+        self.len < self.full.len() * PIECE
+    }
+
+    /// Appends the transaction that is expected next, if there is one and it `is_right`.
+    pub(crate) fn follow(&mut self, is_right: impl FnOnce(&Transaction) -> bool) -> Option<TxIx> {
+        let ix = TxIx(self.len as u32);
+        let follows = self.is_following() && is_right(self.get(ix));
+        self.len += usize::from(follows);
+        follows.then_some(ix)
+    }
+
     /// Appends a transaction.
     pub fn push(&mut self, transaction: Transaction) -> TxIx {
         let ix = TxIx(u32::try_from(self.len()).expect("fewer than 2^32 transactions"));
+        if self.is_following() {
+            self.newest = self.full[self.len / PIECE][..self.len % PIECE].to_vec();
+            self.full.truncate(self.len / PIECE);
+        }
+        self.len += 1;
         self.newest.push(transaction);
         if self.newest.len() == PIECE {
             self.full.push(Arc::new(std::mem::take(&mut self.newest)));
@@ -69,7 +94,7 @@ impl TransactionLog {
 
     /// Number of transactions.
     pub fn len(&self) -> usize {
-        self.full.len() * PIECE + self.newest.len()
+        self.len
     }
 
     /// Whether there is none.
@@ -80,7 +105,7 @@ impl TransactionLog {
     /// All transactions with their handles, in order.
     pub fn iter(&self) -> impl Iterator<Item = (TxIx, &Transaction)> {
         let all = self.full.iter().flat_map(|piece| piece.iter()).chain(&self.newest);
-        all.enumerate().map(|(i, transaction)| (TxIx(i as u32), transaction))
+        all.take(self.len).enumerate().map(|(i, transaction)| (TxIx(i as u32), transaction))
     }
 }
 
@@ -120,6 +145,11 @@ pub struct Pending {
 }
 
 impl Pending {
+    /// What it leaves the proposer at a base fee, wei per gas; `None` if it cannot pay that.
+    pub(crate) fn tip(&self, base_fee: u64) -> Option<u64> {
+        effective_tip(self.max_fee, self.max_priority_fee, base_fee)
+    }
+
     fn fee_key(&self, sender: u32) -> FeeKey {
         (self.max_fee, Reverse(self.nonce), Reverse(self.id), sender)
     }
@@ -128,12 +158,45 @@ impl Pending {
 /// Least max fee first; then the latest nonce, then the latest identity.
 type FeeKey = (u64, Reverse<u64>, Reverse<TxId>, u32);
 
+/// Pending transactions in the order of eviction. Most pools never fill, so until one does they are only counted.
+#[derive(Clone, Debug, Default)]
+struct ByFee {
+    len: usize,
+    ordered: Option<BTreeSet<FeeKey>>,
+}
+
+impl ByFee {
+    fn len(&self) -> usize {
+        self.len
+    }
+
+    fn insert(&mut self, key: FeeKey) {
+        self.len += 1;
+        if let Some(ordered) = &mut self.ordered {
+            ordered.insert(key);
+        }
+    }
+
+    fn remove(&mut self, key: &FeeKey) {
+        self.len -= 1;
+        if let Some(ordered) = &mut self.ordered {
+            ordered.remove(key);
+        }
+    }
+
+    fn first(&mut self, queues: &[Vec<Pending>]) -> Option<&FeeKey> {
+        let all =
+            (0..).zip(queues).flat_map(|(sender, queue)| queue.iter().map(move |one| one.fee_key(sender)));
+        self.ordered.get_or_insert_with(|| all.collect()).first()
+    }
+}
+
 /// The pending set of a chain.
 #[derive(Clone, Debug)]
 pub struct Mempool {
     /// By sender number; each queue in the order of nonces.
     queues: Vec<Vec<Pending>>,
-    by_fee: BTreeSet<FeeKey>,
+    by_fee: ByFee,
     capacity: usize,
     dropped: u64,
 }
@@ -141,7 +204,7 @@ pub struct Mempool {
 impl Mempool {
     /// An empty pool that holds at most `capacity` transactions (at least 1).
     pub fn new(capacity: usize) -> Self {
-        Self { queues: Vec::new(), by_fee: BTreeSet::new(), capacity: capacity.max(1), dropped: 0 }
+        Self { queues: Vec::new(), by_fee: ByFee::default(), capacity: capacity.max(1), dropped: 0 }
     }
 
     /// Number of pending transactions.
@@ -151,7 +214,7 @@ impl Mempool {
 
     /// Whether nothing is pending.
     pub fn is_empty(&self) -> bool {
-        self.by_fee.is_empty()
+        self.len() == 0
     }
 
     /// Transactions evicted so far because the pool was full.
@@ -197,7 +260,8 @@ impl Mempool {
         }
         self.by_fee.insert(new.fee_key(sender));
         while self.by_fee.len() > self.capacity {
-            let &(_, Reverse(nonce), _, victim) = self.by_fee.first().expect("over capacity, so not empty");
+            let &(_, Reverse(nonce), _, victim) =
+                self.by_fee.first(&self.queues).expect("over capacity, so not empty");
             let queue = &mut self.queues[victim as usize];
             let place = queue.partition_point(|pending| pending.nonce < nonce);
             for pending in queue.drain(place..) {
@@ -251,8 +315,7 @@ impl Mempool {
         visible: impl Fn(TxIx) -> bool,
         next_nonce: impl Fn(u32) -> u64,
     ) -> Vec<TxIx> {
-        let tip = |pending: &Pending| effective_tip(pending.max_fee, pending.max_priority_fee, base_fee);
-        self.select_with(gas_limit, tip, |_| true, visible, next_nonce)
+        self.select_with(gas_limit, |pending| pending.tip(base_fee), |_| true, visible, next_nonce)
     }
 
     /// A proposer's choice: transactions by tip, best first, as many as fit.
@@ -273,6 +336,30 @@ impl Mempool {
         &self,
         gas_limit: u64,
         tip: impl Fn(&Pending) -> Option<u64>,
+        admit: impl FnMut(&Pending) -> bool,
+        visible: impl Fn(TxIx) -> bool,
+        next_nonce: impl Fn(u32) -> u64,
+    ) -> Vec<TxIx> {
+        self.select_among(0..self.queues.len() as u32, gas_limit, tip, admit, visible, next_nonce)
+    }
+
+    /// Those who have a visible transaction that offers at least so much, wei per gas.
+    pub(crate) fn senders(&self, least_wei: u64, visible: impl Fn(TxIx) -> bool) -> Vec<u32> {
+        let counts = |pending: &Pending| pending.max_fee >= least_wei && visible(pending.ix);
+        // From the back: what came last is most likely to be visible.
+        (0..)
+            .zip(&self.queues)
+            .filter(|(_, queue)| queue.iter().rev().any(counts))
+            .map(|(sender, _)| sender)
+            .collect()
+    }
+
+    /// As [`Mempool::select_with`], where only these senders can be chosen.
+    pub(crate) fn select_among(
+        &self,
+        senders: impl Iterator<Item = u32>,
+        gas_limit: u64,
+        tip: impl Fn(&Pending) -> Option<u64>,
         mut admit: impl FnMut(&Pending) -> bool,
         visible: impl Fn(TxIx) -> bool,
         next_nonce: impl Fn(u32) -> u64,
@@ -290,15 +377,15 @@ impl Mempool {
         };
         // A sender enters with the best tip of anything it has: an upper bound, so that its state is only
         // looked up when its turn may have come.
-        let bounds = self.queues.iter().enumerate().filter_map(|(sender, queue)| {
+        let bounds = senders.filter_map(|sender| {
             // Who is visible costs more to tell than a tip, and matters only for the best one.
             let better = |best: Option<u64>, pending: &Pending| {
                 let tip = tip(pending).filter(|tip| best.is_none_or(|best| *tip > best));
                 tip.filter(|_| visible(pending.ix)).or(best)
             };
-            let tip = queue.iter().fold(None, better)?;
+            let tip = self.queues[sender as usize].iter().fold(None, better)?;
             let id = Reverse(TxId { producer: 0, sequence: 0 });
-            Some(Offer { tip, bound: true, id, sender: sender as u32, place: 0 })
+            Some(Offer { tip, bound: true, id, sender, place: 0 })
         });
         let mut offers: BinaryHeap<Offer> = bounds.collect::<Vec<_>>().into();
         let mut chosen = Vec::new();
@@ -342,4 +429,44 @@ struct Offer {
 /// Whether `new` is at least [`PRICE_BUMP_PERCENT`] above `old`.
 fn bumps(old: u64, new: u64) -> bool {
     u128::from(new) * 100 >= u128::from(old) * u128::from(100 + PRICE_BUMP_PERCENT)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn transaction(nonce: u64) -> Transaction {
+        Transaction {
+            id: TxId { producer: 0, sequence: nonce },
+            sender: 0,
+            from: Default::default(),
+            nonce,
+            to: Default::default(),
+            value: Default::default(),
+            input: Default::default(),
+            gas_limit: 0,
+            max_fee_per_gas: 0,
+            max_priority_fee_per_gas: 0,
+            chain_id: 1,
+            access_list: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn a_log_shares_bodies_until_it_parts_from_the_one_it_follows() {
+        let mut first = TransactionLog::new();
+        (0..5_000).for_each(|nonce| _ = first.push(transaction(nonce)));
+        for parting in [0, 1, 2_047, 2_048, 3_000, 4_096, 6_000] {
+            let nonces = (0..6_000).map(|nonce| if nonce == parting { 9_999 } else { nonce });
+            let mut log = TransactionLog::following(&first);
+            assert_eq!(log.iter().count(), 0);
+            for nonce in nonces.clone() {
+                let ix =
+                    log.follow(|next| next.nonce == nonce).unwrap_or_else(|| log.push(transaction(nonce)));
+                assert_eq!(ix.index() + 1, log.len());
+            }
+            assert!(log.iter().map(|(_, one)| one.nonce).eq(nonces), "{parting}");
+            assert_eq!(std::ptr::eq(log.get(TxIx(0)), first.get(TxIx(0))), parting >= 2_048);
+        }
+    }
 }

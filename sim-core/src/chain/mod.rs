@@ -17,6 +17,7 @@ pub mod blob;
 pub mod block;
 pub mod fee_market;
 pub mod mempool;
+pub(crate) mod nonces;
 pub mod offer;
 pub mod schedule;
 pub mod transaction;

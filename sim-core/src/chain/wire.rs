@@ -10,6 +10,9 @@ use super::transaction::{Signature, Transaction};
 use crate::kernel::random::{Purpose, draw, draw_pair};
 use parallel_evm::{TxEnv, TxKind};
 
+/// About what a signed call takes.
+const USUAL_BYTES: usize = 224;
+
 /// Size of some bytes after snappy, bytes.
 pub fn compressed_len(bytes: &[u8]) -> u64 {
     // Only longer input than 4 GB is refused: there is none.
@@ -18,7 +21,7 @@ pub fn compressed_len(bytes: &[u8]) -> u64 {
 
 /// Size of some transactions in one message, after snappy, bytes.
 pub fn message_len<'a>(transactions: impl Iterator<Item = &'a Transaction>) -> u64 {
-    let mut bytes = Vec::new();
+    let mut bytes = Vec::with_capacity(transactions.size_hint().0 * USUAL_BYTES);
     transactions.for_each(|transaction| sign(transaction, &mut bytes));
     compressed_len(&bytes)
 }

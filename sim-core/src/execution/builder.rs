@@ -7,11 +7,11 @@
 //! blocks' headers (`tests/execution_blocks.rs`).
 
 use super::disk::BlockFolder;
+use super::identity::content_key;
 use super::state::WorldState;
 use super::trace::BlockTrace;
 use crate::chain::fee_market::resources;
 use crate::chain::wire;
-use alloy_primitives::Keccak256;
 use parallel_evm::evm_block::{self, LoadedBlock};
 use parallel_evm::{
     AccountChange, Address, B256, Block, BlockEnv, BlockOutput, ExecuteError, Executor, PreState, SpecId,
@@ -305,7 +305,7 @@ impl BlockExecutor {
             return Ok(found);
         }
         let output = self.run(&block, parent)?;
-        self.keep(&block, surcharges, parent, output)
+        self.keep(&block, surcharges, parent, output, None)
     }
 
     /// Executes for real.
@@ -339,18 +339,22 @@ impl BlockExecutor {
         Some(found)
     }
 
-    /// Remembers what a block on `parent` came to, and burns its surcharges.
+    /// Remembers what a block on `parent` came to, and burns its surcharges. `after`: the state it leaves before that, if known.
     pub(super) fn keep(
         &self,
         block: &Block,
         surcharges: &[u64],
         parent: &WorldState,
         mut output: BlockOutput,
+        after: Option<WorldState>,
     ) -> Result<Arc<ExecutedBlock>, ExecuteError> {
         let key = content_key(parent.id(), block, surcharges);
         burn(&mut output, surcharges, block.env.beneficiary);
         let mut executed = ExecutedBlock::new(output, block);
-        executed.state = Some(parent.apply(&executed.output.state, key));
+        executed.state = Some(match after {
+            Some(after) if surcharges.iter().all(|wei| *wei == 0) => after.with_id(key),
+            _ => parent.apply(&executed.output.state, key),
+        });
         self.measure(&executed, block, parent)?;
         let executed = Arc::new(executed);
         self.cache.keep(key, &executed);
@@ -394,40 +398,6 @@ impl BlockExecutor {
         self.measure(&executed, &loaded.block, &loaded.pre_state)?;
         Ok((executed, verified))
     }
-}
-
-/// Identity of an execution by content: Keccak-256 over the parent state's identity, the rules, the
-/// environment and every field of every transaction. Also the identity of the state it leads to.
-pub(super) fn content_key(parent: B256, block: &Block, surcharges: &[u64]) -> B256 {
-    let mut hasher = Keccak256::new();
-    hasher.update(parent);
-    hasher.update([block.spec as u8]);
-    hasher.update(block.chain_id.to_be_bytes());
-    // A derived `Debug` names every field, so a field added later cannot be forgotten here.
-    hasher.update(format!("{:?}", block.env));
-    for tx in &block.transactions {
-        hasher.update([tx.tx_type]);
-        hasher.update(tx.caller);
-        hasher.update(tx.gas_limit.to_be_bytes());
-        hasher.update(tx.gas_price.to_be_bytes());
-        match tx.kind.to() {
-            Some(to) => hasher.update(to),
-            None => hasher.update([0]),
-        }
-        hasher.update(tx.value.to_be_bytes::<32>());
-        hasher.update((tx.data.len() as u64).to_be_bytes());
-        hasher.update(&tx.data);
-        hasher.update(tx.nonce.to_be_bytes());
-        hasher.update(tx.chain_id.unwrap_or(u64::MAX).to_be_bytes());
-        hasher.update(tx.gas_priority_fee.unwrap_or(u128::MAX).to_be_bytes());
-        if !tx.access_list.0.is_empty() || !tx.blob_hashes.is_empty() || !tx.authorization_list.is_empty() {
-            hasher.update(format!("{tx:?}"));
-        }
-    }
-    if surcharges.iter().any(|wei| *wei > 0) {
-        surcharges.iter().for_each(|wei| hasher.update(wei.to_be_bytes()));
-    }
-    hasher.finalize()
 }
 
 /// Takes the surcharges out of what the beneficiary received.

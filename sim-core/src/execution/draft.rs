@@ -9,10 +9,12 @@
 //! **Source** go-ethereum's `miner` (fill by tip, drop what turns out invalid). **Checked against** serial
 //! execution of the finished list; conservation of ether under every market (`tests/fee_markets.rs`).
 
-use super::builder::{BlockExecutor, ExecutedBlock, Piece, Rules, content_key};
+use super::builder::{BlockExecutor, ExecutedBlock, Piece, Rules};
+use super::identity::content_key;
 use super::state::WorldState;
 use crate::chain::fee_market::{Ask, BlockUse, FeeMarket, KeyedBy, MarketState, Quote, resources};
 use crate::chain::mempool::{Mempool, Pending, TransactionLog, TxIx};
+use crate::chain::nonces::Nonces;
 use parallel_evm::{
     Address, B256, Block, BlockEnv, BlockOutput, ExecuteError, InvalidReason, InvalidTransaction, TxEnv,
     TxReport,
@@ -135,11 +137,27 @@ impl BlockExecutor {
         source: PoolView<'_>,
         terms: Terms<'_>,
     ) -> Result<BuiltBlock, ExecuteError> {
+        self.build_with_nonces(rules, env, (parent, None), source, terms)
+    }
+
+    /// As [`BlockExecutor::build`]. The senders' next nonces in the parent state may come with it, which spares looking them up.
+    pub(crate) fn build_with_nonces(
+        &self,
+        rules: Rules,
+        env: &BlockEnv,
+        (parent, nonces): (&WorldState, Option<&Nonces>),
+        source: PoolView<'_>,
+        terms: Terms<'_>,
+    ) -> Result<BuiltBlock, ExecuteError> {
         let mut draft = Draft::new(rules, env, parent, source.log, terms);
+        draft.nonces = nonces.cloned();
+        // A market that prices by keys may quote any base fee.
+        let least_wei = if draft.keyed_by.is_none() { terms.prices.base_fee_wei } else { 0 };
+        let senders = source.pool.senders(least_wei, source.visible);
         draft.is_shared = self.builds_alike() && draft.keyed_by != Some(KeyedBy::WriteSet);
         let mut rounds = 0;
         while rounds < if draft.metered { METERED_ROUNDS } else { BUILD_ROUNDS } {
-            let offered = draft.ask(source);
+            let offered = draft.ask(source, &senders);
             if offered.is_empty() {
                 break;
             }
@@ -202,6 +220,8 @@ struct Draft<'a> {
     keyed_by: Option<KeyedBy>,
     /// After all accepted transactions.
     state: WorldState,
+    /// The senders' next nonces in it, where they are kept apart.
+    nonces: Option<Nonces>,
     accepted: Vec<Offer>,
     paid: Vec<Paid>,
     used: BlockUse,
@@ -247,6 +267,7 @@ impl<'a> Draft<'a> {
             terms,
             keyed_by: terms.market.keyed_by(),
             state: parent.clone(),
+            nonces: None,
             accepted: Vec::new(),
             paid: Vec::new(),
             used: BlockUse::new(env.gas_limit),
@@ -289,14 +310,19 @@ impl<'a> Draft<'a> {
     }
 
     /// What the pool offers for the gas that is left.
-    fn ask(&self, source: PoolView<'_>) -> Vec<Offer> {
+    fn ask(&self, source: PoolView<'_>, senders: &[u32]) -> Vec<Offer> {
         let market = self.terms.market;
         let room = self.env.gas_limit.saturating_sub(market.metered(&self.used));
         let mut reserved = self.used.clone();
         let visible = |ix: TxIx| !self.out.contains(&ix) && (source.visible)(ix);
-        let next_nonce = |sender| self.state.nonce((source.address)(sender));
+        let next_nonce = |sender| match &self.nonces {
+            Some(nonces) => nonces.get(sender),
+            None => self.state.nonce((source.address)(sender)),
+        };
+        let senders = senders.iter().copied();
         let chosen = if self.keyed_by.is_none() {
-            source.pool.select(self.terms.prices.base_fee_wei, room, visible, next_nonce)
+            let tip = |pending: &Pending| pending.tip(self.terms.prices.base_fee_wei);
+            source.pool.select_among(senders, room, tip, |_| true, visible, next_nonce)
         } else {
             let tip = |pending: &Pending| {
                 let quote = self.quote(&self.keys_before(pending.ix));
@@ -311,7 +337,7 @@ impl<'a> Draft<'a> {
                 }
                 admitted
             };
-            source.pool.select_with(room, tip, admit, visible, next_nonce)
+            source.pool.select_among(senders, room, tip, admit, visible, next_nonce)
         };
         chosen.into_iter().map(|ix| self.offer(ix)).collect()
     }
@@ -472,6 +498,10 @@ impl<'a> Draft<'a> {
         self.used.add(&Ask { gas: gas_used, keys, blob_gas: 0 }, by_resource);
         self.paid.push(Paid { gas_used, surcharge_wei: offer.surcharge_wei, tip_wei });
         self.accepted.push(offer);
+        if let Some(nonces) = &mut self.nonces {
+            let transaction = self.log.get(offer.ix);
+            nonces.include(transaction.sender, transaction.nonce);
+        }
     }
 
     fn finish(
@@ -490,7 +520,14 @@ impl<'a> Draft<'a> {
         let pieces = std::mem::take(&mut self.pieces);
         let executed = match pieces.into_iter().reduce(joined) {
             Some(output) => {
-                engine.keep(&self.block(&self.accepted), &surcharges(&self.accepted), parent, output)?
+                let after = Some(self.state.clone());
+                engine.keep(
+                    &self.block(&self.accepted),
+                    &surcharges(&self.accepted),
+                    parent,
+                    output,
+                    after,
+                )?
             }
             // Nothing was accepted.
             None => engine.execute(self.rules, self.env, parent, Vec::new())?,

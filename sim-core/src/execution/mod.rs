@@ -20,6 +20,7 @@ pub mod disk;
 pub mod draft;
 pub mod fit;
 pub mod host;
+mod identity;
 pub mod params;
 pub mod pipeline;
 pub mod record;

@@ -9,6 +9,7 @@
 //! The maps hash with a fixed function without a seed, and nothing iterates over them but to sum modulo 2^256: what is
 //! inside can only be asked for by key, so no result depends on their order.
 
+use super::identity::genesis_key;
 use parallel_evm::{
     AccountChange, AccountDelta, AccountFields, AccountInfo, Address, B256, Bytecode, MemoryState, PreState,
     StateDelta, StateError, U256,
@@ -152,6 +153,11 @@ impl WorldState {
         Some(AccountFields { nonce: info.nonce, balance: info.balance, code_hash: info.code_hash })
     }
 
+    /// The same state under another identity.
+    pub(super) fn with_id(self, id: B256) -> Self {
+        Self { id, ..self }
+    }
+
     /// The state after the changes of a block, identified by `id`. `self` stays as it is.
     #[must_use]
     pub fn apply(&self, delta: &StateDelta, id: B256) -> Self {
@@ -287,6 +293,6 @@ impl Genesis {
     pub fn build(&self) -> WorldState {
         let mut base = MemoryState::new();
         base.apply(&self.delta);
-        WorldState::genesis(Arc::new(base), self.delta.digest())
+        WorldState::genesis(Arc::new(base), genesis_key(&self.delta))
     }
 }

@@ -293,10 +293,8 @@ impl Gossipsub {
         if self.scratch.is_empty() || self.plan.lazy == 0 {
             return;
         }
-        let edges = self.mesh.shuffled_edges(node.0, u64::from(beat) << 1 | 1 << 31);
-        let outside = edges.into_iter().filter(|&e| !self.mesh.has(e));
-        let mut targets: Vec<u32> = outside.map(|e| self.topology.neighbours[e]).collect();
-        targets.truncate((self.plan.lazy as usize).max(targets.len() / TOLD));
+        let wanted = |outside: usize| (self.plan.lazy as usize).max(outside / TOLD);
+        let targets = self.mesh.outside(node.0, u64::from(beat) << 1 | 1 << 31, wanted);
         fabric.send_list(now, node, &targets, IHAVE, &self.scratch, beat.into());
     }
 

@@ -299,7 +299,8 @@ impl Builder<'_> {
                     base_fee_wei: chain.initial_base_fee_wei,
                     pinned,
                 };
-                Ok(Source::Users(Box::new(Users::new(setup))))
+                let precedent = self.resources.economies.precedent(users, setup.seed);
+                Ok(Source::Users(Box::new(Users::new(setup).with_precedent(precedent))))
             }
         }
     }

@@ -231,6 +231,7 @@ impl<D: Dissemination> World<D> {
                 (((id.chain, id.slot, id.proposer), node.0), *ns)
             }));
         }
+        record.node_blocks.reserve_exact(self.archive.node_blocks.values().map(|nodes| nodes.len()).sum());
         for (key, nodes) in std::mem::take(&mut self.archive.node_blocks) {
             let block = position[&key];
             record.node_blocks.extend(Arc::unwrap_or_clone(nodes).into_iter().map(|n| {
@@ -268,16 +269,18 @@ impl<D: Dissemination> World<D> {
             let first_measured_ns = slots.plan.slot_ns * u64::from(record.plan.run.warm_up + 1);
             let last_measured_ns = slots.plan.slot_ns * u64::from(slots.last_slot);
             let Source::Users(users) = &slots.source else { continue };
+            users.set_precedent();
+            record.transactions.reserve_exact(users.submitted());
             let mut included = vec![None; users.submitted()];
             let counts = slots.with_contents(&canonical[number]);
             for (&ix, _) in canonical[number].iter().zip(counts).filter(|(_, counts)| *counts) {
                 for (n, tx) in slots.ledger.get(ix).block.body.transactions().iter().enumerate() {
-                    included[tx.index()] = Some((ix, n));
+                    included[tx.index()] = Some((ix, n as u32));
                 }
             }
             record.transactions.extend(users.fates().map(|(tx, fate)| {
                 let included = included[tx.index()];
-                let paid = included.and_then(|(ix, n)| users.paid(ix, n));
+                let paid = included.and_then(|(ix, n)| users.paid(ix, n as usize));
                 let [included_ns, final_ns] = included.map_or([None; 2], |(ix, _)| users.user_saw(ix, fate));
                 let block = included.map(|(ix, _)| {
                     let id = slots.ledger.id(ix);

@@ -7,6 +7,7 @@
 //! The bytecode is the real thing: see `parallel-evm/contracts`.
 
 use super::params::{PoolsPlan, TradePlan, TxKind, UsersPlan};
+use super::users::SharedPrecedent;
 use crate::chain::account::{AccountKind, address};
 use crate::execution::builder::Rules;
 use crate::execution::state::{Genesis, WorldState};
@@ -64,9 +65,20 @@ pub struct Economy {
 
 /// Economies already built: arms of a comparison mostly share one.
 #[derive(Debug, Default)]
-pub struct Economies(Mutex<Vec<(UsersPlan, Arc<Economy>, WorldState)>>);
+pub struct Economies(
+    Mutex<Vec<(UsersPlan, Arc<Economy>, WorldState)>>,
+    /// Of the last plan and seed only: it holds all transactions of a run.
+    Mutex<Option<(UsersPlan, u64, SharedPrecedent)>>,
+);
 
 impl Economies {
+    /// Where runs with these people and this seed share their transactions.
+    pub(crate) fn precedent(&self, plan: &UsersPlan, seed: u64) -> SharedPrecedent {
+        let mut last = self.1.lock().unwrap_or_else(PoisonError::into_inner);
+        last.take_if(|(last_plan, last_seed, _)| (&*last_plan, *last_seed) != (plan, seed));
+        Arc::clone(&last.get_or_insert_with(|| (plan.clone(), seed, Arc::default())).2)
+    }
+
     /// The economy of a plan and its genesis state.
     ///
     /// # Errors
@@ -233,7 +245,9 @@ impl Economy {
         let tokens = U256::from(if self.trade.is_some() { TRADERS_TOKENS } else { TOKENS });
         let holders = self.people.len() + self.searchers.len();
         let supply = tokens * U256::from(holders) + U256::from(RESERVE) * U256::from(2);
-        let balances: Vec<U256> = self.people.iter().map(|person| erc20::balance_slot(*person)).collect();
+        // Sorted once here, not once for every token.
+        let mut balances: Vec<U256> = self.people.iter().map(|person| erc20::balance_slot(*person)).collect();
+        balances.sort_unstable();
         for token in &self.tokens {
             genesis.contract(*token, self.form(TxKind::Erc20, programs::erc20, erc20::runtime_code));
             genesis.storage(*token, erc20::TOTAL_SUPPLY_SLOT, supply);
@@ -253,8 +267,9 @@ impl Economy {
             for (slot, value) in tokens.into_iter().chain(self.market_slots(U256::from(RESERVE))) {
                 genesis.storage(*pool, slot, value);
             }
-            let allowances: Vec<U256> =
+            let mut allowances: Vec<U256> =
                 self.people.iter().map(|person| erc20::allowance_slot(*person, *pool)).collect();
+            allowances.sort_unstable();
             for token in self.pair(index) {
                 genesis.storage(token, erc20::balance_slot(*pool), U256::from(RESERVE));
                 genesis.storages(token, allowances.iter().map(|slot| (*slot, U256::MAX)));

@@ -19,9 +19,10 @@
 
 mod arrivals;
 mod building;
-mod nonces;
+mod precedent;
 
 pub use arrivals::{Fate, Group};
+pub(crate) use precedent::SharedPrecedent;
 
 use super::delivery::Deliveries;
 use super::economy::Economy;
@@ -30,6 +31,7 @@ use super::params::{Delivery, UsersPlan};
 use super::{Pricing, Standpoint};
 use crate::chain::fee_market::{Ask, BlockUse, FeeMarketPlan, KeyedBy, MarketState, Quote};
 use crate::chain::mempool::{Mempool, TransactionLog, TxIx};
+use crate::chain::nonces::Nonces;
 use crate::chain::schedule::Schedule;
 use crate::chain::transaction::TxId;
 use crate::chain::tree::BlockIx;
@@ -43,7 +45,7 @@ use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
 use crate::net::message::MessageKind;
 use arrivals::{Hot, Rpc, Samplers, Waiting};
-use nonces::Nonces;
+use precedent::BundleSizes;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -97,6 +99,8 @@ pub struct Users {
     slot: Option<u32>,
     /// The oldest block on whose state somebody may still build.
     oldest: BlockIx,
+    precedent: SharedPrecedent,
+    bundle_sizes: BundleSizes,
 }
 
 /// What a block left behind.
@@ -185,6 +189,8 @@ impl Users {
             hot,
             slot: None,
             oldest: BlockIx(u32::MAX),
+            precedent: SharedPrecedent::default(),
+            bundle_sizes: BundleSizes::new(),
         }
     }
 
@@ -215,19 +221,19 @@ impl Users {
         {
             self.rpcs[rpc].last_leftovers = slot;
             let leftovers = self.leftovers(rpc, at);
-            self.send_letter(host, now, rpc, chain, leftovers, slot + ahead..=slot + ahead);
+            let bytes = BUNDLE_BYTES + wire::message_len(leftovers.iter().map(|ix| self.log.get(*ix)));
+            self.send_letter(host, now, rpc, chain, (leftovers, bytes), slot + ahead..=slot + ahead);
         }
         let first = self.log.len();
         while self.rpcs[rpc].next_ns() <= now.time.0 {
             self.submit(rpc);
         }
         if self.log.len() > first {
+            let bytes = BUNDLE_BYTES + self.packed_from(first);
             match self.plan.delivery {
                 Delivery::Gossip => {
                     let kind = MessageKind::Transactions;
                     let bundle = self.deliveries.next();
-                    let new = (first..self.log.len()).map(|i| self.log.get(TxIx(i as u32)));
-                    let bytes = BUNDLE_BYTES + wire::message_len(new);
                     let item =
                         host.fabric.create_item(now, node, sequence, kind, chain, bundle, bytes, false);
                     self.deliveries.gossiped(item, host.fabric.item(item).generation);
@@ -237,7 +243,7 @@ impl Users {
                     let new: Vec<TxIx> = (first..self.log.len()).map(|i| TxIx(i as u32)).collect();
                     let waiting = new.iter().map(|ix| Waiting::new(*ix, self.log.get(*ix)));
                     self.rpcs[rpc].pending.extend(waiting);
-                    self.send_letter(host, now, rpc, chain, new, slot + 1..=slot + ahead);
+                    self.send_letter(host, now, rpc, chain, (new, bytes), slot + 1..=slot + ahead);
                 }
             }
         }
@@ -269,25 +275,33 @@ impl Users {
         // The state of a root that finality has not moved for long is gone: nothing is forgotten then.
         let [head, root] = [at.head, at.root].map(|ix| self.states.get(&ix).map(|left| &left.nonces));
         let next = |nonces: Option<&Nonces>, sender: u32| nonces.map_or(0, |nonces| nonces.get(sender));
-        pending.sort();
+        // What came in since the last slot is sorted by itself, which leaves two runs to merge.
+        let order = |offer: &Waiting| (offer.sender, offer.nonce, offer.ix);
+        let sorted = pending.chunk_by(|a, b| order(a) < order(b)).next().map_or(0, <[_]>::len);
+        pending[sorted..].sort_unstable_by_key(order);
+        pending.sort_by_key(order);
         let mut offers = Vec::new();
-        let mut waiting = Vec::with_capacity(pending.len());
-        for queue in pending.chunk_by(|a, b| a.sender == b.sender) {
-            // Who cannot pay for anything now need not be looked up.
-            if queue.iter().all(|offer| tip(offer).is_none()) {
-                waiting.extend(queue);
-                continue;
-            }
-            let [included, settled] = [head, root].map(|nonces| next(nonces, queue[0].sender));
-            waiting.extend(queue.iter().filter(|offer| offer.nonce >= settled));
+        let mut kept = 0;
+        let mut first = 0;
+        while let Some(sender) = pending.get(first).map(|offer| offer.sender) {
+            let end = first + pending[first..].iter().take_while(|offer| offer.sender == sender).count();
+            let queue = &pending[first..end];
+            let [included, settled] = [head, root].map(|nonces| next(nonces, sender));
             let mut worth = u64::MAX;
-            for offer in queue.iter().filter(|offer| offer.nonce >= included) {
+            for offer in queue.iter().skip_while(|offer| offer.nonce < included) {
                 let Some(tip) = tip(offer) else { break };
                 worth = worth.min(tip);
-                offers.push((std::cmp::Reverse(worth), offer.sender, offer.nonce, offer.ix));
+                offers.push((std::cmp::Reverse(worth), sender, offer.nonce, offer.ix));
             }
+            // Who cannot pay for anything now is left as it is.
+            if queue[0].nonce < settled && queue.iter().any(|offer| tip(offer).is_some()) {
+                first += queue.partition_point(|offer| offer.nonce < settled);
+            }
+            pending.copy_within(first..end, kept);
+            kept += end - first;
+            first = end;
         }
-        *pending = waiting;
+        pending.truncate(kept);
         offers.sort_unstable();
         let most = (u128::from(gas_limit) * 2 * u128::from(*share_ppm) / 1_000_000) as u64;
         let mut sent = BlockUse::new(most);
@@ -313,13 +327,12 @@ impl Users {
         now: Moment,
         rpc: usize,
         chain: u32,
-        transactions: Vec<TxIx>,
+        (transactions, bytes): (Vec<TxIx>, u64),
         slots: std::ops::RangeInclusive<u32>,
     ) {
         let Some(&first) = transactions.first() else { return };
         let first = self.log.get(first).id.sequence;
         let from = self.rpcs[rpc].node;
-        let bytes = BUNDLE_BYTES + wire::message_len(transactions.iter().map(|ix| self.log.get(*ix)));
         let bundle = self.deliveries.written(transactions);
         for slot in slots.filter(|s| (1..=self.last_slot).contains(s)) {
             let letter = self.deliveries.post(slot, bundle);

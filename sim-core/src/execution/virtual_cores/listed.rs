@@ -3,7 +3,8 @@
 //! **Captures.** Transactions in block order, each on the first core that is free. None waits for another, and none is executed
 //! again. What a transaction writes is compared with the list, each
 //! value at the price of validating a read. **Leaves out** reading ahead: the list also tells which state to
-//! fetch. **Source** EIP-7928; `parallel-evm` executes in the same way. **Checked against** the bounds of
+//! fetch; and a better order: `parallel-evm` begins with the highest gas limits, which gains where a long transaction comes late.
+//! **Source** EIP-7928. **Checked against** the bounds of
 //! [`bounds`](super::bounds) in `tests/execution_schedules.rs`.
 
 use super::{BlockWork, Costs, Schedule, stretch};

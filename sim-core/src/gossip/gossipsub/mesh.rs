@@ -86,10 +86,29 @@ impl Mesh {
 
     /// The node's edges in an order that depends on (seed, node, round) only.
     pub fn shuffled_edges(&self, node: u32, round: u64) -> Vec<usize> {
-        let entity = u64::from(node) << 32 | round;
-        let key = |edge: usize| (draw(self.seed, Purpose::GOSSIP, entity, edge as u64), edge);
+        let key = |edge: usize| (self.rank(node, round, edge), edge);
         let mut edges: Vec<(u64, usize)> = self.topology.edge_range(node).map(key).collect();
         edges.sort_unstable();
         edges.into_iter().map(|(_, edge)| edge).collect()
+    }
+
+    /// The first neighbours outside the mesh in that order: as many as `wanted` says of their number.
+    pub(super) fn outside(&self, node: u32, round: u64, wanted: impl Fn(usize) -> usize) -> Vec<u32> {
+        let all = self.topology.edge_range(node);
+        let mut edges = Vec::with_capacity(all.len());
+        // One number compares without a branch.
+        let key = |edge: usize| u128::from(self.rank(node, round, edge)) << 64 | edge as u128;
+        edges.extend(all.filter(|edge| !self.has(*edge)).map(key));
+        let wanted = wanted(edges.len());
+        if wanted < edges.len() {
+            edges.select_nth_unstable(wanted);
+            edges.truncate(wanted);
+        }
+        edges.sort_unstable();
+        edges.iter().map(|key| self.topology.neighbours[*key as u64 as usize]).collect()
+    }
+
+    fn rank(&self, node: u32, round: u64, edge: usize) -> u64 {
+        draw(self.seed, Purpose::GOSSIP, u64::from(node) << 32 | round, edge as u64)
     }
 }

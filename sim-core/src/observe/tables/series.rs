@@ -24,29 +24,30 @@ pub fn rows(records: &[RunRecord]) -> impl Iterator<Item = SlotRow<'_>> {
 /// of the winning chain includes. `None` on chains without user transactions.
 pub fn waiting_by_block(run: &RunRecord) -> Vec<Option<u64>> {
     let chains = run.blocks.iter().map(|b| b.chain as usize + 1).max().unwrap_or(0);
-    // Per chain, ascending: submission times, and starts of the slots that included a transaction.
-    let mut submitted = vec![Vec::new(); chains];
-    let mut included = vec![Vec::new(); chains];
-    for t in run.transactions.iter().filter(|t| (t.chain as usize) < chains) {
-        submitted[t.chain as usize].push(t.submitted_ns);
-        if let Some(block) = t.block.and_then(|b| run.blocks.get(b as usize)) {
-            included[t.chain as usize].push(block.slot_start_ns);
+    let mut waiting = vec![None; run.blocks.len()];
+    for chain in 0..chains as u32 {
+        let mut blocks: Vec<usize> =
+            (0..run.blocks.len()).filter(|b| run.blocks[*b].chain == chain).collect();
+        blocks.sort_by_key(|b| run.blocks[*b].slot_start_ns);
+        let starts: Vec<u64> = blocks.iter().map(|b| run.blocks[*b].slot_start_ns).collect();
+        let first_after = |ns: u64| starts.partition_point(|start| *start <= ns);
+        // By block: how many more wait than at the one before.
+        let mut more = vec![0_i64; blocks.len() + 1];
+        let mut has_users = false;
+        for t in run.transactions.iter().filter(|t| t.chain == chain) {
+            has_users = true;
+            more[first_after(t.submitted_ns)] += 1;
+            if let Some(block) = t.block.and_then(|b| run.blocks.get(b as usize)) {
+                more[first_after(block.slot_start_ns)] -= 1;
+            }
+        }
+        let mut sum = 0;
+        for (block, more) in blocks.into_iter().zip(more) {
+            sum += more;
+            waiting[block] = has_users.then_some(sum.max(0) as u64);
         }
     }
-    for times in submitted.iter_mut().chain(&mut included) {
-        times.sort_unstable();
-    }
-    let before = |times: &[u64], at: u64| times.partition_point(|&t| t < at) as u64;
-    run.blocks
-        .iter()
-        .map(|b| {
-            let chain = b.chain as usize;
-            (!submitted[chain].is_empty()).then(|| {
-                before(&submitted[chain], b.slot_start_ns)
-                    .saturating_sub(before(&included[chain], b.slot_start_ns))
-            })
-        })
-        .collect()
+    waiting
 }
 
 /// Columns of `series.parquet`.

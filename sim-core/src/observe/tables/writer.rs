@@ -11,7 +11,10 @@ use std::io::Write;
 use std::sync::Arc;
 
 /// Rows in a row group; bounds the memory of writing.
-const ROW_GROUP_ROWS: usize = 1 << 17;
+const ROW_GROUP_ROWS: usize = 1 << 15;
+
+/// A column with more distinct values than fit here is one of times or amounts, which a dictionary only makes slower.
+const DICTIONARY_BYTES: usize = 1 << 14;
 
 /// Writes `rows` as one Parquet file. `rows` is called once; its iterator is read once, in chunks.
 pub fn write<R, I: Iterator<Item = R>>(
@@ -23,6 +26,7 @@ pub fn write<R, I: Iterator<Item = R>>(
     let schema = Arc::new(Type::group_type_builder("row").with_fields(fields).build()?);
     let properties = WriterProperties::builder()
         .set_compression(Compression::SNAPPY)
+        .set_dictionary_page_size_limit(DICTIONARY_BYTES)
         .set_created_by("lightcone".to_owned())
         .build();
     let mut file = SerializedFileWriter::new(sink, schema, Arc::new(properties))?;
@@ -89,10 +93,10 @@ fn write_column<R, W: Write + Send>(
 /// Writes values with nulls: present values, and a definition level per row.
 fn optional<D: DataType, W: Write + Send>(
     group: &mut SerializedRowGroupWriter<'_, W>,
-    cells: impl Iterator<Item = Option<D::T>>,
+    cells: impl ExactSizeIterator<Item = Option<D::T>>,
 ) -> Result<()> {
-    let mut values = Vec::new();
-    let mut levels = Vec::new();
+    let mut values = Vec::with_capacity(cells.len());
+    let mut levels = Vec::with_capacity(cells.len());
     for cell in cells {
         levels.push(i16::from(cell.is_some()));
         values.extend(cell);

@@ -149,7 +149,7 @@ pub(super) struct Rpc {
 }
 
 /// What is asked of a waiting transaction in every slot, by sender and nonce.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy)]
 pub(super) struct Waiting {
     pub(super) sender: u32,
     pub(super) nonce: u64,
@@ -248,10 +248,34 @@ impl Users {
         let sender = stream.accounts.start + account as u32;
         let nonce = stream.nonces[account];
         stream.nonces[account] += 1;
-        let (kind, instance) = match (&self.hot, hot) {
-            (Some(app), true) => (app.mix_position, app.instance),
-            _ => (self.samplers.kinds.sample(random(2)), self.samplers.instances.sample(random(3))),
+        let id = TxId { producer: node.0, sequence: transactions.len() as u64 };
+        let app = self.hot.as_ref().filter(|_| hot);
+        let kind = app.map_or_else(|| self.samplers.kinds.sample(random(2)), |app| app.mix_position);
+        let instance = app.map(|app| app.instance);
+        let (ix, group) = match self.follow(id, sender, nonce) {
+            Some(ix) => (ix, None),
+            None => {
+                let instance = instance.unwrap_or_else(|| self.samplers.instances.sample(random(3)));
+                let (transaction, group) = self.drawn((id, sender, nonce), kind, instance, random);
+                (self.log.push(transaction), group)
+            }
         };
+        self.rpcs[index].transactions.push(ix);
+        let (rpc, bundle) = (index as u32, self.deliveries.next());
+        self.fates.push(Fate { region, kind: kind as u32, group, submitted_ns, rpc, bundle });
+        if self.pinned.is_none() {
+            self.pool.insert(&self.log, ix).expect("fees are ordered and nonces are new");
+        }
+    }
+
+    /// A call of an application with its counterparty, amounts and fees, which `random` draws field by field.
+    fn drawn(
+        &self,
+        (id, sender, nonce): (TxId, u32, u64),
+        kind: usize,
+        instance: usize,
+        random: impl Fn(u64) -> u64,
+    ) -> (Transaction, Option<Group>) {
         let other = self.samplers.people.sample(random(4)) as u32;
         let call = self.economy.call(self.plan.mix[kind].0, instance, other, random(5));
         let max_fee = log_normal(random(6), self.plan.max_fee_median_wei as f64, self.samplers.fee_sigma);
@@ -259,7 +283,7 @@ impl Users {
         let tip = log_normal(random(7), TIP_MEDIAN_WEI, 0.5) as u64;
         let access_list = if self.declares { others(&call.touches, call.to) } else { Vec::new() };
         let transaction = Transaction {
-            id: TxId { producer: node.0, sequence: transactions.len() as u64 },
+            id,
             sender,
             from: self.economy.person(sender),
             nonce,
@@ -272,14 +296,7 @@ impl Users {
             chain_id: RULES.chain_id,
             access_list,
         };
-        let ix = self.log.push(transaction);
-        transactions.push(ix);
-        let group = self.hot.as_ref().map(|app| app.group(kind, instance, &call.touches));
-        let (rpc, bundle) = (index as u32, self.deliveries.next());
-        self.fates.push(Fate { region, kind: kind as u32, group, submitted_ns, rpc, bundle });
-        if self.pinned.is_none() {
-            self.pool.insert(&self.log, ix).expect("fees are ordered and nonces are new");
-        }
+        (transaction, self.hot.as_ref().map(|app| app.group(kind, instance, &call.touches)))
     }
 
     /// From `at_ns` on people send `factor_ppm` times what the plan says.

@@ -1,11 +1,11 @@
 //! From what proposers see to blocks, and from blocks to what users see.
 
 use super::arrivals::{Fate, Group, Rpc};
-use super::nonces::Nonces;
 use super::{Left, PINNED_SLOTS, POOL_CAPACITY, Pinned, Users};
 use crate::chain::block::{Block, BlockHeader, Body, wire_size_bytes};
 use crate::chain::fee_market::{FeeRecord, MarketState};
 use crate::chain::mempool::{Mempool, TxIx};
+use crate::chain::nonces::Nonces;
 use crate::chain::transaction::TxId;
 use crate::chain::tree::BlockIx;
 use crate::chain::wire;
@@ -51,7 +51,9 @@ impl Users {
         let visible = |ix: TxIx| pinned || received(ix, &|| fates[ix.index()].bundle);
         let address = |sender: u32| economy.person(sender);
         let view = PoolView { log: &self.log, pool, visible: &visible, address: &address };
-        let built = self.executor.build(RULES, &header.to_env(), &state, view, terms).map_err(failed)?;
+        let built =
+            self.executor.build_with_nonces(RULES, &header.to_env(), (&state, Some(&nonces)), view, terms);
+        let built = built.map_err(failed)?;
         drop(received);
         self.dropped += built.dropped.len() as u64;
         Ok(self.draft(request, header, built, nonces, terms))

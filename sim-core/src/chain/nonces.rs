@@ -7,16 +7,16 @@ const PIECE: usize = 256;
 
 /// Next nonces by sender's number. Cheap to clone: a block's list shares with its parent's what did not change.
 #[derive(Clone, Default)]
-pub(super) struct Nonces(Vec<Arc<[u32; PIECE]>>);
+pub(crate) struct Nonces(Vec<Arc<[u32; PIECE]>>);
 
 impl Nonces {
     /// The next nonce of a sender; 0 for those who never sent.
-    pub(super) fn get(&self, sender: u32) -> u64 {
+    pub(crate) fn get(&self, sender: u32) -> u64 {
         self.0.get(sender as usize / PIECE).map_or(0, |piece| piece[sender as usize % PIECE].into())
     }
 
     /// A transaction of a sender with this nonce is included.
-    pub(super) fn include(&mut self, sender: u32, nonce: u64) {
+    pub(crate) fn include(&mut self, sender: u32, nonce: u64) {
         let piece = sender as usize / PIECE;
         if self.0.len() <= piece {
             self.0.resize(piece + 1, Arc::new([0; PIECE]));
