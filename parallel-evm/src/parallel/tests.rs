@@ -47,7 +47,7 @@ fn effects(address: Address, shift: Shift, slots: &[(u64, u64)]) -> Effects {
     let expected = { given }.apply(&change, true);
     let effect = AccountEffect { address, place: None, given, change, slots: slots.len(), expected };
     let slots = slots.iter().map(|(slot, value)| (U256::from(*slot), U256::from(*value))).collect();
-    Effects { accounts: vec![effect], slots, fee: None, newborn: Vec::new() }
+    Effects { accounts: vec![effect], slots, ..Effects::default() }
 }
 
 #[test]
