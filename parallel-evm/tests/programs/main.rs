@@ -86,7 +86,7 @@ fn random_blocks_of_both_worlds_yield_the_same_from_every_engine() {
     let (mut calls, mut aborts) = (0, 0);
     for seed in 0..300 {
         let mut random = mixed(seed);
-        random.settle();
+        random.settle_for(Executor::serial().with_programs(true));
         let serial = Executor::serial().with_programs(true).execute(&random.block, &random.state).unwrap();
         assert_interpreted_alike(&serial, &random.block, &random.state);
         for threads in [1, 2, 4, 8] {

@@ -142,8 +142,13 @@ impl RandomBlock {
 
     /// Makes the block valid: nonces become what they must be, what is invalid otherwise is dropped.
     pub fn settle(&mut self) {
+        self.settle_for(Executor::serial());
+    }
+
+    /// The same for an executor under which transactions may cost something else.
+    pub fn settle_for(&mut self, executor: Executor) {
         loop {
-            match Executor::serial().with_reports(false).execute(&self.block, &self.state) {
+            match executor.with_reports(false).execute(&self.block, &self.state) {
                 Ok(_) => return,
                 Err(ExecuteError::InvalidTransaction { index, reason }) => match reason {
                     InvalidReason::Transaction(
