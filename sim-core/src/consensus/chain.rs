@@ -60,7 +60,7 @@ pub struct Chain {
     forward: ForwardRule,
     pub(super) pipeline: Pipeline,
     pub(super) nodes: Vec<NodeState>,
-    pub(super) aggregation: super::slots::Aggregation,
+    pub(super) slots: super::slots::SlotsState,
     pub(super) first_measured_slot: u32,
     pub(super) last_measured_slot: u32,
     pub(super) tracked: bool,
@@ -91,17 +91,11 @@ pub struct Duty {
 /// What a node remembers between events.
 #[derive(Clone, Debug)]
 pub(super) struct NodeState {
-    /// The block it builds on, unless `forked`.
+    /// The block it builds on, as of its last fork choice.
     pub head: BlockIx,
     /// Latest final block.
     pub root: BlockIx,
     pub voted_slot: u32,
-    /// There are known blocks beside the head's branch: the head must be computed from votes.
-    pub forked: bool,
-    /// The block of the present slot that came in time, if there is any: it weighs more.
-    pub boosted: BlockIx,
-    /// Its turn to propose, if a state that it needs is not there yet.
-    pub late_slot: u32,
     /// Blocks that wait for their parent, or another state.
     pub waiting: Vec<BlockIx>,
     /// Number of items made, for their content identity.
@@ -129,9 +123,6 @@ impl Chain {
             head: GENESIS,
             root: GENESIS,
             voted_slot: 0,
-            forked: false,
-            boosted: GENESIS,
-            late_slot: 0,
             waiting: Vec::new(),
             items: 0,
             down: false,
@@ -151,7 +142,7 @@ impl Chain {
             forward,
             pipeline: Pipeline::BeforeVoting,
             nodes: vec![fresh; nodes as usize],
-            aggregation: Default::default(),
+            slots: Default::default(),
             first_measured_slot: warm_up + 1,
             last_measured_slot: warm_up + blocks,
             tracked: nodes <= TRACKED_NODES_MAX,
@@ -224,7 +215,7 @@ impl Chain {
                 self.ask(|protocol, chain| protocol.message(chain, host, now, node, content));
             }
             MessageKind::Control => self.on_request(host, now, node, content),
-            MessageKind::Block => self.on_fetched(host, now, node, BlockIx(content), message),
+            MessageKind::Block => self.on_answer(host, now, node, content, message),
             MessageKind::Blob => self.on_letter(host, now, node, content),
             MessageKind::Transactions | MessageKind::Aggregate => self.on_transactions(content),
         }
@@ -238,6 +229,11 @@ impl Chain {
     /// What became of messages that carry votes is still asked when they are complete.
     pub fn keeps_messages(&self) -> bool {
         self.protocol.as_ref().is_some_and(|protocol| protocol.keeps_messages(self))
+    }
+
+    /// The protocol moves from view to view, and no clock says when its slots start.
+    pub(crate) fn has_views(&self) -> bool {
+        self.protocol.as_ref().is_some_and(|protocol| protocol.slot(NodeId(0)).is_some())
     }
 
     /// A block proves that its parent was agreed on, before that one is final.
@@ -422,7 +418,10 @@ impl Chain {
                 self.on_payload(host, now, node, payload::block_of(content))
             }
             MessageKind::Block => {
-                self.look_into_pool(host, now, node, BlockIx(content));
+                // The blobs of a later payload are unknown until it arrives.
+                if self.payloads.is_none() {
+                    self.look_into_pool(host, now, node, BlockIx(content));
+                }
                 self.on_block(host, now, node, BlockIx(content));
                 match self.forward {
                     ForwardRule::AfterHeaderCheck { check_ns: 0 } => PassOn::Now,
@@ -462,39 +461,15 @@ impl Chain {
 
     /// The block a node would build on.
     pub fn head(&mut self, node: NodeId) -> BlockIx {
-        let head = self.chosen_head(node);
-        let NodeState { forked, root, .. } = self.nodes[node.index()];
-        if !forked {
-            return head;
-        }
-        let ledger = &self.ledger;
-        let known = |ix: BlockIx| ledger.is_accepted(ix, node);
-        let newer = ledger.handles().skip(root.index());
-        let beside = newer.filter(|ix| known(*ix) && ledger.tree.is_ancestor(root, *ix));
-        let forked = beside.into_iter().any(|ix| !ledger.tree.is_ancestor(ix, head));
         let state = &mut self.nodes[node.index()];
-        state.head = head;
-        state.forked = forked;
-        head
-    }
-
-    /// The same, without remembering it.
-    fn chosen_head(&self, node: NodeId) -> BlockIx {
-        let (state, ledger) = (&self.nodes[node.index()], &self.ledger);
-        if !state.forked {
-            return state.head;
-        }
-        let known = |ix: BlockIx| ledger.is_accepted(ix, node);
-        let all = u128::from(self.schedule.total_stake());
-        let boost = (all * u128::from(self.plan.boost_ppm) / 1_000_000) as u64;
-        let extra = |ix: BlockIx| if ix == state.boosted && ix != GENESIS { boost } else { 0 };
-        ledger.tree.ghost_head(state.root, known, |ix: BlockIx| ledger.view(ix, node).votes + extra(ix))
+        state.head = self.slots.choose_head(&self.ledger, node, state.root).unwrap_or(state.head);
+        state.head
     }
 
     /// A node builds on `head` from now on.
     pub fn follow(&mut self, node: NodeId, head: BlockIx) {
-        let state = &mut self.nodes[node.index()];
-        (state.head, state.forked) = (head, false);
+        self.nodes[node.index()].head = head;
+        self.slots.on_follow(node);
     }
 
     /// A block is final for a node that has accepted it, and with it its ancestors. `closing_aggregate`: number of the
@@ -565,7 +540,7 @@ impl Chain {
     /// The same for a run that ends at `end_ns`. Votes for a block that is neither final nor past its deadline are
     /// censored: they count neither as due nor as timely.
     pub(crate) fn settle_duty_at(&mut self, end_ns: u64) {
-        if self.plan.committees > 0 || self.votes.is_empty() {
+        if !self.has_views() || self.votes.is_empty() {
             return;
         }
         let is_due = |ix: BlockIx| {

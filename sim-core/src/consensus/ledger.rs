@@ -11,7 +11,7 @@ use crate::execution::record::ExecutionRecord;
 use crate::execution::trace::BlockTrace;
 use crate::kernel::ids::NodeId;
 use crate::net::items::Slot;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// What one node knows of one block. All times ns; 0: not yet.
@@ -96,8 +96,9 @@ pub struct Ledger {
     pub tree: BlockTree,
     blocks: Vec<LedgerBlock>,
     nodes: usize,
-    /// Closed blocks that a node has not executed: it was down, or executes later than it votes.
-    lacking: BTreeSet<(BlockIx, NodeId)>,
+    /// Closed blocks that a node has not executed (it was down, it executes after voting, or the payload never came), and
+    /// when it accepted them, ns; 0: not yet.
+    lacking: BTreeMap<(BlockIx, NodeId), u64>,
     /// Nodes may accept a block before they have executed it.
     accepts_apart: bool,
 }
@@ -131,7 +132,7 @@ impl Ledger {
             votes_stake: 0,
             closed: true,
         }];
-        Self { tree, blocks, nodes: nodes as usize, lacking: BTreeSet::new(), accepts_apart: false }
+        Self { tree, blocks, nodes: nodes as usize, lacking: BTreeMap::new(), accepts_apart: false }
     }
 
     /// The same ledger, whose nodes may accept a block before they have executed it.
@@ -180,19 +181,20 @@ impl Ledger {
         let views = &self.blocks[ix.index()].views;
         match views.get(node.index()) {
             Some(view) => *view,
-            None if self.lacking.contains(&(ix, node)) => View::default(),
+            None if self.lacks(ix, node) => View::default(),
             None => CLOSED,
         }
     }
 
     /// A block is closed although `node` has not executed it.
     pub fn note_lacking(&mut self, ix: BlockIx, node: NodeId) {
-        self.lacking.insert((ix, node));
+        let accepted_ns = self.get(ix).accepted_ns.get(node.index()).copied().unwrap_or(0);
+        self.lacking.insert((ix, node), accepted_ns);
     }
 
     /// The block is closed and the node has not executed it.
     pub fn lacks(&self, ix: BlockIx, node: NodeId) -> bool {
-        self.lacking.contains(&(ix, node))
+        self.lacking.contains_key(&(ix, node))
     }
 
     /// A node has executed a closed block it lacked.
@@ -216,6 +218,7 @@ impl Ledger {
     #[inline]
     pub fn accepted_ns(&self, ix: BlockIx, node: NodeId) -> u64 {
         let apart = self.blocks[ix.index()].accepted_ns.get(node.index());
+        let apart = apart.or_else(|| self.lacking.get(&(ix, node)));
         apart.copied().unwrap_or_else(|| self.view(ix, node).verified_ns)
     }
 
@@ -227,7 +230,8 @@ impl Ledger {
 
     /// The node accepts a block that it has not executed yet.
     pub fn accept(&mut self, ix: BlockIx, node: NodeId, now_ns: u64) {
-        if let Some(accepted_ns) = self.blocks[ix.index()].accepted_ns.get_mut(node.index()) {
+        let open = self.blocks[ix.index()].accepted_ns.get_mut(node.index());
+        if let Some(accepted_ns) = open.or_else(|| self.lacking.get_mut(&(ix, node))) {
             *accepted_ns = now_ns;
         }
     }

@@ -82,6 +82,38 @@ impl ConsensusPlan {
         }
     }
 
+    /// About how many blocks follow the last measured one.
+    pub(crate) fn blocks_while_draining(&self) -> f64 {
+        if self.keeps_time() { 0.0 } else { self.drain_ns() as f64 / self.interval_ns() as f64 }
+    }
+
+    /// Where blocks are mined: how many must follow a block before it is final.
+    pub(crate) fn confirmations(&self) -> Option<u32> {
+        if let Self::Nakamoto(own) = self { Some(own.confirmations) } else { None }
+    }
+
+    /// Changes the time between blocks, and the deadlines within a slot, by a function of each.
+    pub(crate) fn scale_times(&mut self, scale: impl Fn(u64) -> u64) {
+        let times = match self {
+            Self::Slots(own) => {
+                let mut times = vec![&mut own.slot_ns, &mut own.attest_by_ns, &mut own.aggregate_by_ns];
+                times.extend(
+                    own.payload
+                        .iter_mut()
+                        .flat_map(|own| [&mut own.reveal_ns, &mut own.due_ns, &mut own.votes_ns]),
+                );
+                times.extend(own.inclusion_lists.iter_mut().map(|lists| &mut lists.due_ns));
+                times
+            }
+            Self::Broadcast(BroadcastPlan { interval_ns, .. })
+            | Self::Nakamoto(NakamotoPlan { interval_ns, .. }) => vec![interval_ns],
+            Self::Bft(BftPlan { pace_ns, .. }) | Self::External(ExternalPlan { pace_ns, .. }) => {
+                vec![pace_ns]
+            }
+        };
+        times.into_iter().for_each(|ns| *ns = scale(*ns));
+    }
+
     /// Blocks hold transactions, nodes execute them and agree on them. Else payloads only spread.
     pub fn executes(&self) -> bool {
         !matches!(self, Self::Broadcast(_))

@@ -24,9 +24,11 @@
 
 mod aggregation;
 mod inclusion;
+mod state;
 
 pub use super::chain::{Chain as Slots, Duty, TRACKED_NODES_MAX, offers};
 pub use aggregation::Aggregation;
+pub(super) use state::SlotsState;
 
 use super::chain::payload::{DUE, PAYLOAD};
 use super::ledger::GENESIS;
@@ -45,12 +47,15 @@ const REORG_HEAD_PERCENT: u128 = 20;
 /// If its parent has more than this (`REORG_PARENT_WEIGHT_THRESHOLD`).
 const REORG_PARENT_PERCENT: u128 = 160;
 
-/// The protocol. What its nodes remember is in the chain.
+/// The protocol. The chain carries what its nodes remember.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Slotted;
 
 impl Consensus for Slotted {
     fn start<D: Dissemination>(&mut self, chain: &mut Slots, host: &mut Host<'_, D>) {
+        let boost = u128::from(chain.schedule.total_stake()) * u128::from(chain.plan.boost_ppm) / 1_000_000;
+        chain.slots.boost_stake = boost as u64;
+        chain.slots.nodes = vec![state::Voter::FRESH; chain.nodes.len()];
         chain.schedule_slots(host, Moment::default(), 1..=chain.last_slot, true);
     }
 
@@ -123,7 +128,7 @@ impl Consensus for Slotted {
         _: BlockIx,
     ) {
         let slot = chain.slot_at(now);
-        let state = &mut chain.nodes[node.index()];
+        let state = &mut chain.slots.nodes[node.index()];
         // Others may be executed at the same instant: it proposes once.
         if slot > 0 && state.late_slot == slot {
             state.late_slot = 0;
@@ -205,17 +210,17 @@ impl Slots {
         }
         let waits = self.pipeline != Pipeline::BeforeVoting && self.plan.payload.is_none();
         if waits && !self.is_ready(parent, node) {
-            self.nodes[node.index()].late_slot = slot;
+            self.slots.nodes[node.index()].late_slot = slot;
             return Ok(());
         }
-        self.nodes[node.index()].late_slot = 0;
+        self.slots.nodes[node.index()].late_slot = 0;
         let start_ns = u64::from(slot) * self.plan.slot_ns;
         self.propose(host, now, node, (slot, start_ns), parent).map(|_| ())
     }
 
     /// What weighed more in an earlier slot does so no longer.
     fn age(&mut self, node: NodeId, slot: u32) {
-        let boosted = &mut self.nodes[node.index()].boosted;
+        let boosted = &mut self.slots.nodes[node.index()].boosted;
         if *boosted != GENESIS && self.ledger.id(*boosted).slot < slot {
             *boosted = GENESIS;
         }
@@ -242,15 +247,15 @@ impl Slots {
         let current = self.slot_at(now);
         self.age(node, current);
         let is_timely = now.time.0 <= self.deadline_ns(current) && self.ledger.id(ix).slot == current;
-        if self.plan.boost_ppm > 0 && is_timely && self.nodes[node.index()].boosted == GENESIS {
-            self.nodes[node.index()].boosted = ix;
+        if self.plan.boost_ppm > 0 && is_timely && self.slots.nodes[node.index()].boosted == GENESIS {
+            self.slots.nodes[node.index()].boosted = ix;
         }
         let parent = self.ledger.tree.parent(ix);
         let state = &mut self.nodes[node.index()];
         if parent == Some(state.head) {
             state.head = ix;
         } else {
-            state.forked = true;
+            self.slots.nodes[node.index()].is_forked = true;
         }
         let slot = self.ledger.id(ix).slot;
         let in_time = now.time.0 <= self.deadline_ns(slot);

@@ -157,9 +157,7 @@ impl Archive {
             self.blocks.insert(key, record);
             self.node_blocks.insert(key, Arc::new(nodes));
         }
-        let block = slots.ledger.get_mut(ix);
-        block.accepted_ns = Vec::new();
-        let views = std::mem::take(&mut block.views);
+        let views = std::mem::take(&mut slots.ledger.get_mut(ix).views);
         slots.settle(ix);
         let may_lag = slots.may_lag();
         if fabric.had_outage() || may_lag {
@@ -183,7 +181,7 @@ impl Archive {
         }
         slots.source.confirm(ix, &slots.ledger.get(ix).block.body, times, absent);
         let block = slots.ledger.get_mut(ix);
-        block.closed = true;
+        (block.closed, block.accepted_ns) = (true, Vec::new());
         let payload = block.payload.as_mut().and_then(|payload| payload.item.take());
         for item in [block.item.take(), payload].into_iter().flatten() {
             let arrivals = fabric.take_arrivals(item);

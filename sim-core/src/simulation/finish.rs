@@ -409,7 +409,7 @@ fn warnings(record: &RunRecord) -> Vec<String> {
     if unmatched > 0 {
         warnings.push(format!("recorded blocks that do not match their headers: {unmatched}"));
     }
-    if measured().any(|b| b.execution.extrapolated) {
+    if measured().any(|b| b.execution.extrapolated && b.transactions > 0) {
         warnings.push("execution on more cores than were measured is extrapolated".to_owned());
     }
     let lost = measured().filter(|b| b.is_stale()).count();

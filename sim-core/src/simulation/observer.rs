@@ -193,7 +193,7 @@ impl Observer {
 
     /// Counts the votes that were cast since the last time, of slots whose deadline has passed.
     fn count_votes(&mut self, slots: &Slots, now_ns: u64) {
-        let has_views = slots.plan.committees == 0;
+        let has_views = slots.has_views();
         let over = match has_views {
             // Every node that has finalised a block has voted for it, or never will.
             true => slots.ledger.id(slots.latest_final()).slot.saturating_sub(1).into(),

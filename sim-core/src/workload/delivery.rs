@@ -90,9 +90,8 @@ impl Deliveries {
         count: usize,
         fabric: &'a Fabric,
     ) -> impl Fn(TxIx, &dyn Fn() -> u32) -> bool + 'a {
+        // The inboxes of earlier slots stay: in another partition, their proposers may not have run yet.
         let inbox = self.inboxes.remove(&slot).unwrap_or_default();
-        // Older inboxes belong to slots that are over.
-        self.inboxes = self.inboxes.split_off(&slot);
         let mut received = vec![false; count];
         for bundle in inbox {
             if let Bundle::Letter(transactions) = &self.bundles[bundle as usize] {

@@ -5,7 +5,6 @@ mod announce;
 mod bft;
 mod block_limits;
 mod boost;
-mod campaign;
 mod chain_properties;
 mod coded;
 mod common;

@@ -1,12 +1,12 @@
 //! Nodes that were down fetch what they missed.
 //!
-//! **Captures.** A node that receives a block whose parent it does not have asks the sender for the ancestors
-//! it lacks: one request with what it has since its last final block, answered with the blocks themselves,
-//! oldest first, at most [`BLOCKS_PER_ANSWER`] of them, each a message on the sender's uplink and the asking
-//! node's downlink. It asks again, at most once a slot, as long as blocks come in that it cannot place. It
-//! executes what it gets in order and then votes again. A node that came back listens for a slot before it
-//! proposes or votes, and does neither while it is behind; its missed votes count as due. In a run without
-//! outages nothing is ever lost, and nothing here happens.
+//! **Captures.** A node that receives a block whose parent it does not have asks the sender for the missing ancestors.
+//! The request lists the blocks that it has since its last final one. The answer is the blocks themselves, oldest first
+//! and at most [`BLOCKS_PER_ANSWER`], each a message over both nodes' links. A later payload comes with its block if the
+//! chain builds on it. A sender that only relayed the block may lack ancestors too: it says so, and the node asks the
+//! block's proposer. A node starts at most one such exchange per slot. It executes what it gets in order and then votes
+//! again. A node that returns listens for a slot before it proposes or votes, and does neither while it is behind; its
+//! missed votes count as due. In a run without outages nothing is lost, so none of this happens.
 //!
 //! **Leaves out.** Snapshots, several sources at once, votes of the past (a later block's quorum makes them
 //! final), peers that answer wrongly. What was being executed or built when a node failed is begun anew or
@@ -17,11 +17,13 @@
 //! Bitcoin's block locator, written out.
 
 use super::Chain;
+use super::payload::{PAYLOAD, block_of};
 use crate::chain::tree::BlockIx;
 use crate::consensus::{Consensus, Host, timers};
 use crate::gossip::Dissemination;
 use crate::kernel::event::{Event, Moment};
 use crate::kernel::ids::NodeId;
+use crate::net::fabric::Fabric;
 use crate::net::message::{CONTROL_BYTES, MessageKind};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -39,8 +41,8 @@ pub(super) struct Repair {
     requests: Vec<Request>,
     /// When each node last asked, ns.
     asked_ns: BTreeMap<NodeId, u64>,
-    /// Blocks that nodes have fetched and not yet executed.
-    fetched: BTreeSet<(BlockIx, NodeId)>,
+    /// Blocks that nodes have fetched and not yet executed, and whether a later payload came with them.
+    fetched: BTreeMap<(BlockIx, NodeId), bool>,
     /// Closed blocks that nodes executed all the same, and when, ns.
     supplied: Vec<(BlockIx, NodeId, u64)>,
     /// Executions that an outage cut off.
@@ -53,10 +55,9 @@ struct Request {
     node: NodeId,
     /// The block whose ancestors are wanted.
     of: BlockIx,
-    /// Blocks in later slots only.
-    after_slot: u32,
-    /// Of these, the node has these.
-    known: Vec<BlockIx>,
+    /// The ancestors that it lacks, newest first, and whether a later payload must come with each. The peer works them
+    /// out from the listed blocks.
+    wanted: Vec<(BlockIx, bool)>,
 }
 
 impl Chain {
@@ -67,7 +68,9 @@ impl Chain {
             return false;
         }
         let slot = self.slot_at(now);
-        let recent = |ix: &BlockIx| self.ledger.id(*ix).slot + BEHIND_SLOTS >= slot;
+        // A block that finality has passed lies on a dead fork.
+        let oldest = slot.saturating_sub(BEHIND_SLOTS).max(self.ledger.id(state.root).slot + 1);
+        let recent = |ix: &BlockIx| self.ledger.id(*ix).slot >= oldest;
         now.time.0 < state.quiet_until_ns || state.waiting.iter().any(recent)
     }
 
@@ -92,39 +95,73 @@ impl Chain {
         let Some(item) = self.ledger.get(ix).item else { return };
         let asked_ns = self.repair.asked_ns.get(&node).copied();
         let lately = asked_ns.is_some_and(|ns| now.time.0 < ns + self.plan.slot_ns);
-        let waits = |b: &BlockIx| !self.ledger.is_verified(*b, node) && self.has_body(host, node, *b);
-        let gap = self.ledger.tree.ancestors(ix).skip(1).find(|b| !waits(b));
-        if lately || gap.is_none_or(|b| self.ledger.is_verified(b, node)) {
-            return;
+        if let Some(from) = host.fabric.sender(node, item).filter(|_| !lately)
+            && self.ask_for_ancestors(host, now, (node, from), ix)
+        {
+            self.repair.asked_ns.insert(node, now.time.0);
         }
-        let Some(from) = host.fabric.sender(node, item) else { return };
+    }
+
+    /// Asks `peer` for the ancestors of `of` that `node` lacks; false if it lacks none.
+    fn ask_for_ancestors<D: Dissemination>(
+        &mut self,
+        host: &mut Host<'_, D>,
+        now: Moment,
+        (node, peer): (NodeId, NodeId),
+        of: BlockIx,
+    ) -> bool {
         // A block may be final before its payload is there.
         let root = self.nodes[node.index()].root;
         let mut below = self.ledger.tree.ancestors(root);
-        let root = below.find(|b| self.payloads.is_none() || self.has_body(host, node, *b)).unwrap_or(root);
-        let after_slot = self.ledger.id(root).slot;
-        // By slot and not by handle: handles follow the order of creation, which is no content.
-        let newer = self.ledger.handles().filter(|b| self.ledger.id(*b).slot > after_slot);
-        let known: Vec<BlockIx> = newer.filter(|b| self.has_body(host, node, *b)).collect();
-        let bytes = CONTROL_BYTES + ROOT_BYTES * known.len() as u64;
+        let root =
+            below.find(|b| self.payloads.is_none() || self.ledger.is_verified(*b, node)).unwrap_or(root);
+        // By slot and not by handle: handles follow the order of creation, which depends on the partitions.
+        let is_newer = |b: &BlockIx| self.ledger.id(*b).slot > self.ledger.id(root).slot;
+        let (mut wanted, mut built_on) = (Vec::new(), self.ledger.get(of).built_on);
+        for ix in self.ledger.tree.ancestors(of).skip(1).take_while(is_newer) {
+            let with_payload = ix == built_on && self.payloads.is_some();
+            if ix == built_on {
+                built_on = self.ledger.get(ix).built_on;
+            }
+            if !self.holds(host.fabric, node, (ix, with_payload)) {
+                wanted.push((ix, with_payload));
+            }
+        }
+        if wanted.is_empty() {
+            return false;
+        }
+        let known = self.ledger.handles().filter(|b| is_newer(b) && self.has_block(host.fabric, node, *b));
+        let bytes = CONTROL_BYTES + ROOT_BYTES * known.count() as u64;
         let number = self.repair.requests.len() as u32;
-        self.repair.requests.push(Request { node, of: ix, after_slot, known });
-        self.repair.asked_ns.insert(node, now.time.0);
-        let round = u64::from(self.ledger.id(ix).slot);
-        host.fabric.send_direct(now, node, from, MessageKind::Control, bytes, self.chain, number, round);
+        self.repair.requests.push(Request { node, of, wanted });
+        let round = u64::from(self.ledger.id(of).slot);
+        host.fabric.send_direct(now, node, peer, MessageKind::Control, bytes, self.chain, number, round);
+        true
     }
 
     /// The node holds the block, executed or not.
-    fn has_body<D: Dissemination>(&self, host: &Host<'_, D>, node: NodeId, ix: BlockIx) -> bool {
-        let block = self.ledger.get(ix);
-        let payload = block.payload.and_then(|payload| payload.item);
-        let has = |item| host.fabric.has(node, item);
-        self.ledger.is_verified(ix, node)
-            || block.item.is_some_and(has) && payload.is_none_or(has)
-            || self.repair.fetched.contains(&(ix, node))
+    fn has_block(&self, fabric: &Fabric, node: NodeId, ix: BlockIx) -> bool {
+        self.ledger.is_accepted(ix, node)
+            || self.ledger.get(ix).item.is_some_and(|item| fabric.has(node, item))
+            || self.is_fetched(ix, node)
+            || self.nodes[node.index()].waiting.contains(&ix)
     }
 
-    /// A request for ancestors reached a node: it sends those it has.
+    /// The node holds the block's later payload, executed or not.
+    fn has_payload(&self, fabric: &Fabric, node: NodeId, ix: BlockIx) -> bool {
+        let item = self.ledger.get(ix).payload.and_then(|payload| payload.item);
+        self.ledger.is_verified(ix, node)
+            || item.is_some_and(|item| fabric.has(node, item))
+            || self.repair.fetched.get(&(ix, node)) == Some(&true)
+            || self.payloads.as_ref().is_some_and(|payloads| payloads.is_waiting(node, ix))
+    }
+
+    fn holds(&self, fabric: &Fabric, node: NodeId, (ix, with_payload): (BlockIx, bool)) -> bool {
+        self.has_block(fabric, node, ix) && (!with_payload || self.has_payload(fabric, node, ix))
+    }
+
+    /// A request for ancestors reached a peer, which sends those it has. If it lacks some, it returns the request, and
+    /// the node that asked turns to the proposer.
     pub fn on_request<D: Dissemination>(
         &mut self,
         host: &mut Host<'_, D>,
@@ -132,20 +169,29 @@ impl Chain {
         node: NodeId,
         number: u32,
     ) {
-        let request = self.repair.requests[number as usize].clone();
-        let above = self.ledger.tree.ancestors(request.of).skip(1);
-        let wanted = above.take_while(|ix| self.ledger.id(*ix).slot > request.after_slot);
-        let mut blocks: Vec<BlockIx> =
-            wanted.filter(|ix| !request.known.contains(ix) && self.has_body(host, node, *ix)).collect();
-        blocks.reverse();
-        for ix in blocks.into_iter().take(BLOCKS_PER_ANSWER) {
-            let bytes = self.ledger.get(ix).block.size_bytes;
-            let (to, round) = (request.node, u64::from(self.ledger.id(ix).slot));
-            host.fabric.send_direct(now, node, to, MessageKind::Block, bytes, self.chain, ix.0, round);
+        let Request { node: to, of, wanted } = self.repair.requests[number as usize].clone();
+        let proposer = NodeId(self.ledger.id(of).proposer);
+        if node == to {
+            self.ask_for_ancestors(host, now, (node, proposer), of);
+            return;
+        }
+        let (held, lacking): (Vec<_>, Vec<_>) =
+            wanted.into_iter().rev().partition(|wanted| self.holds(host.fabric, node, *wanted));
+        for (ix, with_payload) in held.into_iter().take(BLOCKS_PER_ANSWER) {
+            let bare = self.payloads.as_ref().filter(|_| !with_payload);
+            let bytes = bare.map_or(self.ledger.get(ix).block.size_bytes, |own| own.plan.block_bytes);
+            let content = if with_payload { ix.0 | PAYLOAD } else { ix.0 };
+            let round = u64::from(self.ledger.id(ix).slot);
+            host.fabric.send_direct(now, node, to, MessageKind::Block, bytes, self.chain, content, round);
+        }
+        if !lacking.is_empty() && node != proposer {
+            let (kind, round) = (MessageKind::Control, u64::from(self.ledger.id(of).slot));
+            host.fabric.send_direct(now, node, to, kind, CONTROL_BYTES, self.chain, number, round);
         }
     }
 
-    /// A block that was asked for is complete at a node, in the direct message `message`.
+    /// A block that was asked for is complete at a node, with its payload if that was revealed, in the direct message
+    /// `message`.
     pub fn on_fetched<D: Dissemination>(
         &mut self,
         host: &mut Host<'_, D>,
@@ -154,19 +200,35 @@ impl Chain {
         ix: BlockIx,
         message: u32,
     ) {
-        if self.has_body(host, node, ix) {
-            return;
+        let is_revealed = self.ledger.get(ix).payload.is_some_and(|payload| payload.published_ns > 0);
+        self.on_answer(host, now, node, if is_revealed { ix.0 | PAYLOAD } else { ix.0 }, message);
+    }
+
+    /// The same; `content` is the block, marked with [`PAYLOAD`] if its payload comes with it.
+    pub(super) fn on_answer<D: Dissemination>(
+        &mut self,
+        host: &mut Host<'_, D>,
+        now: Moment,
+        node: NodeId,
+        content: u32,
+        message: u32,
+    ) {
+        let ix = block_of(content);
+        let is_new_block = !self.has_block(host.fabric, node, ix);
+        let is_new_payload = content & PAYLOAD != 0 && !self.has_payload(host.fabric, node, ix);
+        if is_new_block || is_new_payload {
+            *self.repair.fetched.entry((ix, node)).or_default() |= is_new_payload;
         }
-        if let Some(item) = self.ledger.get(ix).item {
-            host.fabric.obtain(node, item, message);
-        }
-        self.repair.fetched.insert((ix, node));
-        let payload = self.ledger.get(ix).payload.and_then(|payload| payload.item);
-        if !self.ledger.is_accepted(ix, node) {
+        if is_new_block {
+            if let Some(item) = self.ledger.get(ix).item {
+                host.fabric.obtain(node, item, message);
+            }
             self.on_block(host, now, node, ix);
         }
-        if let Some(item) = payload {
-            host.fabric.obtain(node, item, message);
+        if is_new_payload {
+            if let Some(item) = self.ledger.get(ix).payload.and_then(|payload| payload.item) {
+                host.fabric.obtain(node, item, message);
+            }
             self.on_payload(host, now, node, ix);
         }
     }
@@ -186,12 +248,12 @@ impl Chain {
 
     /// The node has executed a block it had fetched: others have it, so it is not passed on.
     pub(super) fn was_fetched(&mut self, ix: BlockIx, node: NodeId) -> bool {
-        self.repair.fetched.remove(&(ix, node))
+        self.repair.fetched.remove(&(ix, node)).is_some()
     }
 
     /// The node has fetched the block and not yet executed it.
     pub(super) fn is_fetched(&self, ix: BlockIx, node: NodeId) -> bool {
-        self.repair.fetched.contains(&(ix, node))
+        self.repair.fetched.contains_key(&(ix, node))
     }
 
     /// A block is closed although some nodes have not executed it.
@@ -203,17 +265,16 @@ impl Chain {
 
     /// A node goes down.
     pub fn fail(&mut self, node: NodeId) {
-        let state = &mut self.nodes[node.index()];
-        (state.down, state.late_slot) = (true, 0);
+        self.nodes[node.index()].down = true;
+        self.slots.on_failure(node);
     }
 
     /// A task of a node that went down will not be done.
     pub fn abandon(&mut self, node: NodeId, timer: u8, number: u32) {
         match timer {
             timers::VERIFIED => drop(self.repair.interrupted.insert((node, BlockIx(number)))),
-            timers::AGGREGATE => drop(self.aggregation.collections.remove(&(number >> 10, number & 0x3ff))),
             // A block that was being built is lost with its slot.
-            _ => {}
+            _ => self.slots.on_abandoned(timer, number),
         }
     }
 

@@ -99,7 +99,7 @@ impl Chain {
         block.trace = None;
         block.earlier_ns = Vec::new();
         self.forget_waits(ix);
-        self.aggregation.forget(ix);
+        self.slots.on_closed(ix);
         let nodes = (ix, NodeId(0))..=(ix, NodeId(u32::MAX));
         let done: Vec<_> = self.running.range(nodes).map(|(key, _)| *key).collect();
         for key in done {

@@ -9,7 +9,7 @@
 //! the payload, or beside it: then nodes need both.
 //!
 //! **Leaves out.** Bids on the wire, their prices, and payments of builders who do not deliver; what others than the next
-//! proposer make of the committee's votes, which travel to him alone. Who was down gets both parts together.
+//! proposer make of the committee's votes, which travel to him alone.
 //!
 //! **Parameters.** [`PayloadPlan`]. **Source.** EIP-7732; Ethereum's consensus specification (Gloas: fork choice, honest
 //! validator, honest builder).
@@ -92,6 +92,11 @@ impl Payloads {
             missed: BTreeMap::new(),
             awaited: BTreeMap::new(),
         }
+    }
+
+    /// The node has the payload and cannot execute it yet.
+    pub(super) fn is_waiting(&self, node: NodeId, ix: BlockIx) -> bool {
+        self.waiting.get(&node).is_some_and(|waiting| waiting.contains(&ix))
     }
 }
 
@@ -234,7 +239,7 @@ impl Chain {
         ix: BlockIx,
     ) {
         let Some(payloads) = &mut self.payloads else { return };
-        if payloads.waiting.get(&node).is_some_and(|waiting| waiting.contains(&ix)) {
+        if payloads.is_waiting(node, ix) {
             payloads.awaited.insert((ix, node), now.time.0);
         }
         self.execute_payloads(host, now, node);

@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Default)]
 pub struct Aggregation {
     /// By slot and committee.
-    pub(in crate::consensus) collections: BTreeMap<(u32, u32), Collection>,
+    collections: BTreeMap<(u32, u32), Collection>,
     /// By slot: the stake of every committee.
     committee_stake: BTreeMap<u32, Vec<u64>>,
     /// By open block, node and a slot after the block's own: the stake of that slot's votes that the node has seen.
@@ -32,8 +32,13 @@ impl Aggregation {
         later.clone().fold(sum - later.sum::<u64>(), u64::max)
     }
 
+    /// Forgets the collection that a timer of an aggregator names.
+    pub(super) fn abandon(&mut self, number: u32) {
+        self.collections.remove(&(number >> 10, number & 0x3ff));
+    }
+
     /// Forgets the votes for a block that was closed.
-    pub(in crate::consensus) fn forget(&mut self, block: BlockIx) {
+    pub(super) fn forget(&mut self, block: BlockIx) {
         self.later_votes.retain(|(own, ..), _| *own != block);
     }
 }
@@ -64,11 +69,11 @@ impl Slots {
         if now.time.0 > close_ns {
             return;
         }
-        if !self.aggregation.collections.contains_key(&key) {
+        if !self.slots.aggregation.collections.contains_key(&key) {
             let task = (self.chain, vote.slot << 10 | committee);
             host.task_timer(now, close_ns - now.time.0, node, timers::AGGREGATE, task);
         }
-        let collection = self.aggregation.collections.entry(key).or_default();
+        let collection = self.slots.aggregation.collections.entry(key).or_default();
         if collection.closed {
             return;
         }
@@ -84,7 +89,7 @@ impl Slots {
     fn committee_stake(&mut self, slot: u32, committee: u32) -> u64 {
         let schedule = &self.schedule;
         let nodes = self.nodes.len() as u32;
-        let stakes = self.aggregation.committee_stake.entry(slot).or_insert_with(|| {
+        let stakes = self.slots.aggregation.committee_stake.entry(slot).or_insert_with(|| {
             let mut stakes = vec![0; schedule.committees() as usize];
             for node in (0..nodes).map(NodeId) {
                 stakes[schedule.committee(node, slot) as usize] += schedule.stake(node);
@@ -103,14 +108,14 @@ impl Slots {
         number: u32,
     ) {
         let key = (number >> 10, number & 0x3ff);
-        let Some(collection) = self.aggregation.collections.get_mut(&key) else { return };
+        let Some(collection) = self.slots.aggregation.collections.get_mut(&key) else { return };
         collection.closed = true;
         let blocks: Vec<BlockIx> = collection.tallies.keys().copied().collect();
         for block in blocks {
             self.publish_aggregate(host, now, node, key, block, Trigger::Deadline);
         }
-        self.aggregation.collections.remove(&key);
-        self.aggregation.committee_stake.retain(|slot, _| *slot >= key.0);
+        self.slots.aggregation.collections.remove(&key);
+        self.slots.aggregation.committee_stake.retain(|slot, _| *slot >= key.0);
     }
 
     fn publish_aggregate<D: Dissemination>(
@@ -122,7 +127,7 @@ impl Slots {
         block: BlockIx,
         trigger: Trigger,
     ) {
-        let collection = self.aggregation.collections.get_mut(&key).expect("an open collection");
+        let collection = self.slots.aggregation.collections.get_mut(&key).expect("an open collection");
         let tally = collection.tallies.get_mut(&block).expect("a tally of the collection");
         let stake = tally.stake - tally.published;
         if stake == 0 {
@@ -162,7 +167,7 @@ impl Slots {
         if let Some(view) = self.ledger.view_mut(block, node) {
             view.votes += stake;
             if slot > self.ledger.id(block).slot && block != BlockIx::GENESIS {
-                *self.aggregation.later_votes.entry((block, node, slot)).or_default() += stake;
+                *self.slots.aggregation.later_votes.entry((block, node, slot)).or_default() += stake;
             }
         }
         self.close_quorum(node, block, now, number + 1);
@@ -176,7 +181,7 @@ impl Slots {
         if votes < quorum || final_ns > 0 || !self.ledger.is_accepted(block, node) {
             return;
         }
-        if self.aggregation.most_in_one_slot(block, node, votes) >= quorum {
+        if self.slots.aggregation.most_in_one_slot(block, node, votes) >= quorum {
             self.finalise(node, block, now, closing_aggregate, block);
         }
     }

@@ -1,13 +1,12 @@
 //! Small scenarios, each a choice in every dimension.
 
-use crate::common;
 use sim_core::scenario::plan::Plan;
 use sim_core::scenario::{Changes, Library, Scenario};
 use std::fs;
 use std::path::Path;
 
 /// The names of choices are unique over all dimensions.
-const DIMENSIONS: [&[&str]; 10] = [
+const DIMENSIONS: [&[&str]; 11] = [
     &["slots", "boost", "later payload", "inclusion lists", "hotstuff", "monad", "nakamoto", "broadcast"],
     &["flood", "gossipsub", "announce", "direct", "coded", "chunks", "columns"],
     &["fifo", "fair share", "max-min"],
@@ -18,6 +17,15 @@ const DIMENSIONS: [&[&str]; 10] = [
     &["one chain", "faster broadcast", "slower slots", "second bft"],
     &["no rollups", "sequenced rollups", "based rollups"],
     &["slack", "slow node", "long rounds"],
+    &["built in", "simplex", "minimmit", "push and pull", "hot account"],
+];
+
+/// Each extension of the example crate takes the place of one of these choices.
+const REPLACED: [(&str, &[&str]); 4] = [
+    ("simplex", &["hotstuff", "monad"]),
+    ("minimmit", &["hotstuff", "monad"]),
+    ("push and pull", &["flood", "announce"]),
+    ("hot account", &["full blocks", "empty"]),
 ];
 
 /// The nodes of every scenario have equal stake; there are this many at least.
@@ -27,8 +35,24 @@ pub const SLOT_MS: u64 = 2_000;
 
 type Pair = [&'static str; 2];
 
+/// SplitMix64, so that the number of a case means the same scenario in every version.
+fn split_mix(seed: u64) -> impl Fn(u64) -> u64 {
+    move |k| {
+        let mut z = seed.wrapping_add(k.wrapping_add(1).wrapping_mul(0x9E37_79B9_7F4A_7C15));
+        z = (z ^ (z >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
+        z = (z ^ (z >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
+        z ^ (z >> 31)
+    }
+}
+
 /// Whether scenarios refuse two choices together, or one of them would have no effect.
 fn excludes(a: &str, b: &str) -> bool {
+    if let Some((_, replaced)) = REPLACED.iter().find(|(extension, _)| *extension == b) {
+        let rivals = DIMENSIONS.iter().find(|dimension| dimension.contains(&replaced[0])).expect("a choice");
+        let always_clashes =
+            replaced.iter().all(|own| excludes(own, a)) || (a, b) == ("broadcast", "hot account");
+        return rivals.contains(&a) && !replaced.contains(&a) || always_clashes;
+    }
     match a {
         "broadcast" => {
             ["after voting", "deferred", "full blocks", "users to leaders", "users by gossip"].contains(&b)
@@ -84,7 +108,7 @@ pub struct Case {
 
 impl Case {
     pub fn draw(number: u64) -> Self {
-        let random = common::draw(common::draw(0)(number));
+        let random = split_mix(split_mix(0)(number));
         let mut choices: Vec<&'static str> = Vec::new();
         for (dimension, counter) in DIMENSIONS.iter().zip(0..) {
             let mut allowed: Vec<_> =
@@ -99,14 +123,17 @@ impl Case {
         let nodes = FEWEST_NODES + below(0, NODE_COUNTS);
         let returns = choices.iter().any(|name| ["one returns", "halt and restart", "halt"].contains(name));
         let down_ms = 2 * SLOT_MS + u64::from(below(1, 3 * SLOT_MS as u32));
+        // Some outages last until the first blocks that they missed are closed.
+        let extra_slots = if choices.contains(&"one returns") && below(7, 4) == 0 { 36 } else { 0 };
+        let outage_ms = 50 + u64::from(below(6, 3 * SLOT_MS as u32)) + u64::from(extra_slots) * SLOT_MS;
         Self {
             number,
             nodes,
-            blocks: if returns { 24 } else { 4 } + below(2, 8),
+            blocks: if returns { 24 } else { 4 } + below(2, 8) + extra_slots,
             // The lowest number is the one that a careless rule would prefer.
             slow_node: (below(3, 2) * below(4, nodes), 1),
             failing: below(5, nodes),
-            outage_ms: [down_ms, down_ms + 50 + u64::from(below(6, 3 * SLOT_MS as u32))],
+            outage_ms: [down_ms, down_ms + outage_ms],
             choices,
         }
     }
@@ -143,7 +170,7 @@ impl Case {
 
     /// The scenario file. It needs the tables of [`write_tables`] beside it.
     pub fn text(&self) -> String {
-        let &[consensus, gossip, links, connections, pipeline, workload, _, second, rollups, _] =
+        let &[consensus, gossip, links, connections, pipeline, workload, _, second, rollups, _, extension] =
             &self.choices[..]
         else {
             unreachable!("a choice in every dimension")
@@ -162,6 +189,8 @@ impl Case {
             r#"attest_by: "600 ms","#
         };
         let consensus = match consensus {
+            _ if extension == "simplex" => r#"Simplex(timeout: "16 s")"#,
+            _ if extension == "minimmit" => r#"Minimmit(timeout: "16 s")"#,
             "slots" => "Slots(committees: 2)",
             "boost" => "Slots(committees: 2, boost: 0.4)",
             "later payload" => {
@@ -174,6 +203,7 @@ impl Case {
             _ => r#"Broadcast(interval: "2 s", payload: "20 kB")"#,
         };
         let (topology, gossip) = match gossip {
+            _ if extension == "push and pull" => ("FullMesh", "PushPull()"),
             "flood" => ("RandomRegular(degree: 4)", "Flood"),
             "gossipsub" => ("FullMesh", "Gossipsub(mesh: 4)"),
             "announce" => ("FullMesh", "Announce()"),
@@ -200,6 +230,7 @@ impl Case {
         };
         let users = r#"rate: "2 tx/s", accounts: 50, mix: { "transfer": 1 }"#;
         let workload = match workload {
+            _ if extension == "hot account" => "HotAccount()".to_owned(),
             "empty" => "Empty".to_owned(),
             "full blocks" => "Fill(Transfers)".to_owned(),
             "users to leaders" => format!("Users({users})"),

@@ -16,14 +16,8 @@ use std::sync::Mutex;
 /// Scenarios that the test draws unless it is told otherwise.
 const DEFAULT_CASES: u64 = 600;
 /// Later cases that have found a fault. They run along with the first ones.
-const ONCE_FAILED: [u64; 2] = [1474, 1553];
-/// Faults that are not fixed yet, with the cases that show them. Each case must still violate exactly this relation.
-/// `docs/model.md` and `ARCHITECTURE.md` describe them.
-const KNOWN_FAULTS: [(&str, &[u64]); 3] = [
-    ("a node that returns takes part again", &[2091, 2379, 3806, 3834, 8332, 8363, 8834, 9985]),
-    ("partitions change nothing", &[3606, 3813, 4038, 5559]),
-    ("it does not matter which node is slow", &[7798]),
-];
+const ONCE_FAILED: &[u64] =
+    &[609, 1341, 1474, 1553, 1815, 2091, 2379, 3606, 3806, 3813, 3834, 4038, 5559, 8332, 8363, 8834, 9985];
 /// Failures that are printed in full.
 const PRINTED: usize = 6;
 
@@ -32,15 +26,6 @@ fn numbers() -> Range<u64> {
     let (from, to) = text.split_once("..").unwrap_or(("0", &text));
     let number = |text: &str| text.parse::<u64>().expect("LIGHTCONE_CAMPAIGN is a count or a range");
     number(from)..number(to)
-}
-
-/// The outcome of a case, inverted if it shows a known fault.
-fn excused(number: u64, outcome: Result<Vec<&'static str>, String>) -> Result<Vec<&'static str>, String> {
-    match (KNOWN_FAULTS.iter().find(|(_, cases)| cases.contains(&number)), outcome) {
-        (Some((relation, _)), Err(problem)) if problem.starts_with(relation) => Ok(Vec::new()),
-        (Some(_), Ok(_)) => Err("it passes now: take it out of `KNOWN_FAULTS`".to_owned()),
-        (_, outcome) => outcome,
-    }
 }
 
 #[test]
@@ -54,8 +39,10 @@ fn every_pair_of_features_is_drawn() {
 fn relations_hold_in_all_combinations() {
     let folder = tempfile::tempdir().expect("a folder");
     draw::write_tables(folder.path());
+    example_extensions::register().expect("no other test registers them");
+    let once_failed = ONCE_FAILED.iter().map(|number| Case::draw(*number).with("built in"));
     let (numbers, failures, checked) = (
-        Mutex::new(numbers().chain(ONCE_FAILED.into_iter().filter(|_| numbers().start == 0))),
+        Mutex::new(numbers().map(Case::draw).chain(once_failed.filter(|_| numbers().start == 0))),
         Mutex::new(Vec::new()),
         Mutex::new(BTreeSet::new()),
     );
@@ -63,10 +50,10 @@ fn relations_hold_in_all_combinations() {
     let work = || {
         // Shared, so that contracts are deployed and equal blocks are executed once.
         let resources = Resources::default();
-        for case in std::iter::from_fn(next).map(Case::draw) {
+        for case in std::iter::from_fn(next) {
             let check = || relations::check(&case, folder.path(), &resources);
             let panicked = |_| Err("a panic, printed above".to_owned());
-            match excused(case.number, catch_unwind(AssertUnwindSafe(check)).unwrap_or_else(panicked)) {
+            match catch_unwind(AssertUnwindSafe(check)).unwrap_or_else(panicked) {
                 Ok(names) => checked.lock().expect("no panic").extend(names),
                 Err(problem) => failures.lock().expect("no panic").push((case, problem)),
             }

@@ -309,8 +309,9 @@ fn a_longer_run_leaves_earlier_blocks_unchanged(trial: &Trial<'_>) -> Checked {
 
 fn it_does_not_matter_which_node_is_slow(trial: &Trial<'_>) -> Checked {
     let case = trial.case;
-    // Builders are drawn among the nodes, and a sparse graph is not symmetric.
-    if !case.has("slow node") || !case.has("no outage") || case.has("flood") {
+    // A sparse graph is not symmetric. In a mesh, one more hop matters only to miners, whose blocks can be that close.
+    let is_sparse = case.has("flood") || case.has("gossipsub") && case.has("nakamoto");
+    if !case.has("slow node") || !case.has("no outage") || is_sparse {
         return Ok(false);
     }
     // Without stake it shifts the numbers of the others and leaves their turns as they are.
@@ -356,11 +357,6 @@ fn summary_and_tables_agree(trial: &Trial<'_>) -> Checked {
 fn partitions_change_nothing(trial: &Trial<'_>) -> Checked {
     let mut plan = trial.record.plan.clone();
     if !trial.is_one_of(3) || plan.network.links == LinkDiscipline::MaxMin {
-        return Ok(false);
-    }
-    // Known faults of partitions, listed in ARCHITECTURE.md.
-    let has = |choice| trial.case.has(choice);
-    if has("long rounds") && (has("nakamoto") || has("later payload") && has("based rollups")) {
         return Ok(false);
     }
     plan.run.partitions = 3;
