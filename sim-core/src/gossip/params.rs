@@ -33,6 +33,28 @@ impl GossipPlan {
         }
     }
 
+    /// About how many messages a node with `degree` neighbours sends for an item, control messages included.
+    pub(crate) fn messages_per_node(&self, degree: u128) -> u128 {
+        match self.carrier() {
+            Self::Flood => degree.saturating_sub(1).max(1),
+            Self::Coded(_) | Self::Direct | Self::Chunks(_) | Self::Columns(_) => 1,
+            // An announcement to each neighbour, a request, an answer and a timer.
+            Self::Announce(_) | Self::External(_) => degree + 3,
+            Self::Gossipsub(own) => u128::from(own.mesh).min(degree) * (1 + u128::from(own.idontwant)),
+        }
+    }
+
+    /// Host time for one event, ns on the reference machine, and the share of it that grows when the network no longer
+    /// fits into the processor's caches.
+    pub(crate) fn event_cost(&self, degree: f64) -> (f64, f64) {
+        match self.carrier() {
+            Self::Flood | Self::Direct => (65.0, 0.3),
+            Self::Coded(_) | Self::Announce(_) | Self::External(_) => (180.0, 1.0),
+            // An event reads more of a node, and a heartbeat reads all its neighbours.
+            Self::Gossipsub(_) | Self::Chunks(_) | Self::Columns(_) => (115.0 + 1.1 * degree, 1.0),
+        }
+    }
+
     /// Parameters of the mesh, if there is one.
     pub fn mesh(&self) -> Option<&GossipsubPlan> {
         if let Self::Gossipsub(own) = self.carrier() { Some(own) } else { None }

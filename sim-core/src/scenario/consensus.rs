@@ -4,12 +4,13 @@ use super::error::ScenarioError;
 use super::library::duration;
 use super::plan::{
     BftPlan, BroadcastPlan, ConsensusPlan, ExternalPlan, InclusionPlan, NakamotoPlan, NodesPlan, PayloadPlan,
-    SlotsPlan,
+    Plan, SlotsPlan,
 };
 use super::resolve::Context;
 use super::spec::ChainRulesSpec;
 use super::tree::Node;
 use super::units::{Duration, Real, Size};
+use super::warnings::{all, if_written};
 use super::written::group::{Group, choice, flag, quantity, real, whole};
 use super::{extensions, limits, registry};
 use schemars::JsonSchema;
@@ -273,7 +274,7 @@ fn vote_bytes(
     default: u64,
 ) -> Result<u64, ScenarioError> {
     let value = value.map_or(default, |size| size.0);
-    context.between(path, value, (1, limits::VOTE_MAX_BYTES), |v| Size(v).to_string())
+    context.between(path, value, (1, limits::VOTE_MAX_BYTES), Size)
 }
 
 /// A view's timeout, which must leave time for a block. `path` is where it is set.
@@ -347,7 +348,7 @@ fn slots(
             "consensus.boost",
             spec.boost.map_or(0, |share| share.0),
             (0, 1_000_000),
-            |v| Real(v).to_string(),
+            Real,
         )?,
         payload: match &spec.payload {
             Some(PayloadSpec::Later(own)) => Some(payload(context, (slot_ns, attest_by_ns), own, nodes)?),
@@ -451,7 +452,6 @@ fn payload(
         }
     }
     let block = spec.block.map_or(32 << 10, |size| size.0);
-    let show = |v| Size(v).to_string();
     let withheld = spec.withheld.map_or(0, |share| share.0);
     let (seats, builders) = (Some(spec.committee.unwrap_or(512)), Some(spec.builders.unwrap_or(0)));
     Ok(PayloadPlan {
@@ -463,13 +463,12 @@ fn payload(
             "consensus.payload.block",
             block,
             (1, limits::PAYLOAD_MAX_BYTES),
-            show,
+            Size,
         )?,
         builders: context.count_u32("consensus.payload.builders", builders, 0, nodes.count.into())?,
         access_lists: spec.access_lists.unwrap_or(true),
         access_list_apart: spec.access_list_apart.unwrap_or(false) && spec.access_lists.unwrap_or(true),
-        withheld_ppm: context
-            .between("consensus.payload.withheld", withheld, (0, 1_000_000), |v| Real(v).to_string())?,
+        withheld_ppm: context.between("consensus.payload.withheld", withheld, (0, 1_000_000), Real)?,
     })
 }
 
@@ -488,11 +487,19 @@ fn broadcast(
     Ok(BroadcastPlan {
         interval_ns: context.between(path, interval.0, (limits::SLOT_NS.0, longest), duration)?,
         poisson: spec.poisson.unwrap_or(false),
-        payload_bytes: context.between(
-            "consensus.payload",
-            payload,
-            (1, limits::PAYLOAD_MAX_BYTES),
-            |v| Size(v).to_string(),
-        )?,
+        payload_bytes: context.between("consensus.payload", payload, (1, limits::PAYLOAD_MAX_BYTES), Size)?,
     })
+}
+
+/// Warns about keys that the protocol ignores, and about values that defeat it.
+pub(super) fn warnings(context: &Context<'_>, plan: &Plan) {
+    if all(plan, |chain| !matches!(chain.consensus, ConsensusPlan::Slots(_))) {
+        if_written(context, "chain.attest_by", "only `Slots` has a deadline for votes");
+        if_written(context, "chain.build_ahead", "only proposers of `Slots` build ahead of their turn");
+    }
+    if plan.chains.iter().any(|chain| chain.consensus.confirmations() == Some(1)) {
+        let message = "nodes never give up a block that another follows: after a fork some stay on their own branch for good, \
+                       and ever more blocks are lost; take 2 or more";
+        context.warn("consensus.confirmations", message);
+    }
 }

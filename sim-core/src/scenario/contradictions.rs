@@ -8,7 +8,8 @@ use super::plan::{
     BridgeKind, ChainPlan, ConsensusPlan, FeeMarketPlan, FeesPlan, FillPlan, FleetPlan, ForwardRule,
     OrderPlan, Plan, PoolsPlan, SequencingPlan, TradePlan, TxKind, UsersPlan, WorkloadPlan,
 };
-use super::resolve::{Context, KINDS, thousands};
+use super::resolve::{Context, thousands};
+use super::sections::workload::KINDS;
 use super::units::{Duration, GasAmount, Price, Size, TxRate};
 use crate::kernel::math;
 use crate::workload::economy::Economy;

@@ -166,17 +166,7 @@ pub fn estimate(plan: &Plan) -> Estimate {
         TopologyPlan::Given { edges, .. } => edges.len() as u128,
     };
     let degree = (2 * edges / nodes).max(1);
-    // Copies of an item that each node sends, and control messages beside them.
-    let copies = |gossip: &GossipPlan| match gossip.carrier() {
-        GossipPlan::Flood => degree.saturating_sub(1).max(1),
-        GossipPlan::Coded(_) | GossipPlan::Direct | GossipPlan::Chunks(_) | GossipPlan::Columns(_) => 1,
-        // A word to each neighbour, a question, an answer and a timer.
-        GossipPlan::Announce(_) | GossipPlan::External(_) => degree + 3,
-        GossipPlan::Gossipsub(g) => {
-            let mesh = u128::from(g.mesh).min(degree);
-            mesh + if g.idontwant { mesh } else { 0 }
-        }
-    };
+    let copies = |gossip: &GossipPlan| gossip.messages_per_node(degree);
     let spread = nodes * copies(&plan.network.gossip) * 2;
     let load = load_factor(plan);
     let loaded = |sent: u128| (sent as f64 * load) as u128;

@@ -309,7 +309,7 @@ impl Change {
 
     /// The change as a scenario file has it.
     pub fn to_ron(&self, plan: &Plan) -> String {
-        let scope = |of: Scope| super::written::scope(of, plan).to_ron();
+        let scope = |of: Scope| super::sections::interventions::written_scope(of, plan).to_ron();
         let factor = |ppm: u64| format!("\"{}\"", Factor(ppm));
         match *self {
             Self::Bandwidth { of, factor_ppm } => {
@@ -379,7 +379,7 @@ impl Plan {
                 Scope::Region(_) | Scope::Client(_) | Scope::Hardware(_) => None,
             };
             let selected = self.select(of, nodes.iter().copied());
-            let name = super::written::scope(of, self).to_ron();
+            let name = super::sections::interventions::written_scope(of, self).to_ron();
             if !selected.contains(&true) && wanted_ppm != Some(0) {
                 return Some(format!("{name} selects no node"));
             }

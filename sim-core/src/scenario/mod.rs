@@ -5,7 +5,7 @@
 //! ```
 //!
 //! * [`plan`]: the contract with the simulation: one run, fully described.
-//! * [`spec`]: what may be written; its doc comments are the documentation of the format.
+//! * [`spec`]: what may be written. Each section is defined in one file of `sections`, or in [`consensus`].
 //! * [`units`]: quantities with units, read exactly into integers.
 //! * [`reader`], [`tree`], [`de`]: text to tree to types; every value remembers its line.
 //! * [`text_file`]: a file's bytes to text. [`template`]: a file over its preset, ready to be changed by path. [`merge`]: presets, overrides and arms. [`intervention`]: changes while it runs.
@@ -43,6 +43,7 @@ pub mod reader;
 pub(crate) mod registry;
 pub mod resolve;
 pub mod save;
+mod sections;
 pub mod settings;
 pub mod shipped;
 pub mod spec;

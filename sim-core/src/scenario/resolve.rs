@@ -2,29 +2,18 @@
 //!
 //! Resolving may read files (latency tables, edge lists, block folders); reading a scenario never does.
 
-mod bridges;
-mod chain;
-mod fees;
-mod gossip;
-mod interventions;
-mod markets;
-mod network;
-pub(super) mod nodes;
-mod rollups;
-mod workload;
-
 use super::error::{ScenarioError, Warning};
 use super::extensions;
 use super::library::{Library, Missing};
 use super::limits;
 use super::merge;
 use super::plan::{Plan, RunPlan};
+use super::sections::{blobs, chain, execution, gossip, interventions, network, nodes, rollups};
 use super::spec::Spec;
 use super::tree::{Node, Sources, Value};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
-
-pub(super) use workload::KINDS;
+use std::fmt::Display;
 
 /// Resolves a merged tree (preset, file and overrides, without `compare`) into the plan called `name`.
 pub fn resolve(
@@ -60,8 +49,8 @@ pub fn resolve(
     }
     let rollups =
         rollups::resolve(&context, spec.rollups.as_deref().unwrap_or_default(), &nodes, &mut chains)?;
-    rollups::blobs_have_room(&context, &chains, &nodes, &network)?;
-    chain::pipelines(&context, &run, &chains)?;
+    blobs::check(&context, &chains, &nodes, &network)?;
+    execution::check(&context, &run, &chains)?;
     let interventions = Vec::new();
     let mut plan = Plan { name: name.to_owned(), seed, run, nodes, network, chains, rollups, interventions };
     plan.interventions = interventions::resolve(&context, spec.interventions.as_deref(), &plan)?;
@@ -157,12 +146,12 @@ impl Context<'_> {
     }
 
     /// A number between two bounds, which are shown as `show` writes them.
-    pub fn between(
+    pub fn between<T: Display>(
         &self,
         path: &str,
         value: u64,
         (low, high): (u64, u64),
-        show: impl Fn(u64) -> String,
+        show: impl Fn(u64) -> T,
     ) -> Result<u64, ScenarioError> {
         if (low..=high).contains(&value) {
             return Ok(value);

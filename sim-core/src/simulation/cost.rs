@@ -21,7 +21,7 @@ mod rollups;
 
 use crate::kernel::math;
 use crate::scenario::estimate::{load_factor, parts, round, size};
-use crate::scenario::plan::{ChainPlan, ConsensusPlan, GossipPlan, Plan, UsersPlan, WorkloadPlan};
+use crate::scenario::plan::{ChainPlan, GossipPlan, Plan, UsersPlan, WorkloadPlan};
 use crate::scenario::resolve::thousands;
 use crate::simulation::experiment::{ExperimentError, same_contents};
 use piece::Pieces;
@@ -216,16 +216,7 @@ fn run_cost(plan: &Plan, shared: bool, pieces: &mut Pieces<'_>) -> Result<RunCos
     for chain in &plan.chains {
         let rhythm = pieces.rhythm(plan, chain)?;
         idle = rhythm.idle;
-        let slots = f64::from(plan.last_slot_of(chain));
-        let slots = match &chain.consensus {
-            // Found on top of the last block that counts.
-            ConsensusPlan::Nakamoto(own) => slots + f64::from(own.confirmations) + 3.0,
-            // Leaders go on until the run ends.
-            bft @ (ConsensusPlan::Bft(_) | ConsensusPlan::External(_)) => {
-                slots + bft.drain_ns() as f64 / bft.interval_ns() as f64
-            }
-            _ => slots,
-        };
+        let slots = f64::from(plan.last_slot_of(chain)) + chain.consensus.blocks_while_draining();
         events += nodes * slots * rhythm.busy;
         if chain.blobs.as_ref().is_some_and(|blobs| blobs.others > 0) {
             events += nodes * slots * rhythm.item * blob_messages(chain);
@@ -326,14 +317,7 @@ fn network_ns(plan: &Plan, events: f64) -> f64 {
     const SPREAD: [(f64, f64); 4] = [(1_000.0, 1.0), (10_000.0, 2.0), (100_000.0, 4.0), (1_000_000.0, 5.0)];
     let nodes = f64::from(plan.nodes.count);
     let degree = piece::degree(plan);
-    // With gossipsub an event reads more of a node, and at heartbeats all its neighbours.
-    let (event_ns, far) = match plan.network.gossip.carrier() {
-        GossipPlan::Flood | GossipPlan::Direct => (65.0, 0.3),
-        GossipPlan::Coded(_) | GossipPlan::Announce(_) | GossipPlan::External(_) => (180.0, 1.0),
-        GossipPlan::Gossipsub(_) | GossipPlan::Chunks(_) | GossipPlan::Columns(_) => {
-            (115.0 + 1.1 * degree, 1.0)
-        }
-    };
+    let (event_ns, far) = plan.network.gossip.event_cost(degree);
     let next = SPREAD.iter().position(|(many, _)| *many >= nodes).unwrap_or(SPREAD.len() - 1);
     let (n1, t1) = SPREAD[next];
     let (n0, t0) = SPREAD[next.saturating_sub(1)];

@@ -98,7 +98,7 @@ pub fn same_contents(a: &Plan, b: &Plan) -> bool {
 /// Slots start at the same times under both. Views start when the network allows, so an arm that repeated the base's
 /// blocks would leave its own users waiting.
 fn same_slot_times(a: &ConsensusPlan, b: &ConsensusPlan) -> bool {
-    let is_known = |plan: &ConsensusPlan| plan.keeps_time() || matches!(plan, ConsensusPlan::Nakamoto(_));
+    let is_known = |plan: &ConsensusPlan| plan.keeps_time() || plan.confirmations().is_some();
     is_known(a) && is_known(b) && a.interval_ns() == b.interval_ns()
 }
 

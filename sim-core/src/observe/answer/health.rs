@@ -6,7 +6,6 @@ use super::facts::{capital, list};
 use crate::observe::format::{count, percent};
 use crate::observe::measure::counts;
 use crate::observe::record::{Ending, RunRecord};
-use crate::scenario::plan::ConsensusPlan;
 
 /// A chain stands still if the last final block lies more than so many slots back.
 const BEHIND_SLOTS: u64 = 4;
@@ -44,10 +43,8 @@ pub fn of(run: &RunRecord) -> Health {
         let last = |slot: Option<u32>| slot.map_or(0, u64::from);
         let measured = run.measurement(index);
         // This many come on top of a block before it is final.
-        let (confirmations, is_mined) = match &chain.consensus {
-            ConsensusPlan::Nakamoto(own) => (u64::from(own.confirmations), true),
-            _ => (0, false),
-        };
+        let is_mined = chain.consensus.confirmations().is_some();
+        let confirmations = chain.consensus.confirmations().map_or(0, u64::from);
         let behind = last(canonical().map(|b| b.slot).max())
             .saturating_sub(last(settled().map(|b| b.slot).max()) + confirmations);
         let undecided = blocks().filter(|block| block.undecided).count() as u64;

@@ -1,6 +1,5 @@
 //! What is varied: what people could change about a chain, and what the model does not know for certain.
 
-use crate::consensus::params::ConsensusPlan;
 use crate::execution::params::Algorithm;
 use crate::gossip::params::GossipPlan;
 use crate::scenario::Template;
@@ -173,28 +172,7 @@ fn more_cores(plan: &mut Plan) -> Option<String> {
 }
 
 fn shorter_slots(plan: &mut Plan) -> Option<String> {
-    let shorter = |ns: &mut u64| *ns = *ns * 9 / 10;
-    for chain in &mut plan.chains {
-        match &mut chain.consensus {
-            ConsensusPlan::Slots(slots) => {
-                [&mut slots.slot_ns, &mut slots.attest_by_ns, &mut slots.aggregate_by_ns]
-                    .into_iter()
-                    .for_each(shorter);
-                if let Some(payload) = &mut slots.payload {
-                    [&mut payload.reveal_ns, &mut payload.due_ns, &mut payload.votes_ns]
-                        .into_iter()
-                        .for_each(shorter);
-                }
-                if let Some(lists) = &mut slots.inclusion_lists {
-                    shorter(&mut lists.due_ns);
-                }
-            }
-            ConsensusPlan::Broadcast(own) => shorter(&mut own.interval_ns),
-            ConsensusPlan::Bft(own) => shorter(&mut own.pace_ns),
-            ConsensusPlan::External(own) => shorter(&mut own.pace_ns),
-            ConsensusPlan::Nakamoto(own) => shorter(&mut own.interval_ns),
-        }
-    }
+    plan.chains.iter_mut().for_each(|chain| chain.consensus.scale_times(|ns| ns * 9 / 10));
     Some("a tenth less time between blocks".to_owned())
 }
 

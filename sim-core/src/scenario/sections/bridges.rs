@@ -1,22 +1,188 @@
-//! Bridges between rollups and people who cross them.
+//! `bridges` and `travellers` of a fleet of rollups: the keys, and how they are resolved, written back, described and warned about.
 
-use super::{Context, thousands};
-use crate::rollup::bridge::params::{BridgeKind, BridgePlan, PolicyPlan, TravellersPlan};
+use super::markets::PPB;
+use super::rollups::FleetSpec;
+use super::workload;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::duration;
 use crate::scenario::limits;
-use crate::scenario::plan::{ChainPlan, FleetPlan, TxKind};
-use crate::scenario::spec::{BridgeSpec, FleetSpec, PolicySpec, TravellersSpec};
+use crate::scenario::plan::{
+    BridgeKind, BridgePlan, ChainPlan, FleetPlan, PolicyPlan, TravellersPlan, TxKind,
+};
+use crate::scenario::resolve::{Context, thousands};
+use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Factor, Real, TxRate};
+use crate::scenario::written::group::{Group, choice, flag, numbers, quantity, real, text, whole};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
+/// A bridge between the rollups of a fleet.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub enum BridgeSpec {
+    /// Through the L1: tokens wait for the rollup's proof to take effect there, are claimed, and derived by the
+    /// destination.
+    Canonical {
+        /// Name shown in reports; unique. Default: "canonical".
+        #[serde(default)]
+        name: Option<String>,
+        /// Numbers of the rollups it connects, from 0. Default: all.
+        #[serde(default)]
+        between: Option<Vec<u64>>,
+    },
+    /// Relayers advance tokens at the destination and are paid back later.
+    Intents {
+        /// Name shown in reports; unique. Default: "intents".
+        #[serde(default)]
+        name: Option<String>,
+        /// Numbers of the rollups it connects, from 0. Default: all.
+        #[serde(default)]
+        between: Option<Vec<u64>>,
+        /// What relayers keep, over the amount. Allowed: 0 to 0.5. Default: 0.0006.
+        #[serde(default)]
+        fee: Option<Real>,
+        /// How many relayers take turns. Allowed: 1 to 100. Default: 3.
+        #[serde(default)]
+        relayers: Option<u64>,
+        /// What all of them have of each token on each rollup, over a pool that holds all liquidity. Allowed: above 0, to
+        /// 1000. Default: 0.01.
+        #[serde(default)]
+        inventory: Option<Real>,
+        /// From a payment until it is paid back, and from a deadline until a refund. Allowed: 5 s to 30 days. Default:
+        /// "2 h".
+        #[serde(default)]
+        repay: Option<Duration>,
+    },
+    /// Burnt and minted on the word of an attester who waits for blocks of the source.
+    Fast {
+        /// Name shown in reports; unique. Default: "fast".
+        #[serde(default)]
+        name: Option<String>,
+        /// Numbers of the rollups it connects, from 0. Default: all.
+        #[serde(default)]
+        between: Option<Vec<u64>>,
+        /// Blocks of the source it waits for. Allowed: 0 to 100,000. Default: 1.
+        #[serde(default)]
+        confirmations: Option<u64>,
+        /// Time for its word after that. Allowed: 0 to 1 h. Default: "6 s".
+        #[serde(default)]
+        attest: Option<Duration>,
+        /// What it keeps, over the amount. Allowed: 0 to 0.5. Default: 0.0001.
+        #[serde(default)]
+        fee: Option<Real>,
+    },
+    /// Burnt and minted, for nothing, on the word of an attester who waits for the L1.
+    Standard {
+        /// Name shown in reports; unique. Default: "standard".
+        #[serde(default)]
+        name: Option<String>,
+        /// Numbers of the rollups it connects, from 0. Default: all.
+        #[serde(default)]
+        between: Option<Vec<u64>>,
+        /// From the finality of the batch on the L1 until its word. Allowed: 0 to 7 days. Default: 65 slots of the L1.
+        #[serde(default)]
+        after_final: Option<Duration>,
+    },
+    /// The destination's sequencer takes the source's word: the next block.
+    Interop {
+        /// Name shown in reports; unique. Default: "interop".
+        #[serde(default)]
+        name: Option<String>,
+        /// Numbers of the rollups it connects, from 0. Default: all.
+        #[serde(default)]
+        between: Option<Vec<u64>>,
+    },
+}
+
+/// People with something to do, at home or over a bridge.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct TravellersSpec {
+    /// Name shown in reports; unique. Default: the policy in words, with its bridge.
+    pub name: Option<String>,
+    /// How many start, over all gateways. Allowed: up to 10,000 tx/s. Default: 1 tx/s.
+    pub rate: Option<TxRate>,
+    /// Nobody starts later than this after the run's beginning. Default: as long as the others send.
+    pub until: Option<Duration>,
+    /// What they do. Default: Local.
+    pub policy: Option<PolicySpec>,
+    /// What they bring, over a pool that holds all liquidity: median (log-normal). Allowed: 0.000001 to 1. Default:
+    /// 0.0001.
+    pub value: Option<Real>,
+    /// 90th percentile of that over the median. Allowed: 1 to 1000. Default: 5.
+    pub value_p90: Option<Factor>,
+    /// Time they give it; advances after it are refused. Allowed: 1 s to 60 days. Default: "2 min".
+    pub deadline: Option<Duration>,
+    /// What a trade may yield less than they were quoted when they started. Allowed: 0 to 1. Default: 0.01.
+    pub slippage: Option<Real>,
+    /// Number of the rollup they start from. Default: drawn by `shares`.
+    pub home: Option<u64>,
+    /// Number of the rollup of what they want. Default: drawn by `liquidity`, or `shares` without.
+    pub target: Option<u64>,
+    /// Accounts that take turns, each at one of at most 8 nodes; at least one a node. Allowed: 1 to 100,000. Default: 500.
+    pub accounts: Option<u64>,
+}
+
+/// What travellers do.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub enum PolicySpec {
+    /// Trade at home.
+    Local,
+    /// Trade over home and the rollups that hold most, as the best route says.
+    Route {
+        /// At most so many rollups. Allowed: 2 to 1000. Default: 4.
+        #[serde(default)]
+        chains: Option<u64>,
+        /// Name of the bridge. Default: the first.
+        #[serde(default)]
+        bridge: Option<String>,
+        /// What comes out is brought home. Default: true.
+        #[serde(default)]
+        back: Option<bool>,
+        /// What each further rollup costs them beside, over a pool that holds all liquidity, parts per billion.
+        /// Allowed: 0 to 1,000,000,000. Default: 10.
+        #[serde(default)]
+        hop_cost_ppb: Option<u64>,
+    },
+    /// Trade over several rollups at once, with balances on each and without a bridge; in one bundle where a sequencer is
+    /// shared.
+    Together {
+        /// At most so many rollups: those where it yields most. Allowed: 2 to 1000. Default: 4.
+        #[serde(default)]
+        chains: Option<u64>,
+        /// What each further rollup costs them beside, over a pool that holds all liquidity, parts per billion.
+        /// Allowed: 0 to 1,000,000,000. Default: 10.
+        #[serde(default)]
+        hop_cost_ppb: Option<u64>,
+    },
+    /// Trade at the target.
+    Bridge {
+        /// Name of the bridge. Default: the first.
+        #[serde(default)]
+        bridge: Option<String>,
+        /// What comes out is brought home. Default: true.
+        #[serde(default)]
+        back: Option<bool>,
+    },
+    /// Only bring it to the target.
+    Move {
+        /// Name of the bridge. Default: the first.
+        #[serde(default)]
+        bridge: Option<String>,
+    },
+}
+
 const SECOND_NS: u64 = 1_000_000_000;
+
 const DAY_NS: u64 = 86_400 * SECOND_NS;
+
 /// Blocks of the L1 an attester waits for (CCTP).
 const STANDARD_SLOTS: u64 = 65;
 
 /// Adds bridges and travellers to a fleet that is resolved otherwise.
-pub(super) fn resolve(
+pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     section: &str,
     spec: &FleetSpec,
@@ -84,7 +250,7 @@ fn trade(context: &Context<'_>, section: &str, fleet: &mut FleetPlan) -> Result<
         let problem = "a market needs two tokens, and there is one instance of each contract";
         return Err(context.error(&format!("{section}.demand.instances"), problem));
     }
-    demand.trade = Some(demand.trade.unwrap_or(super::workload::TRADE));
+    demand.trade = Some(demand.trade.unwrap_or(workload::TRADE));
     Ok(())
 }
 
@@ -108,7 +274,7 @@ impl One<'_> {
         bounds: (u64, u64),
     ) -> Result<u64, ScenarioError> {
         let value = value.map_or(default, |value| value.0);
-        self.context.between(&self.at(field), value, bounds, |v| Real(v).to_string())
+        self.context.between(&self.at(field), value, bounds, Real)
     }
 
     fn time(
@@ -293,9 +459,7 @@ impl One<'_> {
         let default = if of_bridge.is_empty() { without.to_owned() } else { of_bridge };
         Ok(TravellersPlan {
             name: spec.name.clone().unwrap_or(default),
-            rate_milli_tps: self
-                .context
-                .between(&self.at("rate"), rate, rate_bounds, |v| TxRate(v).to_string())?,
+            rate_milli_tps: self.context.between(&self.at("rate"), rate, rate_bounds, TxRate)?,
             until_ns: spec.until.map(|until| until.0),
             policy,
             value_ppm: self.real("value", spec.value, 100, (1, 1_000_000))?,
@@ -303,7 +467,7 @@ impl One<'_> {
                 &self.at("value_p90"),
                 spec.value_p90.map_or(5_000_000, |factor| factor.0),
                 (1_000_000, limits::SCALE_PPM.1),
-                |v| Factor(v).to_string(),
+                Factor,
             )?,
             deadline_ns: self.time("deadline", spec.deadline, 120 * SECOND_NS, (SECOND_NS, 60 * DAY_NS))?,
             slippage_ppb: self.real("slippage", spec.slippage, 10_000, (0, 1_000_000))? * 1_000,
@@ -312,4 +476,60 @@ impl One<'_> {
             accounts: self.number("accounts", spec.accounts, 500, (1, 100_000))?,
         })
     }
+}
+
+pub(super) fn written_bridge(plan: &BridgePlan) -> Node {
+    let group =
+        Group::default().with("name", text(&plan.name)).maybe("between", plan.between.as_ref().map(numbers));
+    match &plan.kind {
+        BridgeKind::Canonical => group.choice("Canonical"),
+        BridgeKind::Interop => group.choice("Interop"),
+        BridgeKind::Standard { after_final_ns } => {
+            group.with("after_final", quantity(Duration(*after_final_ns))).choice("Standard")
+        }
+        BridgeKind::Fast { confirmations, attest_ns, fee_ppb } => group
+            .with("confirmations", whole(*confirmations))
+            .with("attest", quantity(Duration(*attest_ns)))
+            .with("fee", real(fee_ppb / PPB))
+            .choice("Fast"),
+        BridgeKind::Intents { fee_ppb, relayers, inventory_ppb, repay_ns } => group
+            .with("fee", real(fee_ppb / PPB))
+            .with("relayers", whole(*relayers))
+            .with("inventory", real(inventory_ppb / PPB))
+            .with("repay", quantity(Duration(*repay_ns)))
+            .choice("Intents"),
+    }
+}
+
+pub(super) fn written_travellers(plan: &TravellersPlan, bridge: Node) -> Node {
+    let policy = match plan.policy {
+        PolicyPlan::Local => choice("Local"),
+        PolicyPlan::Route { chains, back, hop_cost_ppb, .. } => Group::default()
+            .with("chains", whole(chains))
+            .with("bridge", bridge)
+            .with("back", flag(back))
+            .with("hop_cost_ppb", whole(hop_cost_ppb))
+            .choice("Route"),
+        PolicyPlan::Together { chains, hop_cost_ppb } => Group::default()
+            .with("chains", whole(chains))
+            .with("hop_cost_ppb", whole(hop_cost_ppb))
+            .choice("Together"),
+        PolicyPlan::Bridge { back, .. } => {
+            Group::default().with("bridge", bridge).with("back", flag(back)).choice("Bridge")
+        }
+        PolicyPlan::Move { .. } => Group::default().with("bridge", bridge).choice("Move"),
+    };
+    Group::default()
+        .with("name", text(&plan.name))
+        .with("rate", quantity(TxRate(plan.rate_milli_tps)))
+        .maybe("until", plan.until_ns.map(|ns| quantity(Duration(ns))))
+        .with("policy", policy)
+        .with("value", real(plan.value_ppm))
+        .with("value_p90", quantity(Factor(plan.value_p90_ppm)))
+        .with("deadline", quantity(Duration(plan.deadline_ns)))
+        .with("slippage", real(plan.slippage_ppb / PPB))
+        .maybe("home", plan.home.map(whole))
+        .maybe("target", plan.target.map(whole))
+        .with("accounts", whole(plan.accounts))
+        .node()
 }

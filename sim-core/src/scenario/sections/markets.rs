@@ -1,7 +1,7 @@
-//! The `market` of a fleet of rollups: prices outside, arbitrageurs, searchers.
+//! `pools` and `market` of a fleet of rollups: the keys, and how they are resolved, written back, described and warned about.
 
-use super::rollups::Section;
-use super::thousands;
+use super::rollups::{FleetSpec, Section};
+use super::workload;
 use crate::kernel::math;
 use crate::rollup::liquidity::price::PricePlan;
 use crate::rollup::presets;
@@ -11,16 +11,101 @@ use crate::scenario::limits;
 use crate::scenario::plan::{
     MarketPlan, PoolsPlan, ProvidersPlan, SearchersPlan, TradePlan, TxKind, UsersPlan,
 };
-use crate::scenario::spec::{FleetSpec, MarketSpec, PoolsSpec};
-use crate::scenario::units::{Price, Real};
+use crate::scenario::resolve::thousands;
+use crate::scenario::tree::Node;
+use crate::scenario::units::{Duration, Price, Real};
+use crate::scenario::written::group::{Group, choice, quantity, real, whole};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// What kind of market a fleet's pools are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub enum PoolsSpec {
+    /// Constant product: liquidity at all prices.
+    Constant,
+    /// The same capital in one range around the first price, so that it is deeper there and ends elsewhere: a swap that
+    /// would leave the range is reverted. Nobody moves ranges; searchers, providers and travellers do not go there.
+    Concentrated {
+        /// How far up the range reaches, over the first price; down it reaches by the same factor. It ends at the nearest
+        /// power of 1.006. Allowed: 0.006 to 9. Default: 0.1.
+        #[serde(default)]
+        range: Option<Real>,
+    },
+}
+
+/// Prices outside and arbitrageurs.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct MarketSpec {
+    /// Standard deviation over a day of the logarithm of a token's value; a pair has that of both, 1.41 times as
+    /// much. Allowed: 0 to 10. Default: 0.05.
+    pub volatility: Option<Real>,
+    /// Jumps of a token's value a day. Allowed: 0 to 100,000. Default: 0.
+    pub jumps: Option<Real>,
+    /// Standard deviation of a jump's logarithm. Allowed: 0 to 1. Default: 0.01.
+    pub jump: Option<Real>,
+    /// Time between two moves. Allowed: 100 ms to 1 h. Default: "1 s".
+    pub step: Option<Duration>,
+    /// How many arbitrageurs watch all rollups, each from a node of its own with an inventory on every rollup. With any,
+    /// `count` is at most 10,000. Allowed: 0 to 100, at most `nodes.count`. Default: 1.
+    pub arbitrageurs: Option<u64>,
+    /// What a trade costs them beside the fee, over the reserve of a pool that holds all liquidity, parts per
+    /// billion: 10 are 2 cents for a pool worth 4 million dollars. Allowed: 0 to 1,000,000,000. Default: 10.
+    pub cost_ppb: Option<u64>,
+    /// What the reserve that a pool with all liquidity holds of one token is worth, ether. With it `cost_ppb` must not be
+    /// given: a trade costs an arbitrageur the gas of a swap at the price of the rollup, and results are in ether.
+    /// Allowed: 0.001 to 100,000,000. Default: nobody says, or 1000 where there are searchers.
+    pub worth_eth: Option<Real>,
+    /// Searchers, whose probes look for trades in a circle of all pools and use block space whether or not there are any;
+    /// `demand.instances` is 2 to 4 with them.
+    pub searchers: Option<SearchersSpec>,
+    /// Providers of the liquidity who can leave and come back. Default: nobody can.
+    pub providers: Option<ProvidersSpec>,
+}
+
+/// Providers of liquidity.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ProvidersSpec {
+    /// How many own all liquidity in equal parts; times `count` at most 10,000. Allowed: 1 to 100, at most
+    /// `nodes.count`. Default: 2.
+    pub count: Option<u64>,
+    /// Results are summed over about this long; a provider decides about a pool at most once in it. Allowed: 1 s to
+    /// 1 h. Default: "1 min".
+    pub window: Option<Duration>,
+    /// A provider takes a quarter of what it had out when its result against rebalancing over the window is below minus
+    /// this part of what it has there. Allowed: 0 to 1. Default: 0.00001.
+    pub leave: Option<Real>,
+}
+
+/// Searchers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct SearchersSpec {
+    /// How many, each at a node of its own and with a contract on every rollup; times `count` at most 10,000.
+    /// Allowed: 0 to 100, at most `nodes.count`. Default: 3.
+    pub count: Option<u64>,
+    /// Tip per gas. Allowed: 0 to 1 eth. Default: a hundredth of the least base fee.
+    pub tip: Option<Price>,
+    /// Gains are averaged over about this long, and each rollup is probed at least once in it. Allowed: 1 s to 1 h.
+    /// Default: "30 s".
+    pub window: Option<Duration>,
+    /// What a probe must be expected to gain beyond its price, over that price. Allowed: 0 to 100. Default: 0.
+    pub margin: Option<Real>,
+}
 
 impl Section<'_> {
     /// What kind of market pools are, and who does not go there.
-    pub(super) fn pools(&self, spec: &FleetSpec, demand: &mut UsersPlan) -> Result<(), ScenarioError> {
+    pub(in crate::scenario) fn pools(
+        &self,
+        spec: &FleetSpec,
+        demand: &mut UsersPlan,
+    ) -> Result<(), ScenarioError> {
         let Some(PoolsSpec::Concentrated { range }) = spec.pools else { return Ok(()) };
         let ppm = range.map_or(100_000, |range| range.0);
         let path = self.path("pools.range");
-        let ppm = self.context.between(&path, ppm, (6_000, 9_000_000), |v| Real(v).to_string())?;
+        let ppm = self.context.between(&path, ppm, (6_000, 9_000_000), Real)?;
         if !demand.mix.iter().any(|(kind, share)| *kind == TxKind::Swap && *share > 0) {
             let problem = "nobody swaps: the mix has no `swap`";
             return Err(self.context.error(&self.path("pools"), problem));
@@ -48,12 +133,12 @@ impl Section<'_> {
             let error = self.context.error(&self.path(field), problem);
             return Err(error.help("leave it out, or set `pools: Constant`"));
         }
-        let trade = demand.trade.unwrap_or(super::workload::TRADE);
+        let trade = demand.trade.unwrap_or(workload::TRADE);
         demand.trade = Some(TradePlan { pools: PoolsPlan::concentrated(ppm as f64 / 1e6), ..trade });
         Ok(())
     }
 
-    pub(super) fn market(
+    pub(in crate::scenario) fn market(
         &self,
         spec: &FleetSpec,
         demand: &mut UsersPlan,
@@ -63,7 +148,7 @@ impl Section<'_> {
         let real = |field: &str, value: Option<Real>, default: u64, most: u64| {
             let path = self.path(&format!("market.{field}"));
             let value = value.map_or(default, |value| value.0);
-            self.context.between(&path, value, (0, most), |v| Real(v).to_string())
+            self.context.between(&path, value, (0, most), Real)
         };
         let day_ppm = real("volatility", market.volatility, 50_000, 10_000_000)?;
         let jumps_ppm = real("jumps", market.jumps, 0, 100_000_000_000)?;
@@ -87,7 +172,7 @@ impl Section<'_> {
         let (searchers, searching) = self.searchers(spec, market, demand, (count, nodes))?;
         let worth_milli_eth = self.worth(market)?;
         let (providers, providing) = self.providers(market, (count, nodes))?;
-        let trade = demand.trade.unwrap_or(super::workload::TRADE);
+        let trade = demand.trade.unwrap_or(workload::TRADE);
         demand.trade = Some(TradePlan { arbitrageurs, searchers, providers, ..trade });
         Ok(Some(MarketPlan {
             price: PricePlan {
@@ -120,8 +205,7 @@ impl Section<'_> {
                 .help("leave out one of them; with searchers, `cost_ppb`"));
         }
         let bounds = (1_000, 100_000_000_000_000);
-        let worth_ppm =
-            self.context.between(&self.path("market.worth_eth"), worth.0, bounds, |v| Real(v).to_string())?;
+        let worth_ppm = self.context.between(&self.path("market.worth_eth"), worth.0, bounds, Real)?;
         Ok(Some(worth_ppm / 1_000))
     }
 
@@ -143,8 +227,7 @@ impl Section<'_> {
             duration,
         )?;
         let leave = spec.leave.map_or(10, |leave| leave.0);
-        let leave_ppm =
-            self.context.between(&path("leave"), leave, (0, 1_000_000), |v| Real(v).to_string())?;
+        let leave_ppm = self.context.between(&path("leave"), leave, (0, 1_000_000), Real)?;
         Ok((many, Some(ProvidersPlan { window_ns, leave_ppb: leave_ppm * 1_000 })))
     }
 
@@ -193,7 +276,7 @@ impl Section<'_> {
             &path("tip"),
             spec.tip.map_or(least / 100, |tip| tip.0),
             (0, limits::PRICE_MAX_WEI),
-            |v| Price(v).to_string(),
+            Price,
         )?;
         let window_ns = self.context.between(
             &path("window"),
@@ -202,8 +285,54 @@ impl Section<'_> {
             duration,
         )?;
         let margin = spec.margin.map_or(0, |margin| margin.0);
-        let margin_ppm =
-            self.context.between(&path("margin"), margin, (0, 100_000_000), |v| Real(v).to_string())?;
+        let margin_ppm = self.context.between(&path("margin"), margin, (0, 100_000_000), Real)?;
         Ok((many, Some(SearchersPlan { tip_wei, window_ns, margin_ppm })))
     }
+}
+
+/// Parts per billion in a part per million.
+pub(super) const PPB: u64 = 1_000;
+
+pub(super) fn written_pools(plan: PoolsPlan) -> Node {
+    let Some(end) = plan.log_end() else { return choice("Constant") };
+    // The shortest number that stands for the same range.
+    let reach_ppm = ((math::exp(end) - 1.0) * 1e6).round() as u64;
+    let rounded = |step: u64| reach_ppm.saturating_add(step / 2) / step * step;
+    let same = |ppm: &u64| *ppm > 0 && PoolsPlan::concentrated(*ppm as f64 / 1e6) == plan;
+    let range = [1_000_000, 100_000, 10_000, 1_000, 100, 10].map(rounded).into_iter().find(same);
+    Group::default().with("range", real(range.unwrap_or(reach_ppm))).choice("Concentrated")
+}
+
+pub(super) fn written_market(plan: &MarketPlan, trade: Option<&TradePlan>) -> Node {
+    let PricePlan { volatility_ppb, jumps_milli_per_day, jump_ppm } = plan.price;
+    let day_ppm = (volatility_ppb as f64 * math::sqrt(86_400.0) / PPB as f64).round() as u64;
+    let number = |count: fn(&TradePlan) -> u32| whole(trade.map_or(0, count));
+    let searchers = plan.searchers.map(|own| {
+        Group::default()
+            .with("count", number(|trade| trade.searchers))
+            .with("tip", quantity(Price(own.tip_wei)))
+            .with("window", quantity(Duration(own.window_ns)))
+            .with("margin", real(own.margin_ppm))
+            .node()
+    });
+    let providers = plan.providers.map(|own| {
+        Group::default()
+            .with("count", number(|trade| trade.providers))
+            .with("window", quantity(Duration(own.window_ns)))
+            .with("leave", real(own.leave_ppb / PPB))
+            .node()
+    });
+    // What a trade costs is given in one way or the other.
+    let cost = plan.worth_milli_eth.is_none().then(|| whole(plan.cost_ppb));
+    Group::default()
+        .with("volatility", real(day_ppm))
+        .with("jumps", real(jumps_milli_per_day.saturating_mul(1_000)))
+        .with("jump", real(jump_ppm))
+        .with("step", quantity(Duration(plan.step_ns)))
+        .with("arbitrageurs", number(|trade| trade.arbitrageurs))
+        .maybe("cost_ppb", cost)
+        .maybe("worth_eth", plan.worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000))))
+        .maybe("searchers", searchers)
+        .maybe("providers", providers)
+        .node()
 }

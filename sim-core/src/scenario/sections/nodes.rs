@@ -1,28 +1,199 @@
-//! The `nodes` section.
+//! `nodes`: the keys, and how they are resolved, written back, described and warned about.
 
-use super::{Context, thousands};
 use crate::kernel::random::{Purpose, draw};
+use crate::net::data;
 use crate::net::geography::assign;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::{Latencies, Machine, NodeTable, integer_weights, is_file_name};
 use crate::scenario::limits;
-use crate::scenario::plan::{ClientPlan, HardwareClass, NodesPlan, PlacedPlan, StakePlan};
-use crate::scenario::spec::{
-    HardwareMixSpec, HardwareSpec, InlineHardware, NodesSpec, RegionsSpec, StakeSpec,
+use crate::scenario::plan::{
+    ClientPlan, HardwareClass, LatencyTable, NodesPlan, PlacedPlan, Plan, StakePlan,
 };
-use crate::scenario::units::{BitRate, Factor};
+use crate::scenario::resolve::{Context, thousands};
+use crate::scenario::tree::Node;
+use crate::scenario::units::{BitRate, Factor, Real};
+use crate::scenario::written::group::{Group, choice, names, numbers, quantity, real, text, whole, with};
+use schemars::JsonSchema;
+use serde::de::MapAccess;
+use serde::{Deserialize, Serialize, de};
 use std::collections::BTreeMap;
+
+/// The machines.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct NodesSpec {
+    /// Number of nodes. Allowed: 2 to 10,000,000.
+    pub count: Option<u64>,
+    /// A table with a node in each row, such as "nodes.csv" or "nodes.csv.gz", or a GraphML or GML file with node attributes.
+    /// Its columns can be `node` or `index`, `peer_id`, `region`, `city`, `country` (name or ISO code), `continent`, `latitude`
+    /// and `longitude`, `up`, `down`, `bandwidth`, `cores`, `speed` (of the CPU) and `stake` (in any unit). An exact heading
+    /// wins, and ambiguous ones are an error. `check` and `run` list the columns that were read and ignored. What the table
+    /// does not say is taken from here. Default: none.
+    pub from: Option<String>,
+    /// Where the nodes are: the name of a region mix (see `list`), a file with regions, cities or countries and their
+    /// shares, such as "mix.csv", or shares by region of the latency table, as in
+    /// `{ "eu-central-1": 60, "us-east-1": 40 }`. Shares are relative and need not add up to 100.
+    pub regions: Option<RegionsSpec>,
+    /// What the nodes are: shares by hardware class. A class is named (see `list`), as in
+    /// `{ "attester": 80, "home-staker": 20 }`, or described in place, as in
+    /// `{ "mine": (share: 5, up: "25 Mbit/s", down: "50 Mbit/s", cores: 8, speed: 1.0) }`. A file such as
+    /// "machines.csv" stands for all its classes with their shares, "machines.csv#fast" for one of them. Shares can
+    /// differ by region, as in `{ "us-east-1": { "datacenter": 1 }, "others": { "attester": 3, "home-staker": 1 } }`.
+    pub hardware: Option<HardwareMixSpec>,
+    /// How stake is spread over the nodes. A node proposes as often as its stake says.
+    pub stake: Option<StakeSpec>,
+    /// Execution clients and their shares, as in `{ "geth": 50, "nethermind": 25, "reth": 25 }`: each stands for the cost
+    /// profile of that name, such as "geth-2026" (see `list`), and takes the place of `execution.profile`. Default: all nodes
+    /// run the same.
+    pub clients: Option<BTreeMap<String, u64>>,
+}
+
+/// Where the nodes are.
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[serde(untagged)]
+pub enum RegionsSpec {
+    /// A region mix, by its name or its file.
+    Named(String),
+    /// Relative shares by region.
+    Shares(BTreeMap<String, u64>),
+}
+
+/// Shares by hardware class.
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[serde(untagged)]
+pub enum HardwareMixSpec {
+    /// All nodes of one named class, or the classes of a file.
+    One(String),
+    /// Relative shares by class.
+    Shares(BTreeMap<String, HardwareSpec>),
+}
+
+/// A share of the nodes: of a named class, or of one described in place.
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[serde(untagged)]
+pub enum HardwareSpec {
+    /// Relative share of the class named by the key.
+    Share(u64),
+    /// A class described in place; the key is its name.
+    Inline(InlineHardware),
+    /// Relative shares by class in the region named by the key; `others` stands for all regions that are not named.
+    Region(BTreeMap<String, HardwareSpec>),
+}
+
+/// A kind of machine, described in place.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct InlineHardware {
+    /// Relative share of the nodes. Default: 1.
+    #[serde(default = "one")]
+    pub share: u64,
+    /// Uplink of the access link, shared by all connections. Allowed: 1 kbit/s to 1000 Gbit/s.
+    pub up: BitRate,
+    /// Downlink of the access link, shared by all connections. Allowed: 1 kbit/s to 1000 Gbit/s.
+    pub down: BitRate,
+    /// Cores usable for execution when `execution.cores` is not given. Allowed: 1 to 1024.
+    pub cores: u64,
+    /// Speed of one core relative to the reference core of the cost profile. Allowed: 0.001 to 1000.
+    /// Default: 1.
+    #[serde(default = "unit_factor")]
+    pub speed: Factor,
+}
+
+fn one() -> u64 {
+    1
+}
+
+fn unit_factor() -> Factor {
+    Factor(1_000_000)
+}
+
+/// How stake is spread over the nodes.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub enum StakeSpec {
+    /// Every node has the same stake.
+    Equal,
+    /// The node of rank r has stake proportional to r^-exponent; ranks are dealt at random.
+    Zipf(Real),
+    /// Relative stake by node in any unit, repeated from the start when there are more nodes.
+    Given(Vec<u64>),
+    /// Share of the stake by hardware class, as in `ByHardware({ "datacenter": 9, "home-staker": 1 })`; within a class
+    /// all nodes have the same. Nodes of a class that is not named have the mean of the others.
+    ByHardware(BTreeMap<String, u64>),
+}
+
+text_or! { RegionsSpec, "the name of a region mix, or { \"region\": share, ... }",
+    fn visit_str<E: de::Error>(self, name: &str) -> Result<RegionsSpec, E> {
+        Ok(RegionsSpec::Named(name.to_owned()))
+    }
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<RegionsSpec, A::Error> {
+        BTreeMap::deserialize(de::value::MapAccessDeserializer::new(map)).map(RegionsSpec::Shares)
+    }
+}
+
+text_or! { HardwareMixSpec, "the name of a hardware class, or { \"class\": share, ... }",
+    fn visit_str<E: de::Error>(self, name: &str) -> Result<HardwareMixSpec, E> {
+        Ok(HardwareMixSpec::One(name.to_owned()))
+    }
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<HardwareMixSpec, A::Error> {
+        BTreeMap::deserialize(de::value::MapAccessDeserializer::new(map)).map(HardwareMixSpec::Shares)
+    }
+}
+
+/// Fields of [`InlineHardware`].
+const FIELDS: [&str; 5] = ["share", "up", "down", "cores", "speed"];
+
+/// A map whose first key was looked at.
+struct Seen<A> {
+    first: Option<String>,
+    rest: A,
+}
+
+impl<'de, A: MapAccess<'de>> MapAccess<'de> for Seen<A> {
+    type Error = A::Error;
+
+    fn next_key_seed<K: de::DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, A::Error> {
+        match self.first.take() {
+            Some(key) => seed.deserialize(de::value::StringDeserializer::new(key)).map(Some),
+            None => self.rest.next_key_seed(seed),
+        }
+    }
+
+    fn next_value_seed<V: de::DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, A::Error> {
+        self.rest.next_value_seed(seed)
+    }
+}
+
+text_or! { HardwareSpec, "a share (a whole number, 0 or more), or a class (share: .., up: .., down: .., cores: ..)",
+    fn visit_u64<E: de::Error>(self, share: u64) -> Result<HardwareSpec, E> {
+        Ok(HardwareSpec::Share(share))
+    }
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<HardwareSpec, A::Error> {
+        let first = map.next_key::<String>()?;
+        // Also a field with a slip in it is one.
+        let is_field = |key: &String| FIELDS.iter().any(|field| strsim::damerau_levenshtein(field, key) < 2);
+        let inline = first.as_ref().is_none_or(is_field);
+        let map = de::value::MapAccessDeserializer::new(Seen { first, rest: map });
+        if inline {
+            InlineHardware::deserialize(map).map(HardwareSpec::Inline)
+        } else {
+            BTreeMap::deserialize(map).map(HardwareSpec::Region)
+        }
+    }
+}
 
 /// Key for all regions that are not named.
 pub(in crate::scenario) const OTHERS: &str = "others";
+
 /// Entity of the draws that give machines of the scenario to a table's nodes.
 const MACHINES: u64 = 5;
+
 /// And of those that give clients to them.
 const CLIENTS: u64 = 6;
+
 /// Most different machines of a table: changes during a run make further ones.
 const MACHINES_MAX: usize = 20_000;
 
-pub(super) fn resolve(
+pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     spec: &NodesSpec,
     latency: &Latencies,
@@ -265,6 +436,7 @@ fn regions(
 
 /// Classes with their shares.
 type Mix = Vec<(HardwareClass, u64)>;
+
 /// Shares of the classes in a region.
 type Own = (usize, Vec<u64>);
 
@@ -358,7 +530,7 @@ fn mix(
         let here = format!("{path}.{name}");
         let (class, share) = match entry {
             HardwareSpec::Share(share) => (named(context, name, &here)?, *share),
-            HardwareSpec::Inline(inline) => (described(context, &here, name, inline)?, inline.share),
+            HardwareSpec::Inline(inline) => (inline_class(context, &here, name, inline)?, inline.share),
             HardwareSpec::Region(_) => return Err(context.error(&here, "a region within a region")),
         };
         let share = context.between(&here, share, (0, limits::SHARE_MAX), thousands)?;
@@ -372,16 +544,15 @@ fn mix(
     Ok(classes)
 }
 
-fn described(
+fn inline_class(
     context: &Context<'_>,
     here: &str,
     name: &str,
     spec: &InlineHardware,
 ) -> Result<HardwareClass, ScenarioError> {
     let rates = (limits::RATE_MIN_BPS, limits::RATE_MAX_BPS);
-    let rate = |field: &str, rate: BitRate| {
-        context.between(&format!("{here}.{field}"), rate.0, rates, |v| BitRate(v).to_string())
-    };
+    let rate =
+        |field: &str, rate: BitRate| context.between(&format!("{here}.{field}"), rate.0, rates, BitRate);
     Ok(HardwareClass {
         name: name.to_owned(),
         up_bps: rate("up", spec.up)?,
@@ -392,8 +563,7 @@ fn described(
             limits::CORES.0,
             limits::CORES.1,
         )?,
-        speed_ppm: context
-            .between(&format!("{here}.speed"), spec.speed.0, limits::SCALE_PPM, |v| Factor(v).to_string())?,
+        speed_ppm: context.between(&format!("{here}.speed"), spec.speed.0, limits::SCALE_PPM, Factor)?,
         source: "described in the scenario".to_owned(),
     })
 }
@@ -427,6 +597,137 @@ fn stake(
                 context.between(&here, *share, (0, limits::SHARE_MAX), thousands)?;
             }
             Ok(StakePlan::ByHardware(shares.clone().into_iter().collect()))
+        }
+    }
+}
+
+pub(in crate::scenario) fn written(plan: &NodesPlan, latency: &LatencyTable) -> Node {
+    let clients = plan.clients.iter().map(|(client, share)| (client.name.clone(), whole(*share)));
+    let clients = (!plan.clients.is_empty()).then(|| names(clients));
+    let plan = &plan.machines();
+    let same = |name: &&str| data::region_mix(name, latency).is_ok_and(|mix| mix == plan.region_weights);
+    let regions = match data::region_mix_names().into_iter().find(same) {
+        Some(mix) => text(mix),
+        None => names(
+            plan.region_weights.iter().map(|(region, share)| (region_name(latency, *region), whole(*share))),
+        ),
+    };
+    let placed = plan.placed.as_ref();
+    let own = placed.filter(|own| !own.classes.is_empty()).map_or(&plan.hardware, |own| &own.others);
+    let hardware = match own.as_slice() {
+        [(class, 1)] if is_known(class) && plan.hardware_by_region.is_empty() => text(&class.name),
+        classes if plan.hardware_by_region.is_empty() => {
+            written_mix(classes, classes.iter().map(|(_, share)| *share))
+        }
+        classes => {
+            let own = plan.hardware_by_region.iter();
+            let own = own.map(|(region, shares)| {
+                (region_name(latency, *region), written_mix(classes, shares.iter().copied()))
+            });
+            let others = (OTHERS.to_owned(), written_mix(classes, classes.iter().map(|(_, share)| *share)));
+            names(own.chain([others]))
+        }
+    };
+    let from_table = placed.is_some_and(|own| !own.regions.is_empty());
+    let stake = match &plan.stake {
+        StakePlan::Equal => choice("Equal"),
+        StakePlan::Zipf { exponent_ppm } => with("Zipf", real(*exponent_ppm)),
+        StakePlan::Given(stakes) => with("Given", numbers(stakes)),
+        StakePlan::ByHardware(shares) => {
+            with("ByHardware", names(shares.iter().map(|(class, share)| (class.clone(), whole(*share)))))
+        }
+    };
+    Group::default()
+        .with("count", whole(plan.count))
+        .maybe("from", placed.map(|own| text(&own.file)))
+        .maybe("regions", (!from_table).then_some(regions))
+        .with("hardware", hardware)
+        .with("stake", stake)
+        .maybe("clients", clients)
+        .node()
+}
+
+/// Classes with their shares, those above 0.
+fn written_mix(classes: &[(HardwareClass, u64)], shares: impl Iterator<Item = u64>) -> Node {
+    let shares = classes.iter().zip(shares).filter(|(_, share)| *share > 0);
+    names(shares.map(|((class, _), share)| (class.name.clone(), written_hardware(class, share))))
+}
+
+fn written_hardware(class: &HardwareClass, share: u64) -> Node {
+    if is_known(class) {
+        return whole(share);
+    }
+    Group::default()
+        .with("share", whole(share))
+        .with("up", quantity(BitRate(class.up_bps)))
+        .with("down", quantity(BitRate(class.down_bps)))
+        .with("cores", whole(class.cores))
+        .with("speed", quantity(Factor(class.speed_ppm)))
+        .node()
+}
+
+/// The class is one of those that `list` shows, unchanged.
+fn is_known(class: &HardwareClass) -> bool {
+    data::hardware_class(&class.name).is_ok_and(|known| known == *class)
+}
+
+pub(super) fn region_name(latency: &LatencyTable, region: usize) -> String {
+    latency.regions.get(region).map_or_else(|| format!("region {region}"), |region| region.name.clone())
+}
+
+pub(in crate::scenario) fn described(plan: &Plan) -> String {
+    let nodes = &plan.nodes.machines();
+    let total: u128 = nodes.hardware.iter().map(|(_, w)| u128::from(*w)).sum();
+    let classes: Vec<String> = nodes
+        .hardware
+        .iter()
+        .map(|(class, weight)| {
+            format!(
+                "{} % {} ({} up, {} down, {} cores)",
+                u128::from(*weight) * 100 / total.max(1),
+                class.name,
+                BitRate(class.up_bps),
+                BitRate(class.down_bps),
+                class.cores
+            )
+        })
+        .collect();
+    let stake = match &nodes.stake {
+        StakePlan::Equal => "equal stake".to_owned(),
+        StakePlan::Zipf { exponent_ppm } => format!("stake by Zipf({})", Real(*exponent_ppm)),
+        StakePlan::Given(list) => format!("{} given stakes", list.len()),
+        StakePlan::ByHardware(_) => "stake by hardware".to_owned(),
+    };
+    format!(
+        "{} in {} regions; {}; {stake}",
+        thousands(nodes.count.into()),
+        nodes.region_weights.len(),
+        classes.join(", ")
+    )
+}
+
+pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
+    if let StakePlan::Given(list) = &plan.nodes.stake
+        && list.len() > plan.nodes.count as usize
+    {
+        let message = format!("{} stakes for {} nodes: the last are not used", list.len(), plan.nodes.count);
+        context.warn("nodes.stake", message);
+    }
+    if let StakePlan::ByHardware(shares) = &plan.nodes.stake
+        && plan.nodes.hardware_by_region.is_empty()
+    {
+        let all: u64 = plan.nodes.hardware.iter().map(|(_, weight)| weight).sum();
+        for (name, _) in shares.iter().filter(|(_, share)| *share > 0) {
+            let own = plan.nodes.hardware.iter().filter(|(class, _)| class.name == *name);
+            let nodes =
+                own.map(|(_, weight)| u128::from(*weight)).sum::<u128>() * u128::from(plan.nodes.count);
+            if nodes > 0 && nodes < u128::from(all) {
+                let message = format!(
+                    "{} nodes are too few for one of `{name}`: others may have its stake; take more nodes, or raise its share",
+                    thousands(plan.nodes.count.into())
+                );
+                context.warn("nodes.stake", message);
+            }
         }
     }
 }

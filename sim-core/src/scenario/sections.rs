@@ -1,0 +1,44 @@
+//! One file for each section of a scenario. It holds all that the format knows of the section:
+//!
+//! | item | job |
+//! |---|---|
+//! | `...Spec` | the keys; their comments are the manual. [`super::spec`] re-exports them |
+//! | `resolve` | from the keys to the plan, with defaults and bounds |
+//! | `written` | from the plan back to the keys |
+//! | `described` | the plan in words, for `check` |
+//! | `warnings` | keys that have no effect |
+//!
+//! The section `consensus` has the same form and a public path, [`super::consensus`].
+
+/// Reads `"text"` as one thing and `{..}`, `(..)`, `[..]` or a number as another, so that errors inside keep
+/// their place (serde's own untagged enums lose it).
+macro_rules! text_or {
+    ($type:ident, $expecting:literal, $($method:tt)*) => {
+        impl<'de> serde::Deserialize<'de> for $type {
+            fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+                struct Both;
+                impl<'de> serde::de::Visitor<'de> for Both {
+                    type Value = $type;
+                    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                        f.write_str($expecting)
+                    }
+                    $($method)*
+                }
+                deserializer.deserialize_any(Both)
+            }
+        }
+    };
+}
+
+pub(super) mod blobs;
+pub(super) mod bridges;
+pub(super) mod chain;
+pub(super) mod execution;
+pub(super) mod fees;
+pub(super) mod gossip;
+pub(super) mod interventions;
+pub(super) mod markets;
+pub(super) mod network;
+pub(super) mod nodes;
+pub(super) mod rollups;
+pub(super) mod workload;

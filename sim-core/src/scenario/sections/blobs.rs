@@ -1,0 +1,200 @@
+//! `chain.blobs`: the keys, and how they are resolved, written back, described and warned about.
+
+use crate::chain::blob::COLUMNS;
+use crate::chain::fee_market::blob::{BlobMarket, SCHEDULES};
+use crate::scenario::error::ScenarioError;
+use crate::scenario::limits;
+use crate::scenario::plan::{BlobPlan, ChainPlan, HardwareClass, NetworkPlan, NodesPlan, Sampling};
+use crate::scenario::resolve::{Context, thousands};
+use crate::scenario::tree::Node;
+use crate::scenario::units::{Duration, Real, Size};
+use crate::scenario::written::group::{Group, real, text, whole};
+use schemars::JsonSchema;
+use serde::de::MapAccess;
+use serde::{Deserialize, Serialize, de};
+
+/// Blob rules of a chain.
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[serde(untagged)]
+pub enum BlobsSpec {
+    /// The rules of a fork: "cancun", "prague", "osaka", "bpo1", "bpo2".
+    Named(String),
+    /// Rules of one's own.
+    Given(BlobRulesSpec),
+}
+
+/// Blob rules given in place.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct BlobRulesSpec {
+    /// Fork whose rules hold for what is left out. Default: "bpo2".
+    pub schedule: Option<String>,
+    /// Blobs a block at which the price stands still. Allowed: 1 to `max`.
+    pub target: Option<u64>,
+    /// Most blobs in a block. Allowed: 1 to 4096.
+    pub max: Option<u64>,
+    /// Excess blob gas that multiplies the price by e. Allowed: 1 to 10^12.
+    pub update_fraction: Option<u64>,
+    /// Most blobs in one transaction. Allowed: 1 to `max`.
+    pub max_per_transaction: Option<u64>,
+    /// Excess blob gas at the start, which sets the first price. Allowed: 0 to 1000 times the update fraction.
+    pub excess: Option<u64>,
+    /// Blobs in every block of parties that are not simulated, whatever the price. Allowed: 0 to `max`. Default: 0.
+    pub others: Option<u64>,
+    /// Columns of 128 that a node downloads and passes on (EIP-7594); 0: whole blobs. Allowed: 0 to 128.
+    pub columns: Option<u64>,
+    /// Share of the nodes that keep all columns: those with most stake, then those with the fastest uplinks. Allowed: 0
+    /// to 1. Default: 0.25, or 0 where `columns` is given.
+    pub supernodes: Option<Real>,
+    /// Share of the blocks whose blobs every node has in its own transaction pool, and helps to publish. Allowed: 0 to 1.
+    /// Default: 1; blocks of builders with private transactions make it 0.75 on mainnet.
+    pub pooled: Option<Real>,
+    /// Subnets that are simulated for the 128 columns, a power of two: with 16, eight columns are one message. 128 is exact,
+    /// slower, and matters for private blobs on slow lines. Default: 16, or what `columns` needs.
+    pub subnets: Option<u64>,
+}
+
+text_or! { BlobsSpec, "the name of a fork, or (target: .., max: ..)",
+    fn visit_str<E: de::Error>(self, name: &str) -> Result<BlobsSpec, E> {
+        Ok(BlobsSpec::Named(name.to_owned()))
+    }
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<BlobsSpec, A::Error> {
+        BlobRulesSpec::deserialize(de::value::MapAccessDeserializer::new(map)).map(BlobsSpec::Given)
+    }
+}
+
+/// Where rollups are and no schedule is named.
+pub(super) const SCHEDULE: &str = "bpo2";
+
+pub(in crate::scenario) fn resolve(
+    context: &Context<'_>,
+    spec: Option<&BlobsSpec>,
+) -> Result<Option<BlobPlan>, ScenarioError> {
+    let given;
+    let (path, name, rules) = match spec {
+        None => return Ok(None),
+        Some(BlobsSpec::Named(name)) => {
+            given = BlobRulesSpec::default();
+            ("chain.blobs", name.as_str(), &given)
+        }
+        Some(BlobsSpec::Given(rules)) => {
+            ("chain.blobs.schedule", rules.schedule.as_deref().unwrap_or(SCHEDULE), rules)
+        }
+    };
+    let Some(mut plan) = BlobPlan::named(name) else {
+        let problem = format!("there is no blob schedule `{name}`");
+        return Err(context.error(path, problem).allowed(name, SCHEDULES.map(|(known, _)| known)));
+    };
+    let between = |field: &str, value: Option<u64>, default: u64, bounds: (u64, u64)| {
+        context.between(&format!("chain.blobs.{field}"), value.unwrap_or(default), bounds, thousands)
+    };
+    let market = &mut plan.market;
+    market.max_blobs = between("max", rules.max, market.max_blobs, (1, limits::BLOBS_MAX))?;
+    let target = rules.target.unwrap_or(market.target_blobs);
+    if target > market.max_blobs {
+        let most = market.max_blobs;
+        let problem = format!("the blob target of {target} is above the most a block may hold, {most}");
+        let path = if rules.target.is_some() { "chain.blobs.target" } else { "chain.blobs.max" };
+        return Err(context.error(path, problem));
+    }
+    market.target_blobs = between("target", rules.target, target, (1, market.max_blobs))?;
+    let per_tx = market.max_blobs_per_tx.min(market.max_blobs);
+    let per_tx = between("max_per_transaction", rules.max_per_transaction, per_tx, (1, market.max_blobs))?;
+    market.max_blobs_per_tx = per_tx;
+    let fraction = (1, 1_000_000_000_000);
+    market.update_fraction =
+        between("update_fraction", rules.update_fraction, market.update_fraction, fraction)?;
+    // e^60 wei a byte is more than there is.
+    plan.initial_excess = between("excess", rules.excess, 0, (0, market.update_fraction * 60))?;
+    if let Some(columns) = rules.columns {
+        let columns = context.count_u32("chain.blobs.columns", Some(columns), 0, COLUMNS)?;
+        plan.sampling = if columns == 0 { Sampling::Full } else { Sampling::Columns(columns) };
+        plan.custody.supernodes_ppm = 0;
+    }
+    let share = |field: &str, value: Option<Real>, default: u64| {
+        let path = format!("chain.blobs.{field}");
+        context.between(&path, value.map_or(default, |v| v.0), (0, 1_000_000), Real)
+    };
+    let custody = &mut plan.custody;
+    custody.supernodes_ppm = share("supernodes", rules.supernodes, custody.supernodes_ppm)?;
+    custody.pooled_ppm = share("pooled", rules.pooled, custody.pooled_ppm)?;
+    if let Sampling::Columns(columns) = plan.sampling {
+        // A subnet carries whole columns, as many as divide what a node keeps.
+        let least = COLUMNS as u32 >> columns.trailing_zeros().min(7);
+        let subnets = rules.subnets.unwrap_or(least.max(custody.subnets).into());
+        custody.subnets = context.count_u32("chain.blobs.subnets", Some(subnets), least.into(), COLUMNS)?;
+        if !custody.subnets.is_power_of_two() {
+            let problem = format!("{subnets} subnets cannot carry equal shares of {COLUMNS} columns");
+            return Err(context.error("chain.blobs.subnets", problem).help("use 16, 32, 64 or 128"));
+        }
+    }
+    plan.others = between("others", rules.others, 0, (0, plan.market.max_blobs))? as u32;
+    let own = rules.target.or(rules.max).or(rules.update_fraction).is_some();
+    plan.schedule = if own { "given".to_owned() } else { name.to_owned() };
+    Ok(Some(plan))
+}
+
+/// Blobs that every block holds have to leave the proposer before the next block, once at least.
+pub(in crate::scenario) fn check(
+    context: &Context<'_>,
+    chains: &[ChainPlan],
+    nodes: &NodesPlan,
+    network: &NetworkPlan,
+) -> Result<(), ScenarioError> {
+    let rate = |class: &HardwareClass| {
+        let bps = u128::from(class.up_bps) * u128::from(network.bandwidth_scale_ppm) / 1_000_000;
+        network.connections.left_of(u64::try_from(bps).unwrap_or(u64::MAX))
+    };
+    let fastest_bps = nodes.hardware.iter().map(|(class, _)| rate(class)).max().unwrap_or(1);
+    for (index, chain) in chains.iter().enumerate() {
+        let Some(plan) = chain.blobs.as_ref().filter(|plan| plan.others > 0) else { continue };
+        let (count, each) = plan.messages(plan.others);
+        let bytes = u64::from(count) * each;
+        let ns = u128::from(bytes) * 8_000_000_000 / u128::from(fastest_bps);
+        let slot_ns = chain.consensus.interval_ns();
+        if ns > u128::from(slot_ns) {
+            let path = if index == 0 { String::new() } else { format!("chains.{}.", index - 1) };
+            let took = Duration(u64::try_from(ns).unwrap_or(u64::MAX));
+            let problem = format!(
+                "{} blobs are {}, which take {took} on the fastest uplink; a block comes every {}",
+                plan.others,
+                Size(bytes),
+                Duration(slot_ns)
+            );
+            return Err(context.error(&format!("{path}chain.blobs.others"), problem));
+        }
+    }
+    Ok(())
+}
+
+pub(in crate::scenario) fn written(plan: &BlobPlan) -> Node {
+    if BlobPlan::named(&plan.schedule).is_some_and(|named| named == *plan) {
+        return text(&plan.schedule);
+    }
+    let market = &plan.market;
+    let named = BlobMarket::named(&plan.schedule).is_some();
+    // What a file cannot say singly is a fork's: the latest with the same.
+    let like = |(_, known): &&(&str, BlobMarket)| {
+        (known.min_fee_wei, known.reserve_gas) == (market.min_fee_wei, market.reserve_gas)
+    };
+    let fork = SCHEDULES.iter().rev().find(like).map(|(name, _)| *name);
+    let schedule = if named { Some(plan.schedule.as_str()) } else { fork };
+    let own = |value: u64| (!named).then(|| whole(value));
+    let columns = match plan.sampling {
+        Sampling::Full => 0,
+        Sampling::Columns(columns) => columns,
+    };
+    Group::default()
+        .maybe("schedule", schedule.map(text))
+        .maybe("target", own(market.target_blobs))
+        .maybe("max", own(market.max_blobs))
+        .maybe("update_fraction", own(market.update_fraction))
+        .with("max_per_transaction", whole(market.max_blobs_per_tx))
+        .with("excess", whole(plan.initial_excess))
+        .with("columns", whole(columns))
+        .maybe("others", (plan.others > 0).then(|| whole(plan.others)))
+        .with("supernodes", real(plan.custody.supernodes_ppm))
+        .with("pooled", real(plan.custody.pooled_ppm))
+        .with("subnets", whole(plan.custody.subnets))
+        .node()
+}

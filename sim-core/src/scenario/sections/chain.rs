@@ -1,0 +1,169 @@
+//! `chain`, and the entries of `chains`: the keys, and how they are resolved, written back, described and warned about.
+
+use super::blobs::BlobsSpec;
+use super::execution::ExecutionSpec;
+use super::fees::FeeMarketSpec;
+use super::workload::WorkloadSpec;
+use super::{blobs, execution, fees, workload};
+use crate::scenario::consensus::ConsensusSpec;
+use crate::scenario::error::ScenarioError;
+use crate::scenario::plan::{BlockLimits, ChainPlan, FeeMarketPlan, NodesPlan, Plan, WorkloadPlan};
+use crate::scenario::resolve::{Context, thousands};
+use crate::scenario::tree::Node;
+use crate::scenario::units::{Duration, GasAmount, Price, Size};
+use crate::scenario::warnings::{all, broadcasts, if_written, is_idle};
+use crate::scenario::written::group::{Group, choice, quantity, whole};
+use crate::scenario::{consensus, limits};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Timing and limits of a chain.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ChainRulesSpec {
+    /// Time between blocks. Allowed: 1 ms to 1 h.
+    pub slot: Option<Duration>,
+    /// Attestation deadline after the slot's start: a block executed later gets no vote. Allowed: more than
+    /// 0, less than `chain.slot`. Default: a third of the slot.
+    pub attest_by: Option<Duration>,
+    /// How long before their slot proposers begin to build, if they have executed the parent by then. `Slots` only. Allowed:
+    /// 0 to 24 h. Default: 0; 4 s in the preset `ethereum-2026`.
+    pub build_ahead: Option<Duration>,
+    /// Most gas in a block. Allowed: 21000 gas to 1000 Ggas.
+    pub gas_limit: Option<GasAmount>,
+    /// Maximum size of a block: its RLP length before compression, without blobs and block-level access list. It holds for
+    /// every workload. Allowed: 1 kB to 1 GB; `None` lifts it to 1 GB. Default: "8 MiB" (EIP-7934); "1.5 MB" in the preset
+    /// `monad`.
+    pub size_limit: Option<Size>,
+    /// Maximum number of transactions in a block. It holds for every workload. Allowed: 1 to 10,000,000; `None` lifts it.
+    /// Default: none; 3750 in the preset `monad`.
+    pub transaction_limit: Option<u64>,
+    /// Base fee of the first block; the fee market moves it from there. Allowed: 0 to 1 eth.
+    pub base_fee: Option<Price>,
+    /// Blobs: the rules of a fork by name, or given in place. Default: "bpo2" where there are rollups, else none.
+    pub blobs: Option<BlobsSpec>,
+    /// Who gets into blocks and at what price. Default: Eip1559().
+    pub fee_market: Option<FeeMarketSpec>,
+}
+
+/// A further chain on the same machines. What is left out is as for the chain `main`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ChainSpec {
+    /// Name shown in reports; unique.
+    pub name: Option<String>,
+    /// Timing and limits.
+    pub chain: ChainRulesSpec,
+    /// How blocks are made and agreed on.
+    pub consensus: Option<ConsensusSpec>,
+    /// How blocks are executed.
+    pub execution: ExecutionSpec,
+    /// What goes into the blocks.
+    pub workload: Option<WorkloadSpec>,
+}
+
+pub(in crate::scenario) fn resolve(
+    context: &Context<'_>,
+    name: String,
+    spec: &ChainSpec,
+    nodes: &NodesPlan,
+) -> Result<ChainPlan, ScenarioError> {
+    let rules = &spec.chain;
+    let gas_limit = context.given("chain.gas_limit", rules.gas_limit)?;
+    let base_fee = context.given("chain.base_fee", rules.base_fee)?;
+    let consensus = consensus::resolve(context, rules, spec.consensus.as_ref(), nodes)?;
+    let base_fee_wei = context.between("chain.base_fee", base_fee.0, (0, limits::PRICE_MAX_WEI), Price)?;
+    let fee_market = fees::market(context, rules.fee_market.as_ref(), base_fee_wei)?;
+    let blobs = blobs::resolve(context, rules.blobs.as_ref())?;
+    let block_limits = block_limits(context, rules)?;
+    let workload = workload::resolve(context, spec.workload.as_ref(), block_limits.size_bytes)?;
+    if blobs.is_some() && fee_market != FeeMarketPlan::default() {
+        let problem =
+            "a chain with blobs prices gas as Ethereum does, by EIP-1559 with elasticity 2 and denominator 8";
+        return Err(context.error("chain.fee_market", problem));
+    }
+    Ok(ChainPlan {
+        name,
+        consensus,
+        gas_limit: context.between("chain.gas_limit", gas_limit.0, limits::GAS_LIMIT, GasAmount)?,
+        initial_base_fee_wei: base_fee_wei,
+        fee_market: fee_market.with_limits(block_limits),
+        blobs,
+        execution: execution::resolve(context, &spec.execution, &workload)?,
+        workload,
+    })
+}
+
+/// Every preset has a size limit, so a missing one was lifted with `None`.
+fn block_limits(context: &Context<'_>, rules: &ChainRulesSpec) -> Result<BlockLimits, ScenarioError> {
+    let bytes = rules.size_limit.map_or(limits::BLOCK_BYTES.1, |size| size.0);
+    let bytes = context.between("chain.size_limit", bytes, limits::BLOCK_BYTES, Size)?;
+    let count =
+        |most| context.count_u32("chain.transaction_limit", Some(most), 1, limits::BLOCK_TRANSACTIONS_MAX);
+    Ok(BlockLimits::new(bytes, rules.transaction_limit.map(count).transpose()?))
+}
+
+/// Adds a chain's sections.
+pub(in crate::scenario) fn written(group: Group, plan: &ChainPlan) -> Group {
+    group
+        .with("chain", written_rules(plan))
+        .with("consensus", consensus::written(&plan.consensus))
+        .with("execution", execution::written(&plan.execution))
+        .with("workload", workload::written(&plan.workload))
+}
+
+fn written_rules(plan: &ChainPlan) -> Node {
+    let limits = plan.fee_market.limits();
+    consensus::written_rules(&plan.consensus)
+        .with("gas_limit", quantity(GasAmount(plan.gas_limit)))
+        .with("size_limit", quantity(Size(limits.size_bytes)))
+        // Written even if there is none: a further chain would inherit the first one's.
+        .with("transaction_limit", limits.transactions.map_or_else(|| choice("None"), whole))
+        .with("base_fee", quantity(Price(plan.initial_base_fee_wei)))
+        .maybe("blobs", plan.blobs.as_ref().map(blobs::written))
+        .with("fee_market", fees::written(&plan.fee_market))
+        .node()
+}
+
+pub(in crate::scenario) fn described(chain: &ChainPlan) -> String {
+    let protocol = consensus::described(&chain.consensus);
+    if !chain.consensus.executes() {
+        return protocol;
+    }
+    let (limit, base_fee) = (GasAmount(chain.gas_limit), Price(chain.initial_base_fee_wei));
+    let limits = chain.block_limits();
+    let size = Size(limits.size_bytes);
+    let count = limits.transactions.map(|most| format!(", {} transactions", thousands(most.into())));
+    let count = count.unwrap_or_default();
+    format!("{protocol}; {limit}, {size}{count}, base fee from {base_fee}")
+}
+
+pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
+    if all(plan, broadcasts) {
+        let paths = ["chain.attest_by", "chain.gas_limit", "chain.base_fee", "chain.fee_market"];
+        for path in paths.iter().chain(&execution::MAIN_KEYS) {
+            if_written(context, path, "with Broadcast there are no blocks to execute or vote on");
+        }
+        if context.written("consensus.interval") {
+            if_written(context, "chain.slot", "Broadcast has its own interval");
+        }
+        if all(plan, |chain| !matches!(chain.workload, WorkloadPlan::Empty)) {
+            if_written(context, "workload", "with Broadcast nothing but its payload is sent");
+        }
+        return;
+    }
+    consensus::warnings(context, plan);
+    let recorded = |chain: &ChainPlan| broadcasts(chain) || matches!(chain.workload, WorkloadPlan::Blocks(_));
+    if is_idle(plan) {
+        if_written(context, "chain.fee_market", "blocks are empty: nobody pays");
+    } else if all(plan, recorded) {
+        let why = "recorded blocks bring their own gas limit and base fee";
+        for path in ["chain.gas_limit", "chain.base_fee", "chain.fee_market"] {
+            if_written(context, path, why);
+        }
+    }
+    if all(plan, |chain| matches!(chain.workload, WorkloadPlan::Fill(_) | WorkloadPlan::Fused(_))) {
+        if_written(context, "chain.fee_market", "blocks are filled whatever it costs");
+    }
+    execution::warnings(context, plan);
+}

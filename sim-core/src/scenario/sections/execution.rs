@@ -1,0 +1,308 @@
+//! `execution`: the keys, and how they are resolved, written back, described and warned about.
+
+use crate::execution::params::CACHED_PPM;
+use crate::scenario::error::ScenarioError;
+use crate::scenario::limits;
+use crate::scenario::plan::{
+    Algorithm, ChainPlan, Change, ClientPlan, ConsensusPlan, CostProfile, ExecutionPlan, FillPlan, Pipeline,
+    Plan, RunPlan, SlotsPlan, WorkloadPlan,
+};
+use crate::scenario::resolve::Context;
+use crate::scenario::tree::Node;
+use crate::scenario::units::{Factor, Real};
+use crate::scenario::warnings::{all, if_written, is_idle};
+use crate::scenario::written::group::{Group, choice, quantity, real, text, whole};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// How blocks are executed, in simulated time.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ExecutionSpec {
+    /// Scheduling algorithm replayed on the virtual cores.
+    pub algorithm: Option<AlgorithmSpec>,
+    /// Cores used on every node; `Serial` uses one of them. Allowed: 1 to 1024. Default: as many as the node's hardware
+    /// class has.
+    pub cores: Option<u64>,
+    /// Factor on every node's execution speed. Allowed: 0.001 to 1000.
+    pub speed: Option<Factor>,
+    /// When execution happens relative to consensus.
+    pub pipeline: Option<PipelineSpec>,
+    /// What one unit of each class of work costs: the name of a cost profile (see `list`), or a file
+    /// "my-profile.ron" beside the scenario.
+    pub profile: Option<String>,
+    /// Share of the state that blocks read or change which is at hand: in memory, or fetched ahead. It matters with the
+    /// profiles of clients, which tell both prices. Allowed: 0 to 1. Default: 0.75; 0 where blocks are filled with `Storage`,
+    /// which nobody has read before.
+    pub cached: Option<Real>,
+    /// Factor on the speed of the EVM alone: not of reading state from disk, nor of the state root. Allowed: 0.001 to 1000.
+    /// Default: 1.
+    pub evm: Option<Factor>,
+    /// Factor on the speed of programs in WASM. Allowed: 0.001 to 1000. Default: 1, as fast as machine code.
+    pub wasm: Option<Factor>,
+    /// Reads of state that are under way at once, ahead of the transactions that need them. It matters with the profiles of
+    /// clients, for state that is not at hand. Allowed: 1 to 1024. Default: none; each read is made when it is needed.
+    pub prefetch: Option<u64>,
+    /// Keys that a block touched whose part of the state's trie is read at once, when the state root is computed. It matters with
+    /// the profiles of clients, for state that is not at hand. Allowed: 1 to 1024. Default: none; keys are read one after the
+    /// other.
+    pub root_batch: Option<u64>,
+}
+
+/// Scheduling algorithm of a block's transactions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum AlgorithmSpec {
+    /// One after the other.
+    Serial,
+    /// Optimistic, with multi-version memory, validation and re-execution.
+    BlockStm,
+    /// Each block brings the list of all that its transactions touch and leave behind (EIP-7928), so that none waits for another.
+    AccessList,
+}
+
+/// When execution happens relative to consensus.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum PipelineSpec {
+    /// The proposer executes before proposing, everyone else before voting (Ethereum).
+    BeforeVoting,
+    /// The proposer executes before proposing, everyone else after voting: before the next block at the latest.
+    AfterVoting,
+    /// Nobody executes before voting: a block holds the state root of an earlier one (Monad).
+    Deferred {
+        /// How many blocks earlier. Allowed: 1 to 16, and fewer than the run has. Default: 3.
+        #[serde(default)]
+        blocks: Option<u64>,
+    },
+}
+
+pub(super) fn resolve(
+    context: &Context<'_>,
+    spec: &ExecutionSpec,
+    workload: &WorkloadPlan,
+) -> Result<ExecutionPlan, ScenarioError> {
+    let is_new = matches!(workload, WorkloadPlan::Fill(FillPlan::Storage | FillPlan::Writes));
+    let usual_ppm = if is_new { 0 } else { CACHED_PPM };
+    let cached_ppm = spec.cached.map_or(usual_ppm, |share| share.0);
+    let profile = context.given("execution.profile", spec.profile.as_ref())?;
+    let speed = context.given("execution.speed", spec.speed)?;
+    let cores = match spec.cores {
+        Some(n) => Some(context.count_u32("execution.cores", Some(n), limits::CORES.0, limits::CORES.1)?),
+        None => None,
+    };
+    Ok(ExecutionPlan {
+        algorithm: match context.given("execution.algorithm", spec.algorithm)? {
+            AlgorithmSpec::Serial => Algorithm::Serial,
+            AlgorithmSpec::BlockStm => Algorithm::BlockStm,
+            AlgorithmSpec::AccessList => Algorithm::AccessList,
+        },
+        cores,
+        speed_ppm: context.between("execution.speed", speed.0, limits::SCALE_PPM, Factor)?,
+        pipeline: pipeline(
+            context,
+            "execution.pipeline.blocks",
+            context.given("execution.pipeline", spec.pipeline)?,
+        )?,
+        profile: context
+            .library
+            .cost_profile(profile)
+            .map_err(|m| context.missing("execution.profile", profile, m))?,
+        cached_ppm: context.between("execution.cached", cached_ppm, (0, 1_000_000), Real)?,
+        evm_ppm: context.between(
+            "execution.evm",
+            spec.evm.map_or(1_000_000, |factor| factor.0),
+            limits::SCALE_PPM,
+            Factor,
+        )?,
+        wasm_ppm: context.between(
+            "execution.wasm",
+            spec.wasm.map_or(1_000_000, |factor| factor.0),
+            limits::SCALE_PPM,
+            Factor,
+        )?,
+        prefetch: match spec.prefetch {
+            Some(reads) => Some(context.count_u32("execution.prefetch", Some(reads), 1, 1_024)?),
+            None => None,
+        },
+        root_batch: match spec.root_batch {
+            Some(keys) => Some(context.count_u32("execution.root_batch", Some(keys), 1, 1_024)?),
+            None => None,
+        },
+    })
+}
+
+/// Whether blocks can be executed when the scenario wants them to be.
+pub(in crate::scenario) fn check(
+    context: &Context<'_>,
+    run: &RunPlan,
+    chains: &[ChainPlan],
+) -> Result<(), ScenarioError> {
+    let slots = run.warm_up.saturating_add(run.blocks);
+    for (index, chain) in chains.iter().enumerate() {
+        let path = match index.checked_sub(1) {
+            Some(further) => format!("chains.{further}.execution.pipeline"),
+            None => "execution.pipeline".to_owned(),
+        };
+        let pipeline = chain.execution.pipeline;
+        if let ConsensusPlan::Slots(SlotsPlan { payload: Some(payload), .. }) = &chain.consensus
+            && chain.execution.algorithm == Algorithm::AccessList
+            && !payload.access_lists
+        {
+            let problem = "`AccessList` executes with the lists that blocks bring, and `consensus.payload.access_lists` is off";
+            return Err(context.error(&path.replace("pipeline", "algorithm"), problem));
+        }
+        if let WorkloadPlan::Users(users) = &chain.workload
+            && !users.wasm.is_empty()
+            && chain.has_access_lists()
+        {
+            let (setting, help) = match chain.execution.algorithm {
+                Algorithm::AccessList => ("execution.algorithm: AccessList", "choose another algorithm"),
+                _ => ("consensus.payload", "set `access_lists: false` there"),
+            };
+            let problem = format!(
+                "blocks carry access lists by `{setting}`, and none can be worked out for programs in WASM: {help}, or leave \
+                 out `wasm`"
+            );
+            return Err(context.error(&path.replace("execution.pipeline", "workload.wasm"), problem));
+        }
+        if let Pipeline::Deferred { blocks } = pipeline
+            && blocks >= slots
+        {
+            let problem = format!(
+                "a block holds the state root of the one {blocks} before it, and the run has {slots} blocks \
+                 (`run.warm_up` + `run.blocks`): run longer, or defer by less"
+            );
+            return Err(context.error(&path, problem));
+        }
+        if let ConsensusPlan::Slots(SlotsPlan { payload: Some(_), .. }) = &chain.consensus
+            && pipeline != Pipeline::AfterVoting
+        {
+            let problem = "where payloads follow their blocks (`consensus.payload`), nodes vote before they execute: this has to \
+                           be `AfterVoting`";
+            return Err(context.error(&path, problem));
+        }
+    }
+    Ok(())
+}
+
+/// When blocks are executed; `path` is that of the number of blocks.
+pub(in crate::scenario) fn pipeline(
+    context: &Context<'_>,
+    path: &str,
+    spec: PipelineSpec,
+) -> Result<Pipeline, ScenarioError> {
+    Ok(match spec {
+        PipelineSpec::BeforeVoting => Pipeline::BeforeVoting,
+        PipelineSpec::AfterVoting => Pipeline::AfterVoting,
+        PipelineSpec::Deferred { blocks } => {
+            Pipeline::Deferred { blocks: context.count_u32(path, Some(blocks.unwrap_or(3)), 1, 16)? }
+        }
+    })
+}
+
+pub(super) fn written_pipeline(plan: Pipeline) -> Node {
+    match plan {
+        Pipeline::BeforeVoting => choice("BeforeVoting"),
+        Pipeline::AfterVoting => choice("AfterVoting"),
+        Pipeline::Deferred { blocks } => Group::default().with("blocks", whole(blocks)).choice("Deferred"),
+    }
+}
+
+pub(in crate::scenario) fn written(plan: &ExecutionPlan) -> Node {
+    Group::default()
+        .with("algorithm", algorithm_choice(plan.algorithm))
+        .maybe("cores", plan.cores.map(whole))
+        .with("speed", quantity(Factor(plan.speed_ppm)))
+        .with("pipeline", written_pipeline(plan.pipeline))
+        .with("profile", text(&plan.profile.name))
+        .with("cached", real(plan.cached_ppm))
+        .with("evm", quantity(Factor(plan.evm_ppm)))
+        .with("wasm", quantity(Factor(plan.wasm_ppm)))
+        .maybe("prefetch", plan.prefetch.map(whole))
+        .maybe("root_batch", plan.root_batch.map(whole))
+        .node()
+}
+
+pub(super) fn algorithm_choice(algorithm: Algorithm) -> Node {
+    choice(match algorithm {
+        Algorithm::Serial => "Serial",
+        Algorithm::BlockStm => "BlockStm",
+        Algorithm::AccessList => "AccessList",
+    })
+}
+
+pub(in crate::scenario) fn described(plan: &Plan, chain: &ChainPlan) -> String {
+    let execution = &chain.execution;
+    let on = match (execution.algorithm, execution.cores) {
+        (Algorithm::Serial, _) => "serial".to_owned(),
+        (Algorithm::BlockStm, Some(cores)) => format!("Block-STM on {cores} cores"),
+        (Algorithm::BlockStm, None) => "Block-STM on the cores of the hardware".to_owned(),
+        (Algorithm::AccessList, Some(cores)) => format!("with access lists on {cores} cores"),
+        (Algorithm::AccessList, None) => "with access lists on the cores of the hardware".to_owned(),
+    };
+    let clients = &plan.nodes.clients;
+    let total: u128 = clients.iter().map(|(_, share)| u128::from(*share)).sum();
+    let client = |(client, share): &(ClientPlan, u64)| {
+        format!("{} % {}", u128::from(*share) * 100 / total.max(1), client.name)
+    };
+    let prices = if clients.is_empty() {
+        execution.profile.name.clone()
+    } else {
+        clients.iter().map(client).collect::<Vec<_>>().join(", ")
+    };
+    format!("{on}, speed {}, costs by {prices}", Factor(execution.speed_ppm))
+}
+
+/// The keys that every scenario with transactions depends on.
+pub(super) const MAIN_KEYS: [&str; 4] =
+    ["execution.algorithm", "execution.cores", "execution.speed", "execution.profile"];
+
+pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
+    let one_core_class = plan.nodes.hardware.iter().all(|(c, _)| c.cores == 1);
+    let block_stm = plan.chains.iter().any(|c| c.execution.algorithm == Algorithm::BlockStm);
+    if block_stm && one_core_class && plan.chains.iter().all(|c| c.execution.cores.is_none()) {
+        context.warn("execution.algorithm", "BlockStm on one core is Serial with overhead");
+    }
+    let idle = is_idle(plan);
+    if idle {
+        for path in MAIN_KEYS.iter().chain(&["execution.prefetch", "execution.root_batch"]) {
+            if_written(context, path, "blocks are empty");
+        }
+    }
+    if !plan.nodes.clients.is_empty() {
+        if_written(context, "execution.profile", "every client of `nodes.clients` has its own");
+    }
+    let clients = || plan.nodes.clients.iter().map(|(client, _)| &client.profile);
+    let knows = |profile: &CostProfile| !profile.cached_ps.is_empty() || profile.cached_root_key_ps > 0;
+    let is_known = |chain: &ChainPlan| {
+        if clients().len() > 0 { clients().any(knows) } else { knows(&chain.execution.profile) }
+    };
+    if all(plan, |chain| !is_known(chain)) {
+        if_written(context, "execution.cached", "the cost profile does not say what state at hand costs");
+    }
+    let waits = |chain: &ChainPlan, knows: fn(&CostProfile) -> bool| {
+        let has = if clients().len() > 0 { clients().any(knows) } else { knows(&chain.execution.profile) };
+        has && chain.execution.cached_ppm < 1_000_000
+    };
+    let why = "no read of state has to be waited for: see `execution.profile` and `execution.cached`";
+    if !idle && all(plan, |chain| !waits(chain, |profile| !profile.cached_ps.is_empty())) {
+        if_written(context, "execution.prefetch", why);
+    }
+    if !idle && all(plan, |chain| !waits(chain, |profile| profile.cached_root_key_ps > 0)) {
+        if_written(context, "execution.root_batch", why);
+    }
+    let has_programs =
+        |chain: &ChainPlan| matches!(&chain.workload, WorkloadPlan::Users(users) if !users.wasm.is_empty());
+    let rollups = plan.rollups.iter().all(|fleet| fleet.demand.wasm.is_empty());
+    if all(plan, |chain| !has_programs(chain)) && rollups {
+        if_written(context, "execution.wasm", "no contract is a program in WASM: see `workload.wasm`");
+    }
+    let later = plan.interventions.iter().any(|i| is_parallel(&i.change));
+    if all(plan, |chain| chain.execution.algorithm == Algorithm::Serial) && !later {
+        if_written(context, "execution.cores", "Serial uses one core");
+    }
+}
+
+/// From then on blocks are executed on several cores.
+pub(super) fn is_parallel(change: &Change) -> bool {
+    matches!(change, Change::Algorithm(algorithm) if *algorithm != Algorithm::Serial)
+}

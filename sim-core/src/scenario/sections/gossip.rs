@@ -1,0 +1,650 @@
+//! `network.gossip` and `network.protocols`: the keys, and how they are resolved, written back, described and warned about.
+
+use crate::scenario::error::ScenarioError;
+use crate::scenario::estimate::parts::parted;
+use crate::scenario::library::duration;
+use crate::scenario::limits;
+use crate::scenario::plan::{
+    AnnouncePlan, ChainPlan, ChunksPlan, CodedPlan, ColumnsPlan, CompactPlan, ConsensusPlan, Delivery,
+    GossipPlan, GossipsubPlan, Plan, Sampling, Topic, TopologyPlan, Unasked, WorkloadPlan,
+};
+use crate::scenario::resolve::{Context, thousands};
+use crate::scenario::tree::Node;
+use crate::scenario::units::{Duration, Real, Size};
+use crate::scenario::warnings::if_written;
+use crate::scenario::written::group::{Group, choice, flag, names, quantity, real, whole, with};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// How single topics spread; at most one `Gossipsub` beside those of `network.gossip`, and with its parameters.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields, rename_all = "PascalCase")]
+pub struct ProtocolsSpec {
+    /// Blocks; without their payloads, where these follow.
+    pub block: Option<GossipSpec>,
+    /// Payloads that follow their blocks.
+    pub payload: Option<GossipSpec>,
+    /// Access lists that travel beside the payload.
+    pub access_list: Option<GossipSpec>,
+    /// Inclusion lists.
+    pub inclusion_list: Option<GossipSpec>,
+    /// Votes that everybody is to see. Those for one node go straight there.
+    pub votes: Option<GossipSpec>,
+    /// Blobs, or columns of them.
+    pub blobs: Option<GossipSpec>,
+    /// Transactions of users, where `workload.delivery` is `Gossip`.
+    pub transactions: Option<GossipSpec>,
+}
+
+impl ProtocolsSpec {
+    /// What is given, with its key.
+    pub fn given(&self) -> impl Iterator<Item = (Topic, &'static str, &GossipSpec)> {
+        let all = [
+            (Topic::Block, "Block", &self.block),
+            (Topic::Payload, "Payload", &self.payload),
+            (Topic::AccessList, "AccessList", &self.access_list),
+            (Topic::InclusionList, "InclusionList", &self.inclusion_list),
+            (Topic::Votes, "Votes", &self.votes),
+            (Topic::Blobs, "Blobs", &self.blobs),
+            (Topic::Transactions, "Transactions", &self.transactions),
+        ];
+        all.into_iter().filter_map(|(topic, key, own)| Some((topic, key, own.as_ref()?)))
+    }
+}
+
+/// How items spread over the connections.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub enum GossipSpec {
+    /// Push to every neighbour but the one it came from.
+    Flood,
+    /// libp2p gossipsub v1.1, with IDONTWANT of v1.2.
+    Gossipsub(GossipsubSpec),
+    /// Each item is cut into coded parts; every part spreads over a tree of its own, whatever the topology. As Monad's
+    /// RaptorCast, and Solana's Turbine and Rotor.
+    Coded(CodedSpec),
+    /// Who makes an item sends it to everybody itself, whatever the topology.
+    Direct,
+    /// Nodes tell their neighbours of an item and send it to those that ask. As Bitcoin, Ethereum's devp2p, Cardano.
+    Announce(AnnounceSpec),
+    /// Each item is cut into chunks, which spread one by one.
+    Chunks(ChunksSpec),
+    /// Each block or payload is extended to twice its size and cut into columns; a node keeps some of them and is content with these.
+    /// As Ethereum's blobs.
+    Columns(ColumnsSpec),
+}
+
+/// Parameters of `Announce`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct AnnounceSpec {
+    /// Who gets an item without being told of it first. Default: nobody.
+    pub push: Option<PushSpec>,
+    /// A node asks another neighbour if the answer is not complete after this time. The first request stays open, so a
+    /// timeout shorter than a transfer costs up to one duplicate per neighbour. Allowed: 10 ms to 1 h. Default: "1 min".
+    pub timeout: Option<Duration>,
+    /// Blocks go without the transactions that receivers have. Default: true where one of the following is given.
+    pub compact: Option<bool>,
+    /// Size of what is sent first of a compact block, as a share of the block. Allowed: 0.0001 to 1. Default: 0.034 (18 of
+    /// 535 kB).
+    pub sketch: Option<Real>,
+    /// How often a receiver of a compact block lacks transactions and has to ask for them. Allowed: 0 to 1. Default: 0.13.
+    pub lacking: Option<Real>,
+    /// Size of what it then asks for, as a share of the block. Allowed: 0.0001 to 1. Default: 0.05.
+    pub missing: Option<Real>,
+}
+
+/// Who gets an item without being told of it first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum PushSpec {
+    /// Nobody.
+    Nobody,
+    /// The square root of the number of neighbours, drawn for each item.
+    SquareRoot,
+    /// Nodes that chose this neighbour: each chooses so many. Allowed: 0 to 1000.
+    Chosen(u64),
+}
+
+/// Parameters of `Chunks`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ChunksSpec {
+    /// Number of chunks; small items have fewer, down to a packet each. Allowed: 2 to 4096. Default: 64.
+    pub chunks: Option<u64>,
+    /// Chunks that are enough, where there is code among them. Allowed: 2 to chunks. Default: all.
+    pub needed: Option<u64>,
+    /// How chunks spread. Default: as network.gossip says, or Gossipsub.
+    pub over: Option<OverSpec>,
+}
+
+/// What carries the parts of an item.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum OverSpec {
+    /// The mesh of gossipsub, with the parameters that `network.gossip` gives it.
+    Gossipsub,
+    /// Push to every neighbour.
+    Flood,
+}
+
+/// Parameters of `Columns`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ColumnsSpec {
+    /// Number of columns; half of them hold everything. Allowed: 2 to 1024, even. Default: 128.
+    pub columns: Option<u64>,
+    /// Columns that a node keeps. Who keeps half of them has the whole item; who keeps less knows that it is there. Allowed: 1 to
+    /// columns. Default: 8.
+    pub custody: Option<u64>,
+    /// How columns spread among those that keep them. Default: as network.gossip says, or Gossipsub.
+    pub over: Option<OverSpec>,
+}
+
+/// Parameters of `Coded`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct CodedSpec {
+    /// All parts together, as a multiple of the item. Allowed: 1 to 10. Default: 2.5.
+    pub redundancy: Option<Real>,
+    /// Nodes pass on parts in proportion to their stake; else all as many. Without `set`, each node's share of a small
+    /// item is rounded up to whole parts, which adds to the redundancy. Default: false.
+    pub by_stake: Option<bool>,
+    /// So many parts of data, with their redundancy, are a set that is put together by itself. Allowed: 1 to 1000.
+    /// Default: the whole item is one set.
+    pub set: Option<u64>,
+    /// Size of a part, or less so that all are alike and a small item has enough relays.
+    /// An item that is one set has no more parts than there are nodes, or 256: then they
+    /// are larger. Allowed: 100 B to 10 MB. Default: "1400 B".
+    pub part: Option<Size>,
+    /// To how many others a node sends a part. Allowed: 1 to 10,000, less than `nodes.count`. Default: to all.
+    pub fan_out: Option<u64>,
+    /// After so long a node asks others for parts that it lacks. Allowed: 10 ms to 1 min. Default: never.
+    pub repair: Option<Duration>,
+    /// Time for putting a megabyte together; a node does so for one item after the other. Allowed: 0 to 10 s. Default: "0 ms".
+    pub decode: Option<Duration>,
+}
+
+/// Parameters of gossipsub. Source of the defaults: the Ethereum consensus p2p specification.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct GossipsubSpec {
+    /// Desired mesh degree, D. Allowed: 1 to 255. Default: 8.
+    pub mesh: Option<u64>,
+    /// Lower bound of the mesh degree, D_low. Allowed: 1 to mesh. Default: 3/4 of mesh (6 of 8).
+    pub mesh_low: Option<u64>,
+    /// Upper bound of the mesh degree, D_high. Allowed: mesh to 255. Default: 3/2 of mesh (12 of 8).
+    pub mesh_high: Option<u64>,
+    /// Peers outside the mesh told of recent items at each heartbeat, D_lazy. Allowed: 0 to 255. Default: 6.
+    pub lazy: Option<u64>,
+    /// Time between heartbeats. Allowed: 10 ms to 1 min. Default: "700 ms".
+    pub heartbeat: Option<Duration>,
+    /// Heartbeats for which an item is announced (mcache_gossip). Allowed: 1 to history_length. Default: 3.
+    pub history_gossip: Option<u64>,
+    /// Heartbeats for which an item can be asked for (mcache_len). Allowed: 1 to 255. Default: 6.
+    pub history_length: Option<u64>,
+    /// Tell the mesh not to send an item just received (v1.2). Default: true.
+    pub idontwant: Option<bool>,
+    /// Least size of an item for IDONTWANT to be sent. Default: "1 KiB".
+    pub idontwant_threshold: Option<Size>,
+    /// The publisher pushes its own items to all neighbours, not only to its mesh; with large items and one
+    /// uplink that is slower. Default: false.
+    pub flood_publish: Option<bool>,
+}
+
+const ONE: u64 = 1_000_000;
+
+/// What spreads all items but those of single topics.
+pub(in crate::scenario) fn main(
+    context: &Context<'_>,
+    spec: Option<&GossipSpec>,
+    nodes: u64,
+) -> Result<GossipPlan, ScenarioError> {
+    let path = "network.gossip";
+    Asked { context, nodes, main: None }.gossip(path, context.given(path, spec)?)
+}
+
+/// Topics that spread in another way than the rest.
+pub(in crate::scenario) fn protocols(
+    context: &Context<'_>,
+    main: &GossipPlan,
+    spec: Option<&ProtocolsSpec>,
+    nodes: u64,
+) -> Result<Vec<(Topic, GossipPlan)>, ScenarioError> {
+    let asked = Asked { context, nodes, main: Some(main) };
+    let mut plans: Vec<(Topic, GossipPlan)> = Vec::new();
+    let mut mesh = main.mesh().cloned();
+    for (topic, key, own) in spec.into_iter().flat_map(ProtocolsSpec::given) {
+        let path = format!("network.protocols.{key}");
+        let plan = asked.gossip(&path, own)?;
+        if let Some(own) = plan.mesh()
+            && mesh.get_or_insert_with(|| own.clone()) != own
+        {
+            let problem = "nodes keep one mesh for all topics, and another one has other parameters";
+            let help = "write the same `Gossipsub(...)` everywhere";
+            return Err(context.error(&path, problem).help(help));
+        }
+        if matches!(plan, GossipPlan::Columns(_)) && !matches!(topic, Topic::Block | Topic::Payload) {
+            let problem =
+                "columns are for blocks and payloads; nobody could read the others from a few columns";
+            return Err(context.error(&path, problem).help("use `Chunks(...)`, or leave it out"));
+        }
+        if plan != *main {
+            plans.push((topic, plan));
+        }
+    }
+    let columns =
+        |plan: &GossipPlan| if let GossipPlan::Columns(own) = plan { Some(own.clone()) } else { None };
+    let mut all = std::iter::once(main).chain(plans.iter().map(|(_, plan)| plan)).filter_map(columns);
+    if let Some(first) = all.next()
+        && let Some(other) = all.find(|own| *own != first)
+    {
+        let problem = format!(
+            "a node keeps the same columns for all topics: {} of {} and {} of {} do not go together",
+            first.custody, first.columns, other.custody, other.columns
+        );
+        return Err(context.error("network.protocols", problem));
+    }
+    Ok(plans)
+}
+
+/// What a plan as a whole must hold for its protocols to work.
+pub(in crate::scenario) fn check(context: &Context<'_>, plan: &Plan) -> Result<(), ScenarioError> {
+    let network = &plan.network;
+    let own = network.protocols.iter().map(|(topic, own)| (format!("network.protocols.{topic:?}"), own));
+    let executes = plan.chains.iter().any(|chain| chain.consensus.executes());
+    for (path, own) in std::iter::once(("network.gossip".to_owned(), &network.gossip)).chain(own) {
+        let GossipPlan::Columns(own) = own else { continue };
+        if executes && own.custody < own.columns.div_ceil(2) {
+            let problem = format!(
+                "nodes execute blocks, and {} of {} columns do not tell what is in them",
+                own.custody, own.columns
+            );
+            let help = format!(
+                "let them keep `custody: {}`, or use `consensus: Broadcast(...)`",
+                own.columns.div_ceil(2)
+            );
+            return Err(context.error(&path, problem).help(help));
+        }
+    }
+    let mut messages = plan.chains.iter().flat_map(|chain| parted(plan, chain));
+    let Some(message) = messages.find(|message| message.parts > limits::CODED_PARTS_MAX as f64) else {
+        return Ok(());
+    };
+    let path = match *message.gossip == network.gossip {
+        true => "network.gossip".to_owned(),
+        false => format!("network.protocols.{:?}", message.topic),
+    };
+    let problem = format!(
+        "a message of {} would be cut into {} erasure-coded chunks; at most {} are allowed",
+        Size(message.bytes as u64),
+        thousands(message.parts as u64),
+        thousands(limits::CODED_PARTS_MAX)
+    );
+    Err(context.error(&path, problem).help("raise `part`, lower `redundancy`, or send less"))
+}
+
+struct Asked<'a> {
+    context: &'a Context<'a>,
+    nodes: u64,
+    /// What spreads the rest, when that is known.
+    main: Option<&'a GossipPlan>,
+}
+
+impl Asked<'_> {
+    fn gossip(&self, path: &str, spec: &GossipSpec) -> Result<GossipPlan, ScenarioError> {
+        if let Some(extension) = crate::scenario::extensions::resolve(self.context, path)? {
+            return Ok(GossipPlan::External(extension));
+        }
+        match spec {
+            GossipSpec::Flood => Ok(GossipPlan::Flood),
+            GossipSpec::Direct => Ok(GossipPlan::Direct),
+            GossipSpec::Coded(own) => self.coded(path, own).map(GossipPlan::Coded),
+            GossipSpec::Gossipsub(own) => self.gossipsub(path, own).map(GossipPlan::Gossipsub),
+            GossipSpec::Announce(own) => self.announce(path, own).map(GossipPlan::Announce),
+            GossipSpec::Chunks(own) => {
+                let chunks = self.count(path, "chunks", own.chunks.unwrap_or(64), (2, 4_096))?;
+                let needed = own.needed.unwrap_or(chunks.into());
+                let needed = self.count(path, "needed", needed, (2, chunks.into()))?;
+                let over = self.carrier(path, own.over)?;
+                Ok(GossipPlan::Chunks(ChunksPlan { chunks, needed, over }))
+            }
+            GossipSpec::Columns(own) => {
+                let columns = self.count(path, "columns", own.columns.unwrap_or(128), (2, 1_024))?;
+                if columns % 2 == 1 {
+                    let problem = format!("{columns} columns have no half; an even number");
+                    return Err(self.context.error(&format!("{path}.columns"), problem));
+                }
+                let custody = own.custody.unwrap_or(8.min(columns.into()));
+                let custody = self.count(path, "custody", custody, (1, columns.into()))?;
+                let over = self.carrier(path, own.over)?;
+                Ok(GossipPlan::Columns(ColumnsPlan { columns, custody, over }))
+            }
+        }
+    }
+
+    fn count(
+        &self,
+        path: &str,
+        field: &str,
+        value: u64,
+        (low, high): (u64, u64),
+    ) -> Result<u32, ScenarioError> {
+        self.context.count_u32(&format!("{path}.{field}"), Some(value), low, high)
+    }
+
+    fn share(
+        &self,
+        path: &str,
+        field: &str,
+        value: Option<Real>,
+        default_ppm: u64,
+        low: u64,
+    ) -> Result<u64, ScenarioError> {
+        let value = value.map_or(default_ppm, |value| value.0);
+        self.context.between(&format!("{path}.{field}"), value, (low, ONE), Real)
+    }
+
+    /// What carries the parts of an item.
+    fn carrier(&self, path: &str, spec: Option<OverSpec>) -> Result<Box<GossipPlan>, ScenarioError> {
+        let main = self.main.map(GossipPlan::carrier);
+        let plan = match (spec, main) {
+            (Some(OverSpec::Flood), _) | (None, Some(GossipPlan::Flood)) => GossipPlan::Flood,
+            (_, Some(main @ GossipPlan::Gossipsub(_))) => main.clone(),
+            _ => GossipPlan::Gossipsub(self.gossipsub(path, &GossipsubSpec::default())?),
+        };
+        Ok(Box::new(plan))
+    }
+
+    fn announce(&self, path: &str, spec: &AnnounceSpec) -> Result<AnnouncePlan, ScenarioError> {
+        let push = match spec.push.unwrap_or(PushSpec::Nobody) {
+            PushSpec::Nobody => Unasked::Chosen(0),
+            PushSpec::SquareRoot => Unasked::SquareRoot,
+            PushSpec::Chosen(many) => {
+                Unasked::Chosen(self.count(path, "push", many, (0, limits::DEGREE_MAX))?)
+            }
+        };
+        let timeout_ns = spec.timeout.map_or(60_000_000_000, |time| time.0);
+        let bounds = (10_000_000, 3_600_000_000_000);
+        let timeout_ns = self.context.between(&format!("{path}.timeout"), timeout_ns, bounds, duration)?;
+        let detail = [spec.sketch, spec.lacking, spec.missing];
+        if spec.compact == Some(false) && detail.iter().any(Option::is_some) {
+            let message = "blocks are not compact: what is said of compact blocks does nothing; leave it out, or set `compact: true`";
+            self.context.warn(path, message);
+        }
+        let compact = if spec.compact.unwrap_or(detail.iter().any(Option::is_some)) {
+            Some(CompactPlan {
+                sketch_ppm: self.share(path, "sketch", spec.sketch, 34_000, 100)?,
+                lacking_ppm: self.share(path, "lacking", spec.lacking, 130_000, 0)?,
+                missing_ppm: self.share(path, "missing", spec.missing, 50_000, 100)?,
+            })
+        } else {
+            None
+        };
+        Ok(AnnouncePlan { push, timeout_ns, compact })
+    }
+
+    fn coded(&self, path: &str, spec: &CodedSpec) -> Result<CodedPlan, ScenarioError> {
+        let time = |field: &str, value: Option<Duration>, low: u64, high: u64| match value {
+            None => Ok(0),
+            Some(value) => self.context.between(&format!("{path}.{field}"), value.0, (low, high), duration),
+        };
+        let redundancy = spec.redundancy.map_or(2_500_000, |r| r.0);
+        if redundancy < ONE {
+            let problem =
+                format!("{} times the size is less than is needed to put an item together", Real(redundancy));
+            return Err(self.context.error(&format!("{path}.redundancy"), problem).help("1 to 10"));
+        }
+        let here = format!("{path}.redundancy");
+        let redundancy_ppm = self.context.between(&here, redundancy, (ONE, 10 * ONE), Real)?;
+        let fan_out = match spec.fan_out {
+            Some(wide) if wide >= self.nodes => {
+                let problem = format!(
+                    "a node cannot send to {} others in a network of {}",
+                    thousands(wide),
+                    thousands(self.nodes)
+                );
+                let help = "take fewer, as for Turbine, or leave it out: then each relay sends to everybody, as with Rotor";
+                return Err(self.context.error(&format!("{path}.fan_out"), problem).help(help));
+            }
+            wide => wide.map_or(Ok(0), |wide| self.count(path, "fan_out", wide, (1, 10_000)))?,
+        };
+        let part = spec.part.map_or(1_400, |size| size.0);
+        let set = spec.set.map_or(Ok(0), |set| self.count(path, "set", set, (1, 1_000)))?;
+        Ok(CodedPlan {
+            redundancy_ppm,
+            by_stake: spec.by_stake.unwrap_or(false),
+            set,
+            part_bytes: self.context.between(&format!("{path}.part"), part, (100, 10_000_000), Size)?,
+            fan_out,
+            repair_ns: time("repair", spec.repair, 10_000_000, 60_000_000_000)?,
+            decode_ns_a_mb: time("decode", spec.decode, 0, 10_000_000_000)?,
+        })
+    }
+
+    fn gossipsub(&self, path: &str, spec: &GossipsubSpec) -> Result<GossipsubPlan, ScenarioError> {
+        let context = self.context;
+        let field = |name: &str| format!("{path}.{name}");
+        let count = |name: &str, value: Option<u64>, default: u64, low: u64, high: u64| {
+            context.count_u32(&field(name), Some(value.unwrap_or(default)), low, high)
+        };
+        let max = limits::MESH_MAX;
+        let mesh = u64::from(count("mesh", spec.mesh, 8, 1, max)?);
+        let history = u64::from(count("history_length", spec.history_length, 6, 1, max)?);
+        let heartbeat = spec.heartbeat.map_or(700_000_000, |d| d.0);
+        let threshold = spec.idontwant_threshold.map_or(1 << 10, |s| s.0);
+        Ok(GossipsubPlan {
+            mesh: u32::try_from(mesh).unwrap_or(u32::MAX),
+            mesh_low: count("mesh_low", spec.mesh_low, (mesh * 3 / 4).max(1), 1, mesh)?,
+            mesh_high: count("mesh_high", spec.mesh_high, (mesh * 3).div_ceil(2).min(max), mesh, max)?,
+            lazy: count("lazy", spec.lazy, 6, 0, max)?,
+            heartbeat_ns: context.between(
+                &field("heartbeat"),
+                heartbeat,
+                (10_000_000, 60_000_000_000),
+                duration,
+            )?,
+            history_gossip: count("history_gossip", spec.history_gossip, 3.min(history), 1, history)?,
+            history_length: u32::try_from(history).unwrap_or(u32::MAX),
+            idontwant: spec.idontwant.unwrap_or(true),
+            idontwant_threshold_bytes: context.between(
+                &field("idontwant_threshold"),
+                threshold,
+                (0, limits::PAYLOAD_MAX_BYTES),
+                Size,
+            )?,
+            flood_publish: spec.flood_publish.unwrap_or(false),
+        })
+    }
+}
+
+pub(super) fn written_protocols(plans: &[(Topic, GossipPlan)]) -> Node {
+    let named = |(topic, plan): &(Topic, GossipPlan)| (format!("{topic:?}"), written(plan));
+    names(plans.iter().map(named))
+}
+
+/// Its parameters are those of all that the mesh carries.
+fn written_over(plan: &GossipPlan) -> Node {
+    choice(if *plan == GossipPlan::Flood { "Flood" } else { "Gossipsub" })
+}
+
+pub(in crate::scenario) fn written(plan: &GossipPlan) -> Node {
+    match plan {
+        GossipPlan::Flood => choice("Flood"),
+        GossipPlan::Direct => choice("Direct"),
+        GossipPlan::Coded(own) => {
+            let given = |value: u64, node: Node| (value > 0).then_some(node);
+            Group::default()
+                .with("redundancy", real(own.redundancy_ppm))
+                .with("by_stake", flag(own.by_stake))
+                .maybe("set", given(own.set.into(), whole(own.set)))
+                .with("part", quantity(Size(own.part_bytes)))
+                .maybe("fan_out", given(own.fan_out.into(), whole(own.fan_out)))
+                .maybe("repair", given(own.repair_ns, quantity(Duration(own.repair_ns))))
+                .with("decode", quantity(Duration(own.decode_ns_a_mb)))
+                .choice("Coded")
+        }
+        GossipPlan::External(own) => crate::scenario::extensions::written(own),
+        GossipPlan::Announce(own) => {
+            let push = match own.push {
+                Unasked::SquareRoot => choice("SquareRoot"),
+                Unasked::Chosen(0) => choice("Nobody"),
+                Unasked::Chosen(many) => with("Chosen", whole(many)),
+            };
+            let group =
+                Group::default().with("push", push).with("timeout", quantity(Duration(own.timeout_ns)));
+            match &own.compact {
+                None => group.with("compact", flag(false)),
+                Some(own) => group
+                    .with("compact", flag(true))
+                    .with("sketch", real(own.sketch_ppm))
+                    .with("lacking", real(own.lacking_ppm))
+                    .with("missing", real(own.missing_ppm)),
+            }
+            .choice("Announce")
+        }
+        GossipPlan::Chunks(own) => Group::default()
+            .with("chunks", whole(own.chunks))
+            .with("needed", whole(own.needed))
+            .with("over", written_over(&own.over))
+            .choice("Chunks"),
+        GossipPlan::Columns(own) => Group::default()
+            .with("columns", whole(own.columns))
+            .with("custody", whole(own.custody))
+            .with("over", written_over(&own.over))
+            .choice("Columns"),
+        GossipPlan::Gossipsub(own) => Group::default()
+            .with("mesh", whole(own.mesh))
+            .with("mesh_low", whole(own.mesh_low))
+            .with("mesh_high", whole(own.mesh_high))
+            .with("lazy", whole(own.lazy))
+            .with("heartbeat", quantity(Duration(own.heartbeat_ns)))
+            .with("history_gossip", whole(own.history_gossip))
+            .with("history_length", whole(own.history_length))
+            .with("idontwant", flag(own.idontwant))
+            .with("idontwant_threshold", quantity(Size(own.idontwant_threshold_bytes)))
+            .with("flood_publish", flag(own.flood_publish))
+            .choice("Gossipsub"),
+    }
+}
+
+pub(in crate::scenario) fn described(plan: &GossipPlan) -> String {
+    match plan {
+        GossipPlan::Flood => "flood".to_owned(),
+        GossipPlan::External(own) => own.to_string(),
+        GossipPlan::Direct => "sent to everybody by its maker".to_owned(),
+        GossipPlan::Coded(own) => format!("coded parts, {} times the size", Real(own.redundancy_ppm)),
+        GossipPlan::Announce(own) => {
+            let compact = if own.compact.is_some() { ", compact blocks" } else { "" };
+            format!("announced first, sent on request{compact}")
+        }
+        GossipPlan::Chunks(own) => format!("{} chunks, each by itself", own.chunks),
+        GossipPlan::Columns(own) => format!("{} columns, of which a node keeps {}", own.columns, own.custody),
+        GossipPlan::Gossipsub(g) => format!(
+            "gossipsub with mesh {} ({} to {}){}",
+            g.mesh,
+            g.mesh_low,
+            g.mesh_high,
+            if g.idontwant { ", IDONTWANT" } else { "" }
+        ),
+    }
+}
+
+pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
+    warn_of_mesh(context, plan);
+    for (topic, _) in &plan.network.protocols {
+        if let Some(why) = without_items(plan, *topic) {
+            if_written(context, &format!("network.protocols.{topic:?}"), why);
+        }
+    }
+    let columns = |chain: &ChainPlan| {
+        chain.blobs.as_ref().is_some_and(|blobs| matches!(blobs.sampling, Sampling::Columns(_)))
+    };
+    if *plan.network.gossip_of(Topic::Blobs) != plan.network.gossip && plan.chains.iter().any(columns) {
+        let message = "blobs travel as columns here, which the members of a subnet pass on to each other whatever is chosen; \
+                       `chain.blobs.columns: 0` sends them whole";
+        context.warn("network.protocols.Blobs", message);
+    }
+    compact(context, plan);
+    losses(context, plan);
+}
+
+/// Coded parts are never lost here, which is right only where the code makes up for those that would be.
+fn losses(context: &Context<'_>, plan: &Plan) {
+    const ONE: u64 = 1_000_000;
+    let network = &plan.network;
+    let arriving_ppm = ONE.saturating_sub(network.connections.loss_ppm);
+    let by_topic = network.protocols.iter().map(|(topic, own)| (format!("network.protocols.{topic:?}"), own));
+    for (path, own) in std::iter::once(("network.gossip".to_owned(), &network.gossip)).chain(by_topic) {
+        let GossipPlan::Coded(own) = own else { continue };
+        // A part makes two hops at least.
+        if own.redundancy_ppm * arriving_ppm / ONE * arriving_ppm / ONE < ONE {
+            let message = "the code cannot make up for `network.connections.loss`, and losses of coded parts are not \
+                           simulated: items arrive too early; raise `redundancy`";
+            context.warn(&path, message);
+        }
+    }
+}
+
+/// Why nothing is sent under a topic, if so.
+fn without_items(plan: &Plan, topic: Topic) -> Option<&'static str> {
+    let slots = || {
+        plan.chains.iter().filter_map(|chain| match &chain.consensus {
+            ConsensusPlan::Slots(slots) => Some(slots),
+            _ => None,
+        })
+    };
+    let payloads = || slots().filter_map(|slots| slots.payload.as_ref());
+    let (is_sent, why) = match topic {
+        Topic::Block => return None,
+        Topic::Payload => {
+            (payloads().count() > 0, "blocks come whole, so that what is in them spreads as `Block`")
+        }
+        Topic::AccessList => (
+            payloads().any(|payload| payload.access_list_apart),
+            "no access list travels apart from its block or payload",
+        ),
+        Topic::InclusionList => {
+            (slots().any(|slots| slots.inclusion_lists.is_some()), "there are no inclusion lists")
+        }
+        Topic::Votes => (slots().count() > 0, "no votes are spread to everybody"),
+        Topic::Transactions => {
+            (plan.chains.iter().any(gossips), "no transactions are gossiped; see `workload.delivery`")
+        }
+        Topic::Blobs => (plan.chains.iter().any(|chain| chain.blobs.is_some()), "no chain takes blobs"),
+    };
+    (!is_sent).then_some(why)
+}
+
+fn gossips(chain: &ChainPlan) -> bool {
+    matches!(&chain.workload, WorkloadPlan::Users(users) if users.delivery == Delivery::Gossip)
+}
+
+/// Compact blocks rest on transactions that everybody has.
+fn compact(context: &Context<'_>, plan: &Plan) {
+    for chain in &plan.chains {
+        let contents = plan.network.gossip_of_contents(&chain.consensus);
+        let is_compact = matches!(contents, GossipPlan::Announce(own) if own.compact.is_some());
+        if is_compact && matches!(&chain.workload, WorkloadPlan::Users(_)) && !gossips(chain) {
+            let message = "compact blocks are put together from transactions that everybody has, and here only coming \
+                           proposers get them: blocks arrive too early; set `workload.delivery: Gossip`";
+            return context.warn("network.gossip", message);
+        }
+    }
+}
+
+fn warn_of_mesh(context: &Context<'_>, plan: &Plan) {
+    let Some(gossip) = plan.network.gossip.mesh() else { return };
+    if !gossip.idontwant {
+        if_written(context, "network.gossip.idontwant_threshold", "idontwant is off");
+    }
+    let degree = match &plan.network.topology {
+        TopologyPlan::RandomRegular { degree } => u64::from(*degree),
+        TopologyPlan::ErdosRenyi { mean_degree_milli } => mean_degree_milli / 1_000,
+        TopologyPlan::FullMesh => u64::from(plan.nodes.count) - 1,
+        TopologyPlan::Given { edges, .. } => 2 * edges.len() as u64 / u64::from(plan.nodes.count),
+    };
+    if degree < u64::from(gossip.mesh) {
+        let message =
+            format!("a mesh of {} cannot be filled: nodes have about {degree} neighbours", gossip.mesh);
+        let topology = context.written("network.topology") && !context.written("network.gossip");
+        context.warn(if topology { "network.topology" } else { "network.gossip" }, message);
+    }
+}

@@ -1,0 +1,298 @@
+//! `interventions`: the keys, and how they are resolved, written back, described and warned about.
+
+use super::execution;
+use super::execution::{AlgorithmSpec, PipelineSpec, algorithm_choice, is_parallel};
+use super::nodes::region_name;
+use crate::scenario::error::ScenarioError;
+use crate::scenario::intervention::in_force;
+use crate::scenario::limits;
+use crate::scenario::plan::{Algorithm, ChainPlan, Change, Intervention, Plan, Scope, WorkloadPlan};
+use crate::scenario::resolve::Context;
+use crate::scenario::tree::Node;
+use crate::scenario::units::{Duration, Factor, GasAmount, Share};
+use crate::scenario::written::group::{Group, choice, quantity, text, whole, with};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// A change while it runs.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct InterventionSpec {
+    /// When, from the start of the run; before everything else of that instant. After the run's end it has no
+    /// effect.
+    pub at: Duration,
+    /// What changes. Factors are relative to the scenario's own value, so that a factor of 1 undoes a change.
+    pub change: ChangeSpec,
+}
+
+/// What an intervention changes.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub enum ChangeSpec {
+    /// Rates of access links, up and down. What is being sent sends its rest at the new rate, and what waits
+    /// follows in its order.
+    Bandwidth {
+        /// Factor on the scenario's own rates. Allowed: 0.001 to 1000, links from 1 kbit/s to 1000 Gbit/s.
+        factor: Factor,
+        /// Whose links, selected as for `Kill`. Default: All.
+        #[serde(default)]
+        of: Option<ScopeSpec>,
+    },
+    /// A factor on all base latencies, for messages whose last bit leaves the sender from then on; those in the
+    /// air keep theirs. Allowed: 0.001 to 1000.
+    Latency(Factor),
+    /// A factor on the speed of execution, for blocks whose execution begins from then on. Allowed: 0.001 to
+    /// 1000.
+    ExecutionSpeed(Factor),
+    /// Cores used on every node, for blocks whose execution begins from then on. Allowed: 1 to 1024.
+    Cores(u64),
+    /// Scheduling algorithm, Serial or BlockStm, for blocks whose execution begins from then on.
+    Algorithm(AlgorithmSpec),
+    /// Most gas in a block, for blocks built from then on. Allowed: 21000 gas to 1000 Ggas.
+    GasLimit(GasAmount),
+    /// A factor on the users' rate, for arrivals from then on. Allowed: 0.001 to 1000.
+    Load(Factor),
+    /// Nodes go down: All, Region("name"), Node(number), Nodes(share: "30 %"), Stake(share: "30 %"), Client("name") or
+    /// Hardware("name"). They neither send nor receive, execute, vote nor propose, and keep what they have. A message
+    /// is lost if any of it reaches them while they are down, and their neighbours do not notice.
+    Kill(ScopeSpec),
+    /// Nodes that are down come back with what they had, and fetch the blocks they missed from a peer. The same
+    /// selector as in `Kill` means the same nodes.
+    Restore(ScopeSpec),
+    /// When blocks are executed, as `execution.pipeline` has it, for blocks that nodes take from then on.
+    Pipeline(PipelineSpec),
+    /// When votes are due after the start of a slot, as `chain.attest_by` has it, from the slot after the next on.
+    VotesBy(Duration),
+    /// When payloads are due after the start of a slot, where they follow their blocks, from the slot after the next on.
+    PayloadDue(Duration),
+}
+
+/// Which nodes.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub enum ScopeSpec {
+    /// Every node.
+    All,
+    /// The nodes of a region of the latency table.
+    Region(String),
+    /// One node, by its number from 0.
+    Node(u64),
+    /// A share of the nodes, drawn from the seed.
+    Nodes {
+        /// Share of the nodes (`Nodes`) or of the stake (`Stake`), met as nearly as whole nodes allow. A larger share
+        /// contains a smaller one. Allowed: 0 to 100 %.
+        share: Share,
+    },
+    /// Nodes that hold a share of the stake together, drawn from the seed.
+    Stake {
+        /// Share of the nodes (`Nodes`) or of the stake (`Stake`), met as nearly as whole nodes allow. A larger share
+        /// contains a smaller one. Allowed: 0 to 100 %.
+        share: Share,
+    },
+    /// The nodes that run a client of `nodes.clients`.
+    Client(String),
+    /// The nodes of a class of `nodes.hardware`.
+    Hardware(String),
+}
+
+/// Resolves the list against the rest of the plan, in the order of times.
+pub(in crate::scenario) fn resolve(
+    context: &Context<'_>,
+    spec: Option<&[InterventionSpec]>,
+    plan: &Plan,
+) -> Result<Vec<Intervention>, ScenarioError> {
+    let list = spec.unwrap_or_default();
+    context.at_most("interventions", list.len(), limits::INTERVENTIONS_MAX, "interventions")?;
+    let mut resolved = Vec::new();
+    for (index, entry) in list.iter().enumerate() {
+        let path = format!("interventions.{index}.change");
+        let change = change(context, &path, &entry.change, plan)?;
+        // Deadlines are bounded by those before them, in the order of times: see below.
+        if let Err(error) = change.check(plan)
+            && !change.is_deadline()
+        {
+            return Err(context.error(&path, error.to_string()));
+        }
+        resolved.push((index, Intervention { at_ns: entry.at.0, change }));
+    }
+    resolved.sort_by_key(|(_, i)| i.at_ns);
+    let all: Vec<Intervention> = resolved.iter().map(|(_, i)| i.clone()).collect();
+    for (place, (index, made)) in
+        resolved.iter().enumerate().filter(|(_, (_, made))| made.change.is_deadline())
+    {
+        if let Err(error) = made.change.check(&in_force(plan, &all[..place])) {
+            return Err(context.error(&format!("interventions.{index}.change"), error.to_string()));
+        }
+    }
+    warnings(context, plan, &resolved);
+    Ok(resolved.into_iter().map(|(_, i)| i).collect())
+}
+
+fn change(
+    context: &Context<'_>,
+    path: &str,
+    spec: &ChangeSpec,
+    plan: &Plan,
+) -> Result<Change, ScenarioError> {
+    let of = |scope: &ScopeSpec, field: &str| scope_of(context, &format!("{path}{field}"), scope, plan);
+    Ok(match spec {
+        ChangeSpec::Bandwidth { factor, of: scope } => Change::Bandwidth {
+            of: scope.as_ref().map_or(Ok(Scope::All), |scope| of(scope, ".of"))?,
+            factor_ppm: factor.0,
+        },
+        ChangeSpec::Latency(factor) => Change::Latency { factor_ppm: factor.0 },
+        ChangeSpec::ExecutionSpeed(factor) => Change::ExecutionSpeed { factor_ppm: factor.0 },
+        ChangeSpec::Cores(cores) => {
+            Change::Cores { cores: context.count_u32(path, Some(*cores), limits::CORES.0, limits::CORES.1)? }
+        }
+        ChangeSpec::Algorithm(AlgorithmSpec::Serial) => Change::Algorithm(Algorithm::Serial),
+        ChangeSpec::Algorithm(AlgorithmSpec::BlockStm) => Change::Algorithm(Algorithm::BlockStm),
+        ChangeSpec::Algorithm(AlgorithmSpec::AccessList) => {
+            // Blocks have their parts from the start.
+            if plan.chains.iter().any(|chain| !chain.has_access_lists()) {
+                let why = "blocks carry no access lists; set `execution.algorithm: AccessList`, and change to others from there";
+                return Err(context.error(path, why));
+            }
+            Change::Algorithm(Algorithm::AccessList)
+        }
+        ChangeSpec::GasLimit(gas) => Change::GasLimit { gas: gas.0 },
+        ChangeSpec::Pipeline(pipeline) => Change::Pipeline(execution::pipeline(context, path, *pipeline)?),
+        ChangeSpec::VotesBy(after) => Change::VotesBy { ns: after.0 },
+        ChangeSpec::PayloadDue(after) => Change::PayloadDue { ns: after.0 },
+        ChangeSpec::Load(factor) => Change::Load { factor_ppm: factor.0 },
+        ChangeSpec::Kill(scope) => Change::Kill { of: of(scope, ".Kill")? },
+        ChangeSpec::Restore(scope) => Change::Restore { of: of(scope, ".Restore")? },
+    })
+}
+
+fn scope_of(
+    context: &Context<'_>,
+    path: &str,
+    spec: &ScopeSpec,
+    plan: &Plan,
+) -> Result<Scope, ScenarioError> {
+    let count = plan.nodes.count;
+    let position = |problem: &str, name: &str, mut names: Vec<&str>| {
+        names.iter().position(|known| *known == name).ok_or_else(|| {
+            // A hardware class is listed once per client.
+            names.dedup();
+            context.error(path, format!("{problem} `{name}`")).allowed(name, names)
+        })
+    };
+    match spec {
+        ScopeSpec::All => Ok(Scope::All),
+        ScopeSpec::Node(node) => match u32::try_from(*node).ok().filter(|n| *n < count) {
+            Some(node) => Ok(Scope::Node(node)),
+            None => {
+                let problem = format!("there is no node {node}: there are {count}, counted from 0");
+                Err(context.error(path, problem))
+            }
+        },
+        ScopeSpec::Nodes { share } => Ok(Scope::Nodes { share_ppm: share.0 }),
+        ScopeSpec::Stake { share } => Ok(Scope::Stake { share_ppm: share.0 }),
+        ScopeSpec::Client(name) if plan.nodes.clients.is_empty() => {
+            Err(context.error(path, format!("no node runs `{name}`, because `nodes.clients` is not set")))
+        }
+        ScopeSpec::Client(name) => {
+            let names = plan.nodes.clients.iter().map(|(client, _)| client.name.as_str());
+            position("`nodes.clients` has no client", name, names.collect()).map(Scope::Client)
+        }
+        ScopeSpec::Hardware(name) => {
+            let names = plan.nodes.hardware.iter().map(|(class, _)| class.name.as_str());
+            position("the nodes have no hardware class", name, names.collect()).map(Scope::Hardware)
+        }
+        ScopeSpec::Region(name) => {
+            let latency = &plan.network.latency;
+            let problem = format!("the latency table `{}` has no region", latency.name);
+            position(&problem, name, latency.regions.iter().map(|r| r.name.as_str()).collect())
+                .map(Scope::Region)
+        }
+    }
+}
+
+pub(in crate::scenario) fn written_scope(of: Scope, plan: &Plan) -> Node {
+    let share = |name: &str, ppm: u64| Group::default().with("share", quantity(Share(ppm))).choice(name);
+    let nodes = &plan.nodes;
+    match of {
+        Scope::All => choice("All"),
+        Scope::Region(region) => with("Region", text(&region_name(&plan.network.latency, region))),
+        Scope::Node(node) => with("Node", whole(node)),
+        Scope::Nodes { share_ppm } => share("Nodes", share_ppm),
+        Scope::Stake { share_ppm } => share("Stake", share_ppm),
+        Scope::Client(index) => {
+            with("Client", text(nodes.clients.get(index).map_or("?", |(client, _)| &client.name)))
+        }
+        Scope::Hardware(index) => {
+            with("Hardware", text(nodes.hardware.get(index).map_or("?", |(class, _)| &class.name)))
+        }
+    }
+}
+
+pub(in crate::scenario) fn written(made: &Intervention, plan: &Plan) -> Node {
+    let written_scope = |of: Scope| written_scope(of, plan);
+    let factor = |name: &str, ppm: u64| with(name, quantity(Factor(ppm)));
+    let change = match made.change {
+        Change::Bandwidth { of, factor_ppm } => Group::default()
+            .with("factor", quantity(Factor(factor_ppm)))
+            .with("of", written_scope(of))
+            .choice("Bandwidth"),
+        Change::Latency { factor_ppm } => factor("Latency", factor_ppm),
+        Change::ExecutionSpeed { factor_ppm } => factor("ExecutionSpeed", factor_ppm),
+        Change::Cores { cores } => with("Cores", whole(cores)),
+        Change::Algorithm(algorithm) => with("Algorithm", algorithm_choice(algorithm)),
+        Change::GasLimit { gas } => with("GasLimit", quantity(GasAmount(gas))),
+        Change::Pipeline(pipeline) => with("Pipeline", execution::written_pipeline(pipeline)),
+        Change::VotesBy { ns } => with("VotesBy", quantity(Duration(ns))),
+        Change::PayloadDue { ns } => with("PayloadDue", quantity(Duration(ns))),
+        Change::Load { factor_ppm } => factor("Load", factor_ppm),
+        Change::Kill { of } => with("Kill", written_scope(of)),
+        Change::Restore { of } => with("Restore", written_scope(of)),
+    };
+    Group::default().with("at", quantity(Duration(made.at_ns))).with("change", change).node()
+}
+
+/// Warns about interventions that do nothing; with each its place in the file's list.
+pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan, list: &[(usize, Intervention)]) {
+    // Views and mining often take longer than planned, and the run says what it did not reach.
+    let keeps_time = plan.chains.iter().all(|chain| chain.consensus.keeps_time());
+    let end_ns = if keeps_time { plan.end_ns() } else { Some(plan.latest_end_ns()) };
+    let serial = |c: &ChainPlan| c.execution.algorithm == Algorithm::Serial;
+    let mut all_serial = plan.chains.iter().all(serial);
+    let last_parallel = list.iter().rposition(|(_, i)| is_parallel(&i.change));
+    let fills = |chain: &ChainPlan| !matches!(chain.workload, WorkloadPlan::Blocks(_) | WorkloadPlan::Empty);
+    let filled = !plan.rollups.is_empty() || plan.chains.iter().any(fills);
+    let mut killed = Vec::new();
+    for (order, (index, Intervention { at_ns, change })) in list.iter().enumerate() {
+        let warn = |field: &str, why: &str| {
+            context.warn(&format!("interventions.{index}.{field}"), format!("has no effect: {why}"));
+        };
+        if let Some(end_ns) = end_ns.filter(|end| at_ns >= end) {
+            let unless =
+                if *at_ns < plan.latest_end_ns() { ", unless measured blocks need more time" } else { "" };
+            warn("at", &format!("the run ends at {}{unless}", Duration(end_ns)));
+            continue;
+        }
+        if let Some(why) = change.without_effect(plan) {
+            warn("change", why);
+            continue;
+        }
+        match change {
+            Change::Algorithm(algorithm) => all_serial = *algorithm == Algorithm::Serial,
+            // What is set now holds for a parallel algorithm that comes later.
+            Change::Cores { .. } if all_serial && last_parallel.is_none_or(|last| last < order) => {
+                warn("change", "Serial uses one core");
+            }
+            Change::GasLimit { .. } if !filled => {
+                let why =
+                    "no blocks are filled up to a gas limit here: only a number in their headers changes";
+                context.warn(&format!("interventions.{index}.change"), why);
+            }
+            Change::Kill { of } if killed.contains(of) => warn("change", "these nodes are down already"),
+            Change::Kill { of } => killed.push(*of),
+            Change::Restore { .. } if killed.is_empty() => warn("change", "no node is down"),
+            _ => {}
+        }
+        if let Change::Restore { of } = change {
+            killed.retain(|k| k != of && *of != Scope::All);
+        }
+    }
+}

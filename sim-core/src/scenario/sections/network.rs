@@ -1,0 +1,554 @@
+//! `network`, without its dissemination protocols: the keys, and how they are resolved, written back, described and warned about.
+
+use super::gossip;
+use super::gossip::{GossipSpec, ProtocolsSpec};
+use crate::net::data;
+use crate::scenario::error::ScenarioError;
+use crate::scenario::library::{Latencies, duration};
+use crate::scenario::limits;
+use crate::scenario::plan::{
+    ConnectionsPlan, ForwardRule, JitterPlan, LatencyTable, LinkDiscipline, NetworkPlan, NodesPlan, Plan,
+    TopologyPlan,
+};
+use crate::scenario::resolve::{Context, thousands};
+use crate::scenario::tree::Node;
+use crate::scenario::units::{BitRate, Duration, Factor, Real, Size};
+use crate::scenario::warnings::broadcasts;
+use crate::scenario::written::group::{Group, choice, quantity, real, text, whole, with};
+use schemars::JsonSchema;
+use serde::de::{MapAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize, de};
+use std::fmt;
+
+/// How bits move.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct NetworkSpec {
+    /// Base latencies: the name of a table (see `list`), a file in the form of those tables such as "mine.ron",
+    /// measurements as a spreadsheet saves them, RoundTrip("pings.csv") or OneWay("delays.csv"), or a factor such
+    /// as "0.5x", which keeps the table and sets `network.latency_scale`.
+    #[serde(deserialize_with = "latency_text")]
+    #[schemars(with = "Option<LatencySpec>")]
+    pub latency: Option<String>,
+    /// Factor on every base latency of the table. Allowed: 0.001 to 1000.
+    pub latency_scale: Option<Factor>,
+    /// Random part of the latency.
+    pub jitter: Option<JitterSpec>,
+    /// Factor on every access-link rate, up and down, of all hardware classes. Allowed: 0.001 to 1000.
+    pub bandwidth: Option<Factor>,
+    /// How messages share the access links.
+    pub links: Option<LinksSpec>,
+    /// What connections add to lines and latencies: windows, slow start, loss, headers. Default: nothing.
+    pub connections: Option<ConnectionsSpec>,
+    /// Who is connected to whom.
+    pub topology: Option<TopologySpec>,
+    /// How items spread over the connections.
+    pub gossip: Option<GossipSpec>,
+    /// What spreads in another way than `gossip` says. Default: nothing.
+    pub protocols: Option<ProtocolsSpec>,
+    /// What a node does with a block before it passes it on.
+    pub forward: Option<ForwardSpec>,
+}
+
+/// Where base latencies come from.
+#[derive(Clone, Debug, PartialEq, Eq, JsonSchema)]
+pub enum LatencySpec {
+    /// Measured round trips (ping times) in milliseconds, in a file beside the scenario: a matrix or pairs of
+    /// regions in CSV, or the JSON of cloudping.co. They are halved.
+    RoundTrip(String),
+    /// Measured one-way delays, in such a file.
+    OneWay(String),
+    /// A table by its name, or a file in the form of the built-in tables.
+    #[serde(untagged)]
+    Table(String),
+}
+
+impl LatencySpec {
+    /// Reads what [`NetworkSpec::latency`] holds.
+    pub fn read(text: &str) -> Self {
+        let within = |name: &str| {
+            let written = text.strip_prefix(name)?.strip_prefix('(')?.strip_suffix(')')?;
+            serde_json::from_str(written).ok()
+        };
+        let round_trip = within("RoundTrip").map(Self::RoundTrip);
+        round_trip
+            .or_else(|| within("OneWay").map(Self::OneWay))
+            .unwrap_or_else(|| Self::Table(text.to_owned()))
+    }
+}
+
+/// As it is written in a scenario.
+impl fmt::Display for LatencySpec {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let quoted = |file: &String| serde_json::Value::from(file.as_str());
+        match self {
+            Self::RoundTrip(file) => write!(f, "RoundTrip({})", quoted(file)),
+            Self::OneWay(file) => write!(f, "OneWay({})", quoted(file)),
+            Self::Table(name) => f.write_str(name),
+        }
+    }
+}
+
+/// Reads a [`LatencySpec`] and keeps it as the text that [`LatencySpec::read`] takes apart.
+fn latency_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
+    struct Written;
+    impl<'de> Visitor<'de> for Written {
+        type Value = Option<String>;
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str(
+                "the name of a latency table in quotes, RoundTrip(\"pings.csv\") or OneWay(\"delays.csv\")",
+            )
+        }
+        fn visit_unit<E: de::Error>(self) -> Result<Self::Value, E> {
+            Ok(None)
+        }
+        fn visit_str<E: de::Error>(self, name: &str) -> Result<Self::Value, E> {
+            Ok(Some(name.to_owned()))
+        }
+        fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+            let measured = match map.next_key::<String>()?.as_deref() {
+                Some("RoundTrip") => LatencySpec::RoundTrip(map.next_value()?),
+                Some("OneWay") => LatencySpec::OneWay(map.next_value()?),
+                other => {
+                    return Err(de::Error::unknown_variant(other.unwrap_or(""), &["RoundTrip", "OneWay"]));
+                }
+            };
+            Ok(Some(measured.to_string()))
+        }
+    }
+    deserializer.deserialize_any(Written)
+}
+
+/// Random part of the latency: a factor on the base latency that belongs to a pair of nodes and drifts slowly.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub enum JitterSpec {
+    /// No jitter: every pair of nodes has the base latency.
+    Off,
+    /// As measured between data centres: the percentiles that come with the latency tables.
+    Measured,
+    /// Log-normal with median 1.
+    LogNormal {
+        /// 90th percentile of the factor: 1.1 means that one pair in ten takes over 10 % longer than the
+        /// base latency. Allowed: 1 to 100.
+        p90: Factor,
+        /// Hard lower floor of the factor. Allowed: 0.1 to 1. Default: 0.9.
+        #[serde(default)]
+        floor: Option<Factor>,
+        /// Hard upper cap of the factor. Allowed: p90 to 1000. Default: 10, or p90 if that is larger.
+        #[serde(default)]
+        cap: Option<Factor>,
+    },
+}
+
+/// How messages share the access links. A message is on both ends' links at once: equal lines count once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum LinksSpec {
+    /// One message after another, each at the full rate of its sender's uplink.
+    Fifo,
+    /// All connections on which a node is sending share its uplink equally, as where clients write to all peers at
+    /// once.
+    FairShare,
+    /// Messages share the links at both ends, as equal connections do. The most exact, and the slowest to simulate.
+    MaxMin,
+}
+
+/// What connections add to lines and latencies.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ConnectionsSpec {
+    /// Most bytes that a connection carries in a round trip, whatever its lines. Allowed: 1 kB to 1 GB. Default: no limit.
+    pub window: Option<Size>,
+    /// A connection that sent nothing large for so long starts with ten packets and doubles every round trip.
+    /// Allowed: 1 ms to 1 h. Default: never.
+    pub slow_start: Option<Duration>,
+    /// Share of packets that are lost and sent again a round trip later. Allowed: 0 to 0.2. Default: 0.
+    pub loss: Option<Real>,
+    /// Headers on the line, as a share of the messages' bytes. Allowed: 0 to 1. Default: 0.
+    pub headers: Option<Real>,
+    /// Traffic on every line, in both directions, that is not simulated, such as "1.4 Mbit/s". Allowed: less than the
+    /// slowest line has. Default: none.
+    pub background: Option<BitRate>,
+}
+
+/// Who is connected to whom.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub enum TopologySpec {
+    /// Every node has exactly the same number of neighbours.
+    RandomRegular {
+        /// Neighbours of each node. Allowed: 2 to 1000, less than `nodes.count`; degree times count is even.
+        degree: u64,
+    },
+    /// Every pair is connected with the same probability.
+    ErdosRenyi {
+        /// Expected number of neighbours. Allowed: 1 to 1000, less than `nodes.count`. Below about
+        /// ln(count) + 4 the graph is likely to fall apart.
+        mean_degree: Real,
+    },
+    /// Everyone with everyone. At most 5,000 nodes.
+    FullMesh,
+    /// An edge list, GraphML or GML file beside the scenario, gzipped or not. An edge list has two nodes a line: numbers from
+    /// 0, or ids such as those in `nodes.from`. Direction and weight do not matter.
+    File(String),
+    /// As File, for a file that does not count its nodes from 0.
+    EdgeList {
+        /// The file, beside the scenario.
+        file: String,
+        /// Number of the first node. Allowed: 0 to 1,000,000. Default: 0.
+        #[serde(default)]
+        first_node: Option<u64>,
+    },
+}
+
+/// What happens between the arrival of a block and passing it on.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub enum ForwardSpec {
+    /// After checking the header and the proposer's signature.
+    AfterHeaderCheck {
+        /// How long the check takes. Allowed: 0 to 10 s. Default: "1 ms".
+        #[serde(default)]
+        check: Option<Duration>,
+    },
+    /// Only after the block was executed.
+    AfterExecution,
+}
+
+/// The latencies, to whose regions those of the nodes refer.
+pub(in crate::scenario) fn latency(
+    context: &Context<'_>,
+    spec: &NetworkSpec,
+) -> Result<Latencies, ScenarioError> {
+    let path = "network.latency";
+    let name = context.given(path, spec.latency.as_ref())?;
+    let latencies = context.library.latencies(name).map_err(|m| context.missing(path, name, m))?;
+    for note in &latencies.notes {
+        context.warn(path, note);
+    }
+    Ok(latencies)
+}
+
+pub(in crate::scenario) fn resolve(
+    context: &Context<'_>,
+    spec: &NetworkSpec,
+    latency: Latencies,
+    nodes: &NodesPlan,
+) -> Result<NetworkPlan, ScenarioError> {
+    let scale = |path: &str, value: Option<Factor>| {
+        let value = context.given(path, value)?;
+        context.between(path, value.0, limits::SCALE_PPM, Factor)
+    };
+    let count = u64::from(nodes.count);
+    let main = gossip::main(context, spec.gossip.as_ref(), count)?;
+    Ok(NetworkPlan {
+        latency: latency.table,
+        latency_scale_ppm: scale("network.latency_scale", spec.latency_scale)?,
+        jitter: jitter(context, spec.jitter.as_ref())?,
+        bandwidth_scale_ppm: bandwidth(context, spec.bandwidth, nodes)?,
+        links: match context.given("network.links", spec.links)? {
+            LinksSpec::Fifo => LinkDiscipline::Fifo,
+            LinksSpec::FairShare => LinkDiscipline::FairShare,
+            LinksSpec::MaxMin => LinkDiscipline::MaxMin,
+        },
+        connections: connections(context, spec, nodes)?,
+        topology: topology(context, spec.topology.as_ref(), nodes)?,
+        protocols: gossip::protocols(context, &main, spec.protocols.as_ref(), count)?,
+        gossip: main,
+        forward: forward(context, spec.forward.as_ref())?,
+    })
+}
+
+fn connections(
+    context: &Context<'_>,
+    network: &NetworkSpec,
+    nodes: &NodesPlan,
+) -> Result<ConnectionsPlan, ScenarioError> {
+    let Some(spec) = &network.connections else { return Ok(ConnectionsPlan::default()) };
+    let path = |field: &str| format!("network.connections.{field}");
+    let share = |field: &str, value: Option<Real>, most: u64| match value {
+        None => Ok(0),
+        Some(value) => context.between(&path(field), value.0, (0, most), Real),
+    };
+    let window = |window: Size| context.between(&path("window"), window.0, (1_000, 1_000_000_000), Size);
+    let idle = |idle: Duration| {
+        context.between(&path("slow_start"), idle.0, (1_000_000, 3_600_000_000_000), duration)
+    };
+    Ok(ConnectionsPlan {
+        window_bytes: spec.window.map(window).transpose()?.unwrap_or(0),
+        slow_start_ns: spec.slow_start.map(idle).transpose()?.unwrap_or(0),
+        loss_ppm: share("loss", spec.loss, 200_000)?,
+        headers_ppm: share("headers", spec.headers, 1_000_000)?,
+        background_bps: background(context, spec.background, network.bandwidth, nodes)?,
+    })
+}
+
+/// What others take of every line: less than the slowest has.
+fn background(
+    context: &Context<'_>,
+    value: Option<BitRate>,
+    factor: Option<Factor>,
+    nodes: &NodesPlan,
+) -> Result<u64, ScenarioError> {
+    let Some(BitRate(background_bps)) = value else { return Ok(0) };
+    // A preset's takes at most half of a line: files with slower lines than it has keep working.
+    if !context.written("network.connections.background") {
+        return Ok(background_bps);
+    }
+    let factor = u128::from(factor.map_or(1_000_000, |factor| factor.0));
+    for (class, _) in &nodes.hardware {
+        let slowest = class.up_bps.min(class.down_bps);
+        let slowest = u64::try_from(u128::from(slowest) * factor / 1_000_000).unwrap_or(u64::MAX);
+        if background_bps >= slowest {
+            let [all, own] = [background_bps, slowest].map(BitRate);
+            let problem =
+                format!("{all} of other traffic leave nothing of the {own} that class `{}` has", class.name);
+            return Err(context.error("network.connections.background", problem));
+        }
+    }
+    Ok(background_bps)
+}
+
+/// The factor, checked against the slowest and fastest link it makes.
+fn bandwidth(context: &Context<'_>, value: Option<Factor>, nodes: &NodesPlan) -> Result<u64, ScenarioError> {
+    let path = "network.bandwidth";
+    let value = context.given(path, value)?;
+    let factor = context.between(path, value.0, limits::SCALE_PPM, Factor)?;
+    for (class, _) in &nodes.hardware {
+        for rate in [class.up_bps, class.down_bps] {
+            let scaled = u128::from(rate) * u128::from(factor) / 1_000_000;
+            if scaled < u128::from(limits::RATE_MIN_BPS) {
+                let problem = format!(
+                    "{} leaves class `{}` {scaled} bit/s; at least {} bit/s",
+                    Factor(factor),
+                    class.name,
+                    thousands(limits::RATE_MIN_BPS)
+                );
+                return Err(context.error(path, problem));
+            }
+        }
+    }
+    Ok(factor)
+}
+
+fn jitter(context: &Context<'_>, spec: Option<&JitterSpec>) -> Result<JitterPlan, ScenarioError> {
+    const ONE: u64 = 1_000_000;
+    let path = "network.jitter";
+    match context.given(path, spec)? {
+        JitterSpec::Off => Ok(JitterPlan { p90_ppm: ONE, floor_ppm: ONE, cap_ppm: ONE }),
+        JitterSpec::Measured => Ok(context.library.measured_jitter()),
+        JitterSpec::LogNormal { p90, floor, cap } => {
+            let factor = |field: &str, value: u64, bounds: (u64, u64)| {
+                context.between(&format!("{path}.{field}"), value, bounds, Factor)
+            };
+            let p90_ppm = factor("p90", p90.0, (ONE, 100 * ONE))?;
+            let floor_ppm = factor("floor", floor.map_or(900_000, |f| f.0), (ONE / 10, ONE))?;
+            let cap = cap.map_or(p90_ppm.max(10 * ONE), |f| f.0);
+            Ok(JitterPlan { p90_ppm, floor_ppm, cap_ppm: factor("cap", cap, (p90_ppm, 1_000 * ONE))? })
+        }
+    }
+}
+
+fn topology(
+    context: &Context<'_>,
+    spec: Option<&TopologySpec>,
+    plan: &NodesPlan,
+) -> Result<TopologyPlan, ScenarioError> {
+    let nodes = u64::from(plan.count);
+    let path = "network.topology";
+    let edges_fit = |edges: u64| {
+        if edges <= limits::EDGES_MAX {
+            return Ok(());
+        }
+        let problem = format!(
+            "{} connections are too many; at most {}",
+            thousands(edges),
+            thousands(limits::EDGES_MAX)
+        );
+        Err(context.error(path, problem))
+    };
+    match context.given(path, spec)? {
+        TopologySpec::RandomRegular { degree } => {
+            let here = "network.topology.degree";
+            let most = limits::DEGREE_MAX.min(nodes - 1);
+            let least = 2.min(most);
+            // A preset's degree is not at fault: the number of nodes that was written is.
+            let theirs = context.written(here) || !context.written("nodes.count");
+            if *degree > nodes - 1 && !theirs {
+                let problem = format!("{nodes} nodes are too few for the preset's degree of {degree}");
+                let help = "ask for more nodes, or give `network: (topology: ...)` a smaller degree";
+                return Err(context.error("nodes.count", problem).help(help));
+            }
+            let degree = context.between(here, *degree, (least, most), thousands)?;
+            if (degree * nodes) % 2 == 1 {
+                let problem = format!("{nodes} nodes of degree {degree} is impossible: their product is odd");
+                let at = if theirs { here } else { "nodes.count" };
+                return Err(context.error(at, problem).help("make the degree or `nodes.count` even"));
+            }
+            edges_fit(degree * nodes / 2)?;
+            Ok(TopologyPlan::RandomRegular { degree: u32::try_from(degree).unwrap_or(u32::MAX) })
+        }
+        TopologySpec::ErdosRenyi { mean_degree } => {
+            let here = "network.topology.mean_degree";
+            let most = limits::DEGREE_MAX.min(nodes - 1) * 1_000_000;
+            let mean = context.between(here, mean_degree.0, (1_000_000, most), Real)?;
+            if mean % 1_000 != 0 {
+                return Err(context.error(here, format!("{} has more than three decimals", Real(mean))));
+            }
+            edges_fit(mean / 1_000_000 * nodes / 2)?;
+            Ok(TopologyPlan::ErdosRenyi { mean_degree_milli: mean / 1_000 })
+        }
+        TopologySpec::FullMesh => {
+            if nodes > limits::FULL_MESH_NODES_MAX {
+                let problem = format!(
+                    "a full mesh of {} nodes has {} connections; at most {} nodes",
+                    thousands(nodes),
+                    thousands(nodes * (nodes - 1) / 2),
+                    thousands(limits::FULL_MESH_NODES_MAX)
+                );
+                return Err(context.error(path, problem));
+            }
+            Ok(TopologyPlan::FullMesh)
+        }
+        TopologySpec::File(name) => edge_list(context, name, plan, 0),
+        TopologySpec::EdgeList { file, first_node } => {
+            let here = "network.topology.first_node";
+            let first =
+                context.between(here, first_node.unwrap_or(0), (0, limits::FIRST_NODE_MAX), thousands)?;
+            edge_list(context, file, plan, first)
+        }
+    }
+}
+
+fn edge_list(
+    context: &Context<'_>,
+    file: &str,
+    nodes: &NodesPlan,
+    first: u64,
+) -> Result<TopologyPlan, ScenarioError> {
+    let table = nodes.placed.as_ref().map(|placed| placed.file.as_str());
+    let read = context.library.connections(file, nodes.count.into(), first, table);
+    let edges = read.map_err(|m| context.missing("network.topology", file, m))?.edges;
+    Ok(TopologyPlan::Given { name: file.to_owned(), edges })
+}
+
+fn forward(context: &Context<'_>, spec: Option<&ForwardSpec>) -> Result<ForwardRule, ScenarioError> {
+    match context.given("network.forward", spec)? {
+        ForwardSpec::AfterExecution => Ok(ForwardRule::AfterExecution),
+        ForwardSpec::AfterHeaderCheck { check } => {
+            let check_ns = check.map_or(1_000_000, |d| d.0);
+            let here = "network.forward.check";
+            let check_ns = context.between(here, check_ns, (0, 10_000_000_000), duration)?;
+            Ok(ForwardRule::AfterHeaderCheck { check_ns })
+        }
+    }
+}
+
+/// A table of measurements is named together with what its numbers are.
+fn written_latency(table: &LatencyTable) -> Node {
+    match crate::scenario::library::measured_round_trips(table) {
+        Some(true) => with("RoundTrip", text(&table.name)),
+        Some(false) => with("OneWay", text(&table.name)),
+        None => text(&table.name),
+    }
+}
+
+pub(in crate::scenario) fn written(plan: &NetworkPlan) -> Node {
+    let links = match plan.links {
+        LinkDiscipline::Fifo => "Fifo",
+        LinkDiscipline::FairShare => "FairShare",
+        LinkDiscipline::MaxMin => "MaxMin",
+    };
+    let topology = match &plan.topology {
+        TopologyPlan::RandomRegular { degree } => {
+            Group::default().with("degree", whole(*degree)).choice("RandomRegular")
+        }
+        TopologyPlan::ErdosRenyi { mean_degree_milli } => {
+            Group::default().with("mean_degree", real(mean_degree_milli * 1_000)).choice("ErdosRenyi")
+        }
+        TopologyPlan::FullMesh => choice("FullMesh"),
+        TopologyPlan::Given { name, .. } => with("File", text(name)),
+    };
+    let forward = match plan.forward {
+        ForwardRule::AfterHeaderCheck { check_ns } => {
+            Group::default().with("check", quantity(Duration(check_ns))).choice("AfterHeaderCheck")
+        }
+        ForwardRule::AfterExecution => choice("AfterExecution"),
+    };
+    Group::default()
+        .with("latency", written_latency(&plan.latency))
+        .with("latency_scale", quantity(Factor(plan.latency_scale_ppm)))
+        .with("jitter", written_jitter(&plan.jitter))
+        .with("bandwidth", quantity(Factor(plan.bandwidth_scale_ppm)))
+        .with("links", choice(links))
+        .with("connections", written_connections(&plan.connections))
+        .with("topology", topology)
+        .with("gossip", gossip::written(&plan.gossip))
+        .maybe("protocols", (!plan.protocols.is_empty()).then(|| gossip::written_protocols(&plan.protocols)))
+        .with("forward", forward)
+        .node()
+}
+
+fn written_connections(plan: &ConnectionsPlan) -> Node {
+    let given = |value: u64, node: Node| (value > 0).then_some(node);
+    Group::default()
+        .maybe("window", given(plan.window_bytes, quantity(Size(plan.window_bytes))))
+        .maybe("slow_start", given(plan.slow_start_ns, quantity(Duration(plan.slow_start_ns))))
+        .maybe("loss", given(plan.loss_ppm, real(plan.loss_ppm)))
+        .maybe("headers", given(plan.headers_ppm, real(plan.headers_ppm)))
+        .maybe("background", given(plan.background_bps, quantity(BitRate(plan.background_bps))))
+        .node()
+}
+
+fn written_jitter(plan: &JitterPlan) -> Node {
+    const ONE: u64 = 1_000_000;
+    if *plan == (JitterPlan { p90_ppm: ONE, floor_ppm: ONE, cap_ppm: ONE }) {
+        return choice("Off");
+    }
+    if *plan == data::default_jitter() {
+        return choice("Measured");
+    }
+    Group::default()
+        .with("p90", quantity(Factor(plan.p90_ppm)))
+        .with("floor", quantity(Factor(plan.floor_ppm)))
+        .with("cap", quantity(Factor(plan.cap_ppm)))
+        .choice("LogNormal")
+}
+
+pub(in crate::scenario) fn described(plan: &Plan) -> String {
+    let network = &plan.network;
+    let topology = match &network.topology {
+        TopologyPlan::RandomRegular { degree } => format!("random regular graph of degree {degree}"),
+        TopologyPlan::ErdosRenyi { mean_degree_milli } => {
+            format!("random graph of mean degree {}", Real(mean_degree_milli * 1_000))
+        }
+        TopologyPlan::FullMesh => "full mesh".to_owned(),
+        TopologyPlan::Given { name, edges } => {
+            format!("{} connections of {name}", thousands(edges.len() as u64))
+        }
+    };
+    let own =
+        network.protocols.iter().map(|(topic, plan)| format!("; {topic:?}: {}", gossip::described(plan)));
+    let gossip = gossip::described(&network.gossip) + &own.collect::<String>();
+    let forward = match network.forward {
+        ForwardRule::AfterHeaderCheck { check_ns } => {
+            format!("passed on after a check of {}", Duration(check_ns))
+        }
+        ForwardRule::AfterExecution => "passed on after execution".to_owned(),
+    };
+    format!(
+        "latencies {} at {}, jitter p90 {}; bandwidth {}; {topology}; {gossip}; {forward}",
+        network.latency.name,
+        Factor(network.latency_scale_ppm),
+        Factor(network.jitter.p90_ppm),
+        Factor(network.bandwidth_scale_ppm)
+    )
+}
+
+pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
+    let broadcasts = plan.chains.iter().any(broadcasts);
+    if broadcasts && plan.network.forward == ForwardRule::AfterExecution {
+        let message = "a Broadcast payload is not executed: it is passed on at once, without any check";
+        context.warn("network.forward", message);
+    }
+}

@@ -1,0 +1,872 @@
+//! `rollups`: the keys, and how they are resolved, written back, described and warned about.
+
+use super::bridges::{BridgeSpec, TravellersSpec};
+use super::fees::FeeMarketSpec;
+use super::markets::{MarketSpec, PoolsSpec};
+use super::workload::{UsersSpec, in_wasm};
+use super::{bridges, fees, markets, workload};
+use crate::chain::blob::BLOB_PAYLOAD_BYTES;
+use crate::kernel::math;
+use crate::rollup::presets;
+use crate::rollup::presets::{Preset, WITH_WASM};
+use crate::scenario::error::ScenarioError;
+use crate::scenario::library::duration;
+use crate::scenario::limits;
+use crate::scenario::plan::{
+    Atomic, BatcherPlan, BlobPlan, ChainPlan, ConsensusPlan, DataPlan, FeesPlan, FleetPlan, NodesPlan,
+    OrderPlan, Plan, PolicyPlan, PoolsPlan, ProofPlan, RulesPlan, SequencingPlan, SharesPlan, ThrottlePlan,
+    TravellersPlan, TxKind,
+};
+use crate::scenario::resolve::{Context, thousands};
+use crate::scenario::tree::Node;
+use crate::scenario::units::{Duration, Factor, GasAmount, Price, Real, Size, TxRate};
+use crate::scenario::warnings::if_written;
+use crate::scenario::written::group::{Group, choice, flag, numbers, quantity, real, text, whole, with};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// Rollups on the chain `main`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub enum RollupsSpec {
+    /// One rollup or many of a kind: each with its own state, sequencer and batches; idle ones cost nothing.
+    Fleet(FleetSpec),
+}
+
+/// Rollups of one kind.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct FleetSpec {
+    /// Name shown in reports; unique. Default: the preset's name.
+    pub name: Option<String>,
+    /// Number of rollups. Allowed: 1 to 1,000,000. Default: 1.
+    pub count: Option<u64>,
+    /// Design whose parameters hold for what is left out: see `list`. Default: "op-like".
+    pub preset: Option<String>,
+    /// How demand is spread over the rollups. Default: Equal.
+    pub shares: Option<SharesSpec>,
+    /// What people send, over all rollups of the fleet: fields as in `Users`; `delivery` and `bundle` have no
+    /// effect. Default: 10 tx/s by 2000 accounts over 4 instances, fees of at most 20 times the least base fee
+    /// (median).
+    pub demand: Option<UsersSpec>,
+    /// Nodes that run sequencers and batchers, each for an equal number of rollups; taken from the hardware
+    /// class with the fastest uplink. Allowed: 1 to 10,000, at most `count` and `nodes.count`. Default: 1 for
+    /// one rollup or a shared sequencer, else 8.
+    pub sequencers: Option<u64>,
+    /// How the liquidity of every pool is spread over the rollups; none without any. Default: not at all, each has as
+    /// much as a chain of its own.
+    pub liquidity: Option<SharesSpec>,
+    /// What kind of market pools are. Default: Constant.
+    pub pools: Option<PoolsSpec>,
+    /// Prices outside, and arbitrageurs who even them out; at least one field, for `()` is none. Default: neither.
+    pub market: Option<MarketSpec>,
+    /// Bridges between its rollups; at most 16. Default: none.
+    pub bridges: Option<Vec<BridgeSpec>>,
+    /// People with something to do, at home or over a bridge; at most 32 kinds. With any, `count` is at most 10,000.
+    /// Default: none.
+    pub travellers: Option<Vec<TravellersSpec>>,
+    /// Nodes that follow each rollup beside its sequencer: they are sent every block and execute it. Allowed: 0 to
+    /// 100, less than `nodes.count`. Default: 4 for one rollup, else 0.
+    pub followers: Option<u64>,
+    /// Nodes that derive each rollup from the L1 alone: they fetch what is posted and execute it. Allowed: 0 to 100, less than
+    /// `nodes.count`. Default: 0.
+    pub derivers: Option<u64>,
+    /// Time between blocks. Allowed: 10 ms to 1 h. Default: the preset's.
+    pub block: Option<Duration>,
+    /// Time between soft confirmations (flashblocks); a part of the block time. Default: the preset's, or
+    /// `block` where that is given.
+    pub flashblock: Option<Duration>,
+    /// Blocks begin when there is something to put in, instead of on a clock. Default: the preset's.
+    pub on_demand: Option<bool>,
+    /// Gas limit of a block. Allowed: 21000 gas to 1000 Ggas. Default: the preset's.
+    pub gas_limit: Option<GasAmount>,
+    /// Which transaction goes first. Default: the preset's.
+    pub order: Option<OrderSpec>,
+    /// Who orders: a sequencer of its own, one for all, or the proposers of the L1. Default: the preset's.
+    pub sequencing: Option<SequencingSpec>,
+    /// Transactions that may wait at a sequencer; 0: any number. Default: the preset's.
+    pub queue: Option<u64>,
+    /// After this long in the queue a transaction is given up; 0: never. Default: the preset's.
+    pub timeout: Option<Duration>,
+    /// Least base fee, and the first. Allowed: 0 to 1 eth; above 0 with `fees: Windows`. Default: the preset's.
+    pub base_fee: Option<Price>,
+    /// How the base fee moves: `Eip1559` or `Windows`, as for a chain, its floor being `base_fee`. Default: the preset's, also of
+    /// what is left out of `Eip1559`.
+    pub fees: Option<FeeMarketSpec>,
+    /// Posting to the L1.
+    pub batch: BatchSpec,
+    /// Proofs: `Off`, or times and gas. Default: the preset's.
+    pub proof: Option<ProofSpec>,
+}
+
+/// How demand or liquidity is spread over rollups.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub enum SharesSpec {
+    /// All alike.
+    Equal,
+    /// The r-th in proportion to r^-exponent. Allowed exponent: 0 to 10.
+    Zipf(Real),
+    /// Relative shares, one a rollup.
+    Given(Vec<u64>),
+}
+
+/// Which transaction goes first.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub enum OrderSpec {
+    /// As they arrive at the sequencer.
+    FirstCome,
+    /// By tip on gas.
+    PriorityFee,
+    /// As they arrive, those outside an express lane later.
+    Timeboost {
+        /// How much later. Allowed: 0 to 10 s. Default: "200 ms".
+        #[serde(default)]
+        delay: Option<Duration>,
+        /// Share of transactions in the express lane. Allowed: 0 to 1. Default: 0.05.
+        #[serde(default)]
+        express: Option<Real>,
+    },
+}
+
+/// Who orders a rollup's transactions.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub enum SequencingSpec {
+    /// A sequencer node.
+    Own,
+    /// Whoever proposes the L1's next block: it orders, executes and posts one batch a slot, and people see the L1
+    /// block first. Swaps are not followed there.
+    Based {
+        /// How long before its slot a proposer builds. Allowed: 10 ms to less than a slot. Default: "1 s".
+        #[serde(default)]
+        lead: Option<Duration>,
+    },
+    /// One sequencer node for all rollups of the fleet: their blocks have the same clock, and transactions for several of
+    /// them that are sent together are taken together or not at all (travellers with the policy `Together`).
+    Shared {
+        /// What is promised of them. Default: Inclusion.
+        #[serde(default)]
+        atomic: Option<AtomicSpec>,
+    },
+}
+
+/// What a shared sequencer promises of transactions that are sent together.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum AtomicSpec {
+    /// All of them are in blocks of the same tick, or none; each may revert.
+    Inclusion,
+    /// And none if one of them would revert: the sequencer executes, and repeats it without them.
+    Execution,
+}
+
+/// Posting to the L1.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct BatchSpec {
+    /// A batch is due this long after its first transaction. Allowed: 1 s to 30 days.
+    pub max_delay: Option<Duration>,
+    /// It is due earlier once it is likely to fill so many blobs. Allowed: 1 to `max_blobs`.
+    pub target_blobs: Option<u64>,
+    /// Most blobs in a batch. Allowed: 1 to the most a transaction may carry.
+    pub max_blobs: Option<u64>,
+    /// Brotli quality. Allowed: 0 to 11.
+    pub compression: Option<u64>,
+    /// Where batches go: Blobs, Calldata, or Cheaper of the two.
+    pub data: Option<DataSpec>,
+    /// Most a rollup pays per blob gas: median over rollups (log-normal). Allowed: 1 wei to 1 eth.
+    pub max_blob_fee: Option<Price>,
+    /// 90th percentile of that over the median. Allowed: 1 to 1000.
+    pub max_blob_fee_p90: Option<Factor>,
+    /// Tip per gas at first: median over rollups. Allowed: 1 wei to 1 eth.
+    pub tip: Option<Price>,
+    /// The tip doubles every so long until the batch is in. Allowed: 1 s to 30 days.
+    pub tip_doubles: Option<Duration>,
+    /// Bytes executed and not posted above which blocks are throttled; 0: never.
+    pub throttle_at: Option<Size>,
+    /// Bytes of transactions in a throttled block. Default: "21 kB".
+    pub throttle_block: Option<Size>,
+    /// Batches of several rollups of a sequencer node share blobs.
+    pub sharing: Option<bool>,
+}
+
+/// Where batches go.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub enum DataSpec {
+    /// Into blobs.
+    Blobs,
+    /// Into calldata, at most so much a batch.
+    Calldata(Size),
+    /// Into blobs, or calldata (at most so much a batch) when that is cheaper at the prices seen.
+    Cheaper(Size),
+}
+
+/// How a batch comes to count as proven.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub enum ProofSpec {
+    /// Never.
+    Off,
+    /// A proof, or an assertion, some time after the batch is on the L1.
+    On {
+        /// Until it is ready. Allowed: 0 to 30 days. Default: the preset's.
+        #[serde(default)]
+        latency: Option<Duration>,
+        /// From its finality until it takes effect (dispute window, execution delay); added by rule. Allowed: 0
+        /// to 60 days. Default: the preset's.
+        #[serde(default)]
+        window: Option<Duration>,
+        /// Gas of its transaction. Allowed: 21000 gas to 16 Mgas. Default: the preset's.
+        #[serde(default)]
+        gas: Option<GasAmount>,
+    },
+}
+
+const DAY_NS: u64 = 86_400_000_000_000;
+
+pub(in crate::scenario) fn resolve(
+    context: &Context<'_>,
+    specs: &[RollupsSpec],
+    nodes: &NodesPlan,
+    chains: &mut [ChainPlan],
+) -> Result<Vec<FleetPlan>, ScenarioError> {
+    if specs.is_empty() {
+        return Ok(Vec::new());
+    }
+    context.at_most("rollups", specs.len(), limits::FLEETS_MAX, "fleets")?;
+    let main = &mut chains[0];
+    if !matches!(main.consensus, ConsensusPlan::Slots(_)) {
+        let problem = "rollups post to blocks: the chain `main` needs the consensus `Slots`";
+        return Err(context.error("rollups", problem));
+    }
+    if main.blobs.is_none() {
+        main.blobs = BlobPlan::named(super::blobs::SCHEDULE);
+    }
+    let mut names: BTreeSet<String> = chains.iter().map(|chain| chain.name.clone()).collect();
+    let mut fleets = Vec::new();
+    for (index, RollupsSpec::Fleet(spec)) in specs.iter().enumerate() {
+        let section = format!("rollups.{index}");
+        let fleet = Section { context, section: &section }.fleet(spec, nodes, &chains[0])?;
+        if !names.insert(fleet.name.clone()) {
+            let problem = format!("two chains or fleets are called `{}`", fleet.name);
+            return Err(context.error(&format!("{section}.name"), problem).help("add `name: \"...\"`"));
+        }
+        fleets.push(fleet);
+    }
+    Ok(fleets)
+}
+
+pub(super) struct Section<'a> {
+    pub(super) context: &'a Context<'a>,
+    section: &'a str,
+}
+
+impl Section<'_> {
+    pub(in crate::scenario) fn path(&self, field: &str) -> String {
+        format!("{}.{field}", self.section)
+    }
+
+    pub(in crate::scenario) fn count(
+        &self,
+        field: &str,
+        value: u64,
+        low: u64,
+        high: u64,
+    ) -> Result<u32, ScenarioError> {
+        self.context.count_u32(&self.path(field), Some(value), low, high)
+    }
+
+    pub(in crate::scenario) fn duration(
+        &self,
+        field: &str,
+        ns: u64,
+        bounds: (u64, u64),
+    ) -> Result<u64, ScenarioError> {
+        self.context.between(&self.path(field), ns, bounds, duration)
+    }
+
+    fn price(&self, field: &str, wei: u64) -> Result<u64, ScenarioError> {
+        let bounds = (1, limits::PRICE_MAX_WEI);
+        self.context.between(&self.path(field), wei, bounds, Price)
+    }
+
+    fn gas(&self, field: &str, gas: u64, bounds: (u64, u64)) -> Result<u64, ScenarioError> {
+        self.context.between(&self.path(field), gas, bounds, GasAmount)
+    }
+
+    fn fleet(&self, spec: &FleetSpec, nodes: &NodesPlan, l1: &ChainPlan) -> Result<FleetPlan, ScenarioError> {
+        let name = spec.preset.as_deref().unwrap_or("op-like");
+        let Some(preset) = presets::named(name) else {
+            let problem = format!("there is no design of rollups `{name}`");
+            return Err(self.context.error(&self.path("preset"), problem).allowed(name, presets::names()));
+        };
+        let count = self.count("count", spec.count.unwrap_or(1), 1, limits::ROLLUPS_MAX)?;
+        let most = limits::SEQUENCERS_MAX.min(u64::from(count)).min(u64::from(nodes.count));
+        let rules = self.rules(spec, &preset, l1)?;
+        let shared = matches!(rules.sequencing, SequencingPlan::Shared { .. });
+        if shared && spec.sequencers.is_some_and(|many| many > 1) {
+            let problem = "a shared sequencer is one node for all rollups";
+            return Err(self.context.error(&self.path("sequencers"), problem).help("leave it out"));
+        }
+        let default = if shared { 1 } else { 8.min(most) };
+        let based = matches!(rules.sequencing, SequencingPlan::Based { .. });
+        let sequencers = self.count("sequencers", spec.sequencers.unwrap_or(default), 1, most)?;
+        let others = u64::from(nodes.count) - 1;
+        let least = spec.base_fee.map_or(preset.rules.base_fee_min_wei, |p| p.0);
+        // Wallets leave room above the least base fee; so hardly anybody is priced out of an idle rollup.
+        let max_fee = Price(least.saturating_mul(20).clamp(1_000, limits::PRICE_MAX_WEI));
+        let demand = UsersSpec {
+            rate: Some(spec.demand.as_ref().and_then(|d| d.rate).unwrap_or(TxRate(10_000))),
+            accounts: Some(spec.demand.as_ref().and_then(|d| d.accounts).unwrap_or(2_000)),
+            instances: Some(spec.demand.as_ref().and_then(|d| d.instances).unwrap_or(4)),
+            max_fee: Some(spec.demand.as_ref().and_then(|d| d.max_fee).unwrap_or(max_fee)),
+            ..spec.demand.clone().unwrap_or_default()
+        };
+        let liquidity = self.liquidity(spec, &demand, count)?;
+        let mut demand = workload::users(self.context, &self.path("demand"), &demand)?;
+        self.pools(spec, &mut demand)?;
+        let market = self.market(spec, &mut demand, (count, nodes.count))?;
+        let is_other = demand.trade.is_some_and(|trade| trade.providers > 0 || !trade.pools.is_constant());
+        if is_other && demand.wasm.contains(&TxKind::Swap) {
+            let problem = "there is no program in WASM for pools with ranges or with providers who can leave";
+            return Err(self.context.error(&self.path("demand.wasm"), problem));
+        }
+        let mut fleet = FleetPlan {
+            name: spec.name.clone().unwrap_or_else(|| name.to_owned()),
+            preset: name.to_owned(),
+            l1: 0,
+            count,
+            shares: self.shares("shares", spec.shares.as_ref(), count)?.unwrap_or(SharesPlan::Equal),
+            liquidity,
+            market,
+            bridges: Vec::new(),
+            travellers: Vec::new(),
+            demand,
+            sequencers,
+            followers: self.count(
+                "followers",
+                spec.followers.unwrap_or(if count == 1 && !based { 4.min(others) } else { 0 }),
+                0,
+                others.min(100),
+            )?,
+            derivers: self.count("derivers", spec.derivers.unwrap_or(0), 0, others.min(100))?,
+            rules,
+            batcher: self.batcher(spec, &preset, l1)?,
+            proof: self.proof(spec, &preset)?,
+            execution: l1.execution.clone(),
+        };
+        bridges::resolve(self.context, self.section, spec, l1, &mut fleet)?;
+        Ok(fleet)
+    }
+
+    fn shares(
+        &self,
+        field: &str,
+        spec: Option<&SharesSpec>,
+        count: u32,
+    ) -> Result<Option<SharesPlan>, ScenarioError> {
+        let path = self.path(field);
+        match spec {
+            None => Ok(None),
+            Some(SharesSpec::Equal) => Ok(Some(SharesPlan::Equal)),
+            Some(SharesSpec::Zipf(exponent)) => {
+                let exponent_ppm = self.context.exponent(&path, *exponent)?;
+                Ok(Some(SharesPlan::Zipf { exponent_ppm }))
+            }
+            Some(SharesSpec::Given(shares)) => {
+                if shares.len() != count as usize {
+                    let problem = format!("{} shares for {} rollups", shares.len(), thousands(count.into()));
+                    return Err(self.context.error(&path, problem));
+                }
+                for share in shares {
+                    self.context.between(&path, *share, (0, limits::SHARE_MAX), thousands)?;
+                }
+                if shares.iter().all(|share| *share == 0) {
+                    return Err(self.context.error(&path, "no rollup has a share above 0"));
+                }
+                Ok(Some(SharesPlan::Given(shares.clone())))
+            }
+        }
+    }
+
+    fn liquidity(
+        &self,
+        spec: &FleetSpec,
+        demand: &UsersSpec,
+        count: u32,
+    ) -> Result<Option<SharesPlan>, ScenarioError> {
+        let plan = self.shares("liquidity", spec.liquidity.as_ref(), count)?;
+        if let Some(SharesPlan::Given(shares)) = &plan
+            && let Some(empty) = shares.iter().position(|share| *share == 0)
+        {
+            let problem = format!("rollup {empty} has no liquidity: every swap there would fail");
+            return Err(self
+                .context
+                .error(&self.path("liquidity"), problem)
+                .help("give it a share of at least 1"));
+        }
+        let trades =
+            plan.is_some() || demand.trade.is_some() || spec.market.is_some() || spec.pools.is_some();
+        if trades && demand.instances == Some(1) {
+            let problem = "a market needs two tokens, and there is one instance of each contract";
+            return Err(self.context.error(&self.path("demand.instances"), problem));
+        }
+        Ok(plan)
+    }
+
+    fn sequencing(
+        &self,
+        spec: &FleetSpec,
+        own: SequencingPlan,
+        l1: &ChainPlan,
+    ) -> Result<SequencingPlan, ScenarioError> {
+        let second_ns = 1_000_000_000;
+        let lead = match (&spec.sequencing, own) {
+            (Some(SequencingSpec::Own), _) | (None, SequencingPlan::Own) => return Ok(SequencingPlan::Own),
+            (Some(SequencingSpec::Shared { atomic }), _) => {
+                let inclusion = atomic.is_none_or(|atomic| atomic == AtomicSpec::Inclusion);
+                let atomic = if inclusion { Atomic::Inclusion } else { Atomic::Execution };
+                return Ok(SequencingPlan::Shared { atomic });
+            }
+            (None, SequencingPlan::Shared { .. }) => return Ok(own),
+            (Some(SequencingSpec::Based { lead }), _) => lead.map(|lead| lead.0),
+            (None, SequencingPlan::Based { lead_ns }) => Some(lead_ns),
+        };
+        let Some(slot_ns) = l1.consensus.slot_ns() else { return Ok(SequencingPlan::Own) };
+        let longest = slot_ns.saturating_sub(10_000_000);
+        let lead_ns = lead.unwrap_or(second_ns.min(longest / 2));
+        let lead_ns = self.duration("sequencing.lead", lead_ns, (10_000_000, longest))?;
+        let express = matches!(spec.order, Some(OrderSpec::Timeboost { .. }));
+        let traded = spec.demand.as_ref().is_some_and(|demand| demand.trade.is_some());
+        let said = [
+            ("block", spec.block.is_some(), "it has one block a slot of the L1"),
+            ("flashblock", spec.flashblock.is_some(), "nobody confirms before the L1 does"),
+            ("on_demand", spec.on_demand.is_some(), "its blocks are on the L1's clock"),
+            ("order", express, "there is no sequencer that could run an express lane"),
+            ("queue", spec.queue.is_some_and(|queue| queue > 0), "there is no sequencer with a queue"),
+            ("timeout", spec.timeout.is_some_and(|t| t.0 > 0), "there is no sequencer that could give up"),
+            ("followers", spec.followers.is_some_and(|f| f > 0), "there is no sequencer to follow"),
+            ("batch.sharing", spec.batch.sharing == Some(true), "each batch is its proposer's own"),
+            (
+                "batch.data",
+                !matches!(spec.batch.data, None | Some(DataSpec::Blobs)),
+                "its batches go into blobs",
+            ),
+            ("liquidity", spec.liquidity.is_some(), "swaps are not followed there"),
+            ("market", spec.market.is_some(), "swaps are not followed there"),
+            ("pools", spec.pools.is_some(), "swaps are not followed there"),
+            ("bridges", spec.bridges.is_some(), "bridges need a sequencer to tell them"),
+            ("travellers", spec.travellers.is_some(), "travellers need a sequencer to tell them"),
+            ("demand.trade", traded, "swaps are not followed there"),
+        ];
+        match said.into_iter().find(|(_, said, _)| *said) {
+            Some((field, _, why)) => {
+                let problem = format!("a based rollup takes no `{field}`: {why}");
+                Err(self.context.error(&self.path(field), problem))
+            }
+            None => Ok(SequencingPlan::Based { lead_ns }),
+        }
+    }
+
+    fn rules(&self, spec: &FleetSpec, preset: &Preset, l1: &ChainPlan) -> Result<RulesPlan, ScenarioError> {
+        let own = &preset.rules;
+        let sequencing = self.sequencing(spec, own.sequencing, l1)?;
+        let own_block_ns = match (&sequencing, l1.consensus.slot_ns()) {
+            (SequencingPlan::Based { .. }, Some(slot_ns)) => slot_ns,
+            _ => own.block_ns,
+        };
+        let block_ns = spec.block.map_or(own_block_ns, |d| d.0);
+        let whole = spec.block.is_some() || matches!(sequencing, SequencingPlan::Based { .. });
+        let soft = if whole { block_ns } else { own.soft_ns };
+        let soft_ns = spec.flashblock.map_or(soft, |d| d.0);
+        let longest = 3_600_000_000_000;
+        let block_ns = self.duration("block", block_ns, (10_000_000, longest))?;
+        let soft_ns = self.duration("flashblock", soft_ns, (1_000_000, block_ns))?;
+        if !block_ns.is_multiple_of(soft_ns) {
+            let problem = format!(
+                "a block of {} is not a whole number of flashblocks of {}",
+                duration(block_ns),
+                duration(soft_ns)
+            );
+            return Err(self.context.error(&self.path("flashblock"), problem));
+        }
+        let on_demand = spec.on_demand.unwrap_or(own.on_demand);
+        if on_demand && matches!(sequencing, SequencingPlan::Shared { .. }) {
+            let problem = "a shared sequencer has one clock for all rollups: there are no blocks on demand";
+            let help = format!("set `{}: false`", self.path("on_demand"));
+            return Err(self.context.error(&self.path("sequencing"), problem).help(help));
+        }
+        if on_demand && soft_ns != block_ns {
+            let problem = "flashblocks need a clock: they do not go with blocks on demand";
+            return Err(self.context.error(&self.path("flashblock"), problem));
+        }
+        let order = match &spec.order {
+            None => own.order,
+            Some(OrderSpec::FirstCome) => OrderPlan::FirstCome,
+            Some(OrderSpec::PriorityFee) => OrderPlan::PriorityFee,
+            Some(OrderSpec::Timeboost { delay, express }) => OrderPlan::Timeboost {
+                delay_ns: self.duration("order", delay.map_or(200_000_000, |d| d.0), (0, 10_000_000_000))?,
+                express_ppm: self.context.between(
+                    &self.path("order"),
+                    express.map_or(50_000, |share| share.0),
+                    (0, 1_000_000),
+                    Real,
+                )?,
+            },
+        };
+        let base_fee_min_wei = self.context.between(
+            &self.path("base_fee"),
+            spec.base_fee.map_or(own.base_fee_min_wei, |p| p.0),
+            (0, limits::PRICE_MAX_WEI),
+            Price,
+        )?;
+        Ok(RulesPlan {
+            block_ns,
+            soft_ns,
+            on_demand,
+            gas_limit: self.gas(
+                "gas_limit",
+                spec.gas_limit.map_or(own.gas_limit, |g| g.0),
+                limits::GAS_LIMIT,
+            )?,
+            order,
+            sequencing,
+            queue_max: self.count(
+                "queue",
+                spec.queue.unwrap_or(own.queue_max.into()),
+                0,
+                u64::from(u32::MAX),
+            )?,
+            timeout_ns: self.duration(
+                "timeout",
+                spec.timeout.map_or(own.timeout_ns, |d| d.0),
+                (0, DAY_NS),
+            )?,
+            fees: fees::rollup(
+                self.context,
+                (&self.path("fees"), &self.path("base_fee")),
+                spec.fees.as_ref(),
+                (&own.fees, base_fee_min_wei),
+            )?,
+            base_fee_min_wei,
+        })
+    }
+
+    fn batcher(
+        &self,
+        spec: &FleetSpec,
+        preset: &Preset,
+        l1: &ChainPlan,
+    ) -> Result<crate::scenario::plan::BatcherPlan, ScenarioError> {
+        let (own, spec) = (&preset.batcher, &spec.batch);
+        let most = l1.blobs.as_ref().map_or(1, |blobs| blobs.market.max_blobs_per_tx as u32);
+        let max_blobs = spec.max_blobs.unwrap_or(own.max_blobs.min(most).into());
+        let max_blobs = self.count("batch.max_blobs", max_blobs, 1, most.into())?;
+        let target = spec.target_blobs.unwrap_or(own.target_blobs.min(max_blobs).into());
+        let bytes = |field: &str, size: &Size, bounds: (u64, u64)| {
+            let value = self.context.between(&self.path(field), size.0, bounds, Size)?;
+            Ok(u32::try_from(value).unwrap_or(u32::MAX))
+        };
+        // A transaction of more is not passed on by nodes (geth: 128 KiB a slot, 4 slots).
+        let calldata = (1_000, 500_000);
+        let data = match &spec.data {
+            None => own.data,
+            Some(DataSpec::Blobs) => DataPlan::Blobs,
+            Some(DataSpec::Calldata(size)) => {
+                DataPlan::Calldata { max_bytes: bytes("batch.data", size, calldata)? }
+            }
+            Some(DataSpec::Cheaper(size)) => {
+                DataPlan::Cheaper { max_bytes: bytes("batch.data", size, calldata)? }
+            }
+        };
+        let throttle = match spec.throttle_at {
+            Some(Size(0)) => None,
+            Some(Size(backlog_bytes)) => Some(ThrottlePlan {
+                backlog_bytes,
+                block_bytes: own.throttle.map_or(21_000, |t| t.block_bytes),
+            }),
+            None => own.throttle,
+        };
+        let throttle = throttle.map(|t| ThrottlePlan {
+            block_bytes: spec.throttle_block.map_or(t.block_bytes, |size| size.0.max(1)),
+            ..t
+        });
+        let p90 = spec.max_blob_fee_p90.map_or(own.max_blob_fee_p90_ppm, |f| f.0);
+        let times = (1_000_000_000, 30 * DAY_NS);
+        Ok(crate::scenario::plan::BatcherPlan {
+            max_delay_ns: self.duration(
+                "batch.max_delay",
+                spec.max_delay.map_or(own.max_delay_ns, |d| d.0),
+                times,
+            )?,
+            target_blobs: self.count("batch.target_blobs", target, 1, max_blobs.into())?,
+            max_blobs,
+            brotli_quality: self.count(
+                "batch.compression",
+                spec.compression.unwrap_or(own.brotli_quality.into()),
+                0,
+                11,
+            )? as u8,
+            data,
+            max_blob_fee_median_wei: self.price(
+                "batch.max_blob_fee",
+                spec.max_blob_fee.map_or(own.max_blob_fee_median_wei, |p| p.0),
+            )?,
+            max_blob_fee_p90_ppm: self.context.between(
+                &self.path("batch.max_blob_fee_p90"),
+                p90,
+                (1_000_000, limits::SCALE_PPM.1),
+                Factor,
+            )?,
+            tip_wei: self.price("batch.tip", spec.tip.map_or(own.tip_wei, |p| p.0))?,
+            tip_doubles_ns: self.duration(
+                "batch.tip_doubles",
+                spec.tip_doubles.map_or(own.tip_doubles_ns, |d| d.0),
+                times,
+            )?,
+            throttle,
+            sharing: spec.sharing.unwrap_or(own.sharing),
+        })
+    }
+
+    fn proof(&self, spec: &FleetSpec, preset: &Preset) -> Result<Option<ProofPlan>, ScenarioError> {
+        let nothing = ProofPlan { latency_ns: 0, gas: 300_000, bytes: 1_000, window_ns: 0 };
+        match &spec.proof {
+            None => Ok(preset.proof),
+            Some(ProofSpec::Off) => Ok(None),
+            Some(ProofSpec::On { latency, window, gas }) => {
+                let own = preset.proof.unwrap_or(nothing);
+                let latency = latency.unwrap_or(Duration(own.latency_ns)).0;
+                let window = window.unwrap_or(Duration(own.window_ns)).0;
+                Ok(Some(ProofPlan {
+                    latency_ns: self.duration("proof", latency, (0, 30 * DAY_NS))?,
+                    window_ns: self.duration("proof", window, (0, 60 * DAY_NS))?,
+                    gas: self.gas("proof", gas.map_or(own.gas, |g| g.0), (21_000, 16_000_000))?,
+                    bytes: own.bytes,
+                }))
+            }
+        }
+    }
+}
+
+pub(in crate::scenario) fn written(plan: &FleetPlan) -> Node {
+    // What its L1's proposers make has neither a sequencer of its own nor pools that are followed.
+    let based = matches!(plan.rules.sequencing, SequencingPlan::Based { .. });
+    let trade = plan.demand.trade;
+    let pools = (!based && plan.demand.instances > 1)
+        .then(|| markets::written_pools(trade.map_or(PoolsPlan::Constant, |t| t.pools)));
+    let bridge = |policy: &PolicyPlan| {
+        let at = policy.bridge().and_then(|at| plan.bridges.get(at as usize));
+        at.map_or_else(|| text("?"), |bridge| text(&bridge.name))
+    };
+    let group = Group::default()
+        .with("name", text(&plan.name))
+        .with("count", whole(plan.count))
+        .with("preset", text(&plan.preset))
+        .with("shares", written_shares(&plan.shares))
+        .with("demand", workload::written_users(&plan.demand).node())
+        .with("sequencers", whole(plan.sequencers))
+        .maybe("liquidity", plan.liquidity.as_ref().map(written_shares))
+        .maybe("pools", pools)
+        .maybe("market", plan.market.as_ref().map(|own| markets::written_market(own, trade.as_ref())))
+        .listed("bridges", plan.bridges.iter().map(bridges::written_bridge).collect())
+        .listed(
+            "travellers",
+            plan.travellers.iter().map(|own| bridges::written_travellers(own, bridge(&own.policy))).collect(),
+        )
+        .maybe("followers", (!based).then(|| whole(plan.followers)))
+        .with("derivers", whole(plan.derivers));
+    written_rules(group, &plan.rules, based)
+        .with("batch", written_batch(&plan.batcher, based))
+        .with("proof", plan.proof.as_ref().map_or_else(|| choice("Off"), written_proof))
+        .choice("Fleet")
+}
+
+fn written_shares(plan: &SharesPlan) -> Node {
+    match plan {
+        SharesPlan::Equal => choice("Equal"),
+        SharesPlan::Zipf { exponent_ppm } => with("Zipf", real(*exponent_ppm)),
+        SharesPlan::Given(shares) => with("Given", numbers(shares)),
+    }
+}
+
+fn written_rules(group: Group, plan: &RulesPlan, based: bool) -> Group {
+    let own = |value: Node| (!based).then_some(value);
+    let order = match plan.order {
+        OrderPlan::FirstCome => choice("FirstCome"),
+        OrderPlan::PriorityFee => choice("PriorityFee"),
+        OrderPlan::Timeboost { delay_ns, express_ppm } => Group::default()
+            .with("delay", quantity(Duration(delay_ns)))
+            .with("express", real(express_ppm))
+            .choice("Timeboost"),
+    };
+    let sequencing = match plan.sequencing {
+        SequencingPlan::Own => choice("Own"),
+        SequencingPlan::Based { lead_ns } => {
+            Group::default().with("lead", quantity(Duration(lead_ns))).choice("Based")
+        }
+        SequencingPlan::Shared { atomic } => Group::default()
+            .with(
+                "atomic",
+                choice(match atomic {
+                    Atomic::Inclusion => "Inclusion",
+                    Atomic::Execution => "Execution",
+                }),
+            )
+            .choice("Shared"),
+    };
+    let fees = match &plan.fees {
+        FeesPlan::Eip1559(market) => fees::written_eip1559(market).choice("Eip1559"),
+        FeesPlan::Windows(own) => {
+            Group::default().listed("targets", fees::written_targets(own)).choice("Windows")
+        }
+    };
+    group
+        .maybe("block", own(quantity(Duration(plan.block_ns))))
+        .maybe("flashblock", own(quantity(Duration(plan.soft_ns))))
+        .maybe("on_demand", own(flag(plan.on_demand)))
+        .with("gas_limit", quantity(GasAmount(plan.gas_limit)))
+        .maybe("order", own(order))
+        .with("sequencing", sequencing)
+        .maybe("queue", own(whole(plan.queue_max)))
+        .maybe("timeout", own(quantity(Duration(plan.timeout_ns))))
+        .with("base_fee", quantity(Price(plan.base_fee_min_wei)))
+        .with("fees", fees)
+}
+
+fn written_batch(plan: &BatcherPlan, based: bool) -> Node {
+    let data = match plan.data {
+        DataPlan::Blobs => choice("Blobs"),
+        DataPlan::Calldata { max_bytes } => with("Calldata", quantity(Size(max_bytes.into()))),
+        DataPlan::Cheaper { max_bytes } => with("Cheaper", quantity(Size(max_bytes.into()))),
+    };
+    Group::default()
+        .with("max_delay", quantity(Duration(plan.max_delay_ns)))
+        .with("target_blobs", whole(plan.target_blobs))
+        .with("max_blobs", whole(plan.max_blobs))
+        .with("compression", whole(plan.brotli_quality))
+        .maybe("data", (!based).then_some(data))
+        .with("max_blob_fee", quantity(Price(plan.max_blob_fee_median_wei)))
+        .with("max_blob_fee_p90", quantity(Factor(plan.max_blob_fee_p90_ppm)))
+        .with("tip", quantity(Price(plan.tip_wei)))
+        .with("tip_doubles", quantity(Duration(plan.tip_doubles_ns)))
+        .with("throttle_at", quantity(Size(plan.throttle.map_or(0, |own| own.backlog_bytes))))
+        .maybe("throttle_block", plan.throttle.map(|own| quantity(Size(own.block_bytes))))
+        .maybe("sharing", (!based).then(|| flag(plan.sharing)))
+        .node()
+}
+
+fn written_proof(plan: &ProofPlan) -> Node {
+    Group::default()
+        .with("latency", quantity(Duration(plan.latency_ns)))
+        .with("window", quantity(Duration(plan.window_ns)))
+        .with("gas", quantity(GasAmount(plan.gas)))
+        .choice("On")
+}
+
+/// Names of things a fleet may have.
+fn named_list<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> String {
+    let names: Vec<&str> = names.map(String::as_str).collect();
+    if names.is_empty() { String::new() } else { format!("; {what}: {}", names.join(", ")) }
+}
+
+pub(in crate::scenario) fn described(fleet: &FleetPlan) -> String {
+    let (rules, batcher) = (&fleet.rules, &fleet.batcher);
+    let soft = if let SequencingPlan::Based { lead_ns } = rules.sequencing {
+        format!(", built by the proposers of the L1 {} before their slots,", Duration(lead_ns))
+    } else if let SequencingPlan::Shared { atomic } = rules.sequencing {
+        format!(
+            ", one sequencer for all with atomic {}, confirmed every {}",
+            if atomic == Atomic::Inclusion { "inclusion" } else { "execution" },
+            Duration(rules.soft_ns)
+        )
+    } else if rules.soft_ns == rules.block_ns {
+        String::new()
+    } else {
+        format!(", confirmed every {}", Duration(rules.soft_ns))
+    };
+    let proof = fleet.proof.map_or("no proofs".to_owned(), |proof| {
+        format!("proofs after {} and {}", Duration(proof.latency_ns), Duration(proof.window_ns))
+    });
+    let liquidity = match &fleet.liquidity {
+        None => String::new(),
+        Some(SharesPlan::Equal) => "; liquidity in equal parts".to_owned(),
+        Some(SharesPlan::Zipf { exponent_ppm }) => format!("; liquidity by Zipf({})", Real(*exponent_ppm)),
+        Some(SharesPlan::Given(_)) => "; liquidity in given parts".to_owned(),
+    };
+    let trade = fleet.demand.trade;
+    let pools = trade.and_then(|trade| trade.pools.log_end()).map_or(String::new(), |end| {
+        let up = Real(((math::exp(end) - 1.0) * 1e6).round() as u64);
+        format!("; pools concentrated up to {up} above the first price and as far below")
+    });
+    let (arbitrageurs, searchers) = trade.map_or((0, 0), |t| (t.arbitrageurs, t.searchers));
+    let providers = trade.map_or(0, |t| t.providers);
+    let providers =
+        if providers > 0 { format!(", {providers} providers who can leave") } else { String::new() };
+    let searchers = if searchers > 0 { format!(", {searchers} searchers") } else { String::new() };
+    let market = fleet.market.as_ref().map_or(String::new(), |market| {
+        format!(
+            "; prices outside move every {}, {arbitrageurs} arbitrageurs{searchers}{providers}",
+            Duration(market.step_ns)
+        )
+    });
+    let wasm = in_wasm(&fleet.demand.wasm);
+    let bridges = named_list("bridges", fleet.bridges.iter().map(|bridge| &bridge.name));
+    let travellers = named_list("travellers", fleet.travellers.iter().map(|plan| &plan.name));
+    format!(
+        "{} ({}) on {} nodes, {} in all; blocks of {}{soft} and {}; batches after {} or {} blobs, brotli {}{}; {proof}{liquidity}{pools}{wasm}{market}{bridges}{travellers}",
+        thousands(fleet.count.into()),
+        fleet.preset,
+        thousands(fleet.sequencers.into()),
+        TxRate(fleet.demand.rate_milli_tps),
+        Duration(rules.block_ns),
+        GasAmount(rules.gas_limit),
+        Duration(batcher.max_delay_ns),
+        batcher.target_blobs,
+        batcher.brotli_quality,
+        if batcher.sharing { ", in shared blobs" } else { "" },
+    )
+}
+
+/// Warns about what rollups cannot do.
+pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
+    let span_ns = plan.end_ns().unwrap_or(u64::MAX);
+    for (index, fleet) in plan.rollups.iter().enumerate() {
+        let batcher = &fleet.batcher;
+        // So many blobs fill by size alone in the run, all rollups together.
+        let sent = u128::from(span_ns) * u128::from(fleet.demand.rate_milli_tps) / 1_000_000_000_000;
+        let each = sent * 110 / u128::from(fleet.count);
+        if batcher.max_delay_ns >= span_ns && each < u128::from(BLOB_PAYLOAD_BYTES) {
+            let path = format!("rollups.{index}.batch.max_delay");
+            let delay = Duration(batcher.max_delay_ns);
+            let message =
+                format!("a batch is due after {delay}, which is longer than the run: few or none are posted");
+            context.warn(&path, message);
+        }
+        let proof_ns = fleet.proof.map_or(0, |proof| proof.latency_ns);
+        if proof_ns >= span_ns {
+            let message = format!("proofs take {}, longer than the run: none is seen", Duration(proof_ns));
+            context.warn(&format!("rollups.{index}.proof"), message);
+        }
+        for (number, bridge) in fleet.bridges.iter().enumerate() {
+            let crossed = |plan: &TravellersPlan| plan.policy.bridge() == Some(number as u32);
+            if !fleet.travellers.iter().any(crossed) {
+                let message = format!("nobody crosses the bridge `{}`", bridge.name);
+                context.warn(&format!("rollups.{index}.bridges.{number}"), message);
+            }
+        }
+        let calls = |kind: &TxKind| fleet.demand.mix.iter().any(|(own, _)| own == kind);
+        let is_called = |kind: &TxKind| calls(kind) || *kind == TxKind::Erc20 && calls(&TxKind::Swap);
+        let (wasm, path) = (&fleet.demand.wasm, format!("rollups.{index}.demand.wasm"));
+        if !wasm.is_empty() && !wasm.iter().any(is_called) {
+            if_written(context, &path, "the mix calls none of these contracts");
+        } else if !wasm.is_empty() && fleet.preset != WITH_WASM {
+            let message =
+                format!("`{}` has no contracts in WASM; they run here as on `{WITH_WASM}`", fleet.preset);
+            context.warn(&path, message);
+        }
+        for field in ["delivery", "bundle"] {
+            if_written(context, &format!("rollups.{index}.demand.{field}"), "gateways send at once");
+        }
+    }
+}

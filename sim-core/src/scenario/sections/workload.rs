@@ -1,0 +1,615 @@
+//! `workload`: the keys, and how they are resolved, written back, described and warned about.
+
+use crate::scenario::describe::kind_name;
+use crate::scenario::error::ScenarioError;
+use crate::scenario::library::duration;
+use crate::scenario::limits;
+use crate::scenario::plan::{
+    BlocksPlan, BurstPlan, ChainPlan, Delivery, FeeMarketPlan, FillPlan, Plan, PoolsPlan, TradePlan, TxKind,
+    UsersPlan, WorkloadPlan,
+};
+use crate::scenario::resolve::{Context, thousands};
+use crate::scenario::tree::Node;
+use crate::scenario::units::{Duration, Factor, Price, Real, Size, TxRate};
+use crate::scenario::warnings::{all, if_written};
+use crate::scenario::written::group::{Group, choice, list, names, quantity, real, text, whole, with};
+use parallel_evm::Precompile;
+use schemars::JsonSchema;
+use serde::de::SeqAccess;
+use serde::{Deserialize, Serialize, de};
+use std::collections::BTreeMap;
+
+/// What goes into the blocks.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub enum WorkloadSpec {
+    /// People sending transactions, executed on our contracts.
+    Users(Box<UsersSpec>),
+    /// Recorded blocks (`evm-block/1` files), proposed in turn, each on its own pre-state: a file, a folder,
+    /// a pattern with `*` in the file name, or a list of those. `${LIGHTCONE_DATA}` stands for the folder
+    /// with recorded data. Blocks are taken in the order of the numbers in their names.
+    Blocks(PathsSpec),
+    /// Nothing: empty blocks, or the payload of `Broadcast`.
+    Empty,
+    /// Every block is full, whatever the gas limit, of one kind of transaction, as `Fill(Calldata)`. No block exceeds
+    /// `chain.size_limit` or `chain.transaction_limit`.
+    Fill(FillSpec),
+    /// Every block is full, whatever the gas limit, of the transactions of recorded blocks. The files are named as for
+    /// `Blocks`.
+    Fused(PathsSpec),
+}
+
+/// What full blocks are full of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub enum FillSpec {
+    /// Transfers of ether: signatures and accounts.
+    Transfers,
+    /// Data that does not compress, for the least gas it may cost: the wires.
+    Calldata,
+    /// Reads of slots that nobody has read before: the state.
+    Storage,
+    /// Hashes of single words: the processors.
+    Hashes,
+    /// As `Calldata`, where other rules hold: `Fill(CalldataAt(gas: 64, block: "10 MiB"))`.
+    CalldataAt {
+        /// Least gas for a byte of data that is not zero. Allowed: 40 to 1000. Default: 64 (EIP-7976).
+        #[serde(default)]
+        gas: Option<u64>,
+        /// Maximum size of a block, in place of `chain.size_limit`. Allowed: 1 kB to 1 GB. Default: `chain.size_limit`.
+        #[serde(default)]
+        block: Option<Size>,
+    },
+    /// Writes to slots that nobody has written before: the state.
+    Writes,
+    /// Calls of the precompile `ecrecover`.
+    Signatures,
+    /// Calls of the precompile `modexp` with numbers of 32 bytes.
+    Modexp,
+    /// Calls of the precompile that pairs points of BN254.
+    Pairings,
+    /// What people usually do: transfers, tokens, swaps and mints on contracts that some of them share.
+    Calls,
+    /// Calls of one precompile: `Fill(Precompile(bls12_g1add))`. Allowed: sha256, ripemd160, identity, blake2f, bn254_add,
+    /// bn254_mul, bn254_pairing, point_evaluation, bls12_g1add, bls12_g1msm, bls12_g2add, bls12_g2msm, bls12_pairing,
+    /// bls12_map_fp_to_g1, bls12_map_fp2_to_g2, p256verify.
+    Precompile(#[schemars(with = "String")] Precompile),
+}
+
+/// One path or several.
+#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[serde(untagged)]
+pub enum PathsSpec {
+    /// One file, folder or pattern.
+    One(String),
+    /// Several, in this order.
+    Many(Vec<String>),
+}
+
+/// Parameters of `Users`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct UsersSpec {
+    /// Transactions sent a second, over all regions (Poisson). Allowed: 0.001 to 10,000,000 tx/s. Default:
+    /// "20 tx/s".
+    pub rate: Option<TxRate>,
+    /// How often each contract, counterparty or pool is used. Default: Zipf(0.8).
+    pub hot_spot: Option<HotSpotSpec>,
+    /// Relative shares of the kinds of transaction: transfer, erc20, swap, mint, compute. Default:
+    /// { "transfer": 40, "erc20": 40, "swap": 18, "mint": 2 }.
+    pub mix: Option<BTreeMap<String, u64>>,
+    /// Number of accounts. Allowed: 2 to 100,000,000. Default: 20000.
+    pub accounts: Option<u64>,
+    /// Instances of each contract kind (tokens, pools, collections, compute contracts). Allowed: 1 to
+    /// 100,000. Default: 8.
+    pub instances: Option<u64>,
+    /// Loop iterations of one `compute` call. Allowed: 1 to 1,000,000. Default: 1000.
+    pub compute_iterations: Option<u64>,
+    /// Median of what a sender is willing to pay per gas (log-normal). Allowed: 1 wei to 1 eth. Default:
+    /// "20 gwei".
+    pub max_fee: Option<Price>,
+    /// 90th percentile of the willingness to pay over its median. Allowed: 1 to 1000. Default: 3.
+    pub max_fee_p90: Option<Factor>,
+    /// How transactions get from RPC nodes to proposers. Default: Leaders(2).
+    pub delivery: Option<DeliverySpec>,
+    /// RPC nodes collect transactions for this long before they send them as one bundle; shorter is closer to
+    /// reality and, with Gossip, costs proportionally more events. Allowed: 1 ms to 1 min. Default: "100 ms"
+    /// with Leaders, "1 s" with Gossip.
+    pub bundle: Option<Duration>,
+    /// RPC nodes a region; users talk to one in their own region. Allowed: 1 to 1000. Default: 1.
+    pub rpc_nodes_per_region: Option<u64>,
+    /// One application is in demand for a while; `summary.json` and the report then tell how the others fared.
+    /// Default: none.
+    pub burst: Option<BurstSpec>,
+    /// Sizes of swaps (log-normal), at least one field; what each cost is then in the tables of rollups and the
+    /// report. Default: about a millionth of a pool each.
+    pub trade: Option<TradeSpec>,
+    /// Kinds of transaction whose contracts are programs in WASM, as Arbitrum's Stylus has them: erc20, swap, compute. Default:
+    /// none.
+    pub wasm: Option<Vec<String>>,
+}
+
+/// Sizes of swaps.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct TradeSpec {
+    /// Median, as a share of the reserve of a pool that holds all liquidity there is. Allowed: more than 0, at
+    /// most 1. If left out: 0.0001.
+    pub median: Option<Real>,
+    /// 90th percentile over the median. Allowed: 1 to 1000. If left out: 10.
+    pub p90: Option<Factor>,
+}
+
+/// How transactions get from RPC nodes to proposers.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub enum DeliverySpec {
+    /// Every bundle is gossiped to every node, as on Ethereum. At thousands of transactions a second this
+    /// alone fills home uplinks.
+    Gossip,
+    /// Every bundle goes straight to the proposers of this many coming slots; what they leave over is sent
+    /// again. Allowed: 1 to 64.
+    Leaders(u64),
+}
+
+/// How use is spread over contracts and counterparties.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub enum HotSpotSpec {
+    /// All alike.
+    Uniform,
+    /// The r-th is used in proportion to r^-exponent. Allowed exponent: 0 to 10.
+    Zipf(Real),
+}
+
+text_or! { PathsSpec, "a path in quotes, or a list of paths",
+    fn visit_str<E: de::Error>(self, path: &str) -> Result<PathsSpec, E> {
+        Ok(PathsSpec::One(path.to_owned()))
+    }
+    fn visit_seq<A: SeqAccess<'de>>(self, seq: A) -> Result<PathsSpec, A::Error> {
+        Vec::deserialize(de::value::SeqAccessDeserializer::new(seq)).map(PathsSpec::Many)
+    }
+}
+
+/// One application is in demand for a while.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BurstSpec {
+    /// The application: a kind of the mix other than transfer and the number of an instance, such as "erc20/0".
+    pub app: String,
+    /// When it begins, from the start of the run.
+    pub from: Duration,
+    /// When it ends. Allowed: after `from`.
+    pub until: Duration,
+    /// Demand over the usual. Allowed: more than 1, at most 1000.
+    pub factor: Factor,
+    /// Accounts of those who come for it; they send nothing else. Allowed: 1 to 100,000,000. Default: as many as
+    /// `accounts`.
+    #[serde(default)]
+    pub accounts: Option<u64>,
+}
+
+/// The kinds of transaction, as written and as meant.
+pub(in crate::scenario) const KINDS: [(&str, TxKind); 5] = [
+    ("transfer", TxKind::Transfer),
+    ("erc20", TxKind::Erc20),
+    ("swap", TxKind::Swap),
+    ("mint", TxKind::Mint),
+    ("compute", TxKind::Compute),
+];
+
+/// Sizes of swaps, where none are given.
+pub(super) const TRADE: TradePlan = TradePlan {
+    median_ppm: 100,
+    p90_ppm: 10_000_000,
+    arbitrageurs: 0,
+    searchers: 0,
+    providers: 0,
+    pools: PoolsPlan::Constant,
+};
+
+pub(in crate::scenario) fn resolve(
+    context: &Context<'_>,
+    spec: Option<&WorkloadSpec>,
+    size_limit_bytes: u64,
+) -> Result<WorkloadPlan, ScenarioError> {
+    if let Some(extension) = crate::scenario::extensions::resolve(context, "workload")? {
+        return Ok(WorkloadPlan::External(extension));
+    }
+    match context.given("workload", spec)? {
+        WorkloadSpec::Empty => Ok(WorkloadPlan::Empty),
+        WorkloadSpec::Users(spec) => users(context, "workload", spec).map(WorkloadPlan::Users),
+        WorkloadSpec::Blocks(paths) => blocks(context, "Blocks", paths).map(WorkloadPlan::Blocks),
+        WorkloadSpec::Fused(paths) => blocks(context, "Fused", paths).map(WorkloadPlan::Fused),
+        WorkloadSpec::Fill(with) => Ok(WorkloadPlan::Fill(match with {
+            FillSpec::Transfers => FillPlan::Transfers,
+            FillSpec::Calldata => FillPlan::Calldata,
+            FillSpec::Storage => FillPlan::Storage,
+            FillSpec::Hashes => FillPlan::Hashes,
+            FillSpec::Writes => FillPlan::Writes,
+            FillSpec::Signatures => FillPlan::Signatures,
+            FillSpec::Modexp => FillPlan::Modexp,
+            FillSpec::Pairings => FillPlan::Pairings,
+            FillSpec::Calls => FillPlan::Calls,
+            FillSpec::Precompile(precompile) => FillPlan::Precompile(*precompile),
+            FillSpec::CalldataAt { gas, block } => {
+                let bytes = block.map_or(size_limit_bytes, |size| size.0);
+                let byte_gas = context.count_u32("workload.gas", Some(gas.unwrap_or(64)), 40, 1_000)?;
+                let block_bytes = context.between("workload.block", bytes, limits::BLOCK_BYTES, Size)?;
+                FillPlan::CalldataAt { byte_gas: byte_gas.into(), block_bytes }
+            }
+        })),
+    }
+}
+
+fn blocks(context: &Context<'_>, choice: &str, paths: &PathsSpec) -> Result<BlocksPlan, ScenarioError> {
+    let list = match paths {
+        PathsSpec::One(path) => std::slice::from_ref(path),
+        PathsSpec::Many(paths) => paths,
+    };
+    let mut files = Vec::new();
+    for (index, path) in list.iter().enumerate() {
+        let here = format!("workload.{choice}.{index}");
+        files.extend(context.library.block_files(path).map_err(|m| context.missing(&here, path, m))?);
+    }
+    if files.is_empty() {
+        return Err(context.error("workload", "no block is named"));
+    }
+    context.at_most("workload", files.len(), limits::BLOCK_FILES_MAX, "block files")?;
+    Ok(BlocksPlan { files })
+}
+
+/// People, described in `section`.
+pub(in crate::scenario) fn users(
+    context: &Context<'_>,
+    section: &str,
+    spec: &UsersSpec,
+) -> Result<UsersPlan, ScenarioError> {
+    let field = |name: &str| format!("{section}.{name}");
+    let count = |name: &str, value: Option<u64>, default: u64, low: u64, high: u64| {
+        context.count_u32(&field(name), Some(value.unwrap_or(default)), low, high)
+    };
+    let rate = spec.rate.unwrap_or(TxRate(20_000));
+    let max_fee = spec.max_fee.unwrap_or(Price(20_000_000_000));
+    let max_fee_p90 = spec.max_fee_p90.unwrap_or(Factor(3_000_000));
+    let delivery = match spec.delivery {
+        None => Delivery::Leaders { ahead: 2 },
+        Some(DeliverySpec::Gossip) => Delivery::Gossip,
+        Some(DeliverySpec::Leaders(ahead)) => {
+            Delivery::Leaders { ahead: count("delivery", Some(ahead), 2, 1, 64)? }
+        }
+    };
+    let default_bundle = if delivery == Delivery::Gossip { 1_000_000_000 } else { 100_000_000 };
+    let bundle = spec.bundle.map_or(default_bundle, |d| d.0);
+    let zipf_ppm = match &spec.hot_spot {
+        None => 800_000,
+        Some(HotSpotSpec::Uniform) => 0,
+        Some(HotSpotSpec::Zipf(exponent)) => context.exponent(&field("hot_spot"), *exponent)?,
+    };
+    let accounts = count("accounts", spec.accounts, 20_000, 2, limits::ACCOUNTS_MAX)?;
+    let instances = count("instances", spec.instances, 8, 1, limits::INSTANCES_MAX)?;
+    let mix = mix(context, section, spec)?;
+    let burst = match &spec.burst {
+        None => None,
+        Some(_) if section != "workload" => {
+            let problem =
+                "only the users of a chain itself can have an application in demand, not those of rollups";
+            return Err(context.error(&field("burst"), problem));
+        }
+        Some(burst) => Some(self::burst(context, burst, &mix, (accounts, instances))?),
+    };
+    let trade = match &spec.trade {
+        None => None,
+        Some(trade) => {
+            let (median, p90) =
+                (trade.median.unwrap_or(Real(TRADE.median_ppm)), trade.p90.unwrap_or(Factor(TRADE.p90_ppm)));
+            if !mix.iter().any(|(kind, share)| *kind == TxKind::Swap && *share > 0) {
+                let problem = "nobody swaps: the mix has no `swap`";
+                return Err(context.error(&field("trade"), problem));
+            }
+            Some(TradePlan {
+                median_ppm: context.between(&field("trade.median"), median.0, (1, 1_000_000), Real)?,
+                p90_ppm: context.between(
+                    &field("trade.p90"),
+                    p90.0,
+                    (1_000_000, limits::SCALE_PPM.1),
+                    Factor,
+                )?,
+                arbitrageurs: 0,
+                searchers: 0,
+                providers: 0,
+                pools: PoolsPlan::Constant,
+            })
+        }
+    };
+    Ok(UsersPlan {
+        rate_milli_tps: context.between(&field("rate"), rate.0, (1, limits::TX_RATE_MAX_MILLI), TxRate)?,
+        accounts,
+        zipf_ppm,
+        instances,
+        mix,
+        compute_iterations: context.between(
+            &field("compute_iterations"),
+            spec.compute_iterations.unwrap_or(1_000),
+            (1, limits::ITERATIONS_MAX),
+            thousands,
+        )?,
+        max_fee_median_wei: context.between(
+            &field("max_fee"),
+            max_fee.0,
+            (1, limits::PRICE_MAX_WEI),
+            Price,
+        )?,
+        max_fee_p90_ppm: context.between(
+            &field("max_fee_p90"),
+            max_fee_p90.0,
+            (1_000_000, limits::SCALE_PPM.1),
+            Factor,
+        )?,
+        delivery,
+        bundle_ns: context.between(&field("bundle"), bundle, (1_000_000, 60_000_000_000), duration)?,
+        rpc_nodes_per_region: count("rpc_nodes_per_region", spec.rpc_nodes_per_region, 1, 1, 1_000)?,
+        burst,
+        trade,
+        wasm: programs(context, section, spec)?,
+    })
+}
+
+/// Kinds whose contracts are programs.
+fn programs(context: &Context<'_>, section: &str, spec: &UsersSpec) -> Result<Vec<TxKind>, ScenarioError> {
+    const PROGRAMS: [TxKind; 3] = [TxKind::Erc20, TxKind::Swap, TxKind::Compute];
+    let here = format!("{section}.wasm");
+    let mut found = Vec::new();
+    for name in spec.wasm.iter().flatten() {
+        let known = KINDS.iter().filter(|(_, kind)| PROGRAMS.contains(kind));
+        let Some((_, kind)) = known.clone().find(|(known, _)| known == name) else {
+            let problem = format!("there is no program in WASM for `{name}`");
+            return Err(context.error(&here, problem).allowed(name, known.map(|known| known.0)));
+        };
+        found.push(*kind);
+    }
+    found.sort_unstable();
+    found.dedup();
+    Ok(found)
+}
+
+fn mix(context: &Context<'_>, section: &str, spec: &UsersSpec) -> Result<Vec<(TxKind, u64)>, ScenarioError> {
+    let Some(shares) = &spec.mix else {
+        return Ok(vec![(TxKind::Transfer, 40), (TxKind::Erc20, 40), (TxKind::Swap, 18), (TxKind::Mint, 2)]);
+    };
+    let mut mix = Vec::new();
+    for (name, share) in shares {
+        let here = format!("{section}.mix.{name}");
+        let Some((_, kind)) = KINDS.iter().find(|(known, _)| known == name) else {
+            let problem = format!("there is no kind of transaction `{name}`");
+            return Err(context.error(&here, problem).allowed(name, KINDS.map(|k| k.0)));
+        };
+        let share = context.between(&here, *share, (0, limits::SHARE_MAX), thousands)?;
+        if share > 0 {
+            mix.push((*kind, share));
+        }
+    }
+    mix.sort_unstable();
+    if mix.is_empty() {
+        return Err(context.error(&format!("{section}.mix"), "the mix is empty: no kind has a share above 0"));
+    }
+    Ok(mix)
+}
+
+impl Context<'_> {
+    /// The exponent of a Zipf law, ppm.
+    pub(in crate::scenario) fn exponent(&self, path: &str, exponent: Real) -> Result<u64, ScenarioError> {
+        self.between(path, exponent.0, (0, limits::ZIPF_MAX_PPM), Real)
+    }
+}
+
+/// The application in demand, given the mix and the number of instances.
+fn burst(
+    context: &Context<'_>,
+    spec: &BurstSpec,
+    mix: &[(TxKind, u64)],
+    (accounts, instances): (u32, u32),
+) -> Result<BurstPlan, ScenarioError> {
+    let field = |name: &str| format!("workload.burst.{name}");
+    let unknown = |problem: String| {
+        let help = "write a kind of transaction and the number of an instance, such as \"erc20/0\"";
+        context.error(&field("app"), problem).help(help)
+    };
+    let Some((name, number)) = spec.app.split_once('/') else {
+        return Err(unknown(format!("`{}` is not an application", spec.app)));
+    };
+    let callable = || KINDS.iter().filter(|(_, kind)| *kind != TxKind::Transfer);
+    let Some((_, kind)) = callable().find(|(known, _)| *known == name) else {
+        return Err(unknown(format!("there is no kind of application `{name}`"))
+            .allowed(name, callable().map(|(name, _)| *name)));
+    };
+    if !mix.iter().any(|(known, _)| known == kind) {
+        return Err(unknown(format!(
+            "nobody calls `{name}`: the mix has none, and a multiple of none is none"
+        )));
+    }
+    let instance = number.parse::<u32>().ok().filter(|n| *n < instances);
+    let Some(instance) = instance else {
+        let problem = format!("there is no instance `{number}`: there are {instances}, from 0");
+        return Err(unknown(problem));
+    };
+    if spec.until.0 <= spec.from.0 {
+        let problem =
+            format!("it ends at {}, before it begins at {}", duration(spec.until.0), duration(spec.from.0));
+        return Err(context.error(&field("until"), problem));
+    }
+    let factor_ppm =
+        context.between(&field("factor"), spec.factor.0, (1_000_000 + 1, limits::SCALE_PPM.1), Factor)?;
+    let own = spec.accounts.unwrap_or(u64::from(accounts));
+    let most = limits::ACCOUNTS_MAX - u64::from(accounts);
+    Ok(BurstPlan {
+        kind: *kind,
+        instance,
+        from_ns: spec.from.0,
+        until_ns: spec.until.0,
+        factor_ppm,
+        accounts: context.count_u32(&field("accounts"), Some(own), 1, most.max(1))?,
+    })
+}
+
+pub(in crate::scenario) fn written(plan: &WorkloadPlan) -> Node {
+    match plan {
+        WorkloadPlan::Empty => choice("Empty"),
+        WorkloadPlan::Fill(with_what) => {
+            let what = match with_what {
+                FillPlan::Transfers => choice("Transfers"),
+                FillPlan::Calldata => choice("Calldata"),
+                FillPlan::Storage => choice("Storage"),
+                FillPlan::Hashes => choice("Hashes"),
+                FillPlan::Writes => choice("Writes"),
+                FillPlan::Signatures => choice("Signatures"),
+                FillPlan::Modexp => choice("Modexp"),
+                FillPlan::Pairings => choice("Pairings"),
+                FillPlan::Calls => choice("Calls"),
+                FillPlan::Precompile(precompile) => with("Precompile", choice(precompile.name())),
+                FillPlan::CalldataAt { byte_gas, block_bytes } => Group::default()
+                    .with("gas", whole(*byte_gas))
+                    .with("block", quantity(Size(*block_bytes)))
+                    .choice("CalldataAt"),
+            };
+            with("Fill", what)
+        }
+        WorkloadPlan::Users(own) => written_users(own).choice("Users"),
+        WorkloadPlan::Blocks(own) => with("Blocks", written_files(own)),
+        WorkloadPlan::External(own) => crate::scenario::extensions::written(own),
+        WorkloadPlan::Fused(own) => with("Fused", written_files(own)),
+    }
+}
+
+fn written_files(own: &BlocksPlan) -> Node {
+    match own.files.as_slice() {
+        [one] => text(one),
+        files => list(files.iter().map(|file| text(file)).collect()),
+    }
+}
+
+/// People who send transactions.
+pub(super) fn written_users(plan: &UsersPlan) -> Group {
+    let delivery = match plan.delivery {
+        Delivery::Gossip => choice("Gossip"),
+        Delivery::Leaders { ahead } => with("Leaders", whole(ahead)),
+    };
+    let hot_spot = if plan.zipf_ppm == 0 { choice("Uniform") } else { with("Zipf", real(plan.zipf_ppm)) };
+    let trade = plan.trade.map(|trade| {
+        Group::default()
+            .with("median", real(trade.median_ppm))
+            .with("p90", quantity(Factor(trade.p90_ppm)))
+            .node()
+    });
+    Group::default()
+        .with("rate", quantity(TxRate(plan.rate_milli_tps)))
+        .with("hot_spot", hot_spot)
+        .with("mix", names(plan.mix.iter().map(|(kind, share)| (kind_name(*kind).to_owned(), whole(*share)))))
+        .with("accounts", whole(plan.accounts))
+        .with("instances", whole(plan.instances))
+        .with("compute_iterations", whole(plan.compute_iterations))
+        .with("max_fee", quantity(Price(plan.max_fee_median_wei)))
+        .with("max_fee_p90", quantity(Factor(plan.max_fee_p90_ppm)))
+        .with("delivery", delivery)
+        .with("bundle", quantity(Duration(plan.bundle_ns)))
+        .with("rpc_nodes_per_region", whole(plan.rpc_nodes_per_region))
+        .maybe("burst", plan.burst.as_ref().map(written_burst))
+        .maybe("trade", trade)
+        .with("wasm", list(plan.wasm.iter().map(|kind| text(kind_name(*kind))).collect()))
+}
+
+fn written_burst(plan: &BurstPlan) -> Node {
+    Group::default()
+        .with("app", text(&format!("{}/{}", kind_name(plan.kind), plan.instance)))
+        .with("from", quantity(Duration(plan.from_ns)))
+        .with("until", quantity(Duration(plan.until_ns)))
+        .with("factor", quantity(Factor(plan.factor_ppm)))
+        .with("accounts", whole(plan.accounts))
+        .node()
+}
+
+pub(in crate::scenario) fn described(chain: &ChainPlan) -> String {
+    match &chain.workload {
+        WorkloadPlan::Empty => "none".to_owned(),
+        WorkloadPlan::External(own) => own.to_string(),
+        WorkloadPlan::Fill(with) => format!("blocks full of {}", with.name()),
+        WorkloadPlan::Blocks(b) => format!("{} recorded blocks", thousands(b.files.len() as u64)),
+        WorkloadPlan::Fused(b) => {
+            format!("blocks full of the transactions of {} recorded ones", thousands(b.files.len() as u64))
+        }
+        WorkloadPlan::Users(u) => {
+            let total: u128 = u.mix.iter().map(|(_, w)| u128::from(*w)).sum();
+            let share = |(kind, weight): &(TxKind, u64)| {
+                format!("{} % {}", u128::from(*weight) * 100 / total.max(1), kind_name(*kind))
+            };
+            let mix: Vec<String> = u.mix.iter().map(share).collect();
+            let burst = u.burst.as_ref().map_or_else(String::new, |b| {
+                let app = format!("{}/{}", kind_name(b.kind), b.instance);
+                format!(
+                    "; {app} x{} from {} to {}",
+                    Real(b.factor_ppm),
+                    Duration(b.from_ns),
+                    Duration(b.until_ns)
+                )
+            });
+            let wasm = in_wasm(&u.wasm);
+            format!(
+                "{} by {} accounts: {}; Zipf({}) over {} instances; max fee {}{wasm}{burst}",
+                TxRate(u.rate_milli_tps),
+                thousands(u.accounts.into()),
+                mix.join(", "),
+                Real(u.zipf_ppm),
+                thousands(u.instances.into()),
+                Price(u.max_fee_median_wei)
+            )
+        }
+    }
+}
+
+/// Contracts that are programs in WASM.
+pub(super) fn in_wasm(kinds: &[TxKind]) -> String {
+    let names: Vec<&str> = kinds.iter().map(|kind| kind_name(*kind)).collect();
+    if names.is_empty() { String::new() } else { format!("; in WASM: {}", names.join(", ")) }
+}
+
+pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
+    let peoples = plan.chains.iter().filter_map(|chain| match &chain.workload {
+        WorkloadPlan::Users(users) => Some(users),
+        _ => None,
+    });
+    let peoples: Vec<&UsersPlan> = peoples.collect();
+    // Further chains inherit what the top level says.
+    let has =
+        |kinds: &[TxKind]| peoples.iter().any(|users| users.mix.iter().any(|(kind, _)| kinds.contains(kind)));
+    let WorkloadPlan::Users(users) = &plan.chains[0].workload else { return };
+    if !has(&[TxKind::Compute]) {
+        if_written(context, "workload.compute_iterations", "the mix has no compute calls");
+    }
+    if !has(&[TxKind::Erc20, TxKind::Swap, TxKind::Mint, TxKind::Compute]) {
+        if_written(context, "workload.instances", "the mix calls no contract");
+    }
+    let is_called = |kind: &TxKind| has(&[*kind]) || *kind == TxKind::Erc20 && has(&[TxKind::Swap]);
+    if !users.wasm.is_empty() && !users.wasm.iter().any(is_called) {
+        if_written(context, "workload.wasm", "the mix calls none of these contracts");
+    }
+    if let Some(burst) = &users.burst {
+        let end_ns = plan.end_ns().unwrap_or(u64::MAX);
+        if burst.from_ns >= end_ns {
+            let why = format!("has no effect: the run ends at {}", Duration(end_ns));
+            context.warn("workload.burst.from", why);
+        }
+        let first_ns = plan.chains[0].consensus.interval_ns().saturating_mul(u64::from(plan.run.warm_up) + 1);
+        if burst.from_ns <= first_ns {
+            let why = "it begins before anything is measured: there is nothing to compare it with";
+            context.warn("workload.burst.from", why);
+        }
+    }
+    let from_floor = |chain: &ChainPlan| match chain.fee_market.pricing() {
+        FeeMarketPlan::Windows(windows) => windows.floor_wei != chain.initial_base_fee_wei,
+        _ => false,
+    };
+    if all(plan, from_floor) {
+        if_written(context, "chain.base_fee", "the first block costs the market's `floor`");
+    }
+    let one = peoples.iter().all(|users| users.instances == 1 && users.zipf_ppm > 0);
+    if one && !has(&[TxKind::Transfer, TxKind::Erc20]) {
+        if_written(context, "workload.hot_spot", "there is one instance of everything");
+    }
+}
