@@ -6,12 +6,12 @@ use super::sweep::progress::{jobs_or_cores, with_progress};
 use crate::failure::Failure;
 use crate::task::CompareTask;
 use indicatif::ProgressBar;
-use sim_core::compare::replications::{Row, gain_of_pairing};
-use sim_core::compare::{Replicated, page, replicate};
+use sim_core::compare::replications::{Row, gain_of_pairing, replicate_in};
+use sim_core::compare::{Replicated, page};
 use sim_core::observe::format::visible;
 use sim_core::simulation::experiment::ExperimentError;
-use sim_core::sweep::metrics;
 use sim_core::sweep::store::StoreError;
+use sim_core::sweep::{RunOptions, metrics};
 use std::io::Write;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -19,24 +19,25 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
     let [a, b] = [side::load(&task.sides[0], out)?, side::load(&task.sides[1], out)?];
     side::affordable(&a)?;
     side::affordable(&b)?;
-    page::check_destination(&task.out).map_err(|e| of_folder(&e))?;
+    let (store, moved) = page::open(&task.out, [&a, &b]).map_err(|e| of_folder(&e))?;
+    if let Some(moved) = moved {
+        let held = task.out.display();
+        writeln!(out, "note: {held} held another comparison, which is now in {}", moved.display())?;
+    }
     let done = AtomicUsize::new(0);
     let redraw = |bar: &ProgressBar| {
         bar.set_length(task.replications.into());
         bar.set_position(done.load(Ordering::Relaxed) as u64);
     };
-    let work = || replicate(&a, &b, task.replications, jobs_or_cores(task.jobs), &done);
+    let options = RunOptions { retry_failed: true, ..RunOptions::new(jobs_or_cores(task.jobs), &|| 0.0) };
+    let work = || replicate_in(&store, [&a, &b], task.replications, &options, &done);
     let found = with_progress("pairs, about {eta} left", task.quiet, redraw, work)
         .map_err(|_| Failure::Failed("the simulator panicked, which is a bug".to_owned()))?;
-    let found = found.map_err(|error| match error {
+    let found = found.map_err(|e| of_folder(&e))?.map_err(|error| match error {
         ExperimentError::Setup { .. } => Failure::BadInput(error.to_string()),
         _ => Failure::Failed(error.to_string()),
     })?;
     table(&found, out)?;
-    if let Some(moved) = page::make_room(&task.out, [&a, &b], &found).map_err(|e| of_folder(&e))? {
-        let held = task.out.display();
-        writeln!(out, "note: {held} held another comparison, which is now in {}", moved.display())?;
-    }
     let page = page::write_plots(&task.out, [&a, &b], &found, &task.command_line, task.plain_plots)
         .map_err(|e| of_folder(&e))?;
     Ok(writeln!(out, "report {}", page.display())?)

@@ -74,7 +74,8 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     }
     let events: u64 = records.iter().map(|r| r.events).sum();
     let seconds = started.elapsed().as_secs_f64();
-    writeln!(out, "{} runs, {events} events, {seconds:.1} s", records.len())?;
+    let runs = if records.len() == 1 { "run" } else { "runs" };
+    writeln!(out, "{} {runs}, {events} events, {seconds:.1} s", records.len())?;
     if records.iter().any(|r| r.blocks.iter().any(|b| b.recorded.is_some())) {
         writeln!(out, "{}", recorded_line(&records[0]))?;
     }

@@ -185,3 +185,21 @@ fn another_comparison_in_the_folder_is_moved_aside_and_the_same_one_written_agai
     );
     assert_eq!(fs::read(bench.path("results/compare-2/compare.json")).unwrap(), first);
 }
+
+#[test]
+fn more_replications_only_add_the_missing_pairs() {
+    let bench = Bench::new();
+    bench.file("a.ron", &scenario(""));
+    bench.file("b.ron", &scenario("").replace("count: 40", "count: 50"));
+    let compare = |pairs: &str, out: &str| {
+        bench.fine(&["compare", "a.ron", "b.ron", "--replications", pairs, "--out", out, "--quiet"]);
+        let runs = fs::read_dir(bench.path(out).join("runs").join(sim_core::sweep::store::ENGINE)).unwrap();
+        let stamped = runs.flatten().map(|run| (run.path(), run.metadata().unwrap().modified().unwrap()));
+        (stamped.collect::<Vec<_>>(), fs::read(bench.path(out).join("differences.csv")).unwrap())
+    };
+    let (two, _) = compare("2", "grown");
+    let (three, table) = compare("3", "grown");
+    assert_eq!((two.len(), three.len()), (4, 6));
+    assert!(two.iter().all(|run| three.contains(run)), "a run was made again");
+    assert_eq!(table, compare("3", "fresh").1);
+}

@@ -14,7 +14,7 @@ use crate::observe::report::{document, section};
 use crate::scenario::settings::different_settings;
 use crate::sweep::figures::{Figure, named, write_files};
 use crate::sweep::metrics;
-use crate::sweep::store::{ENGINE, StoreError, io_error, write_whole};
+use crate::sweep::store::{ENGINE, Store, StoreError, io_error, write_whole};
 use maud::{Markup, html};
 use serde::Serialize;
 use std::fs;
@@ -79,10 +79,31 @@ pub fn check_destination(dir: &Path) -> Result<(), StoreError> {
 /// # Errors
 /// It cannot be moved.
 pub fn make_room(dir: &Path, sides: [&Side; 2], found: &Replicated) -> Result<Option<PathBuf>, StoreError> {
+    make_room_for(dir, sides, found.seed)
+}
+
+/// The folder of a comparison that is about to run, and where the comparison that it held was moved.
+///
+/// # Errors
+/// Something else is there, or it cannot be written.
+pub fn open(dir: &Path, sides: [&Side; 2]) -> Result<(Store, Option<PathBuf>), StoreError> {
+    check_destination(dir)?;
+    let seed = sides[0].plan().seed;
+    let moved = make_room_for(dir, sides, seed)?;
+    let mark = dir.join("compare.json");
+    if !mark.exists() {
+        fs::create_dir_all(dir).map_err(io_error("create", dir))?;
+        let text = serde_json::json!({ "format": FORMAT, "seed": seed, "plans": sides.map(Side::plan) });
+        write_whole(&mark, text.to_string().as_bytes())?;
+    }
+    Ok((Store { dir: dir.to_owned() }, moved))
+}
+
+fn make_room_for(dir: &Path, sides: [&Side; 2], seed: u64) -> Result<Option<PathBuf>, StoreError> {
     let Ok(text) = fs::read_to_string(dir.join("compare.json")) else { return Ok(None) };
     let there: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
     let plans = serde_json::to_value(sides.map(Side::plan)).unwrap_or_default();
-    if there["plans"] == plans && there["seed"] == found.seed {
+    if there["plans"] == plans && there["seed"] == seed {
         return Ok(None);
     }
     move_aside(dir, dir).map_err(|error| io_error("move aside", dir)(io::Error::other(error)))

@@ -3,15 +3,18 @@
 
 use super::side::Side;
 use crate::kernel::math::sqrt;
-use crate::observe::measure::{measured_node_blocks, summarise, to_verified_ns};
-use crate::observe::record::RunRecord;
 use crate::scenario::plan::{Plan, WorkloadPlan};
+use crate::simulation::SetupError;
 use crate::simulation::experiment::{ExperimentError, Monitor, run_paired, same_contents};
 use crate::sweep::load::replication_seed;
-use crate::sweep::metrics;
+use crate::sweep::runner::{Call, Request};
 use crate::sweep::stats::{Difference, Interval, Intervals, mean};
-use crate::sweep::workers;
+use crate::sweep::store::{Outcome, StoreError, io_error};
+use crate::sweep::workers::lock;
+use crate::sweep::{RunOptions, Store, metrics};
+use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Steps of a distribution that is drawn: from the least to the greatest value.
@@ -78,7 +81,7 @@ pub struct Replicated {
     pub rows: Vec<Row>,
 }
 
-/// Runs `count` pairs on up to `threads` threads; `done` counts the finished ones.
+/// Runs `count` pairs on up to `threads` threads in a temporary folder; `done` counts the finished ones.
 ///
 /// # Errors
 /// The first failure, by replication.
@@ -89,45 +92,76 @@ pub fn replicate(
     threads: NonZeroUsize,
     done: &AtomicUsize,
 ) -> Result<Replicated, ExperimentError> {
-    let root = a.plan().seed;
-    let pairs = workers::map(0..count, threads, |replication, _| {
-        let pair = pair(a, b, replication_seed(root, 0, *replication));
-        done.fetch_add(1, Ordering::Relaxed);
-        pair.map(Some)
-    })?;
-    let users = a.plan().chains.iter().any(|c| matches!(c.workload, WorkloadPlan::Users(_)));
-    let pinned = users && same_contents(a.plan(), &b.seeded(root));
-    let labels = [a.label.clone(), b.label.clone()];
-    let rows = rows(&pairs);
-    Ok(Replicated { labels, seed: root, pinned, pairs, rows })
-}
-
-impl Side {
-    /// Its plan with a seed.
-    fn seeded(&self, seed: u64) -> Plan {
-        Plan { seed, ..self.plan().clone() }
-    }
-}
-
-fn pair(a: &Side, b: &Side, seed: u64) -> Result<Pair, ExperimentError> {
-    let (mut first, mut second) = (a.seeded(seed), b.seeded(seed));
-    // Errors name the side.
-    first.name.clone_from(&a.label);
-    second.name.clone_from(&b.label);
-    let records = run_paired(&first, &[second], NonZeroUsize::MIN, &Monitor::new(2))?;
-    let [x, y] = &records[..] else { unreachable!("a base and an arm make two records") };
-    Ok(Pair { seed, runs: [kept(x), kept(y)] })
-}
-
-fn kept(record: &RunRecord) -> Kept {
-    let times = measured_node_blocks(record).filter_map(|(nb, block)| to_verified_ns(record, nb, block));
-    let mut times: Vec<u64> = times.collect();
-    times.sort_unstable();
-    let last = times.len().checked_sub(1);
-    let verified_ms = last.map_or_else(Vec::new, |last| {
-        (0..=STEPS).map(|step| times[step * last / STEPS] as f64 / 1e6).collect()
+    let folder = tempfile::tempdir().map_err(io_error("create a folder in", &std::env::temp_dir()));
+    let options = RunOptions::new(threads, &|| 0.0);
+    let found = folder.and_then(|folder| {
+        replicate_in(&Store { dir: folder.path().to_owned() }, [a, b], count, &options, done)
     });
-    Kept { digest: record.digest.clone(), metrics: metrics::of(&summarise(record)), verified_ms }
+    found.map_err(|error| ExperimentError::Setup {
+        arm: a.label.clone(),
+        error: Box::new(SetupError::Plan(error.to_string())),
+    })?
+}
+
+/// The same with the runs kept in `store`, where earlier calls may have left some.
+///
+/// # Errors
+/// The outer one: the folder cannot be written. The inner one: the first failure of a run, by replication.
+pub fn replicate_in(
+    store: &Store,
+    sides: [&Side; 2],
+    count: u32,
+    options: &RunOptions<'_>,
+    done: &AtomicUsize,
+) -> Result<Result<Replicated, ExperimentError>, StoreError> {
+    let root = sides[0].plan().seed;
+    let seed = |replication: u32| replication_seed(root, 0, replication);
+    // Errors name the side.
+    let plan =
+        |side: usize, seed| Plan { name: sides[side].label.clone(), seed, ..sides[side].plan().clone() };
+    let has_users = sides[0].plan().chains.iter().any(|c| matches!(c.workload, WorkloadPlan::Users(_)));
+    let pinned = has_users && same_contents(&plan(0, root), &plan(1, root));
+    let request = |&(replication, side): &(u32, usize)| {
+        let source = (pinned && side == 1).then(|| plan(0, seed(replication)));
+        Ok::<_, StoreError>(Request { plan: plan(side, seed(replication)), source, asked: None })
+    };
+    let (runs, counter) = (Mutex::new(BTreeMap::new()), AtomicUsize::new(0));
+    let call = Call {
+        store,
+        options,
+        made: &counter,
+        found: &counter,
+        name: "",
+        comment: &[],
+        pair_steps: Some(STEPS),
+    };
+    call.run(|runner| {
+        let firsts = (0..count).map(|replication| (replication, 0)).collect();
+        runner.run_jobs(firsts, &|| false, request, |&(replication, side), run| {
+            let (stored, _) = run?;
+            let Outcome::Done { digest, metrics, .. } = stored.run.outcome else { return None };
+            lock(&runs)
+                .insert((replication, side), Kept { digest, metrics, verified_ms: stored.verified_ms });
+            done.fetch_add(side, Ordering::Relaxed);
+            (side == 0).then_some((replication, 1))
+        })
+    })?;
+    let pair = |replication: u32| {
+        let seed = seed(replication);
+        if let [Some(a), Some(b)] = [0, 1].map(|side| lock(&runs).remove(&(replication, side))) {
+            return Ok(Pair { seed, runs: [a, b] });
+        }
+        // A stored failure is only text. Repeating the pair tells what kind it is.
+        let repeated = run_paired(&plan(0, seed), &[plan(1, seed)], NonZeroUsize::MIN, &Monitor::new(2));
+        let problem = "an earlier call failed where this one does not; choose another folder".to_owned();
+        Err(repeated.err().unwrap_or(ExperimentError::Setup {
+            arm: sides[0].label.clone(),
+            error: Box::new(SetupError::Plan(problem)),
+        }))
+    };
+    let labels = sides.map(|side| side.label.clone());
+    let pairs: Result<Vec<Pair>, _> = (0..count).map(pair).collect();
+    Ok(pairs.map(|pairs| Replicated { labels, seed: root, pinned, rows: rows(&pairs), pairs }))
 }
 
 /// Statistics of every metric that some pair has on both sides.

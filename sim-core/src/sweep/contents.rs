@@ -61,6 +61,12 @@ impl<'a> Contents<'a> {
         Ok(slot.insert(results.remove(0)).clone())
     }
 
+    /// Keeps the contents of a run that this call has made, so that it is not simulated again as a source.
+    pub(super) fn offer(&self, key: &str, contents: Vec<Arc<Pinned>>) {
+        let slot = Arc::new(Mutex::new(Some(Ok(Arc::new(contents)))));
+        lock(&self.made).entry(key.to_owned()).or_insert(slot);
+    }
+
     fn read(&self, key: &str) -> Option<Shared> {
         let bytes = std::fs::read(path(self.store, key)).ok()?;
         let body = unsealed(FORMAT, &bytes)?;

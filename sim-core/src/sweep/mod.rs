@@ -37,7 +37,7 @@ mod pairing;
 pub mod report;
 pub mod run;
 mod run_file;
-mod runner;
+pub(crate) mod runner;
 pub mod sensitivity;
 pub mod spec;
 pub mod stats;

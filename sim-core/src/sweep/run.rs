@@ -171,22 +171,28 @@ pub fn run(
         Ok(Request { plan, source, asked: Some(sweep.asked(point, replication)) })
     };
     let (made, found) = (&progress.made, &progress.skipped);
-    Call { store, options, made, found, name: &sweep.name, comment: &sweep.comment }.run(|runner| {
-        runner.run_jobs(jobs, &should_stop, request, |job, run| {
-            let mut tally = lock(&tally);
-            let Some((stored, origin)) = run else {
-                tally.summary.left += 1;
-                return None;
-            };
-            tally.count(*job, &stored.run, origin);
-            tally.next(*job, stored.run)
-        })?;
-        let mut summary = std::mem::take(&mut lock(&tally).summary);
-        summary.failed.sort();
-        summary.wide.sort_unstable();
-        let executions = &runner.resources.executions;
-        Ok(RunSummary { executed: executions.executed(), executions_saved: executions.stats().1, ..summary })
-    })
+    Call { store, options, made, found, name: &sweep.name, comment: &sweep.comment, pair_steps: None }.run(
+        |runner| {
+            runner.run_jobs(jobs, &should_stop, request, |job, run| {
+                let mut tally = lock(&tally);
+                let Some((stored, origin)) = run else {
+                    tally.summary.left += 1;
+                    return None;
+                };
+                tally.count(*job, &stored.run, origin);
+                tally.next(*job, stored.run)
+            })?;
+            let mut summary = std::mem::take(&mut lock(&tally).summary);
+            summary.failed.sort();
+            summary.wide.sort_unstable();
+            let executions = &runner.resources.executions;
+            Ok(RunSummary {
+                executed: executions.executed(),
+                executions_saved: executions.stats().1,
+                ..summary
+            })
+        },
+    )
 }
 
 impl Tally<'_> {

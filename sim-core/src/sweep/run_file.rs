@@ -40,13 +40,15 @@ const POSITIONAL_ORDERS: [&str; 2] = [
 type NamedMetrics = BTreeMap<String, Option<f64>>;
 
 /// The contents of a run file.
-pub(super) struct StoredRun {
-    pub(super) run: RunFile,
+pub(crate) struct StoredRun {
+    pub(crate) run: RunFile,
     /// The name by which another engine finds the run; see [`Sweep::asked`](super::Sweep::asked). The first release
     /// did not store it.
     pub(super) asked: Option<String>,
     /// Why metrics have no value. Earlier releases did not store it.
     pub(super) missing: BTreeMap<String, Missing>,
+    /// Evenly spaced quantiles of the time until verified, ms, if they were asked for.
+    pub(crate) verified_ms: Vec<f64>,
 }
 
 impl StoredRun {
@@ -76,6 +78,8 @@ struct Body<M> {
     asked: Option<String>,
     #[serde(default)]
     missing: BTreeMap<String, Missing>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    verified_ms: Vec<f64>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -86,7 +90,7 @@ enum StoredOutcome<M> {
 
 /// The bytes of a run's file.
 pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
-    let StoredRun { run, asked, missing } = stored;
+    let StoredRun { run, asked, missing, verified_ms } = stored;
     let RunFile { key, engine, seed, pinned, outcome, wall_seconds } = run.clone();
     let outcome = match outcome {
         Outcome::Done { digest, metrics: values, warnings } => {
@@ -105,6 +109,7 @@ pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
         wall_seconds,
         asked: asked.clone(),
         missing: missing.clone(),
+        verified_ms: verified_ms.clone(),
     };
     Ok(sealed(NAMED_FORMAT, ron::to_string(&body)?.as_bytes()))
 }
@@ -118,7 +123,7 @@ pub(super) fn decode(bytes: &[u8]) -> Option<StoredRun> {
 }
 
 fn decode_body<M: DeserializeOwned>(body: &[u8], name: fn(M) -> Option<NamedMetrics>) -> Option<StoredRun> {
-    let Body { key, engine, seed, pinned, outcome, wall_seconds, asked, missing } =
+    let Body { key, engine, seed, pinned, outcome, wall_seconds, asked, missing, verified_ms } =
         ron::de::from_bytes(body).ok()?;
     let outcome = match outcome {
         StoredOutcome::Done { digest, metrics: stored, warnings } => {
@@ -128,7 +133,12 @@ fn decode_body<M: DeserializeOwned>(body: &[u8], name: fn(M) -> Option<NamedMetr
         }
         StoredOutcome::Failed { error } => Outcome::Failed { error },
     };
-    Some(StoredRun { run: RunFile { key, engine, seed, pinned, outcome, wall_seconds }, asked, missing })
+    Some(StoredRun {
+        run: RunFile { key, engine, seed, pinned, outcome, wall_seconds },
+        asked,
+        missing,
+        verified_ms,
+    })
 }
 
 /// `None` if no release wrote this many values, because their names could only be guessed.
@@ -191,6 +201,7 @@ mod tests {
                 run: run.clone(),
                 asked: Some("a".to_owned()),
                 missing: missing.clone(),
+                verified_ms: Vec::new(),
             })
             .unwrap();
             let read = decode(&bytes).unwrap();

@@ -1,5 +1,5 @@
-//! Turns plans into stored runs. Sweeps, `find` and `sensitivity` choose the plans; the runner looks for each in the folder,
-//! claims it, simulates it and stores it.
+//! Turns plans into stored runs. Sweeps, `find`, `sensitivity` and `compare` choose the plans; the runner looks for each in
+//! the folder, claims it, simulates it and stores it.
 //!
 //! A run that fails or panics is stored with its error. A folder that cannot be written ends the call. A run that another
 //! call has claimed is postponed and waited for.
@@ -13,8 +13,9 @@ use super::run::RunOptions;
 use super::run_file::StoredRun;
 use super::store::{ENGINE, Found, Outcome, RunFile, Store, StoreError, hash};
 use super::workers::{self, lock};
-use crate::observe::measure::summarise;
+use crate::observe::measure::{measured_node_blocks, summarise, to_verified_ns};
 use crate::observe::metrics::Missing;
+use crate::observe::record::RunRecord;
 use crate::observe::{ReportMeta, WriteOptions, analyse, write_results};
 use crate::scenario::plan::Plan;
 use crate::simulation::{Resources, Simulation};
@@ -26,7 +27,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Condvar, Mutex, PoisonError};
 
 /// What a command gives the runner.
-pub(super) struct Call<'a> {
+pub(crate) struct Call<'a> {
     pub store: &'a Store,
     pub options: &'a RunOptions<'a>,
     /// Counts the runs that this call makes.
@@ -37,10 +38,13 @@ pub(super) struct Call<'a> {
     pub name: &'a str,
     /// The question in these reports, by line.
     pub comment: &'a [String],
+    /// The runs come in pairs that follow each other on a thread. They hand on contents and executions in memory, and each
+    /// stores the distribution of the time until verified in this many steps.
+    pub pair_steps: Option<usize>,
 }
 
 /// A run that is wanted.
-pub(super) struct Request {
+pub(crate) struct Request {
     pub plan: Plan,
     /// The run whose block contents it repeats.
     pub source: Option<Plan>,
@@ -50,7 +54,7 @@ pub(super) struct Request {
 
 /// Where a run came from.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Origin {
+pub(crate) enum Origin {
     /// It was in the folder.
     Found,
     /// Another call made it while this one waited.
@@ -61,7 +65,7 @@ pub(super) enum Origin {
     Repaired,
 }
 
-pub(super) struct Runner<'a> {
+pub(crate) struct Runner<'a> {
     call: &'a Call<'a>,
     claims: &'a Claims,
     contents: Contents<'a>,
@@ -71,14 +75,17 @@ pub(super) struct Runner<'a> {
 
 impl Call<'_> {
     /// Joins the calls at work on the folder, does `work`, and leaves.
-    pub(super) fn run<T, E: From<StoreError>>(
+    pub(crate) fn run<T, E: From<StoreError>>(
         &self,
         work: impl FnOnce(&Runner<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
         let store = self.store;
         store.create_runs()?;
         let claims = Claims::join(store.claims())?;
-        let resources = Resources { executions: store.executions(), ..Resources::default() };
+        let mut resources = Resources::default();
+        if self.pair_steps.is_none() {
+            resources.executions = store.executions();
+        }
         let contents = Contents::new(store, &resources, &claims);
         let slots = Slots { free: Mutex::new(self.options.jobs.get()), freed: Condvar::new() };
         let result =
@@ -99,7 +106,7 @@ impl Runner<'_> {
 
     /// Runs `jobs` without keeping their runs in memory. `finished` gets each run and may choose a job that follows it. Once
     /// `should_stop`, it gets `None` for every run that is not in the folder.
-    pub(super) fn run_jobs<J: Send, E: From<StoreError> + Send>(
+    pub(crate) fn run_jobs<J: Send, E: From<StoreError> + Send>(
         &self,
         jobs: Vec<J>,
         should_stop: &(dyn Fn() -> bool + Sync),
@@ -170,10 +177,10 @@ impl Runner<'_> {
         let clock_s = self.call.options.clock_s;
         let started_s = clock_s();
         let contents = source.as_ref().map(|source| self.contents.get(source)).transpose()?.transpose();
-        let (outcome, missing) = contents
+        let (outcome, missing, verified_ms) = contents
             .map_err(|error| format!("the run whose blocks it repeats: {error}"))
             .and_then(|pinned| self.measure(plan, &Resources { pinned, ..self.resources.clone() }, key))
-            .unwrap_or_else(|error| (Outcome::Failed { error }, BTreeMap::new()));
+            .unwrap_or_else(|error| (Outcome::Failed { error }, BTreeMap::new(), Vec::new()));
         let run = RunFile {
             key: key.to_owned(),
             engine: ENGINE.to_owned(),
@@ -182,17 +189,17 @@ impl Runner<'_> {
             outcome,
             wall_seconds: clock_s() - started_s,
         };
-        Ok(StoredRun { run, asked: asked.clone(), missing })
+        Ok(StoredRun { run, asked: asked.clone(), missing, verified_ms })
     }
 
-    /// The outcome of a plan, and why some of its metrics have no value.
-    fn measure(
-        &self,
-        plan: &Plan,
-        resources: &Resources,
-        key: &str,
-    ) -> Result<(Outcome, BTreeMap<String, Missing>), String> {
-        let record = simulate(plan, resources, Simulation::finish)?;
+    fn measure(&self, plan: &Plan, resources: &Resources, key: &str) -> Result<Measured, String> {
+        let record = simulate(plan, resources, |simulation| {
+            if self.call.pair_steps.is_some() && resources.pinned.is_none() {
+                self.contents.offer(key, simulation.contents());
+            }
+            simulation.finish()
+        })?;
+        let verified_ms = self.call.pair_steps.map(|steps| verified_quantiles_ms(&record, steps));
         if self.call.options.reports {
             let records = std::slice::from_ref(&record);
             let meta = ReportMeta {
@@ -209,8 +216,20 @@ impl Runner<'_> {
         let summary = summarise(&record);
         let metrics = metrics::of(&summary);
         let outcome = Outcome::Done { digest: record.digest, metrics, warnings: summary.warnings };
-        Ok((outcome, summary.metrics.missing_metrics))
+        Ok((outcome, summary.metrics.missing_metrics, verified_ms.unwrap_or_default()))
     }
+}
+
+/// The outcome of a plan, why some of its metrics have no value, and [`StoredRun::verified_ms`].
+type Measured = (Outcome, BTreeMap<String, Missing>, Vec<f64>);
+
+/// Quantiles at 0, 1/`steps`, ... 1; none if no block was verified.
+fn verified_quantiles_ms(record: &RunRecord, steps: usize) -> Vec<f64> {
+    let times = measured_node_blocks(record).filter_map(|(nb, block)| to_verified_ns(record, nb, block));
+    let mut times: Vec<u64> = times.collect();
+    times.sort_unstable();
+    let Some(last) = times.len().checked_sub(1) else { return Vec::new() };
+    (0..=steps).map(|step| times[step * last / steps] as f64 / 1e6).collect()
 }
 
 /// A semaphore: searches side by side must not make more than [`RunOptions::jobs`] runs at a time between them.

@@ -412,6 +412,7 @@ impl Store {
             run: run.clone(),
             asked: asked.map(str::to_owned),
             missing: BTreeMap::new(),
+            verified_ms: Vec::new(),
         })
     }
 

@@ -164,7 +164,7 @@ impl Progress {
         name: &'a str,
         comment: &'a [String],
     ) -> Call<'a> {
-        Call { store, options, made: &self.made, found: &self.found, name, comment }
+        Call { store, options, made: &self.made, found: &self.found, name, comment, pair_steps: None }
     }
 }
 
