@@ -292,13 +292,15 @@ fn cumulative(mut times: Vec<u64>) -> Vec<[f64; 2]> {
 /// The numbers of runs, each against the first.
 pub fn rows(runs: &[&ArmSummary]) -> Vec<Row> {
     let summaries: Vec<ArmSummary> = runs.iter().copied().cloned().collect();
-    let figures = metrics::key_figures(&summaries).map(|metric| metric_row(metric, runs));
+    let figures = metrics::key_figures(&summaries)
+        .map(|metric| Row { name: metric.label_among(&summaries), ..metric_row(metric, runs) });
+    let of_chain = |label: &str| metrics::of_l1(label, &summaries);
     let others = [
         words(
-            "bottleneck",
+            &of_chain("bottleneck"),
             runs.iter().map(|r| r.verdict.leader().map_or("-".to_owned(), |(x, _)| x.name().to_owned())),
         ),
-        words("blocks", runs.iter().map(|r| format::count(r.blocks_canonical))),
+        words(&of_chain("blocks"), runs.iter().map(|r| format::count(r.blocks_canonical))),
         words("digest", runs.iter().map(|r| r.digest.chars().take(12).collect())),
     ];
     figures.chain(others).collect()

@@ -3,7 +3,7 @@
 use sim_core::scenario::Changes;
 use sim_core::scenario::describe::Notation;
 use sim_core::scenario::shipped::Kind;
-use sim_core::sweep::find::Asked;
+use sim_core::sweep::find::{Asked, Extras};
 use sim_core::sweep::{Shard, SweepChanges, Whose, sensitivity};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -126,6 +126,8 @@ pub struct FindTask {
     pub file: PathBuf,
     /// What is asked.
     pub asked: Asked,
+    /// Further metrics to report, or one to optimise.
+    pub extras: Extras,
     /// How its runs are made.
     pub runs: QuestionRuns,
 }

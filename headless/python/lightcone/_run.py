@@ -85,7 +85,10 @@ def find(
     field: str,
     scenario: str | os.PathLike[str],
     *,
-    until: str | Sequence[str],
+    until: str | Sequence[str] = (),
+    minimize: str | None = None,
+    maximize: str | None = None,
+    show: str | Sequence[str] = (),
     along: Mapping[str, str | Sequence[Value]] | None = None,
     set: Mapping[str, Value] | None = None,
     compare: Mapping[str, Mapping[str, Value]] | None = None,
@@ -97,7 +100,9 @@ def find(
     """Finds how far a value can go before a condition fails, and what stops it there.
 
     `until` is what has to hold, such as `"missed_votes <= 1 %"`. `along` finds the limit for several values of up to
-    two other fields: `{"execution.speed": "1x..64x/4"}` or `{"execution.cores": [1, 4, 16]}`. The rest is as in `run`.
+    two other fields: `{"execution.speed": "1x..64x/4"}` or `{"execution.cores": [1, 4, 16]}`.
+    With `minimize` or `maximize`, it finds the value in the field's range with the least or greatest of that metric.
+    `show` names further metrics to report there. The rest is as in `run`.
     """
     conditions = [until] if isinstance(until, str) else until
     ranges = [
@@ -106,6 +111,9 @@ def find(
     ]
     arguments = ["find", field, os.fspath(scenario), *changes(set), *arms(compare)]
     arguments += [part for text in conditions for part in ("--until", text)]
+    arguments += [] if minimize is None else ["--minimize", minimize]
+    arguments += [] if maximize is None else ["--maximize", maximize]
+    arguments += [part for name in ([show] if isinstance(show, str) else show) for part in ("--show", name)]
     arguments += [part for text in ranges for part in ("--along", text)]
     arguments += [] if replications is None else ["--replications", str(replications)]
     arguments += [] if jobs is None else ["--jobs", str(jobs)]

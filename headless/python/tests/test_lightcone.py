@@ -109,3 +109,21 @@ def test_a_sweep_of_a_scenario_is_run_once_and_found_again(capfd: pytest.Capture
 def test_a_shipped_sweep_runs_by_name() -> None:
     sweep = lightcone.sweep("mesh-degree", set={**TINY, "network.gossip": "Gossipsub(mesh: 3)"}, replications=1)
     assert len(sweep.table("points")["point"].unique()) == 6
+
+
+def test_a_metric_is_minimised_and_others_are_reported_there() -> None:
+    best = lightcone.find(
+        "network.latency_scale=0.5..2",
+        "quickstart",
+        minimize="arrived_p50",
+        show="final_p50",
+        set=TINY | {"workload": "Empty"},
+        compare={},
+        replications=2,
+        quiet=True,
+    )
+    assert best.places[0]["limit"] == "0.5x"
+    row = best.table("limits", "polars").row(0, named=True)
+    assert row["best_x"] == 0.5
+    assert 0 < row["arrived_p50_ms"] < row["final_p50_ms"]
+    assert best.table("values", "polars")["arrived_p50_ms"].is_sorted()

@@ -6,7 +6,7 @@ use crate::task::{FindTask, QuestionRuns, Task};
 use clap::Args;
 use sim_core::scenario::units::Factor;
 use sim_core::sweep::Shard;
-use sim_core::sweep::find::Asked;
+use sim_core::sweep::find::{Asked, Extras};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
@@ -17,8 +17,17 @@ pub struct FindArgs {
     #[command(flatten)]
     scenario: ScenarioArgs,
     /// What has to hold, such as 'missed_votes <= 1 %' (may be repeated: all of them); any metric of a sweep's tables
-    #[arg(long, value_name = "CONDITION", required = true)]
+    #[arg(long, value_name = "CONDITION", required_unless_present_any = ["minimize", "maximize"])]
     until: Vec<String>,
+    /// Find the value in the range with the least of this metric, among those with which the conditions hold
+    #[arg(long, value_name = "METRIC", alias = "minimise")]
+    minimize: Option<String>,
+    /// The same for the greatest
+    #[arg(long, value_name = "METRIC", alias = "maximise", conflicts_with = "minimize")]
+    maximize: Option<String>,
+    /// Also report this metric at the value that is found (may be repeated)
+    #[arg(long, value_name = "METRIC", value_delimiter = ',')]
+    show: Vec<String>,
     /// Find the limit for several values of another field, such as network.bandwidth=0.5x..8x or
     /// execution.cores=1,4,16 (twice for a map)
     #[arg(long, value_name = "PATH=VALUES")]
@@ -36,10 +45,13 @@ pub struct FindArgs {
 impl FindArgs {
     /// What is to be done.
     pub fn meant(self) -> Task {
-        let Self { field, scenario, until, along, replications, precision, runs } = self;
+        let Self { field, scenario, until, minimize, maximize, show, along, replications, precision, runs } =
+            self;
+        let mut extras = Extras::default();
+        (extras.show, extras.minimize, extras.maximize) = (show, minimize, maximize);
         let (file, changes) = scenario.meant();
         let asked = Asked { field, until, along, changes, replications, precision_ppm: precision.0 };
-        Task::Find(FindTask { runs: runs.meant(&file), file, asked })
+        Task::Find(FindTask { runs: runs.meant(&file), file, asked, extras })
     }
 }
 

@@ -26,7 +26,12 @@ const FORMAT: &str = "lightcone-compare/1";
 /// Changed inputs that are listed.
 const LISTED: usize = 200;
 /// Metrics of which the relative difference is drawn.
-const DRAWN: [&str; 14] = [
+const DRAWN: [&str; 19] = [
+    "soft_p95_ms",
+    "posted_p95_ms",
+    "rollup_tx_per_second",
+    "rollup_served_share",
+    "action_cost_gwei",
     "verified_p50_ms",
     "verified_p95_ms",
     "arrived_p95_ms",

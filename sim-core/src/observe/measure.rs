@@ -6,9 +6,10 @@
 use super::burst::BurstSummary;
 use super::chain_summary;
 use super::latency::Latencies;
-use super::metrics::MetricValues;
+use super::metrics::{MetricValues, Scope};
 use super::physics::Physics;
 use super::record::{BlockRecord, Breakdown, MessageKind, NodeBlockRecord, Part, RunRecord};
+use super::rollup_summary::Fleet;
 use super::stats::{Distribution, Sample, ratio};
 use super::verdict::Verdict;
 use crate::scenario::plan::WorkloadPlan;
@@ -18,6 +19,7 @@ use std::collections::BTreeMap;
 pub use super::chain_summary::ChainSummary;
 pub(crate) use super::chain_summary::overrun_ns;
 pub use super::latency::timed_node_blocks;
+pub use super::rollup_summary::RollupSummary;
 
 /// Everything reported about one arm of a comparison.
 #[derive(Clone, Debug, Serialize)]
@@ -101,11 +103,28 @@ pub struct ArmSummary {
     pub physics: Option<Physics>,
     /// The numbers of each chain on its own, in the order of the plan.
     pub chains: Vec<ChainSummary>,
+    /// The metrics of each fleet of rollups on its own, in the order of the plan.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub fleets: Vec<FleetMetrics>,
+    /// What the metrics of all rollups together are read from.
+    #[serde(skip)]
+    pub rollups: Option<RollupSummary>,
     /// Every metric of the registry by name, and why some have no value.
     #[serde(flatten)]
     pub metrics: MetricValues,
     /// Things to check before trusting the numbers.
     pub warnings: Vec<String>,
+}
+
+/// The metrics of one fleet of rollups.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct FleetMetrics {
+    /// The fleet's name.
+    pub name: String,
+    /// Every metric of rollups by name, and why some have no value.
+    #[serde(flatten)]
+    pub metrics: MetricValues,
 }
 
 /// The chain has no agreement and no execution: a block counts as verified when it has arrived.
@@ -245,9 +264,20 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         verdict: super::verdict::verdict(record),
         physics: super::physics::physics(record),
         chains,
+        fleets: Vec::new(),
+        rollups: None,
         metrics: MetricValues::default(),
         warnings: record.warnings.clone(),
     };
+    let fleets = Fleet::all(record);
+    for fleet in &fleets {
+        summary.rollups = RollupSummary::of(std::slice::from_ref(fleet));
+        let metrics = MetricValues::within(&summary, |scope| scope == Scope::Fleet);
+        summary.fleets.push(FleetMetrics { name: fleet.record.name.clone(), metrics });
+    }
+    if fleets.len() > 1 {
+        summary.rollups = RollupSummary::of(&fleets);
+    }
     summary.metrics = MetricValues::of(&summary);
     let found = check(record, &summary);
     summary.warnings.extend(found);

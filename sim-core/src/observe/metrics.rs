@@ -14,6 +14,7 @@ use super::format::{duration, percent, prefixed, three_digits};
 use super::measure::ArmSummary;
 use super::physics::Physics;
 use super::record::{Ending, Group, Part, Resource};
+use super::rollup_summary::RollupSummary;
 use super::stats::Distribution;
 use crate::kernel::math::nearest_rank;
 use crate::scenario::metric_table::metric_table;
@@ -92,6 +93,8 @@ pub enum Unit {
     GasPerSecond,
     /// Bits per second.
     BitsPerSecond,
+    /// An amount of ether, in gwei.
+    Gwei,
 }
 
 impl Unit {
@@ -103,6 +106,7 @@ impl Unit {
             Self::PerSecond => "1/s",
             Self::GasPerSecond => "gas/s",
             Self::BitsPerSecond => "bit/s",
+            Self::Gwei => "gwei",
         }
     }
 }
@@ -164,12 +168,19 @@ impl Metric {
         (self.reader)(summary)
     }
 
+    /// Its heading beside the other key figures of these runs. With rollups, the figures of the chain say that they are the
+    /// L1's.
+    pub fn label_among(&self, runs: &[ArmSummary]) -> String {
+        if self.scope == Scope::Chain { of_l1(self.label, runs) } else { self.label.to_owned() }
+    }
+
     /// A number of this metric with its unit.
     pub fn format(&self, number: f64) -> String {
         match self.unit {
             Unit::Milliseconds => duration((number.max(0.0) * 1e6).round() as u64),
             Unit::Share => percent(number),
             Unit::Number | Unit::PerSecond => three_digits(number),
+            Unit::Gwei => format!("{} gwei", three_digits(number)),
             Unit::GasPerSecond | Unit::BitsPerSecond => format!("{}{}", prefixed(number), self.unit.symbol()),
         }
     }
@@ -204,21 +215,35 @@ pub static REGISTRY: &[Metric] = &metric_table!(entry);
 /// The metric that answers a scenario which names none.
 pub const HEADLINE: &str = "verified_p95_ms";
 
+/// The same for a scenario with rollups.
+pub const ROLLUP_HEADLINE: &str = "soft_p95_ms";
+
+/// The heading of a figure of the chain, marked as the L1's if some of the runs have rollups.
+pub fn of_l1(label: &str, runs: &[ArmSummary]) -> String {
+    if runs.iter().any(|run| run.rollups.is_some()) { format!("L1: {label}") } else { label.to_owned() }
+}
+
 /// The metric of exactly this name.
 pub fn find(name: &str) -> Option<&'static Metric> {
     REGISTRY.iter().find(|metric| metric.name == name)
 }
 
-/// The key figures that say something about these runs: the headline, then those that are applicable and not zero in
-/// some run.
+/// The key figures that say something about these runs: those of rollups, if there are any, then those of the chain. Each
+/// group begins with its headline. The others are left out if they are zero or not applicable in every run.
 pub fn key_figures(runs: &[ArmSummary]) -> impl Iterator<Item = &'static Metric> {
     let is_trivial =
         |value: Value| [Value::Number(0.0), Value::Missing(Missing::NotApplicable)].contains(&value);
-    let others =
-        REGISTRY.iter().filter(|metric| metric.prominence == Prominence::Key && metric.name != HEADLINE);
-    find(HEADLINE)
-        .into_iter()
-        .chain(others.filter(move |metric| !runs.iter().all(|run| is_trivial(metric.read(run)))))
+    let has_rollups = runs.iter().any(|run| run.rollups.is_some());
+    let groups =
+        has_rollups.then_some((Scope::Fleet, ROLLUP_HEADLINE)).into_iter().chain([(Scope::Chain, HEADLINE)]);
+    groups.flat_map(move |(scope, headline)| {
+        let others = REGISTRY.iter().filter(move |metric| {
+            (metric.scope, metric.prominence) == (scope, Prominence::Key)
+                && metric.name != headline
+                && !runs.iter().all(|run| is_trivial(metric.read(run)))
+        });
+        find(headline).into_iter().chain(others)
+    })
 }
 
 /// All metrics of a run by name, as `summary.json` and run files store them.
@@ -234,7 +259,12 @@ pub struct MetricValues {
 impl MetricValues {
     /// Reads all metrics of a run.
     pub fn of(summary: &ArmSummary) -> Self {
-        let values = || REGISTRY.iter().map(|metric| (metric.name.to_owned(), metric.read(summary)));
+        Self::within(summary, |_| true)
+    }
+
+    pub(super) fn within(summary: &ArmSummary, is_wanted: fn(Scope) -> bool) -> Self {
+        let wanted = || REGISTRY.iter().filter(|metric| is_wanted(metric.scope));
+        let values = || wanted().map(|metric| (metric.name.to_owned(), metric.read(summary)));
         Self {
             metrics: values().map(|(name, value)| (name, value.number())).collect(),
             missing_metrics: values().filter_map(|(name, value)| Some((name, value.missing()?))).collect(),
@@ -294,6 +324,10 @@ fn bound_by(summary: &ArmSummary, resource: Resource) -> Value {
 
 fn mean_part(summary: &ArmSummary, part: Part) -> Value {
     summary.mean_breakdown_ns.get(part.name()).map_or_else(|| without_blocks(summary), |ns| (ns / 1e6).into())
+}
+
+fn of_rollups(summary: &ArmSummary, read: fn(&RollupSummary) -> Value) -> Value {
+    summary.rollups.as_ref().map_or(Value::Missing(Missing::NotApplicable), read)
 }
 
 fn burst(summary: &ArmSummary, group: Group) -> Option<&GroupFaring> {

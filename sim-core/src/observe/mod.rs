@@ -13,6 +13,7 @@
 //! records give the same bytes; host facts and wall time appear in `manifest.json` and nowhere else;
 //! nothing here prints.
 
+mod action_cost;
 pub mod analysis;
 pub mod answer;
 pub mod bridges;
@@ -37,6 +38,7 @@ pub mod provision;
 pub mod record;
 pub mod report;
 pub mod markets;
+mod rollup_summary;
 pub mod rollups;
 pub mod stats;
 pub mod tables;

@@ -2,7 +2,7 @@
 //!
 //! **Captures** any of the chains' markets that has a base fee and nothing else ([`FeesPlan`]): EIP-1559 with a rollup's own
 //! parameters, or several targets over several times, as Arbitrum has it. Blocks that a rollup does not make, because
-//! nobody wants anything, count as empty ones, and time passes. **Leaves out** what a rollup charges for data on the L1; prices by account or resource. **Parameters** [`RulesPlan`]. **Source** the markets'.
+//! nobody wants anything, count as empty ones, and time passes. **Leaves out** a fee for data on the L1 in the balances of users (metrics count its cost); prices by account or resource. **Parameters** [`RulesPlan`]. **Source** the markets'.
 //! **Checked against** the formula in integers, block by block of a saturated rollup (`tests/it/rollup_fees.rs`).
 
 use super::params::{FeesPlan, RulesPlan};
@@ -28,12 +28,13 @@ impl RulesPlan {
         elapsed_ns: u64,
     ) -> MarketState {
         let windows;
-        let market: &dyn FeeMarket = match &self.fees {
+        let market: &dyn FeeMarket = match self.fees.pricing() {
             FeesPlan::Eip1559(market) => market,
             FeesPlan::Windows(targets) => {
                 windows = Windows { floor_wei: self.base_fee_min_wei, targets: targets.clone() };
                 &windows
             }
+            FeesPlan::Valued { .. } => unreachable!("`pricing` unwraps it"),
         };
         while blocks > 0 {
             let mut next = market.update(&state, &BlockUse { gas, ..BlockUse::new(self.gas_limit) });

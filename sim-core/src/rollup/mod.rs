@@ -27,6 +27,7 @@
 mod based;
 pub mod batcher;
 pub mod bridge;
+mod busy;
 pub mod compress;
 mod conservation;
 mod context;

@@ -162,6 +162,39 @@ pub enum FeesPlan {
     Eip1559(Eip1559),
     /// With the gas used beyond each of several targets ([`Windows`](crate::chain::fee_market::windows::Windows)).
     Windows(Vec<Target>),
+    /// One of the others, with what users' other costs are worth. That changes metrics and nothing in a run.
+    Valued {
+        /// How the base fee moves.
+        pricing: Box<FeesPlan>,
+        /// What a second of waiting costs a user, wei.
+        waiting_wei_per_s: u64,
+        /// As [`MarketPlan::worth_milli_eth`], where there is no market that says it.
+        worth_milli_eth: Option<u64>,
+    },
+}
+
+impl FeesPlan {
+    /// How the base fee moves: never [`FeesPlan::Valued`].
+    pub fn pricing(&self) -> &Self {
+        if let Self::Valued { pricing, .. } = self { pricing.pricing() } else { self }
+    }
+}
+
+impl FleetPlan {
+    /// What a second of waiting costs a user, wei.
+    pub fn waiting_wei_per_s(&self) -> u64 {
+        if let FeesPlan::Valued { waiting_wei_per_s, .. } = self.rules.fees { waiting_wei_per_s } else { 0 }
+    }
+
+    /// What the reserve of one token in a pool with all liquidity is worth, thousandths of an ether, if the plan says.
+    pub fn worth_milli_eth(&self) -> Option<u64> {
+        let own = if let FeesPlan::Valued { worth_milli_eth, .. } = self.rules.fees {
+            worth_milli_eth
+        } else {
+            None
+        };
+        own.or_else(|| self.market.as_ref()?.worth_milli_eth)
+    }
 }
 
 /// Which transaction goes first.

@@ -71,6 +71,17 @@ pub struct FleetRecord {
     pub provided_ppm: Option<u64>,
     /// Bytes the simulator holds for all rollups together, states not counted.
     pub heap_bytes: u64,
+    /// Share of the measured time for which the busiest sequencer's node executed blocks, parts per million. `None` for
+    /// based rollups, and in the results of earlier releases.
+    #[serde(default)]
+    pub sequencer_busy_ppm: Option<u64>,
+    /// The same for followers; `None` without any.
+    #[serde(default)]
+    pub follower_busy_ppm: Option<u64>,
+    /// The p95 of the time from a block's confirmation until a follower has executed it, ns; `None` without followers, or
+    /// if too many blocks never reached them.
+    #[serde(default)]
+    pub follower_lag_p95_ns: Option<u64>,
 }
 
 /// Why a transaction was dropped.
@@ -144,6 +155,8 @@ pub struct RollupTxRecord {
     pub legs: Vec<Trade>,
     /// Liquidity it added or removed.
     pub moved: Option<Moved>,
+    /// A traveller sent it as a step of a journey. The results of earlier releases do not say.
+    pub of_journey: bool,
 }
 
 impl RollupTxRecord {

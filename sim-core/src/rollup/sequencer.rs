@@ -14,6 +14,7 @@
 //!
 //! **Parameters.** [`super::params::RulesPlan`]. **Source** see `sim-core/data/rollups`.
 
+use super::busy::BusyTime;
 use super::context::{Context, CpuWork};
 use super::core::{Config, Core, NewBlock, Parent, SealedBlock, Verdict, beneficiary};
 use super::liquidity::books::Paid;
@@ -123,15 +124,20 @@ fn parent(core: &Core, place: usize) -> Parent {
 pub(super) struct Sequencers {
     by_place: Vec<Sequencer>,
     replies: Replies,
+    busy: BusyTime,
 }
 
 impl Sequencers {
     pub fn new() -> Self {
-        Self { by_place: Vec::new(), replies: Replies::new() }
+        Self { by_place: Vec::new(), replies: Replies::new(), busy: BusyTime::default() }
     }
 
     pub fn get(&self, place: usize) -> Option<&Sequencer> {
         self.by_place.get(place)
+    }
+
+    pub fn busy(&self) -> &BusyTime {
+        &self.busy
     }
 
     pub fn replies(&mut self) -> &mut Replies {
@@ -315,6 +321,7 @@ impl Sequencers {
                 cx.core.active[place].totals.execution_ns += work.duration_ns;
                 sequencer.executions.retain(|earlier| earlier.end_ns > cx.now_ns);
                 sequencer.executions.push(work);
+                self.busy.note(cx.core.sequencer(place), work);
                 Ok(Attempt::Executed(NewBlock { place, txs: txs.to_vec(), executed, durations }, work.end_ns))
             }
             Verdict::Invalid(txs) => {

@@ -55,6 +55,11 @@ impl Sequencing {
         self.sequencer(place).map_or(0, |sequencer| sequencer.waiting() as u64)
     }
 
+    /// The utilisation of the busiest sequencer over a span, parts per million; based rollups have none.
+    pub fn busiest_ppm(&self, span_ns: [u64; 2]) -> Option<u64> {
+        self.sequencers.busy().busiest_ppm(span_ns).filter(|_| self.based.is_none())
+    }
+
     /// Retransmissions by gateways so far.
     pub fn resent(&self) -> u64 {
         self.resends.sent()

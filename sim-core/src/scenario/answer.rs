@@ -2,6 +2,7 @@
 
 use super::error::{ScenarioError, closest};
 use super::metric_table::metric_table;
+use super::plan::{FleetPlan, Plan};
 use super::tree::{Node, Sources, Value};
 
 macro_rules! name {
@@ -12,6 +13,62 @@ macro_rules! name {
 
 /// The names of all metrics, in the order of the registry.
 const NAMES: &[&str] = &metric_table!(name);
+
+macro_rules! is_of_rollups {
+    ($name:literal, $unit:ident, $better:ident, Fleet, $($rest:tt)*) => {
+        true
+    };
+    ($($rest:tt)*) => {
+        false
+    };
+}
+
+/// By metric: whether it describes rollups.
+const OF_ROLLUPS: &[bool] = &metric_table!(is_of_rollups);
+
+/// Whether a metric describes rollups and not the chain.
+pub(crate) fn describes_rollups(name: &str) -> bool {
+    NAMES.iter().zip(OF_ROLLUPS).any(|(own, is_of_rollups)| *own == name && *is_of_rollups)
+}
+
+/// Refuses a metric of rollups that none of these plans can give, with the reason.
+pub(crate) fn check_applies<'a>(name: &str, plans: impl IntoIterator<Item = &'a Plan>) -> Result<(), String> {
+    let fleets: Vec<&FleetPlan> = plans.into_iter().flat_map(|plan| &plan.rollups).collect();
+    let trades = |fleet: &FleetPlan| fleet.demand.trade.is_some() || !fleet.travellers.is_empty();
+    let (has, lacks): (&dyn Fn(&FleetPlan) -> bool, _) = match name {
+        _ if !describes_rollups(name) => return Ok(()),
+        _ if fleets.is_empty() => (&|_| false, "rollups; add some with `rollups: [Fleet()]`"),
+        _ if name.starts_with("proven") => (&|fleet| fleet.proof.is_some(), "proofs; see `rollups.proof`"),
+        _ if name.starts_with("follower") => {
+            (&|fleet| fleet.followers > 0, "followers; see `rollups.followers`")
+        }
+        _ if name.starts_with("journey") => {
+            (&|fleet| !fleet.travellers.is_empty(), "travellers; see `rollups.travellers`")
+        }
+        "swap_cost_share" => {
+            (&|fleet| fleet.demand.trade.is_some(), "sizes of swaps; see `rollups.demand.trade`")
+        }
+        "spam_share" => (
+            &|fleet| fleet.demand.trade.is_some_and(|own| own.searchers > 0),
+            "searchers; see `rollups.market.searchers`",
+        ),
+        "action_cost_gwei" | "action_slippage_cost_gwei" => (
+            &|fleet| !trades(fleet) || fleet.worth_milli_eth().is_some(),
+            "worth for its tokens; set `rollups.costs.worth_eth`",
+        ),
+        _ => return Ok(()),
+    };
+    if fleets.into_iter().any(has) {
+        Ok(())
+    } else {
+        Err(format!("`{name}` has no value, because the scenario has no {lacks}"))
+    }
+}
+
+/// Whether a word of a metric's name may be left out.
+pub(crate) fn is_unsaid(word: &str) -> bool {
+    UNSAID.contains(&word) || word == "gwei"
+}
 
 /// The names of the first 50 metrics. Later ones are not added, because the length is part of the type: use
 /// `observe::metrics::REGISTRY`.
@@ -25,7 +82,7 @@ fn words(name: &str) -> Vec<String> {
     let lower = name.to_lowercase();
     let mut words: Vec<String> = lower
         .split(['_', ' ', '-'])
-        .filter(|word| !word.is_empty() && !UNSAID.contains(word))
+        .filter(|word| !word.is_empty() && !is_unsaid(word))
         .map(str::to_owned)
         .collect();
     words.sort();

@@ -339,9 +339,9 @@ impl One<'_> {
     fn fees(&self) {
         let (least, most) = (self.fleet.rules.base_fee_min_wei, most_paid_wei(&self.fleet.demand));
         if least > most {
-            let what = match self.fleet.rules.fees {
+            let what = match self.fleet.rules.fees.pricing() {
                 FeesPlan::Eip1559(_) => "base_fee",
-                FeesPlan::Windows(_) => "fees",
+                _ => "fees",
             };
             let message = format!(
                 "the base fee is never below {}, and not one in a thousand pays more than {}: blocks stay empty; lower \

@@ -148,6 +148,11 @@ impl Scenario {
             plans.push(plan);
         }
         warnings.extend(of_arms);
+        if let Some(Err(problem)) =
+            answer.map(|name| answer::check_applies(name, plans.iter().chain([&base])))
+        {
+            return Err(ScenarioError::at(&sources, tree.nearest("answer").span, "answer", problem));
+        }
         Ok(Self { path: path.to_path_buf(), comment, preset, base, arms: plans, warnings, answer })
     }
 

@@ -12,7 +12,7 @@ pub(in crate::scenario) mod group;
 pub use file::file;
 pub(crate) use file::file_without;
 
-use super::plan::Plan;
+use super::plan::{FleetPlan, Plan};
 use super::sections::{chain, interventions, network, nodes, rollups};
 use super::tree::Node;
 use group::{Group, text, whole};
@@ -29,6 +29,12 @@ pub fn written(plan: &Plan) -> Node {
         .with("run", run.node())
         .with("nodes", nodes::written(&plan.nodes, latency))
         .with("network", network::written(&plan.network));
+    let fleet = |fleet: &FleetPlan| {
+        rollups::written(
+            fleet,
+            plan.chains.get(fleet.l1 as usize).map_or(&fleet.execution, |l1| &l1.execution),
+        )
+    };
     let mut chains = plan.chains.iter();
     if let Some(main) = chains.next() {
         root = chain::written(root, main);
@@ -36,7 +42,7 @@ pub fn written(plan: &Plan) -> Node {
     let further =
         chains.map(|own| chain::written(Group::default().with("name", text(&own.name)), own).node());
     root.listed("chains", further.collect())
-        .listed("rollups", plan.rollups.iter().map(rollups::written).collect())
+        .listed("rollups", plan.rollups.iter().map(fleet).collect())
         .listed(
             "interventions",
             plan.interventions.iter().map(|made| interventions::written(made, plan)).collect(),

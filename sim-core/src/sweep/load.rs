@@ -9,6 +9,7 @@ use super::store::SweepManifest;
 use super::{asked, pairing};
 use crate::kernel::digest::DigestFold;
 use crate::kernel::random::{Purpose, draw};
+use crate::scenario::answer::check_applies;
 use crate::scenario::error::{Place, ScenarioError};
 use crate::scenario::estimate::{Estimate, estimate};
 use crate::scenario::overrides::Override;
@@ -30,6 +31,8 @@ pub(crate) const REPLICATIONS_MAX: u32 = 10_000;
 const SEEDS: Purpose = Purpose::STATISTICS;
 /// What the report draws if the file does not say.
 const DRAWN: [&str; 3] = ["verified_p95_ms", "gas_per_second", "bound_by_execution_share"];
+/// The same for a scenario with rollups.
+const DRAWN_OF_ROLLUPS: [&str; 3] = ["soft_p95_ms", "rollup_tx_per_second", "rollup_served_share"];
 
 /// Which combinations are run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -299,8 +302,9 @@ impl Sweep {
         if spec.pin_contents && paired != RandomNumbers::Common {
             return Err(reading.at("pin_contents", "pinned contents need `random_numbers: Common`"));
         }
-        let drawn = reading.drawn()?;
         let (base, mut warnings) = template.resolve("base", &[])?;
+        let drawn = reading.drawn(!base.rollups.is_empty())?;
+        let (metrics_error, replications_error) = (reading.at("metrics", ""), reading.at("replications", ""));
         let mut sweep = Self {
             path: path.to_owned(),
             name: path.file_stem().map_or_else(String::new, |s| s.to_string_lossy().into_owned()),
@@ -327,12 +331,32 @@ impl Sweep {
             template,
         };
         sweep.estimates.reserve(sweep.points.len());
+        // By metric that the file names: why no point has it so far.
+        let named = spec.metrics.iter().flat_map(|_| &sweep.drawn).map(|metric| (*metric, &metrics_error));
+        let stops = if let Replications::UntilWidth { metric, .. } = sweep.replications {
+            Some(metric)
+        } else {
+            None
+        };
+        let mut lacking: Vec<_> = named
+            .chain(stops.map(|metric| (metric, &replications_error)))
+            .map(|own| (own, String::new()))
+            .collect();
         for index in 0..sweep.points.len() {
             let changes = sweep.points[index].changes();
             let (plan, own) = sweep.template.resolve("base", &changes)?;
             sweep.estimates.push(estimate(&plan));
+            lacking.retain_mut(|((metric, _), why)| {
+                check_applies(&super::metrics::metric(*metric).name, [&plan])
+                    .map_err(|own| *why = own)
+                    .is_err()
+            });
             // What has an effect at one point was not written in vain.
             warnings.retain(|w| own.contains(w));
+        }
+        if let Some(((_, at), why)) = lacking.into_iter().next() {
+            let details = at.details();
+            return Err(ScenarioError::new(details.place.clone(), details.path.clone(), why));
         }
         sweep.warnings = warnings;
         sweep.warnings.extend(shadowed);

@@ -2,7 +2,7 @@
 //! memory. Files store them by name.
 
 use crate::observe::measure::ArmSummary;
-use crate::observe::metrics::REGISTRY;
+use crate::observe::metrics::{REGISTRY, Scope};
 use crate::scenario::answer;
 use std::sync::LazyLock;
 
@@ -51,9 +51,13 @@ pub fn named(name: &str) -> Result<usize, String> {
 
 /// A metric's name in words, without its unit.
 pub fn in_words(position: usize) -> String {
-    let words: Vec<&str> =
-        metric(position).name.split('_').filter(|word| !answer::UNSAID.contains(word)).collect();
+    let words: Vec<&str> = metric(position).name.split('_').filter(|word| !answer::is_unsaid(word)).collect();
     words.join(" ")
+}
+
+/// Whether a metric describes rollups and not the chain.
+pub(crate) fn describes_rollups(position: usize) -> bool {
+    REGISTRY[position].scope == Scope::Fleet
 }
 
 /// A number of a metric with its unit.

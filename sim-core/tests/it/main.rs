@@ -51,6 +51,7 @@ mod rollup_derivers;
 mod rollup_fees;
 mod rollup_fleet;
 mod rollup_liquidity;
+mod rollup_metrics;
 mod rollup_look;
 mod rollup_outages;
 mod rollup_providers;

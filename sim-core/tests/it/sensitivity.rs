@@ -92,5 +92,5 @@ fn what_cannot_be_asked_is_said() {
     assert!(problem("", Some("p95_finl")).contains("did you mean `final_p95_ms`"));
     assert!(problem("answer: \"p95_finl\"", None).contains("mine.ron:1:"));
     assert!(problem("answer: 5", None).contains("answer"));
-    assert!(problem("workload: Empty, rollups: [Fleet()]", None).contains("--metric"));
+    assert!(problem("workload: Empty", Some("soft_p95")).contains("has no rollups"));
 }

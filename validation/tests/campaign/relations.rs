@@ -104,6 +104,7 @@ fn numbers_are_in_range(trial: &Trial<'_>) -> Checked {
     let Trial { record, summary, .. } = trial;
     for metric in REGISTRY {
         let number = metric.read(summary).number().unwrap_or(0.0);
+        let number = if metric.name == "rollup_backlog_growth" { number.abs() } else { number };
         ensure!(
             number >= 0.0 && (metric.unit != Unit::Share || number <= 1.0),
             "{} is {number}",
@@ -186,6 +187,12 @@ fn a_healthy_chain_loses_nothing(trial: &Trial<'_>) -> Checked {
         .iter()
         .find(|tx| tx.measured && is_early(tx.submitted_ns) && tx.final_ns.is_none());
     ensure!(lost.is_none(), "{lost:?}");
+    let served = summary.metrics.metrics["rollup_served_share"];
+    ensure!(served.is_some() != case.has("no rollups"), "{served:?} of the rollups' users are served");
+    ensure!(
+        served == Some(1.0) || !case.has("sequenced rollups"),
+        "{served:?} of the rollups' users are served"
+    );
     let failed = summary.metrics.missing_metrics.iter().find(|(_, reason)| **reason == Missing::Failed);
     ensure!(failed.is_none(), "{failed:?}");
     Ok(true)

@@ -7,18 +7,23 @@ use crate::failure::Failure;
 use crate::task::FindTask;
 use runs::{Finished, Unit, failure};
 use sim_core::scenario::units::Factor;
-use sim_core::sweep::find::figures::{asked, binding, gains_in_words, in_words, open_in_words};
+use sim_core::sweep::find::figures::{asked, bottleneck_in_words, in_words, open_in_words};
 use sim_core::sweep::find::kept::Kept;
-use sim_core::sweep::find::{Answer, Asked, Question, answer_with, page};
+use sim_core::sweep::find::optimum::optimise;
+use sim_core::sweep::find::question::Cell;
+use sim_core::sweep::find::{Answer, Question, Reading, answer_with, page};
 use std::io::Write;
 
 pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
     let runs = &task.runs;
-    let question = Question::read(&task.file, &task.asked)?;
+    let question = Question::read_with(&task.file, &task.asked, &task.extras)?;
     if let Some(emit) = runs.emit {
         let rows = question.cells().len() / question.row_length();
         let size = format!("{rows} rows of limits, each with {} runs at a time,", question.replications);
-        return runs.emit(emit, arguments(&task.asked), (&task.file, &task.asked.changes), size, out);
+        return runs.emit(emit, arguments(task), (&task.file, &task.asked.changes), size, out);
+    }
+    if question.goal.is_some() {
+        return optimum(task, &question, out);
     }
     let finished = runs.make(Unit::Limits, out, |store, options, progress| {
         answer_with(&question, store, options, progress)
@@ -27,9 +32,7 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
     writeln!(out, "{}", asked(&question))?;
     for answer in &answers {
         writeln!(out, "  {}", line(&question, answer))?;
-        for note in &answer.notes {
-            writeln!(out, "    {note}")?;
-        }
+        details(answer.limit.as_ref().map_or(&[], |limit| &limit.shown), &answer.notes, out)?;
     }
     writeln!(out, "{counts}")?;
     let page = page::write(&store, &question, &task.asked, &answers, &runs.command_line, runs.plain_plots);
@@ -47,33 +50,66 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
     Ok(())
 }
 
+/// `--minimize` and `--maximize`.
+fn optimum(task: &FindTask, question: &Question, out: &mut dyn Write) -> Result<(), Failure> {
+    let runs = &task.runs;
+    let finished = runs
+        .make(Unit::Limits, out, |store, options, progress| optimise(question, store, options, progress))?;
+    let Some(Finished { store, answer: optima, counts }) = finished else { return Ok(()) };
+    writeln!(out, "{}", asked(question))?;
+    for own in &optima {
+        writeln!(out, "  {}: {}", place(question, &own.cell), own.in_words(question))?;
+        details(own.winner().map_or(&[], |best| &best.shown), &own.notes, out)?;
+    }
+    writeln!(out, "{counts}")?;
+    let page =
+        page::write_optimum(&store, question, &task.asked, &optima, &runs.command_line, runs.plain_plots);
+    writeln!(out, "report {}", page.map_err(failure)?.display())?;
+    match optima.first().filter(|_| optima.iter().all(|own| own.best.is_err())) {
+        Some(first) => {
+            Err(Failure::BadInput(format!("there is no {}: {}", asked(question), first.in_words(question))))
+        }
+        None => Ok(()),
+    }
+}
+
+/// The other metrics at a value, then the caveats.
+fn details(shown: &[Reading], notes: &[String], out: &mut dyn Write) -> std::io::Result<()> {
+    shown.iter().try_for_each(|reading| writeln!(out, "    {reading}"))?;
+    notes.iter().try_for_each(|note| writeln!(out, "    {note}"))
+}
+
 /// The question as arguments, without its scenario.
-fn arguments(asked: &Asked) -> Vec<String> {
+fn arguments(FindTask { asked, extras, .. }: &FindTask) -> Vec<String> {
     let mut arguments = vec!["find".to_owned(), asked.field.clone()];
     arguments.extend(repeated("--until", &asked.until));
+    arguments.extend(repeated("--minimize", &extras.minimize));
+    arguments.extend(repeated("--maximize", &extras.maximize));
+    arguments.extend(repeated("--show", &extras.show));
     arguments.extend(repeated("--along", &asked.along));
     arguments.extend(repeated("--replications", [asked.replications]));
     arguments.extend(repeated("--precision", [Factor(asked.precision_ppm)]));
     arguments
 }
 
+/// The arm and the values along the axes.
+fn place(question: &Question, cell: &Cell) -> String {
+    let along =
+        question.along.iter().zip(&cell.values).map(|(axis, value)| format!("{} {}", axis.name, value.label));
+    [question.arms[cell.arm].name.clone()].into_iter().chain(along).collect::<Vec<_>>().join(", ")
+}
+
 /// What was found in a place.
 fn line(question: &Question, answer: &Answer) -> String {
-    let mut place = vec![question.arms[answer.cell.arm].name.clone()];
-    let value = |(axis, value): (&sim_core::sweep::axis::Axis, &sim_core::sweep::axis::AxisValue)| {
-        format!("{} {}", axis.name, value.label)
-    };
-    place.extend(question.along.iter().zip(&answer.cell.values).map(value));
     let found = match &answer.limit {
         Ok(limit) => format!(
-            "{} {}; beyond, {}; a tenth more buys: {}; bound by {}",
+            "{} {}; beyond, {}; {}",
             if limit.is_greatest { "up to" } else { "down to" },
             in_words(question, limit),
             limit.beyond(&question.until),
-            gains_in_words(limit),
-            binding(limit),
+            bottleneck_in_words(limit),
         ),
         Err(open) => open_in_words(question, open),
     };
-    format!("{}: {found}", place.join(", "))
+    format!("{}: {found}", place(question, &answer.cell))
 }

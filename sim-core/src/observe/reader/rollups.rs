@@ -82,6 +82,8 @@ pub(super) fn rollups(group: &Group, runs: &mut Runs<'_>) -> Result<(), TableErr
     let [full, throttled, priced_out] =
         [number("full_blocks")?, number("throttled_blocks")?, number("priced_out")?];
     let (concentrated, gain) = (quantity("liquidity_parts")?, quantity("pools_gain")?);
+    let [sequencers, followers] = [quantity("sequencer_utilisation")?, quantity("follower_utilisation")?];
+    let lag = number("follower_lag_p95_ns")?;
     let (base_fees, tips) = (quantity("base_fees_eth")?, quantity("tips_eth")?);
     for (row, (run, chain)) in of.into_iter().enumerate() {
         let wei = |eth: &[Option<f64>]| (eth[row].unwrap_or(0.0) * 1e18) as u128;
@@ -120,6 +122,9 @@ pub(super) fn rollups(group: &Group, runs: &mut Runs<'_>) -> Result<(), TableErr
             books,
             provided_ppm: parts(left[row], 1e6),
             heap_bytes: heap[row],
+            sequencer_busy_ppm: parts(sequencers[row], 1e6),
+            follower_busy_ppm: parts(followers[row], 1e6),
+            follower_lag_p95_ns: lag[row],
         });
     }
     Ok(())
@@ -207,6 +212,7 @@ pub(super) fn transactions(group: &Group, runs: &mut Runs<'_>) -> Result<(), Tab
         (later(group, "liquidity_pool", Group::numbers)?, later(group, "round", Group::texts)?);
     let part = later(group, "liquidity_part", Group::reals)?;
     let surplus = later(group, "liquidity_surplus", Group::reals)?;
+    let of_journey = later(group, "of_journey", Group::maybe_truths)?;
     let trades = Trades::new(group)?;
     for (row, (run, chain)) in of.into_iter().enumerate() {
         let unknown = |what: &str| group.value(row, format!("its {what} is not known"));
@@ -254,6 +260,7 @@ pub(super) fn transactions(group: &Group, runs: &mut Runs<'_>) -> Result<(), Tab
             trade: trades.at(row),
             legs: legs.map_err(|_| unknown("round"))?,
             moved: moved(),
+            of_journey: of_journey[row].unwrap_or(false),
         });
     }
     Ok(())

@@ -36,6 +36,7 @@ fn block(analysis: &Analysis, further: &[usize]) -> Markup {
         .chain(further.iter().filter_map(|arm| analysis.arms.get(*arm)))
         .collect();
     let width = WIDTHS.0 + WIDTHS.1 * arms.len() as f64;
+    let of_chain = |label: &str| metrics::of_l1(label, &analysis.arms);
     let bottleneck = |arm: &ArmSummary| match arm.verdict.leader() {
         Some((resource, share)) => format!("{} ({})", resource.name(), percent(share)),
         None => "none".to_owned(),
@@ -47,7 +48,7 @@ fn block(analysis: &Analysis, further: &[usize]) -> Markup {
             tbody {
                 @for (n, metric) in metrics::key_figures(&analysis.arms).enumerate() {
                     tr class=[(n == 0).then_some("head")] {
-                        td { (metric.label) }
+                        td { (metric.label_among(&analysis.arms)) }
                         @for arm in &arms {
                             td data-of=(arm.name) { span {
                                 (metric.text(arm))
@@ -59,18 +60,18 @@ fn block(analysis: &Analysis, further: &[usize]) -> Markup {
                     }
                 }
                 tr {
-                    td { "bottleneck" }
+                    td { (of_chain("bottleneck")) }
                     @for arm in &arms { td data-of=(arm.name) { span { (bottleneck(arm)) } } }
                 }
                 @if !further.is_empty() {
                     tr {
-                        td { "block by block: p95 minus the base's, median (quartiles)" }
+                        td { (of_chain("block by block: p95 minus the base's, median (quartiles)")) }
                         td.none {}
                         @for &arm in further { td data-of=(analysis.arms[arm].name) { (paired(analysis, arm)) } }
                     }
                 }
                 tr {
-                    td { "samples behind p95 (of them missing)" }
+                    td { (of_chain("samples behind p95 (of them missing)")) }
                     @for arm in &arms {
                         td data-of=(arm.name) { (count(arm.to_verified.samples)) " (" (count(arm.to_verified.missing)) ")" }
                     }

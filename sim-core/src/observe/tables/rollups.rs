@@ -187,6 +187,24 @@ pub fn fleet_columns<'a>() -> Vec<Column<Row<'a, FleetRecord>>> {
             "tips of all blocks; null: as above",
             Get::OptF64(|r| Some(r.record.books?.tips_wei as f64 / 1e18)),
         ),
+        column(
+            "sequencer_utilisation",
+            "-",
+            "share of the measured time for which the busiest sequencer executed; null: there is none",
+            Get::OptF64(|r| Some(r.record.sequencer_busy_ppm? as f64 / 1e6)),
+        ),
+        column(
+            "follower_utilisation",
+            "-",
+            "the same for the busiest follower; null: there is none",
+            Get::OptF64(|r| Some(r.record.follower_busy_ppm? as f64 / 1e6)),
+        ),
+        column(
+            "follower_lag_p95_ns",
+            "ns",
+            "p95 from a block's confirmation until a follower has executed it; null: no followers, or too few blocks arrived",
+            Get::OptU64(|r| r.record.follower_lag_p95_ns),
+        ),
     ]);
     columns
 }
@@ -416,6 +434,12 @@ pub fn transaction_columns<'a>() -> Vec<Column<Row<'a, RollupTxRecord>>> {
                 let times: Vec<String> = r.record.derived_ns.iter().map(u64::to_string).collect();
                 (!times.is_empty()).then(|| times.join(" "))
             }),
+        ),
+        column(
+            "of_journey",
+            "-",
+            "a traveller sent it as a step of a journey",
+            Get::OptBool(|r| Some(r.record.of_journey)),
         ),
     ]
 }

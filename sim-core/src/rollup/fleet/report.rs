@@ -6,7 +6,9 @@ use crate::consensus::l1::L1View;
 use crate::rollup::batcher::Batch;
 use crate::rollup::core::Core;
 use crate::rollup::labels::Inclusion;
-use crate::rollup::record::{BatchRecord, DROP_REASONS, Fate, FleetRecord, RollupTxRecord, RollupsRecord};
+use crate::rollup::record::{
+    BatchRecord, DROP_REASONS, Fate, FleetRecord, Party, RollupTxRecord, RollupsRecord,
+};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Fleet {
@@ -22,7 +24,12 @@ impl Fleet {
         let settled = self.sequencing.based().map(|based| based.settled(&self.core, l1, canonical));
         let core = settled.as_ref().unwrap_or(&self.core);
         let slots = self.posted_slots(l1, canonical);
-        into.fleets.push(self.totals(core, &slots, end_ns));
+        into.fleets.push(FleetRecord {
+            sequencer_busy_ppm: self.sequencing.busiest_ppm(measured),
+            follower_busy_ppm: self.followers.busiest_ppm(measured).filter(|_| self.plan().followers > 0),
+            follower_lag_p95_ns: self.followers.lag_p95_ns(measured),
+            ..self.totals(core, &slots, end_ns)
+        });
         let derived = self.derivation.derived_times(canonical);
         let txs = core.gateways.iter().flat_map(|gateway| &gateway.txs);
         into.transactions.extend(txs.map(|tx| self.tx_record(core, *tx, &derived, measured)));
@@ -166,6 +173,7 @@ impl Fleet {
             trade: trades.swap(handle).filter(|_| included),
             legs: if included { trades.legs(handle).to_vec() } else { Vec::new() },
             moved: trades.moved(handle).filter(|_| included),
+            of_journey: gateway.party == Party::Person && self.bridges.user_gateway(tx.gateway) != tx.gateway,
         }
     }
 }

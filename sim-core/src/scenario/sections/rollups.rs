@@ -1,6 +1,7 @@
 //! `rollups`: the keys, and how they are resolved, written back, described and warned about.
 
 use super::bridges::{BridgeSpec, TravellersSpec};
+use super::execution::{AlgorithmSpec, algorithm_choice};
 use super::fees::FeeMarketSpec;
 use super::markets::{MarketSpec, PoolsSpec};
 use super::workload::{UsersSpec, in_wasm};
@@ -13,9 +14,9 @@ use crate::scenario::error::ScenarioError;
 use crate::scenario::library::duration;
 use crate::scenario::limits;
 use crate::scenario::plan::{
-    Atomic, BatcherPlan, BlobPlan, ChainPlan, ConsensusPlan, DataPlan, FeesPlan, FleetPlan, NodesPlan,
-    OrderPlan, Plan, PolicyPlan, PoolsPlan, ProofPlan, RulesPlan, SequencingPlan, SharesPlan, ThrottlePlan,
-    TravellersPlan, TxKind,
+    Algorithm, Atomic, BatcherPlan, BlobPlan, ChainPlan, ConsensusPlan, DataPlan, ExecutionPlan, FeesPlan,
+    FleetPlan, NodesPlan, OrderPlan, Plan, PolicyPlan, PoolsPlan, ProofPlan, RulesPlan, SequencingPlan,
+    SharesPlan, ThrottlePlan, TravellersPlan, TxKind,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
@@ -97,6 +98,36 @@ pub struct FleetSpec {
     pub batch: BatchSpec,
     /// Proofs: `Off`, or times and gas. Default: the preset's.
     pub proof: Option<ProofSpec>,
+    /// How its sequencers, followers and derivers execute blocks. Default: as the scenario's `execution` says.
+    pub execution: FleetExecutionSpec,
+    /// What slippage and waiting are worth to users, for the metric `action_cost_gwei`. It does not change the run.
+    pub costs: CostsSpec,
+}
+
+/// How the machines of a fleet execute blocks.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct FleetExecutionSpec {
+    /// Serial or BlockStm. Default: `execution.algorithm`.
+    pub algorithm: Option<AlgorithmSpec>,
+    /// Cores used on each machine. Allowed: 1 to 1024. Default: `execution.cores`.
+    pub cores: Option<u64>,
+    /// Factor on each machine's execution speed, in place of the scenario's. Allowed: 0.001 to 1000. Default:
+    /// `execution.speed`.
+    pub speed: Option<Factor>,
+    /// The cost profile of its client. Default: `execution.profile`.
+    pub profile: Option<String>,
+}
+
+/// What slippage and waiting are worth to users.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct CostsSpec {
+    /// What one second of waiting for a confirmation costs a user. Allowed: 0 to 1 eth. Default: 0.
+    pub waiting: Option<Price>,
+    /// What the reserve of one token is worth in a pool that holds all liquidity, ether. It converts slippage and bridge
+    /// fees. Allowed: 0.001 to 1,000,000,000. Default: `market.worth_eth`, which excludes it.
+    pub worth_eth: Option<Real>,
 }
 
 /// How demand or liquidity is spread over rollups.
@@ -353,10 +384,65 @@ impl Section<'_> {
             rules,
             batcher: self.batcher(spec, &preset, l1)?,
             proof: self.proof(spec, &preset)?,
-            execution: l1.execution.clone(),
+            execution: self.execution(&spec.execution, &l1.execution)?,
         };
+        self.costs(spec.costs, &mut fleet)?;
         bridges::resolve(self.context, self.section, spec, l1, &mut fleet)?;
         Ok(fleet)
+    }
+
+    fn execution(
+        &self,
+        spec: &FleetExecutionSpec,
+        l1: &ExecutionPlan,
+    ) -> Result<ExecutionPlan, ScenarioError> {
+        let mut plan = l1.clone();
+        match spec.algorithm {
+            None => {}
+            Some(AlgorithmSpec::Serial) => plan.algorithm = Algorithm::Serial,
+            Some(AlgorithmSpec::BlockStm) => plan.algorithm = Algorithm::BlockStm,
+            Some(AlgorithmSpec::AccessList) => {
+                let problem = "a sequencer has no access list for the block that it builds";
+                return Err(self
+                    .context
+                    .error(&self.path("execution.algorithm"), problem)
+                    .help("use Serial or BlockStm"));
+            }
+        }
+        if let Some(cores) = spec.cores {
+            plan.cores = Some(self.count("execution.cores", cores, limits::CORES.0, limits::CORES.1)?);
+            if plan.algorithm == Algorithm::Serial {
+                if_written(self.context, &self.path("execution.cores"), "Serial uses one core");
+            }
+        }
+        if let Some(speed) = spec.speed {
+            plan.speed_ppm =
+                self.context.between(&self.path("execution.speed"), speed.0, limits::SCALE_PPM, Factor)?;
+        }
+        if let Some(name) = &spec.profile {
+            let missing = |missing| self.context.missing(&self.path("execution.profile"), name, missing);
+            plan.profile = self.context.library.cost_profile(name).map_err(missing)?;
+        }
+        Ok(plan)
+    }
+
+    fn costs(&self, spec: CostsSpec, fleet: &mut FleetPlan) -> Result<(), ScenarioError> {
+        let (path, waiting) = (self.path("costs.worth_eth"), spec.waiting.map_or(0, |price| price.0));
+        if spec.worth_eth.is_some() && fleet.worth_milli_eth().is_some() {
+            return Err(self
+                .context
+                .error(&path, "`market.worth_eth` says this already")
+                .help("leave one of them out"));
+        }
+        let worth = |eth: Real| self.context.between(&path, eth.0, (1_000, 1_000_000_000_000_000), Real);
+        let worth_milli_eth = spec.worth_eth.map(worth).transpose()?.map(|ppm| ppm / 1_000);
+        let waiting_wei_per_s =
+            self.context.between(&self.path("costs.waiting"), waiting, (0, limits::PRICE_MAX_WEI), Price)?;
+        if waiting_wei_per_s > 0 || worth_milli_eth.is_some() {
+            let pricing = Box::new(fleet.rules.fees.clone());
+            fleet.rules.fees = FeesPlan::Valued { pricing, waiting_wei_per_s, worth_milli_eth };
+        }
+        Ok(())
     }
 
     fn shares(
@@ -649,7 +735,7 @@ impl Section<'_> {
     }
 }
 
-pub(in crate::scenario) fn written(plan: &FleetPlan) -> Node {
+pub(in crate::scenario) fn written(plan: &FleetPlan, l1: &ExecutionPlan) -> Node {
     // What its L1's proposers make has neither a sequencer of its own nor pools that are followed.
     let based = matches!(plan.rules.sequencing, SequencingPlan::Based { .. });
     let trade = plan.demand.trade;
@@ -679,7 +765,30 @@ pub(in crate::scenario) fn written(plan: &FleetPlan) -> Node {
     written_rules(group, &plan.rules, based)
         .with("batch", written_batch(&plan.batcher, based))
         .with("proof", plan.proof.as_ref().map_or_else(|| choice("Off"), written_proof))
+        .maybe("execution", written_execution(&plan.execution, l1))
+        .maybe("costs", written_costs(&plan.rules.fees))
         .choice("Fleet")
+}
+
+/// Only what differs from the L1, so that the rest still follows the scenario's `execution`.
+fn written_execution(own: &ExecutionPlan, l1: &ExecutionPlan) -> Option<Node> {
+    let group = Group::default()
+        .maybe("algorithm", (own.algorithm != l1.algorithm).then(|| algorithm_choice(own.algorithm)))
+        .maybe("cores", own.cores.filter(|_| own.cores != l1.cores).map(whole))
+        .maybe("speed", (own.speed_ppm != l1.speed_ppm).then(|| quantity(Factor(own.speed_ppm))))
+        .maybe("profile", (own.profile != l1.profile).then(|| text(&own.profile.name)));
+    (own != l1).then(|| group.node())
+}
+
+fn written_costs(fees: &FeesPlan) -> Option<Node> {
+    let FeesPlan::Valued { waiting_wei_per_s, worth_milli_eth, .. } = fees else { return None };
+    let worth = worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000)));
+    Some(
+        Group::default()
+            .with("waiting", quantity(Price(*waiting_wei_per_s)))
+            .maybe("worth_eth", worth)
+            .node(),
+    )
 }
 
 fn written_shares(plan: &SharesPlan) -> Node {
@@ -715,11 +824,12 @@ fn written_rules(group: Group, plan: &RulesPlan, based: bool) -> Group {
             )
             .choice("Shared"),
     };
-    let fees = match &plan.fees {
+    let fees = match plan.fees.pricing() {
         FeesPlan::Eip1559(market) => fees::written_eip1559(market).choice("Eip1559"),
         FeesPlan::Windows(own) => {
             Group::default().listed("targets", fees::written_targets(own)).choice("Windows")
         }
+        FeesPlan::Valued { .. } => unreachable!("`pricing` unwraps it"),
     };
     group
         .maybe("block", own(quantity(Duration(plan.block_ns))))

@@ -1,6 +1,6 @@
 //! What has to hold: a metric and its limit, as people write them.
 
-use crate::scenario::units::{BitRate, Duration, Factor, GasAmount, TxRate, UnitError};
+use crate::scenario::units::{BitRate, Duration, Factor, GasAmount, Price, TxRate, UnitError};
 use crate::sweep::metrics;
 
 /// A metric that is to stay at or below a limit, or at or above it.
@@ -69,6 +69,7 @@ fn value_of(unit: &str, text: &str) -> Result<f64, UnitError> {
         "ms" => Duration::parse(text)?.0 as f64 / 1e6,
         "gas/s" => GasAmount::parse(text.strip_suffix("/s").unwrap_or(text))?.0 as f64,
         "bit/s" => BitRate::parse(text)?.0 as f64,
+        "gwei" => Price::parse(text)?.0 as f64 / 1e9,
         "1/s" => TxRate::parse(text)?.0 as f64 / 1e3,
         _ => Factor::parse(text)?.0 as f64 / 1e6,
     })

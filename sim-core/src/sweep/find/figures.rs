@@ -1,7 +1,7 @@
 //! Limits as a table and a picture: a map where there are two axes, lines along one, a list of arms without any.
 
 use super::question::{Push, Question};
-use super::{Answer, Limit, Open, Tried};
+use super::{Answer, Limit, Open, Reading, Tried};
 use crate::kernel::math;
 use crate::observe::plot::canvas::{Canvas, LegendItem, MARGIN, Panel, Swatch};
 use crate::observe::plot::scale::Scale;
@@ -11,6 +11,7 @@ use crate::observe::plot::{line, theme};
 use crate::observe::record::Resource;
 use crate::sweep::axis::Axis;
 use crate::sweep::figures::Figure;
+use crate::sweep::metrics;
 
 /// Height of a row of a map or a list.
 const ROW: f64 = 44.0;
@@ -20,6 +21,14 @@ const NAMES: f64 = 150.0;
 /// What binds, in a word.
 pub fn binding(limit: &Limit) -> &'static str {
     limit.binds().map_or("protocol", Push::name)
+}
+
+/// What moves a limit and what its bottleneck is, as one clause.
+pub fn bottleneck_in_words(limit: &Limit) -> String {
+    match limit.saturated {
+        Some(_) => format!("bound by {}", binding(limit)),
+        None => format!("a tenth more buys: {}; bound by {}", gains_in_words(limit), binding(limit)),
+    }
 }
 
 fn colour(limit: &Limit) -> &'static str {
@@ -54,24 +63,29 @@ pub fn open_in_words(question: &Question, open: &Open) -> String {
 
 /// Columns of the table that hold words, beside arms and axes.
 pub const WORDS: [&str; 3] = ["binds", "ends", "open"];
-/// The last column, which holds words too.
+/// A further column of words.
 pub(super) const NOTES: &str = "notes";
 
-/// All answers, a row each. Sizes are in the smallest unit, which the columns' names tell.
-pub fn table(question: &Question, answers: &[Answer]) -> DataTable {
-    let unit = question.smallest_unit();
-    let (unit, scale) = match unit {
+/// The ending of a column that holds values of the field, and how many smallest units make one of its numbers.
+pub(super) fn column_unit(question: &Question) -> (String, f64) {
+    match question.smallest_unit() {
         "" => (String::new(), 1.0),
         // Factors are kept in millionths.
         "x" => ("_x".to_owned(), 1e6),
         unit => (format!("_{}", unit.replace('/', "_per_")), 1.0),
-    };
+    }
+}
+
+/// All answers, a row each. Sizes are in the smallest unit, which the columns' names tell.
+pub fn table(question: &Question, answers: &[Answer]) -> DataTable {
+    let (unit, scale) = column_unit(question);
     let mut columns = vec!["arm".to_owned()];
     columns.extend(question.along.iter().map(|axis| axis.name.clone()));
     columns.extend(["limit", "low", "high"].map(|name| format!("{name}{unit}")));
     columns.extend(["binds", "ends"].map(str::to_owned));
     columns.extend(Push::ALL.map(|push| format!("gain_{}_percent", push.name())));
     columns.extend(["open", NOTES].map(str::to_owned));
+    columns.extend(question.shown.iter().copied().flat_map(Reading::columns));
     let mut table = DataTable::new(columns);
     for answer in answers {
         let mut row = vec![Cell::Text(question.arms[answer.cell.arm].name.clone())];
@@ -91,6 +105,8 @@ pub fn table(question: &Question, answers: &[Answer]) -> DataTable {
             }
         }
         row.push(if answer.notes.is_empty() { Cell::Empty } else { Cell::Text(answer.notes.join(" ")) });
+        row.extend(answer.limit.iter().flat_map(|limit| &limit.shown).flat_map(Reading::cells));
+        row.resize(table.columns.len(), Cell::Empty);
         table.push(row);
     }
     table
@@ -99,7 +115,13 @@ pub fn table(question: &Question, answers: &[Answer]) -> DataTable {
 /// The question in one line.
 pub fn asked(question: &Question) -> String {
     let until: Vec<&str> = question.until.iter().map(|condition| condition.text.as_str()).collect();
-    format!("{} with which {}", question.path, until.join(" and "))
+    let Some(goal) = question.goal else {
+        return format!("{} with which {}", question.path, until.join(" and "));
+    };
+    let (verb, name) =
+        (if goal.is_minimum { "minimises" } else { "maximises" }, &metrics::metric(goal.metric).name);
+    let conditions = if until.is_empty() { String::new() } else { format!(" while {}", until.join(" and ")) };
+    format!("{} that {verb} {name}{conditions}", question.path)
 }
 
 /// The picture of the answers.

@@ -1,8 +1,8 @@
 //! Answers as they are kept beside their page, for whoever shows them again: what was found where, and the scenario at each limit.
 
-use super::figures::{asked, binding, gains_in_words, in_words, open_in_words};
+use super::figures::{asked, bottleneck_in_words, in_words, open_in_words};
 use super::question::{Cell, Push, Question};
-use super::{Answer, FindError, Limit};
+use super::{Answer, FindError, Limit, Reading};
 use crate::observe::record::Resource;
 use crate::scenario::plan::{Plan, TopologyPlan};
 use crate::scenario::{Changes, Library, Scenario, ScenarioError, written};
@@ -56,54 +56,76 @@ pub fn resource(limit: &Limit) -> Resource {
     }
 }
 
-/// Writes the answers and the scenarios at their limits into a folder.
+/// What a limit or an optimum came to in a cell.
+pub(super) struct Found<'a> {
+    pub cell: &'a Cell,
+    /// In smallest units.
+    pub value: Option<u64>,
+    pub told: String,
+    pub shown: &'a [Reading],
+    pub binds: Option<Resource>,
+    pub notes: &'a [String],
+}
+
+impl<'a> Found<'a> {
+    pub fn of(question: &Question, answer: &'a Answer) -> Self {
+        let told = match &answer.limit {
+            Ok(limit) => format!("{}; {}", in_words(question, limit), bottleneck_in_words(limit)),
+            Err(open) => open_in_words(question, open),
+        };
+        let limit = answer.limit.as_ref().ok();
+        let (value, shown) = (limit.map(|own| own.ends().0 as u64), limit.map_or(&[][..], |own| &own.shown));
+        Self { cell: &answer.cell, value, told, shown, binds: limit.map(resource), notes: &answer.notes }
+    }
+}
+
+/// Writes the answers and the scenarios at their values into a folder.
 ///
 /// # Errors
 /// The folder cannot be written.
-pub(super) fn write(dir: &Path, question: &Question, answers: &[Answer]) -> Result<(), FindError> {
+pub(super) fn write<'a>(
+    dir: &Path,
+    question: &Question,
+    answers: impl Iterator<Item = Found<'a>>,
+) -> Result<Vec<Place>, FindError> {
     let scenarios = dir.join("scenarios");
     fs::create_dir_all(&scenarios).map_err(io_error("create", &scenarios))?;
-    let mut places = Vec::with_capacity(answers.len());
-    for (n, answer) in answers.iter().enumerate() {
-        let Cell { arm, values } = &answer.cell;
-        let values: Vec<String> = values.iter().map(|value| value.label.clone()).collect();
-        let mut place = Place { arm: question.arms[*arm].name.clone(), values, ..Place::empty() };
-        match &answer.limit {
-            Ok(limit) => {
-                let value = question.written(limit.ends().0);
-                let buys = gains_in_words(limit);
-                place.told = format!(
-                    "{}; a tenth more buys: {buys}; bound by {}",
-                    in_words(question, limit),
-                    binding(limit)
-                );
-                place.binds = Some(resource(limit));
-                if let Ok(plan) = question.at(&answer.cell, limit) {
-                    let name = format!("scenarios/{n}.ron");
-                    // A name of several lines would not stay a comment.
-                    let head =
-                        format!("{}: {value} in {}", asked(question), place.name(&question.along_names()));
-                    let head: String = head.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
-                    let path = dir.join(&name);
-                    match scenario_text(question, &plan, &head, &path) {
-                        Ok(text) => {
-                            write_whole(&path, text.as_bytes())?;
-                            place.scenario = Some(name);
-                        }
-                        Err(error) => place.unwritten = Some(error.details().problem.clone()),
-                    }
+    let mut places = Vec::new();
+    for (n, Found { cell, value, mut told, shown, binds, notes }) in answers.enumerate() {
+        shown.iter().for_each(|reading| told += &format!("; {reading}"));
+        notes.iter().for_each(|note| told += &format!(". {}", note.trim_end_matches('.')));
+        let mut place = Place {
+            arm: question.arms[cell.arm].name.clone(),
+            values: cell.values.iter().map(|value| value.label.clone()).collect(),
+            limit: value.map(|value| question.written(value as f64)),
+            told,
+            binds,
+            scenario: None,
+            unwritten: None,
+        };
+        if let Some((Ok(plan), value)) =
+            value.map(|value| question.plan(cell, value, None, 0)).zip(place.limit.clone())
+        {
+            let name = format!("scenarios/{n}.ron");
+            // A name of several lines would not stay a comment.
+            let head = format!("{}: {value} in {}", asked(question), place.name(&question.along_names()));
+            let head: String = head.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
+            let path = dir.join(&name);
+            match scenario_text(question, &Plan { name: "base".to_owned(), ..plan }, &head, &path) {
+                Ok(text) => {
+                    write_whole(&path, text.as_bytes())?;
+                    place.scenario = Some(name);
                 }
-                place.limit = Some(value);
+                Err(error) => place.unwritten = Some(error.details().problem.clone()),
             }
-            Err(open) => place.told = open_in_words(question, open),
         }
-        answer.notes.iter().for_each(|note| place.told += &format!(". {}", note.trim_end_matches('.')));
         places.push(place);
     }
     let kept =
         Kept { format: FORMAT.to_owned(), question: asked(question), along: question.along_names(), places };
     let text = serde_json::to_string_pretty(&kept).expect("texts can be written");
-    Ok(write_whole(&dir.join(FILE), (text + "\n").as_bytes())?)
+    write_whole(&dir.join(FILE), (text + "\n").as_bytes())?;
+    Ok(kept.places)
 }
 
 /// A scenario file for `plan` that can be run at `path`, without the keys that have no effect in it.
@@ -142,18 +164,6 @@ fn existing(folder: &Path, name: &str) -> Option<String> {
 }
 
 impl Place {
-    fn empty() -> Self {
-        Self {
-            arm: String::new(),
-            values: Vec::new(),
-            limit: None,
-            told: String::new(),
-            binds: None,
-            scenario: None,
-            unwritten: None,
-        }
-    }
-
     /// `base, execution.speed 4x`.
     pub fn name(&self, along: &[String]) -> String {
         let values = along.iter().zip(&self.values).map(|(field, value)| format!("{field} {value}"));

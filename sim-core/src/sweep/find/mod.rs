@@ -11,6 +11,7 @@
 //! tie to it. **Parameters** [`Asked`]. **Checked against** closed forms (`tests/it/find.rs`).
 //!
 //! * [`question`]: what is asked. [`condition`]: what has to hold. [`border`]: the search.
+//! * [`optimum`]: the value with the least or greatest of a metric, instead of a limit.
 //! * [`figures`], [`page`]: what is shown. [`kept`]: answers to be shown again.
 //!
 //! Must never be true: that an answer depends on the number of threads, or on what else lies in the folder.
@@ -19,10 +20,14 @@ pub mod border;
 pub mod condition;
 pub mod figures;
 pub mod kept;
+pub mod optimum;
+mod optimum_page;
 pub mod page;
 pub mod question;
+mod reading;
 
-pub use question::{Asked, Question};
+pub use question::{Asked, Extras, Question};
+pub use reading::Reading;
 
 use super::metrics;
 use super::run::{RunOptions, Shard};
@@ -34,6 +39,7 @@ use crate::kernel::math;
 use crate::observe::format::duration;
 use crate::observe::measure::overrun_ns;
 use crate::observe::metrics::{Missing, Value};
+use crate::observe::record::Resource;
 use crate::scenario::ScenarioError;
 use crate::scenario::plan::Plan;
 use border::{Border, Found, Line};
@@ -106,6 +112,11 @@ pub struct Limit {
     pub gains: [Option<f64>; 3],
     /// Why that condition's metric has no value just beyond the limit, if it has none.
     pub missing_beyond: Option<Missing>,
+    /// The question's other metrics at the limit.
+    pub shown: Vec<Reading>,
+    /// What is saturated just beyond a limit of rollups that is a whole number. It takes the place of `gains`, because a
+    /// tenth more seldom moves such a limit.
+    pub saturated: Option<Resource>,
 }
 
 impl Limit {
@@ -125,6 +136,9 @@ impl Limit {
 
     /// What binds: what a tenth more of moves the limit most; `None`: none of them, so the protocol does.
     pub fn binds(&self) -> Option<Push> {
+        if let Some(resource) = self.saturated {
+            return (resource == Resource::Execution).then_some(Push::Execution);
+        }
         let known = Push::ALL.into_iter().zip(self.gains);
         let best = known.filter_map(|(push, gain)| Some((push, gain?))).max_by(|a, b| a.1.total_cmp(&b.1));
         best.filter(|(_, gain)| *gain >= BINDS).map(|(push, _)| push)
@@ -195,6 +209,17 @@ pub fn answer_with(
     options: &RunOptions<'_>,
     progress: &Progress,
 ) -> Result<Vec<Answer>, FindError> {
+    search_rows(question, store, options, progress, |search, cells| search.row(cells))
+}
+
+/// What `of_row` finds in the rows of cells that belong to a shard.
+fn search_rows<T: Send>(
+    question: &Question,
+    store: &Store,
+    options: &RunOptions<'_>,
+    progress: &Progress,
+    of_row: impl Fn(&Search<'_>, &[Cell]) -> Result<Vec<T>, FindError> + Sync,
+) -> Result<Vec<T>, FindError> {
     let cells = question.cells();
     let rows: Vec<&[Cell]> = cells.chunks(question.row_length()).collect();
     let of = options.shard.of.min(rows.len());
@@ -203,7 +228,10 @@ pub fn answer_with(
     progress.wanted.store(chosen.len() * question.row_length(), Ordering::Relaxed);
     let answers = progress.call(store, options, &question.path, &question.comment).run(|runner| {
         let search = Search { question, runner, progress };
-        runner.run_searches(chosen, |row| search.row(rows[row]))?.into_iter().collect::<Result<Vec<_>, _>>()
+        runner
+            .run_searches(chosen, |row| of_row(&search, rows[row]))?
+            .into_iter()
+            .collect::<Result<Vec<_>, _>>()
     })?;
     Ok(answers.into_iter().flatten().collect())
 }
@@ -256,7 +284,15 @@ impl Search<'_> {
         };
         let mut curve = Curve::new(question, &ground);
         let found = self.border(cell, &mut curve, line, None)?;
-        notes.extend(curve.missing_values());
+        notes.extend(self.l1_notes(cell, ground.from)?);
+        notes.extend(curve.missing_values(|value| question.plan(cell, value, None, 0).ok()));
+        if found == Found::Nowhere
+            && question.deciding().any(metrics::describes_rollups)
+            && let Some((step, runs)) = curve.steps.last_key_value()
+        {
+            let greatest = question.written(question.value(&ground, *step) as f64);
+            notes.push(format!("With {greatest}, {}.", reading::cause(runs)));
+        }
         let border = match found {
             Found::Border(border) => border,
             found => return Ok(Err(curve.open(found, beyond))),
@@ -264,9 +300,17 @@ impl Search<'_> {
         *before = Some(question.value(&ground, border.holds));
         let (log, condition) = curve.crossing(border, None);
         let is_greatest = border.holds < border.fails;
+        let failing = &curve.steps[&border.fails];
+        let is_count = question.smallest_unit().is_empty()
+            && metrics::describes_rollups(question.until[condition].metric);
+        let saturated = reading::exhausted(failing).filter(|_| is_count);
+        if saturated.is_some() {
+            let value = question.written(question.value(&ground, border.fails) as f64);
+            notes.push(format!("With {value}, {}.", reading::cause(failing)));
+        }
         let mut gains = [None; 3];
         for (gain, push) in gains.iter_mut().zip(Push::ALL) {
-            if push.path() == question.path {
+            if push.path() == question.path || saturated.is_some() {
                 continue;
             }
             let line = Line { start: Some(border.holds), stride: 1, ..line };
@@ -285,9 +329,20 @@ impl Search<'_> {
         if question.until.iter().all(|until| Some(until.metric) != metrics::position("block_interval_ms")) {
             notes.extend(overrun(&question.plan(cell, value, None, 0)?, &runs));
         }
-        let missing_beyond = missing(&curve.steps[&border.fails], question.until[condition].metric);
+        let missing_beyond = missing(failing, question.until[condition].metric);
         let log = curve.interval(border, math::ln(value as f64));
-        Ok(Ok(Limit { is_greatest, log, condition, gains, missing_beyond }))
+        let shown = question.shown.iter().map(|metric| Reading::of(&runs, *metric)).collect();
+        Ok(Ok(Limit { is_greatest, log, condition, gains, missing_beyond, shown, saturated }))
+    }
+
+    /// A note for each metric of the L1 that decides a question about a scenario with rollups.
+    fn l1_notes(&self, cell: &Cell, value: u64) -> Result<Vec<String>, FindError> {
+        let has_rollups = !self.question.plan(cell, value, None, 0)?.rollups.is_empty();
+        let of_l1 =
+            self.question.deciding().filter(|metric| has_rollups && !metrics::describes_rollups(*metric));
+        Ok(of_l1
+            .map(|metric| format!("`{}` describes the L1, not its rollups.", metrics::metric(metric).name))
+            .collect())
     }
 
     /// A value near the interpolated one, `log`, with which the conditions hold, and its runs. Interpolation alone can
@@ -371,6 +426,14 @@ fn overrun(plan: &Plan, runs: &Runset) -> Option<String> {
     ))
 }
 
+/// Users of rollups stop before the run does, so a censored time of theirs is at least as long as the rest of the run.
+fn exceeds_if_censored(condition: &Condition, plan: &Plan) -> bool {
+    let drain_ms = plan.chains.first().map_or(0, |l1| l1.consensus.drain_ns()) as f64 / 1e6;
+    let is_time =
+        metrics::describes_rollups(condition.metric) && metrics::metric(condition.metric).unit == "ms";
+    is_time && condition.is_most && condition.limit < drain_ms
+}
+
 /// Values that have a number for none of this many steps never have one.
 const WITHOUT: usize = 3;
 
@@ -399,7 +462,7 @@ impl<'a> Curve<'a> {
     }
 
     /// Notes on the values at which a condition counted as failed because its metric had no number.
-    fn missing_values(&self) -> Vec<String> {
+    fn missing_values(&self, plan_at: impl Fn(u64) -> Option<Plan>) -> Vec<String> {
         let mut notes = Vec::new();
         for condition in &self.question.until {
             for reason in [Missing::Censored, Missing::Failed, Missing::NotApplicable] {
@@ -409,8 +472,12 @@ impl<'a> Curve<'a> {
                     |step: &i32| self.question.written(self.question.value(self.ground, *step) as f64);
                 let values: Vec<String> = steps.map(|(step, _)| written(step)).collect();
                 if !values.is_empty() {
-                    let unknown =
-                        if reason == Missing::Censored { ", although it may hold there" } else { "" };
+                    let is_unknown = reason == Missing::Censored
+                        && !self.steps.keys().all(|step| {
+                            plan_at(self.question.value(self.ground, *step))
+                                .is_some_and(|plan| exceeds_if_censored(condition, &plan))
+                        });
+                    let unknown = if is_unknown { ", although it may hold there" } else { "" };
                     notes.push(format!(
                         "With {}, {} {} in some runs. The condition counts as failed{unknown}.",
                         values.join(", "),

@@ -12,12 +12,15 @@ use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::report::{document, file_link, section};
 use crate::observe::tables::{Get, column, writer};
 use crate::sweep::figures::{Figure, write_files};
+use crate::sweep::metrics;
 use crate::sweep::store::{ENGINE, Store, StoreError, hash, io_error, write_whole};
 use maud::{Markup, html};
 use serde_json::json;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
+
+pub use super::optimum_page::write_optimum;
 
 /// What marks the folder.
 const MARK: &str = "find.json";
@@ -61,18 +64,46 @@ pub fn write(
     command: &str,
     plain: bool,
 ) -> Result<PathBuf, FindError> {
-    let told = format!("{asked:?} {}", question.identity());
-    let name = format!("{}-{}", question.path, &hash(told.as_bytes())[..8]);
-    let dir = store.dir.join("answers").join(name);
+    let dir = folder(store, question, asked);
     let figures = [figure(question, answers)];
     write_files(&dir, &figures, plain)?;
-    let table = table(question, answers);
-    write_whole(&dir.join("limits.csv"), table.csv().as_bytes())?;
-    write_whole(
-        &dir.join("limits.parquet"),
-        &parquet(&table, question.along.len()).map_err(io_error("write", &dir))?,
-    )?;
-    kept::write(&dir, question, answers)?;
+    write_table(&dir, "limits", &table(question, answers), question)?;
+    kept::write(&dir, question, answers.iter().map(|answer| kept::Found::of(question, answer)))?;
+    write_question(&dir, question, asked, command)?;
+    let page = dir.join("report.html");
+    write_whole(&page, html(question, &figures, command).as_bytes())?;
+    Ok(page)
+}
+
+/// The folder of a question's answer.
+pub(super) fn folder(store: &Store, question: &Question, asked: &Asked) -> PathBuf {
+    let told = format!("{asked:?} {}", question.identity());
+    store.dir.join("answers").join(format!("{}-{}", question.path, &hash(told.as_bytes())[..8]))
+}
+
+/// Writes a table as CSV and as Parquet.
+pub(super) fn write_table(
+    dir: &Path,
+    name: &str,
+    table: &DataTable,
+    question: &Question,
+) -> Result<(), StoreError> {
+    write_whole(&dir.join(format!("{name}.csv")), table.csv().as_bytes())?;
+    let bytes = parquet(table, question.along.len()).map_err(io_error("write", dir))?;
+    write_whole(&dir.join(format!("{name}.parquet")), &bytes)
+}
+
+/// Writes all that is needed to ask the question again.
+pub(super) fn write_question(
+    dir: &Path,
+    question: &Question,
+    asked: &Asked,
+    command: &str,
+) -> Result<(), StoreError> {
+    let name = |metric: usize| &metrics::metric(metric).name;
+    let goal = |is_minimum: bool| {
+        question.goal.filter(|goal| goal.is_minimum == is_minimum).map(|goal| name(goal.metric))
+    };
     let about = json!({
         "format": FORMAT,
         "version": env!("CARGO_PKG_VERSION"),
@@ -80,6 +111,9 @@ pub fn write(
         "command": command,
         "field": question.path,
         "until": question.until.iter().map(|condition| &condition.text).collect::<Vec<_>>(),
+        "show": question.shown.iter().copied().map(name).collect::<Vec<_>>(),
+        "minimize": goal(true),
+        "maximize": goal(false),
         "range": asked.field.split_once('=').map(|(_, range)| range),
         "along": asked.along,
         "set": asked.changes.set,
@@ -88,10 +122,7 @@ pub fn write(
         "replications": question.replications,
         "seed": question.seed,
     });
-    write_whole(&dir.join("question.json"), format!("{about:#}\n").as_bytes())?;
-    let page = dir.join("report.html");
-    write_whole(&page, html(question, &figures, command).as_bytes())?;
-    Ok(page)
+    write_whole(&dir.join("question.json"), format!("{about:#}\n").as_bytes())
 }
 
 /// A table's texts and numbers as columns of a Parquet file.

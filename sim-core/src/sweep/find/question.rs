@@ -2,15 +2,18 @@
 
 use super::condition::Condition;
 use crate::kernel::math;
+use crate::scenario::answer::check_applies;
 use crate::scenario::error::Place;
 use crate::scenario::explain::{self, NumberKind};
+use crate::scenario::limits::{FLEETS_MAX, SEQUENCERS_MAX};
 use crate::scenario::overrides::{Arm, Override};
-use crate::scenario::plan::Plan;
+use crate::scenario::plan::{Plan, SequencingPlan};
 use crate::scenario::tree::{Node, SourceKind, Sources, Span, Value};
 use crate::scenario::units::{Duration, Factor};
 use crate::scenario::{Changes, ScenarioError, Template, Warning, de, reader};
 use crate::sweep::axis::{Axis, AxisValue, rounded};
 use crate::sweep::load::REPLICATIONS_MAX;
+use crate::sweep::metrics;
 use crate::sweep::spec::AxisSpec;
 use std::path::Path;
 
@@ -46,6 +49,32 @@ pub struct Asked {
     pub precision_ppm: u64,
 }
 
+/// What is asked beside [`Asked`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Extras {
+    /// Metrics to report at the value that is found.
+    pub show: Vec<String>,
+    /// Look for the value with the least of this metric, instead of a limit: see [`super::optimum`].
+    pub minimize: Option<String>,
+    /// The same for the greatest.
+    pub maximize: Option<String>,
+}
+
+/// A metric to minimise or maximise.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Goal {
+    /// Position of the metric.
+    pub metric: usize,
+    /// Less is wanted.
+    pub is_minimum: bool,
+}
+
+/// What is reported at a limit of rollups, as far as it applies, unless the question names other metrics.
+const SHOWN_OF_ROLLUPS: [&str; 4] =
+    ["rollup_tx_per_second", "sequencer_utilisation", "blob_utilisation", "action_cost_gwei"];
+
 /// A question that can be answered.
 #[derive(Clone, Debug)]
 pub struct Question {
@@ -63,6 +92,10 @@ pub struct Question {
     pub comment: Vec<String>,
     /// Root of all seeds.
     pub seed: u64,
+    /// Positions of the metrics to report at the value that is found.
+    pub shown: Vec<usize>,
+    /// What to optimise; `None`: a limit is looked for.
+    pub goal: Option<Goal>,
     kind: NumberKind,
     template: Template,
     ratio: f64,
@@ -85,6 +118,14 @@ impl Question {
     /// # Errors
     /// Anything wrong with either, with its place.
     pub fn read(scenario: &Path, asked: &Asked) -> Result<Self, ScenarioError> {
+        Self::read_with(scenario, asked, &Extras::default())
+    }
+
+    /// The same with further metrics to report, or one to optimise.
+    ///
+    /// # Errors
+    /// As [`Question::read`].
+    pub fn read_with(scenario: &Path, asked: &Asked, extras: &Extras) -> Result<Self, ScenarioError> {
         let mut sources = Sources::default();
         let refuse = |option: &str, problem: String| {
             Err(ScenarioError::new(Place::whole(option.to_owned()), "", problem))
@@ -101,7 +142,29 @@ impl Question {
                 Err(problem) => return refuse(&format!("--until '{text}'"), problem),
             }
         }
-        if until.is_empty() {
+        let named = |option: &str, name: &String| {
+            metrics::named(name)
+                .map_err(|problem| ScenarioError::new(Place::whole(format!("{option} {name}")), "", problem))
+        };
+        let shown = extras.show.iter().map(|name| named("--show", name)).collect::<Result<Vec<_>, _>>()?;
+        let goal = match (&extras.minimize, &extras.maximize) {
+            (None, None) => None,
+            (Some(name), None) => Some(Goal { metric: named("--minimize", name)?, is_minimum: true }),
+            (None, Some(name)) => Some(Goal { metric: named("--maximize", name)?, is_minimum: false }),
+            (Some(_), Some(_)) => {
+                return refuse(
+                    "--maximize",
+                    "only one metric can be optimised; bound the other with --until".to_owned(),
+                );
+            }
+        };
+        if goal.is_some() && !asked.field.contains('=') {
+            return refuse(
+                &asked.field,
+                "an optimum needs a range to look in, as in 'rollups.0.count=1..16'".to_owned(),
+            );
+        }
+        if until.is_empty() && goal.is_none() {
             return refuse(
                 "--until",
                 "what has to hold? For example --until 'missed_votes <= 1 %'".to_owned(),
@@ -146,7 +209,9 @@ impl Question {
             return refuse("--along", format!("`{}` is given twice", first.name));
         }
         let (plan, _) = template.resolve("base", &[])?;
-        Ok(Self {
+        let mut question = Self {
+            shown,
+            goal,
             path,
             until,
             along,
@@ -159,7 +224,39 @@ impl Question {
             range,
             span: Span::default(),
             template,
-        })
+        };
+        question.check_metrics()?;
+        Ok(question)
+    }
+
+    /// The metrics that decide the answer.
+    pub(super) fn deciding(&self) -> impl Iterator<Item = usize> {
+        self.until.iter().map(|condition| condition.metric).chain(self.goal.map(|goal| goal.metric))
+    }
+
+    /// Refuses metrics that no cell can give, and chooses those to show if the question names none.
+    fn check_metrics(&mut self) -> Result<(), ScenarioError> {
+        if !self.deciding().chain(self.shown.iter().copied()).any(metrics::describes_rollups) {
+            return Ok(());
+        }
+        // The field itself may be what a metric needs, as with the number of followers.
+        let at_end = |cell: &Cell| self.plan(cell, self.range?.1, None, 0).ok();
+        let plan = |cell: &Cell| {
+            at_end(cell).or_else(|| Some(self.template.resolve("", &self.changes(cell)).ok()?.0))
+        };
+        let plans: Vec<Plan> = self.cells().iter().filter_map(plan).collect();
+        let applies = |metric: usize| check_applies(&metrics::metric(metric).name, &plans);
+        for metric in self.deciding().chain(self.shown.iter().copied()) {
+            let place = Place::whole(metrics::metric(metric).name.clone());
+            applies(metric).map_err(|problem| ScenarioError::new(place, "", problem))?;
+        }
+        if self.shown.is_empty() {
+            let usual = SHOWN_OF_ROLLUPS.into_iter().filter_map(metrics::position);
+            self.shown = usual
+                .filter(|own| applies(*own).is_ok() && self.goal.is_none_or(|goal| goal.metric != *own))
+                .collect();
+        }
+        Ok(())
     }
 
     /// All places with a limit of their own, arm by arm; the last axis varies fastest.
@@ -318,7 +415,8 @@ impl Question {
             let plan = self.template.resolve("", &self.changes(&cell)).map(|(plan, _)| plan);
             serde_json::to_string(&plan.ok()).unwrap_or_default()
         });
-        plans.collect()
+        let has_extras = !self.shown.is_empty() || self.goal.is_some();
+        plans.chain(has_extras.then(|| format!("{:?} {:?}", self.shown, self.goal))).collect()
     }
 
     /// The unit that values around this one are told in, and how many smallest units it is worth.
@@ -329,7 +427,7 @@ impl Question {
     }
 
     /// The plan of a run: a cell with a value, and with a tenth more of something. What goes with the value keeps its proportion
-    /// to it: people send as many transactions for the gas there is, and deadlines stay at the same part of a slot.
+    /// to it: people send as many transactions for the gas there is, every rollup has a sequencer node, and deadlines stay at the same part of a slot.
     ///
     /// # Errors
     /// The scenario cannot have the value, or it has no effect there.
@@ -360,9 +458,25 @@ impl Question {
             let path = if push == Push::Latency { "network.latency_scale" } else { push.path() };
             let kind = explain::number_kind(path).expect("a factor of every scenario");
             let own = self.number(path, &changes)?.unwrap_or(1_000_000);
-            changes.push(put(path, kind, (own as f64 * push.factor()).round() as u64));
+            let pushed = |own: u64| (own as f64 * push.factor()).round() as u64;
+            changes.push(put(path, kind, pushed(own)));
+            // A fleet with a speed of its own does not follow the scenario's.
+            for fleet in (0..FLEETS_MAX).filter(|_| push == Push::Execution) {
+                let path = format!("rollups.{fleet}.execution.speed");
+                if let Some(own) = self.number(&path, &changes)?.filter(|_| path != self.path) {
+                    changes.push(put(&path, kind, pushed(own)));
+                }
+            }
         }
         let (mut plan, warnings) = self.template.resolve(&self.arms[cell.arm].name, &changes)?;
+        // By default more than eight rollups share eight nodes, and a ninth would add load without a machine.
+        if let Some(index) = self.path.strip_prefix("rollups.").and_then(|rest| rest.strip_suffix(".count"))
+            && self.number(&format!("rollups.{index}.sequencers"), &changes)?.is_none()
+            && let Some(fleet) = index.parse().ok().and_then(|index: usize| plan.rollups.get_mut(index))
+            && fleet.rules.sequencing == SequencingPlan::Own
+        {
+            fleet.sequencers = fleet.count.min(plan.nodes.count).min(SEQUENCERS_MAX as u32);
+        }
         let idle =
             |w: &&Warning| w.path == self.path && REFUSALS.iter().any(|words| w.message.contains(words));
         if let Some(idle) = warnings.iter().find(idle) {

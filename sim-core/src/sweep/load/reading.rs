@@ -1,6 +1,6 @@
 //! What the fields of a sweep file mean: axes, constraints, the design's rows.
 
-use super::{AXES_MAX, DRAWN, Design, POINTS_MAX, REPLICATIONS_MAX, Replications};
+use super::{AXES_MAX, DRAWN, DRAWN_OF_ROLLUPS, Design, POINTS_MAX, REPLICATIONS_MAX, Replications};
 use crate::scenario::Template;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::tree::{Node, Value};
@@ -62,9 +62,10 @@ impl Reading<'_> {
         })
     }
 
-    pub(super) fn drawn(&self) -> Result<Vec<usize>, ScenarioError> {
+    pub(super) fn drawn(&self, has_rollups: bool) -> Result<Vec<usize>, ScenarioError> {
         match &self.spec.metrics {
             Some(names) => names.iter().map(|name| self.metric("metrics", name)).collect(),
+            None if has_rollups => DRAWN_OF_ROLLUPS.iter().map(|name| self.metric("metrics", name)).collect(),
             None => DRAWN.iter().map(|name| self.metric("metrics", name)).collect(),
         }
     }

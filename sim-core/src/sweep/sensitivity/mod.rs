@@ -22,8 +22,10 @@ use super::stats::{Interval, Intervals, mean};
 use super::store::Store;
 use super::tables::CONFIDENCE;
 use crate::kernel::math;
+use crate::observe::metrics::ROLLUP_HEADLINE;
 use crate::observe::metrics::{Missing, Value};
 use crate::observe::record::Resource;
+use crate::scenario::answer::check_applies;
 use crate::scenario::error::Place;
 use crate::scenario::plan::Plan;
 use crate::scenario::tree::Sources;
@@ -84,14 +86,14 @@ impl Question {
                 Ok(metric) => metric,
                 Err(problem) => return refuse(format!("--metric {name}"), problem),
             },
-            None if !base.rollups.is_empty() => {
-                let problem = "this scenario asks about rollups, of which the metrics tell nothing: name one that you want to know of \
-                               the chain below, such as --metric final_p95";
-                return refuse("--metric".to_owned(), problem.to_owned());
-            }
+            None if !base.rollups.is_empty() => metrics::named(ROLLUP_HEADLINE).unwrap_or_default(),
             None if base.chains[0].consensus.executes() => metrics::named("verified_p95").unwrap_or_default(),
             None => metrics::named("arrived_p95").unwrap_or_default(),
         };
+        let name = &metrics::metric(metric).name;
+        if let Err(problem) = check_applies(name, [&base]) {
+            return refuse(format!("--metric {name}"), problem);
+        }
         let Variations { all: variations, untried } = Variations::of(&template, &base);
         let (replications, comment, seed) = (asked.replications, template.comment.clone(), base.seed);
         Ok(Self { metric, replications, comment, seed, variations, untried, base })
@@ -255,6 +257,8 @@ fn evaluate(
     };
     let mut intervals = Intervals::new(CONFIDENCE);
     let base = intervals.of(&own).expect("there are runs");
+    // The bottleneck of the L1's blocks says nothing about rollups.
+    let binds = |runs| binds(runs).filter(|_| !metrics::describes_rollups(question.metric));
     let first = binds(numbers[0]);
     let mut difference = |at: usize| Some(intervals.paired(&own, &values(at)?)?.interval);
     let effects: Vec<Effect> = (0..question.variations.len())

@@ -99,7 +99,8 @@ pub fn lines(question: &Question, found: &Sensitivity) -> Vec<String> {
         written(low.max(0.0)),
         written(high)
     ));
-    lines.push(bottleneck_in_words(question, found));
+    lines
+        .extend((!metrics::describes_rollups(question.metric)).then(|| bottleneck_in_words(question, found)));
     lines
 }
 

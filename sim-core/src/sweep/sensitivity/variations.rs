@@ -1,6 +1,7 @@
 //! What is varied: what people could change about a chain, and what the model does not know for certain.
 
 use crate::execution::params::Algorithm;
+use crate::execution::params::ExecutionPlan;
 use crate::gossip::params::GossipPlan;
 use crate::scenario::Template;
 use crate::scenario::plan::Plan;
@@ -154,17 +155,22 @@ pub fn pairs(base: &Plan) -> Vec<([usize; 2], Plan)> {
 }
 
 fn speed(plan: &mut Plan, times: u64, over: u64) -> bool {
+    executions(plan).map(|own| own.speed_ppm = own.speed_ppm * times / over).count() > 0
+}
+
+/// Those of the chains that execute blocks, and of the rollups.
+fn executions(plan: &mut Plan) -> impl Iterator<Item = &mut ExecutionPlan> {
     let chains = plan.chains.iter_mut().filter(|chain| chain.consensus.executes());
-    chains.map(|chain| chain.execution.speed_ppm = chain.execution.speed_ppm * times / over).count() > 0
+    chains.map(|chain| &mut chain.execution).chain(plan.rollups.iter_mut().map(|fleet| &mut fleet.execution))
 }
 
 fn more_cores(plan: &mut Plan) -> Option<String> {
-    if plan.chains.iter().all(|chain| chain.execution.algorithm == Algorithm::Serial) {
+    if executions(plan).all(|own| own.algorithm == Algorithm::Serial) {
         return None;
     }
     let more = |cores: u32| cores + (cores / 10).max(1);
     let shown = plan.chains[0].execution.cores.unwrap_or(plan.nodes.hardware.first()?.0.cores);
-    for cores in plan.chains.iter_mut().filter_map(|chain| chain.execution.cores.as_mut()) {
+    for cores in executions(plan).filter_map(|own| own.cores.as_mut()) {
         *cores = more(*cores);
     }
     plan.nodes.hardware.iter_mut().for_each(|(class, _)| class.cores = more(class.cores));

@@ -1,0 +1,133 @@
+//! What one action costs a user of rollups on average, in five parts.
+//!
+//! An action is a journey, or a transaction that is not part of one. Means are over the actions that succeeded, so there
+//! are none if more than [`UNFINISHED_MAX`] did not: an overloaded rollup must not look cheap.
+//!
+//! **Leaves out** the margin that a rollup adds to its costs on the L1, the cost of proofs, and that transactions differ in
+//! size: each bears an equal share of its fleet's batches.
+
+use super::metrics::{Missing, Value};
+use super::record::Fate;
+use super::rollup_summary::{Fleet, over};
+use super::rollups::data_cost_wei;
+
+/// The largest share of the actions that may fail or be censored.
+const UNFINISHED_MAX: f64 = 0.01;
+
+/// Mean costs of an action, gwei.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ActionCost {
+    pub gas: Value,
+    pub data: Value,
+    pub slippage: Value,
+    pub bridge: Value,
+    pub waiting: Value,
+}
+
+/// Sums over the measured actions of one fleet.
+#[derive(Default)]
+struct Totals {
+    succeeded: u64,
+    failed: u64,
+    censored: u64,
+    gas_wei: f64,
+    waited_s: f64,
+    /// Over the reserve of a pool that holds all liquidity.
+    slippage: f64,
+    bridge_fees: f64,
+}
+
+impl Totals {
+    fn of(fleet: Fleet<'_>) -> Self {
+        let mut sum = Self::default();
+        for tx in fleet.measured().filter(|tx| !tx.of_journey) {
+            let is_reverted = tx.trade.is_some_and(|trade| trade.cost_ppb.is_none());
+            match (fleet.confirmed_ns(tx), tx.paid) {
+                _ if is_reverted || matches!(tx.fate, Fate::Dropped(_)) => sum.failed += 1,
+                (Some(confirmed_ns), Some(paid)) => {
+                    sum.succeeded += 1;
+                    sum.gas_wei += paid.fee_wei() as f64;
+                    sum.waited_s += confirmed_ns.saturating_sub(tx.submitted_ns) as f64 / 1e9;
+                    sum.slippage += tx
+                        .trade
+                        .map_or(0.0, |own| own.size_ppb as f64 * own.cost_ppb.unwrap_or(0) as f64 / 1e18);
+                }
+                _ => sum.censored += 1,
+            }
+        }
+        for trip in fleet.journeys() {
+            match (trip.loss, trip.ended_ns) {
+                (Some(loss), Some(ended_ns)) => {
+                    sum.succeeded += 1;
+                    sum.gas_wei += trip.paid_wei as f64;
+                    sum.waited_s += (ended_ns - trip.started_ns) as f64 / 1e9;
+                    sum.slippage += trip.size * (loss - trip.bridge_fees);
+                    sum.bridge_fees += trip.size * trip.bridge_fees;
+                }
+                _ if trip.outcome.is_some() => sum.failed += 1,
+                _ => sum.censored += 1,
+            }
+        }
+        sum
+    }
+}
+
+/// The L1's fees for the data of a fleet's measured transactions, wei. Censored if it has posted nothing.
+fn data_wei(fleet: Fleet<'_>) -> Result<f64, Missing> {
+    let batches = fleet
+        .run
+        .rollups
+        .batches
+        .iter()
+        .filter(|batch| batch.chain == fleet.record.chain && batch.slot.is_some());
+    let posted: u64 = batches.map(|batch| u64::from(batch.transactions)).sum();
+    let each_wei = over(data_cost_wei(fleet.run, fleet.record.chain), posted as f64);
+    match fleet.measured().filter(|tx| tx.fate == Fate::Included).count() {
+        0 => Ok(0.0),
+        included => Ok(each_wei.ok_or(Missing::Censored)? * included as f64),
+    }
+}
+
+/// An amount of tokens in wei, which needs their worth unless it is zero.
+fn tokens_wei(fleet: Fleet<'_>, reserves: f64) -> Result<f64, Missing> {
+    let worth_wei = fleet.plan.worth_milli_eth().map(|milli| milli as f64 * 1e15);
+    worth_wei.or((reserves == 0.0).then_some(0.0)).map(|wei| wei * reserves).ok_or(Missing::NotApplicable)
+}
+
+impl ActionCost {
+    pub fn of(fleets: &[Fleet<'_>]) -> Self {
+        let totals: Vec<(Fleet<'_>, Totals)> =
+            fleets.iter().map(|fleet| (*fleet, Totals::of(*fleet))).collect();
+        let count = |get: fn(&Totals) -> u64| totals.iter().map(|(_, own)| get(own)).sum::<u64>() as f64;
+        let (succeeded, failed, censored) =
+            (count(|own| own.succeeded), count(|own| own.failed), count(|own| own.censored));
+        let allowed = (succeeded + failed + censored) * UNFINISHED_MAX;
+        // Earlier releases did not store which transactions belong to journeys.
+        let is_unknown =
+            |fleet: &Fleet<'_>| fleet.journeys().count() > 0 && !fleet.measured().any(|tx| tx.of_journey);
+        let mean = |wei: fn(Fleet<'_>, &Totals) -> Result<f64, Missing>| {
+            let sum = match totals.iter().map(|(fleet, own)| wei(*fleet, own)).sum::<Result<f64, Missing>>() {
+                _ if fleets.iter().any(is_unknown) => Err(Missing::NotApplicable),
+                _ if failed > allowed => Err(Missing::Failed),
+                _ if failed + censored > allowed => Err(Missing::Censored),
+                sum => sum,
+            };
+            sum.map_or_else(Value::Missing, |wei| over(wei / 1e9, succeeded).into())
+        };
+        Self {
+            gas: mean(|_, own| Ok(own.gas_wei)),
+            data: mean(|fleet, _| data_wei(fleet)),
+            slippage: mean(|fleet, own| tokens_wei(fleet, own.slippage)),
+            bridge: mean(|fleet, own| tokens_wei(fleet, own.bridge_fees)),
+            waiting: mean(|fleet, own| Ok(own.waited_s * fleet.plan.waiting_wei_per_s() as f64)),
+        }
+    }
+
+    /// The sum of the parts, if all are known.
+    pub fn total(&self) -> Value {
+        let parts = [self.gas, self.data, self.slippage, self.bridge, self.waiting];
+        let missing = parts.iter().filter_map(|part| part.missing()).max();
+        missing
+            .map_or_else(|| parts.iter().filter_map(|part| part.number()).sum::<f64>().into(), Value::Missing)
+    }
+}

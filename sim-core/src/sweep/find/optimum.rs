@@ -1,0 +1,192 @@
+//! The value of a field with which a metric is least or greatest, among those with which the conditions hold.
+//!
+//! **Method.** [`COARSE`] values are spread evenly over the logarithm of the range. Then the gaps beside the best one are
+//! halved until its neighbours differ from it by the precision. All values share their seeds, so they are compared in pairs.
+//! **Leaves out** a second optimum that lies between two of the first values.
+
+use super::question::{Cell, Goal, Question};
+use super::reading::{Reading, cause};
+use super::{FindError, Progress, Runset, Search, mean, search_rows};
+use crate::sweep::stats::Intervals;
+use crate::sweep::tables::CONFIDENCE;
+use crate::sweep::{RunOptions, Store, metrics};
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
+
+/// Values that are tried first.
+const COARSE: usize = 7;
+
+/// A value that was tried.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Candidate {
+    /// The field's value, in smallest units.
+    pub value: u64,
+    /// The metric to optimise.
+    pub goal: Reading,
+    /// The question's other metrics.
+    pub shown: Vec<Reading>,
+    /// All conditions hold, and the metric has a value in every run.
+    pub is_feasible: bool,
+    /// It is feasible, and the seeds do not show that it is worse than the best (paired t-test at 95 %).
+    pub may_be_best: bool,
+}
+
+/// What was found in a cell.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Optimum {
+    /// Where.
+    pub cell: Cell,
+    /// All values that were tried, ascending.
+    pub candidates: Vec<Candidate>,
+    /// The position of the best among them, or why there is none.
+    pub best: Result<usize, String>,
+    /// What a reader must know before quoting it, a sentence each.
+    pub notes: Vec<String>,
+}
+
+impl Optimum {
+    /// The best value that was tried.
+    pub fn winner(&self) -> Option<&Candidate> {
+        self.candidates.get(*self.best.as_ref().ok()?)
+    }
+
+    /// The least and the greatest value that may be the best.
+    pub fn plausible(&self) -> Option<[u64; 2]> {
+        let mut values = self.candidates.iter().filter(|own| own.may_be_best).map(|own| own.value);
+        let least = values.next()?;
+        Some([least, values.next_back().unwrap_or(least)])
+    }
+
+    /// The answer in one clause.
+    pub fn in_words(&self, question: &Question) -> String {
+        let written = |value: u64| question.written(value as f64);
+        let (Some(best), Some([least, greatest])) = (self.winner(), self.plausible()) else {
+            return self.best.clone().err().unwrap_or_default();
+        };
+        let others = match least == greatest {
+            true => String::new(),
+            false => format!(
+                " (not significantly better than some values from {} to {})",
+                written(least),
+                written(greatest)
+            ),
+        };
+        format!("{}{others}, with {}", written(best.value), best.goal)
+    }
+}
+
+/// Finds the optimum in each cell of a shard, as [`super::answer_with`] finds limits.
+///
+/// # Errors
+/// A run broke, or the folder cannot be used.
+///
+/// # Panics
+/// If the question has no goal.
+pub fn optimise(
+    question: &Question,
+    store: &Store,
+    options: &RunOptions<'_>,
+    progress: &Progress,
+) -> Result<Vec<Optimum>, FindError> {
+    let goal = question.goal.expect("a question with a goal");
+    search_rows(question, store, options, progress, |search, cells| {
+        let of_cell = |cell: &Cell| {
+            let found = match optimum(search, cell, goal) {
+                Err(FindError::Scenario(error)) => Ok(Optimum {
+                    cell: cell.clone(),
+                    candidates: Vec::new(),
+                    best: Err(error.to_string()),
+                    notes: Vec::new(),
+                }),
+                found => found,
+            };
+            progress.done.fetch_add(1, Ordering::Relaxed);
+            found
+        };
+        cells.iter().map(of_cell).collect()
+    })
+}
+
+fn optimum(search: &Search<'_>, cell: &Cell, goal: Goal) -> Result<Optimum, FindError> {
+    let question = search.question;
+    let (ground, _) = question.ground(cell)?;
+    let mut values: Vec<u64> =
+        (ground.first..=ground.last).map(|step| question.value(&ground, step)).collect();
+    let mut wanted: Vec<u64> = (0..COARSE).map(|n| values[n * (values.len() - 1) / (COARSE - 1)]).collect();
+    values.dedup();
+    // Lower is better.
+    let score = |runs: &Runset| {
+        let holds = question.until.iter().all(|own| own.holds(mean(runs, own.metric, None)));
+        mean(runs, goal.metric, None).filter(|_| holds).map(|mean| if goal.is_minimum { mean } else { -mean })
+    };
+    let (mut tried, mut best) = (BTreeMap::<u64, Runset>::new(), None);
+    while let Some(value) = wanted.pop() {
+        tried.insert(value, search.runs_at(cell, value, None)?);
+        wanted.retain(|other| *other != value);
+        let scores = tried.iter().filter_map(|(value, runs)| Some((*value, score(runs)?)));
+        best = scores.min_by(|a, b| a.1.total_cmp(&b.1)).map(|(value, _)| value);
+        if let Some(best) = best.filter(|_| wanted.is_empty()) {
+            let neighbours = [tried.range(..best).next_back(), tried.range(best + 1..).next()];
+            wanted.extend(
+                neighbours.into_iter().flatten().filter_map(|(other, _)| middle(&values, best, *other)),
+            );
+        }
+    }
+    let numbers =
+        |runs: &Runset| runs.iter().filter_map(|own| own[goal.metric].number()).collect::<Vec<f64>>();
+    let candidate = |(value, runs): (&u64, &Runset)| {
+        let difference = best
+            .filter(|_| score(runs).is_some())
+            .and_then(|best| Intervals::new(CONFIDENCE).paired(&numbers(&tried[&best]), &numbers(runs)));
+        Candidate {
+            value: *value,
+            goal: Reading::of(runs, goal.metric),
+            shown: question.shown.iter().map(|metric| Reading::of(runs, *metric)).collect(),
+            is_feasible: score(runs).is_some(),
+            may_be_best: difference
+                .is_some_and(|own| own.interval.mean.abs() <= own.interval.half.unwrap_or(0.0)),
+        }
+    };
+    let candidates: Vec<Candidate> = tried.iter().map(candidate).collect();
+    let mut notes = search.l1_notes(cell, values[0])?;
+    notes.extend(excluded(question, &candidates));
+    if best.is_some_and(|best| [values.first(), values.last()].contains(&Some(&best))) {
+        notes.push("The best value is an end of the range, so a better one may lie beyond it.".to_owned());
+    }
+    if let Some((value, runs)) = tried
+        .last_key_value()
+        .filter(|_| best.is_none() && question.deciding().any(metrics::describes_rollups))
+    {
+        notes.push(format!("With {}, {}.", question.written(*value as f64), cause(runs)));
+    }
+    let none = || format!("none of the {} values that were tried is feasible", candidates.len());
+    let best = candidates.iter().position(|own| Some(own.value) == best).ok_or_else(none);
+    Ok(Optimum { cell: cell.clone(), candidates, best, notes })
+}
+
+/// The middle one of the values strictly between two others.
+fn middle(values: &[u64], a: u64, b: u64) -> Option<u64> {
+    let between: Vec<u64> =
+        values.iter().copied().filter(|value| a.min(b) < *value && *value < a.max(b)).collect();
+    between.get(between.len() / 2).copied()
+}
+
+/// Notes on the values that were left out, by reason.
+fn excluded(question: &Question, candidates: &[Candidate]) -> Vec<String> {
+    let mut by_reason: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for own in candidates.iter().filter(|own| !own.is_feasible) {
+        let reason = match own.goal.value {
+            Ok(_) => "a condition fails".to_owned(),
+            Err(reason) => {
+                format!("`{}` {}", metrics::metric(own.goal.metric).name, super::missing_in_words(reason))
+            }
+        };
+        by_reason.entry(reason).or_default().push(question.written(own.value as f64));
+    }
+    by_reason
+        .into_iter()
+        .map(|(reason, values)| format!("Left out, because {reason}: {}.", values.join(", ")))
+        .collect()
+}

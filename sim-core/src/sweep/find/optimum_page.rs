@@ -1,0 +1,159 @@
+//! The folder of an optimum: the answer, the metric against the value, and its tables.
+
+use super::kept::{self, Found};
+use super::optimum::{Candidate, Optimum};
+use super::page::{self, introduction, sections};
+use super::question::{Asked, Cell as Place, Question};
+use super::reading::Reading;
+use super::{FindError, figures};
+use crate::observe::plot::scale::Scale;
+use crate::observe::plot::table::{Cell, DataTable};
+use crate::observe::plot::{Axis, Chart, Colour, Mark, Series};
+use crate::observe::report::{document, file_link};
+use crate::sweep::figures::{Figure, write_files};
+use crate::sweep::store::write_whole;
+use crate::sweep::{Store, metrics};
+use maud::html;
+use std::path::PathBuf;
+
+/// Writes the page of a question with a goal, and returns its path.
+///
+/// # Errors
+/// The folder cannot be written.
+///
+/// # Panics
+/// If the question has no goal.
+pub fn write_optimum(
+    store: &Store,
+    question: &Question,
+    asked: &Asked,
+    optima: &[Optimum],
+    command: &str,
+    plain: bool,
+) -> Result<PathBuf, FindError> {
+    let dir = page::folder(store, question, asked);
+    let figures = [figure(question, optima)];
+    write_files(&dir, &figures, plain)?;
+    page::write_table(&dir, "values", &figures[0].table, question)?;
+    page::write_table(&dir, "limits", &best_table(question, optima), question)?;
+    let found = optima.iter().map(|own| Found {
+        cell: &own.cell,
+        value: own.winner().map(|best| best.value),
+        told: own.in_words(question),
+        shown: own.winner().map_or(&[], |best| &best.shown),
+        binds: None,
+        notes: &own.notes,
+    });
+    let places = kept::write(&dir, question, found)?;
+    page::write_question(&dir, question, asked, command)?;
+    let detail = format!(
+        "{} runs of every value, with the same seeds for all. ± is a 95 % confidence interval.",
+        question.replications
+    );
+    let body = html! {
+        (introduction(&figures[0].title, &detail, question.seed, command))
+        ul { @for place in &places { li { b { (place.name(&question.along_names())) ": " } (place.told) } } }
+        (sections(&figures, question.replications, question.seed))
+        p.files { (file_link("limits.csv")) ", " (file_link("values.csv")) }
+    };
+    let page = dir.join("report.html");
+    write_whole(&page, document(&figures[0].title, "optimum", body).as_bytes())?;
+    Ok(page)
+}
+
+fn goal_metric(question: &Question) -> usize {
+    question.goal.expect("a question with a goal").metric
+}
+
+/// A table whose rows name a cell, then hold `own` columns, then the metrics of a candidate.
+fn table_with(question: &Question, own: impl IntoIterator<Item = String>) -> DataTable {
+    let readings = std::iter::once(goal_metric(question))
+        .chain(question.shown.iter().copied())
+        .flat_map(Reading::columns);
+    DataTable::new(std::iter::once("arm".to_owned()).chain(question.along_names()).chain(own).chain(readings))
+}
+
+fn row(
+    question: &Question,
+    place: &Place,
+    own: impl IntoIterator<Item = Cell>,
+    candidate: Option<&Candidate>,
+) -> Vec<Cell> {
+    let mut row: Vec<Cell> = names(question, place).map(Cell::Text).chain(own).collect();
+    let width = row.len() + 3 * (1 + question.shown.len());
+    row.extend(
+        candidate
+            .into_iter()
+            .flat_map(|own| [&own.goal].into_iter().chain(&own.shown))
+            .flat_map(Reading::cells),
+    );
+    row.resize(width, Cell::Empty);
+    row
+}
+
+fn names(question: &Question, place: &Place) -> impl Iterator<Item = String> {
+    std::iter::once(question.arms[place.arm].name.clone())
+        .chain(place.values.iter().map(|value| value.label.clone()))
+}
+
+/// The best value of every cell, with the range of those that may be the best.
+fn best_table(question: &Question, optima: &[Optimum]) -> DataTable {
+    let (unit, scale) = figures::column_unit(question);
+    let columns = ["best", "low", "high"].map(|name| format!("{name}{unit}"));
+    let mut table = table_with(question, columns.into_iter().chain([figures::NOTES.to_owned()]));
+    for own in optima {
+        let [low, high] = own.plausible().map_or([None; 2], |ends| ends.map(Some));
+        let values = [own.winner().map(|best| best.value), low, high]
+            .map(|value| Cell::maybe(value.map(|value| value as f64 / scale)));
+        let notes: Vec<String> =
+            own.best.clone().err().into_iter().chain(own.notes.iter().cloned()).collect();
+        table.push(row(
+            question,
+            &own.cell,
+            values.into_iter().chain([Cell::Text(notes.join(" "))]),
+            own.winner(),
+        ));
+    }
+    table
+}
+
+/// The metric against the value, with all that were tried in its table.
+fn figure(question: &Question, optima: &[Optimum]) -> Figure {
+    let (unit, scale) = figures::column_unit(question);
+    let mut table = table_with(question, [format!("value{unit}"), "feasible".to_owned()]);
+    let least = optima.iter().flat_map(|own| &own.candidates).map(|own| own.value).min().unwrap_or(1);
+    let (axis_unit, axis_scale) = question.unit_for(least as f64);
+    let mut series = Vec::new();
+    for (n, optimum) in optima.iter().enumerate() {
+        let feasible = || optimum.candidates.iter().filter(|own| own.is_feasible);
+        let point = |own: &Candidate| Some([own.value as f64 / axis_scale, own.goal.value.ok()?.mean]);
+        let bar = |own: &Candidate| {
+            let ends = own.goal.value.map_or([None; 2], |interval| [interval.low(), interval.high()]);
+            let [low, high] = ends.map(|end| Some([own.value as f64 / axis_scale, end?]));
+            [low, high, None]
+        };
+        let name = names(question, &optimum.cell).collect::<Vec<_>>().join(", ");
+        series.push(Series::line(n, feasible().map(point)).named(name));
+        series.push(Series::line(n, feasible().flat_map(bar)).size(1.0));
+        series.push(Series::new(Mark::Dots, Colour::Nth(n), optimum.winner().map(point)).size(6.0));
+        for own in &optimum.candidates {
+            let cells = [Cell::Num(own.value as f64 / scale), Cell::Int(own.is_feasible.into())];
+            table.push(row(question, &optimum.cell, cells, Some(own)));
+        }
+    }
+    let metric = metrics::metric(goal_metric(question));
+    let heights = || series.iter().flat_map(|own| own.points.iter().flatten().map(|[_, y]| *y));
+    let y = match heights().fold(0.0, f64::min) {
+        low if low < 0.0 => {
+            Axis::fixed(&metric.name, "", Scale::Linear { low, high: heights().fold(0.0, f64::max) })
+        }
+        _ => Axis::from_zero(&metric.name, ""),
+    };
+    let x =
+        if axis_unit.is_empty() { question.path.clone() } else { format!("{} ({axis_unit})", question.path) };
+    let title = figures::asked(question);
+    let subtitle = format!("Mean over {} seeds, with 95 % confidence intervals", question.replications);
+    let svg = Chart::new(Axis::log(x, ""), y, series).svg(&title, &subtitle, 300.0);
+    let see = "The dot is the best value. Values at which a condition fails, or the metric has no value, are only in the table.";
+    Figure { name: "optimum".to_owned(), title, see: see.into(), svg, table }
+}
