@@ -12,6 +12,9 @@ use crate::kernel::ids::NodeId;
 /// Identity by content: the fleet's chain number, the account, and the account's own count.
 pub type OfferId = (u32, u64, u32);
 
+/// Marks an account whose count is a nonce: a chain includes its transactions in order and without gaps.
+pub(crate) const IN_NONCE_ORDER: u64 = 1 << 42;
+
 /// A transaction on its way to a proposer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Offer {
@@ -36,6 +39,12 @@ pub struct Offer {
 }
 
 impl Offer {
+    /// The account and the nonce, if the account's transactions are included [in nonce order](IN_NONCE_ORDER).
+    pub(crate) fn nonce(&self) -> Option<((u32, u64), u32)> {
+        let (chain, account, count) = self.id;
+        (account & IN_NONCE_ORDER != 0).then_some(((chain, account), count))
+    }
+
     /// What the proposer gets per gas at these prices, wei; `None` if the offer does not cover them.
     pub fn tip_at(&self, base_fee_wei: u64, blob_fee_wei: u128) -> Option<u64> {
         if self.blobs > 0 && self.max_blob_fee_wei < blob_fee_wei {

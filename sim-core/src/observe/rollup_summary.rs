@@ -8,6 +8,7 @@ use super::metrics::{Missing, Value};
 use super::record::{Fate, FleetRecord, Outcome, Party, RollupTxRecord, RunRecord, TripRecord};
 use super::stats::{Distribution, Sample};
 use crate::scenario::plan::{FleetPlan, SequencingPlan};
+use std::collections::BTreeSet;
 
 /// A fleet with its plan.
 #[derive(Clone, Copy)]
@@ -94,6 +95,23 @@ fn is_dropped(tx: &RollupTxRecord) -> bool {
     matches!(tx.fate, Fate::Dropped(_))
 }
 
+/// Transactions executed in a span of time. An overloaded sequencer makes few, long blocks, so a block counts in proportion:
+/// each transaction is spread from its rollup's previous block, or from its submission if that is later, to its own block.
+fn executed_between<'a>(
+    transactions: impl Iterator<Item = &'a RollupTxRecord> + Clone,
+    [from_ns, to_ns]: [u64; 2],
+) -> f64 {
+    let executed = transactions.filter_map(|tx| Some((tx, tx.executed_ns?)));
+    let blocks: BTreeSet<_> = executed.clone().map(|(tx, ns)| (tx.chain, tx.rollup, ns)).collect();
+    executed.fold(0.0, |sum, (tx, end_ns)| {
+        let previous = blocks.range((tx.chain, tx.rollup, 0)..(tx.chain, tx.rollup, end_ns)).next_back();
+        let start_ns =
+            previous.map_or(0, |(_, _, ns)| *ns).max(tx.submitted_ns).min(end_ns.saturating_sub(1));
+        let inside_ns = end_ns.min(to_ns).saturating_sub(start_ns.max(from_ns));
+        sum + inside_ns as f64 / (end_ns - start_ns).max(1) as f64
+    })
+}
+
 impl RollupSummary {
     /// Of these fleets of one run together; `None` of none.
     pub(super) fn of(fleets: &[Fleet<'_>]) -> Option<Self> {
@@ -108,13 +126,11 @@ impl RollupSummary {
         let [from_ns, to_ns] = first.run.submission_window_ns(first.plan.l1 as usize);
         let seconds = to_ns.saturating_sub(from_ns) as f64 / 1e9;
         let people = || fleets.iter().flat_map(|fleet| fleet.transactions()).filter(|tx| tx.of_people());
-        let executed =
-            people().filter(|tx| tx.executed_ns.is_some_and(|ns| (from_ns..to_ns).contains(&ns))).count();
-        let backlog_at = |at_ns: u64| {
-            let waits =
-                |tx: &&RollupTxRecord| tx.submitted_ns < at_ns && tx.executed_ns.is_none_or(|ns| ns >= at_ns);
-            people().filter(|tx| !is_dropped(tx)).filter(waits).count() as f64
-        };
+        let executed = executed_between(people(), [from_ns, to_ns]);
+        let accepted = || people().filter(|tx| !is_dropped(tx));
+        let arrived = accepted().filter(|tx| (from_ns..to_ns).contains(&tx.submitted_ns)).count();
+        let backlog =
+            accepted().filter(|tx| tx.submitted_ns < to_ns && tx.executed_ns.is_none_or(|ns| ns >= to_ns));
         let sum =
             |get: fn(&FleetRecord) -> u64| fleets.iter().map(|fleet| get(fleet.record)).sum::<u64>() as f64;
         let busiest = |get: fn(&FleetRecord) -> Option<u64>| {
@@ -135,9 +151,9 @@ impl RollupSummary {
             proven: since_submission(|plan| plan.proof.is_some(), |_, tx| tx.proven_ns),
             journeys: distribution(journeys().map(|trip| (took_ns(trip), trip.outcome.is_none()))),
             served_share: over(served as f64, measured().count() as f64),
-            tx_per_second: over(executed as f64, seconds),
-            backlog: backlog_at(to_ns),
-            backlog_growth: over(backlog_at(to_ns) - backlog_at(from_ns), seconds),
+            tx_per_second: over(executed, seconds),
+            backlog: backlog.count() as f64,
+            backlog_growth: over(arrived as f64 - executed, seconds),
             full_blocks_share: over(sum(|fleet| fleet.full_blocks), sum(|fleet| fleet.blocks)),
             throttled_share: over(sum(|fleet| fleet.throttled_blocks), sum(|fleet| fleet.blocks)),
             sequencer_utilisation: busiest(|fleet| fleet.sequencer_busy_ppm),

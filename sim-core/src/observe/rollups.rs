@@ -3,8 +3,10 @@
 //! Pure functions of records. Times to a label are taken over all measured transactions that were not dropped;
 //! one that never got the label counts as later than all that did (see [`super::stats`]).
 
-use super::format::{count, duration_or_never, percent, prefixed, three_digits};
+use super::format::{count, duration, percent, prefixed, three_digits};
+use super::metrics::Missing;
 use super::record::{BlobBlockRecord, DROP_REASONS, Fate, FleetRecord, RollupTxRecord, RunRecord};
+use super::rollup_summary::Fleet;
 use super::stats::Sample;
 use super::{bridges, derivation, dispersion, markets, welfare};
 use crate::chain::fee_market::blob::BLOB_BYTES;
@@ -205,8 +207,13 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
         lines.extend(markets::line(run, fleet));
         lines.extend(dispersion::line(run, fleet));
         lines.extend(welfare::lines(run, fleet));
+        let has_proofs =
+            Fleet::all(run).iter().any(|own| own.record.chain == fleet.chain && own.plan.proof.is_some());
         for (label, sample) in LABELS.iter().zip(&summary.labels) {
-            let [p50, p95, p99] = [500, 950, 990].map(|p| duration_or_never(sample.percentile(p)));
+            let missing =
+                if *label == "proven" && !has_proofs { Missing::NotApplicable } else { Missing::Censored };
+            let [p50, p95, p99] =
+                [500, 950, 990].map(|p| sample.percentile(p).map_or(missing.word().to_owned(), duration));
             let got = sample.len() - sample.missing();
             let without = if dropped > 0 { ", dropped ones not counted" } else { "" };
             lines.push(format!(

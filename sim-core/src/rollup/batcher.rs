@@ -5,15 +5,16 @@
 //! the L1, takes of what is due the best payers that cover the price of blob gas, as many as a block could hold,
 //! closes and compresses them ([`super::compress`]) and offers them to the proposer of the next slot. What the
 //! channel gathers until then goes along. A tip doubles every so often until the batch is in; so among equals the
-//! oldest goes first. One batch of a rollup is under way at a time; it is done when its L1 block is final at the
-//! node, and offered again when that block lost. With sharing, batches of a node's rollups are packed into common
+//! oldest goes first. By default one batch of a rollup is in flight, until its L1 block is final at the node. With
+//! [`DataPlan::Pipelined`] several are, each until the node has executed an L1 block with it. A batch whose block
+//! was orphaned is offered again. With sharing, batches of a node's rollups are packed into common
 //! blobs, each compressed by itself; a common blob bids what the most willing of its members would.
 //!
 //! **Leaves out.** Channels that span several L1 transactions; fee bumps by the rules of a mempool (an offer is
 //! simply made anew); what batchers earn.
 //!
 //! **Parameters.** [`super::params::BatcherPlan`]. Willingness to pay is rounded down to a quarter of an octave.
-//! **Source** op-batcher: one pending transaction by default; EIP-4844.
+//! **Source** op-batcher: one pending transaction by default, more with `--max-pending-tx`; EIP-4844.
 
 use super::compress;
 use super::context::Context;
@@ -22,7 +23,7 @@ use super::params::{BatcherPlan, DataPlan, SequencingPlan};
 use super::users::Z90;
 use crate::chain::blob::BLOB_PAYLOAD_BYTES;
 use crate::chain::fee_market::blob::GAS_PER_BLOB;
-use crate::chain::offer::{Offer, OfferId, calldata_gas};
+use crate::chain::offer::{IN_NONCE_ORDER, Offer, OfferId, calldata_gas};
 use crate::chain::tree::BlockIx;
 use crate::consensus::l1::L1View;
 use crate::consensus::slots::offers::Notice;
@@ -68,7 +69,7 @@ struct Channel {
     last_block_ns: u64,
     /// When it became due, ns; 0: not yet.
     due_ns: u64,
-    /// Its batches that are closed and not final.
+    /// Its batches that are closed and not final, or, if pipelined, not included.
     in_flight: u32,
     /// It is in its node's queue.
     queued: bool,
@@ -88,9 +89,10 @@ impl Channel {
         self.raw.len() as u64 * self.ratio_ppm() / 1_000_000 >= target_bytes
     }
 
-    /// Whether a batch may be closed now. Only one batch of a rollup is in flight at a time.
-    fn is_ready(&self) -> bool {
-        self.due_ns > 0 && self.in_flight == 0 && !self.queued && !self.raw.is_empty()
+    /// Whether a batch may be closed now.
+    fn is_ready(&self, plan: &BatcherPlan) -> bool {
+        let most = if let DataPlan::Pipelined { in_flight } = plan.data { in_flight } else { 1 };
+        self.due_ns > 0 && self.in_flight < most && !self.queued && !self.raw.is_empty()
     }
 }
 
@@ -189,6 +191,10 @@ struct Host {
     shared: Vec<u32>,
     shared_bytes: u64,
     shared_posts: u32,
+}
+
+fn is_pipelined(config: &Config) -> bool {
+    matches!(config.plan.batcher.data, DataPlan::Pipelined { .. })
 }
 
 /// The price of a step of willingness, wei.
@@ -329,7 +335,7 @@ impl Batcher {
     fn enqueue(&mut self, cx: &mut Context<'_>, place: usize) {
         let (config, rollup, channel) =
             (cx.config(), cx.core.active[place].number, &mut self.channels[place]);
-        if !channel.is_ready() {
+        if !channel.is_ready(&config.plan.batcher) {
             return;
         }
         let host = config.host_of(rollup);
@@ -395,10 +401,15 @@ impl Batcher {
         (number, packed)
     }
 
-    /// A rollup's batch is final: its channel may be due already.
-    fn on_batch_final(&mut self, cx: &mut Context<'_>, place: usize) {
+    /// A rollup's batch is no longer in flight.
+    fn on_batch_done(&mut self, cx: &mut Context<'_>, place: usize) {
+        self.channels[place].in_flight -= 1;
+        self.schedule_rest(cx, place);
+    }
+
+    /// What the last batch left in a channel may be due already.
+    fn schedule_rest(&mut self, cx: &mut Context<'_>, place: usize) {
         let (plan, channel) = (&cx.config().plan.batcher, &mut self.channels[place]);
-        channel.in_flight -= 1;
         if channel.raw.is_empty() {
             return;
         }
@@ -433,7 +444,8 @@ impl Batcher {
     fn own_post(&self, config: &Config, handle: u32) -> Post {
         let batch = &self.batches[handle as usize];
         let blobs = batch.compressed_bytes.div_ceil(BLOB_PAYLOAD_BYTES).max(1) as u32;
-        self.blob_post(config, (config.chain, batch.rollup.into(), batch.number), vec![handle], blobs)
+        let account = u64::from(batch.rollup) | if is_pipelined(config) { IN_NONCE_ORDER } else { 0 };
+        self.blob_post(config, (config.chain, account, batch.number), vec![handle], blobs)
     }
 
     /// Closes the channel of a rollup whose turn has come, and posts the batch in blobs or calldata.
@@ -442,12 +454,14 @@ impl Batcher {
         let data = plan.data;
         let limit = match data {
             DataPlan::Calldata { max_bytes } => u64::from(max_bytes),
-            DataPlan::Blobs | DataPlan::Cheaper { .. } => u64::from(plan.max_blobs) * BLOB_PAYLOAD_BYTES,
+            DataPlan::Blobs | DataPlan::Cheaper { .. } | DataPlan::Pipelined { .. } => {
+                u64::from(plan.max_blobs) * BLOB_PAYLOAD_BYTES
+            }
         };
         let (batch, packed) = self.close(cx.core, cx.now_ns, place, limit);
         let mut post = self.own_post(cx.config(), batch);
         let in_calldata = match data {
-            DataPlan::Blobs => false,
+            DataPlan::Blobs | DataPlan::Pipelined { .. } => false,
             DataPlan::Calldata { .. } => true,
             DataPlan::Cheaper { max_bytes } => {
                 let blob_cost = u128::from(post.offer.blobs) * u128::from(GAS_PER_BLOB) * blob_fee
@@ -459,6 +473,9 @@ impl Batcher {
         if in_calldata {
             let (gas, bytes) = (calldata_gas(&packed), TX_BYTES + packed.len() as u64);
             post.offer = Offer { blobs: 0, gas, bytes, ..post.offer };
+        }
+        if is_pipelined(cx.config()) {
+            self.schedule_rest(cx, place);
         }
         self.submit(post)
     }
@@ -514,7 +531,7 @@ impl Batcher {
     /// A proof (or an assertion) of a post's batches is ready.
     pub fn on_proved(&mut self, config: &Config, post: u32) {
         let (Some(proof), of) = (config.plan.proof, self.post(post)) else { return };
-        let id = (config.chain, PROVER | of.offer.id.1, of.offer.id.2);
+        let id = (config.chain, PROVER | of.offer.id.1 & !IN_NONCE_ORDER, of.offer.id.2);
         let post = Post::plain(config, of.host, id, proof.gas, proof.bytes, of.first_tip_wei, of.due_ns);
         self.submit(Post { batches: of.batches.clone(), ..post });
     }
@@ -544,7 +561,7 @@ impl Batcher {
             offers.iter().map(|p| &self.posts[*p as usize]).filter(|p| able(p)).map(|p| p.offer.blobs).sum();
         while blobs < most {
             // Who may use calldata does not depend on the price of blobs.
-            let in_blobs = cx.config().plan.batcher.data == DataPlan::Blobs;
+            let in_blobs = cx.config().plan.batcher.data == DataPlan::Blobs || is_pipelined(cx.config());
             let Some(rollup) = self.dequeue(index, if in_blobs { blob_fee_wei } else { 0 }) else { break };
             let post = self.post_alone(cx, rollup, base_fee_wei, blob_fee_wei);
             blobs += self.posts[post as usize].offer.blobs.max(1);
@@ -570,7 +587,8 @@ impl Batcher {
             fits
         });
         let offered = &mut self.hosts[index].offered;
-        offers.retain(|post| offered.insert(*post));
+        // Which nonces a proposer can use depends on its head, so it is reminded of them at every poll.
+        offers.retain(|post| offered.insert(*post) || self.posts[*post as usize].offer.nonce().is_some());
         let offers = offers.iter().map(|p| self.posts[*p as usize].offer).collect();
         Some(Offers { node, slot: target, offers })
     }
@@ -588,16 +606,19 @@ impl Batcher {
 
     /// The host of a post has executed an L1 block with it, or holds it final. Returns whether a pending post became final.
     pub fn on_included(&mut self, cx: &mut Context<'_>, number: u32, notice: Notice) -> bool {
-        let post = &mut self.posts[number as usize];
+        let post = &self.posts[number as usize];
         let (host, is_proof) = (post.host, post.is_proof);
         let batches = post.batches.iter().filter(|_| !is_proof).map(|batch| self.batches[*batch as usize]);
         let batches: Vec<(usize, u64)> = batches.map(|b| (cx.core.place(b.rollup), b.raw_bytes)).collect();
-        if notice.is_final {
-            let Some(at) = self.hosts[host].pending.iter().position(|p| *p == number) else { return false };
-            self.hosts[host].pending.remove(at);
-            batches.into_iter().for_each(|(place, _)| self.on_batch_final(cx, place));
-            return true;
+        let pending_at = self.hosts[host].pending.iter().position(|p| *p == number);
+        let is_done = if is_pipelined(cx.config()) { post.blocks.is_empty() } else { notice.is_final };
+        if is_done && pending_at.is_some() {
+            batches.iter().for_each(|(place, _)| self.on_batch_done(cx, *place));
         }
+        if notice.is_final {
+            return pending_at.map(|at| self.hosts[host].pending.remove(at)).is_some();
+        }
+        let post = &mut self.posts[number as usize];
         post.blocks.push(notice.block);
         if post.blocks.len() == 1 && !is_proof {
             // The batches of based rollups never were in a channel.

@@ -9,9 +9,8 @@
 //! a function of its number alone. A rollup becomes active with the first transaction that reaches its sequencer and only then holds
 //! anything else. Nothing is pending for the others.
 //!
-//! **Leaves out.** Empty blocks (a rollup makes none), forced inclusion, sequencers that fail over. A batch under way is not changed; a rollup has one
-//! at a time and waits for its finality on the L1 before it offers the next, so a reorganisation of the L1 never
-//! reorders them. A batch in a lost L1 block is offered again.
+//! **Leaves out.** Empty blocks (a rollup makes none), forced inclusion, sequencers that fail over. A batch in flight is not
+//! changed; one in an orphaned L1 block is offered again.
 //!
 //! **Parameters.** [`FleetPlan`]. **Checked against** conservation of transactions, the order of labels, Little's law
 //! and the bound of the L1 in `tests/it/rollup_fleet.rs`.

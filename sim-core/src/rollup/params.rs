@@ -282,6 +282,11 @@ pub enum DataPlan {
         /// Most bytes of calldata in a batch.
         max_bytes: u32,
     },
+    /// Into blobs, without waiting for the finality of the batch before. The L1 includes batches in nonce order.
+    Pipelined {
+        /// Most batches of a rollup that are sent and not yet included.
+        in_flight: u32,
+    },
 }
 
 /// Throttling by what is not posted yet.

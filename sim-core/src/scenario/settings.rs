@@ -24,12 +24,25 @@ pub fn different_settings(a: &Plan, b: &Plan) -> Vec<Changed> {
     let mut found = Vec::new();
     walk("", Some(&written(a)), Some(&written(b)), &mut found);
     inherited(&mut found);
+    fleet_executions(a, b, &mut found);
     tables(a, b, &mut found);
     if found.is_empty() && *a != (Plan { name: a.name.clone(), ..b.clone() }) {
         // No scenario file makes such a pair; a program may.
         found = changed(a, b);
     }
     found
+}
+
+/// A fleet's `execution` is written only where it differs from the L1's, but a change is told by its values.
+fn fleet_executions(a: &Plan, b: &Plan, found: &mut Vec<Changed>) {
+    for (index, (a, b)) in a.rollups.iter().zip(&b.rollups).enumerate() {
+        let path = format!("rollups.{index}.execution");
+        if found.extract_if(.., |change| change.path.starts_with(&path)).count() > 0 {
+            let [a, b] = [a, b]
+                .map(|fleet| crate::scenario::sections::rollups::written_execution(&fleet.execution, None));
+            walk(&path, a.as_ref(), b.as_ref(), found);
+        }
+    }
 }
 
 /// Further chains start from the values of the first: a change there is told once.

@@ -52,6 +52,7 @@ mod rollup_fees;
 mod rollup_fleet;
 mod rollup_liquidity;
 mod rollup_metrics;
+mod rollup_pipelining;
 mod rollup_look;
 mod rollup_outages;
 mod rollup_providers;

@@ -308,3 +308,26 @@ fn sweeps_and_sensitivity_are_about_the_rollups() {
     assert_eq!(Some(sweep("").expect("a sweep").drawn[0]), sim_core::sweep::metrics::position("soft_p95_ms"));
     assert!(sweep(r#"metrics: ["spam_share"]"#).is_err_and(|problem| problem.contains("has no searchers")));
 }
+
+#[test]
+fn an_overloaded_sequencer_executes_its_capacity_however_long_its_blocks_are() {
+    let fleet = speed_for(0.04);
+    for rate in [40, 45, 50] {
+        let (record, summary) = run(&fleet, &[&format!(r#"rollups.0.demand.rate="{rate} tx/s""#)]);
+        let busy = value(&summary, "sequencer_utilisation").number().expect("a value");
+        assert_near(&summary, "rollup_tx_per_second", busy / seconds_per_transaction(&record), 0.05);
+    }
+}
+
+#[test]
+fn tables_give_a_rate_in_the_unit_of_their_column() {
+    let (field, until) = ("rollups.0.demand.rate=2 tx/s..40 tx/s", "rollup_tx_per_second >= 10 tx/s");
+    let (_dir, store, _, question) = ask("", field, &[until], &Extras::default(), &[]).expect("a question");
+    let answers =
+        find::answer(&question, &store, NonZeroUsize::MIN, &Progress::default(), &|| 0.0).expect("an answer");
+    let csv = find::figures::table(&question, &answers).csv();
+    let [heading, row] = [0, 1].map(|line| csv.lines().nth(line).and_then(|own| own.split(',').nth(1)));
+    assert_eq!(heading, Some("limit_tx_per_s"));
+    let limit: f64 = row.expect("a row").parse().expect("a number");
+    assert!((8.0..12.0).contains(&limit), "{limit}");
+}

@@ -108,7 +108,7 @@ const NETWORKS: [&str; 7] = [
 
 const FLEETS: [&str; 8] = [
     "execution: (algorithm: Serial, speed: 3, profile: \"disk-2026\"), costs: (waiting: \"5 gwei\", worth_eth: 200)",
-    "execution: (algorithm: BlockStm, cores: 3)",
+    "execution: (algorithm: BlockStm, cores: 3), batch: (data: Blobs, in_flight: 4)",
     "name: \"one\", count: 8, preset: \"op-like\", shares: Zipf(1), demand: (rate: \"20 tx/s\", hot_spot: Zipf(0.5), mix: \
      { \"swap\": 50, \"erc20\": 50 }, accounts: 500, instances: 3, compute_iterations: 500, max_fee: \"30 gwei\", max_fee_p90: 4, \
      delivery: Leaders(2), bundle: \"100 ms\", rpc_nodes_per_region: 2, trade: (median: 0.001, p90: 5)), sequencers: 4, \

@@ -15,7 +15,7 @@ const DIMENSIONS: [&[&str]; 11] = [
     &["empty", "full blocks", "users to leaders", "users by gossip"],
     &["no outage", "one returns", "one stays down", "halt", "halt and restart"],
     &["one chain", "faster broadcast", "slower slots", "second bft"],
-    &["no rollups", "sequenced rollups", "based rollups"],
+    &["no rollups", "sequenced rollups", "pipelined rollups", "based rollups"],
     &["slack", "slow node", "long rounds"],
     &["built in", "simplex", "minimmit", "push and pull", "hot account"],
 ];
@@ -58,7 +58,9 @@ fn excludes(a: &str, b: &str) -> bool {
             ["after voting", "deferred", "full blocks", "users to leaders", "users by gossip"].contains(&b)
                 || excludes("nakamoto", b)
         }
-        "nakamoto" | "hotstuff" | "monad" => ["sequenced rollups", "based rollups"].contains(&b),
+        "nakamoto" | "hotstuff" | "monad" => {
+            ["sequenced rollups", "pipelined rollups", "based rollups"].contains(&b)
+        }
         "later payload" => ["before voting", "deferred"].contains(&b),
         _ => false,
     }
@@ -247,15 +249,14 @@ impl Case {
         let second = second.map_or_else(String::new, |own| {
             format!(r#"(name: "second", {own}, execution: (pipeline: BeforeVoting), workload: Empty)"#)
         });
-        let fleet = |preset: &str| {
-            format!(
-                r#"Fleet(preset: "{preset}", count: 2, proof: Off, demand: ({users}), batch: (max_delay: "4 s"))"#
-            )
+        let fleet = |preset: &str, batch: &str| {
+            format!(r#"Fleet(preset: "{preset}", count: 2, proof: Off, demand: ({users}), batch: ({batch}))"#)
         };
         let rollups = match rollups {
             "no rollups" => String::new(),
-            "sequenced rollups" => fleet("op-like"),
-            _ => fleet("based"),
+            "sequenced rollups" => fleet("op-like", r#"max_delay: "4 s""#),
+            "pipelined rollups" => fleet("op-like", r#"max_delay: "1 s", in_flight: 3"#),
+            _ => fleet("based", r#"max_delay: "4 s""#),
         };
         let nodes = match self.has("slow node") {
             true => format!(r#"from: "nodes-{}-{}-{}.csv""#, self.nodes, self.slow_node.0, self.slow_node.1),

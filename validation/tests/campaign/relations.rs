@@ -118,6 +118,13 @@ fn numbers_are_in_range(trial: &Trial<'_>) -> Checked {
         );
         ensure!(node.votes_timely <= node.votes_due, "more votes than were due: {node:?}");
     }
+    if trial.case.has("pipelined rollups") {
+        let mut batches: Vec<_> = record.rollups.batches.iter().collect();
+        batches.sort_by_key(|batch| (batch.rollup, batch.number));
+        let slots: Vec<_> =
+            batches.iter().map(|batch| (batch.rollup, batch.slot.unwrap_or(u32::MAX))).collect();
+        ensure!(slots.is_sorted(), "batches are not included in nonce order: {slots:?}");
+    }
     ensure!(record.end_ns <= record.plan.latest_end_ns(), "the run went beyond its bound");
     ensure!(
         !summary.warnings.iter().any(|warning| warning.contains("do not add up")),
@@ -190,7 +197,7 @@ fn a_healthy_chain_loses_nothing(trial: &Trial<'_>) -> Checked {
     let served = summary.metrics.metrics["rollup_served_share"];
     ensure!(served.is_some() != case.has("no rollups"), "{served:?} of the rollups' users are served");
     ensure!(
-        served == Some(1.0) || !case.has("sequenced rollups"),
+        served == Some(1.0) || !(case.has("sequenced rollups") || case.has("pipelined rollups")),
         "{served:?} of the rollups' users are served"
     );
     let failed = summary.metrics.missing_metrics.iter().find(|(_, reason)| **reason == Missing::Failed);

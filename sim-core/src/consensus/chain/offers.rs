@@ -4,7 +4,8 @@
 //! carries: an announcement of [`OFFER_BYTES`] each over the network. The proposer asks for the bodies of the best
 //! it could include, as EIP-4844 has it: blobs are announced and fetched, never pushed. At the start of its slot
 //! it includes the best payers by tip whose bodies are there, that cover the base fee and the price of blob gas,
-//! that no block on its branch holds, up to the most blobs and half the block's gas; users get the rest. How the block's
+//! that no block on its branch holds, up to the most blobs and half the block's gas; users get the rest. An account
+//! with several transactions in flight has them included in nonce order. How the block's
 //! blobs spread: [`super::blobs`]. Excess and price of blob gas follow the chain's own branch, exactly.
 //!
 //! **Leaves out.** Execution of these transactions (their gas counts); proposers that fetch for others.
@@ -17,7 +18,7 @@ use crate::chain::blob::BlobPlan;
 use crate::chain::offer::{Offer, OfferId};
 use crate::chain::tree::BlockIx;
 use crate::consensus::Host;
-use crate::consensus::ledger::GENESIS;
+use crate::consensus::ledger::{GENESIS, Ledger};
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
@@ -159,26 +160,53 @@ impl Offers {
         &self.contents[&ix]
     }
 
-    /// The best offers that fit into a block: by tip, then by identity.
+    /// The nonce that an account's next transaction needs in a block on `parent`.
+    fn next_nonce(&self, ledger: &Ledger, parent: BlockIx, account: (u32, u64)) -> u32 {
+        let branch =
+            std::iter::successors(Some(parent), |ix| (*ix != GENESIS).then(|| ledger.get(*ix).built_on));
+        let included = branch.flat_map(|ix| self.contents[&ix].offers.iter().rev());
+        included.filter_map(Offer::nonce).find(|(own, _)| *own == account).map_or(0, |(_, nonce)| nonce + 1)
+    }
+
+    /// The best offers that fit into a block on `parent`: by tip, then by identity. `offers` are ordered by identity.
     fn best(
         &self,
-        base_fee_wei: u64,
-        blob_fee_wei: u128,
+        (ledger, parent): (&Ledger, BlockIx),
+        (base_fee_wei, blob_fee_wei): (u64, u128),
         gas_limit: u64,
         offers: impl Iterator<Item = Offer>,
     ) -> (Vec<Offer>, u32) {
-        let priced = offers.filter_map(|o| Some((Reverse(o.tip_at(base_fee_wei, blob_fee_wei)?), o.id, o)));
+        // By account: the next nonce, and the lowest tip before it, since no transaction overtakes an earlier one.
+        let mut accounts = BTreeMap::new();
+        let priced = offers.filter_map(|offer| {
+            let mut tip = offer.tip_at(base_fee_wei, blob_fee_wei)?;
+            if let Some((account, nonce)) = offer.nonce() {
+                let first = || (self.next_nonce(ledger, parent, account), u64::MAX);
+                let (next, lowest_tip) = accounts.entry(account).or_insert_with(first);
+                if nonce != *next {
+                    return None;
+                }
+                tip = tip.min(*lowest_tip);
+                (*next, *lowest_tip) = (nonce + 1, tip);
+            }
+            Some((Reverse(tip), offer.id, offer))
+        });
         let mut priced: Vec<_> = priced.collect();
+        let mut blocked = BTreeSet::new();
         priced.sort_unstable_by_key(|(tip, id, _)| (*tip, *id));
         let eligible = priced.len() as u32;
         let (mut blobs, mut gas) = (self.plan.others.min(self.plan.max_blobs()), 0);
         let fits = |(_, _, offer): &(_, OfferId, Offer)| {
-            let fits = blobs + offer.blobs <= self.plan.max_blobs()
+            let account = offer.nonce().map(|(account, _)| account);
+            let fits = account.is_none_or(|account| !blocked.contains(&account))
+                && blobs + offer.blobs <= self.plan.max_blobs()
                 && u64::from(offer.blobs) <= self.plan.market.max_blobs_per_tx
                 && gas + offer.gas <= gas_limit / 2;
             if fits {
                 blobs += offer.blobs;
                 gas += offer.gas;
+            } else {
+                blocked.extend(account);
             }
             fits
         };
@@ -289,10 +317,10 @@ impl Chain {
     /// The proposer of a slot asks for what it would include now and does not have.
     fn request<D: Dissemination>(&mut self, host: &mut Host<'_, D>, now: Moment, node: NodeId, slot: u32) {
         let head = self.head(node);
-        let Some((base_fee, blob_fee)) = self.next_prices(head) else { return };
+        let Some(prices) = self.next_prices(head) else { return };
         let Some(market) = &mut self.offers else { return };
         let known = market.inboxes[&slot].values().map(|known| known.offer);
-        let (wanted, _) = market.best(base_fee, blob_fee, self.gas_limit, known);
+        let (wanted, _) = market.best((&self.ledger, head), prices, self.gas_limit, known);
         let inbox = market.inboxes.get_mut(&slot).expect("just read");
         let mut by_host: BTreeMap<NodeId, Vec<Offer>> = BTreeMap::new();
         for offer in wanted {
@@ -324,7 +352,8 @@ impl Chain {
             !above.any(|ix| market.contents[&ix].offers.iter().any(|o| o.id == known.offer.id))
         };
         let here = inbox.values().filter(|known| known.here).filter(is_new).map(|known| known.offer);
-        let (offers, eligible) = market.best(base_fee, blob_fee_wei, self.gas_limit, here);
+        let (offers, eligible) =
+            market.best((ledger, parent), (base_fee, blob_fee_wei), self.gas_limit, here);
         let others = market.plan.others.min(market.plan.max_blobs());
         let blobs = others + offers.iter().map(|offer| offer.blobs).sum::<u32>();
         Some(Contents { offers, blobs, excess, blob_fee_wei, eligible, items: Vec::new() })

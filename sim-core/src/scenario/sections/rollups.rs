@@ -219,6 +219,9 @@ pub struct BatchSpec {
     pub throttle_block: Option<Size>,
     /// Batches of several rollups of a sequencer node share blobs.
     pub sharing: Option<bool>,
+    /// Most batches of a rollup that are sent and not yet included. Needs `data: Blobs` and no `sharing`. Without this key, a
+    /// rollup sends one batch and waits for its finality. Allowed: 1 to 1000.
+    pub in_flight: Option<u64>,
 }
 
 /// Where batches go.
@@ -533,6 +536,7 @@ impl Section<'_> {
             ("timeout", spec.timeout.is_some_and(|t| t.0 > 0), "there is no sequencer that could give up"),
             ("followers", spec.followers.is_some_and(|f| f > 0), "there is no sequencer to follow"),
             ("batch.sharing", spec.batch.sharing == Some(true), "each batch is its proposer's own"),
+            ("batch.in_flight", spec.batch.in_flight.is_some(), "each batch is its proposer's own"),
             (
                 "batch.data",
                 !matches!(spec.batch.data, None | Some(DataSpec::Blobs)),
@@ -665,6 +669,17 @@ impl Section<'_> {
                 DataPlan::Cheaper { max_bytes: bytes("batch.data", size, calldata)? }
             }
         };
+        let sharing = spec.sharing.unwrap_or(own.sharing);
+        let data = match spec.in_flight {
+            None => data,
+            Some(count) if data == DataPlan::Blobs && !sharing => {
+                DataPlan::Pipelined { in_flight: self.count("batch.in_flight", count, 1, 1_000)? }
+            }
+            Some(_) => {
+                let problem = "`in_flight` needs batches in blobs of their own: set `batch.data: Blobs` and `batch.sharing: false`";
+                return Err(self.context.error(&self.path("batch.in_flight"), problem));
+            }
+        };
         let throttle = match spec.throttle_at {
             Some(Size(0)) => None,
             Some(Size(backlog_bytes)) => Some(ThrottlePlan {
@@ -711,7 +726,7 @@ impl Section<'_> {
                 times,
             )?,
             throttle,
-            sharing: spec.sharing.unwrap_or(own.sharing),
+            sharing,
         })
     }
 
@@ -765,19 +780,23 @@ pub(in crate::scenario) fn written(plan: &FleetPlan, l1: &ExecutionPlan) -> Node
     written_rules(group, &plan.rules, based)
         .with("batch", written_batch(&plan.batcher, based))
         .with("proof", plan.proof.as_ref().map_or_else(|| choice("Off"), written_proof))
-        .maybe("execution", written_execution(&plan.execution, l1))
+        .maybe("execution", written_execution(&plan.execution, Some(l1)))
         .maybe("costs", written_costs(&plan.rules.fees))
         .choice("Fleet")
 }
 
-/// Only what differs from the L1, so that the rest still follows the scenario's `execution`.
-fn written_execution(own: &ExecutionPlan, l1: &ExecutionPlan) -> Option<Node> {
+/// Only what differs from the L1, if that is given, so that the rest still follows the scenario's `execution`.
+pub(crate) fn written_execution(own: &ExecutionPlan, l1: Option<&ExecutionPlan>) -> Option<Node> {
+    let differs = |is_same: fn(&ExecutionPlan, &ExecutionPlan) -> bool| l1.is_none_or(|l1| !is_same(own, l1));
     let group = Group::default()
-        .maybe("algorithm", (own.algorithm != l1.algorithm).then(|| algorithm_choice(own.algorithm)))
-        .maybe("cores", own.cores.filter(|_| own.cores != l1.cores).map(whole))
-        .maybe("speed", (own.speed_ppm != l1.speed_ppm).then(|| quantity(Factor(own.speed_ppm))))
-        .maybe("profile", (own.profile != l1.profile).then(|| text(&own.profile.name)));
-    (own != l1).then(|| group.node())
+        .maybe(
+            "algorithm",
+            differs(|a, b| a.algorithm == b.algorithm).then(|| algorithm_choice(own.algorithm)),
+        )
+        .maybe("cores", own.cores.filter(|_| differs(|a, b| a.cores == b.cores)).map(whole))
+        .maybe("speed", differs(|a, b| a.speed_ppm == b.speed_ppm).then(|| quantity(Factor(own.speed_ppm))))
+        .maybe("profile", differs(|a, b| a.profile == b.profile).then(|| text(&own.profile.name)));
+    differs(|a, b| a == b).then(|| group.node())
 }
 
 fn written_costs(fees: &FeesPlan) -> Option<Node> {
@@ -846,10 +865,11 @@ fn written_rules(group: Group, plan: &RulesPlan, based: bool) -> Group {
 
 fn written_batch(plan: &BatcherPlan, based: bool) -> Node {
     let data = match plan.data {
-        DataPlan::Blobs => choice("Blobs"),
+        DataPlan::Blobs | DataPlan::Pipelined { .. } => choice("Blobs"),
         DataPlan::Calldata { max_bytes } => with("Calldata", quantity(Size(max_bytes.into()))),
         DataPlan::Cheaper { max_bytes } => with("Cheaper", quantity(Size(max_bytes.into()))),
     };
+    let in_flight = if let DataPlan::Pipelined { in_flight } = plan.data { Some(in_flight) } else { None };
     Group::default()
         .with("max_delay", quantity(Duration(plan.max_delay_ns)))
         .with("target_blobs", whole(plan.target_blobs))
@@ -863,6 +883,7 @@ fn written_batch(plan: &BatcherPlan, based: bool) -> Node {
         .with("throttle_at", quantity(Size(plan.throttle.map_or(0, |own| own.backlog_bytes))))
         .maybe("throttle_block", plan.throttle.map(|own| quantity(Size(own.block_bytes))))
         .maybe("sharing", (!based).then(|| flag(plan.sharing)))
+        .maybe("in_flight", in_flight.map(whole))
         .node()
 }
 

@@ -31,7 +31,8 @@ impl Condition {
         };
         let metric = metrics::named(name.trim())?;
         let limit = value_of(metrics::metric(metric).unit, value.trim()).map_err(|e| e.to_string())?;
-        if metrics::metric(metric).name.ends_with("share") && limit >= 1.0 {
+        let name = &metrics::metric(metric).name;
+        if name.ends_with("share") && limit >= 1.0 || name.ends_with("utilisation") && limit > 1.0 {
             return Err(format!("`{text}`: a share of {value} is all of it; write 1 % as `1 %` or `0.01`"));
         }
         Ok(Self { metric, is_most, limit, text: text.trim().to_owned() })
@@ -102,6 +103,7 @@ mod tests {
         assert!(problem("final_p95_ms <= 2").contains("has no unit"));
         assert!(problem("missed_votes <= 2 s").contains("not a unit"));
         assert!(problem("missed_votes <= 1").contains("all of it"));
+        assert!(problem("sequencer_utilisation <= 70").contains("write 1 % as"));
     }
 
     #[test]

@@ -68,12 +68,9 @@ pub(super) const NOTES: &str = "notes";
 
 /// The ending of a column that holds values of the field, and how many smallest units make one of its numbers.
 pub(super) fn column_unit(question: &Question) -> (String, f64) {
-    match question.smallest_unit() {
-        "" => (String::new(), 1.0),
-        // Factors are kept in millionths.
-        "x" => ("_x".to_owned(), 1e6),
-        unit => (format!("_{}", unit.replace('/', "_per_")), 1.0),
-    }
+    let unit = question.smallest_unit();
+    let ending = if unit.is_empty() { String::new() } else { format!("_{}", unit.replace('/', "_per_")) };
+    (ending, question.smallest_unit_scale())
 }
 
 /// All answers, a row each. Sizes are in the smallest unit, which the columns' names tell.

@@ -5,7 +5,7 @@
 //! **Leaves out** a second optimum that lies between two of the first values.
 
 use super::question::{Cell, Goal, Question};
-use super::reading::{Reading, cause};
+use super::reading::{Reading, cause, exhausted};
 use super::{FindError, Progress, Runset, Search, mean, search_rows};
 use crate::sweep::stats::Intervals;
 use crate::sweep::tables::CONFIDENCE;
@@ -154,6 +154,20 @@ fn optimum(search: &Search<'_>, cell: &Cell, goal: Goal) -> Result<Optimum, Find
     notes.extend(excluded(question, &candidates));
     if best.is_some_and(|best| [values.first(), values.last()].contains(&Some(&best))) {
         notes.push("The best value is an end of the range, so a better one may lie beyond it.".to_owned());
+    }
+    let is_missing_beside = |pair: &[Candidate]| {
+        pair.iter().any(|own| Some(own.value) == best) && pair.iter().any(|own| own.goal.value.is_err())
+    };
+    if candidates.windows(2).any(is_missing_beside) {
+        notes.push(
+            "The metric is missing next to the best value, so a longer run may find a better one.".to_owned(),
+        );
+    }
+    if let Some(runs) = best.map(|best| &tried[&best]).filter(|runs| exhausted(runs).is_some()) {
+        notes.push(format!(
+            "The best value may not be sustainable: {}. A condition on `soft_p95` excludes overloaded values.",
+            cause(runs)
+        ));
     }
     if let Some((value, runs)) = tried
         .last_key_value()

@@ -409,6 +409,11 @@ impl Question {
         }
     }
 
+    /// What [`Question::smallest_unit`] is as a stored value: 1 ns is 1, but rates and factors are stored more finely.
+    pub(super) fn smallest_unit_scale(&self) -> f64 {
+        self.kind.scale(self.smallest_unit()) as f64
+    }
+
     /// What tells this question from others about a scenario of the same name.
     pub fn identity(&self) -> String {
         let plans = self.cells().into_iter().map(|cell| {

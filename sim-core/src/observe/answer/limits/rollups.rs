@@ -7,7 +7,7 @@ use crate::observe::format::count;
 use crate::observe::record::{DROP_REASONS, FleetRecord};
 use crate::observe::stats::ratio;
 use crate::rollup::presets;
-use crate::scenario::plan::{Algorithm, FleetPlan};
+use crate::scenario::plan::{Algorithm, DataPlan, FleetPlan};
 use crate::scenario::units::{Duration, Factor, GasAmount, Price, Size};
 
 /// Blocks that have no room for somebody, or transactions of which something else is true, from which on it binds.
@@ -98,11 +98,17 @@ pub(super) fn fees(run: &Run<'_>) -> Vec<Limit> {
 pub(super) fn throttle(run: &Run<'_>) -> Vec<Limit> {
     let behind = |(index, fleet, plan): (usize, &FleetRecord, &FleetPlan)| {
         let (share, throttle) = (ratio(fleet.throttled_blocks, fleet.blocks), plan.batcher.throttle?);
+        let waits = !matches!(plan.batcher.data, DataPlan::Pipelined { .. });
+        let rule = if waits {
+            "; each batch waits for the finality of the one before unless `batch.in_flight` is set"
+        } else {
+            ""
+        };
         (share >= MOST).then(|| Limit {
             key: format!("rollups.{index}.batch.throttle_at"),
             value: Size(throttle.backlog_bytes).to_string(),
             shows: format!(
-                "{} of the blocks of {} were throttled, as posting is behind",
+                "{} of the blocks of {} were throttled, as posting is behind{rule}",
                 percent(share),
                 plan.name
             ),
