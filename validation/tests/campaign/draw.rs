@@ -5,8 +5,8 @@ use sim_core::scenario::{Changes, Library, Scenario};
 use std::fs;
 use std::path::Path;
 
-/// The names of choices are unique over all dimensions.
-const DIMENSIONS: [&[&str]; 11] = [
+/// The names of choices are unique over all dimensions. New dimensions go last, so that earlier draws stay the same.
+const DIMENSIONS: [&[&str]; 12] = [
     &["slots", "boost", "later payload", "inclusion lists", "hotstuff", "monad", "nakamoto", "broadcast"],
     &["flood", "gossipsub", "announce", "direct", "coded", "chunks", "columns"],
     &["fifo", "fair share", "max-min"],
@@ -15,9 +15,10 @@ const DIMENSIONS: [&[&str]; 11] = [
     &["empty", "full blocks", "users to leaders", "users by gossip"],
     &["no outage", "one returns", "one stays down", "halt", "halt and restart"],
     &["one chain", "faster broadcast", "slower slots", "second bft"],
-    &["no rollups", "sequenced rollups", "pipelined rollups", "based rollups"],
+    &["no rollups", "sequenced rollups", "based rollups"],
     &["slack", "slow node", "long rounds"],
     &["built in", "simplex", "minimmit", "push and pull", "hot account"],
+    &["one batch", "pipelined batches"],
 ];
 
 /// Each extension of the example crate takes the place of one of these choices.
@@ -59,8 +60,9 @@ fn excludes(a: &str, b: &str) -> bool {
                 || excludes("nakamoto", b)
         }
         "nakamoto" | "hotstuff" | "monad" => {
-            ["sequenced rollups", "pipelined rollups", "based rollups"].contains(&b)
+            ["sequenced rollups", "based rollups", "pipelined batches"].contains(&b)
         }
+        "no rollups" | "based rollups" | "simplex" | "minimmit" => b == "pipelined batches",
         "later payload" => ["before voting", "deferred"].contains(&b),
         _ => false,
     }
@@ -172,7 +174,7 @@ impl Case {
 
     /// The scenario file. It needs the tables of [`write_tables`] beside it.
     pub fn text(&self) -> String {
-        let &[consensus, gossip, links, connections, pipeline, workload, _, second, rollups, _, extension] =
+        let &[consensus, gossip, links, connections, pipeline, workload, _, second, rollups, _, extension, _] =
             &self.choices[..]
         else {
             unreachable!("a choice in every dimension")
@@ -249,13 +251,16 @@ impl Case {
         let second = second.map_or_else(String::new, |own| {
             format!(r#"(name: "second", {own}, execution: (pipeline: BeforeVoting), workload: Empty)"#)
         });
+        // With the default `max_fee`, one user in 4,000 bids less than the minimum base fee and is rightly never served.
         let fleet = |preset: &str, batch: &str| {
-            format!(r#"Fleet(preset: "{preset}", count: 2, proof: Off, demand: ({users}), batch: ({batch}))"#)
+            format!(
+                r#"Fleet(preset: "{preset}", count: 2, proof: Off, demand: ({users}, max_fee: "1 gwei"), batch: ({batch}))"#
+            )
         };
         let rollups = match rollups {
             "no rollups" => String::new(),
+            _ if self.has("pipelined batches") => fleet("op-like", r#"max_delay: "1 s", in_flight: 3"#),
             "sequenced rollups" => fleet("op-like", r#"max_delay: "4 s""#),
-            "pipelined rollups" => fleet("op-like", r#"max_delay: "1 s", in_flight: 3"#),
             _ => fleet("based", r#"max_delay: "4 s""#),
         };
         let nodes = match self.has("slow node") {
