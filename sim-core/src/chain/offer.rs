@@ -13,7 +13,7 @@ use crate::kernel::ids::NodeId;
 pub type OfferId = (u32, u64, u32);
 
 /// Marks an account whose count is a nonce: a chain includes its transactions in order and without gaps.
-pub(crate) const IN_NONCE_ORDER: u64 = 1 << 42;
+pub(crate) const IN_NONCE_ORDER: u64 = 1 << 48;
 
 /// A transaction on its way to a proposer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -261,6 +261,11 @@ impl NetworkPlan {
 }
 
 impl Plan {
+    /// The key of a chain's parameter; those of the first chain stand at the top of a scenario.
+    pub(crate) fn chain_key(chain: usize, name: &str) -> String {
+        chain.checked_sub(1).map_or_else(|| name.to_owned(), |further| format!("chains.{further}.{name}"))
+    }
+
     /// The warm-up slots and the measured slots of a chain. The chain with the longest interval has those of
     /// [`RunPlan`]; a faster one has as many as cover the same time.
     pub fn slots_of(&self, chain: &ChainPlan) -> (u32, u32) {

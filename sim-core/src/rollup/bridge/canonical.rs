@@ -28,6 +28,7 @@ pub const CLAIM_BYTES: u64 = 500;
 const CLAIMED_AT_ONCE: usize = 64;
 /// Accounts that claim are apart from those of batchers and provers.
 const CLAIMS: u64 = 1 << 42;
+const _: () = assert!(CLAIMS < crate::chain::offer::IN_NONCE_ORDER, "claims are included in any order");
 
 /// Transfers that one of the fleet's hosts claims together on the L1.
 #[derive(Clone, Debug)]

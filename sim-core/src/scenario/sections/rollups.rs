@@ -1,13 +1,16 @@
 //! `rollups`: the keys, and how they are resolved, written back, described and warned about.
 
+mod description;
+
+pub(in crate::scenario) use description::described;
+
 use super::bridges::{BridgeSpec, TravellersSpec};
 use super::execution::{AlgorithmSpec, algorithm_choice};
 use super::fees::FeeMarketSpec;
 use super::markets::{MarketSpec, PoolsSpec};
-use super::workload::{UsersSpec, in_wasm};
+use super::workload::UsersSpec;
 use super::{bridges, fees, markets, workload};
 use crate::chain::blob::BLOB_PAYLOAD_BYTES;
-use crate::kernel::math;
 use crate::rollup::presets;
 use crate::rollup::presets::{Preset, WITH_WASM};
 use crate::scenario::error::ScenarioError;
@@ -893,70 +896,6 @@ fn written_proof(plan: &ProofPlan) -> Node {
         .with("window", quantity(Duration(plan.window_ns)))
         .with("gas", quantity(GasAmount(plan.gas)))
         .choice("On")
-}
-
-/// Names of things a fleet may have.
-fn named_list<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> String {
-    let names: Vec<&str> = names.map(String::as_str).collect();
-    if names.is_empty() { String::new() } else { format!("; {what}: {}", names.join(", ")) }
-}
-
-pub(in crate::scenario) fn described(fleet: &FleetPlan) -> String {
-    let (rules, batcher) = (&fleet.rules, &fleet.batcher);
-    let soft = if let SequencingPlan::Based { lead_ns } = rules.sequencing {
-        format!(", built by the proposers of the L1 {} before their slots,", Duration(lead_ns))
-    } else if let SequencingPlan::Shared { atomic } = rules.sequencing {
-        format!(
-            ", one sequencer for all with atomic {}, confirmed every {}",
-            if atomic == Atomic::Inclusion { "inclusion" } else { "execution" },
-            Duration(rules.soft_ns)
-        )
-    } else if rules.soft_ns == rules.block_ns {
-        String::new()
-    } else {
-        format!(", confirmed every {}", Duration(rules.soft_ns))
-    };
-    let proof = fleet.proof.map_or("no proofs".to_owned(), |proof| {
-        format!("proofs after {} and {}", Duration(proof.latency_ns), Duration(proof.window_ns))
-    });
-    let liquidity = match &fleet.liquidity {
-        None => String::new(),
-        Some(SharesPlan::Equal) => "; liquidity in equal parts".to_owned(),
-        Some(SharesPlan::Zipf { exponent_ppm }) => format!("; liquidity by Zipf({})", Real(*exponent_ppm)),
-        Some(SharesPlan::Given(_)) => "; liquidity in given parts".to_owned(),
-    };
-    let trade = fleet.demand.trade;
-    let pools = trade.and_then(|trade| trade.pools.log_end()).map_or(String::new(), |end| {
-        let up = Real(((math::exp(end) - 1.0) * 1e6).round() as u64);
-        format!("; pools concentrated up to {up} above the first price and as far below")
-    });
-    let (arbitrageurs, searchers) = trade.map_or((0, 0), |t| (t.arbitrageurs, t.searchers));
-    let providers = trade.map_or(0, |t| t.providers);
-    let providers =
-        if providers > 0 { format!(", {providers} providers who can leave") } else { String::new() };
-    let searchers = if searchers > 0 { format!(", {searchers} searchers") } else { String::new() };
-    let market = fleet.market.as_ref().map_or(String::new(), |market| {
-        format!(
-            "; prices outside move every {}, {arbitrageurs} arbitrageurs{searchers}{providers}",
-            Duration(market.step_ns)
-        )
-    });
-    let wasm = in_wasm(&fleet.demand.wasm);
-    let bridges = named_list("bridges", fleet.bridges.iter().map(|bridge| &bridge.name));
-    let travellers = named_list("travellers", fleet.travellers.iter().map(|plan| &plan.name));
-    format!(
-        "{} ({}) on {} nodes, {} in all; blocks of {}{soft} and {}; batches after {} or {} blobs, brotli {}{}; {proof}{liquidity}{pools}{wasm}{market}{bridges}{travellers}",
-        thousands(fleet.count.into()),
-        fleet.preset,
-        thousands(fleet.sequencers.into()),
-        TxRate(fleet.demand.rate_milli_tps),
-        Duration(rules.block_ns),
-        GasAmount(rules.gas_limit),
-        Duration(batcher.max_delay_ns),
-        batcher.target_blobs,
-        batcher.brotli_quality,
-        if batcher.sharing { ", in shared blobs" } else { "" },
-    )
 }
 
 /// Warns about what rollups cannot do.

@@ -1,40 +1,15 @@
 //! Blocks that reached their size or transaction limit before their gas limit.
 //!
-//! Only the builder knows why it stopped. Result folders and sweeps keep that as a warning of the run, which is written and
-//! read back here.
+//! Only the builder knows why it stopped. Result folders and sweeps keep that as a warning of the run, which is read
+//! back here.
 
 use super::super::Run;
 use super::Limit;
-use super::chain::key;
-use crate::chain::limits::LimitKind;
-use crate::observe::record::BlockRecord;
-use crate::scenario::plan::Plan;
-use crate::scenario::resolve::thousands;
-
-/// Words that only this warning has.
-const MARK: &str = "before the gas limit";
-
-/// The warning about the `limited` ones of a chain's `measured` blocks; `None` if there are none.
-pub(crate) fn warning(
-    plan: &Plan,
-    chain: usize,
-    kind: LimitKind,
-    limited: &[&BlockRecord],
-    measured: usize,
-) -> Option<String> {
-    let gas = thousands(limited.iter().map(|block| block.gas_used).max()?);
-    let (name, value) = plan.chains[chain].limit_setting(kind);
-    Some(format!(
-        "{} of {measured} measured blocks reached the {} {MARK} and hold at most {gas} gas (`{}`, {value})",
-        limited.len(),
-        kind.name(),
-        key(chain, name),
-    ))
-}
+use crate::chain::limits::WARNING_MARK;
 
 /// The limit that a run's warning names, if it is this warning and is about at least half of the blocks.
 pub(crate) fn bottleneck(warning: &str) -> Option<Limit> {
-    let (shows, setting) = warning.split_once(" (`").filter(|(shows, _)| shows.contains(MARK))?;
+    let (shows, setting) = warning.split_once(" (`").filter(|(shows, _)| shows.contains(WARNING_MARK))?;
     let (key, value) = setting.strip_suffix(')')?.split_once("`, ")?;
     let mut counts = shows.split(' ').filter_map(|word| word.parse::<u64>().ok());
     let (limited, measured) = (counts.next()?, counts.next()?);

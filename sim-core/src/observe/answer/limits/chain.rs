@@ -20,7 +20,7 @@ const LATE: f64 = 0.25;
 
 /// The key of a chain's parameter; the first chain's stand at the top of a scenario.
 pub(super) fn key(chain: usize, name: &str) -> String {
-    chain.checked_sub(1).map_or_else(|| name.to_owned(), |further| format!("chains.{further}.{name}"))
+    crate::scenario::plan::Plan::chain_key(chain, name)
 }
 
 /// Blocks on a chain that count, with the transactions that were waiting when their slots began.
