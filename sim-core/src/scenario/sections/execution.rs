@@ -31,7 +31,7 @@ pub struct ExecutionSpec {
     /// What one unit of each class of work costs: the name of a cost profile (see `list`), or a file
     /// "my-profile.ron" beside the scenario.
     pub profile: Option<String>,
-    /// Share of the state that blocks read or change which is at hand: in memory, or fetched ahead. It matters with the
+    /// Share of the state that blocks read or change which is cached: in memory, or fetched ahead. It matters with the
     /// profiles of clients, which tell both prices. Allowed: 0 to 1. Default: 0.75; 0 where blocks are filled with `Storage`,
     /// which nobody has read before.
     pub cached: Option<Real>,
@@ -41,10 +41,10 @@ pub struct ExecutionSpec {
     /// Factor on the speed of programs in WASM. Allowed: 0.001 to 1000. Default: 1, as fast as machine code.
     pub wasm: Option<Factor>,
     /// Reads of state that are under way at once, ahead of the transactions that need them. It matters with the profiles of
-    /// clients, for state that is not at hand. Allowed: 1 to 1024. Default: none; each read is made when it is needed.
+    /// clients, for state that is not cached. Allowed: 1 to 1024. Default: none; each read is made when it is needed.
     pub prefetch: Option<u64>,
     /// Keys that a block touched whose part of the state's trie is read at once, when the state root is computed. It matters with
-    /// the profiles of clients, for state that is not at hand. Allowed: 1 to 1024. Default: none; keys are read one after the
+    /// the profiles of clients, for state that is not cached. Allowed: 1 to 1024. Default: none; keys are read one after the
     /// other.
     pub root_batch: Option<u64>,
 }
@@ -277,7 +277,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
         if clients().len() > 0 { clients().any(knows) } else { knows(&chain.execution.profile) }
     };
     if all(plan, |chain| !is_known(chain)) {
-        if_written(context, "execution.cached", "the cost profile does not say what state at hand costs");
+        if_written(context, "execution.cached", "the cost profile does not say what cached state costs");
     }
     let waits = |chain: &ChainPlan, knows: fn(&CostProfile) -> bool| {
         let has = if clients().len() > 0 { clients().any(knows) } else { knows(&chain.execution.profile) };

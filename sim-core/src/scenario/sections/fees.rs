@@ -74,7 +74,7 @@ pub enum KeySpec {
     To,
     /// Its callee and what it declares: wallets put what they call on an access list, which costs bytes and gas.
     AccessList,
-    /// What it turned out to write. Proposers execute in vain what then cannot pay, or finds its account full.
+    /// What it turned out to write. Proposers discard executions that then cannot pay, or find their account full.
     WriteSet,
 }
 

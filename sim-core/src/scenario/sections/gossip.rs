@@ -59,7 +59,7 @@ pub enum GossipSpec {
     Flood,
     /// libp2p gossipsub v1.1, with IDONTWANT of v1.2.
     Gossipsub(GossipsubSpec),
-    /// Each item is cut into coded parts; every part spreads over a tree of its own, whatever the topology. As Monad's
+    /// Each item is erasure-coded; every chunk spreads over a tree of its own, whatever the topology. As Monad's
     /// RaptorCast, and Solana's Turbine and Rotor.
     Coded(CodedSpec),
     /// Who makes an item sends it to everybody itself, whatever the topology.
@@ -530,7 +530,9 @@ pub(in crate::scenario) fn described(plan: &GossipPlan) -> String {
         GossipPlan::Flood => "flood".to_owned(),
         GossipPlan::External(own) => own.to_string(),
         GossipPlan::Direct => "sent to everybody by its maker".to_owned(),
-        GossipPlan::Coded(own) => format!("coded parts, {} times the size", Real(own.redundancy_ppm)),
+        GossipPlan::Coded(own) => {
+            format!("erasure-coded chunks, {} times the size", Real(own.redundancy_ppm))
+        }
         GossipPlan::Announce(own) => {
             let compact = if own.compact.is_some() { ", compact blocks" } else { "" };
             format!("announced first, sent on request{compact}")
@@ -566,7 +568,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
     losses(context, plan);
 }
 
-/// Coded parts are never lost here, which is right only where the code makes up for those that would be.
+/// Erasure-coded chunks are never lost here, which is right only where the redundancy covers the loss.
 fn losses(context: &Context<'_>, plan: &Plan) {
     const ONE: u64 = 1_000_000;
     let network = &plan.network;
@@ -576,7 +578,7 @@ fn losses(context: &Context<'_>, plan: &Plan) {
         let GossipPlan::Coded(own) = own else { continue };
         // A part makes two hops at least.
         if own.redundancy_ppm * arriving_ppm / ONE * arriving_ppm / ONE < ONE {
-            let message = "the code cannot make up for `network.connections.loss`, and losses of coded parts are not \
+            let message = "the code cannot make up for `network.connections.loss`, and losses of chunks are not \
                            simulated: items arrive too early; raise `redundancy`";
             context.warn(&path, message);
         }
