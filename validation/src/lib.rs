@@ -22,5 +22,6 @@ pub mod pools;
 pub mod registry;
 pub mod run;
 pub mod stats;
+pub mod studies;
 pub mod watch;
 pub mod write;

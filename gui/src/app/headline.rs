@@ -8,6 +8,8 @@ use crate::theme::{Tokens, size};
 use eframe::egui::{
     Align, Color32, Frame, Label, Layout, Margin, Panel, RichText, Role, Sense, Ui, WidgetInfo, vec2,
 };
+use sim_core::observe::measure::ArmSummary;
+use sim_core::observe::{metrics, saturation};
 
 /// Height of the bar.
 const HEIGHT: f32 = 62.0;
@@ -62,6 +64,9 @@ impl App {
                 ..words(tokens.error, "This run has stopped", reason.clone())
             };
         }
+        if session.plan().is_some_and(|plan| !plan.rollups.is_empty()) {
+            return self.rollups(tokens);
+        }
         let ready = session.is_ready();
         let health = session.health().filter(|_| ready);
         let slot_ns = session.opened.as_ref().map_or(0, |opened| opened.slot_ns);
@@ -86,6 +91,31 @@ impl App {
         }
     }
 
+    /// What limits the rollups so far, by the rule of `find`.
+    fn rollups(&self, tokens: &Tokens) -> Words {
+        let whole = self.session.whole().filter(|whole| whole.answer.is_some());
+        let when = "rollups, so far".to_owned();
+        let Some(run) = whole.and_then(|whole| whole.runs.get(self.session.lane())) else {
+            let text = "The first figures need a measured slot of the L1 that is three slots old.".to_owned();
+            return Words {
+                colour: tokens.faint,
+                when,
+                headline: "Nothing has been measured yet".to_owned(),
+                text,
+            };
+        };
+        let (colour, headline, shown) = match saturation::of(run) {
+            Some((found, shown)) => {
+                (tokens.resource(found.resource()), format!("Bottleneck: {}", found.name()), Some(shown))
+            }
+            None => (tokens.faint, "No resource of the rollups is saturated".to_owned(), None),
+        };
+        let figures = shown.into_iter().chain(figures(run, ["soft_p95_ms", "rollup_served_share"]));
+        let l1 =
+            self.session.health().as_ref().and_then(Health::headline).map(|wrong| format!("L1: {wrong}"));
+        Words { colour, when, headline, text: figures.chain(l1).collect::<Vec<_>>().join(" · ") }
+    }
+
     /// The whole run, as its report begins; `None` until something of it was measured.
     fn whole(&self, tokens: &Tokens) -> Option<Words> {
         let whole = self.session.whole()?;
@@ -97,9 +127,16 @@ impl App {
         if run.missed_votes_share >= 0.01 {
             facts.push(format!("{} of the votes late or missing", format::percent(run.missed_votes_share)));
         }
+        if run.rollups.is_some() {
+            facts = figures(run, ["rollup_tx_per_second"]).collect();
+        }
         let when = if whole.finished { "whole run, as its report says" } else { "whole run until" };
         let until = if whole.finished { String::new() } else { format!(" {}", format::clock(whole.at_ns)) };
-        let colour = run.verdict.leader().map_or(tokens.faint, |(resource, _)| tokens.resource(resource));
+        let resource = match run.rollups {
+            Some(_) => saturation::of(run).map(|(found, _)| found.resource()),
+            None => run.verdict.leader().map(|(resource, _)| resource),
+        };
+        let colour = resource.map_or(tokens.faint, |resource| tokens.resource(resource));
         Some(Words {
             colour,
             when: format!("{when}{until}"),
@@ -107,6 +144,14 @@ impl App {
             text: format!("{} · {}", facts.join(" · "), answer.detail),
         })
     }
+}
+
+/// Metrics of a run with their labels.
+fn figures<const N: usize>(run: &ArmSummary, names: [&str; N]) -> impl Iterator<Item = String> {
+    names
+        .into_iter()
+        .filter_map(metrics::find)
+        .map(move |metric| format!("{}: {}", metric.label, metric.text(run)))
 }
 
 fn capital(text: &str) -> String {

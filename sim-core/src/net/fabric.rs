@@ -226,16 +226,36 @@ impl Fabric {
         self
     }
 
+    /// The same network, whose last `count` nodes are outside the overlay. They have links and take direct messages, but hold
+    /// no items and do not count as nodes. Before anything is sent.
+    pub(crate) fn with_outsiders(mut self, count: u32) -> Self {
+        if count > 0 {
+            self.node_count -= count;
+            self.items = Items::new(self.node_count, self.rates.len());
+        }
+        self
+    }
+
+    /// All nodes, those outside the overlay included.
+    fn machine_count(&self) -> u32 {
+        self.nodes.len() as u32
+    }
+
     /// The same network, knowing the machine and the client of each hardware class.
     pub(crate) fn with_labels(mut self, labels: Vec<ClassLabel>) -> Self {
         self.labels = labels.into();
         self
     }
 
-    /// By node: whether a scope selects it.
+    /// By node: whether a scope selects it. Shares of the nodes or of the stake leave out those outside the overlay.
     fn select(&self, of: Scope) -> Vec<bool> {
-        let describe = |node: NodeId| (self.region(node), self.class(node), self.stakes[node.index()]);
-        selection::select(of, self.seed, &self.labels, (0..self.node_count).map(NodeId).map(describe))
+        let stake = |node: NodeId| self.stakes.get(node.index()).copied().unwrap_or(0);
+        let describe = |node: NodeId| (self.region(node), self.class(node), stake(node));
+        let count = if matches!(of, Scope::Nodes { .. }) { self.node_count } else { self.machine_count() };
+        let mut selected =
+            selection::select(of, self.seed, &self.labels, (0..count).map(NodeId).map(describe));
+        selected.resize(self.nodes.len(), false);
+        selected
     }
 
     /// Stake by node.
@@ -454,7 +474,7 @@ impl Fabric {
 
     /// Every node's history, in node order.
     pub fn digests(&self) -> impl Iterator<Item = NodeDigest> + '_ {
-        self.nodes.iter().map(|n| n.digest)
+        self.nodes[..self.node_count as usize].iter().map(|n| n.digest)
     }
 
     /// Forgets items published before `before_ns` that are no longer under way and that `keep` lets go.

@@ -112,7 +112,7 @@ pub enum TopologyPlan {
 }
 
 /// A kind of machine.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HardwareClass {
     /// Name shown in reports.
     pub name: String,

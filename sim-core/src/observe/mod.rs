@@ -40,6 +40,7 @@ pub mod report;
 pub mod markets;
 mod rollup_summary;
 pub mod rollups;
+pub mod saturation;
 pub mod stats;
 pub mod tables;
 pub mod trades;

@@ -8,7 +8,7 @@ use super::metrics::{Missing, Value};
 use super::record::{Fate, FleetRecord, Outcome, Party, RollupTxRecord, RunRecord, TripRecord};
 use super::stats::{Distribution, Sample};
 use crate::scenario::plan::{FleetPlan, SequencingPlan};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A fleet with its plan.
 #[derive(Clone, Copy)]
@@ -73,6 +73,10 @@ pub struct RollupSummary {
     pub(super) sequencer_utilisation: Option<f64>,
     pub(super) follower_utilisation: Option<f64>,
     pub(super) follower_lag_p95_ms: Value,
+    pub(super) follower_link_utilisation: Option<f64>,
+    pub(super) contention_share: Option<f64>,
+    pub(super) gas_limit_per_second: Option<f64>,
+    pub(super) largest_share: Option<f64>,
     pub(super) blob_utilisation: Option<f64>,
     pub(super) swap_cost_share: Option<f64>,
     pub(super) journey_failure_share: Option<f64>,
@@ -144,6 +148,10 @@ impl RollupSummary {
         let took_ns = |trip: &TripRecord| trip.loss.and(trip.ended_ns).map(|ns| ns - trip.started_ns);
         let ended = || journeys().filter_map(|trip| trip.outcome);
         let served = measured().filter(|(_, tx)| tx.fate == Fate::Included).count();
+        let mut by_rollup = BTreeMap::new();
+        measured().for_each(|(_, tx)| *by_rollup.entry((tx.chain, tx.rollup)).or_insert(0.0) += 1.0);
+        let gas_limit_per_second =
+            |fleet: &Fleet<'_>| Some(fleet.record.gas_limit? as f64 * 1e9 / fleet.plan.rules.block_ns as f64);
         Some(Self {
             soft: since_submission(|_| true, |fleet, tx| fleet.confirmed_ns(tx)),
             posted: since_submission(|_| true, |_, tx| tx.posted_ns),
@@ -159,6 +167,10 @@ impl RollupSummary {
             sequencer_utilisation: busiest(|fleet| fleet.sequencer_busy_ppm),
             follower_utilisation: busiest(|fleet| fleet.follower_busy_ppm),
             follower_lag_p95_ms: follower_lag_p95_ms(fleets),
+            follower_link_utilisation: busiest(|fleet| fleet.follower_link_ppm),
+            contention_share: busiest(|fleet| fleet.contention_ppm),
+            gas_limit_per_second: fleets.iter().filter_map(gas_limit_per_second).reduce(f64::min),
+            largest_share: over(by_rollup.values().copied().fold(0.0, f64::max), measured().count() as f64),
             blob_utilisation: blob_utilisation(fleets),
             swap_cost_share: over(lost, sold),
             journey_failure_share: over(

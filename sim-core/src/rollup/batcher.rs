@@ -5,8 +5,8 @@
 //! the L1, takes of what is due the best payers that cover the price of blob gas, as many as a block could hold,
 //! closes and compresses them ([`super::compress`]) and offers them to the proposer of the next slot. What the
 //! channel gathers until then goes along. A tip doubles every so often until the batch is in; so among equals the
-//! oldest goes first. By default one batch of a rollup is in flight, until its L1 block is final at the node. With
-//! [`DataPlan::Pipelined`] several are, each until the node has executed an L1 block with it. A batch whose block
+//! oldest goes first. A channel that is due by its size is cut to whole blobs. Several batches of a rollup are in flight,
+//! each until the node has executed an L1 block with it, and the L1 takes them in nonce order. A batch whose block
 //! was orphaned is offered again. With sharing, batches of a node's rollups are packed into common
 //! blobs, each compressed by itself; a common blob bids what the most willing of its members would.
 //!
@@ -14,12 +14,13 @@
 //! simply made anew); what batchers earn.
 //!
 //! **Parameters.** [`super::params::BatcherPlan`]. Willingness to pay is rounded down to a quarter of an octave.
-//! **Source** op-batcher: one pending transaction by default, more with `--max-pending-tx`; EIP-4844.
+//! **Source** op-batcher's `--max-pending-tx` and `--target-num-frames`; Nitro's batch poster and data poster; EIP-4844.
 
 use super::compress;
 use super::context::Context;
 use super::core::{Config, Core, NONE, SealedBlock};
-use super::params::{BatcherPlan, DataPlan, SequencingPlan};
+use super::options::IN_FLIGHT;
+use super::params::{BatcherPlan, DataPlan, FleetPlan};
 use super::users::Z90;
 use crate::chain::blob::BLOB_PAYLOAD_BYTES;
 use crate::chain::fee_market::blob::GAS_PER_BLOB;
@@ -31,6 +32,7 @@ use crate::execution::host::timers;
 use crate::kernel::ids::NodeId;
 use crate::kernel::math;
 use crate::kernel::random::{Purpose, draw, log_normal};
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How often a batcher polls the L1 per slot.
@@ -69,7 +71,7 @@ struct Channel {
     last_block_ns: u64,
     /// When it became due, ns; 0: not yet.
     due_ns: u64,
-    /// Its batches that are closed and not final, or, if pipelined, not included.
+    /// Its batches that are closed and not included.
     in_flight: u32,
     /// It is in its node's queue.
     queued: bool,
@@ -83,15 +85,20 @@ impl Channel {
         if self.ratio_ppm == 0 { FIRST_RATIO_PPM } else { self.ratio_ppm }
     }
 
-    /// Whether it is likely to fill the target number of blobs.
+    /// Its expected compressed size, bytes.
+    fn expected_bytes(&self) -> u64 {
+        self.raw.len() as u64 * self.ratio_ppm() / 1_000_000
+    }
+
+    /// Whether it is likely to fill the target number of blobs, or a transaction of calldata.
     fn is_full(&self, plan: &BatcherPlan) -> bool {
-        let target_bytes = u64::from(plan.target_blobs) * BLOB_PAYLOAD_BYTES;
-        self.raw.len() as u64 * self.ratio_ppm() / 1_000_000 >= target_bytes
+        let most = if let DataPlan::Calldata { max_bytes } = plan.data { max_bytes.into() } else { u64::MAX };
+        self.expected_bytes() >= (u64::from(plan.target_blobs) * BLOB_PAYLOAD_BYTES).min(most)
     }
 
     /// Whether a batch may be closed now.
-    fn is_ready(&self, plan: &BatcherPlan) -> bool {
-        let most = if let DataPlan::Pipelined { in_flight } = plan.data { in_flight } else { 1 };
+    fn is_ready(&self, plan: &FleetPlan) -> bool {
+        let most = plan.options().in_flight.unwrap_or(IN_FLIGHT);
         self.due_ns > 0 && self.in_flight < most && !self.queued && !self.raw.is_empty()
     }
 }
@@ -191,10 +198,6 @@ struct Host {
     shared: Vec<u32>,
     shared_bytes: u64,
     shared_posts: u32,
-}
-
-fn is_pipelined(config: &Config) -> bool {
-    matches!(config.plan.batcher.data, DataPlan::Pipelined { .. })
 }
 
 /// The price of a step of willingness, wei.
@@ -335,7 +338,7 @@ impl Batcher {
     fn enqueue(&mut self, cx: &mut Context<'_>, place: usize) {
         let (config, rollup, channel) =
             (cx.config(), cx.core.active[place].number, &mut self.channels[place]);
-        if !channel.is_ready(&config.plan.batcher) {
+        if !channel.is_ready(&config.plan) {
             return;
         }
         let host = config.host_of(rollup);
@@ -367,7 +370,8 @@ impl Batcher {
     fn close(&mut self, core: &mut Core, now_ns: u64, place: usize, limit: u64) -> (u32, Vec<u8>) {
         let (quality, number) = (core.config.plan.batcher.brotli_quality, self.batches.len() as u32);
         let (rollup, channel) = (core.active[place].number, &mut self.channels[place]);
-        let mut raw_limit = u128::from(limit) * 1_000_000 / u128::from(channel.ratio_ppm());
+        // The margin of 1 % saves compressing every other batch twice.
+        let mut raw_limit = u128::from(limit) * 990_000 / u128::from(channel.ratio_ppm());
         let (count, raw_len, packed) = loop {
             let (mut count, mut raw_len) = (0, 0_u128);
             for (_, len) in &channel.txs {
@@ -404,7 +408,7 @@ impl Batcher {
     /// A rollup's batch is no longer in flight.
     fn on_batch_done(&mut self, cx: &mut Context<'_>, place: usize) {
         self.channels[place].in_flight -= 1;
-        self.schedule_rest(cx, place);
+        self.enqueue(cx, place);
     }
 
     /// What the last batch left in a channel may be due already.
@@ -444,24 +448,33 @@ impl Batcher {
     fn own_post(&self, config: &Config, handle: u32) -> Post {
         let batch = &self.batches[handle as usize];
         let blobs = batch.compressed_bytes.div_ceil(BLOB_PAYLOAD_BYTES).max(1) as u32;
-        let account = u64::from(batch.rollup) | if is_pipelined(config) { IN_NONCE_ORDER } else { 0 };
+        let account = u64::from(batch.rollup) | if config.plan.is_based() { 0 } else { IN_NONCE_ORDER };
         self.blob_post(config, (config.chain, account, batch.number), vec![handle], blobs)
     }
 
-    /// Closes the channel of a rollup whose turn has come, and posts the batch in blobs or calldata.
-    fn post_alone(&mut self, cx: &mut Context<'_>, rollup: u32, base_fee: u64, blob_fee: u128) -> u32 {
+    /// Closes the channel of a rollup whose turn has come, and posts the batch in calldata or in at most `room` blobs.
+    fn post_alone(
+        &mut self,
+        cx: &mut Context<'_>,
+        rollup: u32,
+        room: u32,
+        (base_fee, blob_fee): (u64, u128),
+    ) -> u32 {
         let (plan, place) = (&cx.config().plan.batcher, cx.core.place(rollup));
-        let data = plan.data;
+        let (data, channel) = (plan.data, &self.channels[place]);
+        // Before its deadline, the part of a channel that would not fill a blob waits for the next batch.
+        let is_old = channel.opened_ns + plan.max_delay_ns <= cx.now_ns;
+        let filled = if is_old { u64::MAX } else { (channel.expected_bytes() / BLOB_PAYLOAD_BYTES).max(1) };
         let limit = match data {
             DataPlan::Calldata { max_bytes } => u64::from(max_bytes),
-            DataPlan::Blobs | DataPlan::Cheaper { .. } | DataPlan::Pipelined { .. } => {
-                u64::from(plan.max_blobs) * BLOB_PAYLOAD_BYTES
+            DataPlan::Blobs | DataPlan::Cheaper { .. } => {
+                u64::from(plan.max_blobs.min(room)).min(filled) * BLOB_PAYLOAD_BYTES
             }
         };
         let (batch, packed) = self.close(cx.core, cx.now_ns, place, limit);
         let mut post = self.own_post(cx.config(), batch);
         let in_calldata = match data {
-            DataPlan::Blobs | DataPlan::Pipelined { .. } => false,
+            DataPlan::Blobs => false,
             DataPlan::Calldata { .. } => true,
             DataPlan::Cheaper { max_bytes } => {
                 let blob_cost = u128::from(post.offer.blobs) * u128::from(GAS_PER_BLOB) * blob_fee
@@ -474,9 +487,7 @@ impl Batcher {
             let (gas, bytes) = (calldata_gas(&packed), TX_BYTES + packed.len() as u64);
             post.offer = Offer { blobs: 0, gas, bytes, ..post.offer };
         }
-        if is_pipelined(cx.config()) {
-            self.schedule_rest(cx, place);
-        }
+        self.schedule_rest(cx, place);
         self.submit(post)
     }
 
@@ -489,13 +500,16 @@ impl Batcher {
         }
         self.hosts[host].shared.push(batch);
         self.hosts[host].shared_bytes += bytes;
+        self.schedule_rest(cx, place);
     }
 
     /// Posts a node's shared blob.
     fn post_shared(&mut self, config: &Config, index: usize) {
         let host = &mut self.hosts[index];
-        let (batches, id) =
-            (std::mem::take(&mut host.shared), (config.chain, SHARED | index as u64, host.shared_posts));
+        let (batches, id) = (
+            std::mem::take(&mut host.shared),
+            (config.chain, SHARED | IN_NONCE_ORDER | index as u64, host.shared_posts),
+        );
         host.shared_bytes = 0;
         if !batches.is_empty() {
             host.shared_posts += 1;
@@ -548,7 +562,8 @@ impl Batcher {
             self.hosts[index].offered.clear();
         }
         let head = l1.head(node);
-        let ((base_fee_wei, blob_fee_wei), most) = (l1.next_prices(head)?, l1.market()?.plan.max_blobs());
+        let ((base_fee_wei, blob_fee_wei), rules) = (l1.next_prices(head)?, &l1.market()?.plan);
+        let most = rules.max_blobs().saturating_sub(rules.others).max(1);
         let oldest = self.hosts[index].shared.first().map(|b| self.batches[*b as usize].closed_ns);
         if oldest.is_some_and(|ns| ns + cx.config().slot_ns <= cx.now_ns) {
             self.post_shared(cx.config(), index);
@@ -561,9 +576,9 @@ impl Batcher {
             offers.iter().map(|p| &self.posts[*p as usize]).filter(|p| able(p)).map(|p| p.offer.blobs).sum();
         while blobs < most {
             // Who may use calldata does not depend on the price of blobs.
-            let in_blobs = cx.config().plan.batcher.data == DataPlan::Blobs || is_pipelined(cx.config());
+            let in_blobs = cx.config().plan.batcher.data == DataPlan::Blobs;
             let Some(rollup) = self.dequeue(index, if in_blobs { blob_fee_wei } else { 0 }) else { break };
-            let post = self.post_alone(cx, rollup, base_fee_wei, blob_fee_wei);
+            let post = self.post_alone(cx, rollup, most - blobs, (base_fee_wei, blob_fee_wei));
             blobs += self.posts[post as usize].offer.blobs.max(1);
             offers.push(post);
         }
@@ -571,10 +586,7 @@ impl Batcher {
             self.bid(cx, *post, base_fee_wei);
         }
         // The best that could go into one block, and a few that carry nothing.
-        offers.sort_unstable_by_key(|p| {
-            let offer = &self.posts[*p as usize].offer;
-            (std::cmp::Reverse(offer.tip_wei), offer.id)
-        });
+        self.rank(&mut offers);
         let (mut blobs, mut others) = (0, 0);
         offers.retain(|p| {
             let offer = &self.posts[*p as usize].offer;
@@ -593,6 +605,23 @@ impl Batcher {
         Some(Offers { node, slot: target, offers })
     }
 
+    /// Sorts posts as a proposer would take them: by tip, and none before an earlier nonce of its account.
+    fn rank(&self, posts: &mut [u32]) {
+        let offer = |post: &u32| &self.posts[*post as usize].offer;
+        posts.sort_unstable_by_key(|post| offer(post).id);
+        let mut lowest_tips = BTreeMap::new();
+        let mut key = |offer: &Offer| {
+            let lowest = offer.nonce().map(|(account, _)| lowest_tips.entry(account).or_insert(u64::MAX));
+            let tip_wei = lowest.map_or(offer.tip_wei, |lowest| {
+                *lowest = offer.tip_wei.min(*lowest);
+                *lowest
+            });
+            (Reverse(tip_wei), offer.id)
+        };
+        let keys: BTreeMap<u32, _> = posts.iter().map(|post| (*post, key(offer(post)))).collect();
+        posts.sort_unstable_by_key(|post| keys[post]);
+    }
+
     /// Sets the fees of a post for the present, and returns its offer.
     pub fn bid(&mut self, cx: &Context<'_>, post: u32, base_fee_wei: u64) -> Offer {
         let doubles_ns = cx.config().plan.batcher.tip_doubles_ns.max(1) as f64;
@@ -604,6 +633,24 @@ impl Batcher {
         post.offer
     }
 
+    /// Notes what the batches of a post paid per transaction in an L1 block, if users choose by it.
+    pub fn note_data_fee(&self, core: &mut Core, l1: &impl L1View, number: u32, block: BlockIx) {
+        let post = self.post(number);
+        let Some(market) =
+            l1.market().filter(|_| !post.is_proof && core.config.plan.options().choice.is_some())
+        else {
+            return;
+        };
+        let (contents, base_fee_wei) =
+            (market.contents(block), l1.ledger().get(block).block.header.base_fee_wei);
+        let Some(offer) = contents.offers.iter().find(|offer| offer.id == post.offer.id) else { return };
+        let each_wei = offer.cost_wei(base_fee_wei, contents.blob_fee_wei) / post.batches.len() as u128;
+        for batch in post.batches.iter().map(|batch| &self.batches[*batch as usize]) {
+            let place = core.place(batch.rollup);
+            core.active[place].data_fee_wei = each_wei / u128::from(batch.transactions.max(1));
+        }
+    }
+
     /// The host of a post has executed an L1 block with it, or holds it final. Returns whether a pending post became final.
     pub fn on_included(&mut self, cx: &mut Context<'_>, number: u32, notice: Notice) -> bool {
         let post = &self.posts[number as usize];
@@ -611,8 +658,7 @@ impl Batcher {
         let batches = post.batches.iter().filter(|_| !is_proof).map(|batch| self.batches[*batch as usize]);
         let batches: Vec<(usize, u64)> = batches.map(|b| (cx.core.place(b.rollup), b.raw_bytes)).collect();
         let pending_at = self.hosts[host].pending.iter().position(|p| *p == number);
-        let is_done = if is_pipelined(cx.config()) { post.blocks.is_empty() } else { notice.is_final };
-        if is_done && pending_at.is_some() {
+        if post.blocks.is_empty() && pending_at.is_some() {
             batches.iter().for_each(|(place, _)| self.on_batch_done(cx, *place));
         }
         if notice.is_final {
@@ -622,7 +668,7 @@ impl Batcher {
         post.blocks.push(notice.block);
         if post.blocks.len() == 1 && !is_proof {
             // The batches of based rollups never were in a channel.
-            if !matches!(cx.config().plan.rules.sequencing, SequencingPlan::Based { .. }) {
+            if !cx.config().plan.is_based() {
                 batches.into_iter().for_each(|(place, bytes)| cx.core.active[place].unposted_bytes -= bytes);
             }
             if let Some(proof) = cx.config().plan.proof {

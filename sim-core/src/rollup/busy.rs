@@ -1,22 +1,36 @@
 //! How busy the machines of one role were.
 
 use super::context::CpuWork;
+use crate::execution::pipeline::CpuState;
 use crate::kernel::ids::NodeId;
 use std::collections::BTreeMap;
 
-/// The executions of all nodes in one role, such as sequencer.
+/// When one resource of each node in a role was busy, such as the CPUs of sequencers.
 #[derive(Clone, Default)]
-pub(super) struct BusyTime(Vec<(NodeId, [u64; 2])>);
+pub(super) struct BusyTime {
+    spans: Vec<(NodeId, [u64; 2])>,
+    /// Of work that was offered.
+    queues: BTreeMap<NodeId, CpuState>,
+}
 
 impl BusyTime {
     pub fn note(&mut self, node: NodeId, work: CpuWork) {
-        self.0.push((node, [work.start_ns, work.end_ns]));
+        self.spans.push((node, [work.start_ns, work.end_ns]));
     }
 
-    /// The share of a span of time for which the busiest node executed, parts per million; `None` of an empty span.
+    /// Notes work that begins when what was offered before it is done.
+    pub fn offer(&mut self, node: NodeId, now_ns: u64, duration_ns: u64) {
+        self.spans.push((node, self.queues.entry(node).or_default().run(now_ns, duration_ns).into()));
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.spans.is_empty()
+    }
+
+    /// The share of a span of time for which the busiest node was busy, parts per million; `None` of an empty span.
     pub fn busiest_ppm(&self, [from_ns, to_ns]: [u64; 2]) -> Option<u64> {
         let mut by_node: BTreeMap<NodeId, u64> = BTreeMap::new();
-        for (node, [start_ns, end_ns]) in &self.0 {
+        for (node, [start_ns, end_ns]) in &self.spans {
             *by_node.entry(*node).or_default() += to_ns.min(*end_ns).saturating_sub(from_ns.max(*start_ns));
         }
         let most_ns = by_node.into_values().max().unwrap_or(0);

@@ -84,7 +84,24 @@ impl<'a> Context<'a> {
         self.machines.fabric().send_direct(self.now, from, to, kind, bytes, chain, content, round);
     }
 
-    /// Queues work on a node's CPU. `durations` holds its time by hardware class, ns, and is empty for no work.
+    /// Queues a block on the CPU of a sequencer or a follower. `durations` holds its time by hardware class, ns.
+    pub fn run_dedicated(&mut self, node: NodeId, durations: &[u64]) -> CpuWork {
+        let duration_ns = durations[self.class(node)];
+        let (start_ns, end_ns) = self.core.cpus.entry(node).or_default().run(self.now_ns, duration_ns);
+        CpuWork { duration_ns, start_ns, end_ns }
+    }
+
+    /// The hardware class of a node.
+    pub fn class(&mut self, node: NodeId) -> usize {
+        self.machines.fabric().class(node)
+    }
+
+    /// How long bytes occupy a node's uplink, and its downlink, ns.
+    pub fn link_ns(&mut self, node: NodeId, bytes: u64) -> [u64; 2] {
+        self.machines.fabric().rates_of(node).transfer_ns(bytes)
+    }
+
+    /// Queues work on the CPU with which a node executes the L1. `durations` holds its time by hardware class, ns, and is empty for no work.
     pub fn run(&mut self, node: NodeId, durations: &[u64]) -> CpuWork {
         let duration_ns = durations.get(self.machines.fabric().class(node)).copied().unwrap_or(0);
         let (start_ns, end_ns) = self.machines.cpu(node).run(self.now_ns, duration_ns);
@@ -135,10 +152,11 @@ pub(super) enum Port {
     Followers,
     Markets,
     Bridges,
+    Choice,
 }
 
 impl Port {
-    const ALL: [Self; 4] = [Self::Gateways, Self::Followers, Self::Markets, Self::Bridges];
+    const ALL: [Self; 5] = [Self::Gateways, Self::Followers, Self::Markets, Self::Bridges, Self::Choice];
 
     pub fn of(content: u32) -> Self {
         Self::ALL[content as usize % Self::ALL.len()]

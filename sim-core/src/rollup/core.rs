@@ -11,10 +11,12 @@ use super::shares::Shares;
 use super::users::{BRIDGE_ACCOUNTS, Gateway, Samplers, Tx};
 use crate::chain::account::{AccountKind, address};
 use crate::chain::block::EPOCH_S;
+use crate::chain::transaction::Transaction;
 use crate::chain::tree::BlockIx;
 use crate::consensus::l1::L1View;
 use crate::execution::builder::{BlockExecutor, ExecutedBlock, Rules};
 use crate::execution::host::RunError;
+use crate::execution::pipeline::CpuState;
 use crate::execution::state::WorldState;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw};
@@ -22,6 +24,7 @@ use crate::workload::Pricing;
 use crate::workload::economy::{Economy, RESERVE};
 use parallel_evm::{Address, BlockEnv, ExecuteError, Receipt, SpecId, TxEnv, U256};
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 
 /// The absent handle or position.
@@ -44,6 +47,8 @@ pub(super) struct Config {
     pub samplers: Samplers,
     /// The nodes that run sequencers and batchers.
     pub hosts: Vec<NodeId>,
+    /// The nodes of all followers, outside the overlay.
+    pub followers: Range<u32>,
     pub last_ns: u64,
     pub slot_ns: u64,
 }
@@ -57,6 +62,13 @@ impl Config {
     /// The node of a rollup's sequencer.
     pub fn sequencer(&self, rollup: u32) -> NodeId {
         self.hosts[self.host_of(rollup)]
+    }
+
+    /// The nodes that follow a rollup.
+    pub fn followers_of(&self, rollup: u32) -> impl Iterator<Item = NodeId> + use<> {
+        let (first, machines, each) =
+            (self.followers.start, self.followers.len() as u32, self.plan.followers);
+        (0..each.min(machines)).map(move |turn| NodeId(first + (rollup * each + turn) % machines))
     }
 
     /// `count` of the `nodes` nodes, other than the rollup's sequencer. Nodes are placed at random, so consecutive
@@ -125,11 +137,25 @@ pub(super) struct Rollup {
     pub state: WorldState,
     /// Base fee of its latest block, wei per gas.
     pub base_fee_wei: u64,
+    /// In a local fee market, the callees that cost more than the base fee in its latest block, wei per gas.
+    pub local_fees_wei: BTreeMap<Address, u64>,
+    /// Gas limit of its latest block.
+    pub gas_limit: u64,
+    /// What its latest included batch paid the L1 per transaction, wei.
+    pub data_fee_wei: u128,
     /// Base fees burnt by the blocks that led to `state`, wei.
     pub burnt_wei: u128,
     /// Bytes executed and in no L1 block that the batcher's node has executed. The sequencer throttles on them.
     pub unposted_bytes: u64,
     pub totals: Totals,
+}
+
+impl Rollup {
+    /// What a transaction pays per gas beyond the base fee for its callee, wei.
+    pub fn surcharge_wei(&self, body: &Transaction) -> u64 {
+        let price = body.to.to().and_then(|callee| self.local_fees_wei.get(callee));
+        price.map_or(0, |price| price.saturating_sub(self.base_fee_wei))
+    }
 }
 
 /// What a rollup has done.
@@ -142,6 +168,8 @@ pub(super) struct Totals {
     pub throttled: u64,
     pub gas_used: u64,
     pub execution_ns: u64,
+    /// Of that, under parallel execution: the longest chains of dependent transactions.
+    pub critical_path_ns: u64,
     pub raw_bytes: u64,
 }
 
@@ -208,6 +236,8 @@ pub(super) struct Core {
     pub active: Vec<Rollup>,
     /// By rollup: its place.
     places: Vec<u32>,
+    /// The CPUs of sequencers and followers. A sequencer's node executes the L1's blocks on another one.
+    pub cpus: BTreeMap<NodeId, CpuState>,
     executor: BlockExecutor,
     pub pricing: Pricing,
     pub auditor: Auditor,
@@ -225,6 +255,7 @@ impl Core {
             executed: 0,
             dropped: 0,
             active: Vec::new(),
+            cpus: BTreeMap::new(),
             executor,
             pricing,
         }
@@ -253,6 +284,9 @@ impl Core {
                 number,
                 state: self.config.genesis_of(number),
                 base_fee_wei: self.config.plan.rules.base_fee_min_wei,
+                local_fees_wei: BTreeMap::new(),
+                gas_limit: self.config.plan.rules.gas_limit,
+                data_fee_wei: 0,
                 burnt_wei: 0,
                 unposted_bytes: 0,
                 totals: Totals::default(),
@@ -277,7 +311,11 @@ impl Core {
         txs: &[u32],
     ) -> Result<Verdict, ExecuteError> {
         let bodies = txs.iter().map(|tx| self.transaction(*tx));
-        let (senders, envs): (Vec<u32>, Vec<TxEnv>) = bodies.map(|b| (b.sender, b.to_env())).unzip();
+        let head = self.active.get(self.place(parent.rollup));
+        let env = |body: &Transaction| {
+            body.to_env_with(parent.base_fee_wei, head.map_or(0, |own| own.surcharge_wei(body)))
+        };
+        let (senders, envs): (Vec<u32>, Vec<TxEnv>) = bodies.map(|body| (body.sender, env(&body))).unzip();
         let rules = Rules { spec: SpecId::OSAKA, chain_id: self.config.chain_id(parent.rollup) };
         let env = BlockEnv {
             number: U256::from(number),

@@ -1,8 +1,8 @@
-//! The price of a rollup's gas: a market with one base fee, and a lowest one.
+//! The price of a rollup's gas: its fee market, and a lowest base fee.
 //!
-//! **Captures** any of the chains' markets that has a base fee and nothing else ([`FeesPlan`]): EIP-1559 with a rollup's own
-//! parameters, or several targets over several times, as Arbitrum has it. Blocks that a rollup does not make, because
-//! nobody wants anything, count as empty ones, and time passes. **Leaves out** a fee for data on the L1 in the balances of users (metrics count its cost); prices by account or resource. **Parameters** [`RulesPlan`]. **Source** the markets'.
+//! **Captures** three of the chains' markets ([`FeesPlan`]): EIP-1559 with a rollup's own
+//! parameters, several targets over several times, as Arbitrum has it, or a price for every callee. Blocks that a rollup does not make, because
+//! nobody wants anything, count as empty ones, and time passes. **Leaves out** a fee for data on the L1 in the balances of users (metrics count its cost); prices by resource. **Parameters** [`RulesPlan`]. **Source** the markets'.
 //! **Checked against** the formula in integers, block by block of a saturated rollup (`tests/it/rollup_fees.rs`).
 
 use super::params::{FeesPlan, RulesPlan};
@@ -22,8 +22,19 @@ impl RulesPlan {
     /// later; those between are empty.
     pub(super) fn next_prices(
         &self,
+        state: MarketState,
+        gas: u64,
+        blocks: u64,
+        elapsed_ns: u64,
+    ) -> MarketState {
+        self.prices_after(state, BlockUse { gas, ..BlockUse::new(self.gas_limit) }, blocks, elapsed_ns)
+    }
+
+    /// The same after a block with a gas limit of its own, or with gas by callee.
+    pub(super) fn prices_after(
+        &self,
         mut state: MarketState,
-        mut gas: u64,
+        mut used: BlockUse,
         mut blocks: u64,
         elapsed_ns: u64,
     ) -> MarketState {
@@ -34,15 +45,16 @@ impl RulesPlan {
                 windows = Windows { floor_wei: self.base_fee_min_wei, targets: targets.clone() };
                 &windows
             }
-            FeesPlan::Valued { .. } => unreachable!("`pricing` unwraps it"),
+            FeesPlan::Local(market) => market,
+            FeesPlan::WithOptions { .. } => unreachable!("`pricing` unwraps it"),
         };
         while blocks > 0 {
-            let mut next = market.update(&state, &BlockUse { gas, ..BlockUse::new(self.gas_limit) });
+            let mut next = market.update(&state, &used);
             next.base_fee_wei = next.base_fee_wei.max(self.base_fee_min_wei);
-            if gas == 0 && next == state {
+            if used.gas == 0 && next == state {
                 break;
             }
-            (state, gas) = (next, 0);
+            (state, used) = (next, BlockUse::new(used.gas_limit));
             blocks = (blocks - 1).min(EMPTY_BLOCKS_MAX);
         }
         market.open(&state, elapsed_ns)

@@ -20,6 +20,7 @@ mod snapshot;
 
 use super::batcher::{Batcher, Offers};
 use super::bridge::Bridges;
+use super::choice::Choice;
 use super::conservation;
 use super::context::{Context, Machines, Port};
 use super::core::{Config, Core, beneficiary};
@@ -47,6 +48,7 @@ use crate::kernel::random::WeightsError;
 use crate::net::message::MessageKind;
 use crate::workload::Pricing;
 use crate::workload::economy::Economy;
+use std::ops::Range;
 use std::sync::Arc;
 
 /// What a fleet is made of.
@@ -96,6 +98,7 @@ pub struct Fleet {
     pub l1: u32,
     core: Core,
     demand: Demand,
+    choice: Option<Choice>,
     sequencing: Sequencing,
     followers: Followers,
     batcher: Batcher,
@@ -107,11 +110,16 @@ pub struct Fleet {
 }
 
 impl Fleet {
-    /// A fleet that has not started.
+    /// A fleet that has not started. It has no followers, because a simulation provides their machines.
     ///
     /// # Errors
     /// When the shares make no distribution.
     pub fn new(setup: FleetSetup) -> Result<Self, WeightsError> {
+        Self::with_followers(setup, 0..0)
+    }
+
+    /// The same with these nodes as its followers.
+    pub(crate) fn with_followers(setup: FleetSetup, followers: Range<u32>) -> Result<Self, WeightsError> {
         let FleetSetup { chain, plan, seed, economy, genesis, slot_ns, last_ns, .. } = setup;
         let shares = Shares::new(&plan.shares, plan.count)?;
         let liquidity = plan.liquidity.as_ref().map(|shares| Shares::new(shares, plan.count)).transpose()?;
@@ -127,6 +135,7 @@ impl Fleet {
             liquidity,
             samplers,
             hosts,
+            followers,
             last_ns,
             slot_ns,
         };
@@ -149,6 +158,7 @@ impl Fleet {
             chain,
             l1,
             demand: Demand::default(),
+            choice: Choice::new(&config, setup.gateways.len()),
             sequencing: Sequencing::new(&config, setup.schedule, setup.last_slot, gateways.len()),
             followers: Followers::new(),
             batcher: Batcher::new(&config),
@@ -194,7 +204,7 @@ impl Fleet {
         let (cx, index) = (&mut Context::new(core, host, now), number as usize);
         let mut offers = None;
         match (timer, sequencing.based_mut()) {
-            (timers::ARRIVAL, _) => self.demand.on_timer(cx, sequencing, index),
+            (timers::ARRIVAL, _) => self.demand.on_timer(cx, sequencing, self.choice.as_ref(), index),
             (timers::RESEND, _) => sequencing.on_resend(cx, l1, index),
             (timers::SEQUENCE, _) => {
                 for block in
@@ -244,7 +254,10 @@ impl Fleet {
             }
             let traded = markets.on_sealed(cx, sequencing, place, &block.txs);
             bridges.publish_pools(cx, sequencing, place, &traded);
-            self.followers.on_sealed(cx, place, &block);
+            self.followers.on_sealed(cx, place, &block, &bridges.take_unverified());
+            if let Some((choice, sequencer)) = self.choice.as_mut().zip(sequencing.sequencer(place)) {
+                choice.on_sealed(cx, place, sequencer, &block);
+            }
             if cx.config().plan.derivers > 0 {
                 let head = &cx.core.active[place];
                 let (rollup, height, state) = (head.number, head.totals.blocks, head.state.id());
@@ -272,7 +285,17 @@ impl Fleet {
         match (kind, Port::of(content)) {
             (MessageKind::Transactions, _) => sequencing.on_transactions(cx, content),
             (MessageKind::Blob, _) => self.derivation.on_blobs(cx, &self.batcher, node, content),
-            (_, Port::Followers) => self.followers.on_block(cx, node, content),
+            (_, Port::Followers) => {
+                if let Some((work, transfers)) = self.followers.on_block(cx, node, content) {
+                    sequencing.note_work(node, work);
+                    transfers
+                        .into_iter()
+                        .for_each(|number| bridges.on_verifying(cx, node, work.end_ns, number));
+                }
+            }
+            (_, Port::Choice) => {
+                self.choice.iter_mut().for_each(|choice| choice.on_message(cx.now_ns, content))
+            }
             (_, Port::Markets) => markets.on_message(cx, sequencing, content),
             (_, Port::Bridges) => bridges.on_message(cx, sequencing, content),
             (_, Port::Gateways) => {
@@ -313,8 +336,11 @@ impl Fleet {
                 labels.on_notice(l1, cx.now_ns, post, gateway, notice);
             }
             let Some(own_host) = own_host else { continue };
-            if own_host == batcher.post(post).host && batcher.on_included(cx, post, notice) {
-                bridges.on_post_final(cx, batcher, post);
+            if own_host == batcher.post(post).host {
+                batcher.note_data_fee(cx.core, l1, post, notice.block);
+                if batcher.on_included(cx, post, notice) {
+                    bridges.on_post_final(cx, batcher, post);
+                }
             }
             if notice.is_final {
                 bridges.derive_deposits(cx, sequencing, post, own_host);

@@ -1,65 +1,107 @@
-//! Followers: nodes that execute a rollup's blocks as they receive them from its sequencer.
+//! Followers: machines that execute a rollup's blocks as they receive them from its sequencer.
 //!
-//! **Captures.** One message per block to each follower, and the execution time on the follower's CPU. **Leaves out.**
-//! Catching up on missed blocks. **Parameters** the plan's number of followers.
+//! **Captures.** One message per block to each follower over the sequencer's uplink and the follower's downlink, and the execution
+//! time on the follower's CPU. Behind a verifying interop bridge, the sequencers and followers of all connected rollups
+//! receive and execute the block too. **Leaves out.** Followers that forward blocks to each other; compression; catching
+//! up on missed blocks. **Parameters** the plan's number of followers. **Checked against** the closed forms in
+//! `tests/it/rollup_machines.rs`.
 
 use super::busy::BusyTime;
-use super::context::{Context, Mailbox, Port};
-use super::core::SealedBlock;
+use super::context::{Context, CpuWork, Mailbox, Port};
+use super::core::{Config, SealedBlock};
 use crate::kernel::ids::NodeId;
 use crate::kernel::math::nearest_rank;
 use crate::net::message::CONTROL_BYTES;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Entity of the draws that place followers.
-const FOLLOWERS: u64 = 6;
 /// Distinguishes blocks for followers from confirmations.
 const FEED: u64 = 1 << 39;
+
+/// A block in flight.
+#[derive(Clone)]
+struct Delivery {
+    /// Its position in `Followers::deliveries`; `None` if it goes to the sequencer of another rollup.
+    position: Option<usize>,
+    /// Execution time by hardware class, ns.
+    durations: Arc<[u64]>,
+    /// Bridge transfers that wait until the receiver has executed it.
+    transfers: Vec<u32>,
+}
 
 /// The followers of all rollups of a fleet.
 #[derive(Clone)]
 pub(super) struct Followers {
-    /// Of each block in flight, its position in `deliveries` and the execution time by hardware class, ns.
-    blocks: Mailbox<(usize, Arc<[u64]>)>,
+    blocks: Mailbox<Delivery>,
     /// By block and follower: when the sequencer sent it, and when the follower has executed it, ns.
     deliveries: Vec<(u64, Option<u64>)>,
-    busy: BusyTime,
+    cpus: BusyTime,
+    /// The load that blocks offer to the downlinks of their receivers, and to the uplinks of their senders.
+    downlinks: BusyTime,
+    uplinks: BusyTime,
+}
+
+/// The nodes other than its sequencer that must execute a rollup's blocks.
+pub(super) fn receivers(config: &Config, rollup: u32) -> BTreeSet<NodeId> {
+    let others = config.plan.dependencies(rollup);
+    let sequencers = others.iter().map(|other| config.sequencer(*other));
+    let followers = others.iter().chain([&rollup]).flat_map(|own| config.followers_of(*own));
+    sequencers.chain(followers).filter(|node| *node != config.sequencer(rollup)).collect()
 }
 
 impl Followers {
     pub fn new() -> Self {
-        Self { blocks: Mailbox::new(Port::Followers), deliveries: Vec::new(), busy: BusyTime::default() }
+        let [cpus, downlinks, uplinks] = Default::default();
+        Self { blocks: Mailbox::new(Port::Followers), deliveries: Vec::new(), cpus, downlinks, uplinks }
     }
 
-    /// The sequencer sends a block to the rollup's followers.
-    pub fn on_sealed(&mut self, cx: &mut Context<'_>, place: usize, block: &SealedBlock) {
-        let (nodes, from, rollup) = (cx.node_count(), cx.core.sequencer(place), &cx.core.active[place]);
+    /// The sequencer sends a block to all that must execute it. `transfers` wait for that at their nodes.
+    pub fn on_sealed(
+        &mut self,
+        cx: &mut Context<'_>,
+        place: usize,
+        block: &SealedBlock,
+        transfers: &[(NodeId, u32)],
+    ) {
+        let (from, rollup) = (cx.core.sequencer(place), &cx.core.active[place]);
         let round = FEED ^ rollup.totals.blocks << 24 ^ u64::from(rollup.number);
         let bytes = CONTROL_BYTES + block.raw.len() as u64;
-        for to in cx.config().replicas(FOLLOWERS, rollup.number, cx.config().plan.followers, nodes) {
-            self.blocks.send(
-                cx,
-                from,
-                to,
-                bytes,
-                round,
-                (self.deliveries.len(), Arc::clone(&block.durations)),
-            );
-            self.deliveries.push((cx.now_ns, None));
+        for to in receivers(cx.config(), rollup.number) {
+            let position = cx.config().followers.contains(&to.0).then_some(self.deliveries.len());
+            self.deliveries.extend(position.map(|_| (cx.now_ns, None)));
+            self.uplinks.offer(from, cx.now_ns, cx.link_ns(from, bytes)[0]);
+            self.downlinks.offer(to, cx.now_ns, cx.link_ns(to, bytes)[1]);
+            let transfers =
+                transfers.iter().filter(|(node, _)| *node == to).map(|(_, number)| *number).collect();
+            let delivery = Delivery { position, durations: Arc::clone(&block.durations), transfers };
+            self.blocks.send(cx, from, to, bytes, round, delivery);
         }
     }
 
-    /// A block has reached a follower.
-    pub fn on_block(&mut self, cx: &mut Context<'_>, node: NodeId, content: u32) {
-        let (delivery, durations) = self.blocks.take(content);
-        let work = cx.run(node, &durations);
-        self.deliveries[delivery].1 = Some(work.end_ns);
-        self.busy.note(node, work);
+    /// A block has reached a node. If that is a sequencer, returns its work and the transfers that wait for it.
+    pub fn on_block(
+        &mut self,
+        cx: &mut Context<'_>,
+        node: NodeId,
+        content: u32,
+    ) -> Option<(CpuWork, Vec<u32>)> {
+        let Delivery { position, durations, transfers } = self.blocks.take(content);
+        let work = cx.run_dedicated(node, &durations);
+        let Some(position) = position else { return Some((work, transfers)) };
+        self.deliveries[position].1 = Some(work.end_ns);
+        self.cpus.note(node, work);
+        None
     }
 
     /// The utilisation of the busiest follower over a span, parts per million.
     pub fn busiest_ppm(&self, span_ns: [u64; 2]) -> Option<u64> {
-        self.busy.busiest_ppm(span_ns)
+        self.cpus.busiest_ppm(span_ns)
+    }
+
+    /// The utilisation by blocks of the busiest link over a span, parts per million; `None` if no block was sent.
+    pub fn busiest_link_ppm(&self, span_ns: [u64; 2]) -> Option<u64> {
+        let busiest = self.downlinks.busiest_ppm(span_ns).max(self.uplinks.busiest_ppm(span_ns));
+        busiest.filter(|_| !self.uplinks.is_empty())
     }
 
     /// The p95 of the time from sending until execution, over the blocks sent in a span, ns. Blocks that did not arrive

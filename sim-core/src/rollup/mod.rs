@@ -7,7 +7,8 @@
 //! * `sequencing`: orders and executes them. [`sequencer`] and `queue`: one sequencer per rollup; `shared`: one for all,
 //!   with atomic bundles; `based`: the L1's proposers. `fees`: the base fee. `replies`: soft confirmations and
 //!   refusals. [`resend`]: retransmission.
-//! * `followers`: nodes that execute the sequencer's blocks.
+//! * `choice`: users who pick the rollup with the lowest expected cost.
+//! * `followers`: machines that execute the sequencer's blocks. `sustain`: a gas limit that the slowest of them sustains.
 //! * [`batcher`]: collects what was executed, compresses it for real ([`compress`]), bids for space on the L1.
 //! * `derive`: nodes that take only what is on the L1, fetch blobs, and execute.
 //! * [`labels`]: soft, posted, L1-final, proven: what each user sees, and when.
@@ -28,6 +29,7 @@ mod based;
 pub mod batcher;
 pub mod bridge;
 mod busy;
+mod choice;
 pub mod compress;
 mod conservation;
 mod context;
@@ -39,6 +41,7 @@ mod followers;
 pub mod labels;
 pub mod liquidity;
 pub mod look;
+pub mod options;
 pub mod params;
 pub mod presets;
 mod queue;
@@ -50,4 +53,5 @@ pub mod sequencer;
 mod sequencing;
 mod shared;
 pub mod shares;
+mod sustain;
 pub mod users;

@@ -1,14 +1,18 @@
 //! Parameters of rollups: plain data, as a resolved plan carries them.
 
-use super::bridge::params::{BridgePlan, TravellersPlan};
+use super::bridge::params::{BridgeKind, BridgePlan, TravellersPlan};
 use super::liquidity::price::PricePlan;
+use super::options::{FOLLOWER_MACHINES_MAX, FleetOptions};
 use crate::chain::fee_market::Eip1559;
+use crate::chain::fee_market::local::LocalPrice;
 use crate::chain::fee_market::windows::Target;
 use crate::execution::params::ExecutionPlan;
 use crate::workload::economy::RESERVE;
 use crate::workload::params::UsersPlan;
 use parallel_evm::U256;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
 /// Rollups of one kind on one L1.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -39,7 +43,7 @@ pub struct FleetPlan {
     pub demand: UsersPlan,
     /// Nodes that run sequencers and batchers; each serves an equal number of rollups.
     pub sequencers: u32,
-    /// Nodes that follow each rollup beside its sequencer: they are sent every block and execute it.
+    /// Machines that follow each rollup: they receive every block from its sequencer and execute it.
     pub followers: u32,
     /// Nodes that derive each rollup from the L1: they are sent nothing, and execute what is posted.
     #[serde(default)]
@@ -155,45 +159,71 @@ pub struct RulesPlan {
     pub base_fee_min_wei: u64,
 }
 
-/// How a rollup's base fee moves: the chains' markets that have nothing but a base fee.
+/// How the price of a rollup's gas moves.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FeesPlan {
     /// With the gas of the block before.
     Eip1559(Eip1559),
     /// With the gas used beyond each of several targets ([`Windows`](crate::chain::fee_market::windows::Windows)).
     Windows(Vec<Target>),
-    /// One of the others, with what users' other costs are worth. That changes metrics and nothing in a run.
-    Valued {
+    /// A base fee for all, and a price for every callee that is in demand. The sequencer keeps the surcharge.
+    Local(LocalPrice),
+    /// One of the others, with the fleet's options. They ride here because the released plans get no new fields: use
+    /// [`FleetPlan::options`] and [`FleetPlan::set_options`].
+    WithOptions {
         /// How the base fee moves.
         pricing: Box<FeesPlan>,
-        /// What a second of waiting costs a user, wei.
-        waiting_wei_per_s: u64,
-        /// As [`MarketPlan::worth_milli_eth`], where there is no market that says it.
-        worth_milli_eth: Option<u64>,
+        /// Never the default ones.
+        options: Box<FleetOptions>,
     },
 }
 
 impl FeesPlan {
-    /// How the base fee moves: never [`FeesPlan::Valued`].
+    /// How the base fee moves: never [`FeesPlan::WithOptions`].
     pub fn pricing(&self) -> &Self {
-        if let Self::Valued { pricing, .. } = self { pricing.pricing() } else { self }
+        if let Self::WithOptions { pricing, .. } = self { pricing.pricing() } else { self }
     }
 }
 
 impl FleetPlan {
-    /// What a second of waiting costs a user, wei.
-    pub fn waiting_wei_per_s(&self) -> u64 {
-        if let FeesPlan::Valued { waiting_wei_per_s, .. } = self.rules.fees { waiting_wei_per_s } else { 0 }
+    /// Its further settings.
+    pub fn options(&self) -> &FleetOptions {
+        static DEFAULT: LazyLock<FleetOptions> = LazyLock::new(FleetOptions::default);
+        if let FeesPlan::WithOptions { options, .. } = &self.rules.fees { options } else { &DEFAULT }
+    }
+
+    /// Replaces its further settings.
+    pub fn set_options(&mut self, options: FleetOptions) {
+        let pricing = self.rules.fees.pricing().clone();
+        self.rules.fees = if options == FleetOptions::default() {
+            pricing
+        } else {
+            FeesPlan::WithOptions { pricing: Box::new(pricing), options: Box::new(options) }
+        };
     }
 
     /// What the reserve of one token in a pool with all liquidity is worth, thousandths of an ether, if the plan says.
     pub fn worth_milli_eth(&self) -> Option<u64> {
-        let own = if let FeesPlan::Valued { worth_milli_eth, .. } = self.rules.fees {
-            worth_milli_eth
-        } else {
-            None
-        };
-        own.or_else(|| self.market.as_ref()?.worth_milli_eth)
+        self.options().worth_milli_eth.or_else(|| self.market.as_ref()?.worth_milli_eth)
+    }
+
+    /// Whether the L1's proposers sequence it.
+    pub fn is_based(&self) -> bool {
+        matches!(self.rules.sequencing, SequencingPlan::Based { .. })
+    }
+
+    /// The number of machines that follow its rollups. Beyond [`FOLLOWER_MACHINES_MAX`], each follows several.
+    pub fn follower_machines(&self) -> u32 {
+        self.count.saturating_mul(self.followers).min(FOLLOWER_MACHINES_MAX)
+    }
+
+    /// The other rollups whose blocks the machines of a rollup must execute, because a verifying interop bridge connects them.
+    pub(crate) fn dependencies(&self, rollup: u32) -> Vec<u32> {
+        let bridges =
+            self.bridges.iter().filter(|own| own.kind == BridgeKind::VerifiedInterop && own.serves(rollup));
+        let all = |bridge: &BridgePlan| bridge.between.clone().unwrap_or_else(|| (0..self.count).collect());
+        let others: BTreeSet<u32> = bridges.flat_map(all).filter(|other| *other != rollup).collect();
+        others.into_iter().collect()
     }
 }
 
@@ -281,11 +311,6 @@ pub enum DataPlan {
     Cheaper {
         /// Most bytes of calldata in a batch.
         max_bytes: u32,
-    },
-    /// Into blobs, without waiting for the finality of the batch before. The L1 includes batches in nonce order.
-    Pipelined {
-        /// Most batches of a rollup that are sent and not yet included.
-        in_flight: u32,
     },
 }
 

@@ -82,6 +82,17 @@ pub struct FleetRecord {
     /// if too many blocks never reached them.
     #[serde(default)]
     pub follower_lag_p95_ns: Option<u64>,
+    /// Share of the measured time that blocks for followers occupy on the busiest link, parts per million; `None` if none
+    /// were sent.
+    #[serde(default)]
+    pub follower_link_ppm: Option<u64>,
+    /// Share of the sequencers' execution time that the longest chains of dependent transactions take, parts per million;
+    /// `None` under serial execution.
+    #[serde(default)]
+    pub contention_ppm: Option<u64>,
+    /// The gas limit of the last block, mean over the active rollups; `None` in the results of earlier releases.
+    #[serde(default)]
+    pub gas_limit: Option<u64>,
 }
 
 /// Why a transaction was dropped.

@@ -3,7 +3,7 @@
 //! **Captures.** Transactions wait in the sequencer's queue for the next block (on a clock with a phase of its own,
 //! or on demand) and are taken ([`super::queue`]) in the rollup's order, nonces of a sender without gaps, as far as gas,
 //! the base fee and a throttle on unposted bytes allow. They are executed for real, once, on the rollup's own state; the time that
-//! takes is priced like any block's and spent on the node's cores, which all rollups of the node share. Only then
+//! takes is priced like any block's and spent on the sequencer's CPU, which all rollups of the node share. Only then
 //! are senders told: one message to each gateway. With flashblocks a block is confirmed in parts, each with its
 //! share of the gas. What waits at a sequencer whose node goes down is still there when it is back, as if it were
 //! written to disk; a block under execution is finished then. The base fee follows the rollup's market (`fees`), empty blocks
@@ -16,17 +16,23 @@
 
 use super::busy::BusyTime;
 use super::context::{Context, CpuWork};
-use super::core::{Config, Core, NewBlock, Parent, SealedBlock, Verdict, beneficiary};
+use super::core::{Config, Core, NewBlock, Parent, Rollup, SealedBlock, Verdict, beneficiary};
 use super::liquidity::books::Paid;
-use super::params::SequencingPlan;
+use super::params::{FeesPlan, SequencingPlan};
 use super::queue::{self, Budget, Waiting};
 use super::record::{AFTER_A_DROPPED_ONE, Fate, INVALID, WAITED_TOO_LONG};
 use super::replies::{OnRefused, Replies};
-use crate::chain::fee_market::MarketState;
+use super::sustain::Pace;
+use crate::chain::fee_market::{BlockUse, MarketState};
 use crate::execution::host::{RunError, timers};
+use crate::execution::params::Algorithm;
 use crate::execution::state::WorldState;
+use crate::execution::trace::BlockTrace;
+use crate::execution::virtual_cores::{bounds, stretch};
+use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw};
-use std::collections::BTreeSet;
+use parallel_evm::Address;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The sequencer of one rollup.
@@ -38,6 +44,9 @@ pub(super) struct Sequencer {
     /// Block on the clock (or count of blocks on demand) the gas below belongs to.
     window: u64,
     window_gas: u64,
+    /// The same by callee, in a local fee market.
+    window_by_callee: BTreeMap<Address, u64>,
+    pace: Pace,
     last_start_ns: u64,
     /// What the block that was opened last may hold.
     room: Budget,
@@ -71,10 +80,33 @@ pub(super) enum Attempt {
 }
 
 impl Sequencer {
+    /// The number of queued transactions that a block which began at `start_ns` could have included, had it had room.
+    pub fn left_behind(&self, start_ns: u64, base_fee_wei: u64) -> u64 {
+        self.queue.iter().filter(|tx| tx.turn_ns <= start_ns && tx.max_fee_wei >= base_fee_wei).count() as u64
+    }
+
     /// Brings the time integral of the queue's length up to `now_ns`, before the length changes.
     fn count(&mut self, now_ns: u64) {
         self.queue_area = self.queue_area_until(now_ns);
         self.queue_since_ns = now_ns;
+    }
+
+    /// The prices of a block that comes `blocks` and `elapsed_ns` after the open one.
+    pub fn prices_after(
+        &self,
+        config: &Config,
+        rollup: &Rollup,
+        blocks: u64,
+        elapsed_ns: u64,
+    ) -> MarketState {
+        let (by_key, gauges) = (rollup.local_fees_wei.clone(), self.gauges.clone());
+        let prices = MarketState { base_fee_wei: rollup.base_fee_wei, by_key, gauges };
+        let used = BlockUse {
+            gas: self.window_gas,
+            by_key: self.window_by_callee.clone(),
+            ..BlockUse::new(rollup.gas_limit)
+        };
+        config.plan.rules.prices_after(prices, used, blocks, elapsed_ns)
     }
 
     /// Execution time that is still queued at `now_ns`, ns.
@@ -119,6 +151,19 @@ fn parent(core: &Core, place: usize) -> Parent {
     }
 }
 
+fn has_local_fees(config: &Config) -> bool {
+    matches!(config.plan.rules.fees.pricing(), FeesPlan::Local(_))
+}
+
+/// The longest chain of dependent transactions of a block on a machine of this class, ns; 0 under serial execution.
+fn critical_path_ns(core: &Core, trace: &BlockTrace, class: usize) -> u64 {
+    if core.config.plan.execution.algorithm == Algorithm::Serial {
+        return 0;
+    }
+    let path_ps = bounds::pipelined_critical_path_ps(&trace.work(core.pricing.timer.rates()));
+    stretch(path_ps, core.pricing.machines[class].speed_ppm) / 1_000
+}
+
 /// The sequencers of all active rollups.
 #[derive(Clone)]
 pub(super) struct Sequencers {
@@ -138,6 +183,11 @@ impl Sequencers {
 
     pub fn busy(&self) -> &BusyTime {
         &self.busy
+    }
+
+    /// Counts the time for which a sequencer executes a block of another rollup.
+    pub fn note_work(&mut self, node: NodeId, work: CpuWork) {
+        self.busy.note(node, work);
     }
 
     pub fn replies(&mut self) -> &mut Replies {
@@ -175,7 +225,7 @@ impl Sequencers {
             nonce: body.nonce,
             turn_ns: cx.core.turn_ns(&cx.core.txs[tx as usize]),
             gas_limit: body.gas_limit,
-            max_fee_wei: body.max_fee_per_gas,
+            max_fee_wei: body.max_fee_per_gas.saturating_sub(cx.core.active[place].surcharge_wei(&body)),
             tip_wei: body.max_priority_fee_per_gas,
             bytes: body.wire_size_bytes(),
         });
@@ -281,21 +331,35 @@ impl Sequencers {
             if sequencer.height > 0 {
                 let blocks = window - sequencer.window;
                 let elapsed_ns = if rules.on_demand { since_ns } else { blocks * rules.block_ns };
-                let gauges = std::mem::take(&mut sequencer.gauges);
-                let prices = MarketState { gauges, ..MarketState::flat(rollup.base_fee_wei) };
-                let next = rules.next_prices(prices, sequencer.window_gas, blocks, elapsed_ns);
-                (rollup.base_fee_wei, sequencer.gauges) = (next.base_fee_wei, next.gauges);
+                let next = sequencer.prices_after(config, rollup, blocks, elapsed_ns);
+                (rollup.base_fee_wei, rollup.local_fees_wei) = (next.base_fee_wei, next.by_key);
+                sequencer.gauges = next.gauges;
             }
+            let share = config.plan.options().sustain_ppm;
+            if let Some(gas) = share.and_then(|share| sequencer.pace.gas_in(rules.block_ns, share)) {
+                // A transaction that fits no block would wait for ever.
+                let largest = sequencer.queue.iter().map(|waiting| waiting.gas_limit).max().unwrap_or(0);
+                rollup.gas_limit = gas.max(largest).min(rules.gas_limit);
+            }
+            sequencer.window_by_callee.clear();
             (sequencer.window, sequencer.window_gas) = (window, 0);
             sequencer.height += 1;
         }
         sequencer.last_start_ns = cx.now_ns;
-        let gas = u128::from(rules.gas_limit) * u128::from(share.0) / u128::from(share.1);
+        let gas = u128::from(rollup.gas_limit) * u128::from(share.0) / u128::from(share.1);
         let throttled = config.plan.batcher.throttle.filter(|t| rollup.unposted_bytes > t.backlog_bytes);
         sequencer.room = Budget {
             gas: (gas as u64).saturating_sub(sequencer.window_gas),
             bytes: throttled.map_or(u64::MAX, |t| t.block_bytes),
         };
+        if has_local_fees(config) {
+            // The queue sees only what is left of an offer after the surcharge.
+            for waiting in &mut sequencer.queue {
+                let body = cx.core.transaction(waiting.tx);
+                waiting.max_fee_wei =
+                    body.max_fee_per_gas.saturating_sub(cx.core.active[place].surcharge_wei(&body));
+            }
+        }
     }
 
     /// The open block's transactions, in order, without those that stay `out`.
@@ -317,7 +381,10 @@ impl Sequencers {
         match verdict.map_err(|error| RunError::Execution { chain, slot, reason: error.to_string() })? {
             Verdict::Executed(executed) => {
                 let durations: Arc<[u64]> = cx.core.pricing.durations_ns(&executed.trace).into();
-                let work = cx.run(cx.core.sequencer(place), &durations);
+                let work = cx.run_dedicated(cx.core.sequencer(place), &durations);
+                let class = cx.class(cx.core.sequencer(place));
+                cx.core.active[place].totals.critical_path_ns +=
+                    critical_path_ns(cx.core, &executed.trace, class);
                 cx.core.active[place].totals.execution_ns += work.duration_ns;
                 sequencer.executions.retain(|earlier| earlier.end_ns > cx.now_ns);
                 sequencer.executions.push(work);
@@ -340,7 +407,13 @@ impl Sequencers {
         let parent = parent(core, place);
         let burnt_wei = core.auditor.check_block(&core.config, &parent, &new.executed)?;
         for (tx, receipt) in new.receipts() {
-            core.paid.insert(tx, Paid::of(&core.transaction(tx), parent.base_fee_wei, receipt));
+            let mut body = core.transaction(tx);
+            // The sequencer keeps the surcharge, so it counts as part of the tip.
+            body.max_priority_fee_per_gas += core.active[place].surcharge_wei(&body);
+            core.paid.insert(tx, Paid::of(&body, parent.base_fee_wei, receipt));
+            if let Some(callee) = body.to.to().filter(|_| has_local_fees(&core.config)) {
+                *self.by_place[place].window_by_callee.entry(*callee).or_default() += receipt.gas_used;
+            }
         }
         let (Sequencer { queue, room, .. }, taken) =
             (&self.by_place[place], new.txs.iter().copied().collect());
@@ -373,7 +446,11 @@ impl Sequencers {
             let tx = &mut cx.core.txs[*tx as usize];
             (tx.executed_ns, tx.fate) = (cx.now_ns, Fate::Included);
         }
-        cx.witness(cx.core.sequencer(place), cx.core.active[place].number, gas_used);
+        let number = cx.core.active[place].number;
+        if cx.config().plan.options().sustain_ppm.is_some() {
+            sequencer.pace.note(cx, number, gas_used, block.raw.len() as u64, &block.durations);
+        }
+        cx.witness(cx.core.sequencer(place), number, gas_used);
         Some(block)
     }
 }

@@ -3,7 +3,7 @@
 //! The work is done by [`Sequencers`], under the common clock of [`Shared`] if the plan has one, or by [`Based`].
 
 use super::based::Based;
-use super::context::{Context, Submit};
+use super::context::{Context, CpuWork, Submit};
 use super::core::{Config, NewBlock, SealedBlock};
 use super::record::{Fate, QUEUE_FULL};
 use super::replies::{OnRefused, SequencerReply};
@@ -13,6 +13,7 @@ use super::shared::Shared;
 use crate::chain::schedule::Schedule;
 use crate::consensus::l1::L1View;
 use crate::execution::host::RunError;
+use crate::kernel::ids::NodeId;
 use crate::net::message::MessageKind;
 
 /// Who orders the transactions of a fleet, and how they get there.
@@ -58,6 +59,11 @@ impl Sequencing {
     /// The utilisation of the busiest sequencer over a span, parts per million; based rollups have none.
     pub fn busiest_ppm(&self, span_ns: [u64; 2]) -> Option<u64> {
         self.sequencers.busy().busiest_ppm(span_ns).filter(|_| self.based.is_none())
+    }
+
+    /// Counts the time for which a sequencer executes a block of another rollup.
+    pub fn note_work(&mut self, node: NodeId, work: CpuWork) {
+        self.sequencers.note_work(node, work);
     }
 
     /// Retransmissions by gateways so far.

@@ -44,6 +44,28 @@ impl Shares {
         }
     }
 
+    /// A rollup other than `except`, drawn by share; `except` itself if no other has a share.
+    pub(super) fn sample_other(&self, bits: u64, except: u32) -> u32 {
+        let (from, to, total) = self.span(except);
+        if to - from == total {
+            return except;
+        }
+        let drawn = uniform_below(bits, total - (to - from));
+        let drawn = if drawn < from { drawn } else { drawn + (to - from) };
+        let (mut low, mut high) = (0, self.count() - 1);
+        while low < high {
+            let middle = low + (high - low) / 2;
+            if self.span(middle).1 <= drawn { low = middle + 1 } else { high = middle }
+        }
+        low
+    }
+
+    /// A rollup's share of the whole.
+    pub(super) fn of(&self, rollup: u32) -> f64 {
+        let (from, to, total) = self.span(rollup);
+        (to - from) as f64 / total as f64
+    }
+
     /// Number of rollups.
     pub fn count(&self) -> u32 {
         match self {
@@ -75,11 +97,7 @@ impl Shares {
 
     /// How many equal shares are as concentrated as these: one over the sum of their squares.
     pub fn effective_number(&self) -> f64 {
-        let share = |rollup: u32| {
-            let (from, to, total) = self.span(rollup);
-            (to - from) as f64 / total as f64
-        };
-        1.0 / (0..self.count()).map(|rollup| share(rollup) * share(rollup)).sum::<f64>()
+        1.0 / (0..self.count()).map(|rollup| self.of(rollup) * self.of(rollup)).sum::<f64>()
     }
 }
 
@@ -116,6 +134,16 @@ mod tests {
                 }
             }
         }
+    }
+
+    #[test]
+    fn other_rollups_are_drawn_in_proportion_to_their_shares() {
+        let shares = Shares::new(&SharesPlan::Given(vec![1, 6, 0, 3]), 4).unwrap();
+        let mut drawn = [0; 4];
+        (0..400)
+            .for_each(|step| drawn[shares.sample_other(u64::MAX / 400 * step + (1 << 40), 1) as usize] += 1);
+        assert_eq!(drawn, [100, 0, 0, 300]);
+        assert_eq!(Shares::Equal(1).sample_other(7, 0), 0);
     }
 
     #[test]

@@ -1,16 +1,17 @@
 //! People on rollups: gateways, transactions, nonces.
 //!
 //! **Captures.** One Poisson process over the whole fleet, split over gateways (the RPC nodes people talk to, as
-//! for other chains); each arrival draws its rollup by share, its sender among the gateway's own accounts, a call
+//! for other chains); each arrival draws its rollup by share or chooses it (`choice`), its sender among the gateway's own accounts, a call
 //! of the mix and fees. The gateway sends it to the rollup's sequencer at once. People have the same address on
 //! every rollup and a nonce on each; when a transaction is refused, the nonce is used again. What is not answered is
 //! sent again ([`super::resend`]).
 //!
-//! **Leaves out.** The way from the person to the gateway; people who choose their rollup by its price.
+//! **Leaves out.** The way from the person to the gateway.
 //!
 //! The body of a user's transaction is a function of (seed, gateway, number) and its nonce: it is made when it is needed,
 //! never stored. Only the requests of agents and bridges are kept, because they depend on what these knew.
 
+use super::choice::{Choice, Intent};
 use super::context::{Context, Submit};
 use super::core::{Config, Core, NONE};
 use super::params::OrderPlan;
@@ -23,7 +24,7 @@ use crate::kernel::random::{
     Purpose, Weighted, WeightsError, Zipf, draw, exponential_duration, log_normal, uniform_below,
 };
 use crate::kernel::time::SimDuration;
-use crate::workload::economy::Economy;
+use crate::workload::economy::{Call, Economy};
 use crate::workload::load::Load;
 use crate::workload::params::{TxKind, UsersPlan};
 use parallel_evm::{Address, Bytes, TxKind as To, U256};
@@ -53,6 +54,7 @@ mod field {
     pub const ROLLUP: u64 = 8;
     pub const LANE: u64 = 9;
     pub const SIGNATURE: u64 = 10;
+    pub const CHOOSES: u64 = 11;
 }
 
 /// What transactions are drawn from.
@@ -219,6 +221,14 @@ impl Gateway {
         }
     }
 
+    /// The call of a user's transaction with this sequence number and position in the mix.
+    fn call(&self, config: &Config, sequence: u32, kind: u8) -> Call {
+        let instance = config.samplers.instances.sample(self.random(field::INSTANCE, sequence));
+        let other = config.samplers.people.sample(self.random(field::OTHER, sequence)) as u32;
+        let kind = config.plan.demand.mix[usize::from(kind)].0;
+        config.economy.call(kind, instance, other, self.random(field::CALL, sequence))
+    }
+
     /// The account that sends the transaction with this sequence number.
     pub fn sender(&self, sequence: u32) -> u32 {
         if let Some(request) = self.requests.get(sequence as usize) {
@@ -250,16 +260,20 @@ impl Demand {
     }
 
     /// A gateway submits a user's transaction if one is due.
-    pub fn on_timer(&self, cx: &mut Context<'_>, rpc: &mut dyn Submit, index: usize) {
-        let (config, gateway) = (&cx.core.config, &mut cx.core.gateways[index]);
+    pub fn on_timer(
+        &self,
+        cx: &mut Context<'_>,
+        rpc: &mut dyn Submit,
+        choice: Option<&Choice>,
+        index: usize,
+    ) {
+        let gateway = &mut cx.core.gateways[index];
         if cx.now_ns > gateway.next_ns + 2 * POLL_NS {
             // The node was down: what people would have sent in the meantime they did not.
             gateway.next_ns = self.load.after(cx.now_ns, gateway.gap_ns());
         }
         if gateway.next_ns <= cx.now_ns {
-            let sequence = gateway.txs.len() as u32;
-            let rollup = config.shares.sample(gateway.random(field::ROLLUP, sequence));
-            let kind = config.samplers.kinds.sample(gateway.random(field::KIND, sequence)) as u8;
+            let (rollup, kind) = Self::draw(cx.core, cx.now_ns, choice, index);
             let tx = cx.core.enter(cx.now_ns, index, rollup, kind);
             let gateway = &mut cx.core.gateways[index];
             gateway.next_ns = self.load.after(gateway.next_ns, gateway.gap_ns());
@@ -267,6 +281,23 @@ impl Demand {
             rpc.submit(cx, tx);
         }
         Self::await_arrival(cx, index);
+    }
+
+    /// The rollup and the position in the mix of a gateway's next transaction.
+    fn draw(core: &Core, now_ns: u64, choice: Option<&Choice>, index: usize) -> (u32, u8) {
+        let (config, gateway) = (&core.config, &core.gateways[index]);
+        let sequence = gateway.txs.len() as u32;
+        let random = |field: u64| gateway.random(field, sequence);
+        let kind = config.samplers.kinds.sample(random(field::KIND)) as u8;
+        let Some(choice) =
+            choice.filter(|own| uniform_below(random(field::CHOOSES), 1_000_000) < own.share_ppm())
+        else {
+            return (config.shares.sample(random(field::ROLLUP)), kind);
+        };
+        let is_swap = config.plan.demand.mix[usize::from(kind)].0 == TxKind::Swap;
+        let amount = is_swap.then(|| config.economy.swap_amount(random(field::CALL)));
+        let intent = Intent { kind, callee: gateway.call(config, sequence, kind).to, amount };
+        (choice.choose(core, now_ns, index, &intent, random(field::ROLLUP)), kind)
     }
 
     /// From `at_ns` on, users send `factor_ppm` times the planned rate.
@@ -346,11 +377,9 @@ impl Core {
             id.sequence |= u64::from(sender) << 32;
             (request.clone(), U256::ZERO)
         } else {
-            let (plan, samplers, economy) = (&config.plan.demand, &config.samplers, &config.economy);
+            let (plan, samplers) = (&config.plan.demand, &config.samplers);
             let random = |field: u64| gateway.random(field, tx.sequence);
-            let instance = samplers.instances.sample(random(field::INSTANCE));
-            let other = samplers.people.sample(random(field::OTHER)) as u32;
-            let call = economy.call(plan.mix[tx.kind as usize].0, instance, other, random(field::CALL));
+            let call = gateway.call(config, tx.sequence, tx.kind);
             let fee = log_normal(random(field::FEE), plan.max_fee_median_wei as f64, samplers.fee_sigma);
             let max_fee_wei = (fee as u64).max(1);
             let tip =

@@ -2,7 +2,7 @@
 
 use super::error::{ScenarioError, closest};
 use super::metric_table::metric_table;
-use super::plan::{FleetPlan, Plan};
+use super::plan::{Algorithm, FleetPlan, Plan};
 use super::tree::{Node, Sources, Value};
 
 macro_rules! name {
@@ -42,6 +42,10 @@ pub(crate) fn check_applies<'a>(name: &str, plans: impl IntoIterator<Item = &'a 
         _ if name.starts_with("follower") => {
             (&|fleet| fleet.followers > 0, "followers; see `rollups.followers`")
         }
+        "sequencer_contention_share" => (
+            &|fleet| fleet.execution.algorithm != Algorithm::Serial,
+            "parallel execution; see `rollups.execution.algorithm`",
+        ),
         _ if name.starts_with("journey") => {
             (&|fleet| !fleet.travellers.is_empty(), "travellers; see `rollups.travellers`")
         }

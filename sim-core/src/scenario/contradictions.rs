@@ -6,7 +6,7 @@
 
 use super::plan::{
     BridgeKind, ChainPlan, ConsensusPlan, FeeMarketPlan, FeesPlan, FillPlan, FleetPlan, ForwardRule,
-    OrderPlan, Plan, PoolsPlan, SequencingPlan, TradePlan, TxKind, UsersPlan, WorkloadPlan,
+    OrderPlan, Plan, PolicyPlan, PoolsPlan, SequencingPlan, TradePlan, TxKind, UsersPlan, WorkloadPlan,
 };
 use super::resolve::{Context, thousands};
 use super::sections::workload::KINDS;
@@ -380,13 +380,20 @@ impl One<'_> {
         for (number, travellers) in self.fleet.travellers.iter().enumerate() {
             let Some(bridge) = travellers.policy.bridge() else { continue };
             let Some(bridge) = self.fleet.bridges.get(bridge as usize) else { continue };
+            let has_arbitrage = self.fleet.demand.trade.is_some_and(|trade| trade.arbitrageurs > 0);
+            if matches!(travellers.policy, PolicyPlan::Route { .. }) && !has_arbitrage && self.fleet.count > 1
+            {
+                let message = "without arbitrageurs, prices drift apart and routes profit from that, so their loss can be negative; \
+                               add a `market`";
+                self.warn(&format!("travellers.{number}.policy"), message.to_owned());
+            }
             let rule_ns = match &bridge.kind {
                 BridgeKind::Canonical => {
                     self.fleet.proof.map_or(0, |p| p.latency_ns.saturating_add(p.window_ns))
                 }
                 BridgeKind::Standard { after_final_ns } => *after_final_ns,
                 BridgeKind::Fast { attest_ns, .. } => *attest_ns,
-                BridgeKind::Interop | BridgeKind::Intents { .. } => 0,
+                BridgeKind::Interop | BridgeKind::VerifiedInterop | BridgeKind::Intents { .. } => 0,
             };
             if rule_ns >= self.span_ns {
                 let message = format!(

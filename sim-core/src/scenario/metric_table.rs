@@ -256,6 +256,18 @@ macro_rules! metric_table {
             $entry!("action_waiting_cost_gwei", Gwei, Less, Fleet, Key, "cost per action: waiting",
                 "part of `action_cost_gwei`: the time until confirmation, or of the journey, at the rate `costs.waiting`",
                 |s| of_rollups(s, |r| r.cost.waiting)),
+            $entry!("follower_link_utilisation", Share, Neither, Fleet, Key, "busiest link to followers",
+                "share of the measured time that rollup blocks occupy on the busiest downlink of a follower or uplink of a sequencer",
+                |s| of_rollups(s, |r| r.follower_link_utilisation.into())),
+            $entry!("sequencer_contention_share", Share, Less, Fleet, Key, "execution on the critical path",
+                "share of the sequencers' execution time that the longest chains of dependent transactions take; needs parallel execution",
+                |s| of_rollups(s, |r| r.contention_share.into())),
+            $entry!("rollup_gas_limit_per_second", GasPerSecond, More, Fleet, Detail, "gas limit of a rollup per second",
+                "a rollup's gas limit at the end over its block time, mean over the fleet with the lowest; see `rollups.sustain`",
+                |s| of_rollups(s, |r| r.gas_limit_per_second.into())),
+            $entry!("largest_rollup_share", Share, Neither, Fleet, Detail, "share of the largest rollup",
+                "share of users' transactions that were sent to the rollup which got the most; see `rollups.choice`",
+                |s| of_rollups(s, |r| r.largest_share.into())),
         ]
     };
 }

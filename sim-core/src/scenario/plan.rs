@@ -27,6 +27,7 @@ pub use crate::net::params::{
     HardwareClass, JitterPlan, LatencyTable, LinkDiscipline, Region, Scope, TopologyPlan,
 };
 pub use crate::rollup::bridge::params::{BridgeKind, BridgePlan, PolicyPlan, TravellersPlan};
+pub use crate::rollup::options::{ChoicePlan, FleetOptions, MachinesPlan};
 pub use crate::rollup::params::{
     Atomic, BatcherPlan, DataPlan, FeesPlan, FleetPlan, MarketPlan, OrderPlan, ProofPlan, ProvidersPlan,
     RulesPlan, SearchersPlan, SequencingPlan, SharesPlan, ThrottlePlan,
@@ -109,6 +110,33 @@ impl NodesPlan {
     pub fn client(&self, class: usize) -> Option<&str> {
         let client = usize::from(*self.client_of.get(class)?);
         self.clients.get(client).map(|(client, _)| client.name.as_str())
+    }
+
+    /// The position of the hardware class with this name.
+    pub(crate) fn class_named(&self, name: &str) -> Option<usize> {
+        self.hardware.iter().position(|(class, _)| class.name == name)
+    }
+
+    /// Lists a class that only machines of rollups have. Its share of the nodes is zero.
+    pub(crate) fn add_class(&mut self, class: &HardwareClass) {
+        if self.class_named(&class.name).is_some() {
+            return;
+        }
+        for client in 0..self.clients.len().max(1) {
+            self.hardware.push((class.clone(), 0));
+            self.hardware_by_region.iter_mut().for_each(|(_, weights)| weights.push(0));
+            self.client_of.extend((!self.clients.is_empty()).then_some(client as u16));
+        }
+    }
+
+    /// The hardware classes that nodes are drawn from.
+    pub(crate) fn drawn_classes(&self) -> impl Iterator<Item = &HardwareClass> {
+        let is_regional =
+            |class: usize| self.hardware_by_region.iter().any(|(_, weights)| weights[class] > 0);
+        let classes = self.hardware.iter().enumerate();
+        classes
+            .filter(move |(class, (_, weight))| *weight > 0 || is_regional(*class))
+            .map(|(_, (class, _))| class)
     }
 
     /// The machines alone, whatever they run.
@@ -277,6 +305,15 @@ impl Plan {
         };
         let first = u64::from(self.run.warm_up) + 1;
         (before(first), before(first + u64::from(self.run.blocks)) - before(first))
+    }
+
+    /// Whether the nodes of a fleet's sequencers give up their stake. They keep it if the scenario says so, or if all
+    /// sequencers together are more than three quarters of the nodes.
+    pub(crate) fn unstakes(&self, fleet: &FleetPlan) -> bool {
+        let is_wanted = |fleet: &FleetPlan| !fleet.is_based() && !fleet.options().sequencers_have_stake;
+        let all: u64 =
+            self.rollups.iter().filter(|own| is_wanted(own)).map(|own| u64::from(own.sequencers)).sum();
+        is_wanted(fleet) && all * 4 <= u64::from(self.nodes.count) * 3
     }
 
     /// The last measured slot of a chain.

@@ -32,7 +32,7 @@ pub fn resolve(
     };
     let seed = context.given("seed", spec.seed)?;
     let latency = network::latency(&context, &spec.network)?;
-    let nodes = nodes::resolve(&context, &spec.nodes, &latency)?;
+    let mut nodes = nodes::resolve(&context, &spec.nodes, &latency)?;
     let network = network::resolve(&context, &spec.network, latency, &nodes)?;
     let mut chains = vec![chain::resolve(&context, "main".to_owned(), &spec.main_chain(), &nodes)?];
     let further = spec.chains.as_deref().unwrap_or_default();
@@ -47,8 +47,8 @@ pub fn resolve(
             return Err(context.error(&path, format!("two chains are called `{}`", chain.name)));
         }
     }
-    let rollups =
-        rollups::resolve(&context, spec.rollups.as_deref().unwrap_or_default(), &nodes, &mut chains)?;
+    let fleets = spec.rollups.as_deref().unwrap_or_default();
+    let rollups = rollups::resolve(&context, fleets, &mut nodes, &network.latency, &mut chains)?;
     blobs::check(&context, &chains, &nodes, &network)?;
     execution::check(&context, &run, &chains)?;
     let interventions = Vec::new();

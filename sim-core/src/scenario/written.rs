@@ -29,12 +29,7 @@ pub fn written(plan: &Plan) -> Node {
         .with("run", run.node())
         .with("nodes", nodes::written(&plan.nodes, latency))
         .with("network", network::written(&plan.network));
-    let fleet = |fleet: &FleetPlan| {
-        rollups::written(
-            fleet,
-            plan.chains.get(fleet.l1 as usize).map_or(&fleet.execution, |l1| &l1.execution),
-        )
-    };
+    let fleet = |fleet: &FleetPlan| rollups::written(fleet, plan);
     let mut chains = plan.chains.iter();
     if let Some(main) = chains.next() {
         root = chain::written(root, main);

@@ -2,6 +2,7 @@
 
 mod custody;
 mod fleets;
+mod machines;
 
 use super::archive::Archive;
 use super::timeline::Timeline;
@@ -55,7 +56,9 @@ pub fn assemble<D: Dissemination>(
     protocol: impl FnOnce(&Fabric) -> D,
 ) -> Result<World<D>, SetupError> {
     let count = plan.nodes.count;
-    let placement = place(plan)?;
+    let population = place(plan)?;
+    let machines = machines::Machines::place(plan, &population)?;
+    let placement = &machines.placement[..count as usize];
     let topology = super::graph::build(plan)?;
     let latency =
         LatencyModel::new(&plan.network.latency, plan.network.latency_scale_ppm, &plan.network.jitter)?;
@@ -64,21 +67,29 @@ pub fn assemble<D: Dissemination>(
         network.connections.background_bps += plan.chains.iter().map(pool_bps).sum::<u64>();
     }
     let classes = plan.nodes.hardware.iter().map(|(class, _)| rates(class, &network));
-    let stakes = stakes(plan, &placement);
-    let (first_subnets, subnets) = custody::subnets(plan, &topology, &stakes, &placement);
+    let stakes = machines.stakes(plan);
+    let (first_subnets, subnets) = custody::subnets(plan, &topology, &stakes, placement);
     let fabric = Fabric::new(
         plan.seed,
         Arc::new(topology),
         Arc::new(latency),
         classes.collect(),
-        &placement,
+        &machines.placement,
         plan.run.partitions,
     );
+    let fabric = fabric.with_outsiders(machines.placement.len() as u32 - count);
     let fabric = fabric.with_links(plan.network.links, plan.network.connections).with_subnets(subnets);
     let stakes: Arc<[u64]> = stakes.into();
     let fabric = fabric.with_stakes(Arc::clone(&stakes)).with_labels(plan.class_labels());
-    let builder =
-        Builder { plan, resources, placement: &placement, stakes: &stakes, first_subnets: &first_subnets };
+    let builder = Builder {
+        plan,
+        resources,
+        placement,
+        population: &population,
+        machines: &machines,
+        stakes: &stakes,
+        first_subnets: &first_subnets,
+    };
     let mut chains = Vec::new();
     let mut end = 0;
     for (index, chain) in plan.chains.iter().enumerate() {
@@ -152,7 +163,7 @@ fn pool_bps(chain: &ChainPlan) -> u64 {
     chain.blobs.as_ref().map_or(0, |blobs| blobs.pool_bps(blobs.others, chain.consensus.interval_ns()))
 }
 
-/// Stake of every node.
+/// Stake of every node, before sequencers give up theirs.
 fn stakes(plan: &Plan, placement: &[(u16, u16)]) -> Vec<u64> {
     let count = plan.nodes.count as usize;
     match &plan.nodes.stake {
@@ -209,6 +220,9 @@ struct Builder<'a> {
     plan: &'a Plan,
     resources: &'a Resources,
     placement: &'a [(u16, u16)],
+    /// The placement before sequencers got their regions and hardware. Users are where these nodes are.
+    population: &'a [(u16, u16)],
+    machines: &'a machines::Machines,
     stakes: &'a [u64],
     /// By chain: the first subnet of its columns.
     first_subnets: &'a [u32],
@@ -325,7 +339,7 @@ impl Builder<'_> {
                     genesis,
                     executor,
                     pricing,
-                    rpcs: self.rpc_nodes(users),
+                    rpcs: rpc_nodes(self.plan, self.population, users),
                     schedule: schedule.clone(),
                     slot_ns,
                     last_slot,
@@ -339,25 +353,25 @@ impl Builder<'_> {
             }
         }
     }
+}
 
-    /// RPC nodes of every region, with the region and the relative number of users each serves.
-    fn rpc_nodes(&self, users: &UsersPlan) -> Vec<(NodeId, u32, u64)> {
-        let regions = self.placement.iter().map(|(r, _)| *r).max().unwrap_or(0);
-        let mut chosen = Vec::new();
-        for region in 0..=regions {
-            let mut here: Vec<u32> =
-                (0..self.plan.nodes.count).filter(|n| self.placement[*n as usize].0 == region).collect();
-            let population = here.len() as u64;
-            here.sort_by_key(|n| draw(self.plan.seed, Purpose::PLACEMENT, RPC, u64::from(*n)));
-            here.truncate(users.rpc_nodes_per_region.max(1) as usize);
-            let share = |i: usize| {
-                population * (i as u64 + 1) / here.len() as u64 - population * i as u64 / here.len() as u64
-            };
-            let entries = here.iter().enumerate().map(|(i, n)| (NodeId(*n), u32::from(region), share(i)));
-            chosen.extend(entries.filter(|(_, _, weight)| *weight > 0));
-        }
-        chosen
+/// RPC nodes of every region, with the region and the relative number of users each serves.
+fn rpc_nodes(plan: &Plan, placement: &[(u16, u16)], users: &UsersPlan) -> Vec<(NodeId, u32, u64)> {
+    let regions = placement.iter().map(|(r, _)| *r).max().unwrap_or(0);
+    let mut chosen = Vec::new();
+    for region in 0..=regions {
+        let mut here: Vec<u32> =
+            (0..plan.nodes.count).filter(|n| placement[*n as usize].0 == region).collect();
+        let population = here.len() as u64;
+        here.sort_by_key(|n| draw(plan.seed, Purpose::PLACEMENT, RPC, u64::from(*n)));
+        here.truncate(users.rpc_nodes_per_region.max(1) as usize);
+        let share = |i: usize| {
+            population * (i as u64 + 1) / here.len() as u64 - population * i as u64 / here.len() as u64
+        };
+        let entries = here.iter().enumerate().map(|(i, n)| (NodeId(*n), u32::from(region), share(i)));
+        chosen.extend(entries.filter(|(_, _, weight)| *weight > 0));
     }
+    chosen
 }
 
 fn genesis_block(index: u32, chain: &ChainPlan) -> Block {

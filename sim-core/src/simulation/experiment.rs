@@ -7,7 +7,7 @@
 use super::{Resources, RunError, SetupError, Simulation};
 use crate::kernel::time::SimTime;
 use crate::observe::record::RunRecord;
-use crate::scenario::plan::{ConsensusPlan, NodesPlan, Plan, StakePlan, WorkloadPlan};
+use crate::scenario::plan::{ConsensusPlan, FleetPlan, NodesPlan, Plan, StakePlan, WorkloadPlan};
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -92,6 +92,7 @@ pub fn same_contents(a: &Plan, b: &Plan) -> bool {
         && a.nodes.count == b.nodes.count
         && a.nodes.region_weights == b.nodes.region_weights
         && a.nodes.stake == b.nodes.stake
+        && has_same_sequencers(a, b)
         && (!matches!(a.nodes.stake, StakePlan::ByHardware(_)) || has_same_classes(&a.nodes, &b.nodes))
 }
 
@@ -100,6 +101,18 @@ pub fn same_contents(a: &Plan, b: &Plan) -> bool {
 fn same_slot_times(a: &ConsensusPlan, b: &ConsensusPlan) -> bool {
     let is_known = |plan: &ConsensusPlan| plan.keeps_time() || plan.confirmations().is_some();
     is_known(a) && is_known(b) && a.interval_ns() == b.interval_ns()
+}
+
+/// The same nodes are sequencers in both, so the same ones have stake and propose.
+fn has_same_sequencers(a: &Plan, b: &Plan) -> bool {
+    let roles = |plan: &Plan| {
+        let role =
+            |fleet: &FleetPlan| (fleet.sequencers, plan.unstakes(fleet), fleet.options().sequencer.clone());
+        let uplinks: Vec<u64> = plan.nodes.drawn_classes().map(|class| class.up_bps).collect();
+        let is_changed = plan.rollups.iter().any(|fleet| plan.unstakes(fleet));
+        is_changed.then(|| (plan.rollups.iter().map(role).collect::<Vec<_>>(), uplinks))
+    };
+    roles(a) == roles(b) && (roles(a).is_none() || has_same_classes(&a.nodes, &b.nodes))
 }
 
 /// Every node is of a class of the same name in both.

@@ -351,7 +351,7 @@ impl Economy {
     }
 
     /// How much a swap sells.
-    fn swap_amount(&self, random: u64) -> U256 {
+    pub(crate) fn swap_amount(&self, random: u64) -> U256 {
         let Some(trade) = self.trade else {
             return U256::from(RESERVE / 1_000_000 + u128::from(random % 1_000_000_000));
         };

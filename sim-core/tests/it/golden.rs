@@ -48,6 +48,7 @@ golden! {
     deferred_execution: ["workload.rate=\"100 tx/s\""],
     gas_limit_after_glamsterdam: [],
     how_fast: ["chain.gas_limit=\"5 Mgas\""],
+    how_many_rollups: [r#"rollups.0.demand.rate="50 tx/s""#, "rollups.0.demand.accounts=500"],
     io_bound: ["workload.rate=\"20 tx/s\"", "workload.accounts=300"],
     local_fee_markets: [
         "run.blocks=10",

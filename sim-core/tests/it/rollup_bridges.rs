@@ -346,7 +346,10 @@ fn what_cannot_be_meant_is_refused_with_the_line_and_what_is_allowed() {
             "travellers: [()], count: 100000",
             "travellers are shown every rollup: 100,000 are more than 10,000",
         ),
-        ("bridges: [Interop()], count: 1", "a bridge needs two rollups, and there is one"),
+        ("bridges: [Interop(verify: true)], count: 101", "101 rollups that verify each other are too many"),
+        ("travellers: [(rate: \"1 tx/s\", share: 0.1)]", "both say how many start"),
+        ("travellers: [(share: 0.6), (name: \"b\", share: 0.6)]", "add up to more than 1"),
+        ("bridges: [Interop()], travellers: [(policy: Remote(), target: 1)]", "draws its target"),
     ];
     for (more, expected) in cases {
         let text = if more.contains("count:") {

@@ -121,7 +121,7 @@ fn blocks_that_two_batches_share_are_derived_with_the_second() {
 #[test]
 fn on_a_quiet_network_blobs_take_two_ways_and_their_transfer_and_calldata_nothing() {
     let one_place = "nodes.regions={ \"eu-central-1\": 1 }";
-    let fleet = "preset: \"zk-realtime\", demand: (rate: \"4 tx/s\"), derivers: 4, followers: 0, proof: Off, \
+    let fleet = "preset: \"zk-realtime\", demand: (rate: \"4 tx/s\"), derivers: 4, followers: 0, staked: true, proof: Off, \
                  batch: (max_delay: \"12 s\", compression: 5)";
     let plain = ["network.jitter=Off", "network.links=Fifo", "network.connections=()"];
     let plan = parse(fleet, &[&[one_place], &plain[..]].concat()).unwrap();

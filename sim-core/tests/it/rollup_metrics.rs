@@ -22,41 +22,44 @@ fn scenario(fleet: &str) -> String {
 }
 
 /// Twice the demand of [`scenario`].
-const TWICE: &str = r#"rollups.0.demand.rate="40 tx/s""#;
+pub const TWICE: &str = r#"rollups.0.demand.rate="40 tx/s""#;
 
 fn changes(set: &[&str]) -> Changes {
     Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() }
 }
 
-fn run(fleet: &str, set: &[&str]) -> (RunRecord, ArmSummary) {
-    let scenario =
-        Scenario::parse(&scenario(fleet), Path::new("test.ron"), &Library::default(), &changes(set));
+pub fn parse(fleet: &str, set: &[&str]) -> Result<Scenario, String> {
+    Scenario::parse(&scenario(fleet), Path::new("test.ron"), &Library::default(), &changes(set))
+        .map_err(|e| e.to_string())
+}
+
+pub fn run(fleet: &str, set: &[&str]) -> (RunRecord, ArmSummary) {
     let mut simulation =
-        Simulation::new(scenario.unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+        Simulation::new(parse(fleet, set).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
     simulation.run().expect("it runs");
     let record = simulation.finish();
     let summary = summarise(&record);
     (record, summary)
 }
 
-fn value(summary: &ArmSummary, name: &str) -> Value {
+pub fn value(summary: &ArmSummary, name: &str) -> Value {
     metrics::find(name).expect("a metric").read(summary)
 }
 
 #[track_caller]
-fn assert_near(summary: &ArmSummary, name: &str, expected: f64, tolerance: f64) {
+pub fn assert_near(summary: &ArmSummary, name: &str, expected: f64, tolerance: f64) {
     let found = value(summary, name).number().unwrap_or(f64::NAN);
     assert!((found / expected - 1.0).abs() <= tolerance, "{name} is {found}, not {expected}");
 }
 
 /// Seconds that a sequencer takes for one transaction.
-fn seconds_per_transaction(record: &RunRecord) -> f64 {
+pub fn seconds_per_transaction(record: &RunRecord) -> f64 {
     let fleet = &record.rollups.fleets[0];
     fleet.execution_ns as f64 / 1e9 / fleet.included as f64
 }
 
 /// The key that makes a sequencer take so long for a transaction.
-fn speed_for(seconds: f64) -> String {
+pub fn speed_for(seconds: f64) -> String {
     let at_a_hundredth = seconds_per_transaction(&run("execution: (speed: 0.01)", &[]).0);
     format!("execution: (speed: {:.6})", 0.01 * at_a_hundredth / seconds)
 }
@@ -86,7 +89,7 @@ fn ask(
     Ok((dir, store, asked, question))
 }
 
-fn limit(fleet: &str, field: &str, until: &str, set: &[&str]) -> Answer {
+pub fn limit(fleet: &str, field: &str, until: &str, set: &[&str]) -> Answer {
     let (_dir, store, asked, question) =
         ask(fleet, field, &[until], &Extras::default(), set).expect("a question");
     let mut answers =

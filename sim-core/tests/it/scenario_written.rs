@@ -106,7 +106,7 @@ const NETWORKS: [&str; 7] = [
      0.3))",
 ];
 
-const FLEETS: [&str; 8] = [
+const FLEETS: [&str; 10] = [
     "execution: (algorithm: Serial, speed: 3, profile: \"disk-2026\"), costs: (waiting: \"5 gwei\", worth_eth: 200)",
     "execution: (algorithm: BlockStm, cores: 3), batch: (data: Blobs, in_flight: 4)",
     "name: \"one\", count: 8, preset: \"op-like\", shares: Zipf(1), demand: (rate: \"20 tx/s\", hot_spot: Zipf(0.5), mix: \
@@ -126,6 +126,11 @@ const FLEETS: [&str; 8] = [
      On(latency: \"10 min\", window: \"1 h\", gas: \"500 kgas\")",
     "name: \"two\", pools: Concentrated(range: 0.2), market: (cost_ppb: 20), fees: Windows(targets: [(per_second: \"5 Mgas\", \
      window: \"10 s\")]), base_fee: \"1 gwei\"",
+    "count: 2, sequencer: (hardware: \"attester\", regions: [\"us-east-1\"]), follower: (hardware: \"laggy\", regions: \
+     [\"us-east-1\"]), staked: true, sustain: 0.4, choice: (scale: \"8 gwei\", share: 0.4), bridges: [Interop(verify: true)], \
+     travellers: [(share: 0.1, policy: Remote())], fees: Local(target: 0.2)",
+    "sequencer: (up: \"8 Mbit/s\", down: \"8 Mbit/s\", cores: 2, speed: 2), follower: (up: \"8 Mbit/s\", down: \"8 Mbit/s\", \
+     cores: 2, speed: 2)",
     "name: \"three\", sequencing: Based(lead: \"2 s\")",
     "name: \"four\", count: 2, sequencing: Shared(atomic: Inclusion), on_demand: false, travellers: [(policy: Together(chains: 3, \
      hop_cost_ppb: 20))]",
@@ -155,7 +160,7 @@ fn scenarios() -> Vec<String> {
 }
 
 /// Keys that no scenario can change, and why.
-const FIXED: [(&str, &str); 14] = [
+const FIXED: [(&str, &str); 15] = [
     ("network.protocols", "is written as `network.gossip`, and tried there"),
     ("version", "says how the rest is read"),
     ("base", "is gone once the preset is filled in"),
@@ -165,7 +170,8 @@ const FIXED: [(&str, &str); 14] = [
     ("network.topology.file", "needs a file"),
     ("network.topology.first_node", "needs a file"),
     ("rollups.demand.burst", "is refused in rollups"),
-    ("rollups.fees", "takes but two of the markets"),
+    ("rollups.fees", "takes but three of the markets"),
+    ("rollups.travellers.share", "is told as the two rates that it sets"),
     ("workload", "is tried by its fields and choices"),
     ("workload.gas", "stands in a choice within another"),
     ("workload.block", "stands in a choice within another"),
@@ -173,12 +179,13 @@ const FIXED: [(&str, &str); 14] = [
 ];
 
 /// Values to try where a number with a unit or a plain choice is not what stands there.
-const OTHERS: [(&str, &str); 30] = [
+const OTHERS: [(&str, &str); 31] = [
     ("wasm", "[\"compute\"]"),
     ("clients", "{ \"besu\": 1 }"),
     ("pipeline", "Deferred(blocks: 2)"),
     ("latency", "gervais"),
     ("regions", "even"),
+    ("regions", "[\"eu-central-1\"]"),
     ("hardware", "home-staker"),
     ("stake", "Equal"),
     ("profile", "revm43-memory-2026"),

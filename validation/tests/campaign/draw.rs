@@ -6,7 +6,7 @@ use std::fs;
 use std::path::Path;
 
 /// The names of choices are unique over all dimensions. New dimensions go last, so that earlier draws stay the same.
-const DIMENSIONS: [&[&str]; 12] = [
+const DIMENSIONS: [&[&str]; 13] = [
     &["slots", "boost", "later payload", "inclusion lists", "hotstuff", "monad", "nakamoto", "broadcast"],
     &["flood", "gossipsub", "announce", "direct", "coded", "chunks", "columns"],
     &["fifo", "fair share", "max-min"],
@@ -19,6 +19,7 @@ const DIMENSIONS: [&[&str]; 12] = [
     &["slack", "slow node", "long rounds"],
     &["built in", "simplex", "minimmit", "push and pull", "hot account"],
     &["one batch", "pipelined batches"],
+    &["plain fleet", "own machines", "verified interop", "choice and local fees"],
 ];
 
 /// Each extension of the example crate takes the place of one of these choices.
@@ -53,6 +54,9 @@ fn excludes(a: &str, b: &str) -> bool {
         let always_clashes =
             replaced.iter().all(|own| excludes(own, a)) || (a, b) == ("broadcast", "hot account");
         return rivals.contains(&a) && !replaced.contains(&a) || always_clashes;
+    }
+    if DIMENSIONS[12][1..].contains(&b) {
+        return a != "pipelined batches" && excludes(a, "pipelined batches");
     }
     match a {
         "broadcast" => {
@@ -174,8 +178,21 @@ impl Case {
 
     /// The scenario file. It needs the tables of [`write_tables`] beside it.
     pub fn text(&self) -> String {
-        let &[consensus, gossip, links, connections, pipeline, workload, _, second, rollups, _, extension, _] =
-            &self.choices[..]
+        let &[
+            consensus,
+            gossip,
+            links,
+            connections,
+            pipeline,
+            workload,
+            _,
+            second,
+            rollups,
+            _,
+            extension,
+            _,
+            options,
+        ] = &self.choices[..]
         else {
             unreachable!("a choice in every dimension")
         };
@@ -252,15 +269,25 @@ impl Case {
             format!(r#"(name: "second", {own}, execution: (pipeline: BeforeVoting), workload: Empty)"#)
         });
         // With the default `max_fee`, one user in 4,000 bids less than the minimum base fee and is rightly never served.
+        let options = match options {
+            "plain fleet" => "",
+            "own machines" => {
+                r#"sequencer: (cores: 2), followers: 2, follower: (down: "1 Mbit/s"), sustain: 0.5"#
+            }
+            "verified interop" => {
+                r#"followers: 1, bridges: [Interop(verify: true)], travellers: [(share: 0.2, policy: Move(), accounts: 8)]"#
+            }
+            _ => r#"choice: (scale: "1 gwei"), fees: Local(target: 0.001)"#,
+        };
         let fleet = |preset: &str, batch: &str| {
             format!(
-                r#"Fleet(preset: "{preset}", count: 2, proof: Off, demand: ({users}, max_fee: "1 gwei"), batch: ({batch}))"#
+                r#"Fleet(preset: "{preset}", count: 2, proof: Off, demand: ({users}, max_fee: "1 gwei"), batch: ({batch}), {options})"#
             )
         };
         let rollups = match rollups {
             "no rollups" => String::new(),
             _ if self.has("pipelined batches") => fleet("op-like", r#"max_delay: "1 s", in_flight: 3"#),
-            "sequenced rollups" => fleet("op-like", r#"max_delay: "4 s""#),
+            "sequenced rollups" => fleet("op-like", r#"max_delay: "4 s", in_flight: 1"#),
             _ => fleet("based", r#"max_delay: "4 s""#),
         };
         let nodes = match self.has("slow node") {

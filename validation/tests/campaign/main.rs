@@ -40,7 +40,9 @@ fn relations_hold_in_all_combinations() {
     let folder = tempfile::tempdir().expect("a folder");
     draw::write_tables(folder.path());
     example_extensions::register().expect("no other test registers them");
-    let once_failed = ONCE_FAILED.iter().map(|number| Case::draw(*number).with("built in").with("one batch"));
+    let once_failed = ONCE_FAILED
+        .iter()
+        .map(|number| Case::draw(*number).with("built in").with("one batch").with("plain fleet"));
     let (numbers, failures, checked) = (
         Mutex::new(numbers().map(Case::draw).chain(once_failed.filter(|_| numbers().start == 0))),
         Mutex::new(Vec::new()),

@@ -152,3 +152,18 @@ fn a_trade_on_another_rollup_is_followed_over_its_bridge() {
     );
     assert!(fleet.view.trips.iter().any(|listed| listed.number > 0), "others are listed");
 }
+
+#[test]
+fn the_headline_names_the_bottleneck_of_the_rollups_and_not_that_of_the_l1() {
+    let slow = ROLLUPS
+        .replace("sequencers: 2,", "sequencers: 1, execution: (speed: 0.001), followers: 0,")
+        .replace("4 tx/s", "12 tx/s");
+    let mut window = window("slow.ron", &slow.replace("blocks: 10", "blocks: 4"));
+    paused(&mut window);
+    window.state_mut().session.seek(u64::MAX);
+    until(&mut window, "it is added up", |app| app.session.whole().is_some_and(|whole| whole.finished));
+    window.run_steps(3);
+    window.get_by_label("Bottleneck: execution at the sequencers");
+    assert_eq!(window.query_all_by_label_contains("limits this chain").count(), 0);
+    window.get_by_label_contains("rollup transactions per second");
+}

@@ -6,6 +6,7 @@ use super::sweep::emit::repeated;
 use crate::failure::Failure;
 use crate::task::FindTask;
 use runs::{Finished, Unit, failure};
+use sim_core::observe::saturation::RollupBottleneck;
 use sim_core::scenario::units::Factor;
 use sim_core::sweep::find::figures::{asked, bottleneck_in_words, in_words, open_in_words};
 use sim_core::sweep::find::kept::Kept;
@@ -102,6 +103,7 @@ fn place(question: &Question, cell: &Cell) -> String {
 /// What was found in a place.
 fn line(question: &Question, answer: &Answer) -> String {
     let found = match &answer.limit {
+        Ok(limit) if limit.of_rollups == Some(RollupBottleneck::Nothing) => "1 is enough".to_owned(),
         Ok(limit) => format!(
             "{} {}; beyond, {}; {}",
             if limit.is_greatest { "up to" } else { "down to" },

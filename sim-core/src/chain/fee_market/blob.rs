@@ -136,6 +136,20 @@ impl BlobMarket {
         self.params().calc_blob_fee(excess_gas.min(EXCESS_MAX))
     }
 
+    /// The lowest excess at which blob gas costs the reserve price of EIP-7918, given a base fee. Below it the excess
+    /// cannot fall, so a chain that carries any blobs stays there or above.
+    pub fn reserve_excess(&self, base_fee_wei: u64) -> u64 {
+        let reserve_wei = u128::from(self.reserve_gas) * u128::from(base_fee_wei);
+        // e^60 wei is above the reserve price of any base fee.
+        let (mut low, mut high) = (0, self.update_fraction.saturating_mul(60));
+        while low < high {
+            let middle = low + (high - low) / 2;
+            let is_below = self.fee_wei(middle).saturating_mul(GAS_PER_BLOB.into()) < reserve_wei;
+            if is_below { low = middle + 1 } else { high = middle }
+        }
+        low
+    }
+
     /// Blob bytes a second that fit at the target and at most, with a block every `slot_ns`; rounded down.
     pub fn bytes_per_s(&self, slot_ns: u64) -> [u64; 2] {
         [self.target_blobs, self.max_blobs].map(|blobs| {

@@ -24,8 +24,8 @@ impl Fabric {
     pub fn fail(&mut self, at_ns: u64, of: Scope) -> (Vec<NodeId>, Vec<Event>) {
         let selected = self.select(of);
         let up = |node: &NodeId| selected[node.index()] && !self.nodes[node.index()].down;
-        let failing: Vec<NodeId> = (0..self.node_count).map(NodeId).filter(up).collect();
-        let unsent = self.unsent_bytes(at_ns, 0..self.node_count);
+        let failing: Vec<NodeId> = (0..self.machine_count()).map(NodeId).filter(up).collect();
+        let unsent = self.unsent_bytes(at_ns, 0..self.machine_count());
         let mut changes = self.take_changes();
         let mut hit = vec![false; self.nodes.len()];
         let mut lost = Vec::new();
@@ -83,7 +83,7 @@ impl Fabric {
             }
         }
         self.expect_all(at_ns);
-        (failing, own)
+        (failing.into_iter().filter(|node| node.0 < self.node_count).collect(), own)
     }
 
     /// When the last bit of a pending message leaves its sender, ns.
@@ -95,7 +95,7 @@ impl Fabric {
     pub fn recover(&mut self, at_ns: u64, of: Scope) -> Vec<NodeId> {
         let selected = self.select(of);
         let down = |node: &NodeId| selected[node.index()] && self.nodes[node.index()].down;
-        let back: Vec<NodeId> = (0..self.node_count).map(NodeId).filter(down).collect();
+        let back: Vec<NodeId> = (0..self.machine_count()).map(NodeId).filter(down).collect();
         let mut changes = self.take_changes();
         for node in &back {
             self.nodes[node.index()].down = false;
@@ -104,7 +104,7 @@ impl Fabric {
             }
         }
         self.changes = Some(changes);
-        back
+        back.into_iter().filter(|node| node.0 < self.node_count).collect()
     }
 
     /// When a node's latest outage ended, ns; `u64::MAX` while it lasts.
@@ -154,8 +154,12 @@ impl Fabric {
     pub(super) fn write_off(&mut self, before_ns: u64) {
         let Some(changes) = &self.changes else { return };
         let is_down = |outages: &[(u64, u64)]| outages.last().is_some_and(|(_, until)| *until == u64::MAX);
-        let down: Vec<u32> =
-            changes.outages.iter().filter(|(_, list)| is_down(list)).map(|(node, _)| *node).collect();
+        let down: Vec<u32> = changes
+            .outages
+            .range(..self.node_count)
+            .filter(|(_, list)| is_down(list))
+            .map(|(node, _)| *node)
+            .collect();
         if down.is_empty() {
             return;
         }

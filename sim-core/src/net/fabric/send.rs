@@ -199,7 +199,7 @@ impl Fabric {
     /// Schedules all that streams need after a change of lines.
     pub(super) fn expect_all(&mut self, now_ns: u64) {
         if self.sharing.is_some() {
-            (0..self.node_count).for_each(|node| self.expect(NodeId(node), now_ns));
+            (0..self.machine_count()).for_each(|node| self.expect(NodeId(node), now_ns));
         }
     }
 

@@ -56,6 +56,7 @@ impl Fabric {
         wanted: impl Fn(NodeId, NodeId) -> bool,
         mut f: impl FnMut(UnderWay),
     ) {
+        let wanted = |from: NodeId, to: NodeId| to.0 < self.node_count && wanted(from, to);
         self.scheduler.visit(|event| {
             let is_message = matches!(event.class(), class::ARRIVE | class::DELIVER);
             if is_message && wanted(event.source, event.destination()) {

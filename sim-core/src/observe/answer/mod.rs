@@ -191,7 +191,10 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
     let beyond = if asks_for_blocks { blocks::beyond(base) } else { Vec::new() };
 
     let sentences = told.iter().flat_map(|(subject, by_run)| subject.sentences(base, &by_run[0]));
-    let base_says: Vec<String> = health::of(base.record).sentence().into_iter().chain(sentences).collect();
+    let base_says: Vec<String> = match health::of(base.record) {
+        health if base.fleets.is_empty() => health.sentence().into_iter().chain(sentences).collect(),
+        health => sentences.chain(health.clause().map(|clause| format!("On the L1, {clause}."))).collect(),
+    };
     let arms = (1..).zip(others).map(|(n, arm)| {
         let changes = |(subject, by_run): &(&dyn Subject, Vec<Vec<Statement>>)| {
             subject.changes((base, &by_run[0]), (arm, &by_run[n]))

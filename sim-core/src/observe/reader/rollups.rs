@@ -83,7 +83,8 @@ pub(super) fn rollups(group: &Group, runs: &mut Runs<'_>) -> Result<(), TableErr
         [number("full_blocks")?, number("throttled_blocks")?, number("priced_out")?];
     let (concentrated, gain) = (quantity("liquidity_parts")?, quantity("pools_gain")?);
     let [sequencers, followers] = [quantity("sequencer_utilisation")?, quantity("follower_utilisation")?];
-    let lag = number("follower_lag_p95_ns")?;
+    let (lag, gas_limit) = (number("follower_lag_p95_ns")?, number("gas_limit")?);
+    let (links, contention) = (quantity("follower_link_utilisation")?, quantity("contention_share")?);
     let (base_fees, tips) = (quantity("base_fees_eth")?, quantity("tips_eth")?);
     for (row, (run, chain)) in of.into_iter().enumerate() {
         let wei = |eth: &[Option<f64>]| (eth[row].unwrap_or(0.0) * 1e18) as u128;
@@ -125,6 +126,9 @@ pub(super) fn rollups(group: &Group, runs: &mut Runs<'_>) -> Result<(), TableErr
             sequencer_busy_ppm: parts(sequencers[row], 1e6),
             follower_busy_ppm: parts(followers[row], 1e6),
             follower_lag_p95_ns: lag[row],
+            follower_link_ppm: parts(links[row], 1e6),
+            contention_ppm: parts(contention[row], 1e6),
+            gas_limit: gas_limit[row],
         });
     }
     Ok(())

@@ -81,7 +81,7 @@ pub fn page(records: &[RunRecord], analysis: &Analysis, report: &Report, figures
     let body = html! {
         (heading(report, &notes))
         (answer(&analysis.answer))
-        @if let Some(base) = analysis.arms.first().filter(|base| base.verdict.blocks > 0) {
+        @if let Some(base) = analysis.arms.first().filter(|base| base.verdict.blocks > 0 && base.rollups.is_none()) {
             (bottleneck_shares(&base.verdict))
         }
         (warning_list(analysis, meta))

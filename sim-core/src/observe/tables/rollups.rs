@@ -205,6 +205,19 @@ pub fn fleet_columns<'a>() -> Vec<Column<Row<'a, FleetRecord>>> {
             "p95 from a block's confirmation until a follower has executed it; null: no followers, or too few blocks arrived",
             Get::OptU64(|r| r.record.follower_lag_p95_ns),
         ),
+        column(
+            "follower_link_utilisation",
+            "-",
+            "share of the measured time that blocks for followers occupy on the busiest link; null: none were sent",
+            Get::OptF64(|r| Some(r.record.follower_link_ppm? as f64 / 1e6)),
+        ),
+        column(
+            "contention_share",
+            "-",
+            "share of the sequencers' execution time in the longest chains of dependent transactions; null: serial execution",
+            Get::OptF64(|r| Some(r.record.contention_ppm? as f64 / 1e6)),
+        ),
+        column("gas_limit", "gas", "of the last block, mean over the active rollups", Get::OptU64(|r| r.record.gas_limit)),
     ]);
     columns
 }

@@ -98,6 +98,13 @@ impl Bridges {
                 (transfer.stage, transfer.sent_ns) = (Stage::Travelling, cx.now_ns);
                 match kind {
                     BridgeKind::Interop => Event::Relayed,
+                    BridgeKind::VerifiedInterop if cx.config().sequencer(transfer.to) == node => {
+                        Event::Relayed
+                    }
+                    BridgeKind::VerifiedInterop => {
+                        self.unverified.push((cx.config().sequencer(transfer.to), number));
+                        return Ok(());
+                    }
                     BridgeKind::Fast { .. } => Event::Seen,
                     BridgeKind::Standard { .. } | BridgeKind::Canonical => {
                         self.settlement.on_sent(rollup, number);

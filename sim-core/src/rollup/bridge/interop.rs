@@ -2,7 +2,8 @@
 //!
 //! **Captures.** As soon as the source's sequencer has executed the block that sends tokens, it tells the destination's sequencer over
 //! the network; that one puts a transaction of its own into its queue, and they arrive with its next block. Nothing is
-//! kept. **Leaves out.** What happens when the source's block is not the one that is posted: here it always is.
+//! kept. With verification, the message is the source's block itself, which the destination's sequencer executes first
+//! (`rollup/followers.rs`). **Leaves out.** What happens when the source's block is not the one that is posted: here it always is.
 //! **Parameters** none. **Source** OP Stack interop (about 2 s, minted and burnt). **Checked against** a wait of at
 //! most a block and the way there (`tests/it/rollup_bridges.rs`).
 

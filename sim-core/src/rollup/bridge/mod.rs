@@ -105,6 +105,8 @@ pub(super) struct Bridges {
     /// By transaction, for the blocks under execution.
     receipts: BTreeMap<u32, Receipt>,
     messages: Mailbox<BridgeMessage>,
+    /// Transfers of the block being sealed, each with the node that must execute the block before it is released.
+    unverified: Vec<(NodeId, u32)>,
 }
 
 impl Bridges {
@@ -125,6 +127,7 @@ impl Bridges {
             ledger: Ledger::default(),
             receipts: BTreeMap::new(),
             messages: Mailbox::new(Port::Bridges),
+            unverified: Vec::new(),
         }
     }
 
@@ -173,6 +176,7 @@ impl Bridges {
                 rpc.submit(cx, tx).into_iter().for_each(|refused| self.on_refused(cx, refused));
             }
             Timer::Attested(number) => attestation::on_attested(cx, rpc, transfers, number),
+            Timer::Verified(number) => interop::on_relayed(cx, rpc, transfers, number),
             Timer::Claimable(claim) => self.settlement.claim(cx, transfers, batcher, claim),
             Timer::Final(number) => {
                 transfers[number].ready_ns = cx.now_ns;
@@ -183,6 +187,16 @@ impl Bridges {
             Timer::Expired(number) => intents::on_expired(cx, rpc, transfers, number),
             Timer::Poll(relayer) => self.relayers.fill_orders(cx, rpc, transfers, relayer),
         }
+    }
+
+    /// The transfers of the block just sealed that wait for a node to execute it.
+    pub fn take_unverified(&mut self) -> Vec<(NodeId, u32)> {
+        std::mem::take(&mut self.unverified)
+    }
+
+    /// A destination's sequencer will have executed the block that sent a transfer at `end_ns`.
+    pub fn on_verifying(&mut self, cx: &mut Context<'_>, node: NodeId, end_ns: u64, number: u32) {
+        self.transfers.schedule(cx, end_ns - cx.now_ns, node, Timer::Verified(number));
     }
 
     /// A post is final at its host: transfers in it may have what they wait for.

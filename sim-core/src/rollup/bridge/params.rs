@@ -46,6 +46,8 @@ pub enum BridgeKind {
     },
     /// The destination's sequencer takes the source's word.
     Interop,
+    /// The destination's sequencer receives and executes the source's block first.
+    VerifiedInterop,
 }
 
 impl BridgeKind {
@@ -57,6 +59,7 @@ impl BridgeKind {
             Self::Fast { .. } => "fast attestation",
             Self::Standard { .. } => "standard attestation",
             Self::Interop => "interop",
+            Self::VerifiedInterop => "verified interop",
         }
     }
 
@@ -64,7 +67,7 @@ impl BridgeKind {
     pub fn fee_ppb(&self) -> u64 {
         match self {
             Self::Intents { fee_ppb, .. } | Self::Fast { fee_ppb, .. } => *fee_ppb,
-            Self::Canonical | Self::Standard { .. } | Self::Interop => 0,
+            Self::Canonical | Self::Standard { .. } | Self::Interop | Self::VerifiedInterop => 0,
         }
     }
 }
@@ -138,6 +141,13 @@ pub enum PolicyPlan {
         /// The bridge.
         bridge: u32,
     },
+    /// Trade at a target other than home, if there is one.
+    Remote {
+        /// The bridge.
+        bridge: u32,
+        /// What comes out is brought home.
+        back: bool,
+    },
 }
 
 impl PolicyPlan {
@@ -150,7 +160,10 @@ impl PolicyPlan {
     pub fn bridge(&self) -> Option<u32> {
         match self {
             Self::Local | Self::Together { .. } => None,
-            Self::Route { bridge, .. } | Self::Bridge { bridge, .. } | Self::Move { bridge } => Some(*bridge),
+            Self::Route { bridge, .. }
+            | Self::Bridge { bridge, .. }
+            | Self::Move { bridge }
+            | Self::Remote { bridge, .. } => Some(*bridge),
         }
     }
 }

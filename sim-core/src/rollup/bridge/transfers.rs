@@ -60,6 +60,8 @@ pub(super) enum Timer {
     Retry(u32),
     /// The attester has waited long enough for this transfer.
     Attested(u32),
+    /// The destination's sequencer has executed the block that sent this transfer.
+    Verified(u32),
     /// The window after a proof is over.
     Claimable(Claim),
     /// This transfer has been final on the L1 for long enough.

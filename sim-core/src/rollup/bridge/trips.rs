@@ -4,7 +4,7 @@
 //! home, a target (where liquidity is), a pair of tokens, a direction, an amount. They go by what the desk has been shown of the pools of
 //! every rollup, by messages that travel: what a trade would yield there is the contract's own arithmetic on these
 //! reserves; a trade that would yield less than that, less the slippage they accept, is reverted. *Local*: they trade
-//! at home. *Bridge*: they bring the amount to the target, trade there, and bring home what came out. *Route*: they split it over home and the
+//! at home. *Bridge*: they bring the amount to the target, trade there, and bring home what came out; *Remote* does so with a target other than home. *Route*: they split it over home and the
 //! rollups that hold most, as [`crate::rollup::liquidity::route`] says. *Together*: they trade on several at once (`together`). *Move*: they only bring it. Every step
 //! begins when the desk has heard of the one before. A journey ends with one of [`OUTCOMES`](super::record::OUTCOMES), or is under
 //! way at the end.
@@ -254,7 +254,10 @@ impl Trips {
         let plan = &config.plan.travellers[arrivals.plan as usize];
         let home = plan.home.unwrap_or_else(|| config.shares.sample(arrivals.random(field::HOME)));
         let places = config.liquidity.as_ref().unwrap_or(&config.shares);
-        let target = plan.target.unwrap_or_else(|| places.sample(arrivals.random(field::TARGET)));
+        let target = match plan.policy {
+            PolicyPlan::Remote { .. } => places.sample_other(arrivals.random(field::TARGET), home),
+            _ => plan.target.unwrap_or_else(|| places.sample(arrivals.random(field::TARGET))),
+        };
         let pool = uniform_below(arrivals.random(field::POOL), config.economy.pools().len() as u64) as u32;
         let zero_for_one = arrivals.random(field::SIDE) & 1 == 0;
         let sigma = math::ln(plan.value_p90_ppm as f64 / 1e6) / math::normal_quantile(0.9);
@@ -470,8 +473,12 @@ impl Trips {
         let (leg, trip) = (&self.legs[number as usize], self.trip_of(number));
         let policy = trip.policy(cx.config());
         let away = leg.rollup != trip.home && !policy.is_together();
-        let back =
-            matches!(policy, PolicyPlan::Route { back: true, .. } | PolicyPlan::Bridge { back: true, .. });
+        let back = matches!(
+            policy,
+            PolicyPlan::Route { back: true, .. }
+                | PolicyPlan::Bridge { back: true, .. }
+                | PolicyPlan::Remote { back: true, .. }
+        );
         match leg.out {
             None => {
                 self.end_leg(cx, number, if away { Outcome::Stuck } else { Outcome::Slippage }, U256::ZERO)
@@ -547,7 +554,7 @@ fn route(
     let parts = match policy {
         PolicyPlan::Local => vec![(home, amount)],
         PolicyPlan::Move { .. } => return vec![(target, amount, U256::ZERO)],
-        PolicyPlan::Bridge { .. } => vec![(target, amount)],
+        PolicyPlan::Bridge { .. } | PolicyPlan::Remote { .. } => vec![(target, amount)],
         PolicyPlan::Together { chains, hop_cost_ppb } => {
             together::split(pools, zero_for_one, amount, chains, hop_cost_ppb)
         }

@@ -4,7 +4,7 @@ use super::Fleet;
 use crate::chain::tree::BlockIx;
 use crate::consensus::l1::L1View;
 use crate::rollup::batcher::Batch;
-use crate::rollup::core::Core;
+use crate::rollup::core::{Core, Rollup};
 use crate::rollup::labels::Inclusion;
 use crate::rollup::record::{
     BatchRecord, DROP_REASONS, Fate, FleetRecord, Party, RollupTxRecord, RollupsRecord,
@@ -24,10 +24,20 @@ impl Fleet {
         let settled = self.sequencing.based().map(|based| based.settled(&self.core, l1, canonical));
         let core = settled.as_ref().unwrap_or(&self.core);
         let slots = self.posted_slots(l1, canonical);
+        let sum =
+            |get: fn(&Rollup) -> u64| core.active.iter().map(|rollup| u128::from(get(rollup))).sum::<u128>();
         into.fleets.push(FleetRecord {
             sequencer_busy_ppm: self.sequencing.busiest_ppm(measured),
             follower_busy_ppm: self.followers.busiest_ppm(measured).filter(|_| self.plan().followers > 0),
             follower_lag_p95_ns: self.followers.lag_p95_ns(measured),
+            follower_link_ppm: self.followers.busiest_link_ppm(measured),
+            contention_ppm: (sum(|rollup| rollup.totals.critical_path_ns) * 1_000_000)
+                .checked_div(sum(|rollup| rollup.totals.execution_ns))
+                .filter(|ppm| *ppm > 0)
+                .map(|ppm| ppm.min(1_000_000) as u64),
+            gas_limit: sum(|rollup| rollup.gas_limit)
+                .checked_div(core.active.len() as u128)
+                .map(|gas| gas as u64),
             ..self.totals(core, &slots, end_ns)
         });
         let derived = self.derivation.derived_times(canonical);

@@ -123,7 +123,7 @@ impl Parted<'_> {
             }
             gossiped => (GOSSIPED_COPY_BYTES, gossiped.mesh().map_or(8.0, |mesh| mesh.mesh.into()), 0.0),
         };
-        let slowest_bps = plan.nodes.hardware.iter().map(|(class, _)| class.up_bps).min().unwrap_or(1);
+        let slowest_bps = plan.nodes.drawn_classes().map(|class| class.up_bps).min().unwrap_or(1);
         let slowest_bps = slowest_bps as f64 * plan.network.bandwidth_scale_ppm as f64 / 1e6;
         let sending_ns = self.messages * self.bytes * sent_times * 8e9 / slowest_bps;
         let interval_ns = chain.consensus.interval_ns() as f64;

@@ -37,7 +37,8 @@ pub struct BlobRulesSpec {
     pub update_fraction: Option<u64>,
     /// Most blobs in one transaction. Allowed: 1 to `max`.
     pub max_per_transaction: Option<u64>,
-    /// Excess blob gas at the start, which sets the first price. Allowed: 0 to 1000 times the update fraction.
+    /// Excess blob gas at the start, which sets the first price. Allowed: 0 to 60 times the update fraction. Default: that of
+    /// the reserve price of EIP-7918, a sixteenth of `chain.base_fee`; 0 before "osaka".
     pub excess: Option<u64>,
     /// Blobs in every block of parties that are not simulated, whatever the price. Allowed: 0 to `max`. Default: 0.
     pub others: Option<u64>,
@@ -69,6 +70,7 @@ pub(super) const SCHEDULE: &str = "bpo2";
 pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     spec: Option<&BlobsSpec>,
+    base_fee_wei: u64,
 ) -> Result<Option<BlobPlan>, ScenarioError> {
     let given;
     let (path, name, rules) = match spec {
@@ -105,7 +107,12 @@ pub(in crate::scenario) fn resolve(
     market.update_fraction =
         between("update_fraction", rules.update_fraction, market.update_fraction, fraction)?;
     // e^60 wei a byte is more than there is.
-    plan.initial_excess = between("excess", rules.excess, 0, (0, market.update_fraction * 60))?;
+    plan.initial_excess = between(
+        "excess",
+        rules.excess,
+        market.reserve_excess(base_fee_wei),
+        (0, market.update_fraction * 60),
+    )?;
     if let Some(columns) = rules.columns {
         let columns = context.count_u32("chain.blobs.columns", Some(columns), 0, COLUMNS)?;
         plan.sampling = if columns == 0 { Sampling::Full } else { Sampling::Columns(columns) };
@@ -145,7 +152,7 @@ pub(in crate::scenario) fn check(
         let bps = u128::from(class.up_bps) * u128::from(network.bandwidth_scale_ppm) / 1_000_000;
         network.connections.left_of(u64::try_from(bps).unwrap_or(u64::MAX))
     };
-    let fastest_bps = nodes.hardware.iter().map(|(class, _)| rate(class)).max().unwrap_or(1);
+    let fastest_bps = nodes.drawn_classes().map(rate).max().unwrap_or(1);
     for (index, chain) in chains.iter().enumerate() {
         let Some(plan) = chain.blobs.as_ref().filter(|plan| plan.others > 0) else { continue };
         let (count, each) = plan.messages(plan.others);
@@ -167,8 +174,14 @@ pub(in crate::scenario) fn check(
     Ok(())
 }
 
-pub(in crate::scenario) fn written(plan: &BlobPlan) -> Node {
-    if BlobPlan::named(&plan.schedule).is_some_and(|named| named == *plan) {
+/// The rules of a schedule, with the first price at its reserve.
+pub(super) fn at_reserve(schedule: &str, base_fee_wei: u64) -> Option<BlobPlan> {
+    let plan = BlobPlan::named(schedule)?;
+    Some(BlobPlan { initial_excess: plan.market.reserve_excess(base_fee_wei), ..plan })
+}
+
+pub(in crate::scenario) fn written(plan: &BlobPlan, base_fee_wei: u64) -> Node {
+    if at_reserve(&plan.schedule, base_fee_wei).is_some_and(|named| named == *plan) {
         return text(&plan.schedule);
     }
     let market = &plan.market;

@@ -92,6 +92,10 @@ pub enum BridgeSpec {
         /// Numbers of the rollups it connects, from 0. Default: all.
         #[serde(default)]
         between: Option<Vec<u64>>,
+        /// The destination does not trust the source: the sequencer and the followers of every connected rollup receive and
+        /// execute the blocks of all others, and tokens arrive only after that. At most 100 rollups. Default: false.
+        #[serde(default)]
+        verify: Option<bool>,
     },
 }
 
@@ -103,6 +107,9 @@ pub struct TravellersSpec {
     pub name: Option<String>,
     /// How many start, over all gateways. Allowed: up to 10,000 tx/s. Default: 1 tx/s.
     pub rate: Option<TxRate>,
+    /// In place of `rate`: the share of the fleet's `demand.rate` that is such journeys instead of plain transactions.
+    /// Allowed: 0 to 1, also in sum.
+    pub share: Option<Real>,
     /// Nobody starts later than this after the run's beginning. Default: as long as the others send.
     pub until: Option<Duration>,
     /// What they do. Default: Local.
@@ -166,6 +173,16 @@ pub enum PolicySpec {
         #[serde(default)]
         back: Option<bool>,
     },
+    /// Trade in an application that lives on another rollup than home, drawn by `liquidity` or `shares`. With one rollup,
+    /// trade at home.
+    Remote {
+        /// Name of the bridge. Default: the first.
+        #[serde(default)]
+        bridge: Option<String>,
+        /// What comes out is brought home. Default: true.
+        #[serde(default)]
+        back: Option<bool>,
+    },
     /// Only bring it to the target.
     Move {
         /// Name of the bridge. Default: the first.
@@ -177,6 +194,9 @@ pub enum PolicySpec {
 const SECOND_NS: u64 = 1_000_000_000;
 
 const DAY_NS: u64 = 86_400 * SECOND_NS;
+
+/// The most rollups that execute each other's blocks: the messages grow with the square.
+const VERIFIED_MAX: usize = 100;
 
 /// Blocks of the L1 an attester waits for (CCTP).
 const STANDARD_SLOTS: u64 = 65;
@@ -195,8 +215,11 @@ pub(in crate::scenario) fn resolve(
     let path = format!("{section}.travellers");
     context.at_most(&path, travellers.len(), limits::TRAVELLERS_MAX, "kinds of travellers")?;
     if !bridges.is_empty() && fleet.count < 2 {
-        let problem = "a bridge needs two rollups, and there is one";
-        return Err(context.error(&format!("{section}.bridges"), problem));
+        // No error, so that a search over the number of rollups can begin at one.
+        context.warn(
+            &format!("{section}.bridges"),
+            "a bridge needs two rollups, and there is one: travellers stay at home",
+        );
     }
     let mut names = BTreeSet::new();
     for (index, bridge) in bridges.iter().enumerate() {
@@ -212,7 +235,7 @@ pub(in crate::scenario) fn resolve(
         }
         fleet.bridges.push(bridge);
     }
-    let mut names = BTreeSet::new();
+    let (mut names, mut plain_milli_tps) = (BTreeSet::new(), fleet.demand.rate_milli_tps);
     for (index, travellers) in travellers.iter().enumerate() {
         let one = One { context, path: format!("{section}.travellers.{index}"), count: fleet.count };
         let plan = one.travellers(travellers, fleet)?;
@@ -220,8 +243,14 @@ pub(in crate::scenario) fn resolve(
             let problem = format!("two kinds of travellers are called `{}`", plan.name);
             return Err(context.error(&one.path, problem).help("add `name: \"...\"`"));
         }
+        if travellers.share.is_some() {
+            let too_much =
+                || context.error(&one.at("share"), "the shares of the travellers add up to more than 1");
+            plain_milli_tps = plain_milli_tps.checked_sub(plan.rate_milli_tps).ok_or_else(too_much)?;
+        }
         fleet.travellers.push(plan);
     }
+    fleet.demand.rate_milli_tps = plain_milli_tps;
     if travellers.is_empty() {
         return Ok(());
     }
@@ -331,7 +360,17 @@ impl One<'_> {
         let half = (0, 500_000);
         let (default, name, between, kind) = match spec {
             BridgeSpec::Canonical { name, between } => ("canonical", name, between, BridgeKind::Canonical),
-            BridgeSpec::Interop { name, between } => ("interop", name, between, BridgeKind::Interop),
+            BridgeSpec::Interop { name, between, verify: Some(true) } => {
+                let connected = between.as_ref().map_or(self.count as usize, Vec::len);
+                self.context.at_most(
+                    &self.at("verify"),
+                    connected,
+                    VERIFIED_MAX,
+                    "rollups that verify each other",
+                )?;
+                ("interop", name, between, BridgeKind::VerifiedInterop)
+            }
+            BridgeSpec::Interop { name, between, .. } => ("interop", name, between, BridgeKind::Interop),
             BridgeSpec::Standard { name, between, after_final } => {
                 let default_ns = (l1.consensus.interval_ns() * STANDARD_SLOTS).min(7 * DAY_NS);
                 let after_final_ns = self.time("after_final", *after_final, default_ns, (0, 7 * DAY_NS))?;
@@ -418,6 +457,10 @@ impl One<'_> {
                 bridge: self.named(bridge.as_ref(), bridges)?,
                 back: back.unwrap_or(true),
             },
+            Some(PolicySpec::Remote { bridge, back }) => PolicyPlan::Remote {
+                bridge: self.named(bridge.as_ref(), bridges)?,
+                back: back.unwrap_or(true),
+            },
             Some(PolicySpec::Move { bridge }) => {
                 PolicyPlan::Move { bridge: self.named(bridge.as_ref(), bridges)? }
             }
@@ -429,6 +472,10 @@ impl One<'_> {
         let [home, target] = [("home", spec.home), ("target", spec.target)]
             .map(|(field, number)| number.map(|number| self.rollup(field, number)).transpose());
         let (home, target) = (home?, target?);
+        if target.is_some() && matches!(policy, PolicyPlan::Remote { .. }) {
+            let problem = "`Remote` draws its target";
+            return Err(self.context.error(&self.at("target"), problem).help("use `Bridge` for a given one"));
+        }
         if let (Some(home), Some(target)) = (home, target) {
             let led = matches!(policy, PolicyPlan::Bridge { .. } | PolicyPlan::Move { .. });
             let serves = |number| policy.bridge().is_none_or(|b| fleet.bridges[b as usize].serves(number));
@@ -445,12 +492,22 @@ impl One<'_> {
             let problem = "the deadline is over when they start";
             return Err(self.context.error(&self.at("deadline"), problem).help("give them at least 1 s"));
         }
-        let rate = spec.rate.unwrap_or(TxRate(1_000)).0;
+        if spec.rate.is_some() && spec.share.is_some() {
+            let problem = "`rate` and `share` both say how many start";
+            return Err(self.context.error(&self.at("share"), problem).help("leave one of them out"));
+        }
+        let share_ppm = self.real("share", spec.share, 0, (0, 1_000_000))?;
+        let of_demand = (u128::from(fleet.demand.rate_milli_tps) * u128::from(share_ppm) / 1_000_000) as u64;
+        let (rate, rate_key) = match spec.share {
+            Some(_) => (of_demand, "share"),
+            None => (spec.rate.unwrap_or(TxRate(1_000)).0, "rate"),
+        };
         let rate_bounds = (0, 10_000_000);
         let of_bridge = policy.bridge().map_or_else(String::new, |bridge| {
             let way = match policy {
                 PolicyPlan::Route { .. } => "route over ",
                 PolicyPlan::Move { .. } => "move over ",
+                PolicyPlan::Remote { .. } => "trade remotely over ",
                 PolicyPlan::Local | PolicyPlan::Together { .. } | PolicyPlan::Bridge { .. } => "trade over ",
             };
             format!("{way}{}", fleet.bridges[bridge as usize].name)
@@ -459,7 +516,7 @@ impl One<'_> {
         let default = if of_bridge.is_empty() { without.to_owned() } else { of_bridge };
         Ok(TravellersPlan {
             name: spec.name.clone().unwrap_or(default),
-            rate_milli_tps: self.context.between(&self.at("rate"), rate, rate_bounds, TxRate)?,
+            rate_milli_tps: self.context.between(&self.at(rate_key), rate, rate_bounds, TxRate)?,
             until_ns: spec.until.map(|until| until.0),
             policy,
             value_ppm: self.real("value", spec.value, 100, (1, 1_000_000))?,
@@ -483,7 +540,8 @@ pub(super) fn written_bridge(plan: &BridgePlan) -> Node {
         Group::default().with("name", text(&plan.name)).maybe("between", plan.between.as_ref().map(numbers));
     match &plan.kind {
         BridgeKind::Canonical => group.choice("Canonical"),
-        BridgeKind::Interop => group.choice("Interop"),
+        BridgeKind::Interop => group.with("verify", flag(false)).choice("Interop"),
+        BridgeKind::VerifiedInterop => group.with("verify", flag(true)).choice("Interop"),
         BridgeKind::Standard { after_final_ns } => {
             group.with("after_final", quantity(Duration(*after_final_ns))).choice("Standard")
         }
@@ -516,6 +574,9 @@ pub(super) fn written_travellers(plan: &TravellersPlan, bridge: Node) -> Node {
             .choice("Together"),
         PolicyPlan::Bridge { back, .. } => {
             Group::default().with("bridge", bridge).with("back", flag(back)).choice("Bridge")
+        }
+        PolicyPlan::Remote { back, .. } => {
+            Group::default().with("bridge", bridge).with("back", flag(back)).choice("Remote")
         }
         PolicyPlan::Move { .. } => Group::default().with("bridge", bridge).choice("Move"),
     };

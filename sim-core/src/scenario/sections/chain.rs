@@ -74,7 +74,7 @@ pub(in crate::scenario) fn resolve(
     let consensus = consensus::resolve(context, rules, spec.consensus.as_ref(), nodes)?;
     let base_fee_wei = context.between("chain.base_fee", base_fee.0, (0, limits::PRICE_MAX_WEI), Price)?;
     let fee_market = fees::market(context, rules.fee_market.as_ref(), base_fee_wei)?;
-    let blobs = blobs::resolve(context, rules.blobs.as_ref())?;
+    let blobs = blobs::resolve(context, rules.blobs.as_ref(), base_fee_wei)?;
     let block_limits = block_limits(context, rules)?;
     let workload = workload::resolve(context, spec.workload.as_ref(), block_limits.size_bytes)?;
     if blobs.is_some() && fee_market != FeeMarketPlan::default() {
@@ -120,7 +120,7 @@ fn written_rules(plan: &ChainPlan) -> Node {
         // Written even if there is none: a further chain would inherit the first one's.
         .with("transaction_limit", limits.transactions.map_or_else(|| choice("None"), whole))
         .with("base_fee", quantity(Price(plan.initial_base_fee_wei)))
-        .maybe("blobs", plan.blobs.as_ref().map(blobs::written))
+        .maybe("blobs", plan.blobs.as_ref().map(|own| blobs::written(own, plan.initial_base_fee_wei)))
         .with("fee_market", fees::written(&plan.fee_market))
         .node()
 }

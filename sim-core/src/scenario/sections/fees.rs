@@ -260,16 +260,32 @@ pub(in crate::scenario) fn rollup(
     spec: Option<&FeeMarketSpec>,
     (own, floor_wei): (&FeesPlan, u64),
 ) -> Result<FeesPlan, ScenarioError> {
+    let over_preset = |path: &str, spec: Eip1559Spec| {
+        let own = if let FeesPlan::Eip1559(own) = own { *own } else { Eip1559::MAINNET };
+        let spec = Eip1559Spec {
+            elasticity: spec.elasticity.or(Some(own.elasticity)),
+            denominator: spec.denominator.or(Some(own.change_denominator)),
+        };
+        eip1559(context, path, Some(spec))
+    };
     let fees = match (spec, own) {
         (None, own) => own.clone(),
-        (Some(FeeMarketSpec::Eip1559(spec)), FeesPlan::Eip1559(own)) => {
-            let spec = Eip1559Spec {
-                elasticity: spec.elasticity.or(Some(own.elasticity)),
-                denominator: spec.denominator.or(Some(own.change_denominator)),
-            };
-            FeesPlan::Eip1559(eip1559(context, path, Some(spec))?)
+        (Some(FeeMarketSpec::Eip1559(spec)), _) => FeesPlan::Eip1559(over_preset(path, *spec)?),
+        (Some(FeeMarketSpec::Local(spec)), _) => {
+            if keyed_by(spec.key) != KeyedBy::To {
+                let problem = "a rollup prices only the callee of a transaction";
+                return Err(context
+                    .error(&format!("{path}.key"), problem)
+                    .help("write `key: To`, or leave it out"));
+            }
+            let target = spec.target.map_or(TARGET_PPM, |share| share.0);
+            FeesPlan::Local(LocalPrice {
+                keyed_by: KeyedBy::To,
+                target_ppm: context.between(&format!("{path}.target"), target, (1, WHOLE_PPM), Real)?,
+                change_denominator: denominator(context, &format!("{path}.denominator"), spec.denominator)?,
+                base: over_preset(&format!("{path}.base"), spec.base.unwrap_or_default())?,
+            })
         }
-        (Some(FeeMarketSpec::Eip1559(spec)), _) => FeesPlan::Eip1559(eip1559(context, path, Some(*spec))?),
         (Some(FeeMarketSpec::Windows(spec)), _) => {
             if spec.floor.is_some() {
                 let problem = "the lowest base fee of a rollup is its `base_fee`";
@@ -280,12 +296,11 @@ pub(in crate::scenario) fn rollup(
         (Some(other), _) => {
             let name = match other {
                 FeeMarketSpec::Cap(_) => "Cap",
-                FeeMarketSpec::Local(_) => "Local",
                 FeeMarketSpec::CapAndLocal(_) => "CapAndLocal",
                 _ => "Resources",
             };
-            let problem = format!("`{name}` is no market of a rollup: its gas has one base fee");
-            return Err(context.error(path, problem).allowed(name, ["Eip1559", "Windows"]));
+            let problem = format!("`{name}` is no market of a rollup");
+            return Err(context.error(path, problem).allowed(name, ["Eip1559", "Windows", "Local"]));
         }
     };
     if matches!(fees, FeesPlan::Windows(_)) && floor_wei == 0 {

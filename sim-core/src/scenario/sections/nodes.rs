@@ -515,7 +515,7 @@ fn hardware(
     Ok((mix, by_region))
 }
 
-fn named(context: &Context<'_>, name: &str, here: &str) -> Result<HardwareClass, ScenarioError> {
+pub(super) fn named(context: &Context<'_>, name: &str, here: &str) -> Result<HardwareClass, ScenarioError> {
     context.library.hardware_class(name).map_err(|m| context.missing(here, name, m))
 }
 
@@ -544,7 +544,7 @@ fn mix(
     Ok(classes)
 }
 
-fn inline_class(
+pub(in crate::scenario) fn inline_class(
     context: &Context<'_>,
     here: &str,
     name: &str,
@@ -681,6 +681,7 @@ pub(in crate::scenario) fn described(plan: &Plan) -> String {
     let classes: Vec<String> = nodes
         .hardware
         .iter()
+        .filter(|(class, _)| nodes.drawn_classes().any(|drawn| drawn == class))
         .map(|(class, weight)| {
             format!(
                 "{} % {} ({} up, {} down, {} cores)",

@@ -1,24 +1,29 @@
 //! `rollups`: the keys, and how they are resolved, written back, described and warned about.
 
 mod description;
+mod machines;
+mod options;
 
 pub(in crate::scenario) use description::described;
+pub(crate) use machines::written_execution;
+pub use machines::{FleetExecutionSpec, MachinesSpec};
+pub use options::{ChoiceSpec, CostsSpec};
 
 use super::bridges::{BridgeSpec, TravellersSpec};
-use super::execution::{AlgorithmSpec, algorithm_choice};
 use super::fees::FeeMarketSpec;
 use super::markets::{MarketSpec, PoolsSpec};
 use super::workload::UsersSpec;
 use super::{bridges, fees, markets, workload};
 use crate::chain::blob::BLOB_PAYLOAD_BYTES;
+use crate::rollup::options::FOLLOWER_MACHINES_MAX;
 use crate::rollup::presets;
 use crate::rollup::presets::{Preset, WITH_WASM};
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::duration;
 use crate::scenario::limits;
 use crate::scenario::plan::{
-    Algorithm, Atomic, BatcherPlan, BlobPlan, ChainPlan, ConsensusPlan, DataPlan, ExecutionPlan, FeesPlan,
-    FleetPlan, NodesPlan, OrderPlan, Plan, PolicyPlan, PoolsPlan, ProofPlan, RulesPlan, SequencingPlan,
+    Atomic, BatcherPlan, ChainPlan, ConsensusPlan, DataPlan, FeeMarketPlan, FeesPlan, FleetPlan,
+    LatencyTable, NodesPlan, OrderPlan, Plan, PolicyPlan, PoolsPlan, ProofPlan, RulesPlan, SequencingPlan,
     SharesPlan, ThrottlePlan, TravellersPlan, TxKind,
 };
 use crate::scenario::resolve::{Context, thousands};
@@ -49,14 +54,20 @@ pub struct FleetSpec {
     pub preset: Option<String>,
     /// How demand is spread over the rollups. Default: Equal.
     pub shares: Option<SharesSpec>,
+    /// Users choose their rollup by expected cost, as in `(scale: "20 gwei")`; `shares` then weight equally cheap ones.
+    /// Default: they do not choose.
+    pub choice: Option<ChoiceSpec>,
     /// What people send, over all rollups of the fleet: fields as in `Users`; `delivery` and `bundle` have no
     /// effect. Default: 10 tx/s by 2000 accounts over 4 instances, fees of at most 20 times the least base fee
     /// (median).
     pub demand: Option<UsersSpec>,
-    /// Nodes that run sequencers and batchers, each for an equal number of rollups; taken from the hardware
-    /// class with the fastest uplink. Allowed: 1 to 10,000, at most `count` and `nodes.count`. Default: 1 for
+    /// Nodes that run sequencers and batchers, each for an equal number of rollups. Allowed: 1 to 10,000, at most `count` and `nodes.count`. Default: 1 for
     /// one rollup or a shared sequencer, else 8.
     pub sequencers: Option<u64>,
+    /// The hardware and regions of the sequencers.
+    pub sequencer: MachinesSpec,
+    /// The sequencers' nodes also validate the L1. Default: false, so they have no stake.
+    pub staked: Option<bool>,
     /// How the liquidity of every pool is spread over the rollups; none without any. Default: not at all, each has as
     /// much as a chain of its own.
     pub liquidity: Option<SharesSpec>,
@@ -69,9 +80,11 @@ pub struct FleetSpec {
     /// People with something to do, at home or over a bridge; at most 32 kinds. With any, `count` is at most 10,000.
     /// Default: none.
     pub travellers: Option<Vec<TravellersSpec>>,
-    /// Nodes that follow each rollup beside its sequencer: they are sent every block and execute it. Allowed: 0 to
-    /// 100, less than `nodes.count`. Default: 4 for one rollup, else 0.
+    /// Machines that follow each rollup, in addition to `nodes.count`: they receive every block from the sequencer and
+    /// execute it. Allowed: 0 to 100. Default: 4 for one rollup or if `follower` is given, else 0.
     pub followers: Option<u64>,
+    /// The hardware and regions of the followers.
+    pub follower: MachinesSpec,
     /// Nodes that derive each rollup from the L1 alone: they fetch what is posted and execute it. Allowed: 0 to 100, less than
     /// `nodes.count`. Default: 0.
     pub derivers: Option<u64>,
@@ -84,6 +97,9 @@ pub struct FleetSpec {
     pub on_demand: Option<bool>,
     /// Gas limit of a block. Allowed: 21000 gas to 1000 Ggas. Default: the preset's.
     pub gas_limit: Option<GasAmount>,
+    /// Lowers the gas limit until a full block takes the slowest of the sequencer, the followers and their links this share
+    /// of the block time. `gas_limit` stays the maximum. Allowed: 0.01 to 1. Default: a fixed gas limit.
+    pub sustain: Option<Real>,
     /// Which transaction goes first. Default: the preset's.
     pub order: Option<OrderSpec>,
     /// Who orders: a sequencer of its own, one for all, or the proposers of the L1. Default: the preset's.
@@ -94,8 +110,8 @@ pub struct FleetSpec {
     pub timeout: Option<Duration>,
     /// Least base fee, and the first. Allowed: 0 to 1 eth; above 0 with `fees: Windows`. Default: the preset's.
     pub base_fee: Option<Price>,
-    /// How the base fee moves: `Eip1559` or `Windows`, as for a chain, its floor being `base_fee`. Default: the preset's, also of
-    /// what is left out of `Eip1559`.
+    /// The fee market: `Eip1559`, `Windows` or `Local` (keyed by the callee), as for a chain, its floor being `base_fee`.
+    /// Default: the preset's, also of what is left out of `Eip1559` and of `Local.base`.
     pub fees: Option<FeeMarketSpec>,
     /// Posting to the L1.
     pub batch: BatchSpec,
@@ -103,34 +119,8 @@ pub struct FleetSpec {
     pub proof: Option<ProofSpec>,
     /// How its sequencers, followers and derivers execute blocks. Default: as the scenario's `execution` says.
     pub execution: FleetExecutionSpec,
-    /// What slippage and waiting are worth to users, for the metric `action_cost_gwei`. It does not change the run.
+    /// What slippage and waiting are worth to users, for the metric `action_cost_gwei` and for `choice`.
     pub costs: CostsSpec,
-}
-
-/// How the machines of a fleet execute blocks.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct FleetExecutionSpec {
-    /// Serial or BlockStm. Default: `execution.algorithm`.
-    pub algorithm: Option<AlgorithmSpec>,
-    /// Cores used on each machine. Allowed: 1 to 1024. Default: `execution.cores`.
-    pub cores: Option<u64>,
-    /// Factor on each machine's execution speed, in place of the scenario's. Allowed: 0.001 to 1000. Default:
-    /// `execution.speed`.
-    pub speed: Option<Factor>,
-    /// The cost profile of its client. Default: `execution.profile`.
-    pub profile: Option<String>,
-}
-
-/// What slippage and waiting are worth to users.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct CostsSpec {
-    /// What one second of waiting for a confirmation costs a user. Allowed: 0 to 1 eth. Default: 0.
-    pub waiting: Option<Price>,
-    /// What the reserve of one token is worth in a pool that holds all liquidity, ether. It converts slippage and bridge
-    /// fees. Allowed: 0.001 to 1,000,000,000. Default: `market.worth_eth`, which excludes it.
-    pub worth_eth: Option<Real>,
 }
 
 /// How demand or liquidity is spread over rollups.
@@ -222,8 +212,7 @@ pub struct BatchSpec {
     pub throttle_block: Option<Size>,
     /// Batches of several rollups of a sequencer node share blobs.
     pub sharing: Option<bool>,
-    /// Most batches of a rollup that are sent and not yet included. Needs `data: Blobs` and no `sharing`. Without this key, a
-    /// rollup sends one batch and waits for its finality. Allowed: 1 to 1000.
+    /// Most batches of a rollup that are sent and not yet included in an L1 block. Allowed: 1 to 1000. Default: 18.
     pub in_flight: Option<u64>,
 }
 
@@ -264,7 +253,8 @@ const DAY_NS: u64 = 86_400_000_000_000;
 pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     specs: &[RollupsSpec],
-    nodes: &NodesPlan,
+    nodes: &mut NodesPlan,
+    latency: &LatencyTable,
     chains: &mut [ChainPlan],
 ) -> Result<Vec<FleetPlan>, ScenarioError> {
     if specs.is_empty() {
@@ -277,17 +267,19 @@ pub(in crate::scenario) fn resolve(
         return Err(context.error("rollups", problem));
     }
     if main.blobs.is_none() {
-        main.blobs = BlobPlan::named(super::blobs::SCHEDULE);
+        main.blobs = super::blobs::at_reserve(super::blobs::SCHEDULE, main.initial_base_fee_wei);
     }
     let mut names: BTreeSet<String> = chains.iter().map(|chain| chain.name.clone()).collect();
     let mut fleets = Vec::new();
     for (index, RollupsSpec::Fleet(spec)) in specs.iter().enumerate() {
         let section = format!("rollups.{index}");
-        let fleet = Section { context, section: &section }.fleet(spec, nodes, &chains[0])?;
+        let keys = Section { context, section: &section };
+        let mut fleet = keys.fleet(spec, nodes, &chains[0])?;
         if !names.insert(fleet.name.clone()) {
             let problem = format!("two chains or fleets are called `{}`", fleet.name);
             return Err(context.error(&format!("{section}.name"), problem).help("add `name: \"...\"`"));
         }
+        fleet.set_options(keys.options(spec, &fleet, nodes, latency)?);
         fleets.push(fleet);
     }
     Ok(fleets)
@@ -368,6 +360,7 @@ impl Section<'_> {
             let problem = "there is no program in WASM for pools with ranges or with providers who can leave";
             return Err(self.context.error(&self.path("demand.wasm"), problem));
         }
+        let is_followed = count == 1 || spec.follower != MachinesSpec::default();
         let mut fleet = FleetPlan {
             name: spec.name.clone().unwrap_or_else(|| name.to_owned()),
             preset: name.to_owned(),
@@ -382,9 +375,9 @@ impl Section<'_> {
             sequencers,
             followers: self.count(
                 "followers",
-                spec.followers.unwrap_or(if count == 1 && !based { 4.min(others) } else { 0 }),
+                spec.followers.unwrap_or(if is_followed && !based { 4.min(others) } else { 0 }),
                 0,
-                others.min(100),
+                100,
             )?,
             derivers: self.count("derivers", spec.derivers.unwrap_or(0), 0, others.min(100))?,
             rules,
@@ -392,63 +385,8 @@ impl Section<'_> {
             proof: self.proof(spec, &preset)?,
             execution: self.execution(&spec.execution, &l1.execution)?,
         };
-        self.costs(spec.costs, &mut fleet)?;
         bridges::resolve(self.context, self.section, spec, l1, &mut fleet)?;
         Ok(fleet)
-    }
-
-    fn execution(
-        &self,
-        spec: &FleetExecutionSpec,
-        l1: &ExecutionPlan,
-    ) -> Result<ExecutionPlan, ScenarioError> {
-        let mut plan = l1.clone();
-        match spec.algorithm {
-            None => {}
-            Some(AlgorithmSpec::Serial) => plan.algorithm = Algorithm::Serial,
-            Some(AlgorithmSpec::BlockStm) => plan.algorithm = Algorithm::BlockStm,
-            Some(AlgorithmSpec::AccessList) => {
-                let problem = "a sequencer has no access list for the block that it builds";
-                return Err(self
-                    .context
-                    .error(&self.path("execution.algorithm"), problem)
-                    .help("use Serial or BlockStm"));
-            }
-        }
-        if let Some(cores) = spec.cores {
-            plan.cores = Some(self.count("execution.cores", cores, limits::CORES.0, limits::CORES.1)?);
-            if plan.algorithm == Algorithm::Serial {
-                if_written(self.context, &self.path("execution.cores"), "Serial uses one core");
-            }
-        }
-        if let Some(speed) = spec.speed {
-            plan.speed_ppm =
-                self.context.between(&self.path("execution.speed"), speed.0, limits::SCALE_PPM, Factor)?;
-        }
-        if let Some(name) = &spec.profile {
-            let missing = |missing| self.context.missing(&self.path("execution.profile"), name, missing);
-            plan.profile = self.context.library.cost_profile(name).map_err(missing)?;
-        }
-        Ok(plan)
-    }
-
-    fn costs(&self, spec: CostsSpec, fleet: &mut FleetPlan) -> Result<(), ScenarioError> {
-        let (path, waiting) = (self.path("costs.worth_eth"), spec.waiting.map_or(0, |price| price.0));
-        if spec.worth_eth.is_some() && fleet.worth_milli_eth().is_some() {
-            return Err(self
-                .context
-                .error(&path, "`market.worth_eth` says this already")
-                .help("leave one of them out"));
-        }
-        let worth = |eth: Real| self.context.between(&path, eth.0, (1_000, 1_000_000_000_000_000), Real);
-        let worth_milli_eth = spec.worth_eth.map(worth).transpose()?.map(|ppm| ppm / 1_000);
-        let waiting_wei_per_s =
-            self.context.between(&self.path("costs.waiting"), waiting, (0, limits::PRICE_MAX_WEI), Price)?;
-        if waiting_wei_per_s > 0 || worth_milli_eth.is_some() {
-            let pricing = Box::new(fleet.rules.fees.clone());
-            fleet.rules.fees = FeesPlan::Valued { pricing, waiting_wei_per_s, worth_milli_eth };
-        }
-        Ok(())
     }
 
     fn shares(
@@ -538,6 +476,12 @@ impl Section<'_> {
             ("queue", spec.queue.is_some_and(|queue| queue > 0), "there is no sequencer with a queue"),
             ("timeout", spec.timeout.is_some_and(|t| t.0 > 0), "there is no sequencer that could give up"),
             ("followers", spec.followers.is_some_and(|f| f > 0), "there is no sequencer to follow"),
+            ("follower", spec.follower != MachinesSpec::default(), "there is no sequencer to follow"),
+            ("sequencer", spec.sequencer != MachinesSpec::default(), "the L1's proposers sequence it"),
+            ("staked", spec.staked == Some(false), "the L1's proposers sequence it"),
+            ("sustain", spec.sustain.is_some(), "there is no sequencer that could set the gas limit"),
+            ("choice", spec.choice.is_some(), "there is no sequencer that could quote its prices"),
+            ("fees", matches!(spec.fees, Some(FeeMarketSpec::Local(_))), "`Local` needs a sequencer"),
             ("batch.sharing", spec.batch.sharing == Some(true), "each batch is its proposer's own"),
             ("batch.in_flight", spec.batch.in_flight.is_some(), "each batch is its proposer's own"),
             (
@@ -673,16 +617,6 @@ impl Section<'_> {
             }
         };
         let sharing = spec.sharing.unwrap_or(own.sharing);
-        let data = match spec.in_flight {
-            None => data,
-            Some(count) if data == DataPlan::Blobs && !sharing => {
-                DataPlan::Pipelined { in_flight: self.count("batch.in_flight", count, 1, 1_000)? }
-            }
-            Some(_) => {
-                let problem = "`in_flight` needs batches in blobs of their own: set `batch.data: Blobs` and `batch.sharing: false`";
-                return Err(self.context.error(&self.path("batch.in_flight"), problem));
-            }
-        };
         let throttle = match spec.throttle_at {
             Some(Size(0)) => None,
             Some(Size(backlog_bytes)) => Some(ThrottlePlan {
@@ -753,7 +687,8 @@ impl Section<'_> {
     }
 }
 
-pub(in crate::scenario) fn written(plan: &FleetPlan, l1: &ExecutionPlan) -> Node {
+pub(in crate::scenario) fn written(plan: &FleetPlan, scenario: &Plan) -> Node {
+    let l1 = scenario.chains.get(plan.l1 as usize).map_or(&plan.execution, |l1| &l1.execution);
     // What its L1's proposers make has neither a sequencer of its own nor pools that are followed.
     let based = matches!(plan.rules.sequencing, SequencingPlan::Based { .. });
     let trade = plan.demand.trade;
@@ -780,37 +715,11 @@ pub(in crate::scenario) fn written(plan: &FleetPlan, l1: &ExecutionPlan) -> Node
         )
         .maybe("followers", (!based).then(|| whole(plan.followers)))
         .with("derivers", whole(plan.derivers));
-    written_rules(group, &plan.rules, based)
-        .with("batch", written_batch(&plan.batcher, based))
+    let group = written_rules(group, &plan.rules, based)
+        .with("batch", written_batch(&plan.batcher, plan.options().in_flight, based))
         .with("proof", plan.proof.as_ref().map_or_else(|| choice("Off"), written_proof))
-        .maybe("execution", written_execution(&plan.execution, Some(l1)))
-        .maybe("costs", written_costs(&plan.rules.fees))
-        .choice("Fleet")
-}
-
-/// Only what differs from the L1, if that is given, so that the rest still follows the scenario's `execution`.
-pub(crate) fn written_execution(own: &ExecutionPlan, l1: Option<&ExecutionPlan>) -> Option<Node> {
-    let differs = |is_same: fn(&ExecutionPlan, &ExecutionPlan) -> bool| l1.is_none_or(|l1| !is_same(own, l1));
-    let group = Group::default()
-        .maybe(
-            "algorithm",
-            differs(|a, b| a.algorithm == b.algorithm).then(|| algorithm_choice(own.algorithm)),
-        )
-        .maybe("cores", own.cores.filter(|_| differs(|a, b| a.cores == b.cores)).map(whole))
-        .maybe("speed", differs(|a, b| a.speed_ppm == b.speed_ppm).then(|| quantity(Factor(own.speed_ppm))))
-        .maybe("profile", differs(|a, b| a.profile == b.profile).then(|| text(&own.profile.name)));
-    differs(|a, b| a == b).then(|| group.node())
-}
-
-fn written_costs(fees: &FeesPlan) -> Option<Node> {
-    let FeesPlan::Valued { waiting_wei_per_s, worth_milli_eth, .. } = fees else { return None };
-    let worth = worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000)));
-    Some(
-        Group::default()
-            .with("waiting", quantity(Price(*waiting_wei_per_s)))
-            .maybe("worth_eth", worth)
-            .node(),
-    )
+        .maybe("execution", written_execution(&plan.execution, Some(l1)));
+    options::written(group, plan, &scenario.network.latency).choice("Fleet")
 }
 
 fn written_shares(plan: &SharesPlan) -> Node {
@@ -851,7 +760,8 @@ fn written_rules(group: Group, plan: &RulesPlan, based: bool) -> Group {
         FeesPlan::Windows(own) => {
             Group::default().listed("targets", fees::written_targets(own)).choice("Windows")
         }
-        FeesPlan::Valued { .. } => unreachable!("`pricing` unwraps it"),
+        FeesPlan::Local(market) => fees::written(&FeeMarketPlan::Local(*market)),
+        FeesPlan::WithOptions { .. } => unreachable!("`pricing` unwraps it"),
     };
     group
         .maybe("block", own(quantity(Duration(plan.block_ns))))
@@ -866,13 +776,12 @@ fn written_rules(group: Group, plan: &RulesPlan, based: bool) -> Group {
         .with("fees", fees)
 }
 
-fn written_batch(plan: &BatcherPlan, based: bool) -> Node {
+fn written_batch(plan: &BatcherPlan, in_flight: Option<u32>, based: bool) -> Node {
     let data = match plan.data {
-        DataPlan::Blobs | DataPlan::Pipelined { .. } => choice("Blobs"),
+        DataPlan::Blobs => choice("Blobs"),
         DataPlan::Calldata { max_bytes } => with("Calldata", quantity(Size(max_bytes.into()))),
         DataPlan::Cheaper { max_bytes } => with("Cheaper", quantity(Size(max_bytes.into()))),
     };
-    let in_flight = if let DataPlan::Pipelined { in_flight } = plan.data { Some(in_flight) } else { None };
     Group::default()
         .with("max_delay", quantity(Duration(plan.max_delay_ns)))
         .with("target_blobs", whole(plan.target_blobs))
@@ -906,12 +815,24 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
         // So many blobs fill by size alone in the run, all rollups together.
         let sent = u128::from(span_ns) * u128::from(fleet.demand.rate_milli_tps) / 1_000_000_000_000;
         let each = sent * 110 / u128::from(fleet.count);
-        if batcher.max_delay_ns >= span_ns && each < u128::from(BLOB_PAYLOAD_BYTES) {
+        if batcher.max_delay_ns >= span_ns
+            && each < u128::from(BLOB_PAYLOAD_BYTES) * u128::from(batcher.target_blobs)
+        {
             let path = format!("rollups.{index}.batch.max_delay");
             let delay = Duration(batcher.max_delay_ns);
             let message =
                 format!("a batch is due after {delay}, which is longer than the run: few or none are posted");
             context.warn(&path, message);
+        }
+        if !fleet.is_based() && !fleet.options().sequencers_have_stake && !plan.unstakes(fleet) {
+            let message = "sequencers are more than three quarters of the nodes, so they keep their stake; raise `nodes.count`";
+            context.warn(&format!("rollups.{index}.sequencers"), message);
+        }
+        if u64::from(fleet.count) * u64::from(fleet.followers) > u64::from(FOLLOWER_MACHINES_MAX) {
+            let most = thousands(FOLLOWER_MACHINES_MAX.into());
+            let message =
+                format!("a fleet has at most {most} follower machines, so each follows several rollups");
+            context.warn(&format!("rollups.{index}.followers"), message);
         }
         let proof_ns = fleet.proof.map_or(0, |proof| proof.latency_ns);
         if proof_ns >= span_ns {

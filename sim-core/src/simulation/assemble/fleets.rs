@@ -1,6 +1,6 @@
 //! Fleets of rollups: where their sequencers and gateways are.
 
-use super::{Builder, SetupError};
+use super::{Builder, SetupError, rpc_nodes};
 use crate::execution::builder::{BlockExecutor, ExecutionCache};
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw};
@@ -10,8 +10,6 @@ use crate::simulation::world::ChainState;
 use parallel_evm::{Engine, Executor};
 use std::sync::Arc;
 
-/// Entity of the draws that place sequencers.
-const SEQUENCERS: u64 = 5;
 /// Entity of the draws that place arbitrageurs.
 const ARBITRAGEURS: u64 = 7;
 /// Entity of the draws that place searchers.
@@ -47,6 +45,7 @@ impl Builder<'_> {
         let trade = plan.market.as_ref().and(plan.demand.trade);
         let [arbitrageurs, searchers, providers] =
             trade.map_or([0; 3], |t| [t.arbitrageurs, t.searchers, t.providers]);
+        let position = index as usize - self.plan.chains.len();
         let setup = FleetSetup {
             chain: index,
             plan: plan.clone(),
@@ -56,8 +55,8 @@ impl Builder<'_> {
             executor: BlockExecutor::new(engine, cache),
             // Rollups have clients of their own.
             pricing: NodesPlan { clients: Vec::new(), ..self.plan.nodes.clone() }.pricing(&plan.execution)?,
-            gateways: self.rpc_nodes(&plan.demand),
-            sequencers: self.fast_nodes(SEQUENCERS, index, plan.sequencers.max(1)),
+            gateways: rpc_nodes(self.plan, self.population, &plan.demand),
+            sequencers: self.machines.sequencers[position].clone(),
             arbitrageurs: self.placed(ARBITRAGEURS, index, arbitrageurs),
             searchers: self.placed(SEARCHERS, index, searchers),
             bridges: self.bridge_nodes(index, plan),
@@ -67,7 +66,8 @@ impl Builder<'_> {
             slot_ns,
             last_ns: slot_ns * u64::from(last_slot),
         };
-        let fleet = Fleet::new(setup).map_err(|e| SetupError::Plan(format!("fleet `{}`: {e}", plan.name)))?;
+        let fleet = Fleet::with_followers(setup, self.machines.followers[position].clone())
+            .map_err(|e| SetupError::Plan(format!("fleet `{}`: {e}", plan.name)))?;
         Ok(ChainState::Fleet(Box::new(fleet)))
     }
 

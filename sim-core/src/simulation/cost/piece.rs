@@ -171,7 +171,6 @@ impl<'a> Pieces<'a> {
             let speed = &mut fleet.execution.speed_ppm;
             *speed = ((*speed as f64 * share) as u64).max(1);
             fleet.sequencers = fleet.sequencers.min(small.nodes.count).min(fleet.count);
-            fleet.followers = fleet.followers.min(small.nodes.count - 1);
             fleet.derivers = fleet.derivers.min(small.nodes.count - 1);
         }
         let slots = (span_ns / slot_ns).ceil() as u32 + 2;

@@ -3,7 +3,7 @@
 use super::people::{self, mean};
 use crate::chain::blob::BLOB_PAYLOAD_BYTES;
 use crate::kernel::math;
-use crate::scenario::plan::{DataPlan, FleetPlan, Plan, SequencingPlan};
+use crate::scenario::plan::{FleetPlan, Plan, SequencingPlan};
 
 /// All times are ns on the reference machine. Beside a transaction's execution: its way, its place in a batch.
 const TRANSACTION_NS: f64 = 12_000.0;
@@ -46,10 +46,7 @@ fn batches(plan: &Plan, fleet: &FleetPlan, transactions: f64) -> (f64, f64) {
         return ((active * span_ns / slot_ns).min(transactions), transactions);
     }
     let delay_ns = fleet.batcher.max_delay_ns as f64;
-    // Unless batches are pipelined, one waits for its finality before the next one is made.
-    let wait_ns = if matches!(fleet.batcher.data, DataPlan::Pipelined { .. }) { 0.0 } else { 2.0 * slot_ns };
-    let by_time =
-        if span_ns > delay_ns { ((span_ns - delay_ns) / (delay_ns + wait_ns)).max(1.0) } else { 0.0 };
+    let by_time = if span_ns > delay_ns { ((span_ns - delay_ns) / delay_ns).max(1.0) } else { 0.0 };
     let full = f64::from(fleet.batcher.target_blobs) * BLOB_PAYLOAD_BYTES as f64 / PACKED / TRANSACTION_BYTES;
     let by_size = (transactions / active.max(1.0) / full).floor();
     let wanted = active * by_time.max(by_size);

@@ -9,6 +9,7 @@ use crate::observe::plot::svg::{Anchor, TextStyle};
 use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::plot::{line, theme};
 use crate::observe::record::Resource;
+use crate::observe::saturation::RollupBottleneck;
 use crate::sweep::axis::Axis;
 use crate::sweep::figures::Figure;
 use crate::sweep::metrics;
@@ -20,19 +21,23 @@ const NAMES: f64 = 150.0;
 
 /// What binds, in a word.
 pub fn binding(limit: &Limit) -> &'static str {
-    limit.binds().map_or("protocol", Push::name)
+    let other = if limit.of_rollups == Some(RollupBottleneck::Nothing) { "none" } else { "protocol" };
+    limit.binds().map_or(other, Push::name)
 }
 
 /// What moves a limit and what its bottleneck is, as one clause.
 pub fn bottleneck_in_words(limit: &Limit) -> String {
-    match limit.saturated {
-        Some(_) => format!("bound by {}", binding(limit)),
+    match limit.of_rollups {
+        Some(own) => format!("bottleneck: {}", own.name()),
         None => format!("a tenth more buys: {}; bound by {}", gains_in_words(limit), binding(limit)),
     }
 }
 
 fn colour(limit: &Limit) -> &'static str {
-    theme::resource_colour(super::kept::resource(limit))
+    match limit.of_rollups {
+        Some(RollupBottleneck::Nothing) => theme::FAINT_INK,
+        _ => theme::resource_colour(super::kept::resource(limit)),
+    }
 }
 
 /// Why there is no limit.

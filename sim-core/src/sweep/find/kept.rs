@@ -4,6 +4,7 @@ use super::figures::{asked, bottleneck_in_words, in_words, open_in_words};
 use super::question::{Cell, Push, Question};
 use super::{Answer, FindError, Limit, Reading};
 use crate::observe::record::Resource;
+use crate::observe::saturation::RollupBottleneck;
 use crate::scenario::plan::{Plan, TopologyPlan};
 use crate::scenario::{Changes, Library, Scenario, ScenarioError, written};
 use crate::sweep::store::{io_error, write_whole};
@@ -75,7 +76,15 @@ impl<'a> Found<'a> {
         };
         let limit = answer.limit.as_ref().ok();
         let (value, shown) = (limit.map(|own| own.ends().0 as u64), limit.map_or(&[][..], |own| &own.shown));
-        Self { cell: &answer.cell, value, told, shown, binds: limit.map(resource), notes: &answer.notes }
+        let is_bound = |limit: &&Limit| limit.of_rollups != Some(RollupBottleneck::Nothing);
+        Self {
+            cell: &answer.cell,
+            value,
+            told,
+            shown,
+            binds: limit.filter(is_bound).map(resource),
+            notes: &answer.notes,
+        }
     }
 }
 

@@ -40,6 +40,7 @@ use crate::observe::format::duration;
 use crate::observe::measure::overrun_ns;
 use crate::observe::metrics::{Missing, Value};
 use crate::observe::record::Resource;
+use crate::observe::saturation::{self, RollupBottleneck};
 use crate::scenario::ScenarioError;
 use crate::scenario::plan::Plan;
 use border::{Border, Found, Line};
@@ -114,9 +115,9 @@ pub struct Limit {
     pub missing_beyond: Option<Missing>,
     /// The question's other metrics at the limit.
     pub shown: Vec<Reading>,
-    /// What is saturated just beyond a limit of rollups that is a whole number. It takes the place of `gains`, because a
-    /// tenth more seldom moves such a limit.
-    pub saturated: Option<Resource>,
+    /// The bottleneck just beyond a limit of rollups that is a whole number. It takes the place of `gains`, because a change of
+    /// 10 % seldom moves such a limit.
+    pub of_rollups: Option<RollupBottleneck>,
 }
 
 impl Limit {
@@ -136,8 +137,13 @@ impl Limit {
 
     /// What binds: what a tenth more of moves the limit most; `None`: none of them, so the protocol does.
     pub fn binds(&self) -> Option<Push> {
-        if let Some(resource) = self.saturated {
-            return (resource == Resource::Execution).then_some(Push::Execution);
+        if let Some(bottleneck) = self.of_rollups {
+            return match bottleneck.resource() {
+                Resource::Execution => Some(Push::Execution),
+                Resource::Uplink | Resource::Downlink => Some(Push::Bandwidth),
+                Resource::Latency => Some(Push::Latency),
+                Resource::Protocol => None,
+            };
         }
         let known = Push::ALL.into_iter().zip(self.gains);
         let best = known.filter_map(|(push, gain)| Some((push, gain?))).max_by(|a, b| a.1.total_cmp(&b.1));
@@ -295,6 +301,12 @@ impl Search<'_> {
         }
         let border = match found {
             Found::Border(border) => border,
+            Found::Everywhere if question.counts_rollups() && question.value(&ground, ground.first) == 1 => {
+                *before = Some(1);
+                let most = question.value(&ground, ground.last);
+                notes.push(format!("The conditions hold with every number that was tried, up to {most}."));
+                return Ok(Ok(curve.one_rollup()));
+            }
             found => return Ok(Err(curve.open(found, beyond))),
         };
         *before = Some(question.value(&ground, border.holds));
@@ -303,14 +315,11 @@ impl Search<'_> {
         let failing = &curve.steps[&border.fails];
         let is_count = question.smallest_unit().is_empty()
             && metrics::describes_rollups(question.until[condition].metric);
-        let saturated = reading::exhausted(failing).filter(|_| is_count);
-        if saturated.is_some() {
-            let value = question.written(question.value(&ground, border.fails) as f64);
-            notes.push(format!("With {value}, {}.", reading::cause(failing)));
-        }
+        let fails = question.value(&ground, border.fails);
+        let of_rollups = is_count.then(|| self.rollup_bottleneck(cell, fails, failing, notes)).transpose()?;
         let mut gains = [None; 3];
         for (gain, push) in gains.iter_mut().zip(Push::ALL) {
-            if push.path() == question.path || saturated.is_some() {
+            if push.path() == question.path || is_count {
                 continue;
             }
             let line = Line { start: Some(border.holds), stride: 1, ..line };
@@ -332,7 +341,53 @@ impl Search<'_> {
         let missing_beyond = missing(failing, question.until[condition].metric);
         let log = curve.interval(border, math::ln(value as f64));
         let shown = question.shown.iter().map(|metric| Reading::of(&runs, *metric)).collect();
-        Ok(Ok(Limit { is_greatest, log, condition, gains, missing_beyond, shown, saturated }))
+        Ok(Ok(Limit { is_greatest, log, condition, gains, missing_beyond, shown, of_rollups }))
+    }
+
+    /// Why rollups fail the conditions with this value: the hardware that is saturated in its `runs`, or else the resource
+    /// that makes them hold when it is doubled, or else a limit of the protocol.
+    fn rollup_bottleneck(
+        &self,
+        cell: &Cell,
+        value: u64,
+        runs: &Runset,
+        notes: &mut Vec<String>,
+    ) -> Result<RollupBottleneck, FindError> {
+        let (question, read) = (self.question, reading::means(runs));
+        let (written, saturated) = (question.written(value as f64), reading::exhausted(runs));
+        let holds = |runs: &Runset, own: &Condition| own.holds(mean(runs, own.metric, None));
+        let is_hardware = saturated.is_some_and(|own| own.resource() != Resource::Protocol);
+        for push in Push::ALL.into_iter().filter(|_| !is_hardware) {
+            let plan = |replication| question.plan_with(cell, value, Some((push, 2.0)), replication);
+            let Ok(plans) = (0..question.replications).map(plan).collect() else { continue };
+            let probed = measure(self.runner, plans)?;
+            if !question.until.iter().all(|own| holds(&probed, own)) {
+                continue;
+            }
+            let is_lag = |own: &Condition| {
+                metrics::metric(own.metric).name.starts_with("follower") && !holds(runs, own)
+            };
+            let are_followers_late = question.until.iter().any(is_lag);
+            let are_followers_busier = read("follower_utilisation") > read("sequencer_utilisation");
+            let (found, change) = match push {
+                Push::Execution if are_followers_busier && (are_followers_late || saturated.is_some()) => {
+                    (RollupBottleneck::FollowerExecution, "twice the execution speed")
+                }
+                Push::Execution => (saturation::of_sequencers(&read), "twice the execution speed"),
+                Push::Bandwidth if are_followers_late || saturated == Some(RollupBottleneck::GasLimit) => {
+                    (RollupBottleneck::FollowerLinks, "twice the bandwidth")
+                }
+                Push::Bandwidth => (RollupBottleneck::Bandwidth, "twice the bandwidth"),
+                Push::Latency => (RollupBottleneck::Latency, "half the latency"),
+            };
+            notes.push(format!(
+                "With {written}, the bottleneck is {}: the conditions hold with {change}.",
+                found.name()
+            ));
+            return Ok(found);
+        }
+        notes.push(format!("With {written}, {}.", reading::cause(runs)));
+        Ok(saturated.unwrap_or(RollupBottleneck::Delay))
     }
 
     /// A note for each metric of the L1 that decides a question about a scenario with rollups.
@@ -549,6 +604,26 @@ impl<'a> Curve<'a> {
         let beyond = self.holds(border.holds, Some(seed)) == up;
         let end = if beyond { steps.last() } else { steps.first() };
         math::ln(self.question.value(self.ground, end.copied().unwrap_or(border.holds)) as f64)
+    }
+
+    /// The limit of a number of rollups if all that were tried hold: one is enough.
+    fn one_rollup(&self) -> Limit {
+        let (question, first) = (self.question, self.ground.first);
+        let runs = &self.steps[&first];
+        let is_certain = (0..runs.len()).all(|seed| self.holds(first, Some(seed)));
+        Limit {
+            is_greatest: false,
+            log: Interval {
+                n: runs.len(),
+                mean: 0.0,
+                half: Some(if is_certain { 0.0 } else { math::ln(2.0) }),
+            },
+            condition: 0,
+            gains: [None; 3],
+            missing_beyond: None,
+            shown: question.shown.iter().map(|metric| Reading::of(runs, *metric)).collect(),
+            of_rollups: Some(RollupBottleneck::Nothing),
+        }
     }
 
     fn open(&self, found: Found, beyond: Vec<String>) -> Open {

@@ -234,6 +234,12 @@ impl Question {
         self.until.iter().map(|condition| condition.metric).chain(self.goal.map(|goal| goal.metric))
     }
 
+    /// Whether it asks how many rollups meet conditions on rollups.
+    pub(super) fn counts_rollups(&self) -> bool {
+        let is_count = self.path.starts_with("rollups.") && self.path.ends_with(".count");
+        is_count && self.deciding().any(metrics::describes_rollups)
+    }
+
     /// Refuses metrics that no cell can give, and chooses those to show if the question names none.
     fn check_metrics(&mut self) -> Result<(), ScenarioError> {
         if !self.deciding().chain(self.shown.iter().copied()).any(metrics::describes_rollups) {
@@ -443,6 +449,17 @@ impl Question {
         more: Option<Push>,
         replication: u32,
     ) -> Result<Plan, ScenarioError> {
+        self.plan_with(cell, value, more.map(|push| (push, Push::FACTOR)), replication)
+    }
+
+    /// The same with something improved by a given factor.
+    pub(super) fn plan_with(
+        &self,
+        cell: &Cell,
+        value: u64,
+        more: Option<(Push, f64)>,
+        replication: u32,
+    ) -> Result<Plan, ScenarioError> {
         let mut changes = self.changes(cell);
         let put = |path: &str, kind: NumberKind, value: u64| Override {
             path: path.to_owned(),
@@ -459,11 +476,12 @@ impl Question {
             }
         }
         changes.push(put(&self.path, self.kind, value));
-        if let Some(push) = more {
+        if let Some((push, factor)) = more {
             let path = if push == Push::Latency { "network.latency_scale" } else { push.path() };
             let kind = explain::number_kind(path).expect("a factor of every scenario");
             let own = self.number(path, &changes)?.unwrap_or(1_000_000);
-            let pushed = |own: u64| (own as f64 * push.factor()).round() as u64;
+            let factor = if push == Push::Latency { 1.0 / factor } else { factor };
+            let pushed = |own: u64| (own as f64 * factor).round() as u64;
             changes.push(put(path, kind, pushed(own)));
             // A fleet with a speed of its own does not follow the scenario's.
             for fleet in (0..FLEETS_MAX).filter(|_| push == Push::Execution) {
@@ -608,10 +626,6 @@ impl Push {
             Self::Bandwidth => "network.bandwidth",
             Self::Latency => "network.latency",
         }
-    }
-
-    fn factor(self) -> f64 {
-        if self == Self::Latency { 1.0 / Self::FACTOR } else { Self::FACTOR }
     }
 }
 

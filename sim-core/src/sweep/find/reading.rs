@@ -1,23 +1,13 @@
 //! Other metrics at the value that was found, and what they say about a demand that rollups do not serve.
 
-use super::{Runset, missing};
+use super::{Runset, mean, missing};
 use crate::observe::metrics::Missing;
 use crate::observe::plot::table::Cell;
-use crate::observe::record::Resource;
+use crate::observe::saturation::{self, RollupBottleneck};
 use crate::sweep::metrics;
 use crate::sweep::stats::{Interval, Intervals};
 use crate::sweep::tables::CONFIDENCE;
 use std::fmt;
-
-/// Metrics of rollups, the value from which each counts as saturated, and the cause that it then names.
-const SATURATED: [(&str, f64, &str); 5] = [
-    ("sequencer_utilisation", 0.85, "execution at the sequencers"),
-    ("follower_utilisation", 0.85, "execution at the followers"),
-    ("rollup_full_blocks_share", 0.5, "the rollups' gas limit"),
-    ("rollup_throttled_share", 0.25, "posting to the L1"),
-    // Blob prices rise without bound above the target, which is two thirds of the maximum.
-    ("blob_utilisation", 0.65, "the L1's blob capacity"),
-];
 
 /// A metric over the seeds of one value.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -58,27 +48,25 @@ impl fmt::Display for Reading {
     }
 }
 
-/// The entries of [`SATURATED`] that these runs reach, with their readings.
-fn saturated(runs: &Runset) -> impl Iterator<Item = (&'static str, Reading)> {
-    SATURATED.iter().filter_map(|(name, threshold, cause)| {
-        let reading = Reading::of(runs, metrics::position(name)?);
-        reading.value.is_ok_and(|own| own.mean >= *threshold).then_some((*cause, reading))
-    })
+/// The means of these runs' metrics, by name.
+pub(super) fn means(runs: &Runset) -> impl Fn(&str) -> Option<f64> {
+    |name| mean(runs, metrics::position(name)?, None)
 }
 
-/// The resource that rollups have exhausted in these runs, if any. Gas and blobs are limits of the protocol.
-pub(super) fn exhausted(runs: &Runset) -> Option<Resource> {
-    let (cause, _) = saturated(runs).next()?;
-    Some(if cause.starts_with("execution") { Resource::Execution } else { Resource::Protocol })
+/// The first resource that rollups have saturated in these runs, if any.
+pub(super) fn exhausted(runs: &Runset) -> Option<RollupBottleneck> {
+    saturation::saturated(&means(runs)).first().map(|(first, _)| *first)
 }
 
 /// Why rollups fail a condition in these runs, as a clause.
 pub(super) fn cause(runs: &Runset) -> String {
-    let causes: Vec<String> =
-        saturated(runs).map(|(cause, reading)| format!("{cause} ({reading})")).collect();
+    let named = |(cause, name): (RollupBottleneck, &str)| {
+        Some(format!("{} ({})", cause.name(), Reading::of(runs, metrics::position(name)?)))
+    };
+    let causes: Vec<String> = saturation::saturated(&means(runs)).into_iter().filter_map(named).collect();
     if causes.is_empty() {
-        return "execution, gas and blobs are not saturated, so the cause is a delay, such as the block time, the batch delay or \
-                the followers' links"
+        return "execution, links, gas and blobs are not saturated, so the cause is a delay, such as the block time, the batch \
+                delay or latency"
             .to_owned();
     }
     format!("the bottleneck is {}", causes.join(" and "))

@@ -39,9 +39,10 @@ pub struct Binding {
 type Rule = fn(&Run<'_>) -> Vec<Limit>;
 
 /// All rules, in the order in which what they find is told.
-const RULES: [Rule; 10] = [
-    rollups::gas_limit,
+const RULES: [Rule; 11] = [
     rollups::execution,
+    rollups::followers,
+    rollups::gas_limit,
     rollups::fees,
     rollups::throttle,
     rollups::drops,

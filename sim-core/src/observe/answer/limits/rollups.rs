@@ -3,12 +3,12 @@
 use super::super::Run;
 use super::super::facts::percent;
 use super::Limit;
-use crate::observe::format::count;
+use crate::observe::format::{count, prefixed};
 use crate::observe::record::{DROP_REASONS, FleetRecord};
 use crate::observe::stats::ratio;
 use crate::rollup::presets;
-use crate::scenario::plan::{Algorithm, DataPlan, FleetPlan};
-use crate::scenario::units::{Duration, Factor, GasAmount, Price, Size};
+use crate::scenario::plan::{Algorithm, FleetPlan};
+use crate::scenario::units::{Duration, Factor, GasAmount, Price, Real, Size};
 
 /// Blocks that have no room for somebody, or transactions of which something else is true, from which on it binds.
 const MOST: f64 = 0.5;
@@ -29,43 +29,60 @@ fn fleets<'a>(run: &Run<'a>) -> Vec<(usize, &'a FleetRecord, &'a FleetPlan)> {
 
 /// The gas limit of a rollup's blocks, given the share of them that left out somebody who could pay.
 pub fn full_blocks(index: usize, plan: &FleetPlan, share: f64) -> Limit {
+    let shows = format!(
+        "{} of the blocks of {} had no gas left for somebody who could pay",
+        percent(share),
+        plan.name
+    );
     let preset = presets::named(&plan.preset).filter(|preset| preset.rules.gas_limit == plan.rules.gas_limit);
     let whose = preset.map_or(String::new(), |preset| format!(", as in the preset {}", preset.name));
     Limit {
         key: format!("rollups.{index}.gas_limit"),
         value: format!("{}{whose}", GasAmount(plan.rules.gas_limit)),
-        shows: format!(
-            "{} of the blocks of {} had no gas left for somebody who could pay",
-            percent(share),
-            plan.name
-        ),
+        shows,
     }
 }
 
 pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
     let full = |(index, fleet, plan): (usize, &FleetRecord, &FleetPlan)| {
         let share = ratio(fleet.full_blocks, fleet.blocks);
-        (share >= MOST).then(|| full_blocks(index, plan, share))
+        let limit = (share >= MOST).then(|| full_blocks(index, plan, share))?;
+        let lowered =
+            plan.options().sustain_ppm.zip(fleet.gas_limit).filter(|(_, gas)| *gas < plan.rules.gas_limit);
+        let Some((sustain_ppm, gas)) = lowered else { return Some(limit) };
+        Some(Limit {
+            key: format!("rollups.{index}.sustain"),
+            value: Real(sustain_ppm).to_string(),
+            shows: format!(
+                "{}, at the {}gas that the slowest machine sustains",
+                limit.shows,
+                prefixed(gas as f64)
+            ),
+        })
     };
     fleets(run).into_iter().filter_map(full).collect()
 }
 
 /// Sequencers that execute all the time.
 pub(super) fn execution(run: &Run<'_>) -> Vec<Limit> {
-    let busy = |(_, fleet, plan): (usize, &FleetRecord, &FleetPlan)| {
+    let busy = |(index, fleet, plan): (usize, &FleetRecord, &FleetPlan)| {
         let nodes = u64::from(plan.sequencers).min(fleet.active);
-        let share = ratio(fleet.execution_ns, run.record.end_ns.saturating_mul(nodes));
+        let mean = || ratio(fleet.execution_ns, run.record.end_ns.saturating_mul(nodes));
+        let share = fleet.sequencer_busy_ppm.map_or_else(mean, |ppm| ppm as f64 / 1e6);
         let execution = &plan.execution;
-        let (key, cores) = match execution.algorithm {
-            Algorithm::Serial => ("execution.speed", "one core".to_owned()),
+        let is_own = execution.speed_ppm != run.record.plan.chains[0].execution.speed_ppm;
+        let key =
+            if is_own { format!("rollups.{index}.execution.speed") } else { "execution.speed".to_owned() };
+        let cores = match execution.algorithm {
+            Algorithm::Serial => "one core".to_owned(),
             Algorithm::BlockStm | Algorithm::AccessList => {
-                ("execution.speed", execution.cores.map_or("all cores".to_owned(), |n| format!("{n} cores")))
+                execution.cores.map_or("all cores".to_owned(), |n| format!("{n} cores"))
             }
         };
         // Stored results of earlier releases count work that was still queued at the end.
         let verb = if share > 1.0 { "were offered work" } else { "executed" };
         (share >= BUSY).then(|| Limit {
-            key: key.to_owned(),
+            key,
             value: Factor(execution.speed_ppm).to_string(),
             shows: format!(
                 "sequencers of {} {verb} for {} of the time, on {cores}",
@@ -75,6 +92,26 @@ pub(super) fn execution(run: &Run<'_>) -> Vec<Limit> {
         })
     };
     fleets(run).into_iter().filter_map(busy).collect()
+}
+
+/// Followers whose CPUs or links are saturated.
+pub(super) fn followers(run: &Run<'_>) -> Vec<Limit> {
+    let mut found = Vec::new();
+    for (index, fleet, plan) in fleets(run) {
+        let class =
+            plan.options().follower.hardware.as_ref().map_or("as the nodes of the L1", |class| &class.name);
+        for (ppm, what) in
+            [(fleet.follower_busy_ppm, "follower's CPU"), (fleet.follower_link_ppm, "link to a follower")]
+        {
+            let Some(share) = ppm.map(|ppm| ppm as f64 / 1e6).filter(|share| *share >= BUSY) else {
+                continue;
+            };
+            let shows =
+                format!("the busiest {what} of {} was in use for {} of the time", plan.name, percent(share));
+            found.push(Limit { key: format!("rollups.{index}.follower"), value: class.to_owned(), shows });
+        }
+    }
+    found
 }
 
 /// People who offer less than the base fee.
@@ -98,17 +135,11 @@ pub(super) fn fees(run: &Run<'_>) -> Vec<Limit> {
 pub(super) fn throttle(run: &Run<'_>) -> Vec<Limit> {
     let behind = |(index, fleet, plan): (usize, &FleetRecord, &FleetPlan)| {
         let (share, throttle) = (ratio(fleet.throttled_blocks, fleet.blocks), plan.batcher.throttle?);
-        let waits = !matches!(plan.batcher.data, DataPlan::Pipelined { .. });
-        let rule = if waits {
-            "; each batch waits for the finality of the one before unless `batch.in_flight` is set"
-        } else {
-            ""
-        };
         (share >= MOST).then(|| Limit {
             key: format!("rollups.{index}.batch.throttle_at"),
             value: Size(throttle.backlog_bytes).to_string(),
             shows: format!(
-                "{} of the blocks of {} were throttled, as posting is behind{rule}",
+                "{} of the blocks of {} were throttled, as posting is behind",
                 percent(share),
                 plan.name
             ),

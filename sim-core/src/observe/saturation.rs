@@ -1,0 +1,98 @@
+//! The bottleneck of rollups, judged by which of their resources are saturated. `find`, the answer and the GUI share this rule.
+
+use super::measure::ArmSummary;
+use super::metrics;
+use super::record::Resource;
+
+/// What keeps rollups from serving more.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum RollupBottleneck {
+    /// Nothing does.
+    Nothing,
+    /// The sequencers' CPUs.
+    Sequencer,
+    /// The sequencers' CPUs, which mostly wait for chains of dependent transactions.
+    Contention,
+    /// The followers' CPUs.
+    FollowerExecution,
+    /// The links between sequencers and followers.
+    FollowerLinks,
+    /// The rollups' gas limit.
+    GasLimit,
+    /// The L1's blob capacity.
+    Blobs,
+    /// Batchers that are behind although blobs are free.
+    Posting,
+    /// The bandwidth of other links.
+    Bandwidth,
+    /// Network latency.
+    Latency,
+    /// A delay of the protocol, such as the block time.
+    Delay,
+}
+
+impl RollupBottleneck {
+    /// Its name in sentences and tables.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Nothing => "none",
+            Self::Sequencer => "execution at the sequencers",
+            Self::Contention => "contention on hot state",
+            Self::FollowerExecution => "execution at the followers",
+            Self::FollowerLinks => "the followers' links",
+            Self::GasLimit => "the rollups' gas limit",
+            Self::Blobs => "the L1's blob capacity",
+            Self::Posting => "posting to the L1",
+            Self::Bandwidth => "bandwidth",
+            Self::Latency => "latency",
+            Self::Delay => "a delay of the protocol",
+        }
+    }
+
+    /// The kind of resource that it is.
+    pub fn resource(self) -> Resource {
+        match self {
+            Self::Sequencer | Self::Contention | Self::FollowerExecution => Resource::Execution,
+            Self::FollowerLinks | Self::Bandwidth => Resource::Uplink,
+            Self::Latency => Resource::Latency,
+            Self::Nothing | Self::GasLimit | Self::Blobs | Self::Posting | Self::Delay => Resource::Protocol,
+        }
+    }
+}
+
+/// Each bottleneck that a metric shows, with the value from which the metric counts as saturated. Hardware comes first: an
+/// overloaded sequencer also fills its blocks, but a higher gas limit does not help it.
+const THRESHOLDS: [(RollupBottleneck, &str, f64); 6] = [
+    (RollupBottleneck::Sequencer, "sequencer_utilisation", 0.85),
+    (RollupBottleneck::FollowerExecution, "follower_utilisation", 0.85),
+    (RollupBottleneck::FollowerLinks, "follower_link_utilisation", 0.85),
+    (RollupBottleneck::GasLimit, "rollup_full_blocks_share", 0.5),
+    // Blob prices rise without bound above the target, which is two thirds of the maximum.
+    (RollupBottleneck::Blobs, "blob_utilisation", 0.65),
+    (RollupBottleneck::Posting, "rollup_throttled_share", 0.25),
+];
+
+/// The share of the execution time on the critical path from which further cores gain less than a factor of two.
+const CONTENDED: f64 = 0.5;
+
+/// What it means that the sequencers' execution is the bottleneck, given the values of metrics by name.
+pub(crate) fn of_sequencers(read: &impl Fn(&str) -> Option<f64>) -> RollupBottleneck {
+    let is_contended = read("sequencer_contention_share").is_some_and(|share| share >= CONTENDED);
+    if is_contended { RollupBottleneck::Contention } else { RollupBottleneck::Sequencer }
+}
+
+/// Everything that is saturated, each with the metric that shows it, given the values of metrics by name.
+pub(crate) fn saturated(read: &impl Fn(&str) -> Option<f64>) -> Vec<(RollupBottleneck, &'static str)> {
+    let reached =
+        THRESHOLDS.into_iter().filter(|(_, name, least)| read(name).is_some_and(|value| value >= *least));
+    let named = |own| if own == RollupBottleneck::Sequencer { of_sequencers(read) } else { own };
+    reached.map(|(own, name, _)| (named(own), name)).collect()
+}
+
+/// The first saturated resource of a run's rollups and the metric that shows it, as in `busiest sequencer executing: 98 %`.
+pub fn of(run: &ArmSummary) -> Option<(RollupBottleneck, String)> {
+    let (first, name) = *saturated(&|name| metrics::find(name)?.read(run).number()).first()?;
+    let metric = metrics::find(name)?;
+    Some((first, format!("{}: {}", metric.label, metric.text(run))))
+}

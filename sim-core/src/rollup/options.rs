@@ -1,0 +1,54 @@
+//! Settings of a fleet that [`FleetPlan`](super::params::FleetPlan) has no fields for.
+
+use crate::net::params::HardwareClass;
+use serde::{Deserialize, Serialize};
+
+/// Batches of a rollup that may be pending on the L1, unless the options say otherwise (Nitro's `MaxMempoolTransactions`).
+pub const IN_FLIGHT: u32 = 18;
+/// The most follower machines that a fleet has.
+pub const FOLLOWER_MACHINES_MAX: u32 = 10_000;
+
+/// Further settings of a fleet. Start from the default and assign to the fields.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct FleetOptions {
+    /// What a second of waiting costs a user, wei.
+    pub waiting_wei_per_s: u64,
+    /// What the reserve of one token in a pool with all liquidity is worth, thousandths of an ether, where no market says it.
+    pub worth_milli_eth: Option<u64>,
+    /// The most batches of a rollup that are sent and not yet included; `None`: [`IN_FLIGHT`].
+    pub in_flight: Option<u32>,
+    /// The machines of sequencers.
+    pub sequencer: MachinesPlan,
+    /// The nodes of sequencers keep their stake.
+    pub sequencers_have_stake: bool,
+    /// The machines of followers.
+    pub follower: MachinesPlan,
+    /// The gas limit is lowered until a full block takes the slowest required machine this share of the block time, parts
+    /// per million.
+    pub sustain_ppm: Option<u64>,
+    /// How users choose their rollup; `None`: they are drawn by the fleet's shares.
+    pub choice: Option<ChoicePlan>,
+}
+
+/// What and where the machines of one role are.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct MachinesPlan {
+    /// Their class, which the plan's `nodes.hardware` must list under the same name; `None`: as nodes of the L1.
+    pub hardware: Option<HardwareClass>,
+    /// Their regions in turn, as positions in the latency table; empty: as nodes of the L1.
+    pub regions: Vec<u16>,
+}
+
+/// Users who choose their rollup by expected cost, with logit probabilities.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ChoicePlan {
+    /// The share of the users who choose, parts per million.
+    pub share_ppm: u64,
+    /// The extra cost that makes a rollup e times less likely, wei.
+    pub scale_wei: u64,
+}

@@ -1,0 +1,179 @@
+//! The keys `sequencer`, `follower` and `execution` of a fleet: what its machines are, and how they execute.
+
+use super::Section;
+use crate::scenario::error::ScenarioError;
+use crate::scenario::limits;
+use crate::scenario::plan::{Algorithm, ExecutionPlan, HardwareClass, LatencyTable, MachinesPlan, NodesPlan};
+use crate::scenario::sections::execution::{AlgorithmSpec, algorithm_choice};
+use crate::scenario::sections::nodes::{self, InlineHardware};
+use crate::scenario::tree::Node;
+use crate::scenario::units::{BitRate, Factor};
+use crate::scenario::warnings::if_written;
+use crate::scenario::written::group::{Group, list, quantity, text, whole};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The machines of one role in a fleet.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct MachinesSpec {
+    /// A class of `nodes.hardware` or of `list`. Default: for sequencers, the nodes with the fastest uplink; for followers,
+    /// the mix of `nodes.hardware`. With `up`, `down`, `cores` or `speed`, it is "datacenter" and "attester".
+    pub hardware: Option<String>,
+    /// Uplink, in place of that of the class. Allowed: 1 kbit/s to 1000 Gbit/s.
+    pub up: Option<BitRate>,
+    /// Downlink, in place of that of the class. Allowed: 1 kbit/s to 1000 Gbit/s.
+    pub down: Option<BitRate>,
+    /// Cores, in place of those of the class. `execution.cores` overrides them. Allowed: 1 to 1024.
+    pub cores: Option<u64>,
+    /// Speed of one core, in place of that of the class. `execution.speed` multiplies it. Allowed: 0.001 to 1000.
+    pub speed: Option<Factor>,
+    /// Regions of the latency table, taken in turn, as in `["us-east-1", "eu-central-1"]`. Default: drawn like `nodes.regions`.
+    pub regions: Option<Vec<String>>,
+}
+
+/// How the machines of a fleet execute blocks.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct FleetExecutionSpec {
+    /// Serial or BlockStm. Default: `execution.algorithm`.
+    pub algorithm: Option<AlgorithmSpec>,
+    /// Cores used on each machine. Allowed: 1 to 1024. Default: `execution.cores`.
+    pub cores: Option<u64>,
+    /// Factor on each machine's execution speed, in place of the scenario's. Allowed: 0.001 to 1000. Default:
+    /// `execution.speed`.
+    pub speed: Option<Factor>,
+    /// The cost profile of its client. Default: `execution.profile`.
+    pub profile: Option<String>,
+}
+
+impl Section<'_> {
+    /// The machines of a role, `sequencer` or `follower`. Their class is added to `nodes`.
+    pub(super) fn machines(
+        &self,
+        (fleet, role): (&str, &str),
+        spec: &MachinesSpec,
+        nodes: &mut NodesPlan,
+        latency: &LatencyTable,
+    ) -> Result<MachinesPlan, ScenarioError> {
+        let path = self.path(&format!("{role}.regions"));
+        if spec.regions.as_ref().is_some_and(Vec::is_empty) {
+            return Err(self
+                .context
+                .error(&path, "the list is empty")
+                .help("name a region, or leave the key out"));
+        }
+        let region = |name: &String| {
+            let names = || latency.regions.iter().map(|region| region.name.as_str());
+            names().position(|own| own == name).map(|at| at as u16).ok_or_else(|| {
+                let problem = format!("the latency table `{}` has no region `{name}`", latency.name);
+                self.context.error(&path, problem).allowed(name, names())
+            })
+        };
+        let regions = spec.regions.iter().flatten().map(region).collect::<Result<_, _>>()?;
+        let hardware = self.class(fleet, role, spec, nodes)?;
+        hardware.iter().for_each(|class| nodes.add_class(class));
+        Ok(MachinesPlan { hardware, regions })
+    }
+
+    fn class(
+        &self,
+        fleet: &str,
+        role: &str,
+        spec: &MachinesSpec,
+        nodes: &NodesPlan,
+    ) -> Result<Option<HardwareClass>, ScenarioError> {
+        let is_changed = spec.up.or(spec.down).is_some() || spec.cores.is_some() || spec.speed.is_some();
+        let usual = if role == "sequencer" { "datacenter" } else { "attester" };
+        let Some(name) = spec.hardware.as_deref().or(is_changed.then_some(usual)) else { return Ok(None) };
+        let class = match nodes.class_named(name) {
+            Some(class) => nodes.hardware[class].0.clone(),
+            None => nodes::named(self.context, name, &self.path(&format!("{role}.hardware")))?,
+        };
+        // A class from a file has another name than the one that finds it.
+        if !is_changed && class.name == name {
+            return Ok(Some(class));
+        }
+        let own = InlineHardware {
+            share: 0,
+            up: spec.up.unwrap_or(BitRate(class.up_bps)),
+            down: spec.down.unwrap_or(BitRate(class.down_bps)),
+            cores: spec.cores.unwrap_or(class.cores.into()),
+            speed: spec.speed.unwrap_or(Factor(class.speed_ppm)),
+        };
+        let name = format!("{fleet} {role}");
+        if nodes.class_named(&name).is_some() {
+            let problem =
+                format!("`nodes.hardware` has a class `{name}`, which is the name that these machines get");
+            return Err(self.context.error(&self.path(role), problem).help("rename the class or the fleet"));
+        }
+        nodes::inline_class(self.context, &self.path(role), &name, &own).map(Some)
+    }
+
+    pub(super) fn execution(
+        &self,
+        spec: &FleetExecutionSpec,
+        l1: &ExecutionPlan,
+    ) -> Result<ExecutionPlan, ScenarioError> {
+        let mut plan = l1.clone();
+        match spec.algorithm {
+            None => {}
+            Some(AlgorithmSpec::Serial) => plan.algorithm = Algorithm::Serial,
+            Some(AlgorithmSpec::BlockStm) => plan.algorithm = Algorithm::BlockStm,
+            Some(AlgorithmSpec::AccessList) => {
+                let problem = "a sequencer has no access list for the block that it builds";
+                return Err(self
+                    .context
+                    .error(&self.path("execution.algorithm"), problem)
+                    .help("use Serial or BlockStm"));
+            }
+        }
+        if let Some(cores) = spec.cores {
+            plan.cores = Some(self.count("execution.cores", cores, limits::CORES.0, limits::CORES.1)?);
+            if plan.algorithm == Algorithm::Serial {
+                if_written(self.context, &self.path("execution.cores"), "Serial uses one core");
+            }
+        }
+        if let Some(speed) = spec.speed {
+            plan.speed_ppm =
+                self.context.between(&self.path("execution.speed"), speed.0, limits::SCALE_PPM, Factor)?;
+        }
+        if let Some(name) = &spec.profile {
+            let missing = |missing| self.context.missing(&self.path("execution.profile"), name, missing);
+            plan.profile = self.context.library.cost_profile(name).map_err(missing)?;
+        }
+        Ok(plan)
+    }
+}
+
+pub(super) fn written(
+    plan: &MachinesPlan,
+    (fleet, role): (&str, &str),
+    latency: &LatencyTable,
+) -> Option<Node> {
+    let group = match &plan.hardware {
+        Some(class) if class.name == format!("{fleet} {role}") => Group::default()
+            .with("up", quantity(BitRate(class.up_bps)))
+            .with("down", quantity(BitRate(class.down_bps)))
+            .with("cores", whole(class.cores))
+            .with("speed", quantity(Factor(class.speed_ppm))),
+        class => Group::default().maybe("hardware", class.as_ref().map(|class| text(&class.name))),
+    };
+    let regions = plan.regions.iter().map(|region| text(&nodes::region_name(latency, usize::from(*region))));
+    let regions = (!plan.regions.is_empty()).then(|| list(regions.collect()));
+    (*plan != MachinesPlan::default()).then(|| group.maybe("regions", regions).node())
+}
+
+/// Only what differs from the L1, if that is given, so that the rest still follows the scenario's `execution`.
+pub(crate) fn written_execution(own: &ExecutionPlan, l1: Option<&ExecutionPlan>) -> Option<Node> {
+    let differs = |is_same: fn(&ExecutionPlan, &ExecutionPlan) -> bool| l1.is_none_or(|l1| !is_same(own, l1));
+    let group = Group::default()
+        .maybe(
+            "algorithm",
+            differs(|a, b| a.algorithm == b.algorithm).then(|| algorithm_choice(own.algorithm)),
+        )
+        .maybe("cores", own.cores.filter(|_| differs(|a, b| a.cores == b.cores)).map(whole))
+        .maybe("speed", differs(|a, b| a.speed_ppm == b.speed_ppm).then(|| quantity(Factor(own.speed_ppm))))
+        .maybe("profile", differs(|a, b| a.profile == b.profile).then(|| text(&own.profile.name)));
+    differs(|a, b| a == b).then(|| group.node())
+}

@@ -1,0 +1,131 @@
+//! The keys of a fleet that become its [`FleetOptions`]: costs, users' choice, the sustained gas limit, batches in flight.
+
+use super::{FleetSpec, Section, machines};
+use crate::scenario::error::ScenarioError;
+use crate::scenario::limits;
+use crate::scenario::plan::{ChoicePlan, FleetOptions, FleetPlan, LatencyTable, NodesPlan, TxKind};
+use crate::scenario::units::{Price, Real};
+use crate::scenario::warnings::if_written;
+use crate::scenario::written::group::{Group, flag, quantity, real};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The most rollups that users choose among: every gateway receives a quote for every block of each.
+const CHOICES_MAX: u32 = 256;
+
+/// What slippage and waiting are worth to users.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct CostsSpec {
+    /// What one second of waiting for a confirmation costs a user. Allowed: 0 to 1 eth. Default: 0.
+    pub waiting: Option<Price>,
+    /// What the reserve of one token is worth in a pool that holds all liquidity, ether. It converts slippage and bridge
+    /// fees. Allowed: 0.001 to 1,000,000,000. Default: `market.worth_eth`, which excludes it.
+    pub worth_eth: Option<Real>,
+}
+
+/// Users who choose their rollup by expected cost: gas, L1 data, slippage and waiting.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ChoiceSpec {
+    /// The extra cost that makes a rollup e times less likely (logit choice). The smaller it is, the more strictly users
+    /// take the cheapest. Allowed: 1 wei to 1 eth.
+    pub scale: Price,
+    /// The share of the users who choose; the others are drawn by `shares`. Allowed: 0 to 1. Default: 1.
+    #[serde(default)]
+    pub share: Option<Real>,
+}
+
+impl Section<'_> {
+    /// The options of a fleet that is resolved otherwise.
+    pub(super) fn options(
+        &self,
+        spec: &FleetSpec,
+        fleet: &FleetPlan,
+        nodes: &mut NodesPlan,
+        latency: &LatencyTable,
+    ) -> Result<FleetOptions, ScenarioError> {
+        let context = self.context;
+        let path = self.path("costs.worth_eth");
+        if spec.costs.worth_eth.is_some() && fleet.worth_milli_eth().is_some() {
+            return Err(context
+                .error(&path, "`market.worth_eth` says this already")
+                .help("leave one of them out"));
+        }
+        let worth = |eth: Real| context.between(&path, eth.0, (1_000, 1_000_000_000_000_000), Real);
+        let worth_milli_eth = spec.costs.worth_eth.map(worth).transpose()?.map(|ppm| ppm / 1_000);
+        let (waiting, prices) = (spec.costs.waiting.map_or(0, |price| price.0), (0, limits::PRICE_MAX_WEI));
+        let in_flight = |count| self.count("batch.in_flight", count, 1, 1_000);
+        let sustain =
+            |share: Real| context.between(&self.path("sustain"), share.0, (10_000, 1_000_000), Real);
+        let has_worth = worth_milli_eth.or(fleet.worth_milli_eth()).is_some();
+        if fleet.followers == 0 {
+            if_written(context, &self.path("follower"), "the fleet has no followers");
+        }
+        Ok(FleetOptions {
+            waiting_wei_per_s: context.between(&self.path("costs.waiting"), waiting, prices, Price)?,
+            worth_milli_eth,
+            in_flight: spec.batch.in_flight.map(in_flight).transpose()?,
+            sequencer: self.machines((&fleet.name, "sequencer"), &spec.sequencer, nodes, latency)?,
+            sequencers_have_stake: spec.staked.unwrap_or(false),
+            follower: self.machines((&fleet.name, "follower"), &spec.follower, nodes, latency)?,
+            sustain_ppm: spec.sustain.map(sustain).transpose()?,
+            choice: spec.choice.map(|choice| self.choice(choice, fleet, has_worth)).transpose()?,
+        })
+    }
+
+    fn choice(
+        &self,
+        spec: ChoiceSpec,
+        fleet: &FleetPlan,
+        has_worth: bool,
+    ) -> Result<ChoicePlan, ScenarioError> {
+        let refuse = |problem: String| Err(self.context.error(&self.path("choice"), problem));
+        let swaps = fleet.demand.mix.iter().any(|(kind, share)| *kind == TxKind::Swap && *share > 0);
+        if fleet.count > CHOICES_MAX {
+            return refuse(format!(
+                "users choose among at most {CHOICES_MAX} rollups, and there are {}",
+                fleet.count
+            ));
+        }
+        if swaps && fleet.liquidity.is_some() {
+            if !has_worth {
+                return refuse(
+                    "users cannot weigh slippage against fees without `costs.worth_eth`".to_owned(),
+                );
+            }
+            if fleet.demand.trade.is_some_and(|trade| !trade.pools.is_constant() || trade.providers > 0) {
+                return refuse(
+                    "users can only predict slippage in `Constant` pools whose providers stay".to_owned(),
+                );
+            }
+        }
+        let share = spec.share.map_or(1_000_000, |share| share.0);
+        Ok(ChoicePlan {
+            share_ppm: self.context.between(&self.path("choice.share"), share, (0, 1_000_000), Real)?,
+            scale_wei: self.price("choice.scale", spec.scale.0)?,
+        })
+    }
+}
+
+/// Adds the keys that differ from their defaults, apart from `batch.in_flight`.
+pub(super) fn written(group: Group, fleet: &FleetPlan, latency: &LatencyTable) -> Group {
+    let options = fleet.options();
+    let costs = Group::default()
+        .with("waiting", quantity(Price(options.waiting_wei_per_s)))
+        .maybe("worth_eth", options.worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000))));
+    let has_costs = options.waiting_wei_per_s > 0 || options.worth_milli_eth.is_some();
+    let choice = |own: ChoicePlan| {
+        Group::default()
+            .with("scale", quantity(Price(own.scale_wei)))
+            .with("share", real(own.share_ppm))
+            .node()
+    };
+    group
+        .maybe("sequencer", machines::written(&options.sequencer, (&fleet.name, "sequencer"), latency))
+        .maybe("staked", options.sequencers_have_stake.then(|| flag(true)))
+        .maybe("follower", machines::written(&options.follower, (&fleet.name, "follower"), latency))
+        .maybe("sustain", options.sustain_ppm.map(real))
+        .maybe("choice", options.choice.map(choice))
+        .maybe("costs", has_costs.then(|| costs.node()))
+}

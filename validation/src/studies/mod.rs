@@ -1,0 +1,189 @@
+//! Generated studies. A page in `docs/studies` has hand-written text, and parts between markers that a [`Study`] writes:
+//!
+//! ```text
+//! <!-- generated: NAME -->
+//! <!-- end -->
+//! ```
+//!
+//! The part `provenance` holds a fingerprint of the digests of a few short runs. A page is stale when the simulator no longer
+//! gives them.
+
+mod how_many_rollups;
+
+use anyhow::{Context, Result, anyhow};
+use sim_core::scenario::plan::Plan;
+use sim_core::simulation::experiment::{Monitor, run_paired};
+use std::fs;
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+
+/// Where studies are run.
+pub struct Lab {
+    /// The repository.
+    pub root: PathBuf,
+    /// The folder in which runs are kept.
+    pub runs: PathBuf,
+    /// Runs at a time.
+    pub jobs: NonZeroUsize,
+}
+
+impl Lab {
+    fn scenario(&self, name: &str) -> PathBuf {
+        self.root.join(format!("scenarios/{name}.ron"))
+    }
+
+    fn file(&self, name: &str) -> PathBuf {
+        self.root.join("docs/studies").join(name)
+    }
+}
+
+/// What a study generates.
+#[derive(Default)]
+pub struct Results {
+    /// Markdown by the name of its marker.
+    pub parts: Vec<(String, String)>,
+    /// Files beside the page, such as figures, by name.
+    pub files: Vec<(String, String)>,
+    /// A sentence on the seeds.
+    pub seeds: String,
+}
+
+/// A study whose results are generated.
+pub trait Study {
+    /// The name of its page.
+    fn name(&self) -> &str;
+
+    /// Short runs that exercise every part of the model on which its results rest.
+    ///
+    /// # Errors
+    /// A scenario is not valid.
+    fn samples(&self, lab: &Lab) -> Result<Vec<Plan>>;
+
+    /// Runs it.
+    ///
+    /// # Errors
+    /// A scenario is not valid, or a run failed.
+    fn run(&self, lab: &Lab) -> Result<Results>;
+}
+
+/// All generated studies.
+pub fn all() -> Vec<Box<dyn Study>> {
+    vec![Box::new(how_many_rollups::HowManyRollups)]
+}
+
+/// Runs a study, and rewrites its page and figures.
+///
+/// # Errors
+/// It could not be run, or its page lacks a marker.
+pub fn rewrite(study: &dyn Study, lab: &Lab) -> Result<()> {
+    let (name, results) = (study.name(), study.run(lab)?);
+    let provenance = format!(
+        "{} Intervals are 95 % confidence intervals. Fingerprint of the digests: `{}`. To regenerate the results:\n```sh\n\
+         cargo run --release -p validation --bin studies {name}\n```",
+        results.seeds,
+        fingerprint(study, lab)?
+    );
+    let path = lab.file(&format!("{name}.md"));
+    let mut page = fs::read_to_string(&path).with_context(|| path.display().to_string())?;
+    for (marker, text) in results.parts.iter().chain([&("provenance".to_owned(), provenance)]) {
+        page = with_part(&page, marker, text)
+            .ok_or_else(|| anyhow!("{name}.md has no generated part `{marker}`"))?;
+    }
+    for (file, contents) in &results.files {
+        fs::write(lab.file(file), contents).with_context(|| file.clone())?;
+    }
+    fs::write(&path, page).with_context(|| path.display().to_string())
+}
+
+/// Whether the simulator still gives the digests from which a study's page was written.
+///
+/// # Errors
+/// The page cannot be read, or a run failed.
+pub fn is_current(study: &dyn Study, lab: &Lab) -> Result<bool> {
+    let path = lab.file(&format!("{}.md", study.name()));
+    let page = fs::read_to_string(&path).with_context(|| path.display().to_string())?;
+    Ok(page.contains(&format!("`{}`", fingerprint(study, lab)?)))
+}
+
+/// A hash of the digests and the metrics of a study's samples. The metrics reveal a change to their definitions.
+fn fingerprint(study: &dyn Study, lab: &Lab) -> Result<String> {
+    let plans = study.samples(lab)?;
+    let (base, arms) = plans.split_first().context("a study needs a sample")?;
+    let mut text = String::new();
+    for record in run_paired(base, arms, lab.jobs, &Monitor::new(plans.len()))? {
+        let metrics = sim_core::summarise(&record).metrics.metrics;
+        // A new metric at the end of the registry must not make every page stale.
+        let numbers: Vec<_> =
+            sim_core::observe::metrics::REGISTRY.iter().take(METRICS).map(|own| metrics[own.name]).collect();
+        text += &format!("{} {numbers:?}\n", record.digest);
+    }
+    Ok(alloy_primitives::hex::encode(&alloy_primitives::keccak256(text)[..8]))
+}
+
+/// The metrics that enter a fingerprint.
+const METRICS: usize = 87;
+
+/// A page with new text between the markers of a part; `None` if it has no such part.
+fn with_part(page: &str, marker: &str, text: &str) -> Option<String> {
+    let start = format!("<!-- generated: {marker} -->");
+    let (before, rest) = page.split_once(&start)?;
+    let after = &rest[rest.find("<!-- end -->")?..];
+    Some(format!("{before}{start}\n{}\n{after}", text.trim_end()))
+}
+
+/// A Markdown table.
+fn table(headings: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> String {
+    let mut text = format!("| {} |\n|{}\n", headings.join(" | "), "---|".repeat(headings.len()));
+    rows.into_iter().for_each(|row| text += &format!("| {} |\n", row.join(" | ")));
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use sim_core::scenario::{Changes, Library, Scenario};
+    use std::path::Path;
+
+    /// A study of one small run with this seed.
+    struct Small(u64);
+
+    impl Study for Small {
+        fn name(&self) -> &'static str {
+            "small"
+        }
+
+        fn samples(&self, _: &Lab) -> Result<Vec<Plan>> {
+            let text = "(version: 1, run: (blocks: 2, warm_up: 0), nodes: (count: 24), workload: Empty)";
+            let changes = Changes { seed: Some(self.0), ..Changes::default() };
+            Ok(vec![Scenario::parse(text, Path::new("small.ron"), &Library::default(), &changes)?.base])
+        }
+
+        fn run(&self, _: &Lab) -> Result<Results> {
+            Ok(Results {
+                parts: vec![("table".to_owned(), format!("seed {}", self.0))],
+                ..Results::default()
+            })
+        }
+    }
+
+    #[test]
+    fn a_page_keeps_its_text_and_is_stale_once_the_runs_differ() {
+        let home = tempfile::tempdir().unwrap();
+        let lab =
+            Lab { root: home.path().to_owned(), runs: home.path().join("runs"), jobs: NonZeroUsize::MIN };
+        fs::create_dir_all(lab.file("")).unwrap();
+        fs::write(lab.file("small.md"), "Mine.\n<!-- generated: table -->\nold\n<!-- end -->\nMine too.\n")
+            .unwrap();
+        assert!(rewrite(&Small(1), &lab).unwrap_err().to_string().contains("no generated part `provenance`"));
+        let page = fs::read_to_string(lab.file("small.md")).unwrap();
+        fs::write(lab.file("small.md"), page + "<!-- generated: provenance -->\n<!-- end -->\n").unwrap();
+        rewrite(&Small(1), &lab).unwrap();
+        let page = fs::read_to_string(lab.file("small.md")).unwrap();
+        assert!(
+            page.starts_with("Mine.\n<!-- generated: table -->\nseed 1\n<!-- end -->\nMine too.\n"),
+            "{page}"
+        );
+        assert!(is_current(&Small(1), &lab).unwrap());
+        assert!(!is_current(&Small(2), &lab).unwrap());
+    }
+}
