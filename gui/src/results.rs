@@ -241,6 +241,7 @@ impl Folder {
             arms: plans.collect(),
             warnings: Vec::new(),
             answer: None,
+            replications: 1,
         })
     }
 }

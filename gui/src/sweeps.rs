@@ -163,6 +163,7 @@ impl Opened {
             arms: Vec::new(),
             warnings: Vec::new(),
             answer: None,
+            replications: 1,
         })
     }
 }

@@ -17,7 +17,9 @@ use cores::Cores;
 use find::FindArgs;
 use sensitivity::SensitivityArgs;
 use sim_core::scenario::describe::Notation;
+use sim_core::scenario::limits::REPLICATIONS_MAX;
 use sim_core::scenario::{Changes, shipped};
+use sim_core::sweep::replicated::Probing;
 use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -50,7 +52,7 @@ enum Command {
     /// Explain a field of a scenario (its form, default, bounds and source) or a metric
     Explain {
         /// Path or name of a field, such as `network.gossip` or `attest_by`, or of a metric; `metrics` lists the metrics;
-        /// all fields if absent
+        /// `keys` lists all fields; an overview if absent
         key: Option<String>,
     },
     /// Print the JSON Schema of scenario files, for editors
@@ -189,8 +191,20 @@ struct RunArgs {
     /// Plots without titles, for a paper (the report keeps them)
     #[arg(long)]
     plain_plots: bool,
+    /// Repeat every arm with this many seeds, for confidence intervals [default: run.replications, or 1]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=REPLICATIONS_MAX.cast_signed()))]
+    replications: Option<u32>,
+    /// Measure the bottleneck with probe runs, whatever they cost [default: only if they are cheap]
+    #[arg(long)]
+    probes: bool,
+    /// Make no probe runs, and only estimate the bottleneck
+    #[arg(long, conflicts_with = "probes")]
+    no_probes: bool,
+    /// Also print every arm, every fleet of rollups and every warning in full
+    #[arg(long)]
+    details: bool,
     /// Host threads to use; never changes a result [default: all cores]
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", visible_alias = "jobs")]
     threads: Option<NonZeroUsize>,
     /// No progress lines
     #[arg(long, short)]
@@ -251,7 +265,24 @@ impl Command {
     fn meant(self, name: &str) -> Task {
         match self {
             Self::Run(args) => {
-                let RunArgs { scenario, out, overwrite, keep, plain_plots, threads, quiet } = args;
+                let RunArgs {
+                    scenario,
+                    out,
+                    overwrite,
+                    keep,
+                    plain_plots,
+                    replications,
+                    probes,
+                    no_probes,
+                    details,
+                    threads,
+                    quiet,
+                } = args;
+                let probing = match (probes, no_probes) {
+                    (true, _) => Probing::Always,
+                    (_, true) => Probing::Never,
+                    _ => Probing::IfCheap,
+                };
                 let (file, changes) = scenario.meant();
                 let command_line = command_line();
                 Task::Run(RunTask {
@@ -261,6 +292,9 @@ impl Command {
                     overwrite,
                     keep,
                     plain_plots,
+                    replications,
+                    probing,
+                    details,
                     threads,
                     quiet,
                     command_line,

@@ -4,6 +4,7 @@ use sim_core::scenario::Changes;
 use sim_core::scenario::describe::Notation;
 use sim_core::scenario::shipped::Kind;
 use sim_core::sweep::find::{Asked, Extras};
+use sim_core::sweep::replicated::Probing;
 use sim_core::sweep::{Shard, SweepChanges, Whose, sensitivity};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -111,6 +112,12 @@ pub struct RunTask {
     pub keep: bool,
     /// Plots without titles.
     pub plain_plots: bool,
+    /// The number of seeds, if it overrides the scenario's.
+    pub replications: Option<u32>,
+    /// Whether the bottleneck is measured.
+    pub probing: Probing,
+    /// Print the long form of the answer too.
+    pub details: bool,
     /// Host threads, if it was said.
     pub threads: Option<NonZeroUsize>,
     /// No progress lines.

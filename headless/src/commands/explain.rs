@@ -10,6 +10,7 @@ pub fn explain(key: Option<&str>, out: &mut dyn Write) -> Result<(), Failure> {
         Some("metrics") => {
             metrics::REGISTRY.iter().try_for_each(|metric| writeln!(out, "{}", metric.name))?
         }
+        Some("keys") => explain::keys().iter().try_for_each(|key| writeln!(out, "{key}"))?,
         Some(key) => {
             let (field, metric) = (explain::explain(key), metrics::find(key.trim()));
             match field {
@@ -25,13 +26,24 @@ pub fn explain(key: Option<&str>, out: &mut dyn Write) -> Result<(), Failure> {
                 explain_metric(metric, out)?;
             }
         }
-        None => {
-            for key in explain::keys() {
-                writeln!(out, "{key}")?;
-            }
-        }
+        None => overview(out)?,
     }
     Ok(())
+}
+
+/// The top-level keys, each with the first sentence of its description.
+fn overview(out: &mut dyn Write) -> std::io::Result<()> {
+    writeln!(out, "A scenario has these sections:")?;
+    for key in explain::keys().iter().filter(|key| !key.contains('.')) {
+        let meaning = explain::explain(key).map(|found| found.meaning).unwrap_or_default();
+        let sentence = meaning.split(". ").next().unwrap_or_default().trim_end_matches('.');
+        writeln!(out, "  {key:14} {sentence}.")?;
+    }
+    writeln!(
+        out,
+        "`lightcone explain NAME` describes a section, a key such as `network.gossip`, or a metric.\n\
+         `lightcone explain keys` lists all keys, and `lightcone explain metrics` all metrics."
+    )
 }
 
 fn explain_metric(metric: &Metric, out: &mut dyn Write) -> std::io::Result<()> {

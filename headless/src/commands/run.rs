@@ -5,16 +5,15 @@ use crate::failure::Failure;
 use crate::task::RunTask;
 use crate::terminal;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
-use sim_core::observe::answer::facts::capital;
-use sim_core::observe::measure::ArmSummary;
 use sim_core::observe::report::warnings;
 use sim_core::observe::{
-    Earlier, OutputError, Placed, Report, ReportMeta, analyse, check_place, place_results, rollups,
+    Analysis, Earlier, OutputError, Placed, Report, ReportMeta, check_place, place_results, rollups,
 };
 use sim_core::scenario::plan::Plan;
+use sim_core::scenario::warnings::is_note;
 use sim_core::scenario::{Library, Scenario};
-use sim_core::simulation::experiment::{ExperimentError, Monitor, run_paired};
-use sim_core::sweep::metrics;
+use sim_core::simulation::experiment::{ExperimentError, Monitor};
+use sim_core::sweep::replicated::{self, Probing, Replicated};
 use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -26,9 +25,13 @@ use std::time::{Duration, Instant};
 const REDRAW: Duration = Duration::from_millis(100);
 /// Steps of a progress bar.
 const STEPS: u64 = 1_000;
+/// The most warnings about the runs that follow the answer.
+const WARNINGS_SHOWN: usize = 5;
 
 pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
-    let scenario = Scenario::load_with(&task.file, &task.changes)?;
+    let mut scenario = Scenario::load_with(&task.file, &task.changes)?;
+    scenario.replications = task.replications.unwrap_or(scenario.replications);
+    scenario.warnings.retain(|warning| !is_note(warning));
     affordable(&scenario, task.threads)?;
     for line in columns(&scenario)? {
         writeln!(out, "columns of {line}")?;
@@ -49,10 +52,10 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     let threads = task.threads.or_else(|| thread::available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN);
     let monitor = Monitor::new(1 + scenario.arms.len());
     let started = Instant::now();
-    let watched = Watched { scenario: &scenario, monitor: &monitor, quiet: task.quiet, started };
+    let watched =
+        Watched { scenario: &scenario, monitor: &monitor, probing: task.probing, quiet: task.quiet, started };
     let (result, wall_seconds) = watched.run(threads);
-    let records = result.map_err(failure)?;
-    let analysis = analyse(&records);
+    let Replicated { records, analysis, runs, .. } = result.map_err(failure)?;
     let mut host = vec![("os".to_owned(), format!("{} {}", std::env::consts::OS, std::env::consts::ARCH))];
     let cores = thread::available_parallelism().map_or(0, NonZeroUsize::get);
     host.push(("cores".to_owned(), cores.to_string()));
@@ -69,25 +72,52 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     let report = Report::from(meta).changed(&task.changes).plain_plots(task.plain_plots);
     let placed = place_results(&destination, &records, &analysis, &report, earlier)
         .map_err(|e| Failure::Failed(e.to_string()))?;
-    for warning in warnings::told(&analysis) {
-        writeln!(out, "warning: {warning}")?;
-    }
-    let events: u64 = records.iter().map(|r| r.events).sum();
     let seconds = started.elapsed().as_secs_f64();
-    let runs = if records.len() == 1 { "run" } else { "runs" };
-    writeln!(out, "{} {runs}, {events} events, {seconds:.1} s", records.len())?;
+    let events: u64 = records.iter().map(|r| r.events).sum();
+    let further = match runs - records.len() {
+        0 => String::new(),
+        more => format!(", with {more} more for further seeds and probes"),
+    };
+    let noun = if records.len() == 1 { "run" } else { "runs" };
+    writeln!(out, "{} {noun}, {events} events, {seconds:.1} s{further}", records.len())?;
     if records.iter().any(|r| r.blocks.iter().any(|b| b.recorded.is_some())) {
         writeln!(out, "{}", recorded_line(&records[0]))?;
     }
-    for line in records.iter().flat_map(rollups::lines) {
+    for line in records.iter().filter(|_| task.details).flat_map(rollups::lines) {
         writeln!(out, "{line}")?;
     }
     told(&destination, &placed, task.keep, out)?;
     writeln!(out, "digest {}", records[0].digest)?;
     writeln!(out, "report {}", placed.path.join("report.html").display())?;
-    writeln!(out, "{}", analysis.answer)?;
-    if let Some(metric) = scenario.answer.and_then(metrics::position) {
-        writeln!(out, "{}", asked_for(metric, &analysis.arms))?;
+    Ok(answer(&analysis, task.details, out)?)
+}
+
+/// The answer, on one screen unless `details` are wanted.
+fn answer(analysis: &Analysis, details: bool, out: &mut dyn Write) -> std::io::Result<()> {
+    let Analysis { answer, table, .. } = analysis;
+    writeln!(out, "\n{}\n{}\n\n{table}\n", table.subject().unwrap_or_default(), table.precision())?;
+    if details {
+        writeln!(out, "{answer}")?;
+    } else {
+        writeln!(out, "{}\n  {}", answer.bottleneck, answer.evidence)?;
+        let of_base = analysis
+            .found
+            .limits
+            .iter()
+            .filter(|limit| limit.arms.first() == analysis.arms.first().map(|base| &base.name));
+        let limits = of_base.map(|limit| limit.sentence(limit.arms.len()));
+        writeln!(out, "In the base{}:", if table.seeds.len() > 1 { ", with the first seed" } else { "" })?;
+        for sentence in answer.base.iter().cloned().chain(limits) {
+            writeln!(out, "  {sentence}")?;
+        }
+    }
+    let warnings = warnings::told(analysis);
+    let shown = if details { warnings.len() } else { WARNINGS_SHOWN };
+    for warning in warnings.iter().take(shown) {
+        writeln!(out, "warning: {warning}")?;
+    }
+    if warnings.len() > shown {
+        writeln!(out, "The report and `--details` have all {} warnings.", warnings.len())?;
     }
     Ok(())
 }
@@ -97,15 +127,6 @@ pub(super) fn columns(scenario: &Scenario) -> Result<Vec<String>, Failure> {
     Library::of(&scenario.path)
         .columns(scenario.plans())
         .map_err(|missing| Failure::BadInput(missing.problem))
-}
-
-/// The number that the scenario is about, in every arm.
-fn asked_for(metric: usize, arms: &[ArmSummary]) -> String {
-    let value = |arm: &ArmSummary| {
-        format!("{} {}", terminal::shown(&arm.name), sim_core::observe::metrics::REGISTRY[metric].text(arm))
-    };
-    let values: Vec<String> = arms.iter().map(value).collect();
-    format!("{}: {}", capital(&metrics::in_words(metric)), values.join(", "))
 }
 
 /// Says what somebody has to know who looks for results at `wanted`.
@@ -160,25 +181,25 @@ pub(super) fn failure(error: ExperimentError) -> Failure {
 struct Watched<'a> {
     scenario: &'a Scenario,
     monitor: &'a Monitor,
+    probing: Probing,
     quiet: bool,
     started: Instant,
 }
 
-type Outcome = Result<Vec<sim_core::observe::record::RunRecord>, ExperimentError>;
+type Outcome = Result<Replicated, ExperimentError>;
 
 impl Watched<'_> {
     /// Runs the experiment beside its progress lines; also the wall time of each run, s.
     fn run(&self, threads: NonZeroUsize) -> (Outcome, Vec<f64>) {
-        let Scenario { base, arms, .. } = self.scenario;
         thread::scope(|scope| {
-            let worker = scope.spawn(|| run_paired(base, arms, threads, self.monitor));
+            let worker = scope.spawn(|| replicated::run(self.scenario, self.probing, threads, self.monitor));
             let mut clocks = vec![Clock::default(); self.monitor.runs.len()];
             let bars = self.bars();
             while !worker.is_finished() {
-                self.redraw(&bars, &mut clocks);
+                self.redraw(&bars, &mut clocks, true);
                 thread::sleep(REDRAW.min(Duration::from_millis(20)));
             }
-            self.redraw(&bars, &mut clocks);
+            self.redraw(&bars, &mut clocks, false);
             bars.iter().for_each(ProgressBar::finish);
             let outcome = worker.join().expect("the experiment does not panic");
             (outcome, clocks.iter().map(Clock::seconds).collect())
@@ -203,7 +224,7 @@ impl Watched<'_> {
         self.scenario.plans().map(bar).collect()
     }
 
-    fn redraw(&self, bars: &[ProgressBar], clocks: &mut [Clock]) {
+    fn redraw(&self, bars: &[ProgressBar], clocks: &mut [Clock], is_running: bool) {
         for (index, progress) in self.monitor.runs.iter().enumerate() {
             let end = progress.end_ns.load(Ordering::Relaxed);
             if end == 0 {
@@ -218,8 +239,11 @@ impl Watched<'_> {
             let rate = events as f64 / elapsed.max(1e-3) / 1e6;
             let simulated = now as f64 / 1e9;
             bar.set_position((now as u128 * u128::from(STEPS) / u128::from(end)) as u64);
+            let is_last = index + 1 == bars.len()
+                && self.monitor.runs.iter().all(|run| run.done.load(Ordering::Relaxed));
+            let next = if is_last && is_running { "; now further seeds and probes" } else { "" };
             bar.set_message(format!(
-                "{simulated:.0} of {:.0} s simulated in {elapsed:.1} s, {rate:.1} M events/s",
+                "{simulated:.0} of {:.0} s simulated in {elapsed:.1} s, {rate:.1} M events/s{next}",
                 end as f64 / 1e9
             ));
         }

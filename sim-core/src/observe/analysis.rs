@@ -1,7 +1,9 @@
 //! From records to numbers and an answer. Pure functions.
 
 use super::answer::{self, Findings};
+use super::bottleneck::Bottleneck;
 use super::measure::{ArmSummary, counts, summarise, to_verified_ns};
+use super::outcome::{Arm, Outcome, metric_of, values_of};
 use super::record::RunRecord;
 use super::stats::{Sample, median_signed, quantile_signed, relative_change};
 use super::verdict::groups;
@@ -15,6 +17,10 @@ pub use super::answer::Answer;
 pub struct Analysis {
     /// What a person reads at a glance.
     pub answer: Answer,
+    /// The table of the answer.
+    pub table: Outcome,
+    /// The base's bottleneck.
+    pub bottleneck: Bottleneck,
     /// One entry per run; the first is the base.
     pub arms: Vec<ArmSummary>,
     /// One entry per run but the first, in the same order.
@@ -22,6 +28,17 @@ pub struct Analysis {
     /// What the answer is made of: numbers by subject and run, and what binds.
     #[serde(flatten)]
     pub found: Findings,
+}
+
+impl Analysis {
+    /// Replaces the table and the bottleneck, for example by those of further seeds and probes.
+    pub fn conclude(&mut self, table: Outcome, bottleneck: Bottleneck) {
+        let answer = &mut self.answer;
+        let rest = answer.headline.strip_prefix(&answer.bottleneck).unwrap_or(&answer.headline).trim_start();
+        answer.headline = format!("{} {rest}", bottleneck.verdict());
+        (answer.bottleneck, answer.evidence) = (bottleneck.verdict(), bottleneck.evidence());
+        (self.table, self.bottleneck) = (table, bottleneck);
+    }
 }
 
 /// An arm against the base. Relative changes are (arm - base) / base.
@@ -62,7 +79,7 @@ pub struct Paired {
 }
 
 /// Computes all numbers. The first record is the base; without records there are no numbers and the answer
-/// says so.
+/// says so. The table is that of one seed and the usual metric, and the bottleneck is an estimate: `sweep::replicated` measures it.
 pub fn analyse(records: &[RunRecord]) -> Analysis {
     let arms: Vec<ArmSummary> = records.iter().map(summarise).collect();
     let mut comparisons = Vec::new();
@@ -75,7 +92,16 @@ pub fn analyse(records: &[RunRecord]) -> Analysis {
         }
     }
     let (answer, found) = answer::answer(records, &arms);
-    Analysis { answer, arms, comparisons, found }
+    let (table, bottleneck) = Default::default();
+    let mut analysis = Analysis { answer, table, bottleneck, arms, comparisons, found };
+    if let Some(RunRecord { plan, .. }) = records.first() {
+        let metric = metric_of(None, plan);
+        let arms: Vec<Arm> =
+            analysis.arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])).collect();
+        let estimated = Bottleneck::estimated(metric, plan, &analysis.arms[0]);
+        analysis.conclude(Outcome::about(metric, &[plan.seed], &arms), estimated);
+    }
+    analysis
 }
 
 /// p95 over observed nodes of each measured canonical block, by (chain, slot), ns.

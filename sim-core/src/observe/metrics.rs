@@ -333,3 +333,8 @@ fn of_rollups(summary: &ArmSummary, read: fn(&RollupSummary) -> Value) -> Value 
 fn burst(summary: &ArmSummary, group: Group) -> Option<&GroupFaring> {
     summary.burst.as_ref()?.of(group)
 }
+
+fn included_share(summary: &ArmSummary) -> Value {
+    let Distribution { samples, missing, .. } = summary.user_included;
+    (samples > 0).then(|| (samples - missing) as f64 / samples as f64).into()
+}

@@ -2,7 +2,7 @@
 
 use super::error::{ScenarioError, closest};
 use super::metric_table::metric_table;
-use super::plan::{Algorithm, FleetPlan, Plan};
+use super::plan::{Algorithm, ChainPlan, FleetPlan, Plan, WorkloadPlan};
 use super::tree::{Node, Sources, Value};
 
 macro_rules! name {
@@ -31,12 +31,39 @@ pub(crate) fn describes_rollups(name: &str) -> bool {
     NAMES.iter().zip(OF_ROLLUPS).any(|(own, is_of_rollups)| *own == name && *is_of_rollups)
 }
 
-/// Refuses a metric of rollups that none of these plans can give, with the reason.
+/// Refuses a metric that none of these plans can give, with the reason.
 pub(crate) fn check_applies<'a>(name: &str, plans: impl IntoIterator<Item = &'a Plan>) -> Result<(), String> {
-    let fleets: Vec<&FleetPlan> = plans.into_iter().flat_map(|plan| &plan.rollups).collect();
+    let plans: Vec<&Plan> = plans.into_iter().collect();
+    let lacking = if describes_rollups(name) {
+        lacking_in_rollups(name, &plans)
+    } else {
+        lacking_in_chains(name, &plans)
+    };
+    lacking.map_or(Ok(()), |lacks| Err(format!("`{name}` has no value, because the scenario has no {lacks}")))
+}
+
+fn lacking_in_chains(name: &str, plans: &[&Plan]) -> Option<&'static str> {
+    let (has, lacks): (fn(&ChainPlan) -> bool, _) = match name {
+        _ if name.starts_with("user_") => {
+            (|chain| matches!(chain.workload, WorkloadPlan::Users(_)), "users; set `workload: Users()`")
+        }
+        _ if name.starts_with("burst_") => (
+            |chain| matches!(&chain.workload, WorkloadPlan::Users(users) if users.burst.is_some()),
+            "burst; see `workload.burst`",
+        ),
+        "missed_votes_share" => (
+            |chain| chain.consensus.executes() && chain.consensus.confirmations().is_none(),
+            "votes; see `consensus`",
+        ),
+        _ => return None,
+    };
+    (!plans.is_empty() && !plans.iter().flat_map(|plan| &plan.chains).any(has)).then_some(lacks)
+}
+
+fn lacking_in_rollups(name: &str, plans: &[&Plan]) -> Option<&'static str> {
+    let fleets: Vec<&FleetPlan> = plans.iter().flat_map(|plan| &plan.rollups).collect();
     let trades = |fleet: &FleetPlan| fleet.demand.trade.is_some() || !fleet.travellers.is_empty();
     let (has, lacks): (&dyn Fn(&FleetPlan) -> bool, _) = match name {
-        _ if !describes_rollups(name) => return Ok(()),
         _ if fleets.is_empty() => (&|_| false, "rollups; add some with `rollups: [Fleet()]`"),
         _ if name.starts_with("proven") => (&|fleet| fleet.proof.is_some(), "proofs; see `rollups.proof`"),
         _ if name.starts_with("follower") => {
@@ -60,13 +87,9 @@ pub(crate) fn check_applies<'a>(name: &str, plans: impl IntoIterator<Item = &'a 
             &|fleet| !trades(fleet) || fleet.worth_milli_eth().is_some(),
             "worth for its tokens; set `rollups.costs.worth_eth`",
         ),
-        _ => return Ok(()),
+        _ => return None,
     };
-    if fleets.into_iter().any(has) {
-        Ok(())
-    } else {
-        Err(format!("`{name}` has no value, because the scenario has no {lacks}"))
-    }
+    (!fleets.into_iter().any(has)).then_some(lacks)
 }
 
 /// Whether a word of a metric's name may be left out.

@@ -14,7 +14,9 @@ pub const FIRST_NODE_MAX: u64 = 1_000_000;
 pub const DEGREE_MAX: u64 = 1_000;
 /// Most blocks of a run: over four months of Ethereum.
 pub const BLOCKS_MAX: u64 = 1_000_000;
-/// Most partitions; they only help where there are cores.
+/// The most seeds of one run: the confidence interval is then 2 % of the standard deviation.
+pub const REPLICATIONS_MAX: u64 = 10_000;
+/// The most partitions. They run on one thread, and exist for testing.
 pub const PARTITIONS_MAX: u64 = 64;
 /// Slowest access link, bit/s: a modem of 1960.
 pub const RATE_MIN_BPS: u64 = 1_000;

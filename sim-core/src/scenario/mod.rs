@@ -84,6 +84,8 @@ pub struct Scenario {
     pub warnings: Vec<Warning>,
     /// Name of the metric that it is about, if it names one.
     pub answer: Option<&'static str>,
+    /// The number of seeds with which `lightcone run` repeats every arm.
+    pub replications: u32,
 }
 
 /// What is changed from outside when a scenario is loaded.
@@ -153,7 +155,19 @@ impl Scenario {
         {
             return Err(ScenarioError::at(&sources, tree.nearest("answer").span, "answer", problem));
         }
-        Ok(Self { path: path.to_path_buf(), comment, preset, base, arms: plans, warnings, answer })
+        // Resolving the base has checked its range.
+        let replications =
+            extensions::spec::<spec::Spec>(&tree, &sources, "")?.run.replications.unwrap_or(1) as u32;
+        Ok(Self {
+            path: path.to_path_buf(),
+            comment,
+            preset,
+            base,
+            arms: plans,
+            warnings,
+            answer,
+            replications,
+        })
     }
 
     /// The base and the arms.

@@ -30,6 +30,7 @@ pub fn resolve(
         warm_up: context.count_u32("run.warm_up", spec.run.warm_up, 0, limits::BLOCKS_MAX)?,
         partitions: context.count_u32("run.partitions", spec.run.partitions, 1, limits::PARTITIONS_MAX)?,
     };
+    context.count_u32("run.replications", spec.run.replications.or(Some(1)), 1, limits::REPLICATIONS_MAX)?;
     let seed = context.given("seed", spec.seed)?;
     let latency = network::latency(&context, &spec.network)?;
     let mut nodes = nodes::resolve(&context, &spec.nodes, &latency)?;

@@ -1,10 +1,10 @@
 //! The scenarios and sweeps that come with the program, compiled in: they are there wherever it is started.
 //!
 //! Their names are taken wherever a file is. What somebody writes is looked for in this order: the file itself, the file
-//! with the ending `.ron` or `.json`, what comes with the program under that name, with or without `.ron`.
+//! with the ending `.ron` or `.json`, what comes with the program under that name, with or without `.ron`, and a preset of that name.
 
 use super::error::{Place, ScenarioError, closest};
-use super::{reader, template};
+use super::{presets, reader, template};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
@@ -138,8 +138,16 @@ pub fn find_from(folder: &Path, kind: Kind, written: &Path) -> Result<Found, Sce
             // A folder.
             template::read_text(&path).map(|text| Found { path, text, is_shipped: false })
         }
-        (None, None) => Err(absent(kind, &path, written)),
+        (None, None) => of_preset(kind, written).ok_or_else(|| absent(kind, &path, written)),
     }
+}
+
+/// The scenario that runs the preset of this name as it is.
+fn of_preset(kind: Kind, written: &Path) -> Option<Found> {
+    let name = presets::named(written.to_str()?).filter(|_| kind == Kind::Scenario)?.name;
+    let text =
+        format!("// Question: how does the preset `{name}` perform?\n(version: 1, base: \"{name}\")\n");
+    Some(Found { path: name.into(), text, is_shipped: true })
 }
 
 /// The scenario that a sweep of the program names by its path: it comes with the program as well.
@@ -249,6 +257,17 @@ mod tests {
         assert!(found(Kind::Sweep, "mesh-degree").expect("it is shipped").text.contains("axes"));
         for written in ["quickstart.json", "./quickstart", "Quickstart", "", "quickstart.ron.ron"] {
             assert!(found(Kind::Scenario, written).is_err(), "{written}");
+        }
+    }
+
+    #[test]
+    fn the_name_of_a_preset_runs_it_unless_a_scenario_has_that_name() {
+        for preset in presets::ALL {
+            let scenario = crate::scenario::Scenario::load(preset.name).expect(preset.name);
+            assert!(
+                Shipped::named(preset.name).is_some()
+                    || scenario.preset == preset.name && scenario.arms.is_empty()
+            );
         }
     }
 

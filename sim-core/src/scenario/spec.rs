@@ -71,4 +71,7 @@ pub struct RunSpec {
     /// Parts the event loop is split into, on one thread. It is meant for testing that this does not change a
     /// result. Allowed: 1 to 64.
     pub partitions: Option<u64>,
+    /// Seeds with which `lightcone run` repeats every arm, for confidence intervals. The first is `seed`. Sweeps, `find`,
+    /// `sensitivity` and `compare` have their own `--replications`. Allowed: 1 to 10,000. Default: 1.
+    pub replications: Option<u64>,
 }

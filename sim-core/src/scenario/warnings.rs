@@ -83,7 +83,14 @@ pub(super) fn compare_arm(
     for (what, before, after) in scales {
         if before != 1_000_000 && before != after {
             let (before, after) = (super::units::Factor(before), super::units::Factor(after));
-            warn(format!("{what} becomes {after}, not {after} of the base's {before}"));
+            warn(format!("{what} becomes {after}{REPLACED}{before}"));
         }
     }
+}
+
+const REPLACED: &str = ": an arm's factor replaces the base's ";
+
+/// Whether a warning only explains a value that is usually intended. `check` shows it, and `run` does not.
+pub fn is_note(warning: &Warning) -> bool {
+    warning.message.contains(REPLACED)
 }

@@ -135,38 +135,123 @@ pub fn run_paired(
     threads: NonZeroUsize,
     monitor: &Monitor,
 ) -> Result<Vec<RunRecord>, ExperimentError> {
-    let resources = Resources { execution_threads: threads, ..Resources::default() };
-    let (record, contents) = run_one(base, &resources, monitor, 0)?;
-    let users = base.chains.iter().any(|c| matches!(c.workload, WorkloadPlan::Users(_)));
-    let contents = users.then(|| Arc::new(contents));
-    let next = AtomicUsize::new(0);
-    let serial = Resources { execution_threads: NonZeroUsize::MIN, ..resources };
-    let worker = || {
-        let mut results = Vec::new();
-        loop {
-            let index = next.fetch_add(1, Ordering::Relaxed);
-            let Some(arm) = arms.get(index) else { return results };
-            let pinned = contents.clone().filter(|_| same_contents(base, arm));
-            let resources = Resources { pinned, ..serial.clone() };
-            results.push((index, run_one(arm, &resources, monitor, index + 1)));
-        }
-    };
-    let mut results = std::thread::scope(|scope| {
-        let workers: Vec<_> = (0..threads.get().min(arms.len())).map(|_| scope.spawn(worker)).collect();
-        workers.into_iter().flat_map(|w| w.join().expect("a worker does not panic")).collect::<Vec<_>>()
-    });
-    results.sort_by_key(|(index, _)| *index);
-    let mut records = vec![record];
-    for (index, result) in results {
-        let (mut record, _) = result?;
-        if users && !same_contents(base, &arms[index]) {
+    let (record, base) = Base::run(base, threads, monitor)?;
+    Ok([record].into_iter().chain(base.arms(arms, threads, monitor)?).collect())
+}
+
+/// A finished base run, with which further runs are paired.
+pub struct Base {
+    plan: Plan,
+    /// The contents of its blocks, if it has users.
+    contents: Option<Arc<Vec<Arc<crate::workload::users::Pinned>>>>,
+    resources: Resources,
+}
+
+impl Base {
+    /// Runs a base, which is the first entry of `monitor`.
+    ///
+    /// # Errors
+    /// The run failed or was cancelled.
+    pub fn run(
+        plan: &Plan,
+        threads: NonZeroUsize,
+        monitor: &Monitor,
+    ) -> Result<(RunRecord, Self), ExperimentError> {
+        Self::watched(plan, threads, &monitor.runs[0], &monitor.cancel)
+    }
+
+    /// The same without reporting progress.
+    ///
+    /// # Errors
+    /// As [`Base::run`].
+    pub fn run_unwatched(
+        plan: &Plan,
+        threads: NonZeroUsize,
+        cancel: &AtomicBool,
+    ) -> Result<(RunRecord, Self), ExperimentError> {
+        Self::watched(plan, threads, &Progress::default(), cancel)
+    }
+
+    fn watched(
+        plan: &Plan,
+        threads: NonZeroUsize,
+        progress: &Progress,
+        cancel: &AtomicBool,
+    ) -> Result<(RunRecord, Self), ExperimentError> {
+        let resources = Resources { execution_threads: threads, ..Resources::default() };
+        let (record, contents) = run_one(plan, &resources, progress, cancel)?;
+        let has_users = plan.chains.iter().any(|c| matches!(c.workload, WorkloadPlan::Users(_)));
+        let resources = Resources { execution_threads: NonZeroUsize::MIN, ..resources };
+        Ok((record, Self { plan: plan.clone(), contents: has_users.then(|| Arc::new(contents)), resources }))
+    }
+
+    /// Runs its arms, which follow the base in `monitor`, on up to `threads` threads.
+    ///
+    /// # Errors
+    /// The first failure, in the order of the plans.
+    pub fn arms(
+        &self,
+        arms: &[Plan],
+        threads: NonZeroUsize,
+        monitor: &Monitor,
+    ) -> Result<Vec<RunRecord>, ExperimentError> {
+        in_parallel(arms.len(), threads, |index| {
+            self.arm(&arms[index], &monitor.runs[index + 1], &monitor.cancel)
+        })
+    }
+
+    /// Runs further arms without reporting progress, and keeps only what `keep` makes of each record.
+    ///
+    /// # Errors
+    /// As [`Base::arms`].
+    pub fn map<T: Send>(
+        &self,
+        arms: &[Plan],
+        threads: NonZeroUsize,
+        cancel: &AtomicBool,
+        keep: impl Fn(RunRecord) -> T + Sync,
+    ) -> Result<Vec<T>, ExperimentError> {
+        in_parallel(arms.len(), threads, |index| {
+            self.arm(&arms[index], &Progress::default(), cancel).map(&keep)
+        })
+    }
+
+    fn arm(
+        &self,
+        arm: &Plan,
+        progress: &Progress,
+        cancel: &AtomicBool,
+    ) -> Result<RunRecord, ExperimentError> {
+        let pinned = self.contents.clone().filter(|_| same_contents(&self.plan, arm));
+        let has_other_blocks = self.contents.is_some() && pinned.is_none();
+        let (mut record, _) =
+            run_one(arm, &Resources { pinned, ..self.resources.clone() }, progress, cancel)?;
+        if has_other_blocks {
             record
                 .warnings
                 .push("its blocks are not those of the base: the workload or its timing differs".to_owned());
         }
-        records.push(record);
+        Ok(record)
     }
-    Ok(records)
+}
+
+/// The results of `count` jobs in their order, or the first error.
+fn in_parallel<T: Send>(
+    count: usize,
+    threads: NonZeroUsize,
+    job: impl Fn(usize) -> Result<T, ExperimentError> + Sync,
+) -> Result<Vec<T>, ExperimentError> {
+    let next = AtomicUsize::new(0);
+    let worker = || {
+        let indices = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
+        indices.take_while(|index| *index < count).map(|index| (index, job(index))).collect::<Vec<_>>()
+    };
+    let mut results = std::thread::scope(|scope| {
+        let workers: Vec<_> = (0..threads.get().min(count)).map(|_| scope.spawn(worker)).collect();
+        workers.into_iter().flat_map(|w| w.join().expect("a worker does not panic")).collect::<Vec<_>>()
+    });
+    results.sort_by_key(|(index, _)| *index);
+    results.into_iter().map(|(_, result)| result).collect()
 }
 
 type Outcome = (RunRecord, Vec<Arc<crate::workload::users::Pinned>>);
@@ -174,15 +259,14 @@ type Outcome = (RunRecord, Vec<Arc<crate::workload::users::Pinned>>);
 fn run_one(
     plan: &Plan,
     resources: &Resources,
-    monitor: &Monitor,
-    index: usize,
+    progress: &Progress,
+    cancel: &AtomicBool,
 ) -> Result<Outcome, ExperimentError> {
     let setup = |error| ExperimentError::Setup { arm: plan.name.clone(), error: Box::new(error) };
     let mut simulation = Simulation::with_resources(plan.clone(), resources).map_err(setup)?;
-    let progress = &monitor.runs[index];
     progress.end_ns.store(simulation.end().0, Ordering::Relaxed);
     while !simulation.is_finished() {
-        if monitor.cancel.load(Ordering::Relaxed) {
+        if cancel.load(Ordering::Relaxed) {
             return Err(ExperimentError::Cancelled);
         }
         let until = SimTime(simulation.now().0 + SLICE_NS);

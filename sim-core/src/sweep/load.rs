@@ -26,7 +26,7 @@ pub const POINTS_MAX: u64 = 1_000_000;
 /// Most axes.
 const AXES_MAX: usize = 64;
 /// Most replications of a point.
-pub(crate) const REPLICATIONS_MAX: u32 = 10_000;
+pub(crate) const REPLICATIONS_MAX: u32 = crate::scenario::limits::REPLICATIONS_MAX as u32;
 /// Seeds are drawn for this purpose, outside any run.
 const SEEDS: Purpose = Purpose::STATISTICS;
 /// What the report draws if the file does not say.

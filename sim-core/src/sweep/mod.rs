@@ -8,6 +8,7 @@
 //! * [`axis`], [`design`]: what is varied, and which combinations are run. [`changed`]: whether two files ask for the same.
 //! * [`metrics`]: what is kept of a run. [`store`]: the folder. [`run`]: which runs a sweep needs.
 //! * `runner`: from plans to stored runs. `workers`: its threads. `claims`: who makes which run.
+//! * [`replicated`]: a scenario over several seeds, with the probes of its bottleneck.
 //! * [`engines`], `asked`: runs that another engine made. `pairing`: shared random numbers.
 //! * [`find`]: the greatest or least value of a field under some conditions. [`sensitivity`]: what moves a number, and how sure it is.
 //! * [`merge`](mod@merge): which runs count. [`alike`]: which of them may be compared. [`stats`], [`effects`], [`grid`], [`tables`], [`figures`], [`report`]: what they say.
@@ -34,6 +35,7 @@ pub mod load;
 pub mod merge;
 pub mod metrics;
 mod pairing;
+pub mod replicated;
 pub mod report;
 pub mod run;
 mod run_file;

@@ -203,3 +203,60 @@ fn what_has_no_limit_and_what_cannot_be_asked_is_told() {
     let error = answers(folder.path(), &scenario, &once, 1).expect_err("refused").to_string();
     assert!(error.contains("at least 2"), "{error}");
 }
+
+/// Two blocks on a small random network, so that the limit differs much from seed to seed.
+const NOISY: &str = r#"(version: 1, base: "broadcast", run: (blocks: 2, warm_up: 0),
+  nodes: (count: 16, regions: "ethereum-2026", hardware: { "fast": (share: 1, up: "100 Mbit/s", down: "100 Mbit/s", cores: 1),
+    "slow": (share: 1, up: "20 Mbit/s", down: "50 Mbit/s", cores: 1) }),
+  network: (topology: RandomRegular(degree: 4), gossip: Flood), consensus: Broadcast(payload: "500 kB", interval: "60 s"))"#;
+
+fn noisy(dir: &Path, range: &str, seed: u64, replications: u32) -> Answer {
+    let mut asked = asked(&format!("consensus.payload={range}"), "arrived_p50 <= 1 s", &[]);
+    (asked.replications, asked.changes.seed) = (replications, Some(seed));
+    answers(dir, NOISY, &asked, 2).expect("an answer").0.remove(0)
+}
+
+#[test]
+#[ignore = "makes 25,000 runs; part of .ci/full"]
+fn nominal_95_percent_intervals_cover_the_limit_for_at_least_90_percent_of_the_seeds() {
+    const SEEDS: u64 = 200;
+    let limit = |seed, replications| {
+        let dir = tempfile::tempdir().expect("a folder");
+        noisy(dir.path(), "20 kB..20 MB", seed, replications).limit.expect("a limit").ends()
+    };
+    let truth = limit(0, 400).0;
+    for replications in [3, 5] {
+        let covers = |seed: &u64| matches!(limit(*seed, replications), (_, Some(low), Some(high)) if (low..=high).contains(&truth));
+        let coverage = (1..=SEEDS).filter(covers).count() as f64 / SEEDS as f64;
+        println!("coverage with {replications} replications: {coverage}");
+        assert!(coverage >= 0.9, "{coverage} with {replications} replications");
+    }
+}
+
+#[test]
+fn the_page_begins_with_the_limit_and_plots_the_metric() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let found = noisy(dir.path(), "20 kB..20 MB", 1, 3);
+    let limit = found.limit.as_ref().expect("a limit").ends().0;
+    for (value, readings) in &found.tried {
+        assert_eq!(readings[0].value.expect("a time").mean <= 1_000.0, *value as f64 <= limit, "{value}");
+    }
+    let folder = fs::read_dir(dir.path().join("find/answers")).unwrap().next().unwrap().unwrap().path();
+    let page = fs::read_to_string(folder.join("report.html")).unwrap();
+    assert!(page.find("up to ").unwrap() < page.find("<svg").unwrap());
+    assert!(page.contains("arrived_p50_ms against consensus.payload") && !page.contains("do not quote"));
+
+    let narrow = format!("{:.0} B..{:.0} B", limit / 1.03, limit * 1.03);
+    let notes = noisy(dir.path(), &narrow, 1, 3).notes;
+    assert!(notes.iter().any(|note| note.contains("wider than the range")), "{notes:?}");
+}
+
+#[test]
+fn too_few_blocks_for_a_share_are_reported_before_any_run() {
+    let warnings = |blocks: u32| {
+        let mut asked = asked("chain.gas_limit", "empty_share <= 5 %", &[]);
+        asked.changes.set = vec![format!("run.blocks={blocks}")];
+        Question::read(Path::new("glamsterdam"), &asked).expect("a question").warnings()
+    };
+    assert!(warnings(19)[0].contains("run.blocks=20") && warnings(20).is_empty());
+}

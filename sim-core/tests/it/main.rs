@@ -4,6 +4,7 @@ mod access_lists;
 mod announce;
 mod bft;
 mod block_limits;
+mod bottleneck;
 mod boost;
 mod chain_properties;
 mod coded;

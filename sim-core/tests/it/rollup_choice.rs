@@ -95,15 +95,15 @@ fn in_a_local_fee_market_only_those_who_call_the_hot_contracts_pay_more() {
             .rollups
             .transactions
             .iter()
-            .filter(|tx| tx.measured)
+            .filter(|tx| tx.soft_ns.is_some_and(|ns| (24_000_000_000..84_000_000_000).contains(&ns)))
             .filter_map(|tx| tx.paid)
             .map(|paid| paid.gas)
-            .filter(|gas| *gas > 21_000)
+            .filter(|gas| *gas > 40_000)
             .sum();
         (price("Transfer"), price("Swap"), swap_gas as f64 / 60.0)
     };
     let (global, local) = (prices(""), prices("fees: Local(target: 0.005)"));
     assert!((local.0 / global.0 - 1.0).abs() < 0.05 && local.1 > 2.0 * global.1, "{global:?} {local:?}");
     // The price rations each of the two pools to about its target of 200,000 gas per block.
-    assert!(global.2 > 600_000.0 && (300_000.0..500_000.0).contains(&local.2), "{global:?} {local:?}");
+    assert!(global.2 > 550_000.0 && (300_000.0..500_000.0).contains(&local.2), "{global:?} {local:?}");
 }

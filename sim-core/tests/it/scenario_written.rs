@@ -160,7 +160,8 @@ fn scenarios() -> Vec<String> {
 }
 
 /// Keys that no scenario can change, and why.
-const FIXED: [(&str, &str); 15] = [
+const FIXED: [(&str, &str); 16] = [
+    ("run.replications", "makes further plans"),
     ("network.protocols", "is written as `network.gossip`, and tried there"),
     ("version", "says how the rest is read"),
     ("base", "is gone once the preset is filled in"),

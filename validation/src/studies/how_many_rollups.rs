@@ -12,8 +12,14 @@ use sim_core::sweep::find::{self, Asked, Extras, Open, Progress, Question, Readi
 
 const NAME: &str = "how-many-rollups";
 const SEEDS: u32 = 3;
-/// The demand that is simulated, tx/s.
+/// The demand that is simulated at first, tx/s.
 const SIMULATED: f64 = 500.0;
+/// Blocks of few transactions vary more and share less work, which overstates the number of rollups. A case that needs more than
+/// `FEW` is therefore searched again at the higher rate.
+const FEW: u64 = 8;
+const REFINED: f64 = 2_000.0;
+/// The rate of the check, at which nothing is scaled.
+const UNSCALED: f64 = 5_000.0;
 /// The demands of the map, tx/s, each with the most rollups that are tried.
 const DEMANDS: [(u64, u32); 3] = [(1_000, 2), (10_000, 8), (100_000, 64)];
 const SPEEDS: [f64; 4] = [0.3, 1.0, 3.0, 10.0];
@@ -73,6 +79,23 @@ impl Point {
             self.mbps * 1e6 * scale
         )
     }
+}
+
+/// A point with further changes to the scenario.
+type Case = (Point, &'static [&'static str]);
+
+/// The keys that simulate a case at this rate. Accounts, gas and blobs grow with the rate.
+fn keys((point, more): Case, rate: f64) -> String {
+    let times = rate / SIMULATED;
+    let grown = format!(
+        r#""rollups.0.demand.accounts": {}, "rollups.0.gas_limit": "{} Mgas", "chain.blobs": (target: {}, max: {})"#,
+        10_000.0 * times,
+        200.0 * times,
+        14.0 * times,
+        21.0 * times
+    );
+    let grown = (times > 1.0).then_some(grown.as_str());
+    [&[point.at(rate).as_str()], grown.as_slice(), more].concat().join(", ")
 }
 
 /// The fewest rollups of a case.
@@ -164,8 +187,22 @@ fn fewest(lab: &Lab, cases: &[String], [least, most]: [u32; 2], further: &[&str]
     find::answer(&question, &store, lab.jobs, &Progress::default(), &|| 0.0)?.into_iter().map(found).collect()
 }
 
-fn designs() -> Vec<String> {
-    DESIGNS.map(|(_, keys)| [&[REFERENCE.at(SIMULATED).as_str()], keys].concat().join(", ")).into()
+/// The fewest rollups up to `most` of each case: at the low rate, and again at the higher one if they are more than [`FEW`].
+fn refined(lab: &Lab, cases: &[Case], most: u32) -> Result<Vec<Fewest>> {
+    let coarse: Vec<String> = cases.iter().map(|case| keys(*case, SIMULATED)).collect();
+    let refine = |(case, coarse): (&Case, Fewest)| {
+        let count = coarse.count.map_or(most.into(), |count| count[0]);
+        if count <= FEW {
+            return Ok(coarse);
+        }
+        let range = [count as u32 * 6 / 10, most.min(count as u32 + 1)];
+        Ok(fewest(lab, &[keys(*case, REFINED)], range, &[])?.remove(0))
+    };
+    cases.iter().zip(fewest(lab, &coarse, [1, most], &[])?).map(refine).collect()
+}
+
+fn designs() -> [Case; DESIGNS.len()] {
+    DESIGNS.map(|(_, keys)| (REFERENCE, keys))
 }
 
 /// The cells of one demand's map, row by row.
@@ -184,7 +221,10 @@ impl Study for HowManyRollups {
     }
 
     fn samples(&self, lab: &Lab) -> Result<Vec<Plan>> {
-        let changes = arms(&designs(), &["rollups.0.count=16", "run.blocks=2", "run.warm_up=0"]);
+        let changes = arms(
+            &designs().map(|case| keys(case, SIMULATED)),
+            &["rollups.0.count=16", "run.blocks=2", "run.warm_up=0"],
+        );
         Ok(Scenario::load_with(lab.scenario(NAME), &changes)?.arms)
     }
 
@@ -192,8 +232,8 @@ impl Study for HowManyRollups {
         let (mut maps, mut csv) =
             (Vec::new(), "tx_per_second,speed,downlink_mbps,rollups,bottleneck,cost_micro_eth\n".to_owned());
         for (demand, most) in DEMANDS {
-            let cases: Vec<String> = points(demand).iter().map(|point| point.at(SIMULATED)).collect();
-            let found = fewest(lab, &cases, [1, most], &[])?;
+            let cases: Vec<Case> = points(demand).into_iter().map(|point| (point, &[][..])).collect();
+            let found = refined(lab, &cases, most)?;
             for (Point { speed, mbps, .. }, own) in points(demand).into_iter().zip(&found) {
                 csv += &format!(
                     "{demand},{speed},{mbps},{},\"{}\",{}\n",
@@ -204,7 +244,7 @@ impl Study for HowManyRollups {
             }
             maps.push((format!("{} tx/s", count(demand)), found));
         }
-        let designs = fewest(lab, &designs(), [1, 24], &[])?;
+        let designs = refined(lab, &designs(), 24)?;
         let change = |own: &Fewest| {
             let ratio = own.count.zip(designs[0].count).map(|(own, first)| own[0] as f64 / first[0] as f64);
             ratio.filter(|ratio| (ratio - 1.0).abs() <= 0.25).map_or("**", |_| "")
@@ -214,17 +254,20 @@ impl Study for HowManyRollups {
             .zip(&designs)
             .map(|((name, _), own)| own.row(&format!("{0}{name}{0}", change(own))));
 
-        // Ten times the simulated rate, with ten times the accounts, gas and blobs.
-        let larger = r#""rollups.0.demand.accounts": 100000, "rollups.0.gas_limit": "2 Ggas", "chain.blobs": (target: 140, max: 210)"#;
-        let unscaled =
-            fewest(lab, &[format!("{}, {larger}", REFERENCE.at(10.0 * SIMULATED))], [11, 16], &[])?;
-        let check = [designs[0].row("scaled down to 500 tx/s"), unscaled[0].row("unscaled")];
+        let coarse = fewest(lab, &[keys((REFERENCE, &[]), SIMULATED)], [1, 24], &[])?;
+        let unscaled = fewest(lab, &[keys((REFERENCE, &[]), UNSCALED)], [11, 16], &[])?;
+        let check = [
+            coarse[0].row("first pass, at 500 tx/s"),
+            designs[0].row("second pass, at 2,000 tx/s"),
+            unscaled[0].row("unscaled, at 5,000 tx/s"),
+        ];
         let error = designs[0]
             .count
             .zip(unscaled[0].count)
             .map(|(scaled, real)| scaled[0] as f64 / real[0] as f64 - 1.0);
-        let error = error
-            .map_or(String::new(), |error| format!("\nScaling changes the number by {}.", percent(error)));
+        let error = error.map_or(String::new(), |error| {
+            format!("\nThe second pass differs from the unscaled number by {}.", percent(error))
+        });
 
         let fast = |demand: f64| Point { demand, speed: 100.0, mbps: 1_000.0 };
         let demands = [1_000.0, 2_000.0];

@@ -5,9 +5,12 @@
 //! <!-- end -->
 //! ```
 //!
+//! The README repeats a part under the marker `PAGE/NAME`.
+//!
 //! The part `provenance` holds a fingerprint of the digests of a few short runs. A page is stale when the simulator no longer
 //! gives them.
 
+mod arms;
 mod how_many_rollups;
 
 use anyhow::{Context, Result, anyhow};
@@ -68,7 +71,8 @@ pub trait Study {
 
 /// All generated studies.
 pub fn all() -> Vec<Box<dyn Study>> {
-    vec![Box::new(how_many_rollups::HowManyRollups)]
+    let of_arms = arms::ALL.into_iter().map(|study| Box::new(study) as Box<dyn Study>);
+    of_arms.chain([Box::new(how_many_rollups::HowManyRollups) as Box<dyn Study>]).collect()
 }
 
 /// Runs a study, and rewrites its page and figures.
@@ -88,6 +92,13 @@ pub fn rewrite(study: &dyn Study, lab: &Lab) -> Result<()> {
     for (marker, text) in results.parts.iter().chain([&("provenance".to_owned(), provenance)]) {
         page = with_part(&page, marker, text)
             .ok_or_else(|| anyhow!("{name}.md has no generated part `{marker}`"))?;
+    }
+    let readme = lab.root.join("README.md");
+    for (marker, text) in &results.parts {
+        let repeated = fs::read_to_string(&readme)
+            .ok()
+            .and_then(|own| with_part(&own, &format!("{name}/{marker}"), text));
+        repeated.map_or(Ok(()), |repeated| fs::write(&readme, repeated)).context("README.md")?;
     }
     for (file, contents) in &results.files {
         fs::write(lab.file(file), contents).with_context(|| file.clone())?;
@@ -177,7 +188,10 @@ mod tests {
         assert!(rewrite(&Small(1), &lab).unwrap_err().to_string().contains("no generated part `provenance`"));
         let page = fs::read_to_string(lab.file("small.md")).unwrap();
         fs::write(lab.file("small.md"), page + "<!-- generated: provenance -->\n<!-- end -->\n").unwrap();
+        let readme = lab.root.join("README.md");
+        fs::write(&readme, "<!-- generated: small/table -->\n<!-- end -->").unwrap();
         rewrite(&Small(1), &lab).unwrap();
+        assert!(fs::read_to_string(readme).unwrap().contains("\nseed 1\n"));
         let page = fs::read_to_string(lab.file("small.md")).unwrap();
         assert!(
             page.starts_with("Mine.\n<!-- generated: table -->\nseed 1\n<!-- end -->\nMine too.\n"),

@@ -6,13 +6,11 @@ use super::sweep::emit::repeated;
 use crate::failure::Failure;
 use crate::task::FindTask;
 use runs::{Finished, Unit, failure};
-use sim_core::observe::saturation::RollupBottleneck;
 use sim_core::scenario::units::Factor;
-use sim_core::sweep::find::figures::{asked, bottleneck_in_words, in_words, open_in_words};
+use sim_core::sweep::find::figures::{answer_in_words, asked, open_in_words};
 use sim_core::sweep::find::kept::Kept;
 use sim_core::sweep::find::optimum::optimise;
-use sim_core::sweep::find::question::Cell;
-use sim_core::sweep::find::{Answer, Question, Reading, answer_with, page};
+use sim_core::sweep::find::{Question, Reading, answer_with, page};
 use std::io::Write;
 
 pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
@@ -23,6 +21,10 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
         let size = format!("{rows} rows of limits, each with {} runs at a time,", question.replications);
         return runs.emit(emit, arguments(task), (&task.file, &task.asked.changes), size, out);
     }
+    for warning in question.warnings() {
+        writeln!(out, "warning: {warning}")?;
+    }
+    out.flush()?;
     if question.goal.is_some() {
         return optimum(task, &question, out);
     }
@@ -32,7 +34,7 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
     let Some(Finished { store, answer: answers, counts }) = finished else { return Ok(()) };
     writeln!(out, "{}", asked(&question))?;
     for answer in &answers {
-        writeln!(out, "  {}", line(&question, answer))?;
+        writeln!(out, "  {}: {}", question.place(&answer.cell), answer_in_words(&question, answer))?;
         details(answer.limit.as_ref().map_or(&[], |limit| &limit.shown), &answer.notes, out)?;
     }
     writeln!(out, "{counts}")?;
@@ -59,7 +61,7 @@ fn optimum(task: &FindTask, question: &Question, out: &mut dyn Write) -> Result<
     let Some(Finished { store, answer: optima, counts }) = finished else { return Ok(()) };
     writeln!(out, "{}", asked(question))?;
     for own in &optima {
-        writeln!(out, "  {}: {}", place(question, &own.cell), own.in_words(question))?;
+        writeln!(out, "  {}: {}", question.place(&own.cell), own.in_words(question))?;
         details(own.winner().map_or(&[], |best| &best.shown), &own.notes, out)?;
     }
     writeln!(out, "{counts}")?;
@@ -91,27 +93,4 @@ fn arguments(FindTask { asked, extras, .. }: &FindTask) -> Vec<String> {
     arguments.extend(repeated("--replications", [asked.replications]));
     arguments.extend(repeated("--precision", [Factor(asked.precision_ppm)]));
     arguments
-}
-
-/// The arm and the values along the axes.
-fn place(question: &Question, cell: &Cell) -> String {
-    let along =
-        question.along.iter().zip(&cell.values).map(|(axis, value)| format!("{} {}", axis.name, value.label));
-    [question.arms[cell.arm].name.clone()].into_iter().chain(along).collect::<Vec<_>>().join(", ")
-}
-
-/// What was found in a place.
-fn line(question: &Question, answer: &Answer) -> String {
-    let found = match &answer.limit {
-        Ok(limit) if limit.of_rollups == Some(RollupBottleneck::Nothing) => "1 is enough".to_owned(),
-        Ok(limit) => format!(
-            "{} {}; beyond, {}; {}",
-            if limit.is_greatest { "up to" } else { "down to" },
-            in_words(question, limit),
-            limit.beyond(&question.until),
-            bottleneck_in_words(limit),
-        ),
-        Err(open) => open_in_words(question, open),
-    };
-    format!("{}: {found}", place(question, &answer.cell))
 }

@@ -17,10 +17,10 @@ pub const LEAST: u64 = 5;
 /// Blocks that use less of their gas limit say nothing about load.
 const NEARLY_EMPTY: f64 = 0.01;
 
-/// What limits most blocks.
+/// The sentence on the resource that is the largest part of the delay in most blocks.
 pub fn bottleneck(resource: Resource, bound: u64, blocks: u64) -> String {
     let share = bound as f64 / blocks.max(1) as f64;
-    format!("Bottleneck: {} in {} of blocks.", resource.name(), format::percent(share))
+    format!("Largest part of the delay: {} in {} of blocks.", resource.name(), format::percent(share))
 }
 
 /// Why what limits blocks means nothing: there are too few, or they are nearly empty. `gas_share` is the gas they use over their
@@ -28,11 +28,13 @@ pub fn bottleneck(resource: Resource, bound: u64, blocks: u64) -> String {
 pub fn no_verdict(blocks: u64, gas_share: Option<f64>) -> Option<String> {
     if blocks < LEAST {
         let were = if blocks == 1 { "1 was".to_owned() } else { format!("{blocks} were") };
-        return Some(format!("Too few blocks for a verdict: {were} measured (`run.blocks`)."));
+        return Some(format!(
+            "Too few blocks to split their delay by cause: {were} measured (`run.blocks`)."
+        ));
     }
     let share = gas_share.filter(|share| *share < NEARLY_EMPTY)?;
     Some(format!(
-        "Blocks are nearly empty, {} of their gas limit: what limits them says nothing about load.",
+        "Blocks are nearly empty, {} of their gas limit: their delays say nothing about load.",
         percent(share)
     ))
 }
@@ -82,12 +84,12 @@ fn votes_text(base: &Run<'_>, arm: &Run<'_>) -> String {
     format!(", late votes {} -> {}", percent(late[0]), percent(late[1]))
 }
 
-/// Where the bottleneck of an arm is another one than the base's: `, bound by execution`.
+/// Where the largest part of the delay differs from the base's: `, delayed most by execution`.
 fn moved_text(base: &Run<'_>, arm: &Run<'_>) -> String {
     let leader = |run: &Run<'_>| run.summary.verdict.leader().map(|(resource, _)| resource);
     match (leader(base), leader(arm)) {
         _ if no_verdict_of(base).or(no_verdict_of(arm)).is_some() => String::new(),
-        (Some(before), Some(after)) if before != after => format!(", bound by {}", after.name()),
+        (Some(before), Some(after)) if before != after => format!(", delayed most by {}", after.name()),
         _ => String::new(),
     }
 }
@@ -121,13 +123,9 @@ impl Subject for Blocks {
             Some((resource, _)) => no_verdict_of(run).unwrap_or_else(|| {
                 bottleneck(resource, verdict.bound_blocks[resource as usize], verdict.blocks)
             }),
-            None if run.summary.blocks_canonical == 0 => {
-                "No bottleneck: no canonical block was measured.".to_owned()
-            }
-            None if !reaches_most(run) => {
-                "No bottleneck: no measured block reached 2/3 of the stake.".to_owned()
-            }
-            None => "No bottleneck: no measured block took time to reach 2/3 of the stake.".to_owned(),
+            None if run.summary.blocks_canonical == 0 => "No canonical block was measured.".to_owned(),
+            None if !reaches_most(run) => "No measured block reached 2/3 of the stake.".to_owned(),
+            None => "No measured block took time to reach 2/3 of the stake.".to_owned(),
         }]
     }
 
@@ -164,7 +162,10 @@ mod tests {
 
     #[test]
     fn few_or_nearly_empty_blocks_make_no_verdict() {
-        assert_eq!(bottleneck(Resource::Uplink, 5, 7), "Bottleneck: uplink in 71 % of blocks.");
+        assert_eq!(
+            bottleneck(Resource::Uplink, 5, 7),
+            "Largest part of the delay: uplink in 71 % of blocks."
+        );
         assert!(no_verdict(4, Some(0.5)).is_some_and(|text| text.contains("4 were measured")));
         assert!(no_verdict(40, Some(0.003)).is_some_and(|text| text.contains("0.30 % of their gas limit")));
         assert_eq!((no_verdict(40, Some(0.3)), no_verdict(40, None)), (None, None));

@@ -9,13 +9,18 @@ use crate::observe::verdict::Verdict;
 /// Less than this part of the time above the bound is not told.
 const LITTLE: f64 = 0.05;
 
-/// `Next: execution, once latency takes 1.8x less time.`
+/// `The largest part would be execution if latency took 1.8x less time.`
 pub fn next(verdict: &Verdict) -> Option<String> {
     /// What is further away does not follow.
     const FAR: f64 = 20.0;
     let (leader, _) = verdict.leader()?;
     let (next, times) = verdict.next().filter(|(_, times)| *times < FAR)?;
-    Some(format!("Next: {}, once {} takes {}x less time.", next.name(), leader.name(), two_digits(times)))
+    Some(format!(
+        "The largest part would be {} if {} took {}x less time.",
+        next.name(),
+        leader.name(),
+        two_digits(times)
+    ))
 }
 
 /// What blocks take over the least possible, and where it goes.

@@ -109,6 +109,10 @@ const CHANGES: usize = 4;
 pub struct Answer {
     /// All of it in a line: the base, what every arm changes, what binds.
     pub headline: String,
+    /// The sentence that names the bottleneck, with which the headline begins.
+    pub bottleneck: String,
+    /// What the probes measured, as a sentence.
+    pub evidence: String,
     /// What its numbers are, the base's sample size among it.
     pub detail: String,
     /// What the base says, a sentence each, the most important first.
@@ -134,6 +138,9 @@ pub struct ArmAnswer {
 impl std::fmt::Display for Answer {
     /// In lines: the base, an arm each, what binds, and what the numbers are.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if !self.bottleneck.is_empty() {
+            writeln!(f, "{} {}", self.bottleneck, self.evidence)?;
+        }
         f.write_str(&self.base.join("\n"))?;
         for arm in &self.arms {
             write!(f, "\n  {}: {}", arm.arm, arm.text)?;
@@ -219,6 +226,7 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
         arms,
         limits,
         beyond,
+        ..Answer::default()
     };
     let findings = told.into_iter().filter(|(_, by_run)| by_run.iter().any(|run| !run.is_empty()));
     let findings = findings.map(|(subject, runs)| Finding { subject: subject.name(), runs }).collect();

@@ -60,7 +60,7 @@ fn block(analysis: &Analysis, further: &[usize]) -> Markup {
                     }
                 }
                 tr {
-                    td { (of_chain("bottleneck")) }
+                    td { (of_chain("largest part of the delay (share of blocks)")) }
                     @for arm in &arms { td data-of=(arm.name) { span { (bottleneck(arm)) } } }
                 }
                 @if !further.is_empty() {

@@ -14,7 +14,6 @@ pub use document::document;
 pub(crate) use document::file_link;
 
 use super::analysis::Analysis;
-use super::answer::Answer;
 use super::figures::Figure;
 use super::folder::ReportMeta;
 use super::format::{count, percent, prose};
@@ -80,7 +79,7 @@ pub fn page(records: &[RunRecord], analysis: &Analysis, report: &Report, figures
     let notes = Notes::of(&meta.question);
     let body = html! {
         (heading(report, &notes))
-        (answer(&analysis.answer))
+        (answer(analysis))
         @if let Some(base) = analysis.arms.first().filter(|base| base.verdict.blocks > 0 && base.rollups.is_none()) {
             (bottleneck_shares(&base.verdict))
         }
@@ -122,16 +121,27 @@ fn heading(report: &Report, notes: &Notes) -> Markup {
     }
 }
 
-/// The first sentence large, the others and what every arm changes below it.
-fn answer(answer: &Answer) -> Markup {
-    let (first, others) = answer.base.split_first().unwrap_or((&answer.headline, &[]));
+/// The bottleneck, the table of arms, and the sentences about the base. The arms in words are folded away.
+fn answer(Analysis { answer, table, .. }: &Analysis) -> Markup {
+    let rows = table.cells();
     html! {
-        p.answer { (prose(first)) }
-        @for text in others { p.more { (prose(text)) } }
-        @if !answer.arms.is_empty() {
-            dl.more { @for arm in &answer.arms { dt { (arm.arm) } dd { (prose(&arm.text)) } } }
+        p.answer { (prose(if answer.bottleneck.is_empty() { &answer.headline } else { &answer.bottleneck })) }
+        p.more { (prose(&answer.evidence)) }
+        @if let Some(subject) = table.subject() {
+            div.scroll { table {
+                thead { tr { @for heading in &rows[0] { th { (heading) } } } }
+                tbody { @for row in &rows[1..] { tr { @for cell in row { td { (cell) } } } } }
+            } }
+            p.small { (prose(&subject)) " " (prose(&table.precision())) }
         }
-        @for text in answer.limits.iter().chain(&answer.beyond) { p.more { (prose(text)) } }
+        @if table.seeds.len() > 1 { p.changed { "Everything below describes the first seed." } }
+        @for text in answer.base.iter().chain(&answer.limits).chain(&answer.beyond) { p.more { (prose(text)) } }
+        @if !answer.arms.is_empty() {
+            details {
+                summary { "The arms in words" }
+                dl.more { @for arm in &answer.arms { dt { (arm.arm) } dd { (prose(&arm.text)) } } }
+            }
+        }
         p.detail { (prose(&answer.detail)) }
     }
 }
@@ -155,7 +165,7 @@ fn bottleneck_shares(verdict: &Verdict) -> Markup {
             }
         }
         p.small {
-            "Share of blocks bound by each resource: " (prose(&words.join(", "))) ". " (verdict::DEFINITION)
+            "Share of the blocks in which each resource is the largest part of the delay: " (prose(&words.join(", "))) ". " (verdict::DEFINITION)
             @if verdict.unresolved > 0 {
                 " " (verdict.unresolved) " further blocks never reached 2/3 of the stake, or took no time."
             }

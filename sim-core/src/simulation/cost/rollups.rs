@@ -46,7 +46,7 @@ fn batches(plan: &Plan, fleet: &FleetPlan, transactions: f64) -> (f64, f64) {
         return ((active * span_ns / slot_ns).min(transactions), transactions);
     }
     let delay_ns = fleet.batcher.max_delay_ns as f64;
-    let by_time = if span_ns > delay_ns { ((span_ns - delay_ns) / delay_ns).max(1.0) } else { 0.0 };
+    let by_time = if span_ns > delay_ns { (span_ns / delay_ns).floor() } else { 0.0 };
     let full = f64::from(fleet.batcher.target_blobs) * BLOB_PAYLOAD_BYTES as f64 / PACKED / TRANSACTION_BYTES;
     let by_size = (transactions / active.max(1.0) / full).floor();
     let wanted = active * by_time.max(by_size);

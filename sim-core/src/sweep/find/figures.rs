@@ -29,7 +29,11 @@ pub fn binding(limit: &Limit) -> &'static str {
 pub fn bottleneck_in_words(limit: &Limit) -> String {
     match limit.of_rollups {
         Some(own) => format!("bottleneck: {}", own.name()),
-        None => format!("a tenth more buys: {}; bound by {}", gains_in_words(limit), binding(limit)),
+        None => format!(
+            "bottleneck: {} (a 10 % improvement moves the limit: {})",
+            binding(limit),
+            gains_in_words(limit)
+        ),
     }
 }
 
@@ -234,7 +238,14 @@ fn lines(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
         };
         canvas.legend(&question.arms.iter().enumerate().map(arm).collect::<Vec<_>>());
     }
-    let x = Scale::log_around(answers.iter().enumerate().map(|(n, answer)| size(n % row, answer)));
+    let sizes = || answers.iter().enumerate().map(|(n, answer)| size(n % row, answer));
+    let (low, high) = sizes().fold((f64::MAX, 0.0_f64), |(low, high), size| (low.min(size), high.max(size)));
+    // A logarithmic axis has too few ticks for a narrow range.
+    let x = if low < high && high < 4.0 * low {
+        Scale::Linear { low: low - (high - low) / 10.0, high: high + (high - low) / 10.0 }
+    } else {
+        Scale::log_around(sizes())
+    };
     let y = Scale::log_around(limits().map(|limit| limit.ends().0 / scale));
     let panel = Panel::below(canvas, 340.0, x, y);
     panel.draw_y(&mut canvas.svg, &format!("{} ({unit})", question.path));
@@ -323,6 +334,21 @@ fn maps(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
         let middle = left + width * columns as f64 / 2.0;
         canvas.svg.text((middle, bottom + 34.0), TextStyle::NOTE.at(Anchor::Middle), &right.name);
         canvas.top = bottom + 40.0;
+    }
+}
+
+/// What was found in a cell, without its notes.
+pub fn answer_in_words(question: &Question, answer: &Answer) -> String {
+    match &answer.limit {
+        Ok(limit) if limit.of_rollups == Some(RollupBottleneck::Nothing) => "1 is enough".to_owned(),
+        Ok(limit) => format!(
+            "{} {}; beyond, {}; {}",
+            if limit.is_greatest { "up to" } else { "down to" },
+            in_words(question, limit),
+            limit.beyond(&question.until),
+            bottleneck_in_words(limit),
+        ),
+        Err(open) => open_in_words(question, open),
     }
 }
 

@@ -18,6 +18,7 @@
 
 pub mod border;
 pub mod condition;
+mod curve_figure;
 pub mod figures;
 pub mod kept;
 pub mod optimum;
@@ -160,6 +161,8 @@ pub struct Answer {
     pub limit: Result<Limit, Open>,
     /// What a reader must know before quoting it, a sentence each.
     pub notes: Vec<String>,
+    /// The values that the search tried, in smallest units and in rising order, each with the metric of every condition.
+    pub tried: Vec<(u64, Vec<Reading>)>,
 }
 
 /// How far a call is. Read it from another thread.
@@ -259,14 +262,14 @@ impl Search<'_> {
         let mut before = None;
         let mut answers = Vec::with_capacity(cells.len());
         for cell in cells {
-            let mut notes = Vec::new();
-            let limit = match self.cell(cell, &mut before, &mut notes) {
+            let (mut notes, mut tried) = (Vec::new(), Vec::new());
+            let limit = match self.cell(cell, &mut before, &mut notes, &mut tried) {
                 Err(refused @ (FindError::Scenario(_) | FindError::NoNumber(_))) => {
                     Err(Open::Refused(refused.to_string()))
                 }
                 limit => limit?,
             };
-            answers.push(Answer { cell: cell.clone(), limit, notes });
+            answers.push(Answer { cell: cell.clone(), limit, notes, tried });
             self.progress.done.fetch_add(1, Ordering::Relaxed);
         }
         Ok(answers)
@@ -278,6 +281,7 @@ impl Search<'_> {
         cell: &Cell,
         before: &mut Option<u64>,
         notes: &mut Vec<String>,
+        tried: &mut Vec<(u64, Vec<Reading>)>,
     ) -> Result<Result<Limit, Open>, FindError> {
         let question = self.question;
         let (ground, beyond) = question.ground(cell)?;
@@ -290,6 +294,9 @@ impl Search<'_> {
         };
         let mut curve = Curve::new(question, &ground);
         let found = self.border(cell, &mut curve, line, None)?;
+        let readings =
+            |runs: &Runset| question.until.iter().map(|own| Reading::of(runs, own.metric)).collect();
+        tried.extend(curve.steps.iter().map(|(step, runs)| (question.value(&ground, *step), readings(runs))));
         notes.extend(self.l1_notes(cell, ground.from)?);
         notes.extend(curve.missing_values(|value| question.plan(cell, value, None, 0).ok()));
         if found == Found::Nowhere
@@ -340,6 +347,7 @@ impl Search<'_> {
         }
         let missing_beyond = missing(failing, question.until[condition].metric);
         let log = curve.interval(border, math::ln(value as f64));
+        notes.extend(curve.advice(&log));
         let shown = question.shown.iter().map(|metric| Reading::of(&runs, *metric)).collect();
         Ok(Ok(Limit { is_greatest, log, condition, gains, missing_beyond, shown, of_rollups }))
     }
@@ -584,6 +592,20 @@ impl<'a> Curve<'a> {
         let error = math::sqrt(squares * (n - 1) as f64 / n as f64);
         let half = stats::t_quantile(0.5 + CONFIDENCE / 2.0, (n - 1) as f64) * error;
         Interval { n, mean: log, half: Some(half) }
+    }
+
+    /// Advice if the interval of a limit is wider than the range that was searched.
+    fn advice(&self, log: &Interval) -> Option<String> {
+        let value = |step: Option<&i32>| Some(self.question.value(self.ground, *step?));
+        let tried = value(self.steps.keys().next()).zip(value(self.steps.keys().next_back()));
+        let (least, greatest) = self.ground.ends.or(tried)?;
+        (2.0 * log.half? > math::ln(greatest as f64 / least as f64).abs()).then(|| {
+            format!(
+                "The confidence interval is wider than the range that was searched, so do not quote this limit. Use more seeds \
+                 (`--replications {}`) or more blocks (`run.blocks`).",
+                (3 * log.n).max(8)
+            )
+        })
     }
 
     /// Where the border would be without a seed, as far as the steps tell: the one nearest to the border of all.

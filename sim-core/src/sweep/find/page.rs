@@ -5,9 +5,10 @@
 //! DIR/answers/NAME/              the page and its files, one folder for each question
 //! ```
 
-use super::figures::{WORDS, figure, table};
+use super::figures::{WORDS, answer_in_words, figure, in_words, table};
 use super::question::{Asked, Question};
-use super::{Answer, FindError, kept};
+use super::{Answer, FindError, curve_figure, kept};
+use crate::observe::format::prose;
 use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::report::{document, file_link, section};
 use crate::observe::tables::{Get, column, writer};
@@ -65,13 +66,15 @@ pub fn write(
     plain: bool,
 ) -> Result<PathBuf, FindError> {
     let dir = folder(store, question, asked);
-    let figures = [figure(question, answers)];
+    let curves =
+        (0..question.until.len()).map(|condition| curve_figure::figure(question, answers, condition));
+    let figures: Vec<Figure> = [figure(question, answers)].into_iter().chain(curves).collect();
     write_files(&dir, &figures, plain)?;
     write_table(&dir, "limits", &table(question, answers), question)?;
     kept::write(&dir, question, answers.iter().map(|answer| kept::Found::of(question, answer)))?;
     write_question(&dir, question, asked, command)?;
     let page = dir.join("report.html");
-    write_whole(&page, html(question, &figures, command).as_bytes())?;
+    write_whole(&page, html(question, answers, &figures, command).as_bytes())?;
     Ok(page)
 }
 
@@ -152,15 +155,25 @@ fn parquet(table: &DataTable, axes: usize) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-fn html(question: &Question, figures: &[Figure; 1], command: &str) -> String {
+fn html(question: &Question, answers: &[Answer], figures: &[Figure], command: &str) -> String {
     let detail = format!(
         "{} runs of every value, with the same seeds for all. The limit lies between two values that differ by the precision asked \
-         for, where the metric would cross its bound on a straight line.",
+         for, where linear interpolation of the metric crosses its bound. Parentheses hold a 95 % confidence interval.",
         question.replications
     );
     let title = &figures[0].title;
     let body = html! {
-        (introduction(title, &detail, question.seed, command))
+        h1 { (title) }
+        @if let [Answer { limit: Ok(limit), .. }] = answers { p.answer { (in_words(question, limit)) } }
+        dl.more { @for answer in answers {
+            dt { (question.place(&answer.cell)) }
+            dd {
+                (answer_in_words(question, answer))
+                @for note in &answer.notes { br; span.small { (prose(note)) } }
+            }
+        } }
+        @for warning in question.warnings() { div.warnings { (prose(&warning)) } }
+        (method(&detail, question.seed, command))
         (sections(figures, question.replications, question.seed))
         p.files { (file_link("limits.csv")) ", " (file_link("limits.parquet")) }
     };
@@ -169,8 +182,11 @@ fn html(question: &Question, figures: &[Figure; 1], command: &str) -> String {
 
 /// The heading of an answer, how it was measured, and the command that repeats it.
 pub(in crate::sweep) fn introduction(title: &str, detail: &str, seed: u64, command: &str) -> Markup {
+    html! { h1 { (title) } (method(detail, seed, command)) }
+}
+
+fn method(detail: &str, seed: u64, command: &str) -> Markup {
     html! {
-        h1 { (title) }
         p.detail { (detail) " Engine " (ENGINE) ", seeds from " (seed) "." }
         pre { (command) }
     }

@@ -242,9 +242,8 @@ impl Question {
 
     /// Refuses metrics that no cell can give, and chooses those to show if the question names none.
     fn check_metrics(&mut self) -> Result<(), ScenarioError> {
-        if !self.deciding().chain(self.shown.iter().copied()).any(metrics::describes_rollups) {
-            return Ok(());
-        }
+        let is_about_rollups =
+            self.deciding().chain(self.shown.iter().copied()).any(metrics::describes_rollups);
         // The field itself may be what a metric needs, as with the number of followers.
         let at_end = |cell: &Cell| self.plan(cell, self.range?.1, None, 0).ok();
         let plan = |cell: &Cell| {
@@ -256,13 +255,41 @@ impl Question {
             let place = Place::whole(metrics::metric(metric).name.clone());
             applies(metric).map_err(|problem| ScenarioError::new(place, "", problem))?;
         }
-        if self.shown.is_empty() {
+        if self.shown.is_empty() && is_about_rollups {
             let usual = SHOWN_OF_ROLLUPS.into_iter().filter_map(metrics::position);
             self.shown = usual
                 .filter(|own| applies(*own).is_ok() && self.goal.is_none_or(|goal| goal.metric != *own))
                 .collect();
         }
         Ok(())
+    }
+
+    /// What a user should know before the runs are made: conditions on shares of blocks that so few blocks cannot resolve.
+    pub fn warnings(&self) -> Vec<String> {
+        let plan = |cell: &Cell| Some(self.template.resolve("", &self.changes(cell)).ok()?.0);
+        let is_of_blocks = |condition: &&Condition| {
+            ["stale_share", "uncle_share", "empty_share"]
+                .contains(&metrics::metric(condition.metric).name.as_str())
+        };
+        let warning = |condition: &Condition| {
+            let blocks = self.cells().iter().filter_map(plan).map(|plan| plan.run.blocks).min()?;
+            let needed = (1.0 / condition.limit).ceil();
+            (condition.limit > 0.0 && f64::from(blocks) < needed).then(|| {
+                format!(
+                    "`{}` cannot be resolved with {blocks} blocks, because one block is {} of a run. Use `--set run.blocks={needed}` or more.",
+                    condition.text,
+                    crate::observe::format::percent(1.0 / f64::from(blocks)),
+                )
+            })
+        };
+        self.until.iter().filter(is_of_blocks).filter_map(warning).collect()
+    }
+
+    /// A cell in words: the arm, and the values along the axes.
+    pub fn place(&self, cell: &Cell) -> String {
+        let along =
+            self.along.iter().zip(&cell.values).map(|(axis, value)| format!("{} {}", axis.name, value.label));
+        [self.arms[cell.arm].name.clone()].into_iter().chain(along).collect::<Vec<_>>().join(", ")
     }
 
     /// All places with a limit of their own, arm by arm; the last axis varies fastest.

@@ -22,8 +22,10 @@ use super::stats::{Interval, Intervals, mean};
 use super::store::Store;
 use super::tables::CONFIDENCE;
 use crate::kernel::math;
-use crate::observe::metrics::ROLLUP_HEADLINE;
+use crate::observe::bottleneck::{self, Bottleneck};
+use crate::observe::metrics::REGISTRY;
 use crate::observe::metrics::{Missing, Value};
+use crate::observe::outcome::metric_of;
 use crate::observe::record::Resource;
 use crate::scenario::answer::check_applies;
 use crate::scenario::error::Place;
@@ -86,9 +88,7 @@ impl Question {
                 Ok(metric) => metric,
                 Err(problem) => return refuse(format!("--metric {name}"), problem),
             },
-            None if !base.rollups.is_empty() => metrics::named(ROLLUP_HEADLINE).unwrap_or_default(),
-            None if base.chains[0].consensus.executes() => metrics::named("verified_p95").unwrap_or_default(),
-            None => metrics::named("arrived_p95").unwrap_or_default(),
+            None => metrics::named(metric_of(None, &base).name).unwrap_or_default(),
         };
         let name = &metrics::metric(metric).name;
         if let Err(problem) = check_applies(name, [&base]) {
@@ -148,7 +148,9 @@ pub fn is_clear(interval: &Interval) -> bool {
 pub struct Sensitivity {
     /// The metric of the scenario as it is.
     pub base: Interval,
-    /// What binds most of its blocks.
+    /// The bottleneck of the metric, by the probes of `lightcone run`.
+    pub bottleneck: Bottleneck,
+    /// The resource that is the largest part of the delay in most of its blocks.
     pub binds: Option<Resource>,
     /// What could bind as many of them with other seeds.
     pub close: Option<Resource>,
@@ -222,19 +224,39 @@ pub fn answer_with(
 ) -> Result<Option<Sensitivity>, FindError> {
     let pairs = variations::pairs(&question.base);
     let varied = question.variations.iter().map(|variation| &variation.plan);
-    let plans: Vec<&Plan> =
-        [&question.base].into_iter().chain(varied).chain(pairs.iter().map(|(_, plan)| plan)).collect();
-    let seeded = |plan: &Plan, replication| {
-        let seed = replication_seed(question.seed, 0, replication);
-        Plan { name: "base".to_owned(), seed, ..plan.clone() }
+    let probes = bottleneck::first_probes(&question.base);
+    let plans =
+        [&question.base].into_iter().chain(varied).chain(pairs.iter().map(|(_, plan)| plan)).chain(&probes);
+    let seeded = |plan: &Plan| -> Vec<Plan> {
+        let seeds = (0..question.replications).map(|n| replication_seed(question.seed, 0, n));
+        seeds.map(|seed| Plan { name: "base".to_owned(), seed, ..plan.clone() }).collect()
     };
-    let all = plans.iter().flat_map(|plan| (0..question.replications).map(|n| seeded(plan, n)));
+    let all = plans.flat_map(seeded);
     let chosen: Vec<Plan> =
         all.enumerate().filter(|(at, _)| options.shard.holds(*at)).map(|(_, plan)| plan).collect();
     progress.wanted.store(chosen.len(), Ordering::Relaxed);
-    let call = progress.call(store, options, "sensitivity", &question.comment);
-    let numbers = call.run(|runner| measure(runner, chosen))?;
-    (options.shard == Shard::ALL).then(|| evaluate(question, &pairs, &numbers)).transpose()
+    progress.call(store, options, "sensitivity", &question.comment).run(|runner| {
+        let numbers = measure(runner, chosen)?;
+        if options.shard != Shard::ALL {
+            return Ok(None);
+        }
+        let mut found = evaluate(question, &pairs, &numbers)?;
+        let (metric, seeds) = (&REGISTRY[question.metric], question.replications as usize);
+        let first_probes = numbers[numbers.len() - probes.len() * seeds..].chunks(seeds);
+        let made: Vec<_> = probes.iter().zip(first_probes).collect();
+        let run = |plan: &Plan| match made.iter().find(|(probe, _)| *probe == plan) {
+            Some((_, runs)) => Ok(runs.to_vec()),
+            None => {
+                progress.wanted.fetch_add(seeds, Ordering::Relaxed);
+                measure(runner, seeded(plan))
+            }
+        };
+        let base = &numbers[..seeds];
+        let probes =
+            bottleneck::probe(&question.base, metric, base, |plans| plans.iter().map(run).collect())?;
+        found.bottleneck = Bottleneck::measured(metric, base, &probes);
+        Ok(Some(found))
+    })
 }
 
 /// `numbers` holds the runs of the base, then of each variation, then of each pair.
@@ -299,7 +321,7 @@ fn evaluate(
     }
     let second = binds_but(numbers[0], first);
     let close = second.filter(|second| first.is_some_and(|first| !leads(numbers[0], first, *second)));
-    Ok(Sensitivity { base, binds: first, close, effects, pairs: together })
+    Ok(Sensitivity { base, bottleneck: Bottleneck::default(), binds: first, close, effects, pairs: together })
 }
 
 /// The share of blocks that a resource binds, run by run.

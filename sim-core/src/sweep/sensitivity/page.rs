@@ -57,7 +57,7 @@ fn difference(question: &Question, base: f64, interval: &Interval) -> String {
     if [&mean, &low, &high].into_iter().all(|end| end == "0") {
         return "no effect".to_owned();
     }
-    let chance = if is_clear(interval) { "" } else { ", may be chance" };
+    let chance = if is_clear(interval) { "" } else { ", not significant" };
     format!("{mean} ({low} to {high}){chance}")
 }
 
@@ -65,16 +65,20 @@ fn difference(question: &Question, base: f64, interval: &Interval) -> String {
 pub fn lines(question: &Question, found: &Sensitivity) -> Vec<String> {
     let base = found.base.mean;
     let written = |value: f64| metrics::written(question.metric, value);
-    let binds = found.binds.map_or_else(String::new, |binds| format!("; {} binds most blocks", binds.name()));
-    let mut lines =
-        vec![format!("{}: {}{binds}", question.subject(), written(base)), "What moves it:".to_owned()];
+    let mut lines = vec![
+        format!("{}: {}", question.subject(), written(base)),
+        format!("{} {}", found.bottleneck.verdict(), found.bottleneck.evidence()),
+        "What moves it:".to_owned(),
+    ];
     let line = |effect: &Effect| {
         let told = match &effect.change {
             Some(change) => difference(question, base, change),
             None => without_value(effect).to_owned(),
         };
         let other = effect.binds.filter(|binds| Some(*binds) != found.binds);
-        let other = other.map_or_else(String::new, |binds| format!("; {} binds", binds.name()));
+        let other = other.map_or_else(String::new, |binds| {
+            format!("; the largest part of the delay becomes {}", binds.name())
+        });
         format!("  {}: {told}{other}", question.of(effect).name)
     };
     let of = |kind: Kind| found.effects.iter().filter(move |effect| question.of(effect).kind == kind);
@@ -111,15 +115,17 @@ fn without_value(effect: &Effect) -> &'static str {
 
 /// What binds, and what else could.
 fn bottleneck_in_words(question: &Question, found: &Sensitivity) -> String {
-    let Some(binds) = found.binds else { return "There is no bottleneck to be sure of.".to_owned() };
+    let Some(binds) = found.binds else {
+        return "No resource is clearly the largest part of the delay.".to_owned();
+    };
     let seeds = found.close.map(|close| format!("{} (other seeds)", close.name()));
     let doubts =
         found.flips(question).map(|(variation, binds)| format!("{} ({})", binds.name(), variation.name));
     let others: Vec<String> = seeds.into_iter().chain(doubts).collect();
     if others.is_empty() {
-        return format!("{} binds in all of these cases.", capital(binds.name()));
+        return format!("{} is the largest part of the delay in all of these cases.", capital(binds.name()));
     }
-    format!("The bottleneck could be another one: {}.", others.join(", "))
+    format!("The largest part of the delay is {}, but it could be {}.", binds.name(), others.join(", "))
 }
 
 fn in_words(question: &Question, base: f64, pair: &Pair) -> String {

@@ -98,7 +98,7 @@ impl Binding {
             2..=NAMED if self.varies && self.arms.len() < runs => format!("in {}, ", named(&self.arms[0])),
             _ => String::new(),
         };
-        format!("What binds{place}: {first}{shows} (`{key}`, {value}).")
+        format!("Limit reached{place}: {first}{shows} (`{key}`, {value}).")
     }
 }
 
@@ -118,12 +118,15 @@ mod tests {
             arms: arms.iter().map(|a| (*a).to_owned()).collect(),
             varies: arms.contains(&"c"),
         };
-        let expected = "What binds: 97 % of the blocks left somebody out (`rollups.0.gas_limit`, 40 Mgas).";
+        let expected =
+            "Limit reached: 97 % of the blocks left somebody out (`rollups.0.gas_limit`, 40 Mgas).";
         assert_eq!(of(&["base"]).sentence(1), expected);
-        assert!(of(&["base", "x"]).sentence(5).starts_with("What binds in the base and `x`: "));
-        assert!(of(&["a", "c"]).sentence(3).starts_with("What binds in `a` and `c`: in `a`, 97 % of the "));
+        assert!(of(&["base", "x"]).sentence(5).starts_with("Limit reached in the base and `x`: "));
         assert!(
-            of(&["a", "b", "c", "d"]).sentence(9).starts_with("What binds in 4 of 9 runs, first in `a`: ")
+            of(&["a", "c"]).sentence(3).starts_with("Limit reached in `a` and `c`: in `a`, 97 % of the ")
+        );
+        assert!(
+            of(&["a", "b", "c", "d"]).sentence(9).starts_with("Limit reached in 4 of 9 runs, first in `a`: ")
         );
     }
 }

@@ -81,11 +81,14 @@ pub(super) fn execution(run: &Run<'_>) -> Vec<Limit> {
         };
         // Stored results of earlier releases count work that was still queued at the end.
         let verb = if share > 1.0 { "were offered work" } else { "executed" };
+        let hosted = fleet.active.div_ceil(nodes.max(1));
+        let shared = format!(", each for up to {hosted} rollups (see `sequencers`)");
+        let shared = if hosted > 1 { shared.as_str() } else { "" };
         (share >= BUSY).then(|| Limit {
             key,
             value: Factor(execution.speed_ppm).to_string(),
             shows: format!(
-                "sequencers of {} {verb} for {} of the time, on {cores}",
+                "sequencers of {} {verb} for {} of the time, on {cores}{shared}",
                 plan.name,
                 percent(share)
             ),

@@ -123,7 +123,7 @@ pub(super) fn written(group: Group, fleet: &FleetPlan, latency: &LatencyTable) -
     };
     group
         .maybe("sequencer", machines::written(&options.sequencer, (&fleet.name, "sequencer"), latency))
-        .maybe("staked", options.sequencers_have_stake.then(|| flag(true)))
+        .maybe("staked", (!fleet.is_based()).then(|| flag(options.sequencers_have_stake)))
         .maybe("follower", machines::written(&options.follower, (&fleet.name, "follower"), latency))
         .maybe("sustain", options.sustain_ppm.map(real))
         .maybe("choice", options.choice.map(choice))

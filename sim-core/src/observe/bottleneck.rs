@@ -1,0 +1,337 @@
+//! The bottleneck: the resource whose improvement moves the scenario's metric, measured by probe runs with the base's seeds.
+//!
+//! **Captures.** Bandwidth, latency, execution speed, the connection window and every saturated cap are improved by a factor of
+//! two, one at a time. If none helps, all are improved by a factor of eight; if that helps, they are tried alone and then in
+//! pairs. **Leaves out** deadlines, timers, cores and the choice of protocols; caps of further chains; three resources that
+//! only help together. **Checked against** generated scenarios with one scarce resource (`tests/it/bottleneck.rs`).
+
+mod probe;
+
+use super::measure::ArmSummary;
+use super::metrics::{self, Better, Metric, Scope, Unit};
+use super::outcome::{Estimate, SHARE_RESOLUTION, Values, values_of};
+use super::record::Resource;
+use super::saturation::{self, RollupBottleneck};
+use crate::scenario::plan::Plan;
+use probe::Lever;
+use serde::Serialize;
+
+/// The factor of the first probes, and the gain from which such a probe helps.
+const NEAR: (u64, f64) = (2, 0.05);
+/// The same for an overload that a factor of two does not relieve.
+const FAR: (u64, f64) = (8, 0.25);
+/// A resource with this share of the best gain helps about as much.
+const COMPARABLE: f64 = 0.8;
+/// The effects that a sentence names.
+const NAMED: usize = 4;
+
+/// A run of the base with some resources improved.
+#[derive(Clone, Debug)]
+pub struct Probe {
+    levers: Vec<Lever>,
+    factor: u64,
+    /// Its plan, with the base's seed.
+    pub plan: Plan,
+    /// Its runs, with the seeds of the base's.
+    pub runs: Vec<Values>,
+}
+
+impl Probe {
+    fn new(base: &Plan, levers: Vec<Lever>, factor: u64) -> Self {
+        let mut plan = base.clone();
+        levers.iter().for_each(|lever| lever.improve(&mut plan, factor));
+        plan.name = levers.iter().map(|lever| lever.change(factor)).collect::<Vec<_>>().join(" and ");
+        Self { levers, factor, plan, runs: Vec::new() }
+    }
+}
+
+/// The plans that every [`probe`] of a base runs, whatever its results are.
+pub fn first_probes(base: &Plan) -> Vec<Plan> {
+    Lever::physical(base).into_iter().map(|lever| Probe::new(base, vec![lever], NEAR.0).plan).collect()
+}
+
+/// Whether a higher cap can improve a metric. It cannot make blocks arrive or execute sooner.
+fn depends_on_capacity(metric: &Metric) -> bool {
+    let is_of_users = ["user_", "burst_"].iter().any(|prefix| metric.name.starts_with(prefix));
+    metric.scope == Scope::Fleet || metric.better != Better::Less || is_of_users
+}
+
+/// Makes the probe runs from which [`Bottleneck::measured`] decides. `runs` are the base's, and `run` returns those of each plan
+/// that it is given, with the same seeds.
+///
+/// # Errors
+/// The first error of `run`.
+pub fn probe<E>(
+    base: &Plan,
+    metric: &Metric,
+    runs: &[Values],
+    mut run: impl FnMut(&[Plan]) -> Result<Vec<Vec<Values>>, E>,
+) -> Result<Vec<Probe>, E> {
+    let caps = if depends_on_capacity(metric) { Lever::saturated(base, runs) } else { Vec::new() };
+    let levers = [Lever::physical(base), caps].concat();
+    let mut probes: Vec<Probe> = Vec::new();
+    // Whether one of these combinations helps.
+    let mut stage = |combinations: Vec<Vec<Lever>>, factor: u64| {
+        let new: Vec<Probe> =
+            combinations.into_iter().map(|levers| Probe::new(base, levers, factor)).collect();
+        let results = run(&new.iter().map(|probe| probe.plan.clone()).collect::<Vec<_>>())?;
+        let first = probes.len();
+        probes.extend(new.into_iter().zip(results).map(|(probe, runs)| Probe { runs, ..probe }));
+        Ok(effects(metric, runs, &probes)[first..].iter().any(Effect::helps))
+    };
+    let alone: Vec<Vec<Lever>> = levers.iter().map(|lever| vec![*lever]).collect();
+    let pairs = (0..levers.len()).flat_map(|b| (0..b).map(move |a| (a, b)));
+    let pairs: Vec<Vec<Lever>> = pairs.map(|(a, b)| vec![levers[a], levers[b]]).collect();
+    let own = Estimate::of(metric, runs, None);
+    let can_improve = match own.mean {
+        Some(mean) => metric.better != Better::Less || mean > 0.0,
+        None => own.missing != Some(metrics::Missing::NotApplicable),
+    };
+    if can_improve
+        && !stage(alone.clone(), NEAR.0)?
+        && stage(vec![levers.clone()], FAR.0)?
+        && !stage(alone, FAR.0)?
+        && levers.len() > 2
+    {
+        stage(pairs, FAR.0)?;
+    }
+    Ok(probes)
+}
+
+/// What a probe does to the metric.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Effect {
+    /// The resources that it improves.
+    pub resources: Vec<String>,
+    /// The factor by which it improves them.
+    pub factor: u64,
+    /// Both in words: `2x bandwidth`.
+    pub change: String,
+    /// The metric in the probe.
+    #[serde(flatten)]
+    pub estimate: Estimate,
+    /// The improvement over the larger of the two values, from -1 to 1: a time that halves or a throughput that doubles gains 0.5.
+    pub gain: f64,
+}
+
+impl Effect {
+    fn helps(&self) -> bool {
+        self.gain >= if self.factor == NEAR.0 { NEAR.1 } else { FAR.1 }
+    }
+}
+
+fn effects(metric: &Metric, base: &[Values], probes: &[Probe]) -> Vec<Effect> {
+    let estimates: Vec<Estimate> =
+        probes.iter().map(|probe| Estimate::of(metric, &probe.runs, Some(base))).collect();
+    // A value that is never reached is worse than any that is.
+    let worst = estimates.iter().filter_map(|own| own.mean).fold(0.0, f64::max);
+    let unreached = if metric.better == Better::Less { (2.0 * worst).max(1.0) } else { 0.0 };
+    let before = Estimate::of(metric, base, None).mean.unwrap_or(unreached);
+    let gain = |after: f64| {
+        let resolution = if metric.unit == Unit::Share { SHARE_RESOLUTION } else { 0.0 };
+        if (after - before).abs() <= resolution {
+            return 0.0;
+        }
+        let rise = ((after - before) / after.abs().max(before.abs())).clamp(-1.0, 1.0);
+        match metric.better {
+            Better::Less => -rise,
+            Better::More => rise,
+            Better::Neither => rise.abs(),
+        }
+    };
+    let effect = |(probe, estimate): (&Probe, Estimate)| Effect {
+        resources: probe.levers.iter().map(|lever| lever.name()).collect(),
+        factor: probe.factor,
+        change: probe.plan.name.clone(),
+        gain: estimate.mean.map_or(0.0, gain),
+        estimate,
+    };
+    probes.iter().zip(estimates).map(effect).collect()
+}
+
+/// The bottleneck of a base run.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Bottleneck {
+    /// The name of the metric that it limits.
+    pub metric: &'static str,
+    /// `bandwidth`, `latency`, `execution`, a scenario key, or `none`.
+    pub resource: String,
+    /// The other resource of a pair.
+    pub second_resource: Option<String>,
+    /// Whether the two of a pair only help together. Otherwise each helps about as much alone.
+    pub needs_both: bool,
+    /// Whether probes measured it. Otherwise it is an estimate from delays and saturation.
+    pub measured: bool,
+    /// What the probes did, the largest gain first.
+    pub effects: Vec<Effect>,
+}
+
+/// The `resource` if there is no bottleneck.
+pub const NONE: &str = "none";
+
+impl Default for Bottleneck {
+    fn default() -> Self {
+        let (metric, resource) = (metrics::HEADLINE, NONE.to_owned());
+        Self {
+            metric,
+            resource,
+            second_resource: None,
+            needs_both: false,
+            measured: false,
+            effects: Vec::new(),
+        }
+    }
+}
+
+impl Bottleneck {
+    /// The bottleneck that probes show, given the base's runs.
+    pub fn measured(metric: &Metric, base: &[Values], probes: &[Probe]) -> Self {
+        let mut effects = effects(metric, base, probes);
+        effects.sort_by(|a, b| b.gain.total_cmp(&a.gain));
+        let helping = |count: usize, factor: u64| -> Vec<&Effect> {
+            effects
+                .iter()
+                .filter(|own| own.resources.len() == count && own.factor == factor && own.helps())
+                .collect()
+        };
+        let stages = [helping(1, NEAR.0), helping(1, FAR.0), helping(2, FAR.0)];
+        let mut best = stages.into_iter().find(|stage| !stage.is_empty()).unwrap_or_default();
+        let least = best.first().map_or(0.0, |first| COMPARABLE * first.gain);
+        best.retain(|own| own.gain >= least);
+        // A window limits the bytes per round trip, so less latency helps wherever a larger window does.
+        if best.iter().any(|own| own.resources == [Lever::Window.name()]) {
+            best.retain(|own| own.resources != [Lever::Latency.name()]);
+        }
+        let needs_both = best.first().is_some_and(|first| first.resources.len() == 2);
+        let mut names = best.iter().flat_map(|own| own.resources.iter().cloned());
+        let (resource, second_resource) = (names.next().unwrap_or_else(|| NONE.to_owned()), names.next());
+        Self { metric: metric.name, resource, second_resource, needs_both, measured: true, effects }
+    }
+
+    /// The estimate without probes: the saturated resource of rollups, or else the largest part of the blocks' delay.
+    pub fn estimated(metric: &Metric, plan: &Plan, base: &ArmSummary) -> Self {
+        let of_resource = |resource: Resource| match resource {
+            Resource::Uplink | Resource::Downlink => Some(Lever::Bandwidth),
+            Resource::Latency => Some(Lever::Latency),
+            Resource::Execution => Some(Lever::Execution),
+            Resource::Protocol => None,
+        };
+        let cap = Lever::saturated(plan, &[values_of(base)]).into_iter().find(|cap| *cap == Lever::GasLimit);
+        let lever = match (metric.scope, saturation::of(base)) {
+            (Scope::Fleet, Some((RollupBottleneck::GasLimit, _))) if plan.rollups.len() == 1 => {
+                Some(Lever::RollupGasLimit(0))
+            }
+            (Scope::Fleet, Some((RollupBottleneck::Blobs, _))) => Some(Lever::Blobs),
+            (Scope::Fleet, found) => found.and_then(|(found, _)| of_resource(found.resource())),
+            (Scope::Chain, _) if depends_on_capacity(metric) => cap,
+            (Scope::Chain, _) => base.verdict.leader().and_then(|(resource, _)| of_resource(resource)),
+        };
+        let resource = lever.map_or_else(|| NONE.to_owned(), Lever::name);
+        Self { metric: metric.name, resource, ..Self::default() }
+    }
+
+    /// The kind of resource that it is; `None` if there is no bottleneck.
+    pub fn kind(&self) -> Option<Resource> {
+        match self.resource.as_str() {
+            NONE => None,
+            "bandwidth" => Some(Resource::Uplink),
+            "latency" => Some(Resource::Latency),
+            "execution" => Some(Resource::Execution),
+            _ => Some(Resource::Protocol),
+        }
+    }
+
+    /// The verdict: `Bottleneck: latency.`
+    pub fn verdict(&self) -> String {
+        let resource = &self.resource;
+        match &self.second_resource {
+            _ if !self.measured => {
+                format!("Bottleneck: {resource} (an estimate from delays and saturation).")
+            }
+            None => format!("Bottleneck: {resource}."),
+            Some(second) if self.needs_both => {
+                format!("Bottleneck: {resource} and {second} together; neither helps alone.")
+            }
+            Some(second) => format!("Bottleneck: {resource} and {second}; each helps about as much."),
+        }
+    }
+
+    /// The evidence for it, as a sentence.
+    pub fn evidence(&self) -> String {
+        let Some(metric) = metrics::find(self.metric).filter(|_| self.measured) else {
+            return "It was not measured; `--probes` does that with further runs.".to_owned();
+        };
+        if self.effects.is_empty() {
+            return format!("There is nothing to improve in {}.", metric.name);
+        }
+        let decisive =
+            self.effects.iter().filter(|own| own.helps() && own.resources.contains(&self.resource));
+        let stage = decisive.map(|own| (own.resources.len(), own.factor)).min().unwrap_or((1, NEAR.0));
+        let text = |own: &Effect| {
+            let change = own.estimate.change_text(metric);
+            let change = match change.as_str() {
+                "" => own.estimate.text(metric),
+                "none" => "no change".to_owned(),
+                _ => change,
+            };
+            format!("{change} with {}", own.change)
+        };
+        let named = self.effects.iter().filter(|own| (own.resources.len(), own.factor) == stage).take(NAMED);
+        format!("Effect on {}: {}.", metric.name, named.map(text).collect::<Vec<_>>().join("; "))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::observe::metrics::{Missing, REGISTRY, Value};
+    use crate::scenario::{Changes, Library, Scenario};
+    use std::convert::Infallible;
+
+    /// The bottleneck if the metric is this function of the factors on bandwidth, latency and execution time.
+    fn of(time_ms: impl Fn([f64; 3]) -> Option<f64>) -> Bottleneck {
+        let text = "(version: 1, workload: Empty, network: (connections: (window: None)))";
+        let base =
+            Scenario::parse(text, "a.ron".as_ref(), &Library::default(), &Changes::default()).unwrap().base;
+        let runs = |plan: &Plan| {
+            let network = &plan.network;
+            let ppm =
+                [network.bandwidth_scale_ppm, network.latency_scale_ppm, plan.chains[0].execution.speed_ppm];
+            let [bandwidth, latency, speed] = ppm.map(|ppm| ppm as f64 / 1e6);
+            let value = time_ms([1.0 / bandwidth, latency, 1.0 / speed]);
+            vec![vec![value.map_or(Value::Missing(Missing::Censored), Value::Number); REGISTRY.len()]]
+        };
+        let metric = metrics::find(metrics::HEADLINE).unwrap();
+        let run = |plans: &[Plan]| Ok::<_, Infallible>(plans.iter().map(runs).collect());
+        Bottleneck::measured(metric, &runs(&base), &probe(&base, metric, &runs(&base), run).unwrap())
+    }
+
+    #[test]
+    fn a_bottleneck_is_one_resource_a_pair_or_none() {
+        let sum = of(|[bytes, hops, cpu]| Some(10.0 * bytes + 70.0 * hops + 20.0 * cpu));
+        assert_eq!((sum.verdict().as_str(), sum.effects.len()), ("Bottleneck: latency.", 3));
+        assert!(
+            sum.evidence()
+                .contains("-35 % with 1/2 latency; -10 % with 2x execution speed; -5 % with 2x bandwidth")
+        );
+        let either = of(|[bytes, hops, _]| Some(52.0 * bytes + 48.0 * hops));
+        assert_eq!(either.verdict(), "Bottleneck: bandwidth and latency; each helps about as much.");
+        let both = of(|[bytes, _, cpu]| Some(100.0 * bytes.max(cpu)));
+        assert_eq!(both.verdict(), "Bottleneck: bandwidth and execution together; neither helps alone.");
+        assert_eq!(of(|[_, hops, _]| Some(100.0 + hops)).verdict(), "Bottleneck: none.");
+        assert_eq!(of(|_| None).verdict(), "Bottleneck: none.");
+    }
+
+    #[test]
+    fn an_overload_that_a_factor_of_two_does_not_relieve_is_found() {
+        let found = of(|[_, hops, cpu]| (cpu < 0.2).then_some(100.0 + hops));
+        assert_eq!(found.verdict(), "Bottleneck: execution.");
+        assert!(
+            found.evidence().contains("101 ms with 8x execution speed; censored with"),
+            "{}",
+            found.evidence()
+        );
+    }
+}

@@ -1,0 +1,129 @@
+//! The resources that a probe can improve, and which of them are worth a run.
+
+use crate::chain::limits::BlockLimits;
+use crate::observe::outcome::{Values, mean_of};
+use crate::scenario::limits::SCALE_PPM;
+use crate::scenario::plan::{Plan, WorkloadPlan};
+
+/// Something of which a probe run has more.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Lever {
+    Bandwidth,
+    Latency,
+    Execution,
+    /// The flow-control window of connections.
+    Window,
+    /// Caps of the first chain, which the chain's metrics describe.
+    GasLimit,
+    SizeLimit,
+    TransactionLimit,
+    Blobs,
+    /// The gas limit of a fleet's rollups.
+    RollupGasLimit(usize),
+}
+
+/// Gas used over the limit from which a chain counts as saturated. EIP-1559 holds an overloaded chain at half of its limit.
+const GAS_SATURATED: f64 = 0.45;
+/// The same for blobs, whose target is two thirds of the maximum.
+const BLOBS_SATURATED: f64 = 0.6;
+/// The share of full rollup blocks from which their gas limit counts as saturated.
+const FULL_BLOCKS: f64 = 0.05;
+/// Below this share of included transactions, a cap on a block's size or transactions may be leaving users out.
+const INCLUDED: f64 = 0.99;
+
+impl Lever {
+    /// The hardware, and the connection window if there is one.
+    pub fn physical(plan: &Plan) -> Vec<Self> {
+        let executes = !plan.rollups.is_empty() || plan.chains.iter().any(|chain| chain.consensus.executes());
+        let has_window = plan.network.connections.window_bytes > 0;
+        let levers = [
+            (Self::Bandwidth, true),
+            (Self::Latency, true),
+            (Self::Execution, executes),
+            (Self::Window, has_window),
+        ];
+        levers.into_iter().filter_map(|(lever, applies)| applies.then_some(lever)).collect()
+    }
+
+    /// The protocol's caps that these runs of a plan saturate.
+    pub fn saturated(plan: &Plan, runs: &[Values]) -> Vec<Self> {
+        let Some(chain) = plan.chains.first() else { return Vec::new() };
+        let reaches = |name: &str, least: f64| mean_of(name, runs).is_some_and(|mean| mean >= least);
+        let has_users = matches!(chain.workload, WorkloadPlan::Users(_));
+        let leaves_out = has_users && !reaches("user_included_share", INCLUDED);
+        let has_load = !matches!(chain.workload, WorkloadPlan::Empty) && chain.consensus.executes();
+        let caps = [
+            (Self::GasLimit, has_load && reaches("gas_utilisation", GAS_SATURATED)),
+            (Self::SizeLimit, leaves_out),
+            (Self::TransactionLimit, leaves_out && chain.fee_market.limits().transactions.is_some()),
+            (Self::Blobs, chain.blobs.is_some() && reaches("blob_utilisation", BLOBS_SATURATED)),
+        ];
+        let fleets = (0..plan.rollups.len()).filter(|_| reaches("rollup_full_blocks_share", FULL_BLOCKS));
+        let caps = caps.into_iter().filter_map(|(lever, is_saturated)| is_saturated.then_some(lever));
+        caps.chain(fleets.map(Self::RollupGasLimit)).collect()
+    }
+
+    /// `bandwidth`, `latency`, `execution` or a scenario key.
+    pub fn name(self) -> String {
+        match self {
+            Self::Bandwidth => "bandwidth",
+            Self::Latency => "latency",
+            Self::Execution => "execution",
+            Self::Window => "network.connections.window",
+            Self::GasLimit => "chain.gas_limit",
+            Self::SizeLimit => "chain.size_limit",
+            Self::TransactionLimit => "chain.transaction_limit",
+            Self::Blobs => "chain.blobs",
+            Self::RollupGasLimit(fleet) => return format!("rollups.{fleet}.gas_limit"),
+        }
+        .to_owned()
+    }
+
+    /// The improvement by a factor, in words.
+    pub fn change(self, factor: u64) -> String {
+        match self {
+            Self::Latency => format!("1/{factor} latency"),
+            Self::Execution => format!("{factor}x execution speed"),
+            Self::Window => format!("{factor}x connection window"),
+            _ => format!("{factor}x {}", self.name()),
+        }
+    }
+
+    /// Improves a plan by a factor.
+    pub fn improve(self, plan: &mut Plan, factor: u64) {
+        let scaled = |ppm: u64| ppm.saturating_mul(factor).min(SCALE_PPM.1);
+        let limits = plan.chains[0].fee_market.limits();
+        let mut limit = |limits: BlockLimits| {
+            plan.chains[0].fee_market = plan.chains[0].fee_market.with_limits(limits);
+        };
+        match self {
+            Self::SizeLimit => {
+                limit(BlockLimits { size_bytes: limits.size_bytes.saturating_mul(factor), ..limits })
+            }
+            Self::TransactionLimit => limit(BlockLimits {
+                transactions: limits.transactions.map(|most| most.saturating_mul(factor as u32)),
+                ..limits
+            }),
+            Self::Bandwidth => plan.network.bandwidth_scale_ppm = scaled(plan.network.bandwidth_scale_ppm),
+            Self::Latency => {
+                plan.network.latency_scale_ppm = (plan.network.latency_scale_ppm / factor).max(SCALE_PPM.0);
+            }
+            Self::Execution => {
+                let chains = plan.chains.iter_mut().map(|chain| &mut chain.execution);
+                for execution in chains.chain(plan.rollups.iter_mut().map(|fleet| &mut fleet.execution)) {
+                    execution.speed_ppm = scaled(execution.speed_ppm);
+                }
+            }
+            Self::Window => plan.network.connections.window_bytes *= factor,
+            Self::GasLimit => plan.chains[0].gas_limit *= factor,
+            Self::Blobs => {
+                for market in plan.chains[0].blobs.iter_mut().map(|blobs| &mut blobs.market) {
+                    market.target_blobs *= factor;
+                    market.max_blobs *= factor;
+                    market.update_fraction *= factor;
+                }
+            }
+            Self::RollupGasLimit(fleet) => plan.rollups[fleet].rules.gas_limit *= factor,
+        }
+    }
+}

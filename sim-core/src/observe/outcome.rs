@@ -1,0 +1,304 @@
+//! The table of an answer: for every arm, the scenario's metric and a few others, with confidence intervals over the seeds.
+
+use super::format::{change, visible};
+use super::inference::{Interval, Intervals, mean};
+use super::measure::ArmSummary;
+use super::metrics::{self, HEADLINE, Metric, Missing, REGISTRY, ROLLUP_HEADLINE, Unit, Value};
+use crate::scenario::plan::Plan;
+use serde::Serialize;
+
+/// The level of all confidence intervals of an answer.
+const CONFIDENCE: f64 = 0.95;
+/// The metrics that may accompany the scenario's own, the most informative first.
+const COMPANIONS: [&str; 18] = [
+    "empty_share",
+    "missed_votes_share",
+    "stale_share",
+    "burst_unrelated_price_ratio",
+    "burst_unrelated_included_share",
+    "spam_share",
+    "journey_p50_ms",
+    "journey_failure_share",
+    "swap_cost_share",
+    "rollup_served_share",
+    "soft_p95_ms",
+    "rollup_tx_per_second",
+    "posted_p50_ms",
+    "blob_utilisation",
+    "user_included_share",
+    "gas_per_second",
+    "verified_p95_ms",
+    "final_p95_ms",
+];
+/// The most companions in a table.
+const COMPANIONS_MAX: usize = 3;
+/// A companion whose arms differ by this share of its largest value is preferred.
+const VARIES: f64 = 0.1;
+/// Smaller differences between shares are not of interest.
+pub(super) const SHARE_RESOLUTION: f64 = 0.005;
+
+/// The values of all metrics in one run, in the order of [`REGISTRY`].
+pub type Values = Vec<Value>;
+
+/// The values of all metrics of a run.
+pub fn values_of(summary: &ArmSummary) -> Values {
+    REGISTRY.iter().map(|metric| metric.read(summary)).collect()
+}
+
+/// The metric that a scenario is about: the one it names, or else the usual one for its base.
+pub fn metric_of(answer: Option<&str>, base: &Plan) -> &'static Metric {
+    let usual = match base.chains.first() {
+        _ if !base.rollups.is_empty() => ROLLUP_HEADLINE,
+        Some(chain) if !chain.consensus.executes() => "arrived_p95_ms",
+        _ => HEADLINE,
+    };
+    answer.and_then(metrics::find).or_else(|| metrics::find(usual)).expect("the usual metrics exist")
+}
+
+/// A metric of one arm over the seeds.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Estimate {
+    /// The mean; `None` if a seed has no value.
+    pub mean: Option<f64>,
+    /// Half the width of its 95 % confidence interval; `None` with one seed.
+    pub half_width: Option<f64>,
+    /// Why a seed has no value.
+    pub missing: Option<Missing>,
+    /// The mean of the paired differences from the base, in the metric's unit.
+    pub difference: Option<f64>,
+    /// Half the width of its 95 % confidence interval.
+    pub difference_half_width: Option<f64>,
+    /// Whether that interval excludes zero; `None` with one seed.
+    pub significant: Option<bool>,
+}
+
+impl Estimate {
+    /// The estimate of a metric from an arm's runs, seed by seed, and its difference from those of a `base`.
+    pub fn of(metric: &Metric, runs: &[Values], base: Option<&[Values]>) -> Self {
+        let mut intervals = Intervals::new(CONFIDENCE);
+        let (numbers, before) = (numbers(metric, runs), base.and_then(|base| numbers(metric, base)));
+        let own = numbers.as_ref().and_then(|numbers| intervals.of(numbers));
+        let difference: Option<Interval> =
+            before.zip(numbers).and_then(|(before, after)| Some(intervals.paired(&before, &after)?.interval));
+        Self {
+            mean: own.map(|own| own.mean),
+            half_width: own.and_then(|own| own.half),
+            missing: runs.iter().filter_map(|run| run[position(metric)].missing()).max(),
+            difference: difference.map(|own| own.mean),
+            difference_half_width: difference.and_then(|own| own.half),
+            significant: difference.and_then(|own| Some(own.mean.abs() > own.half?)),
+        }
+    }
+
+    /// The value with its interval: `420 ms ± 12.0 ms`.
+    pub fn text(&self, metric: &Metric) -> String {
+        match (self.mean, self.half_width) {
+            (Some(mean), Some(half)) if half > 0.0 => {
+                format!("{} ± {}", metric.format(mean), metric.format(half))
+            }
+            (Some(mean), _) => metric.format(mean),
+            (None, _) => self.missing.map_or("", Missing::word).to_owned(),
+        }
+    }
+
+    /// The difference from the base, relative to it or, for shares, in percentage points; empty if there is no base to compare with.
+    pub fn change_text(&self, metric: &Metric) -> String {
+        let Some((mean, difference)) = self.mean.zip(self.difference) else { return String::new() };
+        let base = mean - difference;
+        let half = self.difference_half_width.filter(|half| *half > 0.0);
+        if difference == 0.0 && half.is_none() {
+            return "none".to_owned();
+        }
+        let text = if metric.unit == Unit::Share {
+            let half = half.map_or(String::new(), |half| format!(" ± {:.1}", half * 100.0));
+            format!("{:+.1}{half} points", difference * 100.0)
+        } else if base > 0.0 {
+            let relative = difference / base;
+            let text = change(relative);
+            let half = half.map_or(String::new(), |half| match half / base {
+                half if text.starts_with('x') => format!(" ± {half:.1}"),
+                half if half < 0.0095 => format!(" ± {:.1} %", half * 100.0),
+                half => format!(" ± {:.0} %", half * 100.0),
+            });
+            format!("{text}{half}")
+        } else {
+            format!("{}{}", if difference < 0.0 { '-' } else { '+' }, metric.format(difference.abs()))
+        };
+        if self.significant == Some(false) { format!("{text}, not significant") } else { text }
+    }
+}
+
+fn position(metric: &Metric) -> usize {
+    REGISTRY.iter().position(|own| own.name == metric.name).expect("metrics come from the registry")
+}
+
+/// A metric seed by seed; `None` if one has no value.
+fn numbers(metric: &Metric, runs: &[Values]) -> Option<Vec<f64>> {
+    let at = position(metric);
+    runs.iter().map(|run| run[at].number()).collect()
+}
+
+/// The mean of the metric of this name.
+pub(super) fn mean_of(name: &str, runs: &[Values]) -> Option<f64> {
+    mean(&numbers(metrics::find(name)?, runs)?)
+}
+
+/// An arm in the table.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Row {
+    /// Its name.
+    pub arm: String,
+    /// One for each of the table's `metrics`.
+    pub estimates: Vec<Estimate>,
+}
+
+/// The table.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Outcome {
+    /// The names of its metrics, the scenario's own first.
+    pub metrics: Vec<&'static str>,
+    /// The seeds of the base.
+    pub seeds: Vec<u64>,
+    /// The base first.
+    pub arms: Vec<Row>,
+}
+
+/// An arm's name and its runs, seed by seed.
+pub type Arm = (String, Vec<Values>);
+
+impl Outcome {
+    /// The table of a metric and of those companions that tell the arms apart. The first arm is the base.
+    pub fn about(metric: &'static Metric, seeds: &[u64], arms: &[Arm]) -> Self {
+        let means = |own: &Metric| -> Vec<Option<f64>> {
+            arms.iter().map(|(_, runs)| mean_of(own.name, runs)).collect()
+        };
+        let is_of_interest = |own: &&Metric| {
+            let floor = if own.unit == Unit::Share { SHARE_RESOLUTION } else { 0.0 };
+            // An L1 that only carries batches is of interest only if it is in trouble.
+            let is_idle_l1 =
+                metric.scope != own.scope && own.scope == metrics::Scope::Chain && own.unit != Unit::Share;
+            own.name != metric.name
+                && !is_idle_l1
+                && means(own).into_iter().flatten().any(|mean| mean > floor)
+        };
+        let is_constant = |own: &&Metric| {
+            let means = means(own);
+            let (low, high) =
+                means.iter().flatten().fold((f64::MAX, 0.0_f64), |(l, h), m| (l.min(*m), h.max(*m)));
+            high - low < VARIES * high && means.iter().all(Option::is_some)
+        };
+        let mut companions: Vec<&Metric> =
+            COMPANIONS.into_iter().filter_map(metrics::find).filter(is_of_interest).collect();
+        companions.sort_by_key(is_constant);
+        companions.truncate(COMPANIONS_MAX);
+        Self::of(&[&[metric], &companions[..]].concat(), seeds, arms)
+    }
+
+    /// The table of these metrics. The first arm is the base.
+    pub fn of(metrics: &[&'static Metric], seeds: &[u64], arms: &[Arm]) -> Self {
+        let row = |(n, (name, runs)): (usize, &Arm)| {
+            let base = (n > 0).then(|| arms[0].1.as_slice());
+            Row {
+                arm: name.clone(),
+                estimates: metrics.iter().map(|own| Estimate::of(own, runs, base)).collect(),
+            }
+        };
+        Self {
+            metrics: metrics.iter().map(|metric| metric.name).collect(),
+            seeds: seeds.to_vec(),
+            arms: arms.iter().enumerate().map(row).collect(),
+        }
+    }
+
+    /// What the first metric is, as a sentence.
+    pub fn subject(&self) -> Option<String> {
+        let metric = metrics::find(self.metrics.first()?)?;
+        Some(format!("Metric: {}, the {}.", metric.name, metric.meaning.trim_start_matches("the ")))
+    }
+
+    /// How far the numbers can be trusted, as a sentence.
+    pub fn precision(&self) -> String {
+        match self.seeds.len() {
+            0 | 1 => {
+                "The values come from one seed; `--replications 5` adds confidence intervals.".to_owned()
+            }
+            seeds => format!("The values are means over {seeds} seeds, ± their 95 % confidence intervals."),
+        }
+    }
+
+    /// The table as text, row by row, the headings first.
+    pub fn cells(&self) -> Vec<Vec<String>> {
+        let has_change = |column: usize| column == 0 && self.arms.len() > 1;
+        let mut rows = vec![vec!["arm".to_owned()]];
+        rows.extend(self.arms.iter().map(|row| vec![visible(&row.arm).into_owned()]));
+        for (column, metric) in self.metrics.iter().filter_map(|name| metrics::find(name)).enumerate() {
+            rows[0].push(metric.name.to_owned());
+            rows[0].extend(has_change(column).then(|| "change from base".to_owned()));
+            for (cells, row) in rows[1..].iter_mut().zip(&self.arms) {
+                let estimate = &row.estimates[column];
+                cells.push(estimate.text(metric));
+                cells.extend(has_change(column).then(|| estimate.change_text(metric)));
+            }
+        }
+        rows
+    }
+}
+
+impl std::fmt::Display for Outcome {
+    /// The table in aligned columns.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let rows = self.cells();
+        let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
+        let line = |row: &Vec<String>| {
+            let padded = row.iter().enumerate().map(|(column, cell)| format!("  {cell:0$}", width(column)));
+            padded.collect::<String>().trim_end().to_owned()
+        };
+        f.write_str(&rows.iter().map(line).collect::<Vec<_>>().join("\n"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn runs(metric: &Metric, numbers: &[f64]) -> Vec<Values> {
+        let run = |number: &f64| {
+            let mut values = vec![Value::Missing(Missing::NotApplicable); REGISTRY.len()];
+            values[position(metric)] = Value::Number(*number);
+            values
+        };
+        numbers.iter().map(run).collect()
+    }
+
+    #[test]
+    fn differences_are_paired_and_marked_if_their_interval_includes_zero() {
+        let metric = metrics::find(HEADLINE).unwrap();
+        let arms = [
+            ("base", [100.0, 200.0, 300.0]),
+            ("faster", [81.0, 180.0, 279.0]),
+            ("noisy", [90.0, 230.0, 310.0]),
+        ]
+        .map(|(name, numbers)| (name.to_owned(), runs(metric, &numbers)));
+        // t(0.975, 2) = 4.303. The deviations are 100 for the base, and 1 and 20 for the differences.
+        let cells = Outcome::about(metric, &[1, 2, 3], &arms).cells();
+        assert_eq!(cells[1], ["base", "200 ms ± 248 ms", ""]);
+        assert_eq!(cells[2][2], "-10 % ± 1 %");
+        assert_eq!(cells[3][2], "+5 % ± 25 %, not significant");
+    }
+
+    #[test]
+    fn a_seed_without_a_value_leaves_the_arm_without_one() {
+        let metric = metrics::find("empty_share").unwrap();
+        let (base, mut arm) = (runs(metric, &[0.3, 0.3]), runs(metric, &[0.1, 0.1]));
+        assert_eq!(Estimate::of(metric, &arm, Some(&base)).change_text(metric), "-20.0 points");
+        arm[1][position(metric)] = Value::Missing(Missing::Censored);
+        let estimate = Estimate::of(metric, &arm, Some(&base));
+        assert_eq!(
+            (estimate.text(metric), estimate.change_text(metric)),
+            ("censored".to_owned(), String::new())
+        );
+    }
+}

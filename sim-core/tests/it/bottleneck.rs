@@ -1,0 +1,129 @@
+//! The measured bottleneck, on generated scenarios in which one resource was made scarce; replications.
+
+use crate::common::draw;
+use sim_core::observe::metrics;
+use sim_core::observe::outcome::Estimate;
+use sim_core::scenario::{Changes, Library, Scenario};
+use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::sweep::replicated::{self, Probing, Replicated, is_cheap};
+use std::num::NonZeroUsize;
+
+/// A chain that has plenty of everything.
+const AMPLE: &str = r#"(version: 1, run: (blocks: 4, warm_up: 1),
+    nodes: (count: 16, stake: Equal, hardware: { "same": (up: "1 Gbit/s", down: "1 Gbit/s", cores: 4) }),
+    network: (topology: RandomRegular(degree: 6), connections: (window: None, loss: None, background: None), latency_scale: 0.05),
+    chain: (slot: "4 s", attest_by: "2 s", gas_limit: "3 Mgas"), execution: (algorithm: Serial),
+    workload: Users(rate: "10 tx/s", accounts: 100, instances: 1, mix: { "transfer": 1 }))"#;
+
+fn scenario(set: &[String]) -> Result<Scenario, String> {
+    let changes = Changes { set: set.to_vec(), ..Changes::default() };
+    Scenario::parse(AMPLE, "test.ron".as_ref(), &Library::default(), &changes)
+        .map_err(|error| error.to_string())
+}
+
+fn with(set: &[&str]) -> Scenario {
+    scenario(&set.iter().map(ToString::to_string).collect::<Vec<_>>()).expect("a scenario")
+}
+
+fn run(scenario: &Scenario, probing: Probing) -> Replicated {
+    let monitor = Monitor::new(1 + scenario.arms.len());
+    replicated::run(scenario, probing, NonZeroUsize::MIN, &monitor).expect("it runs")
+}
+
+#[test]
+fn the_scarce_resource_is_named_in_at_least_95_of_100_generated_scenarios() {
+    let mut wrong = Vec::new();
+    for case in 0..100 {
+        let random = draw(case);
+        let scarcity = 1.0 + (random(0) % 3_000) as f64 / 1_000.0;
+        let delay = ["verified_p95_ms", "verified_p50_ms"][(random(1) % 2) as usize];
+        let (expected, metric, mut set) = match case % 5 {
+            0 => ("bandwidth", delay, vec![format!("network.bandwidth={:.6}", 0.004 / scarcity)]),
+            1 => ("latency", delay, vec![format!("network.latency_scale={scarcity:.3}")]),
+            2 => ("execution", delay, vec![format!("execution.speed={:.6}", 0.02 / scarcity)]),
+            3 => (
+                "network.connections.window",
+                delay,
+                vec![
+                    format!(r#"network.connections.window="{:.0} B""#, 64_000.0 / scarcity),
+                    r#"workload=Fill(Calldata)"#.to_owned(),
+                    r#"chain.gas_limit="10 Mgas""#.to_owned(),
+                    "network.latency_scale=0.2".to_owned(),
+                ],
+            ),
+            _ => (
+                "chain.gas_limit",
+                "tx_per_second",
+                vec![format!(r#"chain.gas_limit="{:.0} gas""#, 600_000.0 / scarcity)],
+            ),
+        };
+        let gossip = ["Flood", "Gossipsub(mesh: 4)"][(random(2) % 2) as usize];
+        set.extend([
+            format!("seed={}", random(3) >> 32),
+            format!("nodes.count={}", 12 + random(4) % 8 * 2),
+            format!("network.gossip={gossip}"),
+            format!("answer={metric:?}"),
+        ]);
+        let found = run(&scenario(&set).expect("a scenario"), Probing::Always).analysis.bottleneck;
+        if found.resource != expected {
+            wrong.push(format!("{set:?}: {} {}", found.verdict(), found.evidence()));
+        }
+    }
+    assert!(wrong.len() <= 5, "{wrong:#?}");
+}
+
+#[test]
+fn deferred_execution_takes_the_most_time_and_is_not_the_bottleneck_of_finality() {
+    let deferred =
+        ["execution.pipeline=Deferred(blocks: 3)", "execution.speed=0.01", "network.latency_scale=1"];
+    let scenario = with(&[&deferred[..], &[r#"answer="accepted_p50_ms""#, "run.blocks=6"]].concat());
+    let [estimated, measured] =
+        [Probing::Never, Probing::Always].map(|probing| run(&scenario, probing).analysis.bottleneck);
+    assert_eq!((estimated.resource.as_str(), estimated.measured), ("execution", false));
+    assert_eq!((measured.resource.as_str(), measured.measured), ("latency", true));
+}
+
+#[test]
+fn probes_and_replications_change_no_record_and_reuse_arms() {
+    let arms = r#"compare=[("faster", { "network.latency": "0.5x" })]"#;
+    let once = with(&["network.latency_scale=1", arms]);
+    let plain = run_paired(&once.base, &once.arms, NonZeroUsize::MIN, &Monitor::new(2)).expect("it runs");
+    let found = run(&with(&["network.latency_scale=1", arms, "run.replications=3"]), Probing::Always);
+    assert!(found.records.iter().map(|own| &own.digest).eq(plain.iter().map(|own| &own.digest)));
+    // For each seed: the base, the arm, and the probes of bandwidth and execution.
+    assert_eq!(found.runs, 3 * 4);
+    let (table, bottleneck) = (&found.analysis.table, &found.analysis.bottleneck);
+    assert_eq!(bottleneck.effects[0].estimate, table.arms[1].estimates[0]);
+    assert_eq!(table.arms[1].estimates[0].significant, Some(true));
+
+    // Each seed is a run that a user can repeat.
+    let alone = |seed: &u64| {
+        run(&with(&["network.latency_scale=1", &format!("seed={seed}")]), Probing::Never)
+            .arms
+            .remove(0)
+            .1
+            .remove(0)
+    };
+    let repeated: Vec<_> = table.seeds.iter().map(alone).collect();
+    let expected = Estimate::of(metrics::find(metrics::HEADLINE).unwrap(), &repeated, None);
+    assert!(expected.half_width.is_some_and(|half| half > 0.0));
+    assert_eq!(table.arms[0].estimates[0], expected);
+}
+
+#[test]
+fn costly_probes_run_only_on_request() {
+    let large = with(&["nodes.count=10000", "run.blocks=1000"]);
+    assert!(is_cheap(&with(&[]).base, 5) && !is_cheap(&large.base, 1));
+}
+
+#[test]
+fn a_metric_that_the_scenario_cannot_produce_is_refused() {
+    for (set, cause) in [
+        (&["workload=Empty", r#"answer="user_included_p50""#][..], "has no users"),
+        (&[r#"answer="burst_hot_price_ratio""#], "has no burst"),
+        (&["run.replications=0"], "run.replications"),
+    ] {
+        let problem = scenario(&set.iter().map(ToString::to_string).collect::<Vec<_>>()).expect_err(cause);
+        assert!(problem.contains(cause), "{problem}");
+    }
+}
