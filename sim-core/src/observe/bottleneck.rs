@@ -278,7 +278,9 @@ impl Bottleneck {
             };
             format!("{change} with {}", own.change)
         };
-        let named = self.effects.iter().filter(|own| (own.resources.len(), own.factor) == stage).take(NAMED);
+        let mut effects: Vec<&Effect> = self.effects.iter().collect();
+        effects.sort_by_key(|own| !own.resources.contains(&self.resource));
+        let named = effects.into_iter().filter(|own| (own.resources.len(), own.factor) == stage).take(NAMED);
         format!("Effect on {}: {}.", metric.name, named.map(text).collect::<Vec<_>>().join("; "))
     }
 }

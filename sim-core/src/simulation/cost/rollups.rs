@@ -60,12 +60,21 @@ fn batches(plan: &Plan, fleet: &FleetPlan, transactions: f64) -> (f64, f64) {
 
 /// Slots with blobs of batches in them.
 pub(super) fn posts(plan: &Plan) -> f64 {
-    let slots = f64::from(plan.last_slot_of(&plan.chains[0]));
+    batch_count(plan).min(plan.last_slot_of(&plan.chains[0]).into())
+}
+
+/// The batches of all fleets.
+fn batch_count(plan: &Plan) -> f64 {
     let of = |fleet: &FleetPlan| {
         let sent = people::span_ns(plan, &plan.chains[0]) * fleet.demand.rate_milli_tps as f64 / 1e12;
         batches(plan, fleet, sent).0
     };
-    plan.rollups.iter().map(of).sum::<f64>().min(slots)
+    plan.rollups.iter().map(of).sum()
+}
+
+/// The blob transactions that are gossiped. Batches that share blobs are not sent one by one.
+pub(super) fn blob_transactions(plan: &Plan) -> f64 {
+    if plan.rollups.iter().any(|fleet| fleet.batcher.sharing) { posts(plan) } else { batch_count(plan) }
 }
 
 /// Rollups that so many transactions go to.
