@@ -40,7 +40,7 @@ pub enum ProfileError {
     #[error("not a cost profile: {0}")]
     Malformed(String),
     /// A class that no transaction can have.
-    #[error("profile {profile:?} prices an unknown class of work {class:?}{}", suggestion(class))]
+    #[error("profile {profile:?} gives a cost for an unknown class of work {class:?}{}", suggestion(class))]
     UnknownClass {
         /// The profile's name.
         profile: String,
@@ -49,8 +49,8 @@ pub enum ProfileError {
     },
     /// A class without a price; a class that costs nothing is priced 0.
     #[error(
-        "profile {profile:?} has no price for the class of work {class:?}; it can come from another profile, such as \
-         `base: \"reth-2026\"`"
+        "profile {profile:?} has no cost for the class of work {class:?}; it can come from another profile, such as `base: \
+         \"reth-2026\"`"
     )]
     MissingClass {
         /// The profile's name.

@@ -82,8 +82,8 @@ pub enum TableError {
     },
     /// The two directions differ though the table is said to be symmetric.
     #[error(
-        "latency table `{table}`: {from} to {to} is {there_ns} ns, the way back {back_ns} ns; say that the \
-         table is asymmetric if it is meant to be"
+        "latency table `{table}`: {from} to {to} is {there_ns} ns, the reverse direction {back_ns} ns; declare the table \
+         asymmetric if this is intended"
     )]
     Asymmetric {
         /// Name of the table.
@@ -145,9 +145,8 @@ pub enum TableError {
     },
     /// The shortest way between North America and Europe is as long as a round trip.
     #[error(
-        "latency table `{table}`: the shortest way between North America and Europe, {from} to {to}, takes \
-         {ns} ns one-way, more than {max_ns} ns; measured round trips are about 93 ms, so these look like \
-         ping times: halve them"
+        "latency table `{table}`: the fastest route between North America and Europe, {from} to {to}, takes {ns} ns one-way, \
+         more than {max_ns} ns; measured round trips are about 93 ms, so these look like ping times: halve them"
     )]
     PingSized {
         /// Name of the table.

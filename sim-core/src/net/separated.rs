@@ -173,7 +173,7 @@ impl<'t> Rows<'t> {
         let comment = self.comments_in_rows && rest.starts_with('#');
         let ended = rest.is_empty() || rest.starts_with(['\n', '\r']) || comment;
         if !more && !ended && (separator != Separator::Blanks || self.at == after) {
-            return Err(self.error(self.at, "something stands between a closing quote and the next cell"));
+            return Err(self.error(self.at, "unexpected text between a closing quote and the next cell"));
         }
         // Blanks at the end of a line separate nothing.
         if !(separator == Separator::Blanks && text.is_empty() && self.at == start) {

@@ -147,13 +147,13 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
         let [p50, p95, p99] = [500, 950, 990].map(|p| duration_or_never(found.completion.percentile(p)));
         let part = |share: Option<f64>| share.map_or("-".to_owned(), percent);
         let mut line = format!(
-            "{}: {}, {}: {} journeys: {}, {} under way; p50 {p50}, p95 {p95}, p99 {p99}; failed {}; lost {} of the value, \
-             bridges kept {}; {} crossings each",
+            "{}: {}, {}: {} journeys: {}, {} in flight; p50 {p50}, p95 {p95}, p99 {p99}; failed {}; lost {} of the value, \
+             bridges kept {}; {} bridge transfers each",
             run.plan.name,
             found.fleet,
             found.name,
             count(found.started),
-            if reasons.is_empty() { "none ended".to_owned() } else { reasons.join(", ") },
+            if reasons.is_empty() { "none finished".to_owned() } else { reasons.join(", ") },
             count(found.under_way),
             part(found.failure_rate()),
             part(found.loss),
@@ -162,7 +162,7 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
         );
         if found.together {
             let gas = found.gas_eth.map_or("-".to_owned(), |eth| three_digits(eth * 1e9));
-            line.push_str(&format!("; {} of all went through; {gas} gwei of gas each", part(found.through)));
+            line.push_str(&format!("; {} of all completed; {gas} gwei of gas each", part(found.through)));
         }
         lines.push(line);
     }
@@ -170,7 +170,7 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
         let [p50, p95] = [500, 950].map(|p| duration_or_never(found.times.percentile(p)));
         let bridge = found.bridge;
         let mut line = format!(
-            "  bridge {} ({}): {} crossings of {} pools in all, there after p50 {p50}, p95 {p95}; kept {}",
+            "  bridge {} ({}): {} transfers totalling {} pools, arrival after p50 {p50}, p95 {p95}; kept {}",
             bridge.name,
             bridge.kind,
             count(found.crossings),
@@ -179,7 +179,7 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
         );
         if bridge.idle_mean + bridge.owed_mean > 0.0 {
             line.push_str(&format!(
-                "; relayers had {} pools at hand and were owed {} (means); {} orders waited for them",
+                "; relayers had {} pools of inventory and were owed {} (means); {} orders waited for them",
                 three_digits(bridge.idle_mean),
                 three_digits(bridge.owed_mean),
                 count(found.waited),

@@ -69,12 +69,12 @@ pub(super) fn warnings(record: &RunRecord, chains: &[ChainSummary]) -> Vec<Strin
         match chain.measurement.ending {
             Ending::Complete => {}
             Ending::Stalled => warnings.push(format!(
-                "{name} stalled: it had stopped producing or finalising blocks when the run ended. Throughput is over the \
-                 whole measured time."
+                "{name} stalled: it had stopped producing or finalising blocks when the run ended. Throughput is averaged over \
+                 the whole measured time."
             )),
             Ending::CutOff => warnings.push(format!(
-                "{name} had not finished its measured blocks when the run ended at {}. {} of {} samples are censored, and \
-                 percentiles rank them last.",
+                "{name} had not finished its measured blocks when the run ended at {}. {} of {} samples are censored (not \
+                 measured because the run ended first), and percentiles rank them last.",
                 duration(record.end_ns),
                 count(chain.to_verified.censored.max(chain.to_final.censored)),
                 count(chain.to_verified.samples),

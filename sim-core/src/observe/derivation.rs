@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 pub struct DerivationSummary {
     /// Nodes a rollup.
     pub derivers: u32,
-    /// From handing in a transaction until a node has derived its block.
+    /// From submitting a transaction until a node has derived its block.
     pub since: Sample,
     /// The label that `behind` is counted from, as its users see it: "soft", or "posted" where nobody confirms.
     pub label: &'static str,
@@ -22,7 +22,7 @@ pub struct DerivationSummary {
     pub behind: Sample,
     /// From a node's having executed an L1 block until it had the bytes of a batch in it.
     pub bytes: Sample,
-    /// Batches derived from the winning chain, over all nodes.
+    /// Batches derived from the canonical chain, over all nodes.
     pub batches: u64,
     /// Batches derived from blocks that lost.
     pub in_vain: u64,
@@ -105,15 +105,15 @@ pub fn lines(run: &RunRecord, fleet: &FleetRecord) -> Vec<String> {
     let each_ns = found.execution_ns.checked_div(found.batches + found.in_vain);
     vec![
         format!(
-            "    derived from the L1 at {} nodes a rollup, after {}: p50 {p50}, p95 {p95}, p99 {p99} ({} of {})",
+            "    derived from the L1 at {} nodes per rollup, after {}: p50 {p50}, p95 {p95}, p99 {p99} ({} of {})",
             found.derivers,
             found.label,
             count(behind.len() - behind.missing()),
             count(behind.len()),
         ),
         format!(
-            "    bytes there p50 {here}, p95 {here95} after the L1 block; {} batches derived, {} more from L1 blocks that lost; \
-             {} of execution a batch, {} of a node's time",
+            "    data received p50 {here}, p95 {here95} after the L1 block; {} batches derived, {} more from stale L1 blocks; \
+             {} of execution per batch, {} of a node's time",
             count(found.batches),
             count(found.in_vain),
             duration_or_never(each_ns),

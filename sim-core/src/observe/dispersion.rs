@@ -1,6 +1,6 @@
 //! How far apart prices are, moment by moment, and how fast that passes.
 //!
-//! Pure functions of records. A pool's *mispricing* is the logarithm of its price less that of the price outside; its
+//! Pure functions of records. A pool's *mispricing* is the logarithm of its price less that of the reference price; its
 //! *distance* is that of its price from the mean of its like on all rollups. Both are looked at on a grid of
 //! [`STEPS`] steps over the measured part of a run. **Half-life**: the time after which they are expected to be half of what they
 //! are, that is, where their autocorrelation about zero, over all pools, first falls to one half (linear between
@@ -95,10 +95,10 @@ pub fn half_life_steps(moments: &[Vec<f64>]) -> Option<f64> {
 pub fn line(run: &RunRecord, fleet: &FleetRecord) -> Option<String> {
     let found = summarise(run, fleet)?;
     let mean = |get: fn(&Point) -> f64| found.points.iter().map(get).sum::<f64>() / found.points.len() as f64;
-    let of = |half_life: Option<u64>| half_life.map_or("none to be seen".to_owned(), duration);
+    let of = |half_life: Option<u64>| half_life.map_or("not detectable".to_owned(), duration);
     let apart = if fleet.rollups > 1 {
         let half_life = of(found.distance_half_life_ns);
-        format!("; rollups apart by {} (half-life {half_life})", percent(mean(|p| p.distance)))
+        format!("; price dispersion across rollups {} (half-life {half_life})", percent(mean(|p| p.distance)))
     } else {
         String::new()
     };

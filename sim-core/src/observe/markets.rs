@@ -35,13 +35,13 @@ pub struct MarketSummary {
     pub people_lost: f64,
     /// What people sold, likewise.
     pub people_sold: f64,
-    /// Part of the time that the price outside was beyond a pool's range; `None` where pools have liquidity at all prices.
+    /// Part of the time that the reference price was beyond a pool's range; `None` where pools have liquidity at all prices.
     pub out_of_range: Option<f64>,
     /// Swaps, of whomever, that were reverted because the liquidity ended.
     pub refused: u64,
 }
 
-/// The prices of a fleet; `None` if there is no price outside.
+/// The prices of a fleet; `None` if there is no reference price.
 pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<MarketSummary> {
     plan(run, fleet)?;
     let swaps = || {
@@ -88,7 +88,7 @@ fn mispricing(run: &RunRecord, fleet: &FleetRecord) -> Sample {
     found.into_iter().collect()
 }
 
-/// Part of the time, over pools, that the price outside is beyond what a pool's range reaches.
+/// Part of the time, over pools, that the reference price is beyond what a pool's range reaches.
 fn out_of_range(run: &RunRecord, fleet: &FleetRecord) -> Option<f64> {
     const LOOKS: u64 = 600;
     let end = plan(run, fleet)?.demand.trade?.pools.log_end()?;
@@ -100,12 +100,12 @@ fn out_of_range(run: &RunRecord, fleet: &FleetRecord) -> Option<f64> {
     Some(ratio(beyond, all))
 }
 
-/// Pools a rollup of a fleet; `None` if there is no price outside.
+/// Pools a rollup of a fleet; `None` if there is no reference price.
 pub(super) fn pools(run: &RunRecord, fleet: &FleetRecord) -> Option<usize> {
     Some(plan(run, fleet)?.demand.instances as usize).filter(|pools| *pools > 0)
 }
 
-/// The plan of a fleet with prices outside.
+/// The plan of a fleet with reference prices.
 pub(super) fn plan<'a>(run: &'a RunRecord, fleet: &FleetRecord) -> Option<&'a FleetPlan> {
     let index = (fleet.chain as usize).checked_sub(run.plan.chains.len())?;
     run.plan.rollups.get(index).filter(|plan| plan.market.is_some())
@@ -115,7 +115,7 @@ pub(super) fn plan<'a>(run: &'a RunRecord, fleet: &FleetRecord) -> Option<&'a Fl
 pub(super) type Look<'a> = dyn FnMut(u64, &[f64], &[f64]) + 'a;
 
 /// Calls `look` at so many times of the measured part, the last at its end, with the time, the logarithms of all pools' prices by
-/// rollup and pool, and those of the prices outside by pool; `None` if there are none.
+/// rollup and pool, and those of the reference prices by pool; `None` if there are none.
 pub(super) fn replay(run: &RunRecord, fleet: &FleetRecord, times: u64, look: &mut Look<'_>) -> Option<()> {
     let (plan, pools) = (plan(run, fleet)?, pools(run, fleet)?);
     let market = plan.market.as_ref()?;
@@ -154,8 +154,8 @@ pub fn line(run: &RunRecord, fleet: &FleetRecord) -> Option<String> {
         )
     });
     Some(format!(
-        "    prices off those outside: p50 {}, p95 {}; arbitrage: {} swaps sent, {} went through, {} reverted, {} of all \
-         swaps' gas, gained {} of what it sold; people lost {} of what they sold, at prices outside{beyond}",
+        "    deviation from the reference price: p50 {}, p95 {}; arbitrage: {} swaps sent, {} succeeded, {} reverted, {} of all \
+         swaps' gas, gained {} of what it sold; users lost {} of what they sold, at reference prices{beyond}",
         at(500),
         at(950),
         count(market.sent),

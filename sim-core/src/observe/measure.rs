@@ -42,7 +42,7 @@ pub struct ArmSummary {
     pub executes: bool,
     /// Blocks after the warm-up.
     pub blocks_measured: u64,
-    /// Of these, blocks on the chain that won.
+    /// Of these, blocks on the canonical chain.
     pub blocks_canonical: u64,
     /// Share of the measured blocks that are stale; undecided ones are left out.
     pub stale_share: f64,
@@ -303,9 +303,9 @@ fn check(record: &RunRecord, summary: &ArmSummary) -> Vec<String> {
     if record.blocks.is_empty() {
         warnings.push("The run produced no block.".to_owned());
     } else if summary.blocks_measured == 0 {
-        warnings.push("No block lies outside the warm-up: nothing was measured.".to_owned());
+        warnings.push("All blocks are in the warm-up, so nothing was measured.".to_owned());
     } else if summary.blocks_canonical == 0 {
-        warnings.push("No measured block is on the winning chain.".to_owned());
+        warnings.push("No measured block is on the canonical chain.".to_owned());
     }
     warnings.extend(chain_summary::warnings(record, &summary.chains));
     let never_verified = summary.to_verified.missing - summary.to_verified.censored;
@@ -330,7 +330,8 @@ fn check(record: &RunRecord, summary: &ArmSummary) -> Vec<String> {
     }
     if record.plan.chains.len() > 1 {
         warnings.push(format!(
-            "Metrics pool the blocks of {} chains, and figures over slots show the first chain. `chains` in summary.json has each on its own.",
+            "Metrics pool the blocks of {} chains, and figures over slots show the first chain. `chains` in summary.json \
+             reports each chain separately.",
             record.plan.chains.len()
         ));
     }

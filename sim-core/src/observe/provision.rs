@@ -65,7 +65,7 @@ pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<Provision> {
 pub fn line(run: &RunRecord, fleet: &FleetRecord) -> Option<String> {
     let provision = summarise(run, fleet)?;
     Some(format!(
-        "    liquidity was taken out {} times and brought back {}: idle {} of it on average, {} at most, {} at the end",
+        "    liquidity was withdrawn {} times and redeposited {} times: idle {} of it on average, {} at most, {} at the end",
         count(provision.removed),
         count(provision.added),
         percent(provision.idle),

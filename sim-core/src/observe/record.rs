@@ -265,7 +265,7 @@ pub struct BlockRecord {
     pub proposer: u32,
     /// Index (in `RunRecord::blocks`) of the parent, unless it is the genesis.
     pub parent: Option<u32>,
-    /// On the chain that won.
+    /// On the canonical chain.
     pub canonical: bool,
     /// Not canonical, but not stale either: the run ended, or the chain stalled, before that was decided.
     pub undecided: bool,
@@ -281,7 +281,7 @@ pub struct BlockRecord {
     pub access_list_bytes: u64,
     /// The chain went on without its payload: nothing in it happened.
     pub empty: bool,
-    /// Lost, and named by a block of the chain that won.
+    /// Lost, and named by a block of the canonical chain.
     pub uncle: bool,
     /// Transactions.
     pub transactions: u32,

@@ -21,7 +21,7 @@ pub struct FleetSummary<'a> {
     pub fleet: &'a FleetRecord,
     /// From submission to each of [`LABELS`].
     pub labels: [Sample; 4],
-    /// Batches on the winning chain.
+    /// Batches on the canonical chain.
     pub batches: u64,
     /// Bytes as signed.
     pub raw_bytes: u64,
@@ -49,7 +49,7 @@ impl FleetSummary<'_> {
 /// The data layer of one run in numbers.
 #[derive(Clone, Debug, PartialEq)]
 pub struct DataSummary {
-    /// Blocks on the winning chain after the warm-up.
+    /// Blocks on the canonical chain after the warm-up.
     pub blocks: u64,
     /// Blobs in them.
     pub blobs: u64,
@@ -105,7 +105,7 @@ pub fn fleets(run: &RunRecord) -> Vec<FleetSummary<'_>> {
     run.rollups.fleets.iter().map(summary).collect()
 }
 
-/// What the L1 was paid for all batches of a fleet on its winning chain, wei.
+/// What the L1 was paid for all batches of a fleet on its canonical chain, wei.
 pub fn data_cost_wei(run: &RunRecord, chain: u32) -> f64 {
     let posted = run.rollups.batches.iter().filter(|b| b.chain == chain && b.slot.is_some());
     posted.map(|b| b.cost_wei as f64 / f64::from(b.shared_by.max(1))).sum()
@@ -146,8 +146,8 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
     let mut lines = Vec::new();
     let Some(data) = data(run).filter(|_| !run.rollups.fleets.is_empty()) else { return lines };
     lines.push(format!(
-        "{}: data layer: {} of blobs, {} of it batches; bound {} at the target, {} at most; {} blobs in {} blocks; \
-         blob gas {} -> {} wei (highest {})",
+        "{}: data availability: {} of blobs, {} of it batches; capacity {} at the target, {} at the maximum; {} blobs in {} \
+         blocks; blob gas {} -> {} wei (highest {})",
         run.plan.name,
         rate(data.blob_bytes_per_s),
         rate(data.payload_bytes_per_s),
@@ -165,8 +165,7 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
         let reasons = DROP_REASONS.iter().zip(fleet.dropped).filter(|(_, n)| *n > 0);
         let reasons: Vec<String> = reasons.map(|(name, n)| format!("{} {name}", count(n))).collect();
         lines.push(format!(
-            "  {}: {} rollups, {} used, {} posted, {} with something to post left; {} transactions: {} executed, {} \
-             waiting, {} dropped{}",
+            "  {}: {} rollups, {} used, {} posted, {} with unposted data; {} transactions: {} executed, {} waiting, {} dropped{}",
             fleet.name,
             count(fleet.rollups),
             count(fleet.active),
@@ -181,7 +180,7 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
         let share = summary.posted_transactions as f64 / (fleet.included as f64).max(1.0);
         let per_tx = |bytes: u64| bytes as f64 / (summary.posted_transactions as f64).max(1.0);
         lines.push(format!(
-            "    {} batches on the L1 with {} of what was executed; {} B a transaction as signed, {} B compressed{}",
+            "    {} batches on the L1 with {} of what was executed; {} B per transaction as signed, {} B compressed{}",
             count(summary.batches),
             percent(share),
             three_digits(per_tx(summary.raw_bytes)),
@@ -234,7 +233,7 @@ fn accounts_line(run: &RunRecord, fleet: &FleetRecord) -> Option<String> {
     let bridged = run.rollups.bridges.iter().any(|bridge| bridge.chain == fleet_chain(fleet));
     (found.blocks > 0).then(|| {
         format!(
-            "    accounted for to the unit after each of {} blocks, and {} times since the genesis: tokens on rollups{}; ether \
+            "    conservation checked exactly after each of {} blocks, and {} times against genesis: tokens on rollups{}; ether \
              ({} wei burnt, {} tips)",
             count(found.blocks),
             count(found.states),

@@ -14,9 +14,9 @@ use super::record::{Breakdown, NodeBlockRecord, Part, Resource, RunRecord};
 use serde::Serialize;
 
 /// Text of the definition, for reports.
-pub const DEFINITION: &str = "For every measured block on the winning chain, the node whose verification \
-completes 2/3 of the observed stake is taken; its time since the start of the slot is split exactly into \
-causes; the resource behind the largest sum is that block's bottleneck.";
+pub const DEFINITION: &str = "For every measured canonical block, take the node whose verification completes 2/3 of the \
+     observed stake. Its time since the start of the slot is split exactly by cause; the resource with the largest sum is the \
+     largest part of the delay of that block.";
 
 /// What binds, over the measured canonical blocks of a run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]

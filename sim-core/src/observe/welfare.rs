@@ -1,7 +1,7 @@
-//! Who gains and who pays on rollups with prices outside, party by party.
+//! Who gains and who pays on rollups with reference prices, party by party.
 //!
 //! Pure functions of records, over the whole run. A party's *surplus* is what its swaps bought less what they sold, at the
-//! tokens' values outside when they were executed, in ether at the worth of liquidity that the plan states; without one
+//! tokens' reference prices when they were executed, in ether at the worth of liquidity that the plan states; without one
 //! there is no summary. What traders gain, pools lose: the pools' result is theirs against
 //! a portfolio that makes the same trades outside (rebalancing), fees included, and is taken from the pools' own
 //! storage. *Loss versus rebalancing* is what those took who trade because prices are off (arbitrageurs, searchers).
@@ -27,9 +27,9 @@ pub struct PartySummary {
     pub idle: u64,
     /// Gas they used.
     pub gas: u64,
-    /// What its swaps sold, at values outside, over all liquidity of a pool.
+    /// What its swaps sold, at reference prices, over all liquidity of a pool.
     pub sold: f64,
-    /// Bought less sold at values outside, ether.
+    /// Bought less sold at reference prices, ether.
     pub surplus_eth: f64,
     /// Fees, ether.
     pub fees_eth: f64,
@@ -47,7 +47,7 @@ impl PartySummary {
 pub struct Welfare {
     /// In the order of [`Party::ALL`].
     pub parties: [PartySummary; Party::ALL.len()],
-    /// What pools gained at values outside, ether; where all of it is providers', it is among their surplus and this is zero.
+    /// What pools gained at reference prices, ether; where all of it is providers', it is among their surplus and this is zero.
     pub pools_eth: f64,
     /// Base fees the rollups received, ether.
     pub base_eth: f64,
@@ -111,7 +111,7 @@ impl Welfare {
     }
 }
 
-/// The parties of a fleet; `None` if there is no price outside, or the plan does not say what liquidity is worth.
+/// The parties of a fleet; `None` if there is no reference price, or the plan does not say what liquidity is worth.
 pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<Welfare> {
     let market = markets::plan(run, fleet)?.market.as_ref()?;
     let (books, reserve_eth) = (fleet.books?, market.worth_milli_eth? as f64 / 1e3);
@@ -181,7 +181,7 @@ pub fn lines(run: &RunRecord, fleet: &FleetRecord) -> Vec<String> {
         .collect();
     lines.extend(provision::line(run, fleet));
     lines.push(format!(
-        "    pools against rebalancing {}, lost to those who trade on wrong prices {} of all volume; rollups {} of fees less {} \
+        "    pools relative to rebalancing {}, loss to arbitrage on stale prices {} of all volume; rollups {} of fees less {} \
          to the L1; a transaction paid {}, its data {}",
         eth(welfare.pools_eth + welfare.party(Party::Provider).surplus_eth),
         welfare.lvr_over_volume().map_or("-".to_owned(), percent),
@@ -209,7 +209,7 @@ pub struct Entry {
     pub gas_share: Option<f64>,
     /// Part of all fees.
     pub fee_share: Option<f64>,
-    /// Won by trading at values outside, ether.
+    /// Won by trading at reference prices, ether.
     pub surplus_eth: f64,
     /// Paid for gas or data (above 0) or received (below), ether.
     pub fees_eth: f64,

@@ -84,7 +84,7 @@ fn audit_state(
     for (token, number) in &tokens.0 {
         let sums = state.slots_against(genesis, *token);
         if sums.is_none_or(|[then, now]| then != now) {
-            return Err(format!("balances of token {number} summed to other than now at genesis: {sums:?}"));
+            return Err(format!("balances of token {number} do not sum to their total at genesis: {sums:?}"));
         }
     }
     let [then, now] = state.ether_against(genesis);

@@ -170,8 +170,8 @@ fn lost_demand<D: Dissemination>(world: &World<D>) -> Option<String> {
         ChainState::Broadcast(_) | ChainState::Fleet(_) => false,
     };
     world.chains.iter().any(has_lost).then(|| {
-        "An RPC node was down, and its users sent nothing meanwhile. That lowers throughput, and no latency counts it. \
-         `workload.rpc_nodes_per_region` spreads users over more nodes."
+        "An RPC node was down, and its users sent nothing meanwhile. That lowers throughput, and is not reflected in any \
+         latency. `workload.rpc_nodes_per_region` spreads users over more nodes."
             .to_owned()
     })
 }
@@ -434,7 +434,7 @@ fn warnings(record: &RunRecord) -> Vec<String> {
     warnings.extend(record.plan.selection_warnings(&nodes));
     let lost: u64 = record.lost_bytes.iter().sum();
     if lost > 0 {
-        warnings.push(format!("{lost} bytes were lost on the way to or from nodes that were down"));
+        warnings.push(format!("{lost} bytes were lost in transit to or from nodes that were down"));
     }
     if record.observed_every > 1 {
         warnings.push(format!("per-node figures are those of every {}th node", record.observed_every));

@@ -165,7 +165,8 @@ pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure>
         name: format!("heat-{}", metrics::metric(metric).name),
         svg: canvas.finish(8.0, &title),
         title,
-        see: "Colour that changes along one side only: that axis alone matters. A diagonal border: the axes trade.".into(),
+        see: "If the colour changes along one axis only, only that parameter matters. If a border is diagonal, one parameter \
+             can compensate for the other.".into(),
         table,
     })
 }
@@ -269,11 +270,12 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Interval
         svg: canvas.finish(8.0, &title),
         title,
         see: if replicated {
-            "Parallel lines: the axes do not interact. Means whose intervals lie apart differ beyond chance; means whose \
-             intervals overlap may do so too, the more so where points share their random numbers: then look at the \
-             differences, whose intervals say it."
+            "If the lines are parallel, the parameters do not interact. If two confidence intervals do not overlap, the \
+             difference is significant. If they overlap, it may still be significant, especially with common random numbers: \
+             check the intervals of the differences."
         } else {
-            "Parallel lines: the axes do not interact. With one run a point nothing says how much of this is chance."
+            "If the lines are parallel, the parameters do not interact. With one run per point, effects cannot be distinguished \
+             from noise."
         }
         .into(),
         table,
@@ -325,7 +327,7 @@ fn multiples(sweep: &Sweep, merged: &Merged, metric: usize, effects: &[Effect]) 
         name: format!("effects-{}", metrics::metric(metric).name),
         svg: canvas.finish(8.0, &title),
         title,
-        see: "A level panel: the axis does nothing on average. What axes do together is in the heat map and the lines."
+        see: "If a panel is flat, that parameter has no effect on average. The heat map and the line charts show interactions."
             .into(),
         table,
     }
@@ -333,7 +335,7 @@ fn multiples(sweep: &Sweep, merged: &Merged, metric: usize, effects: &[Effect]) 
 
 /// How far the mean moves along each axis, the widest first.
 fn tornado(sweep: &Sweep, metric: usize, effects: &[Effect]) -> Figure {
-    let title = format!("What moves {}", named(metric));
+    let title = format!("Sensitivity of {}", named(metric));
     let range = |axis: usize| {
         let means = || effects.iter().filter(|e| e.axis == axis).map(|e| e.interval.mean);
         (means().fold(f64::MAX, f64::min), means().fold(f64::MIN, f64::max))
@@ -366,7 +368,7 @@ fn tornado(sweep: &Sweep, metric: usize, effects: &[Effect]) -> Figure {
         name: format!("tornado-{}", metrics::metric(metric).name),
         svg: canvas.finish(8.0, &title),
         title,
-        see: "The widest bar is the axis to look at first; the widths depend on the ranges that were swept."
+        see: "A wider bar means a larger effect. The widths depend on the ranges that were swept."
             .into(),
         table,
     }
@@ -381,7 +383,7 @@ fn parallel(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
     }
     let title = format!("All points: {}", named(metric));
     let mut canvas =
-        Canvas::new(&title, "One line a point; the last axis is the metric, and so is the colour");
+        Canvas::new(&title, "One line per point; the last axis and the colour show the metric");
     let all: Vec<Levels> = (0..sweep.axes.len()).map(|axis| Levels::new(sweep, axis, usize::MAX)).collect();
     let (low, high) = lines.iter().fold((f64::MAX, f64::MIN), |(l, h), (_, v)| (l.min(*v), h.max(*v)));
     let share = |value: f64| if high > low { (value - low) / (high - low) } else { 0.5 };
@@ -423,7 +425,8 @@ fn parallel(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
         name: format!("parallel-{}", metrics::metric(metric).name),
         svg: canvas.finish(8.0, &title),
         title,
-        see: "Follow the light lines back from the last axis: where they bundle, that value goes with a high result."
+        see: "Follow the light lines back from the last axis. If they converge on a parameter value, that value is associated \
+             with a high result."
             .into(),
         table,
     })

@@ -87,7 +87,7 @@ fn notes(sweep: &Sweep, merged: &Merged) -> Vec<String> {
 pub fn notes_on_numbers(sweep: &Sweep, merged: &Merged) -> Vec<String> {
     let mut notes = Vec::new();
     if !merged.is_replicated() {
-        let why = "nothing says how much of a difference is chance";
+        let why = "differences cannot be distinguished from noise";
         notes.push(format!("one replication, so no intervals: {why}; `--replications 5` adds runs"));
     }
     for &metric in &sweep.drawn {
@@ -103,7 +103,7 @@ pub fn notes_on_numbers(sweep: &Sweep, merged: &Merged) -> Vec<String> {
         let runs = first.runs.len();
         let more = match lacking.len() {
             1 => String::new(),
-            n => format!(", and so for {} more points", n - 1),
+            n => format!("; the same applies to {} more points", n - 1),
         };
         notes.push(format!(
             "{name} has no mean at {values}: {without} of {runs} runs never reached it or have nothing to measure{more}"

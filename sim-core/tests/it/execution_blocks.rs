@@ -570,7 +570,7 @@ fn a_wrong_class_is_an_error_that_helps() {
     let mut wrong = profile::named("disk-2026").unwrap();
     let price = wrong.unit_ps.remove("storage_write").unwrap();
     let missing = profile::Rates::new(&wrong).unwrap_err();
-    assert!(missing.to_string().contains("no price for the class of work \"storage_write\""), "{missing}");
+    assert!(missing.to_string().contains("no cost for the class of work \"storage_write\""), "{missing}");
     wrong.unit_ps.insert("storage_writes".into(), price);
     let unknown = profile::Rates::new(&wrong).unwrap_err();
     assert!(unknown.to_string().contains("did you mean \"storage_write\""), "{unknown}");

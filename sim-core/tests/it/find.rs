@@ -183,7 +183,7 @@ fn what_has_no_limit_and_what_cannot_be_asked_is_told() {
         ("chain.gas_limit=4 Mgas..1 Mgas", "verified_p95 <= 1 s", "the range is empty"),
         ("chain.gas_limit=4..9", "verified_p95 <= 1 s", "has no unit"),
         ("workload", "verified_p95 <= 1 s", "not a number"),
-        ("seed", "verified_p95 <= 1 s", "no quantity"),
+        ("seed", "verified_p95 <= 1 s", "not a quantity"),
         (range, "verified_p59 <= 1 s", "did you mean `verified_p95_ms`"),
         (range, "missed_votes <= 1", "write 1 %"),
     ] {
@@ -191,7 +191,7 @@ fn what_has_no_limit_and_what_cannot_be_asked_is_told() {
         assert!(message.contains(told), "{field}, {until}: {message}");
     }
     for (field, until, told) in [
-        (range, "certified_p50 <= 1 s", "no run of this scenario has such a number"),
+        (range, "certified_p50 <= 1 s", "no run of this scenario has a value for this metric"),
         ("workload.rate", "verified_p95 <= 1 s", "give a range"),
         ("execution.cores=2..8", "verified_p95 <= 1 s", "has no effect"),
     ] {

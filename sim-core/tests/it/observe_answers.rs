@@ -37,10 +37,10 @@ fn users_of_a_full_rollup_hear_how_long_they_wait_and_that_its_gas_limit_binds()
         "{answer}"
     );
     assert!(
-        answer.arms[0].text.starts_with("wait ") && answer.arms[0].text.contains(" against "),
+        answer.arms[0].text.starts_with("wait ") && answer.arms[0].text.contains(" (base: "),
         "{answer}"
     );
-    assert!(!answer.headline.contains("Bottleneck"), "{answer}");
+    assert!(!answer.headline.contains("Largest part of the delay"), "{answer}");
     let [binding] = &found.found.limits[..] else { panic!("{answer}") };
     assert_eq!((binding.limit.key.as_str(), binding.limit.value.as_str()), ("rollups.0.gas_limit", "2 Mgas"));
     assert_eq!(binding.arms, ["base"], "four rollups have room");
@@ -59,7 +59,7 @@ fn users_of_a_based_rollup_wait_for_the_l1_and_pay_for_their_gas() {
          compare: [(\"based\", { \"rollups.0.preset\": \"based\" })],",
     );
     let based = &found.answer.arms[0].text;
-    assert!(based.contains("for an L1 block with their transaction against"), "{}", found.answer);
+    assert!(based.contains("for an L1 block with their transaction (base: "), "{}", found.answer);
     let paid = |run: usize| {
         let facts = found.found.findings[0].runs[run][0].facts.iter();
         facts.filter(|fact| fact.what == "fee").find_map(|fact| fact.number)
@@ -84,7 +84,7 @@ fn scenarios_with_travellers_and_with_markets_are_answered_by_their_own_numbers(
     let (_, found) = answer(&rollups(""));
     assert!(found.answer.base[0].starts_with("Swaps cost "), "{}", found.answer);
     assert!(
-        found.answer.headline.contains("Prices are ") && found.answer.headline.contains("off those outside")
+        found.answer.headline.contains("Prices are ") && found.answer.headline.contains("away from the reference price")
     );
 }
 
@@ -95,7 +95,7 @@ fn an_l1_with_users_is_told_beside_its_rollups() {
          workload: Users(rate: \"60 tx/s\"), rollups: [Fleet(demand: (rate: \"2 tx/s\"))],",
     );
     let base = &found.answer.base;
-    assert!(base[0].starts_with("Users wait ") && base[1].starts_with("Bottleneck: "), "{}", found.answer);
+    assert!(base[0].starts_with("Users wait ") && base[1].starts_with("Largest part of the delay: "), "{}", found.answer);
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn offers_below_the_base_fee_are_named_with_their_key() {
          workload: Users(rate: \"40 tx/s\"),",
     );
     let limit = &found.found.limits[0].limit;
-    assert_eq!((limit.key.as_str(), limit.value.as_str()), ("workload.max_fee", "20 gwei in the median"));
+    assert_eq!((limit.key.as_str(), limit.value.as_str()), ("workload.max_fee", "median 20 gwei"));
 }
 
 #[test]

@@ -126,12 +126,13 @@ fn the_answer_reads_as_a_sentence() {
         let moved = if leader(arm) == leader(base) {
             String::new()
         } else {
-            format!(", bound by {}", leader(arm).name())
+            format!(", delayed most by {}", leader(arm).name())
         };
         format!("{:+.0} %{moved}", (times[1] - times[0]) / times[0] * 100.0)
     };
     let expected = format!(
-        "Bottleneck: {} in {:.0} % of blocks. 10x EVM: p95 {}; 2x bandwidth: p95 {}; half latency: p95 {}.",
+        "{} Largest part of the delay: {} in {:.0} % of blocks. 10x EVM: p95 {}; 2x bandwidth: p95 {}; half latency: p95 {}.",
+        analysis.answer.bottleneck,
         leader(base).name(),
         share * 100.0,
         change(1),
@@ -139,7 +140,7 @@ fn the_answer_reads_as_a_sentence() {
         change(3)
     );
     assert_eq!(analysis.answer.headline, expected);
-    assert!(expected.contains("bound by"), "some arm moves the bottleneck: {expected}");
+    assert!(expected.contains("delayed most by"), "some arm changes the largest part: {expected}");
     assert!(
         analysis.answer.detail.contains("1,320 samples from 22 blocks at 60 of 60 nodes"),
         "{}",
@@ -160,7 +161,7 @@ fn an_answer_without_arms_blocks_or_time_says_so() {
     let analysis = analyse(&[empty.clone(), empty]);
     assert_eq!(
         analysis.answer.headline,
-        "No bottleneck: no canonical block was measured. base: no measured blocks."
+        format!("{} No canonical block was measured. base: no measured blocks.", analysis.answer.bottleneck)
     );
     assert!(analysis.arms[0].warnings.iter().any(|w| w == "The run produced no block."));
 

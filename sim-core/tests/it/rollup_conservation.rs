@@ -110,7 +110,7 @@ fn a_report_says_after_how_many_blocks_everything_was_accounted_for() {
     assert_eq!(found.chain, 1);
     assert!(found.burnt_wei > 0 && found.tips_wei > 0);
     let lines = sim_core::observe::rollups::lines(&record);
-    let line = lines.iter().find(|line| line.contains("accounted for to the unit")).expect("it is said");
+    let line = lines.iter().find(|line| line.contains("conservation checked exactly")).expect("it is said");
     assert!(line.contains(&format!("{} wei burnt", found.burnt_wei)), "{line}");
 }
 

@@ -99,7 +99,7 @@ fn every_node_that_derives_goes_through_the_sequencer_s_states_and_never_before_
     assert!(posted.filter(|tx| tx.derived_ns.len() == 3).count() > 500);
     // A report has it, and its figure.
     let lines = sim_core::observe::rollups::lines(&record);
-    assert!(lines.iter().any(|line| line.contains("derived from the L1 at 3 nodes a rollup, after soft")));
+    assert!(lines.iter().any(|line| line.contains("derived from the L1 at 3 nodes per rollup, after soft")));
     let figure =
         sim_core::observe::figures::rollups::labels(std::slice::from_ref(&record)).expect("a figure");
     assert!(figure.svg.contains(">derived<"));
@@ -210,7 +210,7 @@ fn what_a_lost_block_of_the_l1_held_is_not_derived_from_it() {
     assert!(lost.count() > 0, "some work was in vain");
     check(&record, 3, false);
     let lines = sim_core::observe::rollups::lines(&record);
-    assert!(lines.iter().any(|line| line.contains("derived from the L1 at 3 nodes a rollup, after posted")));
+    assert!(lines.iter().any(|line| line.contains("derived from the L1 at 3 nodes per rollup, after posted")));
 }
 
 #[test]

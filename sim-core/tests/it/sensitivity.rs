@@ -53,17 +53,17 @@ fn moved(question: &Question, found: &Sensitivity, name: &str) -> Option<f64> {
 fn a_tenth_more_of_what_binds_buys_a_tenth() {
     let (asked, lines) = found(LINE, None);
     assert_eq!(asked.subject(), "arrived p95");
-    let bandwidth = moved(&asked, &lines, "more bandwidth").expect("lines are all there is");
+    let bandwidth = moved(&asked, &lines, "bandwidth +10 %").expect("lines are all there is");
     assert!((bandwidth - (1.0 / 1.1 - 1.0)).abs() < 0.005, "{bandwidth}");
-    assert!(moved(&asked, &lines, "latencies a tenth").is_none_or(|share| share.abs() < 0.005));
+    assert!(moved(&asked, &lines, "latency -10 %").is_none_or(|share| share.abs() < 0.005));
     assert!(asked.variations.iter().all(|variation| !variation.name.contains("execution")));
 
     let (asked, work) = found(WORK, None);
     assert_eq!(asked.subject(), "verified p95");
     assert_eq!(work.binds, Some(Resource::Execution));
-    let execution = moved(&asked, &work, "a tenth faster").expect("cores are all there is");
+    let execution = moved(&asked, &work, "execution speed +10 %").expect("cores are all there is");
     assert!((execution - (1.0 / 1.1 - 1.0)).abs() < 0.01, "{execution}");
-    let dearer = moved(&asked, &work, "35 % dearer").expect("the same");
+    let dearer = moved(&asked, &work, "execution cost +35 %").expect("the same");
     assert!((dearer - 0.35).abs() < 0.02, "{dearer}");
     // What is dearer by a third could be a third more; nothing could be another bottleneck.
     let (low, high) = work.range(&asked);
@@ -71,7 +71,8 @@ fn a_tenth_more_of_what_binds_buys_a_tenth() {
     assert_eq!((work.flips(&asked).count(), work.close), (0, None));
     let told = page::lines(&asked, &work).join("\n");
     assert!(
-        told.contains("execution a tenth faster: -9") && told.contains("Execution binds in all"),
+        told.contains("execution speed +10 %: -9")
+            && told.contains("Execution is the largest part of the delay in all"),
         "{told}"
     );
 }

@@ -65,7 +65,7 @@ pub struct BlobParent {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum BlobRulesError {
     /// A block could never reach the target.
-    #[error("a target of {target} blobs is above the most a block may have, {max}")]
+    #[error("a target of {target} blobs exceeds the maximum of {max} per block")]
     TargetAboveMax {
         /// Target, blobs.
         target: u64,

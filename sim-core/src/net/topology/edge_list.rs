@@ -150,7 +150,7 @@ fn same_width(rows: &Rows<'_>, columns: Columns, width: usize, at: usize) -> Res
     match columns {
         Columns::First { width: before } if before != width => {
             let problem =
-                format!("{here} in this line, {before} in those above; an edge list has two nodes a line");
+                format!("{here} in this line, {before} in those above; an edge list has two nodes per line");
             Err(rows.error(at, problem))
         }
         _ if width < 2 => Err(rows.error(at, format!("expected two node numbers, found {here}"))),
@@ -177,7 +177,7 @@ pub(crate) fn check_rest(rows: &Rows<'_>, cells: &[Cell<'_>]) -> Result<(), Pars
 /// Refuses a graph that is not written as an edge list.
 pub(crate) fn check_format(text: &str) -> Result<(), ParseError> {
     let Some(other) = other_format(text) else { return Ok(()) };
-    let problem = format!("this is {other}; export an edge list: one edge a line, two node numbers each");
+    let problem = format!("this is {other}; export an edge list: one edge per line, two node numbers each");
     Err(error_at(text, text.len() - text.trim_start().len(), problem))
 }
 
@@ -224,7 +224,7 @@ pub fn read_edge_list(file: &str, text: &str, nodes: u32) -> Result<Vec<(u32, u3
     };
     each_edge(text, take).map_err(bad)?;
     if found.is_empty() {
-        return Err(bad(error_at(text, 0, "no edges: one edge a line, two node numbers each")));
+        return Err(bad(error_at(text, 0, "no edges: one edge per line, two node numbers each")));
     }
     if let Some((first, again)) = first_repeat(&found) {
         let line = error_at(text, first.at, "").line;

@@ -34,7 +34,7 @@ pub fn no_verdict(blocks: u64, gas_share: Option<f64>) -> Option<String> {
     }
     let share = gas_share.filter(|share| *share < NEARLY_EMPTY)?;
     Some(format!(
-        "Blocks are nearly empty, {} of their gas limit: their delays say nothing about load.",
+        "Blocks are nearly empty, {} of their gas limit: their delays do not show behaviour under load.",
         percent(share)
     ))
 }
@@ -138,7 +138,7 @@ impl Subject for Blocks {
     fn how(&self, run: &Run<'_>) -> Option<String> {
         let (base, d) = (run.summary, &run.summary.to_verified);
         if d.samples == 0 {
-            return Some("p95 has no value: no measured block, or no observed node.".to_owned());
+            return Some("p95 has no value because no block was measured or no node was observed.".to_owned());
         }
         let missing = if d.censored == d.missing { "censored" } else { "not reached" };
         let reached = |ns: Option<u64>| ns.map_or_else(|| missing.to_owned(), format::duration);

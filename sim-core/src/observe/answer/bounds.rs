@@ -32,7 +32,7 @@ pub fn distance(summary: &ArmSummary) -> Option<String> {
         physics.took_by_ns[at] - physics.least_by_ns[at]
     };
     let mut parts = [
-        ("lines", above(Resource::Uplink) + above(Resource::Downlink)),
+        ("bandwidth", above(Resource::Uplink) + above(Resource::Downlink)),
         ("latency", above(Resource::Latency)),
         ("execution", above(Resource::Execution)),
         ("protocol", above(Resource::Protocol)),
@@ -41,9 +41,9 @@ pub fn distance(summary: &ArmSummary) -> Option<String> {
     let gap_ns = physics.took_ns - physics.least_ns;
     let told = parts.iter().filter(|(_, ns)| *ns > (LITTLE * gap_ns).max(1.0));
     let told: Vec<String> = told.map(|(name, ns)| format!("{name} {}", duration(*ns as u64))).collect();
-    let adds = if told.is_empty() { String::new() } else { format!(" Above it: {}.", list(&told)) };
+    let adds = if told.is_empty() { String::new() } else { format!(" The excess is due to {}.", list(&told)) };
     Some(format!(
-        "Two thirds of the stake have {} a block after {} on average, {}x as long as physics allows.{adds}",
+        "Two thirds of the stake have {} a block after {} on average, {}x the physical lower bound.{adds}",
         if summary.executes { "executed" } else { "received" },
         duration(physics.took_ns as u64),
         two_digits(times),

@@ -36,7 +36,7 @@ impl Subject for Burst {
         let Some(burst) = &run.summary.burst else { return Vec::new() };
         let groups = [
             ("users of other applications", ["others pay", "others included"], Group::Unrelated),
-            ("users of the one in demand", ["its users pay", "its users included"], Group::Hot),
+            ("users of the congested application", ["its users pay", "its users included"], Group::Hot),
         ];
         let told = groups.map(|(subject, names, group)| Some(tell(subject, names, burst.of(group)?)));
         told.into_iter().flatten().collect()
@@ -44,7 +44,7 @@ impl Subject for Burst {
 
     fn how(&self, _: &Run<'_>) -> Option<String> {
         Some(format!(
-            "Median price of those who got in, within {INCLUSION_SLOTS} slots, while one application was in demand."
+            "Prices are medians over the transactions submitted during the demand burst and included within {INCLUSION_SLOTS} slots."
         ))
     }
 }

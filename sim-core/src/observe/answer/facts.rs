@@ -37,7 +37,7 @@ pub struct Fact {
 impl Fact {
     /// A time, ns; `None`: it was not over when the run ended.
     pub fn time(what: &'static str, verb: &'static str, ns: Option<u64>, rest: impl Into<String>) -> Self {
-        let value = ns.map_or_else(|| "longer than the run lasts".to_owned(), time);
+        let value = ns.map_or_else(|| "an unknown time (not measured because the run ended first)".to_owned(), time);
         let number = ns.map(|ns| ns as f64 / 1e9);
         Self { what, verb, value, rest: rest.into(), number, unit: "s", slack: 0.0, quiet: false }
     }
@@ -103,10 +103,10 @@ impl Fact {
         format!("{} {}{space}{}", self.verb, self.value, self.rest)
     }
 
-    /// `wait 1.13 s against 23.1 s`; with what comes after the value where that is other than the base's.
+    /// `wait 1.13 s (base: 23.1 s)`; with what comes after the value where that is other than the base's.
     fn against(&self, base: &Self) -> String {
         let rest = if self.rest == base.rest { String::new() } else { format!(" {}", self.rest) };
-        format!("{} {}{rest} against {}", self.what, self.value, base.value)
+        format!("{} {}{rest} (base: {})", self.what, self.value, base.value)
     }
 
     /// `wait 1.13 s`, where the base says nothing of the kind.
@@ -228,7 +228,7 @@ mod tests {
         assert_eq!(base.sentence().as_deref(), Some(expected));
         assert_eq!(
             users(None, 0.001).sentence().as_deref(),
-            Some("Users wait longer than the run lasts for their sequencer's confirmation.")
+            Some("Users wait an unknown time (not measured because the run ended first) for their sequencer's confirmation.")
         );
         assert_eq!(Statement::new("users", []).sentence(), None);
     }
@@ -237,11 +237,11 @@ mod tests {
     fn arms_tell_what_they_change_against_the_base() {
         let base = [users(Some(23_100_000_000), 0.41)];
         let told = |arm: Statement| differences(&base, &[arm]);
-        let expected = ["wait 1.13 s against 23.1 s", "not served 0 % against 41 %"];
+        let expected = ["wait 1.13 s (base: 23.1 s)", "not served 0 % (base: 41 %)"];
         assert_eq!(told(users(Some(1_130_000_000), 0.0)), expected);
-        assert_eq!(told(users(Some(1_130_000_000), 0.003))[1], "not served < 1 % against 41 %");
+        assert_eq!(told(users(Some(1_130_000_000), 0.003))[1], "not served < 1 % (base: 41 %)");
         assert!(told(users(Some(24_500_000_000), 0.405)).is_empty());
-        assert_eq!(told(users(None, 0.41)), ["wait longer than the run lasts against 23.1 s"]);
+        assert_eq!(told(users(None, 0.41)), ["wait an unknown time (not measured because the run ended first) (base: 23.1 s)"]);
     }
 
     #[test]
@@ -250,7 +250,7 @@ mod tests {
             Statement::new(name, [Fact::time("wait", "wait", Some(seconds * 1_000_000_000), RECEIPT)])
         };
         let told = differences(&[of("a", 2), of("b", 2)], &[of("a", 9), of("b", 2)]);
-        assert_eq!(told, ["a: wait 9.00 s against 2.00 s"]);
+        assert_eq!(told, ["a: wait 9.00 s (base: 2.00 s)"]);
     }
 
     #[test]
@@ -259,7 +259,7 @@ mod tests {
             [Statement::new("users", [Fact::time("wait", "wait", Some(seconds * 1_000_000_000), rest)])]
         };
         let told = differences(&wait(2, "for a receipt"), &wait(9, "for a block"));
-        assert_eq!(told, ["wait 9.00 s for a block against 2.00 s"]);
+        assert_eq!(told, ["wait 9.00 s for a block (base: 2.00 s)"]);
     }
 
     #[test]

@@ -17,15 +17,15 @@ const USUAL: f64 = 0.1;
 pub struct Health {
     /// Slots looked at.
     pub slots: u64,
-    /// Blocks on the winning chain in them.
+    /// Blocks on the canonical chain in them.
     pub canonical: u64,
-    /// Blocks that lost against others.
+    /// Blocks that became stale.
     pub stale: u64,
-    /// Blocks on the winning chain that are final at half of the nodes.
+    /// Blocks on the canonical chain that are final at half of the nodes.
     pub finalised: u64,
-    /// Blocks on the winning chain whose payload did not count.
+    /// Blocks on the canonical chain whose payload did not count.
     pub empty: u64,
-    /// From the last of these to the last block on the winning chain, slots.
+    /// From the last of these to the last block on the canonical chain, slots.
     pub slots_since_final: u64,
 }
 
@@ -78,11 +78,11 @@ impl Health {
         }
         let stale = self.stale as f64 / (self.canonical + self.stale).max(1) as f64;
         if stale > USUAL {
-            found.push(format!("{} of the blocks lost against others", percent(stale)));
+            found.push(format!("{} of the blocks are stale", percent(stale)));
         }
         if self.empty > 0 {
             let (empty, all) = (count(self.empty), count(self.canonical));
-            found.push(format!("{empty} of {all} blocks went on without their payload"));
+            found.push(format!("{empty} of {all} blocks missed their payload"));
         }
         let empty = self.slots.saturating_sub(self.canonical + self.stale);
         if empty as f64 > USUAL * self.slots as f64 {
@@ -116,7 +116,7 @@ mod tests {
         assert_eq!(stuck.sentence().as_deref(), Some("No block became final."));
         let broken =
             Health { slots: 20, canonical: 8, stale: 6, finalised: 2, empty: 0, slots_since_final: 9 };
-        let expected = "No block of the last 9 slots is final, 43 % of the blocks lost against others and 6 of 20 slots have no block.";
+        let expected = "No block of the last 9 slots is final, 43 % of the blocks are stale and 6 of 20 slots have no block.";
         assert_eq!(broken.sentence().as_deref(), Some(expected));
         assert_eq!(Health::default().sentence(), None);
     }

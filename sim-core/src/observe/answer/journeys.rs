@@ -22,8 +22,8 @@ fn tell(found: &TravellersSummary, several: bool) -> Statement {
     if found.together && ended > 0 {
         let (whole, partial) = (share(Outcome::Done), share(Outcome::Partial));
         let ends = [
-            Fact::share("whole", "go through whole in", whole, "of cases"),
-            Fact::share("in part", "in part in", partial, ""),
+            Fact::share("whole", "complete fully in", whole, "of cases"),
+            Fact::share("in part", "partially in", partial, ""),
             Fact::share("not at all", "not at all in", (1.0 - whole - partial).max(0.0), ""),
         ];
         facts.splice(0..0, ends);
@@ -71,8 +71,8 @@ impl Subject for Journeys {
         let started: u64 = bridges::travellers(run.record).iter().map(|found| found.started).sum();
         (started > 0).then(|| {
             format!(
-                "Over {} journeys after the warm-up; the time is that of half of them, from the start until the traveller \
-                 knows the end.",
+                "Based on {} journeys (cross-rollup operations) after the warm-up; the time is the median from the start until \
+                 the user learns the outcome.",
                 count(started)
             )
         })

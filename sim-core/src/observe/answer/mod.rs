@@ -131,7 +131,7 @@ pub struct Answer {
 pub struct ArmAnswer {
     /// Its name.
     pub arm: String,
-    /// `wait 1.13 s against 23.1 s`.
+    /// `wait 1.13 s (base: 23.1 s)`.
     pub text: String,
 }
 

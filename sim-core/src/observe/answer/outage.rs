@@ -19,7 +19,7 @@ fn returns(plan: &Plan) -> impl Iterator<Item = (u64, Scope)> + '_ {
     })
 }
 
-/// By observed node that came back: from then until it had executed every block of the winning chain that was there before, ns.
+/// By observed node that came back: from then until it had executed every block of the canonical chain that was there before, ns.
 fn caught_up(run: &RunRecord) -> Sample {
     let times = returns(&run.plan).flat_map(|(back_ns, of)| {
         let selected =
@@ -72,14 +72,14 @@ impl Subject for Outage {
         let nodes = (!times.is_empty()).then(|| {
             let half = Fact::time("caught up after", "had caught up after", times.percentile(500), "");
             let all = Fact::time("all after", "all of them after", times.percentile(1000), "");
-            Statement::new("half of the nodes that came back", [half, all])
+            Statement::new("half of the nodes that came back online", [half, all])
         });
         [Statement::new("the chain", chain.into_iter().flatten())].into_iter().chain(nodes).collect()
     }
 
     fn how(&self, _: &Run<'_>) -> Option<String> {
         Some(
-            "A node has caught up when it has executed all blocks that were there when it came back."
+            "A node has caught up when it has executed all blocks published before it came back online."
                 .to_owned(),
         )
     }

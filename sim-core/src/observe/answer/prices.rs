@@ -33,7 +33,7 @@ impl Subject for Prices {
                 market
                     .mispricing
                     .percentile(500)
-                    .map(|ppb| Fact::part("prices off by", "are", part(ppb), "off those outside")),
+                    .map(|ppb| Fact::part("prices off by", "are", part(ppb), "away from the reference price")),
                 Some(Fact::share(
                     "gas for arbitrage",
                     "take",
@@ -52,6 +52,6 @@ impl Subject for Prices {
     }
 
     fn how(&self, _: &Run<'_>) -> Option<String> {
-        Some("Prices are those of all pools at sixty times of the measured part; half of them are off by more.".to_owned())
+        Some("The price deviation is the median over all pools, sampled at 60 times during the measured period.".to_owned())
     }
 }

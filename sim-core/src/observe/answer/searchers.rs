@@ -31,7 +31,7 @@ impl Subject for Searchers {
             let facts = [
                 Some(Fact::part("searchers use", "use", welfare.gas_share(Party::Searcher), "of the gas")),
                 Some(Fact::part("pay", "pay", welfare.fee_share(Party::Searcher), "of the fees")),
-                spent.map(|part| Fact::share("spend", "spend on gas", part, "of what they gain")),
+                spent.map(|part| Fact::share("spend", "spend on gas", part, "of their gains")),
             ];
             let subject =
                 if several { format!("searchers on {}", plan.name) } else { "searchers".to_owned() };
@@ -41,6 +41,6 @@ impl Subject for Searchers {
     }
 
     fn how(&self, _: &Run<'_>) -> Option<String> {
-        Some("Shares are of all transactions in blocks, over the whole run.".to_owned())
+        Some("Shares refer to all included transactions over the whole run.".to_owned())
     }
 }

@@ -36,13 +36,13 @@ impl Subject for Swaps {
             let facts = [
                 fleet
                     .mean_trade_cost
-                    .map(|cost| Fact::part("swaps cost", "cost", cost, "of all that is sold")),
+                    .map(|cost| Fact::part("swaps cost", "cost", cost, "of the volume sold")),
                 with_gas.map(|ppb| {
                     Fact::part(
                         "half of them with gas",
                         "half of them cost more than",
                         ppb as f64 / 1e9,
-                        "with gas",
+                        "including gas",
                     )
                 }),
                 (!costs.is_empty()).then(|| {
@@ -75,7 +75,7 @@ impl Subject for Swaps {
         let swaps: u64 = run.fleets.iter().map(|fleet| fleet.trade_costs.len()).sum();
         (swaps > 0).then(|| {
             format!(
-                "What {} swaps lost against the pool's price before each, the fee of 0.3 % included.",
+                "The cost is the loss of {} swaps relative to the pool price just before each swap, including the 0.3 % fee.",
                 count(swaps)
             )
         })

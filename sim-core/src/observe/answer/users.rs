@@ -35,7 +35,7 @@ pub fn wait(sequencing: SequencingPlan, median_ns: Option<u64>) -> Fact {
 
 /// What they pay for the gas of a transaction, wei.
 pub fn fee(median_wei: f64) -> Fact {
-    Fact::ether("fee", "pay", median_wei, "a transaction")
+    Fact::ether("fee", "pay", median_wei, "per transaction")
 }
 
 /// What the L1 is paid for the data of a transaction, wei.
@@ -95,11 +95,11 @@ impl Subject for Users {
             .collect::<Option<Vec<_>>>()
             .and_then(|all| all.into_iter().max());
         let slow =
-            most.map_or("longer than the run lasts".to_owned(), |ns| format!("{} or longer", time(ns)));
+            most.map_or("not measured because the run ended first".to_owned(), |ns| format!("{}", time(ns)));
         let all = samples.iter().map(|(many, _)| many).sum::<u64>();
         (all > 0).then(|| {
             let all = count(all);
-            format!("Medians from handing in a transaction, over {all} after the warm-up; one in twenty waits {slow}.")
+            format!("Times are medians from submission, over {all} transactions after the warm-up; the p95 wait is {slow}.")
         })
     }
 }

@@ -13,11 +13,10 @@ use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::plot::theme;
 use crate::observe::record::{Breakdown, Part, RunRecord};
 
-const HOW: &str = "The time of every pair of a measured block (stale or not) and an observed node that \
-verified it is split exactly into parts along its chain of causes. The mean averages all pairs; around p50 and \
-around p95 are averages of the pairs ranked within 2.5 percentage points of that percentile, so that parts of \
-a typical and of a slow delivery still add up. Serialisation is bytes over the line rate; what sharing the \
-line adds is queueing.";
+const HOW: &str = "The time of every pair of a measured block (stale or not) and an observed node that verified it is split \
+     exactly into parts along its chain of causes. The mean averages all pairs; around p50 and around p95 are averages of the \
+     pairs ranked within 2.5 percentage points of that percentile, so that parts of a typical and of a slow delivery still add \
+     up. Serialisation is bytes divided by the link bandwidth; the extra time from sharing the link counts as queueing.";
 
 /// Time to verified with its parts, ascending.
 type Timed<'a> = Vec<(u64, &'a Breakdown)>;
@@ -67,8 +66,8 @@ pub fn by_arm(records: &[RunRecord]) -> Option<Figure> {
         "From the start of the slot until a node has verified the block, by cause",
         &["arm", "pairs"],
         bars,
-        "The longest colour is what binds; compare it with the arm that relieves that resource. Where `around \
-         p95` differs in colour from `around p50`, slow nodes are slow for another reason than typical ones.",
+        "The longest segment is the largest part of the delay, which need not be the bottleneck. If `around p95` has a \
+         different longest segment than `around p50`, slow nodes are delayed by a different cause than typical nodes.",
         HOW,
     )
 }
@@ -82,8 +81,8 @@ pub fn by_region(records: &[RunRecord]) -> Option<Figure> {
     }
     let rank = |name: &str| order.iter().position(|region| region == name).unwrap_or(usize::MAX);
     let title = "Where the time went, by region";
-    let see = "Regions should differ in propagation; where they differ in queueing, hardware or position in the \
-               overlay is uneven.";
+    let see = "Regions normally differ in propagation delay. If they differ in queueing, their hardware or their position in \
+         the overlay differs.";
     let heads = ["arm", "region", "pairs"];
     let sorted = |mut bars: Vec<(f64, [Bar; 2])>| -> Vec<[Bar; 2]> {
         // In the order of the base in every panel.

@@ -16,8 +16,8 @@ pub fn journeys(records: &[RunRecord]) -> Option<Figure> {
         .zip(records)
         .flat_map(|(n, run)| bridges::travellers(run).into_iter().map(move |t| (n, t)))
         .collect();
-    let head = ["arm", "travellers", "bridge", "journeys", "under way", "p50 (s)", "p95 (s)", "p99 (s)"];
-    let tail = ["failed", "value lost", "bridges kept", "crossings", "went through", "gas (ether)"];
+    let head = ["arm", "travellers", "bridge", "journeys", "in flight", "p50 (s)", "p95 (s)", "p99 (s)"];
+    let tail = ["failed", "value lost", "bridges kept", "crossings", "completed", "gas (ether)"];
     let mut table = DataTable::new(head.into_iter().chain(OUTCOMES).chain(tail));
     let seconds = |ns: u64| ns as f64 / 1e9;
     for (n, found) in &all {
@@ -44,7 +44,7 @@ pub fn journeys(records: &[RunRecord]) -> Option<Figure> {
         }
     }
     let subtitle =
-        "Share of journeys (%) over the time from the start until the traveller knows that it is done";
+        "Share of journeys (%) by time from the start until the user learns of completion";
     let mut canvas = Canvas::new("How long journeys take", subtitle);
     canvas.legend(&grid::legend(records));
     let x = Scale::log_around([seconds(least.max(1)), seconds(most.max(2))].into_iter());
@@ -59,13 +59,15 @@ pub fn journeys(records: &[RunRecord]) -> Option<Figure> {
     Some(Figure {
         name: "journeys",
         title: "How long journeys take".to_owned(),
-        see: "Each curve ends at the share that got where it wanted; what is missing to the top failed, or was under way \
-              when the run ended. The table has the reasons."
+        see: "Each curve ends at the share of journeys that completed. The rest failed or were still in flight when the run \
+             ended; the table gives the reasons."
             .to_owned(),
-        how: "Measured journeys. A journey that was done late counts with its time. Value lost: against the price outside, or \
-              at home where there is none, when it started; over all that was brought by those that ended well."
+        how: "Measured journeys (cross-rollup operations). A journey that completed late counts with its actual time. Value \
+             lost is relative to the reference price at the start (or the home rollup's price if there is none), as a share of \
+             the value of all successful journeys."
             .to_owned(),
-        svg: canvas.finish(8.0, "Cumulative distributions of completion times, one line an arm, a panel for each kind of travellers."),
+        svg: canvas.finish(8.0, "Cumulative distributions of completion times, one line per arm and one panel per kind of \
+             cross-rollup user."),
         table,
     })
 }
@@ -79,7 +81,7 @@ struct Inventory<'a> {
 
 /// What relayers have at hand and are owed over time.
 pub fn inventories(records: &[RunRecord]) -> Option<Figure> {
-    let mut table = DataTable::new(["arm", "bridge", "time (s)", "at hand (pools)", "owed (pools)"]);
+    let mut table = DataTable::new(["arm", "bridge", "time (s)", "inventory (pools)", "owed (pools)"]);
     let mut all: Vec<Inventory<'_>> = Vec::new();
     for (n, run) in records.iter().enumerate() {
         for found in &run.rollups.bridges {
@@ -110,10 +112,10 @@ pub fn inventories(records: &[RunRecord]) -> Option<Figure> {
         }
     }
     let mut canvas =
-        Canvas::new("What relayers have", "Over a pool with all liquidity, summed over rollups and tokens");
+        Canvas::new("Relayer liquidity", "As a share of total pool liquidity, summed over rollups and tokens");
     canvas.legend(&grid::legend(records));
     for bridge in &bridges {
-        for (name, is_owed) in [("at hand", false), ("owed", true)] {
+        for (name, is_owed) in [("inventory", false), ("owed", true)] {
             let get = |sample: &InventoryRecord| if is_owed { sample.owed } else { sample.idle };
             let most = samples().map(get).fold(0.0, f64::max).max(1e-9);
             let label = if bridges.len() > 1 { format!("{bridge}: {name}") } else { name.to_owned() };
@@ -126,11 +128,12 @@ pub fn inventories(records: &[RunRecord]) -> Option<Figure> {
     }
     Some(Figure {
         name: "inventories",
-        title: "What relayers have".to_owned(),
-        see: "What they are owed rises until it is the flow times the time until repayment; so much capital the bridge needs."
+        title: "Relayer liquidity".to_owned(),
+        see: "The amount owed to relayers rises until it equals the flow times the repayment delay. That is the capital the \
+             bridge needs."
             .to_owned(),
-        how: "After every block with an advance or a repayment, at most one value a second.".to_owned(),
-        svg: canvas.finish(8.0, "What relayers have at hand and are owed over time, one line an arm."),
+        how: "After every block with an advance or a repayment, at most one value per second.".to_owned(),
+        svg: canvas.finish(8.0, "Inventory of relayers and the amount owed to them over time, one line per arm."),
         table,
     })
 }

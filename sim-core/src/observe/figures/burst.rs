@@ -96,15 +96,15 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     Some(Figure {
         name: "burst",
         title: "Who pays for a burst of demand".to_owned(),
-        see: "Where the unrelated pay as the bursting do, one application's demand is everybody's price. A line that \
-              stays flat above and rises below is a market that isolates. Medians are those of who got in: the \
-              numbers say how many did."
+        see: "If unrelated transactions pay as much as the bursting ones, one application's demand raises the price for all \
+             users. If the line stays flat in the upper panel and rises in the lower one, the fee market isolates the burst. \
+             Medians cover included transactions only; the table gives their share."
             .to_owned(),
         how: format!(
-            "Base fee, surcharge and tip per gas, of user transactions on the winning chain, in bins of {BIN_SLOTS} \
-             slots. Spill-over: median in the burst over the median before, of transactions included within \
-             {INCLUSION_SLOTS} slots. Isolation index: 1 - (spill-over of the unrelated - 1) / (that of the bursting \
-             - 1), left out where the bursting pay no more than before."
+            "Base fee, surcharge and tip per gas, of user transactions on the canonical chain, in bins of {BIN_SLOTS} slots. \
+             Spill-over: median in the burst over the median before, of transactions included within {INCLUSION_SLOTS} slots. \
+             Isolation index: 1 - (spill-over of the unrelated - 1) / (that of the bursting - 1), left out where the bursting \
+             pay no more than before."
         ),
         svg: canvas.finish(8.0, "Median price paid over time, by arm, for unrelated and bursting transactions."),
         table: table(&arms),

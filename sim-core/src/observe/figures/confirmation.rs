@@ -64,7 +64,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
 
     let whose = whose(records, "Every run");
     let by = if several { "" } else { ", by the user's region" };
-    let subtitle = format!("{whose}; from handing in a transaction{by}");
+    let subtitle = format!("{whose}; from transaction submission{by}");
     let mut canvas = Canvas::new("How long users wait", &subtitle);
     let item = |(n, curve): &(usize, &Curve)| {
         LegendItem::new(&curve.name, theme::series_colour(*n), Swatch::Line(theme::series_dash(*n)))
@@ -87,8 +87,9 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     Some(Figure {
         name: "confirmation",
         title: "How long users wait".to_owned(),
-        see: "Waiting for the next slot spreads the curves evenly over one slot time; a long tail on the left panel \
-              is a full mempool or an outbid fee. A curve that ends below 100 % left people out."
+        see: "Waiting for the next slot adds a delay that is uniform over one slot. If the left panel has a long tail, the \
+             mempool was full or transactions were outbid. If a curve ends below 100 %, some transactions had not reached that \
+             stage when the run ended."
             .to_owned(),
         how: format!(
             "Measured user transactions. Included: the user's RPC node has verified the block that holds the \

@@ -19,7 +19,7 @@ fn gwei(wei: u64) -> f64 {
     wei as f64 / 1e9
 }
 
-/// The figure for the first chain of every run; `None` where no block on a winning chain has gas.
+/// The figure for the first chain of every run; `None` where no block on a canonical chain has gas.
 pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let of = |run| -> Vec<&BlockRecord> {
         let run: &RunRecord = run;
@@ -56,7 +56,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
 
     let whose = whose(records, "Every run");
     let mut canvas =
-        Canvas::new("Gas and the base fee", &format!("{whose}; blocks on the winning chain, gas in Mgas"));
+        Canvas::new("Gas and the base fee", &format!("{whose}; blocks on the canonical chain, gas in Mgas"));
     let mut above = vec![
         LegendItem::new("gas used", BAR, Swatch::Square),
         LegendItem::new("gas limit", theme::LIMIT, Swatch::Line("5 4")),
@@ -94,10 +94,10 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     Some(Figure {
         name: "gas",
         title: "Gas and the base fee".to_owned(),
-        see: "Blocks above half of the limit raise the base fee, blocks below it lower it. Bars at the limit with \
-              a climbing fee are demand beyond capacity; low bars mean that users, not the chain, set the pace."
+        see: "Blocks above half of the limit raise the base fee, blocks below it lower it. If the bars reach the limit and the \
+             fee climbs, demand exceeds capacity. If the bars are low, demand rather than capacity determines throughput."
             .to_owned(),
-        how: format!("As recorded in the blocks on the winning chain, warm-up included.{chain}"),
+        how: format!("As recorded in the blocks on the canonical chain, warm-up included.{chain}"),
         svg: canvas.finish(8.0, "Gas used and base fee by slot."),
         table,
     })

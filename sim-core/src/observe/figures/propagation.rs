@@ -91,9 +91,9 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     Some(Figure {
         name: "propagation",
         title: "How fast a block reaches the nodes".to_owned(),
-        see: "The gap between a dashed and a solid line of one colour is execution; the distance of the dashed \
-              line from zero is building and the network. A curve that moves left under a change shows what \
-              that change buys; one that stays shows what does not bind."
+        see: "The gap between a dashed and a solid line of one colour is execution; the distance of the dashed line from zero \
+             is building and the network. If an arm's curve lies further left, its change speeds up delivery; if the curve does \
+             not move, the changed resource is not the bottleneck."
             .to_owned(),
         how: format!(
             "Over all pairs of a measured block (stale or not) and an observed node; percentiles by \

@@ -50,7 +50,7 @@ pub fn labels(records: &[RunRecord]) -> Option<Figure> {
     }
     let whose = grid::whose(records, "Every run");
     let subtitle = format!(
-        "{whose}; share of transactions (%) over the time since they were handed in, at the user's node"
+        "{whose}; share of transactions (%) by time since submission, at the user's node"
     );
     let mut canvas = Canvas::new("What users of rollups wait for", &subtitle);
     // Labels that nobody got, such as proofs where there are none, have no line.
@@ -75,8 +75,8 @@ pub fn labels(records: &[RunRecord]) -> Option<Figure> {
     Some(Figure {
         name: "rollup-labels",
         title: "What users of rollups wait for".to_owned(),
-        see: "The gap between two curves is what the later label costs: between soft and posted the wait for the \
-              batch, between L1-final and proven the proof and its window."
+        see: "The gap between two curves is the extra wait for the later stage: from soft to posted, the wait for the batch; \
+             from L1-final to proven, the proof and its window."
             .to_owned(),
         how: "Measured transactions that were not dropped; those that never got a label count in the share. Soft: \
               the sequencer's confirmation is at the user's gateway. Posted: the gateway has executed the L1 block \
@@ -109,7 +109,7 @@ pub fn blobs(records: &[RunRecord]) -> Option<Figure> {
             ]);
         }
     }
-    let mut canvas = Canvas::new("Blobs and their price", "Blocks on the L1's winning chain");
+    let mut canvas = Canvas::new("Blobs and their price", "Blocks on the L1's canonical chain");
     canvas.legend(&grid::legend(records));
     let chart = |y: Axis, value: fn(&BlobBlockRecord) -> f64| {
         let lines = arms.iter().enumerate();
@@ -124,13 +124,13 @@ pub fn blobs(records: &[RunRecord]) -> Option<Figure> {
     Some(Figure {
         name: "blobs",
         title: "Blobs and their price".to_owned(),
-        see: "Blocks above the target raise the price, blocks below it lower it. At the upper dashed line the data \
-              layer is full: who waits then waits for blobs, or for the price."
+        see: "Blocks above the target raise the price, blocks below it lower it. If blocks reach the upper dashed line, blob \
+             capacity is exhausted, and batches wait for blob space or for a lower price."
             .to_owned(),
-        how: "As recorded in the blocks, warm-up included; excess and price follow EIP-4844 with the schedule in the \
-              plan. Dashed: target and most."
+        how: "As recorded in the blocks, warm-up included; excess and price follow EIP-4844 with the schedule in the plan. \
+             Dashed: target and maximum."
             .to_owned(),
-        svg: canvas.finish(8.0, "Blobs a block and price of blob gas by slot."),
+        svg: canvas.finish(8.0, "Blobs per block and price of blob gas by slot."),
         table,
     })
 }
@@ -142,14 +142,14 @@ pub fn scale(records: &[RunRecord]) -> Option<Figure> {
         "rollups",
         "used",
         "posted",
-        "with something to post left",
+        "with unposted data",
         "executed transactions",
         "posted transactions",
-        "data cost of one (gwei)",
-        "blob bytes a second",
-        "batch bytes a second",
-        "bound at the target (bytes/s)",
-        "bound at most (bytes/s)",
+        "data cost per tx (gwei)",
+        "blob bytes per second",
+        "batch bytes per second",
+        "target capacity (bytes/s)",
+        "maximum capacity (bytes/s)",
         "events",
         "simulator memory for rollups (bytes)",
     ]);
@@ -187,7 +187,7 @@ pub fn scale(records: &[RunRecord]) -> Option<Figure> {
     }
     points.sort_by(|a, b| a.0.total_cmp(&b.0));
     let mut canvas =
-        Canvas::new("What the number of rollups changes", "One point an arm; same demand in all");
+        Canvas::new("What the number of rollups changes", "One point per arm; same demand in all");
     canvas.legend(&[
         LegendItem::new("used", theme::series_colour(3), Swatch::Dot),
         LegendItem::new("with a batch on the L1", theme::series_colour(1), Swatch::Dot),
@@ -195,10 +195,10 @@ pub fn scale(records: &[RunRecord]) -> Option<Figure> {
     let x = Scale::log_around(points.iter().map(|p| p.0));
     let upper = Panel::below(&mut canvas, 190.0, x, Scale::log_around(points.iter().map(|p| p.0)));
     upper.draw_y(&mut canvas.svg, "rollups");
-    upper.draw_x(&mut canvas.svg, "rollups there are");
+    upper.draw_x(&mut canvas.svg, "number of rollups");
     let lower = Panel::below(&mut canvas, 150.0, x, Scale::Linear { low: 0.0, high: 100.0 });
     lower.draw_y(&mut canvas.svg, "executed transactions that are on the L1 (%)");
-    lower.draw_x(&mut canvas.svg, "rollups there are");
+    lower.draw_x(&mut canvas.svg, "number of rollups");
     for (total, counts, share) in &points {
         for (count, colour) in counts.iter().zip([theme::series_colour(3), theme::series_colour(1)]) {
             canvas.svg.circle((upper.px(*total), upper.py(*count as f64)), 5.0, colour, 1.0, "");
@@ -218,10 +218,10 @@ pub fn scale(records: &[RunRecord]) -> Option<Figure> {
     Some(Figure {
         name: "rollup-scale",
         title: "What the number of rollups changes".to_owned(),
-        see: "Where the lower points fall, rollups that post alone no longer share the data layer but queue for it."
+        see: "If the points in the lower panel fall, rollups that post separately are queueing for blob space."
             .to_owned(),
-        how: "Counts at the end of the run over the whole of it. Used: sent at least one transaction; the others \
-              are not simulated. Memory is what the arrays hold, states not counted."
+        how: "Counts cover the whole run. Used: sent at least one transaction; the others are not simulated. Memory is what the \
+             arrays hold, states not counted."
             .to_owned(),
         svg: canvas.finish(8.0, "Rollups used and posted, and share of transactions posted, by number of rollups."),
         table,

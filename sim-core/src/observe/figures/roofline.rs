@@ -59,8 +59,8 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     // Pace in Mbit/s of something that takes so many ns per byte.
     let pace = |ns_per_byte: f64| 8e3 / ns_per_byte;
     let mut canvas = Canvas::new(
-        "Roofline: do the wires or the cores bind?",
-        "Each dot is a block; left of a ridge the wires take longer, right of it execution",
+        "Roofline: network time versus execution time",
+        "Each dot is a block; left of a ridge the network takes longer, right of it execution",
     );
     let mut legend: Vec<LegendItem> = Vec::new();
     for (n, r) in records.iter().enumerate().filter(|(n, _)| dots.iter().any(|d| d.arm == *n)) {
@@ -149,28 +149,27 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         let style = TextStyle::NOTE.bold().halo();
         if at - panel.left > 120.0 {
             let colour = theme::resource_colour(Resource::Uplink);
-            canvas.svg.text((panel.left + 8.0, y), style.colour(colour), "network binds");
+            canvas.svg.text((panel.left + 8.0, y), style.colour(colour), "network dominates");
         }
         if panel.right() - at > 120.0 {
             let style = style.at(Anchor::End).colour(theme::resource_colour(Resource::Execution));
-            canvas.svg.text((panel.right() - 8.0, y), style, "execution binds");
+            canvas.svg.text((panel.right() - 8.0, y), style, "execution dominates");
         }
     }
     Some(Figure {
         name: "roofline",
-        title: "Roofline: do the wires or the cores bind?".to_owned(),
-        see: "Left of the network's ridge a block spends longer on the way to the nodes than in their EVM: more \
-              bandwidth helps (for small blocks, less latency), a faster EVM hardly does. Right of it the \
-              reverse. No dot can lie above the execution roof; the distance below the solid roofs is latency, \
-              queueing and copies to other peers. The further the two ridges are apart, the more of the \
-              network's time is spent on anything but a single copy."
+        title: "Roofline: network time versus execution time".to_owned(),
+        see: "If a block lies left of the network's ridge, it takes longer to propagate than to execute, so more bandwidth (for \
+             small blocks, lower latency) is likely to help more than a faster EVM. Right of the ridge the reverse holds. No \
+             dot can lie above the execution roof; the distance below the solid roofs is due to latency, queueing and copies to \
+             other peers. The further apart the two ridges are, the more network time goes to overhead beyond a single copy."
             .to_owned(),
-        how: "Across: time the median observed node needs to execute the block, over its bytes on the wire \
-              (the table also has the reference core's). The machine's ridge is the time of one byte on the \
-              median node's uplink: a network that needs a single copy cannot beat it. The network's ridge is \
-              the median over the base's blocks of (arrival at 95 % of the nodes - publication) / bytes: the \
-              execution per byte at which executing takes as long as spreading; it contains latency, so it \
-              moves left for larger blocks. Ridges and roofs are the base's. Both axes are logarithmic."
+        how: "Horizontal axis: the time the median observed node needs to execute the block, over its bytes on the wire (the \
+             table also has the reference core's). The machine's ridge is the time of one byte on the median node's uplink: a \
+             network that needs a single copy cannot beat it. The network's ridge is the median over the base's blocks of \
+             (arrival at 95 % of the nodes - publication) / bytes: the execution per byte at which executing takes as long as \
+             propagation; it contains latency, so it moves left for larger blocks. Ridges and roofs are the base's. Both axes \
+             are logarithmic."
             .to_owned(),
         svg: canvas.finish(8.0, "Blocks by execution time per wire byte and achieved pace, with ridges."),
         table,

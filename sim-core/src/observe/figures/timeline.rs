@@ -59,7 +59,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let mut table = DataTable::new([
         "arm".to_owned(),
         "slot".to_owned(),
-        "on the winning chain".to_owned(),
+        "on the canonical chain".to_owned(),
         "measured".to_owned(),
         format!("published ({})", unit.name),
         format!("arrived at 50 % ({})", unit.name),
@@ -117,8 +117,8 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     Some(Figure {
         name: "timeline",
         title: "What happens in a slot".to_owned(),
-        see: "A bar that crosses the attestation deadline loses votes. The tallest colour is where a slot's time \
-              goes for the slowest nodes; bars that grow from slot to slot are a backlog."
+        see: "If a bar crosses the attestation deadline, the block loses votes. The tallest segment is the largest part of the \
+             delay for the slowest nodes. If the bars grow from slot to slot, a backlog is building up."
             .to_owned(),
         how: format!(
             "Stacked from the slot's start: the block is handed to the network, has arrived at half and at 95 % \

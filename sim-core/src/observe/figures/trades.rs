@@ -56,11 +56,11 @@ pub fn costs(records: &[RunRecord]) -> Option<Figure> {
     }
     let all = || arms.iter().flat_map(|(_, points, _)| points.iter().copied());
     all().next()?;
-    let subtitle = "Median by size of the swap; against the pool's price the moment before";
+    let subtitle = "Median by size of the swap; relative to the pool price just before";
     let mut canvas = Canvas::new("What a swap costs", subtitle);
     canvas.legend(&grid::legend(records));
     let x = Scale::log_around(all().map(|(size, _)| size));
-    let x = Axis::fixed("size of the swap, over all liquidity there is", "", x);
+    let x = Axis::fixed("size of the swap, as a share of total liquidity", "", x);
     let line = |n: usize, points: &[(f64, f64)]| {
         Series::line(n, points.iter().map(|(size, cost)| [*size, cost * 100.0]))
     };
@@ -74,14 +74,14 @@ pub fn costs(records: &[RunRecord]) -> Option<Figure> {
     Some(Figure {
         name: "trade-costs",
         title: "What a swap costs".to_owned(),
-        see: "Small swaps pay the fee of 0.3 % wherever they go. Where a curve leaves that level, the pool is shallow for \
-              the size: spreading liquidity moves the bend to smaller swaps."
+        see: "Small swaps pay the fee of 0.3 % wherever they go. If a curve rises above that level, the pool is too shallow for \
+             that size. Fragmenting liquidity moves the bend to smaller swaps."
             .to_owned(),
-        how: "Executed swaps of measured transactions on rollups, binned by what they sold over the reserve that one pool with all \
-              liquidity would hold, two bins a factor of ten, bins of ten swaps or more. Cost: 1 - out x / (in y) with \
-              the pool's reserves x of what is sold and y of what is bought. With gas where it is known what liquidity is worth."
+        how: "Executed swaps of measured transactions on rollups, binned by what they sold over the reserve that one pool with \
+             all liquidity would hold, two bins per decade, bins of ten swaps or more. Cost: 1 - out x / (in y) with the pool's \
+             reserves x of what is sold and y of what is bought. With gas where it is known what liquidity is worth."
             .to_owned(),
-        svg: canvas.finish(8.0, "Median cost of swaps by size, one line an arm."),
+        svg: canvas.finish(8.0, "Median cost of swaps by size, one line per arm."),
         table,
     })
 }
@@ -98,11 +98,11 @@ pub fn mispricing(records: &[RunRecord]) -> Option<Figure> {
         "mispricing p50",
         "mispricing p95",
         "arbitrage swaps",
-        "went through",
+        "succeeded",
         "reverted",
         "share of swaps' gas",
-        "gained over sold",
-        "people lost over sold",
+        "gain / volume",
+        "user loss / volume",
         "half-life (s)",
         "half-life of distances between rollups (s)",
     ]);
@@ -134,24 +134,24 @@ pub fn mispricing(records: &[RunRecord]) -> Option<Figure> {
         }
     }
     let most = arms.iter().filter_map(|(_, sample)| sample.percentile(990)).max()?;
-    let mut canvas = Canvas::new("How far prices are off", "Pools of all rollups against the price outside");
+    let mut canvas = Canvas::new("Price deviation", "Pools of all rollups relative to the reference price");
     canvas.legend(&grid::legend(records));
     let percent = |ppb: u64| ppb as f64 / 1e7;
-    let x = Axis::fixed("off the price outside by at most", "%", Scale::from_zero(percent(most)));
+    let x = Axis::fixed("deviation from the reference price", "%", Scale::from_zero(percent(most)));
     let lines = arms.iter().map(|(n, sample)| Series::cumulative(*n, sample, percent));
     Chart::new(x, Axis::percent("pools"), lines).draw(&mut canvas, 240.0);
     Some(Figure {
         name: "mispricing",
-        title: "How far prices are off".to_owned(),
-        see: "Arbitrage leaves prices alone within the fee of 0.3 % and what its own cost adds to that; the shallower a \
-              pool, the more its cost adds."
+        title: "Price deviation".to_owned(),
+        see: "Arbitrage does not correct deviations smaller than the 0.3 % fee plus its own cost. The shallower a pool, the \
+             more that cost matters."
             .to_owned(),
         how: format!(
-            "Differences of logarithms between a pool's price after its last swap and the reference price, at {} times of \
-             the measured part, every rollup and pool. The axis ends at the largest p99.",
+            "Differences of logarithms between a pool's price after its last swap and the reference price, at {} times in the \
+             measured period, every rollup and pool. The axis ends at the largest p99.",
             markets::TIMES
         ),
-        svg: canvas.finish(8.0, "Cumulative distributions of mispricings, one line an arm."),
+        svg: canvas.finish(8.0, "Cumulative distributions of mispricings, one line per arm."),
         table,
     })
 }

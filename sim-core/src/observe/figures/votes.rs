@@ -36,7 +36,7 @@ fn by_stake(records: &[RunRecord]) -> Option<Groups> {
     let group = |decile: usize| ((decile + 1).to_string(), runs.iter().map(|run| run[decile]).collect());
     records.iter().any(differ).then(|| Groups {
         by: "stake decile",
-        floor: "nodes in ten groups by stake, least first",
+        floor: "nodes in ten groups by stake, smallest first",
         groups: (0..10).map(group).collect(),
     })
 }
@@ -125,7 +125,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let slope = if equal {
         ""
     } else {
-        "; a slope over stake means that the small pay for the settings of the large"
+        "; if the share falls with stake, the parameters disadvantage small stakers"
     };
     let deciles = if equal {
         "All stakes are equal."
@@ -136,7 +136,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         name: "missed-votes",
         title: "Who misses votes".to_owned(),
         see: format!(
-            "A class of machines that misses more than the others is being squeezed out by the parameters{slope}."
+            "If one hardware class misses more votes than the others, the parameters are too demanding for it{slope}."
         ),
         how: format!(
             "1 - votes cast in time for the slot's own block / votes due after the warm-up, by number of votes. {deciles}"

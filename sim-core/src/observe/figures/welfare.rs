@@ -56,7 +56,7 @@ pub fn block_space(records: &[RunRecord]) -> Option<Figure> {
     if bars.is_empty() {
         return None;
     }
-    let subtitle = "Gas of the rollups' blocks and fees for it; the number is the searchers' part";
+    let subtitle = "Gas of the rollups' blocks and fees for it; the number is the searchers' share";
     let mut canvas = Canvas::new("Who uses the block space, and who pays for it", subtitle);
     let legend = Party::ALL.iter().enumerate();
     let legend =
@@ -66,14 +66,14 @@ pub fn block_space(records: &[RunRecord]) -> Option<Figure> {
     Some(Figure {
         name: "block-space",
         title: "Who uses the block space, and who pays for it".to_owned(),
-        see: "Searchers probe for trades that are mostly not there. The cheaper gas is, the more of it they use; with low tips \
-              their part of the fees stays below their part of the gas."
+        see: "Searchers probe for opportunities that mostly do not exist. Cheaper gas lets them probe more; if their tips are \
+             low, their share of fees stays below their share of gas."
             .to_owned(),
-        how: "Transactions in blocks over the whole run. Surplus: what swaps bought less what they sold at the tokens' values \
-              outside when they were executed, in ether at the worth of liquidity that the plan states; pools: from their \
-              own storage. Rollups: fees received less what they paid to the L1. Net sums to zero."
+        how: "Transactions in blocks over the whole run. Surplus: what swaps bought less what they sold at the tokens' \
+             reference prices when they were executed, in ether at the worth of liquidity that the plan states; pools: from \
+             their own storage. Rollups: fees received less what they paid to the L1. Net sums to zero."
             .to_owned(),
-        svg: canvas.finish(8.0, "Stacked bars of gas and fees by party, two an arm."),
+        svg: canvas.finish(8.0, "Stacked bars of gas and fees by party, two per arm."),
         table,
     })
 }
@@ -102,7 +102,7 @@ fn pair(name: &str, welfare: &Welfare) -> [Row; 2] {
 /// How far apart prices are over time, arm by arm.
 pub fn dispersion(records: &[RunRecord]) -> Option<Figure> {
     const EVERY: usize = 5;
-    let mut table = DataTable::new(["arm", "s", "off prices outside", "rollups apart"]);
+    let mut table = DataTable::new(["arm", "s", "from reference price", "rollups apart"]);
     let mut arms: Vec<(usize, Dispersion, bool)> = Vec::new();
     for (n, run) in records.iter().enumerate() {
         for fleet in &run.rollups.fleets {
@@ -123,7 +123,7 @@ pub fn dispersion(records: &[RunRecord]) -> Option<Figure> {
     let subtitle = if several {
         "Root mean square distance of pools' prices from the mean of all rollups"
     } else {
-        "Root mean square distance of pools' prices from those outside"
+        "Root mean square distance of pools' prices from reference prices"
     };
     let lines = arms.iter().map(|(n, found, several)| {
         let half_life = if *several { found.distance_half_life_ns } else { found.mispricing_half_life_ns };
@@ -136,15 +136,15 @@ pub fn dispersion(records: &[RunRecord]) -> Option<Figure> {
     chart.points().next()?;
     Some(Figure {
         name: "dispersion",
-        title: "How far apart prices are over time".to_owned(),
-        see: "Arbitrage and people's own trades pull prices together, spread-out liquidity and moves outside push them apart."
+        title: "Price dispersion over time".to_owned(),
+        see: "Arbitrage and users' trades reduce the dispersion; fragmented liquidity and moves of the reference price increase it."
             .to_owned(),
         how: format!(
-            "Logarithms of prices after the last swap, {} moments of the measured part, every fifth drawn. Half-life: the \
-             time at which their autocorrelation about zero, over all pools, falls to one half.",
+            "Logarithms of prices after the last swap, {} times in the measured period, every fifth drawn. Half-life: the time \
+             at which their autocorrelation about zero, over all pools, falls to one half.",
             dispersion::STEPS
         ),
-        svg: chart.svg("How far apart prices are over time", subtitle, 220.0),
+        svg: chart.svg("Price dispersion over time", subtitle, 220.0),
         table,
     })
 }

@@ -71,7 +71,7 @@ fn block(analysis: &Analysis, further: &[usize]) -> Markup {
                     }
                 }
                 tr {
-                    td { (of_chain("samples behind p95 (of them missing)")) }
+                    td { (of_chain("samples for p95 (of which missing)")) }
                     @for arm in &arms {
                         td data-of=(arm.name) { (count(arm.to_verified.samples)) " (" (count(arm.to_verified.missing)) ")" }
                     }

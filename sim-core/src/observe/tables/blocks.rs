@@ -37,7 +37,7 @@ pub fn block_columns<'a>() -> Vec<Column<BlockRow<'a>>> {
             "number of the parent block; null: genesis",
             Get::OptU64(|r| r.block.parent.map(u64::from)),
         ),
-        column("canonical", "-", "on the winning chain", Get::OptBool(|r| Some(r.block.canonical))),
+        column("canonical", "-", "on the canonical chain", Get::OptBool(|r| Some(r.block.canonical))),
         column(
             "measured",
             "-",
@@ -48,7 +48,7 @@ pub fn block_columns<'a>() -> Vec<Column<BlockRow<'a>>> {
         column(
             "published_ns",
             "ns",
-            "handed to the network by the proposer; null: the run ended before",
+            "published by the proposer; null: the run ended before",
             Get::OptU64(|r| Some(r.block.published_ns).filter(|ns| *ns > 0)),
         ),
         column("size_bytes", "byte", "size on the wire", Get::U64(|r| r.block.size_bytes)),
@@ -67,7 +67,7 @@ pub fn block_columns<'a>() -> Vec<Column<BlockRow<'a>>> {
         column(
             "uncle",
             "-",
-            "lost, and named by a block of the winning chain",
+            "stale, and referenced by a block of the canonical chain",
             Get::OptBool(|r| Some(r.block.uncle)),
         ),
         column("transactions", "-", "transactions in the block", Get::U64(|r| r.block.transactions.into())),

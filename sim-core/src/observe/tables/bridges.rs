@@ -28,7 +28,7 @@ pub fn trip_columns<'a>() -> Vec<Column<Row<'a, TripRecord>>> {
         column(
             "travellers",
             "-",
-            "name of the travellers",
+            "name of the group of cross-rollup users",
             Get::OptText(|r: &Row<'_, TripRecord>| travellers_name(r.run, r.record)),
         ),
         column("home", "-", "number of the rollup they started from", Get::U64(|r| r.record.home.into())),
@@ -43,26 +43,26 @@ pub fn trip_columns<'a>() -> Vec<Column<Row<'a, TripRecord>>> {
         column(
             "size",
             "pool",
-            "what was brought, over a pool with all liquidity",
+            "what was brought, as a share of total pool liquidity",
             Get::OptF64(|r| Some(r.record.size)),
         ),
         column("started_ns", "ns", "started", Get::U64(|r| r.record.started_ns)),
         column(
             "ended_ns",
             "ns",
-            "the traveller knew that it was over; null: under way",
+            "the user learnt the outcome; null: in flight",
             Get::OptU64(|r| r.record.ended_ns),
         ),
         column(
             "outcome",
             "-",
-            "how it ended; null: under way",
+            "how it ended; null: in flight",
             Get::OptText(|r| r.record.outcome.map(|outcome| OUTCOMES[outcome as usize].to_owned())),
         ),
         column(
             "loss",
             "-",
-            "part of its value that was lost at the price when it started; null: it did not end well",
+            "part of its value that was lost at the price when it started; null: it did not succeed",
             Get::OptF64(|r| r.record.loss),
         ),
         column(
@@ -80,7 +80,7 @@ pub fn trip_columns<'a>() -> Vec<Column<Row<'a, TripRecord>>> {
         column(
             "gas_eth",
             "ether",
-            "fees the traveller paid for gas, reverted trades among them",
+            "fees the user paid for gas, reverted trades among them",
             Get::OptF64(|r| Some(r.record.paid_wei as f64 / 1e18)),
         ),
         column(
@@ -108,14 +108,14 @@ pub fn crossing_columns<'a>() -> Vec<Column<Row<'a, CrossingRecord>>> {
         column(
             "amount",
             "pool",
-            "what was sent, over a pool with all liquidity",
+            "what was sent, as a share of total pool liquidity",
             Get::OptF64(|r| Some(r.record.amount)),
         ),
         column("fee", "pool", "what the bridge keeps of it", Get::OptF64(|r| Some(r.record.fee))),
         column(
             "asked_ns",
             "ns",
-            "the transaction that sends it was handed in",
+            "the transaction that sends it was submitted",
             Get::U64(|r| r.record.asked_ns),
         ),
         column("sent_ns", "ns", "executed at the source; null: never", Get::OptU64(|r| r.record.sent_ns)),
@@ -174,11 +174,11 @@ pub fn bridge_columns<'a>() -> Vec<Column<Row<'a, BridgeRecord>>> {
         column(
             "idle_mean",
             "pool",
-            "mean of what relayers had at hand, over a pool with all liquidity",
+            "mean inventory of the relayers, as a share of total pool liquidity",
             Get::OptF64(|r| Some(r.record.idle_mean)),
         ),
         column("owed_mean", "pool", "mean of what they were owed", Get::OptF64(|r| Some(r.record.owed_mean))),
-        column("claims", "-", "claims on the L1's winning chain", Get::U64(|r| r.record.claims)),
+        column("claims", "-", "claims on the L1's canonical chain", Get::U64(|r| r.record.claims)),
         column(
             "claims_eth",
             "eth",
@@ -203,7 +203,7 @@ pub fn inventory_columns<'a>() -> Vec<Column<Row<'a, InventoryRecord>>> {
         column(
             "idle",
             "pool",
-            "what its relayers had at hand, over a pool with all liquidity",
+            "inventory of its relayers, as a share of total pool liquidity",
             Get::OptF64(|r| Some(r.record.idle)),
         ),
         column("owed", "pool", "what they were owed", Get::OptF64(|r| Some(r.record.owed))),

@@ -116,7 +116,7 @@ pub const ALL: [TableFile; 15] = [
     },
     TableFile {
         file: "series.parquet",
-        row: "One row per arm, chain and slot that has a block on the winning chain.",
+        row: "One row per arm, chain and slot that has a block on the canonical chain.",
         write: |records, sink| writer::write(sink, &series::columns(), || series::rows(records)),
         describe: || describe(&series::columns()),
     },
@@ -164,13 +164,13 @@ pub const ALL: [TableFile; 15] = [
     },
     TableFile {
         file: "welfare.parquet",
-        row: "One row per arm, fleet of rollups with prices outside and a worth of liquidity, and party.",
+        row: "One row per arm, fleet of rollups with reference prices and a worth of liquidity, and party.",
         write: |records, sink| writer::write(sink, &welfare::columns(), || welfare::rows(records)),
         describe: || describe(&welfare::columns()),
     },
     TableFile {
         file: "trips.parquet",
-        row: "One row per arm and journey of a traveller on rollups.",
+        row: "One row per arm and journey (cross-rollup operation).",
         write: |records, sink| {
             writer::write(sink, &bridges::trip_columns(), || rollups::rows(records, |r| &r.trips))
         },
@@ -194,7 +194,7 @@ pub const ALL: [TableFile; 15] = [
     },
     TableFile {
         file: "inventories.parquet",
-        row: "One row per arm and bridge and time at which what its relayers have changed, at most one a second.",
+        row: "One row per arm and bridge and time at which its relayers' balances changed, at most one per second.",
         write: |records, sink| {
             writer::write(sink, &bridges::inventory_columns(), || rollups::rows(records, |r| &r.inventories))
         },

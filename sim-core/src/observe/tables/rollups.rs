@@ -52,7 +52,7 @@ pub fn fleet_columns<'a>() -> Vec<Column<Row<'a, FleetRecord>>> {
         column(
             "posted",
             "-",
-            "rollups with a batch on the L1's winning chain",
+            "rollups with a batch on the L1's canonical chain",
             Get::U64(|r| r.record.posted_something),
         ),
         column(
@@ -114,13 +114,13 @@ pub fn fleet_columns<'a>() -> Vec<Column<Row<'a, FleetRecord>>> {
         column(
             "liquidity_idle_most",
             "-",
-            "most of it that was out at a time; null: as above",
+            "maximum withdrawn at any time; null: as above",
             Get::OptF64(|r| Some(provision::summarise(r.run, r.record)?.idle_most)),
         ),
         column(
             "out_of_range",
             "-",
-            "part of the time that prices outside were beyond the ranges of concentrated pools; null: other pools, or no prices",
+            "part of the time that reference prices were beyond the ranges of concentrated pools; null: other pools, or no prices",
             Get::OptF64(|r| markets::summarise(r.run, r.record)?.out_of_range),
         ),
         column(
@@ -132,7 +132,7 @@ pub fn fleet_columns<'a>() -> Vec<Column<Row<'a, FleetRecord>>> {
         column(
             "data_cost_gwei",
             "gwei",
-            "what the L1 was paid for batches on its winning chain; one with several batches counts by equal parts",
+            "what the L1 was paid for batches on its canonical chain; one with several batches counts by equal parts",
             Get::OptF64(|r| Some(rollups::data_cost_wei(r.run, r.record.chain) / 1e9)),
         ),
     ];
@@ -172,7 +172,7 @@ pub fn fleet_columns<'a>() -> Vec<Column<Row<'a, FleetRecord>>> {
         column(
             "pools_gain",
             "pool",
-            "what pools gained at values outside, over a pool with all liquidity; null: no prices outside",
+            "what pools gained at reference prices, as a share of total pool liquidity; null: no reference prices",
             Get::OptF64(|r| Some(r.record.books?.pools_units as f64 / RESERVE as f64)),
         ),
         column(
@@ -254,7 +254,7 @@ pub fn transaction_columns<'a>() -> Vec<Column<Row<'a, RollupTxRecord>>> {
         column("region", "-", "index of the user's region", Get::U64(|r| r.record.region.into())),
         column("kind", "-", "index into the plan's mix", Get::U64(|r| r.record.kind.into())),
         column("fate", "-", "what became of it", Get::OptText(|r| Some(fate_name(r.record.fate)))),
-        column("submitted_ns", "ns", "handed to the gateway", Get::U64(|r| r.record.submitted_ns)),
+        column("submitted_ns", "ns", "submitted to the gateway", Get::U64(|r| r.record.submitted_ns)),
         column("received_ns", "ns", "at the sequencer; null: never", Get::OptU64(|r| r.record.received_ns)),
         column(
             "executed_ns",
@@ -308,7 +308,7 @@ pub fn transaction_columns<'a>() -> Vec<Column<Row<'a, RollupTxRecord>>> {
         column(
             "trade_size",
             "-",
-            "what an executed swap sold, over all liquidity there is; null: no swap, or sizes not given",
+            "what an executed swap sold, as a share of total liquidity; null: no swap, or sizes not given",
             Get::OptF64(|r| Some(r.record.trade?.size_ppb as f64 / 1e9)),
         ),
         column(
@@ -338,7 +338,7 @@ pub fn transaction_columns<'a>() -> Vec<Column<Row<'a, RollupTxRecord>>> {
         column(
             "trade_gain",
             "-",
-            "what was bought less what was sold at the reference price, over all liquidity there is; null: no followed swap",
+            "what was bought less what was sold at the reference price, as a share of total liquidity; null: no followed swap",
             Get::OptF64(|r| Some(r.record.trade?.gain_atto as f64 / 1e18)),
         ),
         column(
@@ -394,7 +394,7 @@ pub fn transaction_columns<'a>() -> Vec<Column<Row<'a, RollupTxRecord>>> {
         column(
             "surplus",
             "-",
-            "what its swaps bought less what they sold at values outside, over all liquidity there is; null: none",
+            "what its swaps bought less what they sold at reference prices, as a share of total liquidity; null: none",
             Get::OptF64(|r| {
                 let units = r.record.swaps().map(|trade| trade.surplus_units as f64).reduce(|a, b| a + b)?;
                 Some(units / RESERVE as f64)
@@ -403,13 +403,13 @@ pub fn transaction_columns<'a>() -> Vec<Column<Row<'a, RollupTxRecord>>> {
         column(
             "trade_sold",
             "-",
-            "what was sold at the reference price, over all liquidity there is; null: no followed swap",
+            "what was sold at the reference price, as a share of total liquidity; null: no followed swap",
             Get::OptF64(|r| Some(r.record.trade?.sold_atto as f64 / 1e18)),
         ),
         column(
             "trade_value",
             "-",
-            "what was sold at values outside, over all liquidity there is; null: as above",
+            "what was sold at reference prices, as a share of total liquidity; null: as above",
             Get::OptF64(|r| Some(r.record.trade?.sold_units as f64 / RESERVE as f64)),
         ),
         column(
@@ -427,7 +427,7 @@ pub fn transaction_columns<'a>() -> Vec<Column<Row<'a, RollupTxRecord>>> {
         column(
             "liquidity_surplus",
             "-",
-            "what was taken out less what was put in, at values outside, over all liquidity there is; null: as above",
+            "what was taken out less what was put in, at reference prices, as a share of total liquidity; null: as above",
             Get::OptF64(|r| Some(r.record.moved?.surplus_units as f64 / RESERVE as f64)),
         ),
         column(
@@ -451,7 +451,7 @@ pub fn transaction_columns<'a>() -> Vec<Column<Row<'a, RollupTxRecord>>> {
         column(
             "of_journey",
             "-",
-            "a traveller sent it as a step of a journey",
+            "a cross-rollup user sent it as a step of a journey",
             Get::OptBool(|r| Some(r.record.of_journey)),
         ),
     ]
@@ -480,7 +480,7 @@ pub fn batch_columns<'a>() -> Vec<Column<Row<'a, BatchRecord>>> {
         column(
             "slot",
             "-",
-            "slot of its L1 block on the winning chain; null: not posted",
+            "slot of its L1 block on the canonical chain; null: not posted",
             Get::OptU64(|r| r.record.slot.map(u64::from)),
         ),
         column(
@@ -509,7 +509,7 @@ pub fn derivation_columns<'a>() -> Vec<Column<Row<'a, DerivationRecord>>> {
         column(
             "canonical",
             "-",
-            "the L1 block is on the winning chain",
+            "the L1 block is on the canonical chain",
             Get::OptBool(|r| Some(r.record.canonical)),
         ),
         column("l1_ns", "ns", "the node had executed the L1 block", Get::U64(|r| r.record.l1_ns)),
@@ -545,7 +545,7 @@ pub fn blob_columns<'a>() -> Vec<Column<Row<'a, BlobBlockRecord>>> {
         column("chain", "-", "chain index", Get::U64(|r: &Row<'_, BlobBlockRecord>| r.record.chain.into())),
         column("slot", "-", "slot", Get::U64(|r| r.record.slot.into())),
         column("proposer", "-", "proposer", Get::U64(|r| r.record.proposer.into())),
-        column("canonical", "-", "on the winning chain", Get::OptBool(|r| Some(r.record.canonical))),
+        column("canonical", "-", "on the canonical chain", Get::OptBool(|r| Some(r.record.canonical))),
         column("blobs", "-", "blobs", Get::U64(|r| r.record.blobs.into())),
         column("excess", "gas", "excess blob gas", Get::U64(|r| r.record.excess)),
         column(

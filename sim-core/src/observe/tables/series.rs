@@ -3,7 +3,7 @@
 use super::{Column, Get, column};
 use crate::observe::record::{BlockRecord, RunRecord};
 
-/// A slot of a chain: its block on the winning chain, and what was waiting then.
+/// A slot of a chain: its block on the canonical chain, and what was waiting then.
 pub struct SlotRow<'a> {
     run: &'a RunRecord,
     block: &'a BlockRecord,
@@ -21,7 +21,7 @@ pub fn rows(records: &[RunRecord]) -> impl Iterator<Item = SlotRow<'_>> {
 }
 
 /// For every block: user transactions of its chain submitted before its slot's start that no earlier slot
-/// of the winning chain includes. `None` on chains without user transactions.
+/// of the canonical chain includes. `None` on chains without user transactions.
 pub fn waiting_by_block(run: &RunRecord) -> Vec<Option<u64>> {
     let chains = run.blocks.iter().map(|b| b.chain as usize + 1).max().unwrap_or(0);
     let mut waiting = vec![None; run.blocks.len()];

@@ -61,11 +61,11 @@ pub fn columns<'a>() -> Vec<Column<TransactionRow<'a>>> {
                 }
             }),
         ),
-        column("submitted_ns", "ns", "handed to the RPC node", Get::U64(|r| r.transaction.submitted_ns)),
+        column("submitted_ns", "ns", "submitted to the RPC node", Get::U64(|r| r.transaction.submitted_ns)),
         column(
             "block",
             "-",
-            "number of the including block on the winning chain; null: not included",
+            "number of the including block on the canonical chain; null: not included",
             Get::OptU64(|r| r.transaction.block.map(u64::from)),
         ),
         column(

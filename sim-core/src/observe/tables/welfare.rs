@@ -59,7 +59,7 @@ pub fn columns() -> Vec<Column<Row>> {
         column(
             "surplus_eth",
             "ether",
-            "bought less sold at values outside; of pools, their result against rebalancing",
+            "bought less sold at reference prices; of pools, their result against rebalancing",
             Get::OptF64(|r| Some(r.entry.surplus_eth)),
         ),
         column(

@@ -85,7 +85,7 @@ pub(super) fn audit(core: &Core, transfers: &Transfers) -> Result<(), RunError> 
         let at_first = U256::from(STOCK) * U256::from(core.active.len());
         if held != at_first + open {
             let reason = format!(
-                "bridges hold {held} of token {number}; {at_first} were there at first and {open} are on the way"
+                "bridges hold {held} of token {number}; {at_first} were held initially and {open} are in flight"
             );
             return Err(core.config.violation(0, reason));
         }

@@ -32,7 +32,7 @@ impl Builder<'_> {
         let l1 = match chains.get(plan.l1 as usize) {
             Some(ChainState::Blocks(l1)) if l1.offers.is_some() => l1,
             _ => {
-                let problem = format!("fleet `{}`: its L1 is no chain of slots with blobs", plan.name);
+                let problem = format!("fleet `{}`: its L1 is not a slot-based chain with blobs", plan.name);
                 return Err(SetupError::Plan(problem));
             }
         };

@@ -35,7 +35,7 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Int
     }
     let title = format!("Differences in {} from point 0", named(metric));
     let kind = match sweep.random_numbers {
-        RandomNumbers::Common => "of runs with shared random numbers",
+        RandomNumbers::Common => "of runs with common random numbers",
         RandomNumbers::Independent => "of independent runs",
     };
     let cut = if drawn.len() < all.len() {
@@ -44,7 +44,7 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Int
         String::new()
     };
     let replicated = merged.is_replicated();
-    let caption = with_intervals(&format!("Difference {kind}"), ", mean with 95 % intervals", replicated);
+    let caption = with_intervals(&format!("Difference {kind}"), ", mean with 95 % CI", replicated);
     let mut canvas = Canvas::new(&title, &(caption + &cut));
     let reference = format!("Point 0: {}", sweep.points[first.point].describe(&sweep.axes));
     let reference = theme::shortened(&reference, theme::TICK_SIZE, theme::WIDTH - 2.0 * MARGIN);
@@ -80,10 +80,10 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Int
         svg: canvas.finish(8.0, &title),
         title,
         see: if replicated {
-            "Coloured: the interval leaves zero out. Grey: the runs do not tell the point from point 0. One interval in \
-             twenty leaves zero out by chance, so look at the pattern where there are many."
+            "Coloured differences are significant: their confidence interval excludes zero. Grey ones are not significant. \
+             Without any real effect, 5 % of the intervals still exclude zero, so if there are many, judge the overall pattern."
         } else {
-            "With one run a point nothing says how much of a difference is chance: more replications do."
+            "With one run per point, differences cannot be distinguished from noise. Add replications to get confidence intervals."
         }
         .into(),
         table,

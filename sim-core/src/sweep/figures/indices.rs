@@ -23,8 +23,8 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
         Canvas::new(&title, "Share of the variance over the swept ranges, with 95 % bootstrap intervals");
     let (first, total) = (theme::series_colour(3), theme::series_colour(1));
     canvas.legend(&[
-        LegendItem::new("first: by this axis alone", first, Swatch::Dot),
-        LegendItem::new("total: with all it does together with others", total, Swatch::Dot),
+        LegendItem::new("first order: this axis alone", first, Swatch::Dot),
+        LegendItem::new("total: including interactions", total, Swatch::Dot),
     ]);
     let ends = found.iter().flat_map(|i| [i.first_interval, i.total_interval]);
     let (low, high) = ends.fold((0.0_f64, 1.0_f64), |(l, h), (a, b)| (l.min(a), h.max(b)));
@@ -47,8 +47,9 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
         name: format!("indices-{}", metrics::metric(metric).name),
         svg: canvas.finish(8.0, &title),
         title,
-        see: "A total index whose interval reaches zero: the axis can be fixed. A total well above the first: the axis acts \
-              together with others. Wide intervals: give the design a larger base."
+        see: "If the interval of a total index includes zero, that parameter can be held fixed. If the total is well above the \
+             first-order index, the parameter interacts with others. If the intervals are wide, increase the base sample of the \
+             design."
             .into(),
         table,
     })

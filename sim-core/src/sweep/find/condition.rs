@@ -27,13 +27,13 @@ impl Condition {
             [("<=", true), (">=", false), ("≤", true), ("≥", false), ("<", true), (">", false)];
         let found = SIGNS.iter().find_map(|(sign, is_most)| Some((text.split_once(sign)?, *is_most)));
         let Some(((name, value), is_most)) = found else {
-            return Err(format!("`{text}` is no condition; write it as 'missed_votes <= 1 %'"));
+            return Err(format!("`{text}` is not a condition; write it as 'missed_votes <= 1 %'"));
         };
         let metric = metrics::named(name.trim())?;
         let limit = value_of(metrics::metric(metric).unit, value.trim()).map_err(|e| e.to_string())?;
         let name = &metrics::metric(metric).name;
         if name.ends_with("share") && limit >= 1.0 || name.ends_with("utilisation") && limit > 1.0 {
-            return Err(format!("`{text}`: a share of {value} is all of it; write 1 % as `1 %` or `0.01`"));
+            return Err(format!("`{text}`: a share of {value} means 100 % or more; write 1 % as `1 %` or `0.01`"));
         }
         Ok(Self { metric, is_most, limit, text: text.trim().to_owned() })
     }
@@ -98,11 +98,11 @@ mod tests {
     #[test]
     fn what_is_wrong_with_a_condition_is_said() {
         let problem = |text| Condition::parse(text).expect_err(text);
-        assert!(problem("missed_votes 1%").contains("no condition"));
+        assert!(problem("missed_votes 1%").contains("not a condition"));
         assert!(problem("mised_votes_share <= 1%").contains("did you mean `missed_votes_share`"));
         assert!(problem("final_p95_ms <= 2").contains("has no unit"));
         assert!(problem("missed_votes <= 2 s").contains("not a unit"));
-        assert!(problem("missed_votes <= 1").contains("all of it"));
+        assert!(problem("missed_votes <= 1").contains("100 % or more"));
         assert!(problem("sequencer_utilisation <= 70").contains("write 1 % as"));
     }
 

@@ -65,7 +65,7 @@ pub(super) fn figure(question: &Question, answers: &[Answer], condition: usize) 
     };
     Figure {
         name: format!("condition-{}", condition + 1),
-        see: format!("The limit is where a curve crosses the dashed bound. A gap is a value at which the metric has no number.{more}").into(),
+        see: format!("The limit is where a curve crosses the dashed bound. Gaps mark values at which the metric is missing.{more}").into(),
         svg: canvas.finish(8.0, &title),
         title,
         table: table(question, answers, condition),

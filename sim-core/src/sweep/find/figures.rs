@@ -64,7 +64,7 @@ pub fn open_in_words(question: &Question, open: &Open) -> String {
                     format!("{} {}", written(value), if *holds { "holds" } else { "does not" })
                 })
                 .collect();
-            format!("begins or ends to hold more than once: {}", tried.join(", "))
+            format!("the outcome changes more than once: {}", tried.join(", "))
         }
         Open::Refused(why) => why.clone(),
     }
@@ -133,12 +133,12 @@ pub fn asked(question: &Question) -> String {
 /// The picture of the answers.
 pub fn figure(question: &Question, answers: &[Answer]) -> Figure {
     let title = match answers.iter().find_map(|answer| answer.limit.as_ref().ok()) {
-        Some(Limit { is_greatest: true, .. }) => format!("Greatest {}", asked(question)),
-        Some(_) => format!("Least {}", asked(question)),
+        Some(Limit { is_greatest: true, .. }) => format!("Maximum {}", asked(question)),
+        Some(_) => format!("Minimum {}", asked(question)),
         None => format!("No limit of {}", asked(question)),
     };
     let of_seeds =
-        format!("Mean over {} seeds; coloured by what a tenth more of moves it most", question.replications);
+        format!("Mean over {} seeds; coloured by bottleneck (largest effect of +10 %)", question.replications);
     let mut canvas = Canvas::new(&title, &of_seeds);
     let resources = [
         ("execution", Resource::Execution),
@@ -167,9 +167,10 @@ pub fn figure(question: &Question, answers: &[Answer]) -> Figure {
     Figure {
         name: "limits".to_owned(),
         see: (match question.along.len() {
-            2 => "Where two colours meet, what binds changes: the thick line is the border between two walls.",
-            1 => "Where a line is flat, more of what the axis gives buys nothing. Thin lines are 95 % intervals.",
-            _ => "Thin lines are 95 % intervals over the seeds.",
+            2 => "Colours show the bottleneck. A thick border, if there is one, marks where the bottleneck changes.",
+            1 => "If a curve is flat, changing the parameter on the axis does not move the limit. Thin lines are 95 % \
+                 confidence intervals.",
+            _ => "Thin lines are 95 % confidence intervals over the seeds.",
         }
         .to_owned() + &notes).into(),
         svg: canvas.finish(8.0, &title),

@@ -67,10 +67,10 @@ pub enum FindError {
     #[error("a run failed: {0}")]
     Run(String),
     /// No run has the number that a condition is about.
-    #[error("`{0}`: no run of this scenario has such a number")]
+    #[error("`{0}`: no run of this scenario has a value for this metric")]
     NoNumber(String),
     /// The scenario as it is has no value of the metric: its name, and why.
-    #[error("`{0}` {reason} in some runs of the scenario as it is; `lightcone run` shows why", reason = missing_in_words(*.1))]
+    #[error("`{0}` {reason} in some runs of the unchanged scenario; `lightcone run` shows why", reason = missing_in_words(*.1))]
     Missing(String, Missing),
 }
 
@@ -311,7 +311,7 @@ impl Search<'_> {
             Found::Everywhere if question.counts_rollups() && question.value(&ground, ground.first) == 1 => {
                 *before = Some(1);
                 let most = question.value(&ground, ground.last);
-                notes.push(format!("The conditions hold with every number that was tried, up to {most}."));
+                notes.push(format!("The conditions hold with every value that was tried, up to {most}."));
                 return Ok(Ok(curve.one_rollup()));
             }
             found => return Ok(Err(curve.open(found, beyond))),
@@ -471,7 +471,7 @@ pub(in crate::sweep) fn missing(runs: &[Vec<Value>], metric: usize) -> Option<Mi
 pub(in crate::sweep) fn missing_in_words(reason: Missing) -> &'static str {
     match reason {
         Missing::NotApplicable => "has no value",
-        Missing::Censored => "is censored (the run ended first)",
+        Missing::Censored => "was not measured because the run ended first",
         Missing::Failed => "is never reached",
     }
 }

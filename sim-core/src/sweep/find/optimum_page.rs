@@ -47,7 +47,7 @@ pub fn write_optimum(
     let places = kept::write(&dir, question, found)?;
     page::write_question(&dir, question, asked, command)?;
     let detail = format!(
-        "{} runs of every value, with the same seeds for all. ± is a 95 % confidence interval.",
+        "{} runs per value, with the same seeds for all. ± is a 95 % confidence interval.",
         question.replications
     );
     let body = html! {

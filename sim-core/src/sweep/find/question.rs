@@ -161,13 +161,13 @@ impl Question {
         if goal.is_some() && !asked.field.contains('=') {
             return refuse(
                 &asked.field,
-                "an optimum needs a range to look in, as in 'rollups.0.count=1..16'".to_owned(),
+                "an optimum needs a range to search, as in 'rollups.0.count=1..16'".to_owned(),
             );
         }
         if until.is_empty() && goal.is_none() {
             return refuse(
                 "--until",
-                "what has to hold? For example --until 'missed_votes <= 1 %'".to_owned(),
+                "a condition is required, for example --until 'missed_votes <= 1 %'".to_owned(),
             );
         }
         if asked.along.len() > ALONG_MAX {
@@ -181,7 +181,7 @@ impl Question {
                 let axis = axis("find", &asked.field, &mut sources)?;
                 let ends = [axis.values.first(), axis.values.last()].map(|value| value?.number);
                 let [Some(first), Some(last)] = ends else {
-                    return refuse(&asked.field, "the limit of a number is looked for".to_owned());
+                    return refuse(&asked.field, "only a numeric parameter has a limit".to_owned());
                 };
                 (path.trim().to_owned(), Some((first as u64, last as u64)))
             }
@@ -198,10 +198,10 @@ impl Question {
             return refuse(&path, problem);
         };
         if NAMES.contains(&path.as_str()) {
-            return refuse(&path, "it is no quantity, so it has no limit".to_owned());
+            return refuse(&path, "it is not a quantity, so it has no limit".to_owned());
         }
         if along.iter().any(|axis| axis.path.as_ref() == Some(&path)) {
-            return refuse("--along", format!("`{path}` is what is looked for"));
+            return refuse("--along", format!("`{path}` is the parameter being searched"));
         }
         if let [first, second] = &along[..]
             && first.path == second.path
@@ -342,7 +342,7 @@ impl Question {
         }
         let own = self.number(self.number_path(), &self.changes(cell))?.or_else(|| self.usual());
         let Some(from) = own.filter(|own| *own > 0) else {
-            let problem = "the scenario does not say it: give a range to look in";
+            let problem = "the scenario does not set it: give a range to search";
             let error = ScenarioError::new(Place::whole(self.path.clone()), "", problem);
             return Err(error.help("for example 'chain.gas_limit=30 Mgas..300 Mgas'"));
         };

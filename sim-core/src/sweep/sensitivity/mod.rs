@@ -76,7 +76,7 @@ impl Question {
             |option: String, problem: String| Err(ScenarioError::new(Place::whole(option), "", problem));
         check_replications(asked.replications)?;
         if let Some(arm) = asked.changes.vs.first() {
-            let problem = "this command looks at one scenario: change it with `--set`".to_owned();
+            let problem = "this command analyses one scenario: change it with `--set`".to_owned();
             return refuse(format!("--vs {arm}"), problem);
         }
         let mut template = Template::load(scenario, Sources::default())?;

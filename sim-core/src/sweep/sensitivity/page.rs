@@ -68,7 +68,7 @@ pub fn lines(question: &Question, found: &Sensitivity) -> Vec<String> {
     let mut lines = vec![
         format!("{}: {}", question.subject(), written(base)),
         format!("{} {}", found.bottleneck.verdict(), found.bottleneck.evidence()),
-        "What moves it:".to_owned(),
+        "Sensitivity to parameters:".to_owned(),
     ];
     let line = |effect: &Effect| {
         let told = match &effect.change {
@@ -86,7 +86,7 @@ pub fn lines(question: &Question, found: &Sensitivity) -> Vec<String> {
     for pair in found.pairs.iter().filter(|pair| pair.matters()) {
         lines.push(format!("  {}", in_words(question, base, pair)));
     }
-    lines.push("How sure it is:".to_owned());
+    lines.push("Uncertainty:".to_owned());
     if let Some(half) = found.base.half {
         lines.push(format!("  other seeds: ± {}", amount(question, base, half)));
     }
@@ -95,11 +95,11 @@ pub fn lines(question: &Question, found: &Sensitivity) -> Vec<String> {
     let (low, high) = found.range(question);
     let never = match of(Kind::Doubt).filter_map(|effect| effect.missing).max() {
         Some(crate::observe::metrics::Missing::Failed) => ", or never",
-        Some(_) => ", or beyond what was measured",
+        Some(_) => ", or not measured because the run ended first",
         None => "",
     };
     lines.push(format!(
-        "Altogether: {} to {}{never}, if these are independent.",
+        "Combined range: {} to {}{never}, if these uncertainties are independent.",
         written(low.max(0.0)),
         written(high)
     ));
@@ -132,7 +132,7 @@ fn in_words(question: &Question, base: f64, pair: &Pair) -> String {
     let [a, b] = pair.names();
     let both = difference(question, base, &pair.change);
     let alone = signed(question, base, pair.change.mean - pair.beyond.mean);
-    format!("{a} and {b} together: {both}; the effects of each alone add up to {alone}")
+    format!("{a} and {b} together: {both}; the separate effects add up to {alone}")
 }
 
 /// The largest first; what was never reached last.
@@ -150,22 +150,22 @@ fn tornado(question: &Question, found: &Sensitivity, kind: Kind) -> Figure {
     let (name, title, see) = match kind {
         Kind::Lever => (
             "levers",
-            format!("What moves {}", question.subject()),
-            "The longest bar moves it most. Grey: the runs do not tell it from no effect. Cores and neighbours come in whole steps, which are \
-             more than a tenth.",
+            format!("Sensitivity of {}", question.subject()),
+            "A longer bar means a larger effect. Grey bars are not significant. Cores and mesh neighbours change in whole \
+             steps, which are larger than 10 %.",
         ),
         Kind::Doubt => (
             "doubts",
-            format!("How sure {} is", question.subject()),
-            "A long bar: better data on this would make the answer more certain. Where the numbers name another bottleneck than the \
-             first row's, the verdict hangs on it.",
+            format!("Uncertainty of {}", question.subject()),
+            "If a bar is long, better data on that uncertain parameter would narrow the result. If a row of the table names a \
+             different largest part of the delay than the first row, that finding depends on the parameter.",
         ),
     };
-    let mut canvas = Canvas::new(&title, "Difference from the scenario as it is, mean with 95 % intervals");
+    let mut canvas = Canvas::new(&title, "Difference from the base, mean with 95 % confidence intervals");
     let (clear, grey) = (theme::series_colour(1), theme::AXIS);
     canvas.legend(&[
         LegendItem::new("clear", clear, Swatch::Dot),
-        LegendItem::new("may be chance", grey, Swatch::Dot),
+        LegendItem::new("not significant", grey, Swatch::Dot),
     ]);
     let ends =
         |change: &Interval| [change.low().unwrap_or(change.mean), change.high().unwrap_or(change.mean)];
@@ -245,10 +245,10 @@ pub fn write(
     let dir = store.dir.join("answers").join(format!("sensitivity-{metric}-{}", &hash(told.as_bytes())[..8]));
     let figures = [Kind::Lever, Kind::Doubt].map(|kind| tornado(question, found, kind));
     write_files(&dir, &figures, plain)?;
-    let title = format!("What moves {}, and how sure it is", question.subject());
+    let title = format!("Sensitivity and uncertainty of {}", question.subject());
     let asked_for = question.comment.iter().find(|line| line.starts_with("Question:"));
     let detail = format!(
-        "{} {} runs of everything, with the same seeds for all.",
+        "{} {} runs per variation, with the same seeds for all.",
         asked_for.map_or("", String::as_str),
         question.replications
     );

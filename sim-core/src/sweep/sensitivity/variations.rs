@@ -9,16 +9,16 @@ use crate::scenario::plan::Plan;
 /// Why something is varied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
-    /// People could change it: a tenth more of it.
+    /// A design parameter, changed by 10 %.
     Lever,
-    /// The model does not know it better: within the range of its sources.
+    /// An uncertain parameter, varied within the range of its sources.
     Doubt,
 }
 
 /// A scenario with one thing changed.
 #[derive(Clone, Debug)]
 pub struct Variation {
-    /// What is changed: `execution a tenth faster`.
+    /// What is changed: `execution speed +10 %`.
     pub name: String,
     /// Why.
     pub kind: Kind,
@@ -35,19 +35,19 @@ type Change = fn(&mut Plan) -> Option<String>;
 
 /// The first four are the physical ones; they are tried in pairs as well.
 pub const LEVERS: [(&str, Change); 8] = [
-    ("execution", |plan| speed(plan, 11, 10).then(|| "execution a tenth faster".to_owned())),
+    ("execution", |plan| speed(plan, 11, 10).then(|| "execution speed +10 %".to_owned())),
     ("bandwidth", |plan| {
         plan.network.bandwidth_scale_ppm = plan.network.bandwidth_scale_ppm * 11 / 10;
-        Some("a tenth more bandwidth".to_owned())
+        Some("bandwidth +10 %".to_owned())
     }),
     ("latency", |plan| {
         plan.network.latency_scale_ppm = plan.network.latency_scale_ppm * 9 / 10;
-        Some("latencies a tenth shorter".to_owned())
+        Some("latency -10 %".to_owned())
     }),
     ("windows", |plan| {
         let window = &mut plan.network.connections.window_bytes;
         *window = *window * 11 / 10;
-        (*window > 0).then(|| "windows of connections a tenth larger".to_owned())
+        (*window > 0).then(|| "connection windows +10 %".to_owned())
     }),
     ("cores", more_cores),
     ("neighbours", |plan| {
@@ -63,7 +63,7 @@ pub const LEVERS: [(&str, Change); 8] = [
             return None;
         }
         plan.chains.iter_mut().for_each(|chain| chain.gas_limit = chain.gas_limit * 9 / 10);
-        Some("a gas limit a tenth lower".to_owned())
+        Some("gas limit -10 %".to_owned())
     }),
 ];
 
@@ -71,20 +71,20 @@ pub const LEVERS: [(&str, Change); 8] = [
 pub const PAIRED: usize = 4;
 
 const PRICES: &str =
-    "prices fitted to half of the recorded blocks miss one in ten of the others by 27 to 39 %";
-const LINES: &str = "EIP-7870 asks for 15 or 25 Mbit/s up, by what a node does";
-const SIZES: &str = "the scenario's size stands for networks of others";
+    "a cost model fitted to half of the recorded blocks has a p90 error of 27 to 39 % on the other half";
+const LINES: &str = "EIP-7870 recommends an uplink of 15 or 25 Mbit/s, depending on the node's role";
+const SIZES: &str = "the real network may be larger or smaller than the simulated one";
 
 const DOUBTS: [(&str, &str, Change); 4] = [
-    ("execution", PRICES, |plan| speed(plan, 100, 135).then(|| "execution 35 % dearer".to_owned())),
-    ("execution", PRICES, |plan| speed(plan, 100, 65).then(|| "execution 35 % cheaper".to_owned())),
-    ("lines", LINES, |plan| slow_lines(plan, 5, 3).then(|| "slow lines 1.67x faster".to_owned())),
-    ("lines", LINES, |plan| slow_lines(plan, 3, 5).then(|| "slow lines 1.67x slower".to_owned())),
+    ("execution", PRICES, |plan| speed(plan, 100, 135).then(|| "execution cost +35 %".to_owned())),
+    ("execution", PRICES, |plan| speed(plan, 100, 65).then(|| "execution cost -35 %".to_owned())),
+    ("lines", LINES, |plan| slow_lines(plan, 5, 3).then(|| "slow links 1.67x faster".to_owned())),
+    ("lines", LINES, |plan| slow_lines(plan, 3, 5).then(|| "slow links 1.67x slower".to_owned())),
 ];
 
 /// Tables of latencies that can stand in for each other.
 const TABLES: [&str; 2] = ["aws-2026", "ethshadow"];
-const OTHER_TABLE: &str = "another table of latencies between the same parts of the world";
+const OTHER_TABLE: &str = "another latency table for the same regions";
 
 /// What is varied, and what cannot be.
 #[derive(Clone, Debug, Default)]
@@ -179,10 +179,10 @@ fn more_cores(plan: &mut Plan) -> Option<String> {
 
 fn shorter_slots(plan: &mut Plan) -> Option<String> {
     plan.chains.iter_mut().for_each(|chain| chain.consensus.scale_times(|ns| ns * 9 / 10));
-    Some("a tenth less time between blocks".to_owned())
+    Some("block time -10 %".to_owned())
 }
 
-/// Lines of homes: those below 100 Mbit/s up.
+/// Residential links: those below 100 Mbit/s up.
 fn slow_lines(plan: &mut Plan, times: u64, over: u64) -> bool {
     const SLOW_BPS: u64 = 100_000_000;
     let slow = plan.nodes.hardware.iter_mut().filter(|(class, _)| class.up_bps < SLOW_BPS);

@@ -41,7 +41,7 @@ pub(super) fn blobs(run: &Run<'_>) -> Vec<Limit> {
         let share = ratio(all().filter(|b| b.blobs >= most).count() as u64, all().count() as u64);
         (share >= MOST).then(|| Limit {
             key: key(index, "chain.blobs"),
-            value: format!("at most {most} a block"),
+            value: format!("at most {most} per block"),
             shows: format!("{} of the L1's blocks are full of blobs", percent(share)),
         })
     };
@@ -64,7 +64,7 @@ pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
         (share >= MOST).then(|| Limit {
             key: key(index, "chain.gas_limit"),
             value: GasAmount(chain.gas_limit).to_string(),
-            shows: format!("{} of the blocks are full while people wait", percent(share)),
+            shows: format!("{} of the blocks are full while transactions are waiting", percent(share)),
         })
     };
     run.record.plan.chains.iter().enumerate().filter_map(limit).collect()
@@ -81,7 +81,7 @@ pub fn priced_out(users: &UsersPlan, base_fee_wei: u64) -> f64 {
 pub fn low_offers(chain: usize, users: &UsersPlan, share: f64) -> Limit {
     Limit {
         key: key(chain, "workload.max_fee"),
-        value: format!("{} in the median", Price(users.max_fee_median_wei)),
+        value: format!("median {}", Price(users.max_fee_median_wei)),
         shows: format!(
             "{} of the users offer less than the base fee, on average over the blocks",
             percent(share)

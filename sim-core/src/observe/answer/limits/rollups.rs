@@ -30,7 +30,7 @@ fn fleets<'a>(run: &Run<'a>) -> Vec<(usize, &'a FleetRecord, &'a FleetPlan)> {
 /// The gas limit of a rollup's blocks, given the share of them that left out somebody who could pay.
 pub fn full_blocks(index: usize, plan: &FleetPlan, share: f64) -> Limit {
     let shows = format!(
-        "{} of the blocks of {} had no gas left for somebody who could pay",
+        "{} of the blocks of {} were too full for a transaction that offered the base fee",
         percent(share),
         plan.name
     );
@@ -102,7 +102,7 @@ pub(super) fn followers(run: &Run<'_>) -> Vec<Limit> {
     let mut found = Vec::new();
     for (index, fleet, plan) in fleets(run) {
         let class =
-            plan.options().follower.hardware.as_ref().map_or("as the nodes of the L1", |class| &class.name);
+            plan.options().follower.hardware.as_ref().map_or("same as the L1 nodes", |class| &class.name);
         for (ppm, what) in
             [(fleet.follower_busy_ppm, "follower's CPU"), (fleet.follower_link_ppm, "link to a follower")]
         {
@@ -123,7 +123,7 @@ pub(super) fn fees(run: &Run<'_>) -> Vec<Limit> {
         let share = ratio(fleet.priced_out, fleet.submitted);
         (share >= MANY).then(|| Limit {
             key: format!("rollups.{index}.demand.max_fee"),
-            value: format!("{} in the median", Price(plan.demand.max_fee_median_wei)),
+            value: format!("median {}", Price(plan.demand.max_fee_median_wei)),
             shows: format!(
                 "{} of the transactions to {} wait because they offer less than the base fee",
                 percent(share),
@@ -142,7 +142,7 @@ pub(super) fn throttle(run: &Run<'_>) -> Vec<Limit> {
             key: format!("rollups.{index}.batch.throttle_at"),
             value: Size(throttle.backlog_bytes).to_string(),
             shows: format!(
-                "{} of the blocks of {} were throttled, as posting is behind",
+                "{} of the blocks of {} were throttled because batch posting is behind",
                 percent(share),
                 plan.name
             ),
