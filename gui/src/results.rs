@@ -7,7 +7,7 @@ use crate::format;
 use crate::notice::{About, Notices};
 use sim_core::observe::measure::{ArmSummary, measured_node_blocks, reached_breakdowns};
 use sim_core::observe::metrics::{self, Metric};
-use sim_core::observe::reader::{Manifest, ResultFolder};
+use sim_core::observe::reader::{Manifest, ResultFolder, read_bottleneck};
 use sim_core::observe::record::{Breakdown, Part, RunRecord};
 use sim_core::observe::stats::relative_change;
 use sim_core::observe::{analyse, read_results};
@@ -216,7 +216,10 @@ impl Results {
 
 impl Folder {
     fn new(read: ResultFolder) -> Self {
-        let analysis = analyse(&read.records);
+        let mut analysis = analyse(&read.records);
+        if let Some(stored) = read_bottleneck(&read.path) {
+            [analysis.answer.bottleneck, analysis.answer.evidence] = stored;
+        }
         let name = read.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let arms = read.records.iter().zip(analysis.arms).enumerate();
         let runs = arms.map(|(at, (record, summary))| Run::new(record, summary, at < 3)).collect();

@@ -4,6 +4,7 @@ mod clock;
 pub mod effect;
 pub mod forecast;
 pub mod health;
+mod probes;
 mod seen;
 pub mod verdict;
 pub mod ways;
@@ -14,7 +15,9 @@ use crate::notice::{About, Notices};
 use crate::worker::{Frame, Limits, Order, Report, Speed, Whole, Worker};
 use clock::DisplayClock;
 use health::Health;
+use probes::Probes;
 use seen::Seen;
+use sim_core::observe::bottleneck::Bottleneck;
 use sim_core::scenario::Scenario;
 use sim_core::scenario::plan::Plan;
 use sim_core::simulation::Placement;
@@ -152,6 +155,10 @@ pub struct Session {
     pub too_late: Option<Change>,
     whole: Arc<Whole>,
     seen: Seen,
+    /// Whether opening a scenario measures its bottleneck. Tests that do not ask for it save the CPU time.
+    pub is_probing: bool,
+    probes: Option<Probes>,
+    wake: Arc<dyn Fn() + Send + Sync>,
     /// A sweep's folder that is to be opened.
     pub wanted_sweep: Option<PathBuf>,
 }
@@ -159,8 +166,13 @@ pub struct Session {
 impl Session {
     /// Starts the worker; `wake` is called from its thread when there is something new.
     pub fn new(limits: Limits, wake: impl Fn() + Send + Sync + 'static) -> Self {
+        let wake: Arc<dyn Fn() + Send + Sync> = Arc::new(wake);
+        let for_worker = Arc::clone(&wake);
         Self {
-            worker: Worker::start(limits, wake),
+            worker: Worker::start(limits, move || for_worker()),
+            is_probing: !cfg!(test),
+            probes: None,
+            wake,
             generation: 0,
             generations: 0,
             lane: 0,
@@ -192,6 +204,7 @@ impl Session {
         let (plan_for_worker, generation) = (Box::new((*plan).clone()), self.generation);
         self.worker.cancel();
         self.worker.send(Order::Open { plan: plan_for_worker, generation, play, first_ns });
+        self.probes = self.is_probing.then(|| Probes::start(&scenario, Arc::clone(&self.wake))).flatten();
         self.opened = Some(Opened { scenario, plan, placement: None, slot_ns });
         self.selection = Selection::default();
         self.clock = DisplayClock::default();
@@ -199,6 +212,11 @@ impl Session {
         self.seek_target = None;
         (self.comparison, self.lane, self.too_late) = (None, 0, None);
         self.generation
+    }
+
+    /// The measured bottleneck, if the run that is shown is still the scenario's base as it was opened.
+    pub fn bottleneck(&self) -> Option<&Bottleneck> {
+        self.probes.as_ref().filter(|_| self.lane == 0 && self.frame.edits.0 == 0)?.found()
     }
 
     /// The number of the run that was started last.

@@ -49,7 +49,7 @@ impl App {
         });
     }
 
-    /// The latest blocks: what is wrong, else what limits them.
+    /// The latest blocks: what is wrong, or else the largest part of their delay.
     fn now(&self, tokens: &Tokens) -> Words {
         let session = &self.session;
         let words = |colour: Color32, headline: &str, text: String| Words {
@@ -91,7 +91,7 @@ impl App {
         }
     }
 
-    /// What limits the rollups so far, by the rule of `find`.
+    /// Which resource of the rollups is saturated so far.
     fn rollups(&self, tokens: &Tokens) -> Words {
         let whole = self.session.whole().filter(|whole| whole.answer.is_some());
         let when = "rollups, so far".to_owned();
@@ -106,7 +106,7 @@ impl App {
         };
         let (colour, headline, shown) = match saturation::of(run) {
             Some((found, shown)) => {
-                (tokens.resource(found.resource()), format!("Bottleneck: {}", found.name()), Some(shown))
+                (tokens.resource(found.resource()), format!("Saturated: {}", found.name()), Some(shown))
             }
             None => (tokens.faint, "No resource of the rollups is saturated".to_owned(), None),
         };
@@ -132,6 +132,14 @@ impl App {
         }
         let when = if whole.finished { "whole run, as its report says" } else { "whole run until" };
         let until = if whole.finished { String::new() } else { format!(" {}", format::clock(whole.at_ns)) };
+        if let Some(found) = self.session.bottleneck() {
+            return Some(Words {
+                colour: found.kind().map_or(tokens.faint, |resource| tokens.resource(resource)),
+                when: format!("{when}{until}; bottleneck measured by probe runs"),
+                headline: found.verdict(),
+                text: format!("{} · {}", found.evidence(), facts.join(" · ")),
+            });
+        }
         let resource = match run.rollups {
             Some(_) => saturation::of(run).map(|(found, _)| found.resource()),
             None => run.verdict.leader().map(|(resource, _)| resource),

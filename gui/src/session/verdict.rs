@@ -1,4 +1,4 @@
-//! What limits the chain now, in words: over the last blocks, by the rule of the report.
+//! The largest part of the delay of the last blocks, by the rule of the report.
 
 use crate::format;
 use sim_core::observe::record::{Breakdown, Part, Resource};
@@ -61,36 +61,17 @@ fn verdict_since(snapshot: &Snapshot, from_ns: u64) -> Option<Verdict> {
 }
 
 impl Verdict {
-    /// The bottleneck, as one would say it.
+    /// The largest part of the delay, as a headline.
     pub fn headline(&self) -> String {
-        let what = match self.resource {
-            Resource::Uplink => "Uplinks limit this chain",
-            Resource::Downlink => "Downlinks limit this chain",
-            Resource::Latency => "Latency limits this chain",
-            Resource::Execution => "Execution limits this chain",
-            Resource::Protocol => "Protocol timers limit this chain",
-        };
-        what.to_owned()
+        format!("Largest part of the delay: {}", self.resource.name())
     }
 
-    /// Why, and what would help.
+    /// How large that part is. What would help is for the probes to say.
     pub fn explanation(&self) -> String {
         let share = self.share(self.resource);
-        let execution = self.share(Resource::Execution);
-        let help = match self.resource {
-            Resource::Execution => {
-                let saved = format::percent(execution / 2.0);
-                format!("Twice the execution speed would save {saved} of it.")
-            }
-            Resource::Uplink | Resource::Downlink => {
-                format!("A faster EVM would save at most {} of it.", format::percent(execution))
-            }
-            Resource::Latency => "Neither more bandwidth nor a faster EVM would help much.".to_owned(),
-            Resource::Protocol => "Nodes wait for the protocol's timers, not for hardware.".to_owned(),
-        };
         let total = self.spent.total_ns();
         format!(
-            "{} of the {} until two thirds of the stake have executed a block ({} of the last {}). {help}",
+            "{} of the {} until two thirds of the stake have executed a block ({} of the last {}).",
             format::percent(share),
             format::duration(total),
             self.bound,

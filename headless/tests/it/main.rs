@@ -5,6 +5,7 @@ mod columns;
 mod compare;
 mod import;
 mod limits;
+mod manual;
 mod measuring;
 #[cfg(target_os = "linux")]
 mod oversized;

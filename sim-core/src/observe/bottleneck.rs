@@ -272,11 +272,12 @@ impl Bottleneck {
         let text = |own: &Effect| {
             let change = own.estimate.change_text(metric);
             let change = match change.as_str() {
+                "" if own.estimate.mean.is_none() => format!("no value ({})", own.estimate.text(metric)),
                 "" => own.estimate.text(metric),
                 "none" => "no change".to_owned(),
                 _ => change,
             };
-            format!("{change} with {}", own.change)
+            format!("{} gives {change}", own.change)
         };
         let mut effects: Vec<&Effect> = self.effects.iter().collect();
         effects.sort_by_key(|own| !own.resources.contains(&self.resource));
@@ -316,7 +317,7 @@ mod tests {
         assert_eq!((sum.verdict().as_str(), sum.effects.len()), ("Bottleneck: latency.", 3));
         assert!(
             sum.evidence()
-                .contains("-35 % with 1/2 latency; -10 % with 2x execution speed; -5 % with 2x bandwidth")
+                .contains("1/2 latency gives -35 %; 2x execution speed gives -10 %; 2x bandwidth gives -5 %")
         );
         let either = of(|[bytes, hops, _]| Some(52.0 * bytes + 48.0 * hops));
         assert_eq!(either.verdict(), "Bottleneck: bandwidth and latency; each helps about as much.");
@@ -331,7 +332,7 @@ mod tests {
         let found = of(|[_, hops, cpu]| (cpu < 0.2).then_some(100.0 + hops));
         assert_eq!(found.verdict(), "Bottleneck: execution.");
         assert!(
-            found.evidence().contains("101 ms with 8x execution speed; censored with"),
+            found.evidence().contains("8x execution speed gives 101 ms; 8x bandwidth gives no value (censored)"),
             "{}",
             found.evidence()
         );

@@ -125,7 +125,7 @@ impl Estimate {
         } else {
             format!("{}{}", if difference < 0.0 { '-' } else { '+' }, metric.format(difference.abs()))
         };
-        if self.significant == Some(false) { format!("{text}, not significant") } else { text }
+        if self.significant == Some(false) { format!("{text} (not significant)") } else { text }
     }
 }
 
@@ -286,7 +286,7 @@ mod tests {
         let cells = Outcome::about(metric, &[1, 2, 3], &arms).cells();
         assert_eq!(cells[1], ["base", "200 ms ± 248 ms", ""]);
         assert_eq!(cells[2][2], "-10 % ± 1 %");
-        assert_eq!(cells[3][2], "+5 % ± 25 %, not significant");
+        assert_eq!(cells[3][2], "+5 % ± 25 % (not significant)");
     }
 
     #[test]

@@ -163,7 +163,7 @@ fn the_headline_names_the_bottleneck_of_the_rollups_and_not_that_of_the_l1() {
     window.state_mut().session.seek(u64::MAX);
     until(&mut window, "it is added up", |app| app.session.whole().is_some_and(|whole| whole.finished));
     window.run_steps(3);
-    window.get_by_label("Bottleneck: execution at the sequencers");
-    assert_eq!(window.query_all_by_label_contains("limits this chain").count(), 0);
+    window.get_by_label("Saturated: execution at the sequencers");
+    assert_eq!(window.query_all_by_label_contains("Largest part of the delay").count(), 0);
     window.get_by_label_contains("rollup transactions per second");
 }

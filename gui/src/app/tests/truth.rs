@@ -325,3 +325,25 @@ fn literals(code: &str) -> Vec<String> {
     }
     found
 }
+
+#[test]
+fn the_bottleneck_is_the_one_that_the_command_line_measures() {
+    use sim_core::simulation::experiment::Monitor;
+    use sim_core::sweep::replicated::{Probing, run};
+    // Execution takes the most time, but votes do not wait for it.
+    let text = r#"(version: 1, answer: "accepted_p50_ms", run: (blocks: 6, warm_up: 1), nodes: (count: 24, hardware: "datacenter", stake: Equal),
+        execution: (speed: 0.01, pipeline: Deferred(blocks: 3)), workload: Users(rate: "5 tx/s", accounts: 100, instances: 1))"#;
+    let scenario = Scenario::load(file("deferred.ron", text)).expect("it is sound");
+    let expected = run(&scenario, Probing::IfCheap, std::num::NonZeroUsize::MIN, &Monitor::new(1)).expect("it runs");
+    assert_eq!(expected.analysis.answer.bottleneck, "Bottleneck: latency.");
+    let mut window = window("deferred.ron", text);
+    until(&mut window, "it is open", |app| app.session.is_ready());
+    let session = &mut window.state_mut().session;
+    session.is_probing = true;
+    session.start(scenario, true);
+    session.set_speed(crate::worker::Speed::Unlimited);
+    until(&mut window, "it is probed", |app| app.session.bottleneck().is_some() && app.session.whole().is_some_and(|whole| whole.finished));
+    window.run_steps(2);
+    window.get_by_label("Bottleneck: latency.");
+    window.get_by_label("Largest part of the delay: execution");
+}

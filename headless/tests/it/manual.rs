@@ -1,0 +1,78 @@
+//! The pages of the manual that are generated from the program, and the tutorial's commands.
+
+use sim_core::scenario::explain;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_lightcone");
+
+fn page(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs").join(name)
+}
+
+fn assert_current(name: &str, text: &str) {
+    if std::env::var_os("LIGHTCONE_BLESS").is_some() {
+        fs::write(page(name), text).expect("the page can be written");
+    }
+    let is_current = fs::read_to_string(page(name)).is_ok_and(|page| page == text);
+    assert!(is_current, "docs/{name} is stale; regenerate it with LIGHTCONE_BLESS=1");
+}
+
+#[test]
+fn the_key_reference_is_what_explain_prints() {
+    let mut text = "# Scenario keys\n\nThis page is generated from the source. `lightcone explain KEY` also prints a key's form and default. \
+                    An entry of `chains`\ntakes the keys of `chain`, `consensus`, `execution` and `workload`. [Scenario files](scenarios.md) \
+                    describes the format.\n"
+        .to_owned();
+    let cell = |text: &str| text.replace('|', "\\|").replace('\n', " ");
+    for key in explain::keys().iter().filter(|key| !key.starts_with("chains.")) {
+        let found = explain::explain(key).expect("a key");
+        let choices: Vec<String> = found.choices.iter().map(|(name, _)| format!("`{name}`")).collect();
+        let choices = if choices.is_empty() { String::new() } else { format!(" Choices: {}.", choices.join(", ")) };
+        if !key.contains('.') {
+            text += &format!("\n## {key}\n| key | meaning |\n|---|---|\n");
+        }
+        text += &format!("| `{key}` | {}{} |\n", cell(&found.meaning), cell(&choices));
+    }
+    assert_current("keys.md", &text);
+}
+
+/// The help of a command, followed by that of its subcommands.
+fn help(command: &[&str]) -> String {
+    let output = Command::new(PROGRAM).args(command).arg("-h").env("COLUMNS", "140").output().expect("it starts");
+    let own = String::from_utf8(output.stdout).expect("text");
+    let listed = own.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
+    let names = listed.filter(|line| !line.starts_with("   ")).filter_map(|line| line.split_whitespace().next());
+    let below: String = names.filter(|name| *name != "help").map(|name| help(&[command, &[name]].concat())).collect();
+    format!("\n## {}\n```text\n{own}```\n{below}", [&["lightcone"], command].concat().join(" "))
+}
+
+#[test]
+fn the_command_reference_is_what_help_prints() {
+    let introduction = "# Commands\n\nThis page is generated from `-h`. For some commands, `--help` says more.\n";
+    assert_current("commands.md", &format!("{introduction}{}", help(&[])));
+}
+
+#[test]
+#[cfg(unix)]
+fn the_tutorial_runs_and_ends_with_a_figure_that_has_intervals() {
+    let tutorial = fs::read_to_string(page("tutorial.md")).expect("the page");
+    let blocks = tutorial.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next());
+    let (script, home) = (blocks.collect::<String>(), tempfile::tempdir().expect("a folder"));
+    let programs = Path::new(PROGRAM).parent().expect("a folder").display();
+    let path = format!("{programs}:{}", std::env::var("PATH").unwrap_or_default());
+    let output = Command::new("sh").args(["-ec", &script]).env("PATH", path).current_dir(&home).output().expect("a shell");
+    let printed = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success(), "{printed}{}", String::from_utf8_lossy(&output.stderr));
+    // What the tutorial says that the reader will see.
+    for expected in ["come from one seed", "means over 5 seeds", "\nBottleneck: bandwidth.", "not significant", "base: up to "] {
+        assert!(printed.contains(expected), "{expected}: {printed}");
+    }
+    let summary = fs::read_to_string(home.path().join("results/blocks/summary.json")).expect("a summary");
+    let bottleneck = &serde_json::from_str::<serde_json::Value>(&summary).expect("JSON")["bottleneck"];
+    assert_eq!([&bottleneck["metric"], &bottleneck["resource"]], ["verified_p95_ms", "bandwidth"]);
+    let report = printed.lines().rev().find_map(|line| line.strip_prefix("report ")).expect("a report");
+    let figure = home.path().join(report).with_file_name("plots/condition-1.svg");
+    assert!(fs::read_to_string(figure).expect("the figure").contains("95 % confidence intervals"));
+}
