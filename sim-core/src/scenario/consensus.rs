@@ -16,17 +16,18 @@ use super::{extensions, limits, registry};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// How blocks are made and agreed on.
+/// The consensus protocol: how blocks are proposed and finalised.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[allow(clippy::large_enum_variant, reason = "a scenario has one or a few, and programs match on it")]
 pub enum ConsensusSpec {
-    /// A proposer per slot drawn by stake, votes before a deadline, aggregation, finality by 2/3 of the
-    /// stake.
+    /// Slot-based consensus: one stake-weighted proposer per slot, a vote deadline, aggregation, and finality at a quorum
+    /// of 2/3 of the stake.
     Slots(SlotsSpec),
-    /// No agreement: a payload of fixed size is published at intervals and spreads. For network studies.
+    /// No consensus: a fixed-size payload is published at intervals and propagates through the network. For network
+    /// studies.
     Broadcast(BroadcastSpec),
-    /// Leaders take turns, and each collects the votes for the block before; a block is final after two rounds.
-    /// `chain.slot` is the least time between blocks.
+    /// Rotating-leader BFT: each leader collects the votes for the previous block, and a block is final after two rounds.
+    /// `chain.slot` is the minimum time between blocks.
     Bft(BftSpec),
     /// Blocks are found at random times, and the longest chain wins. `chain.slot` is the mean time between blocks.
     Nakamoto(NakamotoSpec),
@@ -36,38 +37,40 @@ pub enum ConsensusSpec {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct SlotsSpec {
-    /// When aggregators publish what they have, after the slot's start. Allowed: after `chain.attest_by`,
+    /// When aggregators publish their aggregates, measured from the start of the slot. Allowed: after `chain.attest_by`,
     /// before the slot ends. Default: half-way between the deadline and the slot's end.
     pub aggregate_by: Option<Duration>,
-    /// Vote committees, and aggregators, a slot. Allowed: 1 to 4096, at most `nodes.count`. Default: 4.
+    /// Number of vote committees, and of aggregators, per slot. Allowed: 1 to 4096, at most `nodes.count`. Default: 4.
     pub committees: Option<u64>,
     /// Size of one vote on the wire. Allowed: 1 B to 1 MB. Default: "240 B".
     pub vote: Option<Size>,
-    /// Size of an aggregate without its bits (one bit per committee member is added). Allowed: 1 B to 1 MB.
-    /// Default: "320 B".
+    /// Size of an aggregate without its bitfield (one bit per committee member is added). Allowed: 1 B to 1 MB. Default:
+    /// "320 B".
     pub aggregate: Option<Size>,
-    /// Weight of a block that came in time, until its slot ends, as a share of the stake; with any, proposers also leave out
-    /// a late block for which fewer than 20 % have voted. Ethereum has 0.4. Allowed: 0 to 1. Default: 0.
+    /// Proposer boost: the fork-choice weight of a timely block until its slot ends, as a share of the stake. Above 0,
+    /// proposers also reorg a late block that has less than 20 % of the votes. Ethereum uses 0.4. Allowed: 0 to 1.
+    /// Default: 0.
     pub boost: Option<Real>,
-    /// Whether a block brings its transactions with it. Default: Whole.
+    /// Whether the execution payload is part of the block or follows separately (ePBS). Default: Whole.
     pub payload: Option<PayloadSpec>,
-    /// Lists of transactions that the next block should not leave out, in a slot, each of a node drawn by stake. They cost
-    /// bandwidth; proposers include what pays anyway. EIP-7805 has 16. Allowed: 0 to 4096. Default: 0.
+    /// Number of inclusion lists per slot (FOCIL), each from a node sampled by stake and naming transactions that the next
+    /// block should include. They only cost bandwidth: proposers include paying transactions anyway. EIP-7805 uses 16.
+    /// Allowed: 0 to 4096. Default: 0.
     pub inclusion_lists: Option<u64>,
-    /// Size of such a list. Allowed: 1 B to 1 MB. Default: "8 KiB".
+    /// Size of one inclusion list. Allowed: 1 B to 1 MB. Default: "8 KiB".
     pub inclusion_list: Option<Size>,
-    /// When these lists are published, after the slot's start. Allowed: before the slot ends. Default: two thirds of the
-    /// slot.
+    /// When inclusion lists are published, measured from the start of the slot. Allowed: before the slot ends. Default: two
+    /// thirds of the slot.
     pub inclusion_by: Option<Duration>,
 }
 
-/// Whether a block brings its transactions with it.
+/// Whether the execution payload is part of the block or follows separately (ePBS).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub enum PayloadSpec {
-    /// It does.
+    /// The payload is part of the block.
     Whole,
-    /// Nodes vote for a small consensus block. Its payload follows later, and they execute that until the next block needs
-    /// it (EIP-7732). Needs `execution.pipeline: AfterVoting`.
+    /// ePBS (EIP-7732): nodes vote on a small consensus block. The payload follows later, and must be executed by the time
+    /// the next block needs it. Requires `execution.pipeline: AfterVoting`.
     Later(LaterSpec),
 }
 
@@ -75,25 +78,30 @@ pub enum PayloadSpec {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct LaterSpec {
-    /// Builders reveal it so long after the slot's start. Allowed: less than `due`. Default: `chain.attest_by`.
+    /// When builders reveal the payload, measured from the start of the slot. Allowed: less than `due`. Default:
+    /// `chain.attest_by`.
     pub reveal: Option<Duration>,
-    /// It has to be at a node by then to count as timely. Allowed: after `chain.attest_by`. Default: half of the slot.
+    /// Deadline by which the payload must reach a node to count as timely. Allowed: after `chain.attest_by`. Default: half
+    /// of the slot.
     pub due: Option<Duration>,
-    /// When the committee says whether it was. Allowed: `due` or later, before the slot ends. Default: three quarters of the
-    /// slot.
+    /// When the payload timeliness committee votes. Allowed: `due` or later, before the slot ends. Default: three quarters
+    /// of the slot.
     pub votes: Option<Duration>,
-    /// Seats in the committee, drawn by stake: a node may hold several. Allowed: 1 to 65,536. Default: 512.
+    /// Seats on the payload timeliness committee, sampled by stake; a node may hold several. Allowed: 1 to 65,536.
+    /// Default: 512.
     pub committee: Option<u64>,
     /// Size of the consensus block alone. Allowed: 1 B to 1 GB. Default: "32 KiB".
     pub block: Option<Size>,
-    /// Builders, who take turns: nodes with the fastest uplinks. 0: every proposer builds himself. Allowed: 0 to
-    /// `nodes.count`. Default: 0.
+    /// Number of builders: the nodes with the fastest uplinks, in rotation. With 0, proposers build their own payloads.
+    /// Allowed: 0 to `nodes.count`. Default: 0.
     pub builders: Option<u64>,
-    /// It holds the list of all that the block's transactions touch and leave behind (EIP-7928). Default: true.
+    /// Whether the payload includes a block-level access list (EIP-7928): all state that its transactions access, and the
+    /// values they write. Default: true.
     pub access_lists: Option<bool>,
-    /// That list travels as an item of its own, sent just before the payload; nodes need both. Default: false.
+    /// Whether the block-level access list is a separate message, sent just before the payload; nodes need both. Default:
+    /// false.
     pub access_list_apart: Option<bool>,
-    /// Share of the payloads that their builders keep. Allowed: 0 to 1. Default: 0.
+    /// Share of payloads that builders withhold. Allowed: 0 to 1. Default: 0.
     pub withheld: Option<Real>,
 }
 
@@ -103,7 +111,7 @@ pub struct LaterSpec {
 pub struct BroadcastSpec {
     /// Mean time between payloads. Allowed: 1 ms to 24 h. Default: `chain.slot`.
     pub interval: Option<Duration>,
-    /// Exponential gaps instead of equal ones. Default: false.
+    /// Use exponentially distributed intervals instead of fixed ones. Default: false.
     pub poisson: Option<bool>,
     /// Size of a payload. Allowed: 1 B to 1 GB. Default: "128 KiB".
     pub payload: Option<Size>,
@@ -113,11 +121,11 @@ pub struct BroadcastSpec {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct BftSpec {
-    /// A view in which nothing comes for so long is given up, and the next leader's turn begins. Allowed: more than
-    /// `chain.slot`, up to 1 h. Default: four times `chain.slot`, at least "1 s".
+    /// View timeout: after this long without progress, nodes move on to the next leader. Allowed: more than `chain.slot`,
+    /// up to 1 h. Default: four times `chain.slot`, at least "1 s".
     pub timeout: Option<Duration>,
-    /// A block whose votes a failed leader took along is proposed again, as MonadBFT has it; else it is lost. Default:
-    /// true.
+    /// Whether a block is reproposed when the leader collecting its votes fails, as in MonadBFT. Otherwise it becomes
+    /// stale. Default: true.
     pub recovers: Option<bool>,
     /// Size of one vote on the wire. Allowed: 1 B to 1 MB. Default: "240 B".
     pub vote: Option<Size>,
@@ -127,9 +135,10 @@ pub struct BftSpec {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct NakamotoSpec {
-    /// A block counts as final under so many others. Allowed: 1 to 1000. Default: 6.
+    /// Number of blocks that must be built on a block before it counts as final. Allowed: 1 to 1000. Default: 6.
     pub confirmations: Option<u64>,
-    /// So many lost blocks that a block may name, as Ethereum did before its merge (2). Allowed: 0 to 10. Default: 0.
+    /// Maximum number of stale blocks that a block may reference as uncles (2 in Ethereum before the Merge). Allowed: 0
+    /// to 10. Default: 0.
     pub uncles: Option<u64>,
 }
 
@@ -246,7 +255,7 @@ pub(super) fn described(plan: &ConsensusPlan) -> String {
             if own.poisson { " on average" } else { "" }
         ),
         ConsensusPlan::Bft(own) => format!(
-            "leaders in turn, a block every {} at most, views given up after {}",
+            "rotating-leader BFT, a block every {} at most, view timeout {}",
             Duration(own.pace_ns),
             Duration(own.timeout_ns)
         ),
@@ -286,7 +295,7 @@ fn view_timeout_ns(
 ) -> Result<u64, ScenarioError> {
     if timeout_ns <= pace_ns {
         let problem = format!(
-            "a view is given up after {}, and blocks come every {} at most: no view would last long enough",
+            "the view timeout is {}, but blocks are at least {} apart: no view would last long enough",
             duration(timeout_ns),
             duration(pace_ns)
         );
@@ -372,7 +381,7 @@ fn inclusion_lists(
     let due_ns = spec.inclusion_by.map_or(slot_ns / 3 * 2, |due| due.0);
     if due_ns >= slot_ns {
         let problem = format!(
-            "lists at {} come after the slot of {}: the next block would not know them",
+            "inclusion lists published at {} fall outside the slot of {}, too late for the next block",
             duration(due_ns),
             duration(slot_ns)
         );
@@ -387,7 +396,7 @@ fn inclusion_lists(
             [("inclusion_list", spec.inclusion_list.is_some()), ("inclusion_by", spec.inclusion_by.is_some())]
         {
             if is_given {
-                let message = "there are no inclusion lists: say how many with `consensus.inclusion_lists`";
+                let message = "there are no inclusion lists: set their number with `consensus.inclusion_lists`";
                 context.warn(&format!("consensus.{key}"), message);
             }
         }
@@ -498,8 +507,8 @@ pub(super) fn warnings(context: &Context<'_>, plan: &Plan) {
         if_written(context, "chain.build_ahead", "only proposers of `Slots` build ahead of their turn");
     }
     if plan.chains.iter().any(|chain| chain.consensus.confirmations() == Some(1)) {
-        let message = "nodes never give up a block that another follows: after a fork some stay on their own branch for good, \
-                       and ever more blocks are lost; take 2 or more";
+        let message = "nodes never reorg a block that has a child: after a fork, some stay on their own branch permanently, \
+                       and the number of stale blocks keeps growing; use 2 or more";
         context.warn("consensus.confirmations", message);
     }
 }

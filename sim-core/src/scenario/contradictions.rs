@@ -75,7 +75,7 @@ fn votes(context: &Context<'_>, plan: &Plan, attest_by_ns: u64) {
     {
         let check = Duration(check_ns);
         let message = format!(
-            "every node keeps a block for {check} before it passes it on, and votes are due after {deadline}: \
+            "every node checks a block for {check} before forwarding it, but votes are due after {deadline}: \
              only the proposer's neighbours can vote for it; shorten the check, or raise `{key}`"
         );
         context.warn("network.forward", message);
@@ -126,7 +126,7 @@ fn uplinks(context: &Context<'_>, plan: &Plan, payload_bytes: u64, interval_ns: 
     let least_ns = u128::from(payload_bytes) * 8_000_000_000 * (nodes - 1) / (nodes * mean_bps.max(1));
     if least_ns > u128::from(interval_ns) {
         let message = format!(
-            "all uplinks together need {} to carry {} to everybody, and the next is sent after {}: queues grow as \
+            "all uplinks together need {} to deliver {} to all nodes, but the next is sent after {}: queues grow as \
              long as it runs; send less, or less often",
             Duration(u64::try_from(least_ns).unwrap_or(u64::MAX)),
             Size(payload_bytes),
@@ -179,7 +179,7 @@ fn unpriced(context: &Context<'_>, plan: &Plan, chain: &ChainPlan, precompile: &
     let names: Vec<&str> = without.map(|profile| profile.name.as_str()).collect();
     if !names.is_empty() {
         let message = format!(
-            "{} does not say what `{precompile}` costs (`precompile_ps`): a call costs what precompiles of its kind do on average",
+            "{} has no cost for `{precompile}` (`precompile_ps`): the average for precompiles of its kind is used",
             names.join(", ")
         );
         context.warn("workload", message);
@@ -205,7 +205,7 @@ fn people(context: &Context<'_>, plan: &Plan, chain: &ChainPlan, users: &UsersPl
         let falls =
             if last < first { format!(" and falls to {} at most", Price(last)) } else { String::new() };
         let message = format!(
-            "the base fee starts at {}{falls}, and not one in a thousand pays more than {}: blocks stay empty; lower \
+            "the base fee starts at {}{falls}, and fewer than 0.1 % of users pay more than {}: blocks stay empty; lower \
              it, or raise `workload.max_fee`",
             Price(first),
             Price(most)
@@ -224,7 +224,7 @@ fn most_paid_wei(users: &UsersPlan) -> u64 {
 fn anybody(context: &Context<'_>, users: &UsersPlan, section: &str, span_ns: u64) {
     if u128::from(users.rate_milli_tps) * u128::from(span_ns) < 1_000_000_000_000 {
         let message = format!(
-            "{} are less than one transaction in the {} people have: there is probably none; raise it, or run longer",
+            "{} gives less than one transaction in the {} in which users send: there is probably none; raise it, or run longer",
             TxRate(users.rate_milli_tps),
             Duration(span_ns)
         );
@@ -306,7 +306,7 @@ impl One<'_> {
             && express_ppm < 1_000_000
         {
             let message = format!(
-                "everybody outside the express lane waits {}, and is given up after {timeout}: nothing of theirs is \
+                "transactions outside the express lane wait {}, but are dropped after {timeout}: none of them is \
                  executed; shorten the delay, or raise `{}`",
                 Duration(delay_ns),
                 self.path("timeout")
@@ -315,7 +315,7 @@ impl One<'_> {
         }
         if rules.timeout_ns > 0 && !rules.on_demand && rules.timeout_ns < rules.soft_ns {
             let message = format!(
-                "transactions are given up after {timeout}, and blocks begin every {}: of {} only {} are executed; \
+                "transactions are dropped after {timeout}, but blocks begin every {}: of {} only {} are executed; \
                  raise it, or shorten the block time",
                 Duration(rules.soft_ns),
                 100,
@@ -327,7 +327,7 @@ impl One<'_> {
             && throttle.block_bytes < TRANSACTION_BYTES
         {
             let message = format!(
-                "a throttled block holds {}, less than any transaction: once behind, the rollup stands still; allow \
+                "a throttled block holds {}, less than any transaction: once it falls behind, the rollup stalls; allow \
                  some kilobytes",
                 Size(throttle.block_bytes)
             );
@@ -344,7 +344,7 @@ impl One<'_> {
                 _ => "fees",
             };
             let message = format!(
-                "the base fee is never below {}, and not one in a thousand pays more than {}: blocks stay empty; lower \
+                "the base fee is never below {}, and fewer than 0.1 % of users pay more than {}: blocks stay empty; lower \
                  it, or raise `{}`",
                 Price(least),
                 Price(most),
@@ -361,7 +361,7 @@ impl One<'_> {
         let span = Duration(self.span_ns);
         if market.step_ns >= self.span_ns {
             let message = format!(
-                "prices outside move every {}, and the run ends at {span}: they never do; shorten the step",
+                "reference prices move every {}, but the run ends at {span}: they never change; shorten the step",
                 Duration(market.step_ns)
             );
             self.warn("market.step", message);
@@ -397,7 +397,7 @@ impl One<'_> {
             };
             if rule_ns >= self.span_ns {
                 let message = format!(
-                    "a crossing of `{}` takes {} or more, and the run ends at {}: nobody arrives; run longer, or choose \
+                    "a transfer over `{}` takes at least {}, but the run ends at {}: no transfer completes; run longer, or choose \
                      another bridge",
                     bridge.name,
                     Duration(rule_ns),

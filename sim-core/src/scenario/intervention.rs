@@ -294,7 +294,7 @@ impl Change {
                 Some("nothing is executed in this scenario")
             }
             Self::VotesBy { .. } if slots(plan).next().is_none() => {
-                Some("nobody votes by the clock in this scenario")
+                Some("this scenario has no vote deadline")
             }
             Self::PayloadDue { .. } if slots(plan).all(|own| own.payload.is_none()) => {
                 Some("blocks come whole in this scenario")

@@ -375,7 +375,7 @@ static TX_RATE: Dimension = Dimension {
 };
 quantity! {
     /// Transactions a second, thousandths.
-    TxRate, TX_RATE, "string", "Transactions a second: a number and tx/s or ktx/s, such as \"2500 tx/s\"."
+    TxRate, TX_RATE, "string", "Transactions per second: a number and tx/s or ktx/s, such as \"2500 tx/s\"."
 }
 
 static PRICE: Dimension = Dimension {

@@ -204,7 +204,7 @@ fn values_that_contradict_each_other_are_named_and_do_what_is_said() {
             "outside the express lane",
             Nothing,
         ),
-        (&rollup, &["rollups.0.timeout=\"500 ms\""], "rollups.0.timeout", "given up after 500 ms", Worse),
+        (&rollup, &["rollups.0.timeout=\"500 ms\""], "rollups.0.timeout", "dropped after 500 ms", Worse),
         (
             &rollup,
             &["rollups.0.base_fee=\"1 gwei\"", "rollups.0.demand.max_fee=\"0.01 gwei\""],
@@ -217,10 +217,10 @@ fn values_that_contradict_each_other_are_named_and_do_what_is_said() {
             &rollup,
             &["rollups.0.batch.throttle_block=\"50 B\""],
             "rollups.0.batch.throttle_block",
-            "stands still",
+            "the rollup stalls",
             Worse,
         ),
-        (&rollup, &[market], "rollups.0.market.step", "they never do", Worse),
+        (&rollup, &[market], "rollups.0.market.step", "they never change", Worse),
         (
             &rollup,
             &[
@@ -230,7 +230,7 @@ fn values_that_contradict_each_other_are_named_and_do_what_is_said() {
                 "rollups.0.travellers=[(policy: Move())]",
             ],
             "rollups.0.travellers.0.policy",
-            "nobody arrives",
+            "no transfer completes",
             Worse,
         ),
     ];

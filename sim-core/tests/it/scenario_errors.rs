@@ -90,7 +90,7 @@ fn bad_values_name_their_line_column_field_and_what_is_allowed() {
         ("network: (connections: (window: \"0 B\")),", &["network.connections.window:", "0 B is too little"]),
         (
             "network: (connections: (background: \"20 Mbit/s\")),",
-            &["network.connections.background:", "leave nothing of the 15 Mbit/s", "`home-staker`"],
+            &["network.connections.background:", "uses up the whole 15 Mbit/s", "`home-staker`"],
         ),
         (
             "nodes: (hardware: { \"slow\": (up: \"1 Mbit/s\", down: \"1 Mbit/s\", cores: 1) }), chain: (blobs: (others: 9)),",
@@ -246,11 +246,11 @@ fn parameters_without_effect_are_warned_about() {
             "idontwant is off",
         ),
         ("network: (topology: RandomRegular(degree: 4)),", "network.topology", "cannot be filled"),
-        ("run: (blocks: 1, warm_up: 9),", "run.warm_up", "thrown away"),
+        ("run: (blocks: 1, warm_up: 9),", "run.warm_up", "are discarded"),
         (
             "consensus: Broadcast(), workload: Empty, network: (forward: AfterExecution),",
             "network.forward",
-            "passed on at once",
+            "forwarded immediately",
         ),
         ("workload: Users(compute_iterations: 5),", "workload.compute_iterations", "no compute"),
         (

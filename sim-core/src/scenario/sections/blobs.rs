@@ -19,39 +19,40 @@ use serde::{Deserialize, Serialize, de};
 pub enum BlobsSpec {
     /// The rules of a fork: "cancun", "prague", "osaka", "bpo1", "bpo2".
     Named(String),
-    /// Rules of one's own.
+    /// Blob parameters given inline.
     Given(BlobRulesSpec),
 }
 
-/// Blob rules given in place.
+/// Blob parameters given inline.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct BlobRulesSpec {
-    /// Fork whose rules hold for what is left out. Default: "bpo2".
+    /// Fork that supplies the omitted parameters. Default: "bpo2".
     pub schedule: Option<String>,
-    /// Blobs a block at which the price stands still. Allowed: 1 to `max`.
+    /// Target number of blobs per block, at which the blob base fee is stable. Allowed: 1 to `max`.
     pub target: Option<u64>,
-    /// Most blobs in a block. Allowed: 1 to 4096.
+    /// Maximum number of blobs per block. Allowed: 1 to 4096.
     pub max: Option<u64>,
     /// Excess blob gas that multiplies the price by e. Allowed: 1 to 10^12.
     pub update_fraction: Option<u64>,
-    /// Most blobs in one transaction. Allowed: 1 to `max`.
+    /// Maximum number of blobs per transaction. Allowed: 1 to `max`.
     pub max_per_transaction: Option<u64>,
     /// Excess blob gas at the start, which sets the first price. Allowed: 0 to 60 times the update fraction. Default: that of
     /// the reserve price of EIP-7918, a sixteenth of `chain.base_fee`; 0 before "osaka".
     pub excess: Option<u64>,
-    /// Blobs in every block of parties that are not simulated, whatever the price. Allowed: 0 to `max`. Default: 0.
+    /// Blobs added to every block by parties that are not simulated, regardless of the fee. Allowed: 0 to `max`.
+    /// Default: 0.
     pub others: Option<u64>,
-    /// Columns of 128 that a node downloads and passes on (EIP-7594); 0: whole blobs. Allowed: 0 to 128.
+    /// Number of the 128 columns that a node downloads and forwards (EIP-7594); 0 means whole blobs. Allowed: 0 to 128.
     pub columns: Option<u64>,
-    /// Share of the nodes that keep all columns: those with most stake, then those with the fastest uplinks. Allowed: 0
-    /// to 1. Default: 0.25, or 0 where `columns` is given.
+    /// Share of nodes that custody all columns, selected by highest stake, then by fastest uplink. Allowed: 0 to 1.
+    /// Default: 0.25, or 0 where `columns` is given.
     pub supernodes: Option<Real>,
-    /// Share of the blocks whose blobs every node has in its own transaction pool, and helps to publish. Allowed: 0 to 1.
-    /// Default: 1; blocks of builders with private transactions make it 0.75 on mainnet.
+    /// Share of blocks whose blobs are already in every node's mempool, so that all nodes help to publish them. Allowed: 0
+    /// to 1. Default: 1; blocks of builders with private transactions make it 0.75 on mainnet.
     pub pooled: Option<Real>,
-    /// Subnets that are simulated for the 128 columns, a power of two: with 16, eight columns are one message. 128 is exact,
-    /// slower, and matters for private blobs on slow lines. Default: 16, or what `columns` needs.
+    /// Number of subnets simulated for the 128 columns, a power of two: with 16, eight columns form one message. 128 is
+    /// exact but slower, and matters for private blobs on slow links. Default: 16, or what `columns` needs.
     pub subnets: Option<u64>,
 }
 
@@ -95,7 +96,7 @@ pub(in crate::scenario) fn resolve(
     let target = rules.target.unwrap_or(market.target_blobs);
     if target > market.max_blobs {
         let most = market.max_blobs;
-        let problem = format!("the blob target of {target} is above the most a block may hold, {most}");
+        let problem = format!("the blob target of {target} exceeds the maximum per block, {most}");
         let path = if rules.target.is_some() { "chain.blobs.target" } else { "chain.blobs.max" };
         return Err(context.error(path, problem));
     }

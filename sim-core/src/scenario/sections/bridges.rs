@@ -39,22 +39,22 @@ pub enum BridgeSpec {
         /// Numbers of the rollups it connects, from 0. Default: all.
         #[serde(default)]
         between: Option<Vec<u64>>,
-        /// What relayers keep, over the amount. Allowed: 0 to 0.5. Default: 0.0006.
+        /// Relayer fee, as a share of the amount. Allowed: 0 to 0.5. Default: 0.0006.
         #[serde(default)]
         fee: Option<Real>,
         /// How many relayers take turns. Allowed: 1 to 100. Default: 3.
         #[serde(default)]
         relayers: Option<u64>,
-        /// What all of them have of each token on each rollup, over a pool that holds all liquidity. Allowed: above 0, to
-        /// 1000. Default: 0.01.
+        /// The relayers' combined inventory of each token on each rollup, relative to a pool that holds all liquidity.
+        /// Allowed: above 0, to 1000. Default: 0.01.
         #[serde(default)]
         inventory: Option<Real>,
-        /// From a payment until it is paid back, and from a deadline until a refund. Allowed: 5 s to 30 days. Default:
-        /// "2 h".
+        /// Delay from a relayer's payment to its reimbursement, and from a missed deadline to the refund. Allowed: 5 s to
+        /// 30 days. Default: "2 h".
         #[serde(default)]
         repay: Option<Duration>,
     },
-    /// Burnt and minted on the word of an attester who waits for blocks of the source.
+    /// Burn-and-mint bridge whose attester waits for confirmations on the source rollup.
     Fast {
         /// Name shown in reports; unique. Default: "fast".
         #[serde(default)]
@@ -62,17 +62,17 @@ pub enum BridgeSpec {
         /// Numbers of the rollups it connects, from 0. Default: all.
         #[serde(default)]
         between: Option<Vec<u64>>,
-        /// Blocks of the source it waits for. Allowed: 0 to 100,000. Default: 1.
+        /// Number of source blocks that the attester waits for. Allowed: 0 to 100,000. Default: 1.
         #[serde(default)]
         confirmations: Option<u64>,
-        /// Time for its word after that. Allowed: 0 to 1 h. Default: "6 s".
+        /// Time to attest after those confirmations. Allowed: 0 to 1 h. Default: "6 s".
         #[serde(default)]
         attest: Option<Duration>,
-        /// What it keeps, over the amount. Allowed: 0 to 0.5. Default: 0.0001.
+        /// Bridge fee, as a share of the amount. Allowed: 0 to 0.5. Default: 0.0001.
         #[serde(default)]
         fee: Option<Real>,
     },
-    /// Burnt and minted, for nothing, on the word of an attester who waits for the L1.
+    /// Burn-and-mint bridge without a fee, whose attester waits for L1 finality.
     Standard {
         /// Name shown in reports; unique. Default: "standard".
         #[serde(default)]
@@ -80,11 +80,11 @@ pub enum BridgeSpec {
         /// Numbers of the rollups it connects, from 0. Default: all.
         #[serde(default)]
         between: Option<Vec<u64>>,
-        /// From the finality of the batch on the L1 until its word. Allowed: 0 to 7 days. Default: 65 slots of the L1.
+        /// Delay from the batch's finality on the L1 to the attestation. Allowed: 0 to 7 days. Default: 65 slots of the L1.
         #[serde(default)]
         after_final: Option<Duration>,
     },
-    /// The destination's sequencer takes the source's word: the next block.
+    /// The destination's sequencer trusts the source and delivers the transfer in its next block.
     Interop {
         /// Name shown in reports; unique. Default: "interop".
         #[serde(default)]
@@ -99,77 +99,79 @@ pub enum BridgeSpec {
     },
 }
 
-/// People with something to do, at home or over a bridge.
+/// Cross-rollup users (travellers), who act on their home rollup or across a bridge.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct TravellersSpec {
     /// Name shown in reports; unique. Default: the policy in words, with its bridge.
     pub name: Option<String>,
-    /// How many start, over all gateways. Allowed: up to 10,000 tx/s. Default: 1 tx/s.
+    /// Rate at which cross-rollup operations (journeys) start, summed over all gateways. Allowed: up to 10,000 tx/s.
+    /// Default: 1 tx/s.
     pub rate: Option<TxRate>,
-    /// In place of `rate`: the share of the fleet's `demand.rate` that is such journeys instead of plain transactions.
-    /// Allowed: 0 to 1, also in sum.
+    /// Alternative to `rate`: the share of the fleet's `demand.rate` that consists of these operations instead of plain
+    /// transactions. Allowed: 0 to 1, also in sum.
     pub share: Option<Real>,
-    /// Nobody starts later than this after the run's beginning. Default: as long as the others send.
+    /// Latest start of an operation, measured from the start of the run. Default: as long as other users send transactions.
     pub until: Option<Duration>,
-    /// What they do. Default: Local.
+    /// The strategy of these cross-rollup users. Default: Local.
     pub policy: Option<PolicySpec>,
-    /// What they bring, over a pool that holds all liquidity: median (log-normal). Allowed: 0.000001 to 1. Default:
-    /// 0.0001.
+    /// Median amount per operation (log-normal), relative to a pool that holds all liquidity. Allowed: 0.000001 to 1.
+    /// Default: 0.0001.
     pub value: Option<Real>,
-    /// 90th percentile of that over the median. Allowed: 1 to 1000. Default: 5.
+    /// Ratio of the amount's p90 to its median. Allowed: 1 to 1000. Default: 5.
     pub value_p90: Option<Factor>,
-    /// Time they give it; advances after it are refused. Allowed: 1 s to 60 days. Default: "2 min".
+    /// Time allowed for an operation; relayer advances are refused after it. Allowed: 1 s to 60 days. Default: "2 min".
     pub deadline: Option<Duration>,
-    /// What a trade may yield less than they were quoted when they started. Allowed: 0 to 1. Default: 0.01.
+    /// Slippage tolerance, relative to the quote at the start of the operation. Allowed: 0 to 1. Default: 0.01.
     pub slippage: Option<Real>,
     /// Number of the rollup they start from. Default: drawn by `shares`.
     pub home: Option<u64>,
-    /// Number of the rollup of what they want. Default: drawn by `liquidity`, or `shares` without.
+    /// Number of the destination rollup. Default: sampled by `liquidity`, or by `shares` if that is not set.
     pub target: Option<u64>,
-    /// Accounts that take turns, each at one of at most 8 nodes; at least one a node. Allowed: 1 to 100,000. Default: 500.
+    /// Number of accounts, used in rotation. Each belongs to one of at most 8 nodes, with at least one per node. Allowed: 1
+    /// to 100,000. Default: 500.
     pub accounts: Option<u64>,
 }
 
-/// What travellers do.
+/// The strategy of these cross-rollup users.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum PolicySpec {
-    /// Trade at home.
+    /// Trade on the home rollup.
     Local,
-    /// Trade over home and the rollups that hold most, as the best route says.
+    /// Trade along the best route across the home rollup and the rollups with the most liquidity.
     Route {
-        /// At most so many rollups. Allowed: 2 to 1000. Default: 4.
+        /// Maximum number of rollups in a route. Allowed: 2 to 1000. Default: 4.
         #[serde(default)]
         chains: Option<u64>,
         /// Name of the bridge. Default: the first.
         #[serde(default)]
         bridge: Option<String>,
-        /// What comes out is brought home. Default: true.
+        /// Whether the proceeds are bridged back to the home rollup. Default: true.
         #[serde(default)]
         back: Option<bool>,
-        /// What each further rollup costs them beside, over a pool that holds all liquidity, parts per billion.
-        /// Allowed: 0 to 1,000,000,000. Default: 10.
+        /// Extra cost per additional rollup, in parts per billion of a pool that holds all liquidity. Allowed: 0 to
+        /// 1,000,000,000. Default: 10.
         #[serde(default)]
         hop_cost_ppb: Option<u64>,
     },
     /// Trade over several rollups at once, with balances on each and without a bridge; in one bundle where a sequencer is
     /// shared.
     Together {
-        /// At most so many rollups: those where it yields most. Allowed: 2 to 1000. Default: 4.
+        /// Maximum number of rollups; those with the best return are used. Allowed: 2 to 1000. Default: 4.
         #[serde(default)]
         chains: Option<u64>,
-        /// What each further rollup costs them beside, over a pool that holds all liquidity, parts per billion.
-        /// Allowed: 0 to 1,000,000,000. Default: 10.
+        /// Extra cost per additional rollup, in parts per billion of a pool that holds all liquidity. Allowed: 0 to
+        /// 1,000,000,000. Default: 10.
         #[serde(default)]
         hop_cost_ppb: Option<u64>,
     },
-    /// Trade at the target.
+    /// Bridge to the target rollup and trade there.
     Bridge {
         /// Name of the bridge. Default: the first.
         #[serde(default)]
         bridge: Option<String>,
-        /// What comes out is brought home. Default: true.
+        /// Whether the proceeds are bridged back to the home rollup. Default: true.
         #[serde(default)]
         back: Option<bool>,
     },
@@ -179,11 +181,11 @@ pub enum PolicySpec {
         /// Name of the bridge. Default: the first.
         #[serde(default)]
         bridge: Option<String>,
-        /// What comes out is brought home. Default: true.
+        /// Whether the proceeds are bridged back to the home rollup. Default: true.
         #[serde(default)]
         back: Option<bool>,
     },
-    /// Only bring it to the target.
+    /// Bridge the tokens to the target rollup without trading.
     Move {
         /// Name of the bridge. Default: the first.
         #[serde(default)]

@@ -29,7 +29,7 @@ pub struct ChainRulesSpec {
     /// How long before their slot proposers begin to build, if they have executed the parent by then. `Slots` only. Allowed:
     /// 0 to 24 h. Default: 0; 4 s in the preset `ethereum-2026`.
     pub build_ahead: Option<Duration>,
-    /// Most gas in a block. Allowed: 21000 gas to 1000 Ggas.
+    /// Block gas limit. Allowed: 21000 gas to 1000 Ggas.
     pub gas_limit: Option<GasAmount>,
     /// Maximum size of a block: its RLP length before compression, without blobs and block-level access list. It holds for
     /// every workload. Allowed: 1 kB to 1 GB; `None` lifts it to 1 GB. Default: "8 MiB" (EIP-7934); "1.5 MB" in the preset
@@ -40,13 +40,13 @@ pub struct ChainRulesSpec {
     pub transaction_limit: Option<u64>,
     /// Base fee of the first block; the fee market moves it from there. Allowed: 0 to 1 eth.
     pub base_fee: Option<Price>,
-    /// Blobs: the rules of a fork by name, or given in place. Default: "bpo2" where there are rollups, else none.
+    /// Blob parameters: the name of a fork, or values given inline. Default: "bpo2" where there are rollups, else none.
     pub blobs: Option<BlobsSpec>,
-    /// Who gets into blocks and at what price. Default: Eip1559().
+    /// The fee market, which decides which transactions are included and what they pay. Default: Eip1559().
     pub fee_market: Option<FeeMarketSpec>,
 }
 
-/// A further chain on the same machines. What is left out is as for the chain `main`.
+/// An additional chain on the same nodes. Omitted fields are inherited from the chain `main`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ChainSpec {
@@ -54,11 +54,11 @@ pub struct ChainSpec {
     pub name: Option<String>,
     /// Timing and limits.
     pub chain: ChainRulesSpec,
-    /// How blocks are made and agreed on.
+    /// The consensus protocol: how blocks are proposed and finalised.
     pub consensus: Option<ConsensusSpec>,
     /// How blocks are executed.
     pub execution: ExecutionSpec,
-    /// What goes into the blocks.
+    /// The workload: the transactions that fill the blocks.
     pub workload: Option<WorkloadSpec>,
 }
 
@@ -155,7 +155,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
     consensus::warnings(context, plan);
     let recorded = |chain: &ChainPlan| broadcasts(chain) || matches!(chain.workload, WorkloadPlan::Blocks(_));
     if is_idle(plan) {
-        if_written(context, "chain.fee_market", "blocks are empty: nobody pays");
+        if_written(context, "chain.fee_market", "blocks are empty, so no fees are paid");
     } else if all(plan, recorded) {
         let why = "recorded blocks bring their own gas limit and base fee";
         for path in ["chain.gas_limit", "chain.base_fee", "chain.fee_market"] {
@@ -163,7 +163,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
         }
     }
     if all(plan, |chain| matches!(chain.workload, WorkloadPlan::Fill(_) | WorkloadPlan::Fused(_))) {
-        if_written(context, "chain.fee_market", "blocks are filled whatever it costs");
+        if_written(context, "chain.fee_market", "blocks are filled regardless of fees");
     }
     execution::warnings(context, plan);
 }

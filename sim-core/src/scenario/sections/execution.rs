@@ -24,39 +24,39 @@ pub struct ExecutionSpec {
     /// Cores used on every node; `Serial` uses one of them. Allowed: 1 to 1024. Default: as many as the node's hardware
     /// class has.
     pub cores: Option<u64>,
-    /// Factor on every node's execution speed. Allowed: 0.001 to 1000.
+    /// Multiplier for every node's execution speed. Allowed: 0.001 to 1000.
     pub speed: Option<Factor>,
     /// When execution happens relative to consensus.
     pub pipeline: Option<PipelineSpec>,
-    /// What one unit of each class of work costs: the name of a cost profile (see `list`), or a file
-    /// "my-profile.ron" beside the scenario.
+    /// The cost model, which gives the CPU time per unit of each class of work: the name of a cost profile (see `list`), or
+    /// a file such as "my-profile.ron" next to the scenario.
     pub profile: Option<String>,
-    /// Share of the state that blocks read or change which is cached: in memory, or fetched ahead. It matters with the
-    /// profiles of clients, which tell both prices. Allowed: 0 to 1. Default: 0.75; 0 where blocks are filled with `Storage`,
-    /// which nobody has read before.
+    /// Cache hit rate: the share of the state accessed by blocks that is in memory or prefetched. Applies to client
+    /// profiles, which have costs for both hits and misses. Allowed: 0 to 1. Default: 0.75; 0 for blocks filled with
+    /// `Storage`, which reads only cold state.
     pub cached: Option<Real>,
-    /// Factor on the speed of the EVM alone: not of reading state from disk, nor of the state root. Allowed: 0.001 to 1000.
-    /// Default: 1.
+    /// Multiplier for the speed of the EVM only, excluding disk reads and the state root computation. Allowed: 0.001
+    /// to 1000. Default: 1.
     pub evm: Option<Factor>,
-    /// Factor on the speed of programs in WASM. Allowed: 0.001 to 1000. Default: 1, as fast as machine code.
+    /// Multiplier for the speed of WASM programs. Allowed: 0.001 to 1000. Default: 1, native speed.
     pub wasm: Option<Factor>,
-    /// Reads of state that are under way at once, ahead of the transactions that need them. It matters with the profiles of
-    /// clients, for state that is not cached. Allowed: 1 to 1024. Default: none; each read is made when it is needed.
+    /// Number of concurrent prefetch reads, issued ahead of the transactions that need them. Applies to uncached state with
+    /// client profiles. Allowed: 1 to 1024. Default: none; state is read on demand.
     pub prefetch: Option<u64>,
-    /// Keys that a block touched whose part of the state's trie is read at once, when the state root is computed. It matters with
-    /// the profiles of clients, for state that is not cached. Allowed: 1 to 1024. Default: none; keys are read one after the
-    /// other.
+    /// Number of touched keys whose trie paths are read concurrently during the state root computation. Applies to uncached
+    /// state with client profiles. Allowed: 1 to 1024. Default: none; keys are read sequentially.
     pub root_batch: Option<u64>,
 }
 
 /// Scheduling algorithm of a block's transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum AlgorithmSpec {
-    /// One after the other.
+    /// Transactions are executed sequentially.
     Serial,
-    /// Optimistic, with multi-version memory, validation and re-execution.
+    /// Block-STM: optimistic parallel execution with multi-version memory, validation and re-execution.
     BlockStm,
-    /// Each block brings the list of all that its transactions touch and leave behind (EIP-7928), so that none waits for another.
+    /// Parallel execution with a block-level access list (EIP-7928), which records all state accessed and all values
+    /// written, so no transaction waits for another.
     AccessList,
 }
 
@@ -65,11 +65,11 @@ pub enum AlgorithmSpec {
 pub enum PipelineSpec {
     /// The proposer executes before proposing, everyone else before voting (Ethereum).
     BeforeVoting,
-    /// The proposer executes before proposing, everyone else after voting: before the next block at the latest.
+    /// The proposer executes before proposing; other nodes execute after voting, and must finish before the next block.
     AfterVoting,
-    /// Nobody executes before voting: a block holds the state root of an earlier one (Monad).
+    /// Deferred execution: nodes vote without executing, and a block contains the state root of an earlier block (Monad).
     Deferred {
-        /// How many blocks earlier. Allowed: 1 to 16, and fewer than the run has. Default: 3.
+        /// Number of blocks by which the state root lags. Allowed: 1 to 16, and fewer than the run has. Default: 3.
         #[serde(default)]
         blocks: Option<u64>,
     },
@@ -277,7 +277,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
         if clients().len() > 0 { clients().any(knows) } else { knows(&chain.execution.profile) }
     };
     if all(plan, |chain| !is_known(chain)) {
-        if_written(context, "execution.cached", "the cost profile does not say what cached state costs");
+        if_written(context, "execution.cached", "the cost profile has no costs for cached state");
     }
     let waits = |chain: &ChainPlan, knows: fn(&CostProfile) -> bool| {
         let has = if clients().len() > 0 { clients().any(knows) } else { knows(&chain.execution.profile) };

@@ -17,21 +17,20 @@ use crate::scenario::written::group::{Group, choice, quantity, real, whole};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Who gets into blocks and at what price.
+/// The fee market, which decides which transactions are included and what they pay.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub enum FeeMarketSpec {
-    /// One base fee, moved by the parent's gas.
+    /// One base fee, adjusted by the gas used in the parent block.
     Eip1559(Eip1559Spec),
-    /// One base fee from several targets, each over a time of its own (Arbitrum).
+    /// One base fee derived from several gas targets, each with its own time window (Arbitrum).
     Windows(WindowsSpec),
     /// One base fee, and a cap on the gas that may touch any one account in a block (Solana).
     Cap(CapSpec),
-    /// A base fee for all, and a price for every account that is in demand.
+    /// A global base fee, plus a local fee for each congested account.
     Local(LocalSpec),
-    /// The cap and the prices.
+    /// Combines `Cap` and `Local`.
     CapAndLocal(CapAndLocalSpec),
-    /// One base fee that follows the scarcest of four resources; the gas limit holds for each of them apart
-    /// (EIP-8011).
+    /// One base fee that follows the scarcest of four resources; the gas limit applies to each separately (EIP-8011).
     Resources(ResourcesSpec),
 }
 
@@ -39,10 +38,10 @@ pub enum FeeMarketSpec {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Eip1559Spec {
-    /// Gas limit over gas target. Allowed: 1 to 1000. Default: 2.
+    /// Ratio of the gas limit to the gas target. Allowed: 1 to 1000. Default: 2.
     pub elasticity: Option<u64>,
-    /// A block at twice its target raises the base fee by one part in this many. Allowed: 1 to 1,000,000.
-    /// Default: 8.
+    /// Base fee change denominator: a block at twice its target raises the base fee by 1/denominator. Allowed: 1 to
+    /// 1,000,000. Default: 8.
     pub denominator: Option<u64>,
 }
 
@@ -52,8 +51,8 @@ pub struct Eip1559Spec {
 pub struct WindowsSpec {
     /// Lowest base fee. Allowed: 1 wei to 1 eth. Default: `chain.base_fee`.
     pub floor: Option<Price>,
-    /// The targets. Default: those of Arbitrum One since ArbOS 51: 60 Mgas a second over 9 s, 41 over 52 s, 29
-    /// over 329 s, 20 over 2105 s, 14 over 13485 s, 10 over 86400 s.
+    /// The gas targets. Default: those of Arbitrum One since ArbOS 51: 60 Mgas per second over 9 s, 41 over 52 s, 29 over
+    /// 329 s, 20 over 2105 s, 14 over 13485 s, 10 over 86400 s.
     pub targets: Option<Vec<TargetSpec>>,
 }
 
@@ -61,20 +60,21 @@ pub struct WindowsSpec {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TargetSpec {
-    /// Gas a second. Allowed: 1 gas to 1000 Ggas.
+    /// Target gas per second. Allowed: 1 gas to 1000 Ggas.
     pub per_second: GasAmount,
-    /// How long gas at twice the target multiplies the base fee by e. Allowed: 1 s to 30 days, whole seconds.
+    /// Time in which usage at twice the target multiplies the base fee by e. Allowed: 1 s to 30 days, whole seconds.
     pub window: Duration,
 }
 
-/// How a market knows what a transaction touches.
+/// How the fee market determines which accounts a transaction touches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum KeySpec {
-    /// Its callee.
+    /// The transaction's recipient.
     To,
-    /// Its callee and what it declares: wallets put what they call on an access list, which costs bytes and gas.
+    /// The recipient and the declared access list. Wallets list the contracts they call, which costs bytes and gas.
     AccessList,
-    /// What it turned out to write. Proposers discard executions that then cannot pay, or find their account full.
+    /// The actual write set. Proposers discard executed transactions that cannot pay the resulting fee or exceed an
+    /// account's cap.
     WriteSet,
 }
 
@@ -82,10 +82,10 @@ pub enum KeySpec {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CapSpec {
-    /// Most gas that may touch an account in a block, as a share of the gas limit. Allowed: more than 0, at most
-    /// 1. Default: 0.2 (Solana: 12 of 60 million compute units).
+    /// Maximum gas per block that may touch one account, as a share of the gas limit. Allowed: more than 0, at most 1.
+    /// Default: 0.2 (Solana: 12 of 60 million compute units).
     pub cap: Option<Real>,
-    /// How it is known what a transaction touches. Default: To.
+    /// How the fee market determines which accounts a transaction touches. Default: To.
     pub key: Option<KeySpec>,
     /// The base fee.
     pub base: Option<Eip1559Spec>,
@@ -95,13 +95,13 @@ pub struct CapSpec {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct LocalSpec {
-    /// Gas a block that touches an account at which its price stays, as a share of the gas limit. Allowed: more
+    /// Per-account gas target per block, at which the account's fee is stable, as a share of the gas limit. Allowed: more
     /// than 0, at most 1. Default: 0.1.
     pub target: Option<Real>,
-    /// An account used at twice its target or more becomes dearer by one part in this many a block. Allowed: 1 to
-    /// 1,000,000. Default: 8.
+    /// The fee of an account used at twice its target or more rises by 1/denominator per block. Allowed: 1 to 1,000,000.
+    /// Default: 8.
     pub denominator: Option<u64>,
-    /// How it is known what a transaction touches. Default: To.
+    /// How the fee market determines which accounts a transaction touches. Default: To.
     pub key: Option<KeySpec>,
     /// The base fee.
     pub base: Option<Eip1559Spec>,
@@ -111,16 +111,16 @@ pub struct LocalSpec {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CapAndLocalSpec {
-    /// Most gas that may touch an account in a block, as a share of the gas limit. Allowed: more than `target`, at
+    /// Maximum gas per block that may touch one account, as a share of the gas limit. Allowed: more than `target`, at
     /// most 1. Default: 0.2.
     pub cap: Option<Real>,
-    /// Gas a block that touches an account at which its price stays, as a share of the gas limit. Allowed: more
+    /// Per-account gas target per block, at which the account's fee is stable, as a share of the gas limit. Allowed: more
     /// than 0, less than `cap`. Default: half the cap.
     pub target: Option<Real>,
-    /// An account used at twice its target or more becomes dearer by one part in this many a block. Allowed: 1 to
-    /// 1,000,000. Default: 8.
+    /// The fee of an account used at twice its target or more rises by 1/denominator per block. Allowed: 1 to 1,000,000.
+    /// Default: 8.
     pub denominator: Option<u64>,
-    /// How it is known what a transaction touches. Default: To.
+    /// How the fee market determines which accounts a transaction touches. Default: To.
     pub key: Option<KeySpec>,
     /// The base fee.
     pub base: Option<Eip1559Spec>,
@@ -193,7 +193,7 @@ pub(in crate::scenario) fn market(
             let target_ppm = share(context, "target", own.target, (cap_ppm / 2).max(1))?;
             if target_ppm >= cap_ppm {
                 let problem = format!(
-                    "a target of {} cannot be passed under a cap of {}: no price would ever rise",
+                    "a target of {} cannot be exceeded under a cap of {}: local fees would never rise",
                     Real(target_ppm),
                     Real(cap_ppm)
                 );
@@ -305,7 +305,7 @@ pub(in crate::scenario) fn rollup(
     };
     if matches!(fees, FeesPlan::Windows(_)) && floor_wei == 0 {
         let problem = "a base fee that starts from nothing stays there under `Windows`";
-        return Err(context.error(floor_path, problem).help("give it a lowest value above 0"));
+        return Err(context.error(floor_path, problem).help("set a minimum above 0"));
     }
     Ok(fees)
 }

@@ -16,19 +16,19 @@ use crate::scenario::written::group::{Group, choice, flag, names, quantity, real
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// How single topics spread; at most one `Gossipsub` beside those of `network.gossip`, and with its parameters.
+/// Propagation protocols for individual topics. These and `network.gossip` share at most one set of `Gossipsub` parameters.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields, rename_all = "PascalCase")]
 pub struct ProtocolsSpec {
-    /// Blocks; without their payloads, where these follow.
+    /// Blocks, excluding payloads that are sent separately.
     pub block: Option<GossipSpec>,
     /// Payloads that follow their blocks.
     pub payload: Option<GossipSpec>,
-    /// Access lists that travel beside the payload.
+    /// Block-level access lists that are sent separately from the payload.
     pub access_list: Option<GossipSpec>,
     /// Inclusion lists.
     pub inclusion_list: Option<GossipSpec>,
-    /// Votes that everybody is to see. Those for one node go straight there.
+    /// Broadcast votes. Votes addressed to one node are sent directly.
     pub votes: Option<GossipSpec>,
     /// Blobs, or columns of them.
     pub blobs: Option<GossipSpec>,
@@ -52,24 +52,24 @@ impl ProtocolsSpec {
     }
 }
 
-/// How items spread over the connections.
+/// The protocol that propagates messages between peers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub enum GossipSpec {
-    /// Push to every neighbour but the one it came from.
+    /// Push to every neighbour except the sender.
     Flood,
     /// libp2p gossipsub v1.1, with IDONTWANT of v1.2.
     Gossipsub(GossipsubSpec),
-    /// Each item is erasure-coded; every chunk spreads over a tree of its own, whatever the topology. As Monad's
-    /// RaptorCast, and Solana's Turbine and Rotor.
+    /// Erasure coding: each chunk of a message propagates over its own tree, regardless of the topology. As in Monad's
+    /// RaptorCast and Solana's Turbine and Rotor.
     Coded(CodedSpec),
-    /// Who makes an item sends it to everybody itself, whatever the topology.
+    /// The publisher sends the message directly to every node, regardless of the topology.
     Direct,
-    /// Nodes tell their neighbours of an item and send it to those that ask. As Bitcoin, Ethereum's devp2p, Cardano.
+    /// Nodes announce a message to their neighbours and send it on request. As in Bitcoin, Ethereum's devp2p and Cardano.
     Announce(AnnounceSpec),
-    /// Each item is cut into chunks, which spread one by one.
+    /// Each message is split into chunks that propagate independently.
     Chunks(ChunksSpec),
-    /// Each block or payload is extended to twice its size and cut into columns; a node keeps some of them and is content with these.
-    /// As Ethereum's blobs.
+    /// Each block or payload is erasure-coded to twice its size and split into columns; a node needs only the columns in
+    /// its custody. As with Ethereum's blobs.
     Columns(ColumnsSpec),
 }
 
@@ -77,30 +77,32 @@ pub enum GossipSpec {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct AnnounceSpec {
-    /// Who gets an item without being told of it first. Default: nobody.
+    /// Which neighbours are sent the full message without an announcement. Default: nobody.
     pub push: Option<PushSpec>,
     /// A node asks another neighbour if the answer is not complete after this time. The first request stays open, so a
     /// timeout shorter than a transfer costs up to one duplicate per neighbour. Allowed: 10 ms to 1 h. Default: "1 min".
     pub timeout: Option<Duration>,
-    /// Blocks go without the transactions that receivers have. Default: true where one of the following is given.
+    /// Compact blocks: omit the transactions that receivers already have. Default: true if `sketch`, `lacking` or `missing`
+    /// is set.
     pub compact: Option<bool>,
-    /// Size of what is sent first of a compact block, as a share of the block. Allowed: 0.0001 to 1. Default: 0.034 (18 of
+    /// Size of the initial compact block message, as a share of the full block. Allowed: 0.0001 to 1. Default: 0.034 (18 of
     /// 535 kB).
     pub sketch: Option<Real>,
-    /// How often a receiver of a compact block lacks transactions and has to ask for them. Allowed: 0 to 1. Default: 0.13.
+    /// Probability that the receiver of a compact block has to request missing transactions. Allowed: 0 to 1. Default:
+    /// 0.13.
     pub lacking: Option<Real>,
-    /// Size of what it then asks for, as a share of the block. Allowed: 0.0001 to 1. Default: 0.05.
+    /// Size of the requested transactions, as a share of the block. Allowed: 0.0001 to 1. Default: 0.05.
     pub missing: Option<Real>,
 }
 
-/// Who gets an item without being told of it first.
+/// Which neighbours are sent the full message without an announcement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum PushSpec {
-    /// Nobody.
+    /// No neighbours.
     Nobody,
-    /// The square root of the number of neighbours, drawn for each item.
+    /// A random sample for each message, whose size is the square root of the number of neighbours.
     SquareRoot,
-    /// Nodes that chose this neighbour: each chooses so many. Allowed: 0 to 1000.
+    /// The neighbours that selected this node; each node selects this many. Allowed: 0 to 1000.
     Chosen(u64),
 }
 
@@ -108,15 +110,16 @@ pub enum PushSpec {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ChunksSpec {
-    /// Number of chunks; small items have fewer, down to a packet each. Allowed: 2 to 4096. Default: 64.
+    /// Number of chunks. Small messages have fewer, so that a chunk is no smaller than a packet. Allowed: 2 to 4096.
+    /// Default: 64.
     pub chunks: Option<u64>,
-    /// Chunks that are enough, where there is code among them. Allowed: 2 to chunks. Default: all.
+    /// Number of chunks needed to reconstruct the message, with erasure coding. Allowed: 2 to chunks. Default: all.
     pub needed: Option<u64>,
-    /// How chunks spread. Default: as network.gossip says, or Gossipsub.
+    /// The protocol that propagates chunks. Default: that of `network.gossip`, or Gossipsub.
     pub over: Option<OverSpec>,
 }
 
-/// What carries the parts of an item.
+/// The protocol that propagates chunks or columns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum OverSpec {
     /// The mesh of gossipsub, with the parameters that `network.gossip` gives it.
@@ -129,12 +132,12 @@ pub enum OverSpec {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ColumnsSpec {
-    /// Number of columns; half of them hold everything. Allowed: 2 to 1024, even. Default: 128.
+    /// Number of columns; any half of them can reconstruct the message. Allowed: 2 to 1024, even. Default: 128.
     pub columns: Option<u64>,
-    /// Columns that a node keeps. Who keeps half of them has the whole item; who keeps less knows that it is there. Allowed: 1 to
-    /// columns. Default: 8.
+    /// Number of columns in each node's custody. A node with half of them has the whole message; with fewer, it only knows
+    /// that the data is available. Allowed: 1 to columns. Default: 8.
     pub custody: Option<u64>,
-    /// How columns spread among those that keep them. Default: as network.gossip says, or Gossipsub.
+    /// The protocol that propagates columns among their custodians. Default: that of `network.gossip`, or Gossipsub.
     pub over: Option<OverSpec>,
 }
 
@@ -142,23 +145,23 @@ pub struct ColumnsSpec {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CodedSpec {
-    /// All parts together, as a multiple of the item. Allowed: 1 to 10. Default: 2.5.
+    /// Total size of the erasure-coded chunks, as a multiple of the message size. Allowed: 1 to 10. Default: 2.5.
     pub redundancy: Option<Real>,
-    /// Nodes pass on parts in proportion to their stake; else all as many. Without `set`, each node's share of a small
-    /// item is rounded up to whole parts, which adds to the redundancy. Default: false.
+    /// Whether nodes relay chunks in proportion to their stake instead of equally. Without `set`, each node's share of a
+    /// small message is rounded up to whole chunks, which adds redundancy. Default: false.
     pub by_stake: Option<bool>,
-    /// So many parts of data, with their redundancy, are a set that is put together by itself. Allowed: 1 to 1000.
-    /// Default: the whole item is one set.
+    /// Number of data chunks per erasure set. Each set has its own parity chunks and is decoded independently. Allowed: 1
+    /// to 1000. Default: the whole message is one set.
     pub set: Option<u64>,
-    /// Size of a part, or less so that all are alike and a small item has enough relays.
-    /// An item that is one set has no more parts than there are nodes, or 256: then they
-    /// are larger. Allowed: 100 B to 10 MB. Default: "1400 B".
+    /// Chunk size. It is reduced so that chunks are equal and a small message has enough relays. A message that is one set
+    /// has no more chunks than there are nodes, or 256; beyond that, chunks grow. Allowed: 100 B to 10 MB. Default:
+    /// "1400 B".
     pub part: Option<Size>,
-    /// To how many others a node sends a part. Allowed: 1 to 10,000, less than `nodes.count`. Default: to all.
+    /// Number of nodes to which a node forwards each chunk. Allowed: 1 to 10,000, less than `nodes.count`. Default: to all.
     pub fan_out: Option<u64>,
-    /// After so long a node asks others for parts that it lacks. Allowed: 10 ms to 1 min. Default: never.
+    /// Delay after which a node requests missing chunks from other nodes. Allowed: 10 ms to 1 min. Default: never.
     pub repair: Option<Duration>,
-    /// Time for putting a megabyte together; a node does so for one item after the other. Allowed: 0 to 10 s. Default: "0 ms".
+    /// Decoding time per megabyte. A node decodes one message at a time. Allowed: 0 to 10 s. Default: "0 ms".
     pub decode: Option<Duration>,
 }
 
@@ -172,20 +175,21 @@ pub struct GossipsubSpec {
     pub mesh_low: Option<u64>,
     /// Upper bound of the mesh degree, D_high. Allowed: mesh to 255. Default: 3/2 of mesh (12 of 8).
     pub mesh_high: Option<u64>,
-    /// Peers outside the mesh told of recent items at each heartbeat, D_lazy. Allowed: 0 to 255. Default: 6.
+    /// Number of non-mesh peers to which recent messages are announced at each heartbeat, D_lazy. Allowed: 0 to 255.
+    /// Default: 6.
     pub lazy: Option<u64>,
     /// Time between heartbeats. Allowed: 10 ms to 1 min. Default: "700 ms".
     pub heartbeat: Option<Duration>,
-    /// Heartbeats for which an item is announced (mcache_gossip). Allowed: 1 to history_length. Default: 3.
+    /// Number of heartbeats for which a message is announced (mcache_gossip). Allowed: 1 to history_length. Default: 3.
     pub history_gossip: Option<u64>,
-    /// Heartbeats for which an item can be asked for (mcache_len). Allowed: 1 to 255. Default: 6.
+    /// Number of heartbeats for which a message can be requested (mcache_len). Allowed: 1 to 255. Default: 6.
     pub history_length: Option<u64>,
-    /// Tell the mesh not to send an item just received (v1.2). Default: true.
+    /// Send IDONTWANT to mesh peers on receiving a message, to suppress duplicates (v1.2). Default: true.
     pub idontwant: Option<bool>,
-    /// Least size of an item for IDONTWANT to be sent. Default: "1 KiB".
+    /// Minimum message size for sending IDONTWANT. Default: "1 KiB".
     pub idontwant_threshold: Option<Size>,
-    /// The publisher pushes its own items to all neighbours, not only to its mesh; with large items and one
-    /// uplink that is slower. Default: false.
+    /// The publisher pushes its own messages to all neighbours, not only to its mesh. For large messages this is slower,
+    /// because the copies share one uplink. Default: false.
     pub flood_publish: Option<bool>,
 }
 
@@ -217,13 +221,13 @@ pub(in crate::scenario) fn protocols(
         if let Some(own) = plan.mesh()
             && mesh.get_or_insert_with(|| own.clone()) != own
         {
-            let problem = "nodes keep one mesh for all topics, and another one has other parameters";
+            let problem = "all topics share one mesh, but their gossipsub parameters differ";
             let help = "write the same `Gossipsub(...)` everywhere";
             return Err(context.error(&path, problem).help(help));
         }
         if matches!(plan, GossipPlan::Columns(_)) && !matches!(topic, Topic::Block | Topic::Payload) {
             let problem =
-                "columns are for blocks and payloads; nobody could read the others from a few columns";
+                "columns are for blocks and payloads; other messages cannot be read from a few columns";
             return Err(context.error(&path, problem).help("use `Chunks(...)`, or leave it out"));
         }
         if plan != *main {
@@ -309,7 +313,7 @@ impl Asked<'_> {
             GossipSpec::Columns(own) => {
                 let columns = self.count(path, "columns", own.columns.unwrap_or(128), (2, 1_024))?;
                 if columns % 2 == 1 {
-                    let problem = format!("{columns} columns have no half; an even number");
+                    let problem = format!("{columns} columns cannot be halved; use an even number");
                     return Err(self.context.error(&format!("{path}.columns"), problem));
                 }
                 let custody = own.custody.unwrap_or(8.min(columns.into()));
@@ -366,7 +370,7 @@ impl Asked<'_> {
         let timeout_ns = self.context.between(&format!("{path}.timeout"), timeout_ns, bounds, duration)?;
         let detail = [spec.sketch, spec.lacking, spec.missing];
         if spec.compact == Some(false) && detail.iter().any(Option::is_some) {
-            let message = "blocks are not compact: what is said of compact blocks does nothing; leave it out, or set `compact: true`";
+            let message = "blocks are not compact: the compact block settings are ignored; leave it out, or set `compact: true`";
             self.context.warn(path, message);
         }
         let compact = if spec.compact.unwrap_or(detail.iter().any(Option::is_some)) {
@@ -389,7 +393,7 @@ impl Asked<'_> {
         let redundancy = spec.redundancy.map_or(2_500_000, |r| r.0);
         if redundancy < ONE {
             let problem =
-                format!("{} times the size is less than is needed to put an item together", Real(redundancy));
+                format!("{} times the size is less than is needed to reconstruct a message", Real(redundancy));
             return Err(self.context.error(&format!("{path}.redundancy"), problem).help("1 to 10"));
         }
         let here = format!("{path}.redundancy");
@@ -401,7 +405,7 @@ impl Asked<'_> {
                     thousands(wide),
                     thousands(self.nodes)
                 );
-                let help = "take fewer, as for Turbine, or leave it out: then each relay sends to everybody, as with Rotor";
+                let help = "use a smaller fan-out, as in Turbine, or omit it so that each relay sends to all nodes, as in Rotor";
                 return Err(self.context.error(&format!("{path}.fan_out"), problem).help(help));
             }
             wide => wide.map_or(Ok(0), |wide| self.count(path, "fan_out", wide, (1, 10_000)))?,
@@ -529,7 +533,7 @@ pub(in crate::scenario) fn described(plan: &GossipPlan) -> String {
     match plan {
         GossipPlan::Flood => "flood".to_owned(),
         GossipPlan::External(own) => own.to_string(),
-        GossipPlan::Direct => "sent to everybody by its maker".to_owned(),
+        GossipPlan::Direct => "sent directly to all nodes by the publisher".to_owned(),
         GossipPlan::Coded(own) => {
             format!("erasure-coded chunks, {} times the size", Real(own.redundancy_ppm))
         }
@@ -537,7 +541,7 @@ pub(in crate::scenario) fn described(plan: &GossipPlan) -> String {
             let compact = if own.compact.is_some() { ", compact blocks" } else { "" };
             format!("announced first, sent on request{compact}")
         }
-        GossipPlan::Chunks(own) => format!("{} chunks, each by itself", own.chunks),
+        GossipPlan::Chunks(own) => format!("{} independently propagated chunks", own.chunks),
         GossipPlan::Columns(own) => format!("{} columns, of which a node keeps {}", own.columns, own.custody),
         GossipPlan::Gossipsub(g) => format!(
             "gossipsub with mesh {} ({} to {}){}",
@@ -560,7 +564,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
         chain.blobs.as_ref().is_some_and(|blobs| matches!(blobs.sampling, Sampling::Columns(_)))
     };
     if *plan.network.gossip_of(Topic::Blobs) != plan.network.gossip && plan.chains.iter().any(columns) {
-        let message = "blobs travel as columns here, which the members of a subnet pass on to each other whatever is chosen; \
+        let message = "blobs travel as columns here, which the members of a subnet forward to each other regardless of this setting; \
                        `chain.blobs.columns: 0` sends them whole";
         context.warn("network.protocols.Blobs", message);
     }
@@ -578,7 +582,7 @@ fn losses(context: &Context<'_>, plan: &Plan) {
         let GossipPlan::Coded(own) = own else { continue };
         // A part makes two hops at least.
         if own.redundancy_ppm * arriving_ppm / ONE * arriving_ppm / ONE < ONE {
-            let message = "the code cannot make up for `network.connections.loss`, and losses of chunks are not \
+            let message = "the erasure coding cannot compensate for `network.connections.loss`, and losses of chunks are not \
                            simulated: items arrive too early; raise `redundancy`";
             context.warn(&path, message);
         }
@@ -597,16 +601,16 @@ fn without_items(plan: &Plan, topic: Topic) -> Option<&'static str> {
     let (is_sent, why) = match topic {
         Topic::Block => return None,
         Topic::Payload => {
-            (payloads().count() > 0, "blocks come whole, so that what is in them spreads as `Block`")
+            (payloads().count() > 0, "payloads are part of their blocks, so they propagate as `Block`")
         }
         Topic::AccessList => (
             payloads().any(|payload| payload.access_list_apart),
-            "no access list travels apart from its block or payload",
+            "no access list is sent separately from its block or payload",
         ),
         Topic::InclusionList => {
             (slots().any(|slots| slots.inclusion_lists.is_some()), "there are no inclusion lists")
         }
-        Topic::Votes => (slots().count() > 0, "no votes are spread to everybody"),
+        Topic::Votes => (slots().count() > 0, "no votes are broadcast"),
         Topic::Transactions => {
             (plan.chains.iter().any(gossips), "no transactions are gossiped; see `workload.delivery`")
         }
@@ -625,8 +629,8 @@ fn compact(context: &Context<'_>, plan: &Plan) {
         let contents = plan.network.gossip_of_contents(&chain.consensus);
         let is_compact = matches!(contents, GossipPlan::Announce(own) if own.compact.is_some());
         if is_compact && matches!(&chain.workload, WorkloadPlan::Users(_)) && !gossips(chain) {
-            let message = "compact blocks are put together from transactions that everybody has, and here only coming \
-                           proposers get them: blocks arrive too early; set `workload.delivery: Gossip`";
+            let message = "compact blocks are reconstructed from every node's mempool, but here only upcoming \
+                           proposers receive transactions: blocks arrive too early; set `workload.delivery: Gossip`";
             return context.warn("network.gossip", message);
         }
     }

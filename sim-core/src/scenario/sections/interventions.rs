@@ -14,12 +14,12 @@ use crate::scenario::written::group::{Group, choice, quantity, text, whole, with
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A change while it runs.
+/// A timed change during the run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InterventionSpec {
-    /// When, from the start of the run; before everything else of that instant. After the run's end it has no
-    /// effect.
+    /// Time from the start of the run. The change precedes all other events at that instant, and has no effect after the
+    /// run ends.
     pub at: Duration,
     /// What changes. Factors are relative to the scenario's own value, so that a factor of 1 undoes a change.
     pub change: ChangeSpec,
@@ -29,17 +29,17 @@ pub struct InterventionSpec {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum ChangeSpec {
-    /// Rates of access links, up and down. What is being sent sends its rest at the new rate, and what waits
-    /// follows in its order.
+    /// Changes upload and download bandwidth. Transfers in progress continue at the new rate, and queued messages keep
+    /// their order.
     Bandwidth {
         /// Factor on the scenario's own rates. Allowed: 0.001 to 1000, links from 1 kbit/s to 1000 Gbit/s.
         factor: Factor,
-        /// Whose links, selected as for `Kill`. Default: All.
+        /// The nodes affected, selected as for `Kill`. Default: All.
         #[serde(default)]
         of: Option<ScopeSpec>,
     },
-    /// A factor on all base latencies, for messages whose last bit leaves the sender from then on; those in the
-    /// air keep theirs. Allowed: 0.001 to 1000.
+    /// Multiplies all base latencies, for messages whose last bit is sent after the change; messages in flight are
+    /// unaffected. Allowed: 0.001 to 1000.
     Latency(Factor),
     /// A factor on the speed of execution, for blocks whose execution begins from then on. Allowed: 0.001 to
     /// 1000.
@@ -48,22 +48,22 @@ pub enum ChangeSpec {
     Cores(u64),
     /// Scheduling algorithm, Serial or BlockStm, for blocks whose execution begins from then on.
     Algorithm(AlgorithmSpec),
-    /// Most gas in a block, for blocks built from then on. Allowed: 21000 gas to 1000 Ggas.
+    /// Gas limit of blocks built after the change. Allowed: 21000 gas to 1000 Ggas.
     GasLimit(GasAmount),
     /// A factor on the users' rate, for arrivals from then on. Allowed: 0.001 to 1000.
     Load(Factor),
-    /// Nodes go down: All, Region("name"), Node(number), Nodes(share: "30 %"), Stake(share: "30 %"), Client("name") or
-    /// Hardware("name"). They neither send nor receive, execute, vote nor propose, and keep what they have. A message
-    /// is lost if any of it reaches them while they are down, and their neighbours do not notice.
+    /// Takes nodes offline: All, Region("name"), Node(number), Nodes(share: "30 %"), Stake(share: "30 %"), Client("name")
+    /// or Hardware("name"). They keep their state but do not send, receive, execute, vote or propose. A message is lost if
+    /// any part of it arrives while they are offline, and their neighbours do not detect the failure.
     Kill(ScopeSpec),
-    /// Nodes that are down come back with what they had, and fetch the blocks they missed from a peer. The same
-    /// selector as in `Kill` means the same nodes.
+    /// Brings offline nodes back with their previous state; they fetch missed blocks from a peer. The same selector as in
+    /// `Kill` selects the same nodes.
     Restore(ScopeSpec),
-    /// When blocks are executed, as `execution.pipeline` has it, for blocks that nodes take from then on.
+    /// Changes `execution.pipeline`, for blocks that nodes process after the change.
     Pipeline(PipelineSpec),
-    /// When votes are due after the start of a slot, as `chain.attest_by` has it, from the slot after the next on.
+    /// Changes the vote deadline `chain.attest_by`, starting with the slot after next.
     VotesBy(Duration),
-    /// When payloads are due after the start of a slot, where they follow their blocks, from the slot after the next on.
+    /// Changes the payload deadline under ePBS, measured from the start of the slot, starting with the slot after next.
     PayloadDue(Duration),
 }
 

@@ -18,49 +18,50 @@ use crate::scenario::written::group::{Group, choice, quantity, real, whole};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What kind of market a fleet's pools are.
+/// The type of automated market maker used by the fleet's pools.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum PoolsSpec {
     /// Constant product: liquidity at all prices.
     Constant,
-    /// The same capital in one range around the first price, so that it is deeper there and ends elsewhere: a swap that
-    /// would leave the range is reverted. Nobody moves ranges; searchers, providers and travellers do not go there.
+    /// Concentrated liquidity: the same capital in one range around the initial price. The pool is deeper within the range,
+    /// and a swap that would leave it reverts. Ranges are never moved; searchers, providers and travellers do not use these
+    /// pools.
     Concentrated {
-        /// How far up the range reaches, over the first price; down it reaches by the same factor. It ends at the nearest
-        /// power of 1.006. Allowed: 0.006 to 9. Default: 0.1.
+        /// Upper end of the range, as a relative increase over the initial price; the range extends downwards by the same
+        /// factor. It is rounded to the nearest power of 1.006. Allowed: 0.006 to 9. Default: 0.1.
         #[serde(default)]
         range: Option<Real>,
     },
 }
 
-/// Prices outside and arbitrageurs.
+/// Reference prices and arbitrageurs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct MarketSpec {
-    /// Standard deviation over a day of the logarithm of a token's value; a pair has that of both, 1.41 times as
-    /// much. Allowed: 0 to 10. Default: 0.05.
+    /// Daily standard deviation of a token's log price. That of a pair is 1.41 times as large, because both tokens move.
+    /// Allowed: 0 to 10. Default: 0.05.
     pub volatility: Option<Real>,
-    /// Jumps of a token's value a day. Allowed: 0 to 100,000. Default: 0.
+    /// Price jumps per token per day. Allowed: 0 to 100,000. Default: 0.
     pub jumps: Option<Real>,
     /// Standard deviation of a jump's logarithm. Allowed: 0 to 1. Default: 0.01.
     pub jump: Option<Real>,
-    /// Time between two moves. Allowed: 100 ms to 1 h. Default: "1 s".
+    /// Time between reference price updates. Allowed: 100 ms to 1 h. Default: "1 s".
     pub step: Option<Duration>,
-    /// How many arbitrageurs watch all rollups, each from a node of its own with an inventory on every rollup. With any,
+    /// Number of arbitrageurs. Each watches all rollups from its own node and holds inventory on every rollup. With any,
     /// `count` is at most 10,000. Allowed: 0 to 100, at most `nodes.count`. Default: 1.
     pub arbitrageurs: Option<u64>,
-    /// What a trade costs them beside the fee, over the reserve of a pool that holds all liquidity, parts per
-    /// billion: 10 are 2 cents for a pool worth 4 million dollars. Allowed: 0 to 1,000,000,000. Default: 10.
+    /// An arbitrageur's cost per trade in addition to the pool fee, in parts per billion of the reserve of a pool that
+    /// holds all liquidity: 10 is 2 cents for a pool worth 4 million dollars. Allowed: 0 to 1,000,000,000. Default: 10.
     pub cost_ppb: Option<u64>,
-    /// What the reserve that a pool with all liquidity holds of one token is worth, ether. With it `cost_ppb` must not be
-    /// given: a trade costs an arbitrageur the gas of a swap at the price of the rollup, and results are in ether.
-    /// Allowed: 0.001 to 100,000,000. Default: nobody says, or 1000 where there are searchers.
+    /// Value in ether of one token's reserve in a pool that holds all liquidity. It cannot be combined with `cost_ppb`:
+    /// arbitrageurs then pay the gas of a swap at the rollup's gas price, and results are in ether. Allowed: 0.001 to
+    /// 100,000,000. Default: unset, or 1000 if there are searchers.
     pub worth_eth: Option<Real>,
-    /// Searchers, whose probes look for trades in a circle of all pools and use block space whether or not there are any;
-    /// `demand.instances` is 2 to 4 with them.
+    /// MEV searchers, whose probe transactions look for cyclic arbitrage across all pools and use block space even if they
+    /// find none. They need a `demand.instances` of 2 to 4.
     pub searchers: Option<SearchersSpec>,
-    /// Providers of the liquidity who can leave and come back. Default: nobody can.
+    /// Liquidity providers that can withdraw and return. Default: none; liquidity is never withdrawn.
     pub providers: Option<ProvidersSpec>,
 }
 
@@ -68,14 +69,14 @@ pub struct MarketSpec {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ProvidersSpec {
-    /// How many own all liquidity in equal parts; times `count` at most 10,000. Allowed: 1 to 100, at most
-    /// `nodes.count`. Default: 2.
+    /// Number of providers, who own the liquidity in equal shares. Multiplied by the fleet's `count`, it must not exceed
+    /// 10,000. Allowed: 1 to 100, at most `nodes.count`. Default: 2.
     pub count: Option<u64>,
-    /// Results are summed over about this long; a provider decides about a pool at most once in it. Allowed: 1 s to
-    /// 1 h. Default: "1 min".
+    /// Approximate period over which returns are summed. A provider makes at most one decision per pool in this period.
+    /// Allowed: 1 s to 1 h. Default: "1 min".
     pub window: Option<Duration>,
-    /// A provider takes a quarter of what it had out when its result against rebalancing over the window is below minus
-    /// this part of what it has there. Allowed: 0 to 1. Default: 0.00001.
+    /// Withdrawal threshold: a provider withdraws a quarter of what it had when its loss versus rebalancing over the window
+    /// exceeds this share of its position in the pool. Allowed: 0 to 1. Default: 0.00001.
     pub leave: Option<Real>,
 }
 
@@ -83,15 +84,15 @@ pub struct ProvidersSpec {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct SearchersSpec {
-    /// How many, each at a node of its own and with a contract on every rollup; times `count` at most 10,000.
-    /// Allowed: 0 to 100, at most `nodes.count`. Default: 3.
+    /// Number of searchers, each with its own node and a contract on every rollup. Multiplied by the fleet's `count`, it
+    /// must not exceed 10,000. Allowed: 0 to 100, at most `nodes.count`. Default: 3.
     pub count: Option<u64>,
-    /// Tip per gas. Allowed: 0 to 1 eth. Default: a hundredth of the least base fee.
+    /// Tip per gas. Allowed: 0 to 1 eth. Default: 1 % of the minimum base fee.
     pub tip: Option<Price>,
     /// Gains are averaged over about this long, and each rollup is probed at least once in it. Allowed: 1 s to 1 h.
     /// Default: "30 s".
     pub window: Option<Duration>,
-    /// What a probe must be expected to gain beyond its price, over that price. Allowed: 0 to 100. Default: 0.
+    /// Required expected profit of a probe, as a multiple of its cost. Allowed: 0 to 100. Default: 0.
     pub margin: Option<Real>,
 }
 

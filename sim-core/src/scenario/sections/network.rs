@@ -20,43 +20,44 @@ use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, de};
 use std::fmt;
 
-/// How bits move.
+/// The network model: latency, bandwidth, topology and gossip.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct NetworkSpec {
-    /// Base latencies: the name of a table (see `list`), a file in the form of those tables such as "mine.ron",
-    /// measurements as a spreadsheet saves them, RoundTrip("pings.csv") or OneWay("delays.csv"), or a factor such
-    /// as "0.5x", which keeps the table and sets `network.latency_scale`.
+    /// Base latencies: a built-in table (see `list`), a file in the same format such as "mine.ron", measurements exported
+    /// from a spreadsheet as RoundTrip("pings.csv") or OneWay("delays.csv"), or a factor such as "0.5x", which keeps the
+    /// table and sets `network.latency_scale`.
     #[serde(deserialize_with = "latency_text")]
     #[schemars(with = "Option<LatencySpec>")]
     pub latency: Option<String>,
-    /// Factor on every base latency of the table. Allowed: 0.001 to 1000.
+    /// Multiplier for every base latency in the table. Allowed: 0.001 to 1000.
     pub latency_scale: Option<Factor>,
-    /// Random part of the latency.
+    /// Random variation in latency.
     pub jitter: Option<JitterSpec>,
-    /// Factor on every access-link rate, up and down, of all hardware classes. Allowed: 0.001 to 1000.
+    /// Multiplier for the upload and download bandwidth of every hardware class. Allowed: 0.001 to 1000.
     pub bandwidth: Option<Factor>,
     /// How messages share the access links.
     pub links: Option<LinksSpec>,
-    /// What connections add to lines and latencies: windows, slow start, loss, headers. Default: nothing.
+    /// Transport effects on top of bandwidth and latency: flow-control windows, slow start, packet loss and header
+    /// overhead. Default: none.
     pub connections: Option<ConnectionsSpec>,
-    /// Who is connected to whom.
+    /// The peer-to-peer topology.
     pub topology: Option<TopologySpec>,
-    /// How items spread over the connections.
+    /// The protocol that propagates messages between peers.
     pub gossip: Option<GossipSpec>,
-    /// What spreads in another way than `gossip` says. Default: nothing.
+    /// Per-topic overrides of `gossip`. Default: none.
     pub protocols: Option<ProtocolsSpec>,
-    /// What a node does with a block before it passes it on.
+    /// How a node validates a block before forwarding it.
     pub forward: Option<ForwardSpec>,
 }
 
 /// Where base latencies come from.
 #[derive(Clone, Debug, PartialEq, Eq, JsonSchema)]
 pub enum LatencySpec {
-    /// Measured round trips (ping times) in milliseconds, in a file beside the scenario: a matrix or pairs of
-    /// regions in CSV, or the JSON of cloudping.co. They are halved.
+    /// Measured round-trip times in milliseconds, in a file next to the scenario: a CSV matrix or list of region pairs, or
+    /// JSON from cloudping.co. They are halved to give one-way delays.
     RoundTrip(String),
-    /// Measured one-way delays, in such a file.
+    /// Measured one-way delays, in the same file formats as `RoundTrip`.
     OneWay(String),
     /// A table by its name, or a file in the form of the built-in tables.
     #[serde(untagged)]
@@ -119,7 +120,7 @@ fn latency_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Str
     deserializer.deserialize_any(Written)
 }
 
-/// Random part of the latency: a factor on the base latency that belongs to a pair of nodes and drifts slowly.
+/// Random variation in latency: each pair of nodes has a slowly drifting multiplier on its base latency.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum JitterSpec {
@@ -132,46 +133,47 @@ pub enum JitterSpec {
         /// 90th percentile of the factor: 1.1 means that one pair in ten takes over 10 % longer than the
         /// base latency. Allowed: 1 to 100.
         p90: Factor,
-        /// Hard lower floor of the factor. Allowed: 0.1 to 1. Default: 0.9.
+        /// Lower bound of the factor. Allowed: 0.1 to 1. Default: 0.9.
         #[serde(default)]
         floor: Option<Factor>,
-        /// Hard upper cap of the factor. Allowed: p90 to 1000. Default: 10, or p90 if that is larger.
+        /// Upper bound of the factor. Allowed: p90 to 1000. Default: 10, or p90 if that is larger.
         #[serde(default)]
         cap: Option<Factor>,
     },
 }
 
-/// How messages share the access links. A message is on both ends' links at once: equal lines count once.
+/// How messages share the access links. A message occupies the sender's and the receiver's link at the same time, so with
+/// equal bandwidths its transmission time counts once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum LinksSpec {
     /// One message after another, each at the full rate of its sender's uplink.
     Fifo,
-    /// All connections on which a node is sending share its uplink equally, as where clients write to all peers at
-    /// once.
+    /// A node's active connections share its uplink equally, as when a client writes to all peers concurrently.
     FairShare,
-    /// Messages share the links at both ends, as equal connections do. The most exact, and the slowest to simulate.
+    /// Max-min fair sharing of the links at both ends. The most accurate model, and the slowest to simulate.
     MaxMin,
 }
 
-/// What connections add to lines and latencies.
+/// Transport effects on top of bandwidth and latency.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ConnectionsSpec {
-    /// Most bytes that a connection carries in a round trip, whatever its lines. Allowed: 1 kB to 1 GB. Default: no limit.
+    /// Flow-control window: the maximum number of bytes that a connection carries per round trip, regardless of bandwidth.
+    /// Allowed: 1 kB to 1 GB. Default: no limit.
     pub window: Option<Size>,
-    /// A connection that sent nothing large for so long starts with ten packets and doubles every round trip.
-    /// Allowed: 1 ms to 1 h. Default: never.
+    /// Idle time after which slow start applies: a connection that has sent nothing large for this long restarts with a
+    /// window of ten packets, which doubles every round trip. Allowed: 1 ms to 1 h. Default: never.
     pub slow_start: Option<Duration>,
-    /// Share of packets that are lost and sent again a round trip later. Allowed: 0 to 0.2. Default: 0.
+    /// Packet loss rate. A lost packet is retransmitted one round trip later. Allowed: 0 to 0.2. Default: 0.
     pub loss: Option<Real>,
-    /// Headers on the line, as a share of the messages' bytes. Allowed: 0 to 1. Default: 0.
+    /// Header overhead, as a share of message bytes. Allowed: 0 to 1. Default: 0.
     pub headers: Option<Real>,
-    /// Traffic on every line, in both directions, that is not simulated, such as "1.4 Mbit/s". Allowed: less than the
-    /// slowest line has. Default: none.
+    /// Background traffic on every link, in both directions, that is not simulated as messages, such as "1.4 Mbit/s".
+    /// Allowed: less than the bandwidth of the slowest link. Default: none.
     pub background: Option<BitRate>,
 }
 
-/// Who is connected to whom.
+/// The peer-to-peer topology.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum TopologySpec {
@@ -186,14 +188,14 @@ pub enum TopologySpec {
         /// ln(count) + 4 the graph is likely to fall apart.
         mean_degree: Real,
     },
-    /// Everyone with everyone. At most 5,000 nodes.
+    /// Every node is connected to every other. At most 5,000 nodes.
     FullMesh,
-    /// An edge list, GraphML or GML file beside the scenario, gzipped or not. An edge list has two nodes a line: numbers from
-    /// 0, or ids such as those in `nodes.from`. Direction and weight do not matter.
+    /// An edge list, GraphML or GML file next to the scenario, optionally gzipped. An edge list has two nodes per line:
+    /// numbers from 0, or ids such as those in `nodes.from`. Directions and weights are ignored.
     File(String),
-    /// As File, for a file that does not count its nodes from 0.
+    /// Like `File`, for a file whose node numbers do not start at 0.
     EdgeList {
-        /// The file, beside the scenario.
+        /// Path of the file, relative to the scenario.
         file: String,
         /// Number of the first node. Allowed: 0 to 1,000,000. Default: 0.
         #[serde(default)]
@@ -201,7 +203,7 @@ pub enum TopologySpec {
     },
 }
 
-/// What happens between the arrival of a block and passing it on.
+/// How a node validates a block before forwarding it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum ForwardSpec {
@@ -302,7 +304,7 @@ fn background(
         if background_bps >= slowest {
             let [all, own] = [background_bps, slowest].map(BitRate);
             let problem =
-                format!("{all} of other traffic leave nothing of the {own} that class `{}` has", class.name);
+                format!("background traffic of {all} uses up the whole {own} of class `{}`", class.name);
             return Err(context.error("network.connections.background", problem));
         }
     }
@@ -532,9 +534,9 @@ pub(in crate::scenario) fn described(plan: &Plan) -> String {
     let gossip = gossip::described(&network.gossip) + &own.collect::<String>();
     let forward = match network.forward {
         ForwardRule::AfterHeaderCheck { check_ns } => {
-            format!("passed on after a check of {}", Duration(check_ns))
+            format!("forwarded after a check of {}", Duration(check_ns))
         }
-        ForwardRule::AfterExecution => "passed on after execution".to_owned(),
+        ForwardRule::AfterExecution => "forwarded after execution".to_owned(),
     };
     format!(
         "latencies {} at {}, jitter p90 {}; bandwidth {}; {topology}; {gossip}; {forward}",
@@ -548,7 +550,7 @@ pub(in crate::scenario) fn described(plan: &Plan) -> String {
 pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
     let broadcasts = plan.chains.iter().any(broadcasts);
     if broadcasts && plan.network.forward == ForwardRule::AfterExecution {
-        let message = "a Broadcast payload is not executed: it is passed on at once, without any check";
+        let message = "a Broadcast payload is not executed: it is forwarded immediately, without validation";
         context.warn("network.forward", message);
     }
 }

@@ -18,7 +18,7 @@ use serde::de::MapAccess;
 use serde::{Deserialize, Serialize, de};
 use std::collections::BTreeMap;
 
-/// The machines.
+/// The nodes: their number, regions, hardware and stake.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct NodesSpec {
@@ -34,17 +34,17 @@ pub struct NodesSpec {
     /// shares, such as "mix.csv", or shares by region of the latency table, as in
     /// `{ "eu-central-1": 60, "us-east-1": 40 }`. Shares are relative and need not add up to 100.
     pub regions: Option<RegionsSpec>,
-    /// What the nodes are: shares by hardware class. A class is named (see `list`), as in
-    /// `{ "attester": 80, "home-staker": 20 }`, or described in place, as in
-    /// `{ "mine": (share: 5, up: "25 Mbit/s", down: "50 Mbit/s", cores: 8, speed: 1.0) }`. A file such as
-    /// "machines.csv" stands for all its classes with their shares, "machines.csv#fast" for one of them. Shares can
-    /// differ by region, as in `{ "us-east-1": { "datacenter": 1 }, "others": { "attester": 3, "home-staker": 1 } }`.
+    /// The hardware mix, as shares per hardware class. A class is either named (see `list`), as in
+    /// `{ "attester": 80, "home-staker": 20 }`, or defined inline, as in
+    /// `{ "mine": (share: 5, up: "25 Mbit/s", down: "50 Mbit/s", cores: 8, speed: 1.0) }`. A file such as "machines.csv"
+    /// selects all its classes with their shares, and "machines.csv#fast" selects one. Shares can differ by region, as in
+    /// `{ "us-east-1": { "datacenter": 1 }, "others": { "attester": 3, "home-staker": 1 } }`.
     pub hardware: Option<HardwareMixSpec>,
-    /// How stake is spread over the nodes. A node proposes as often as its stake says.
+    /// The stake distribution. Nodes propose in proportion to their stake.
     pub stake: Option<StakeSpec>,
-    /// Execution clients and their shares, as in `{ "geth": 50, "nethermind": 25, "reth": 25 }`: each stands for the cost
-    /// profile of that name, such as "geth-2026" (see `list`), and takes the place of `execution.profile`. Default: all nodes
-    /// run the same.
+    /// Execution clients and their shares, as in `{ "geth": 50, "nethermind": 25, "reth": 25 }`. Each selects the cost
+    /// profile of that name, such as "geth-2026" (see `list`), and overrides `execution.profile`. Default: all nodes use
+    /// the same profile.
     pub clients: Option<BTreeMap<String, u64>>,
 }
 
@@ -74,22 +74,22 @@ pub enum HardwareMixSpec {
 pub enum HardwareSpec {
     /// Relative share of the class named by the key.
     Share(u64),
-    /// A class described in place; the key is its name.
+    /// A class defined inline; the key is its name.
     Inline(InlineHardware),
     /// Relative shares by class in the region named by the key; `others` stands for all regions that are not named.
     Region(BTreeMap<String, HardwareSpec>),
 }
 
-/// A kind of machine, described in place.
+/// A hardware class defined inline.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InlineHardware {
     /// Relative share of the nodes. Default: 1.
     #[serde(default = "one")]
     pub share: u64,
-    /// Uplink of the access link, shared by all connections. Allowed: 1 kbit/s to 1000 Gbit/s.
+    /// Upload bandwidth of the access link, shared by all connections. Allowed: 1 kbit/s to 1000 Gbit/s.
     pub up: BitRate,
-    /// Downlink of the access link, shared by all connections. Allowed: 1 kbit/s to 1000 Gbit/s.
+    /// Download bandwidth of the access link, shared by all connections. Allowed: 1 kbit/s to 1000 Gbit/s.
     pub down: BitRate,
     /// Cores usable for execution when `execution.cores` is not given. Allowed: 1 to 1024.
     pub cores: u64,
@@ -107,17 +107,17 @@ fn unit_factor() -> Factor {
     Factor(1_000_000)
 }
 
-/// How stake is spread over the nodes.
+/// The distribution of stake over the nodes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub enum StakeSpec {
     /// Every node has the same stake.
     Equal,
-    /// The node of rank r has stake proportional to r^-exponent; ranks are dealt at random.
+    /// The node of rank r has stake proportional to r^-exponent; ranks are assigned at random.
     Zipf(Real),
     /// Relative stake by node in any unit, repeated from the start when there are more nodes.
     Given(Vec<u64>),
-    /// Share of the stake by hardware class, as in `ByHardware({ "datacenter": 9, "home-staker": 1 })`; within a class
-    /// all nodes have the same. Nodes of a class that is not named have the mean of the others.
+    /// Share of the stake per hardware class, as in `ByHardware({ "datacenter": 9, "home-staker": 1 })`, divided equally
+    /// within a class. Nodes of unlisted classes get the mean stake of the other nodes.
     ByHardware(BTreeMap<String, u64>),
 }
 
@@ -483,7 +483,7 @@ fn hardware(
         for (class, _) in &own {
             match classes.iter().find(|(known, _)| known.name == class.name) {
                 Some((known, _)) if known != class => {
-                    let problem = format!("`{}` is another machine in another region", class.name);
+                    let problem = format!("`{}` is defined differently in another region", class.name);
                     return Err(context.error(&here, problem));
                 }
                 Some(_) => {}
@@ -507,7 +507,7 @@ fn hardware(
         let missing =
             (0..latency.table.regions.len()).find(|r| by_region.iter().all(|(region, _)| region != r));
         let missing = missing.map_or("", |region| latency.table.regions[region].name.as_str());
-        let problem = format!("nothing is said of the machines in `{missing}`");
+        let problem = format!("no hardware is specified for `{missing}`");
         let help = "add `\"others\": { .. }` for all regions that are not named";
         return Err(context.error(path, problem).help(help));
     };

@@ -50,16 +50,15 @@ pub struct FleetSpec {
     pub name: Option<String>,
     /// Number of rollups. Allowed: 1 to 1,000,000. Default: 1.
     pub count: Option<u64>,
-    /// Design whose parameters hold for what is left out: see `list`. Default: "op-like".
+    /// Rollup preset that supplies the omitted fields (see `list`). Default: "op-like".
     pub preset: Option<String>,
-    /// How demand is spread over the rollups. Default: Equal.
+    /// The distribution of demand over the rollups. Default: Equal.
     pub shares: Option<SharesSpec>,
     /// Users choose their rollup by expected cost, as in `(scale: "20 gwei")`; `shares` then weight equally cheap ones.
     /// Default: they do not choose.
     pub choice: Option<ChoiceSpec>,
-    /// What people send, over all rollups of the fleet: fields as in `Users`; `delivery` and `bundle` have no
-    /// effect. Default: 10 tx/s by 2000 accounts over 4 instances, fees of at most 20 times the least base fee
-    /// (median).
+    /// User demand, summed over the fleet. The fields are those of `Users`; `delivery` and `bundle` have no effect.
+    /// Default: 10 tx/s from 2000 accounts over 4 instances, with a median maximum fee of 20 times the minimum base fee.
     pub demand: Option<UsersSpec>,
     /// Nodes that run sequencers and batchers, each for an equal number of rollups. Allowed: 1 to 10,000, at most `count` and `nodes.count`. Default: 1 for
     /// one rollup or a shared sequencer, else 8.
@@ -68,17 +67,18 @@ pub struct FleetSpec {
     pub sequencer: MachinesSpec,
     /// The sequencers' nodes also validate the L1. Default: false, so they have no stake.
     pub staked: Option<bool>,
-    /// How the liquidity of every pool is spread over the rollups; none without any. Default: not at all, each has as
-    /// much as a chain of its own.
+    /// How each pool's liquidity is split across the rollups; every rollup must get some. Default: not split; each rollup
+    /// has as much as a standalone chain.
     pub liquidity: Option<SharesSpec>,
-    /// What kind of market pools are. Default: Constant.
+    /// The type of automated market maker used by the fleet's pools. Default: Constant.
     pub pools: Option<PoolsSpec>,
-    /// Prices outside, and arbitrageurs who even them out; at least one field, for `()` is none. Default: neither.
+    /// Reference prices, and arbitrageurs who trade the pools towards them. Set at least one field, because `()` means no
+    /// market. Default: neither.
     pub market: Option<MarketSpec>,
     /// Bridges between its rollups; at most 16. Default: none.
     pub bridges: Option<Vec<BridgeSpec>>,
-    /// People with something to do, at home or over a bridge; at most 32 kinds. With any, `count` is at most 10,000.
-    /// Default: none.
+    /// Cross-rollup users, who act on their home rollup or across a bridge; at most 32 kinds. With any, `count` is at most
+    /// 10,000. Default: none.
     pub travellers: Option<Vec<TravellersSpec>>,
     /// Machines that follow each rollup, in addition to `nodes.count`: they receive every block from the sequencer and
     /// execute it. Allowed: 0 to 100. Default: 4 for one rollup or if `follower` is given, else 0.
@@ -93,22 +93,22 @@ pub struct FleetSpec {
     /// Time between soft confirmations (flashblocks); a part of the block time. Default: the preset's, or
     /// `block` where that is given.
     pub flashblock: Option<Duration>,
-    /// Blocks begin when there is something to put in, instead of on a clock. Default: the preset's.
+    /// Start a block when a transaction is waiting, instead of at fixed intervals. Default: the preset's.
     pub on_demand: Option<bool>,
     /// Gas limit of a block. Allowed: 21000 gas to 1000 Ggas. Default: the preset's.
     pub gas_limit: Option<GasAmount>,
     /// Lowers the gas limit until a full block takes the slowest of the sequencer, the followers and their links this share
     /// of the block time. `gas_limit` stays the maximum. Allowed: 0.01 to 1. Default: a fixed gas limit.
     pub sustain: Option<Real>,
-    /// Which transaction goes first. Default: the preset's.
+    /// The transaction ordering policy. Default: the preset's.
     pub order: Option<OrderSpec>,
-    /// Who orders: a sequencer of its own, one for all, or the proposers of the L1. Default: the preset's.
+    /// Who sequences transactions: a dedicated sequencer, a shared sequencer, or the L1 proposers. Default: the preset's.
     pub sequencing: Option<SequencingSpec>,
-    /// Transactions that may wait at a sequencer; 0: any number. Default: the preset's.
+    /// Capacity of a sequencer's transaction queue; 0 means unlimited. Default: the preset's.
     pub queue: Option<u64>,
-    /// After this long in the queue a transaction is given up; 0: never. Default: the preset's.
+    /// Time after which a queued transaction is dropped; 0 means never. Default: the preset's.
     pub timeout: Option<Duration>,
-    /// Least base fee, and the first. Allowed: 0 to 1 eth; above 0 with `fees: Windows`. Default: the preset's.
+    /// Minimum and initial base fee. Allowed: 0 to 1 eth; above 0 with `fees: Windows`. Default: the preset's.
     pub base_fee: Option<Price>,
     /// The fee market: `Eip1559`, `Windows` or `Local` (keyed by the callee), as for a chain, its floor being `base_fee`.
     /// Default: the preset's, also of what is left out of `Eip1559` and of `Local.base`.
@@ -117,34 +117,34 @@ pub struct FleetSpec {
     pub batch: BatchSpec,
     /// Proofs: `Off`, or times and gas. Default: the preset's.
     pub proof: Option<ProofSpec>,
-    /// How its sequencers, followers and derivers execute blocks. Default: as the scenario's `execution` says.
+    /// How the fleet's sequencers, followers and derivers execute blocks. Default: the scenario's `execution`.
     pub execution: FleetExecutionSpec,
     /// What slippage and waiting are worth to users, for the metric `action_cost_gwei` and for `choice`.
     pub costs: CostsSpec,
 }
 
-/// How demand or liquidity is spread over rollups.
+/// The distribution of demand or liquidity over rollups.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub enum SharesSpec {
-    /// All alike.
+    /// Uniform distribution.
     Equal,
     /// The r-th in proportion to r^-exponent. Allowed exponent: 0 to 10.
     Zipf(Real),
-    /// Relative shares, one a rollup.
+    /// Relative shares, one per rollup.
     Given(Vec<u64>),
 }
 
-/// Which transaction goes first.
+/// The transaction ordering policy.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum OrderSpec {
-    /// As they arrive at the sequencer.
+    /// First come, first served.
     FirstCome,
-    /// By tip on gas.
+    /// Highest priority fee first.
     PriorityFee,
-    /// As they arrive, those outside an express lane later.
+    /// First come, first served, with a delay for transactions outside the express lane.
     Timeboost {
-        /// How much later. Allowed: 0 to 10 s. Default: "200 ms".
+        /// Delay for transactions outside the express lane. Allowed: 0 to 10 s. Default: "200 ms".
         #[serde(default)]
         delay: Option<Duration>,
         /// Share of transactions in the express lane. Allowed: 0 to 1. Default: 0.05.
@@ -153,34 +153,35 @@ pub enum OrderSpec {
     },
 }
 
-/// Who orders a rollup's transactions.
+/// Who sequences transactions: a dedicated sequencer, a shared sequencer, or the L1 proposers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum SequencingSpec {
-    /// A sequencer node.
+    /// A dedicated sequencer node.
     Own,
-    /// Whoever proposes the L1's next block: it orders, executes and posts one batch a slot, and people see the L1
-    /// block first. Swaps are not followed there.
+    /// Based sequencing: the next L1 proposer orders, executes and posts one batch per slot, and the L1 block is the users'
+    /// first confirmation. Swaps are not tracked in this mode.
     Based {
         /// How long before its slot a proposer builds. Allowed: 10 ms to less than a slot. Default: "1 s".
         #[serde(default)]
         lead: Option<Duration>,
     },
-    /// One sequencer node for all rollups of the fleet: their blocks have the same clock, and transactions for several of
-    /// them that are sent together are taken together or not at all (travellers with the policy `Together`).
+    /// One sequencer node for the whole fleet. All rollups produce blocks on the same clock, and a cross-rollup bundle is
+    /// included entirely or not at all (travellers with the policy `Together`).
     Shared {
-        /// What is promised of them. Default: Inclusion.
+        /// The shared sequencer's atomicity guarantee for cross-rollup bundles. Default: Inclusion.
         #[serde(default)]
         atomic: Option<AtomicSpec>,
     },
 }
 
-/// What a shared sequencer promises of transactions that are sent together.
+/// The shared sequencer's atomicity guarantee for cross-rollup bundles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum AtomicSpec {
-    /// All of them are in blocks of the same tick, or none; each may revert.
+    /// Atomic inclusion: all transactions are included in blocks of the same tick, or none is. Each may still revert.
     Inclusion,
-    /// And none if one of them would revert: the sequencer executes, and repeats it without them.
+    /// Atomic execution: in addition, none is included if one would revert. The sequencer executes them, then re-executes
+    /// without them.
     Execution,
 }
 
@@ -190,23 +191,23 @@ pub enum AtomicSpec {
 pub struct BatchSpec {
     /// A batch is due this long after its first transaction. Allowed: 1 s to 30 days.
     pub max_delay: Option<Duration>,
-    /// It is due earlier once it is likely to fill so many blobs. Allowed: 1 to `max_blobs`.
+    /// A batch is due earlier once it is expected to fill this many blobs. Allowed: 1 to `max_blobs`.
     pub target_blobs: Option<u64>,
-    /// Most blobs in a batch. Allowed: 1 to the most a transaction may carry.
+    /// Maximum number of blobs per batch. Allowed: 1 to the maximum per transaction.
     pub max_blobs: Option<u64>,
     /// Brotli quality. Allowed: 0 to 11.
     pub compression: Option<u64>,
     /// Where batches go: Blobs, Calldata, or Cheaper of the two.
     pub data: Option<DataSpec>,
-    /// Most a rollup pays per blob gas: median over rollups (log-normal). Allowed: 1 wei to 1 eth.
+    /// Maximum fee that a rollup pays per blob gas: the median over rollups (log-normal). Allowed: 1 wei to 1 eth.
     pub max_blob_fee: Option<Price>,
-    /// 90th percentile of that over the median. Allowed: 1 to 1000.
+    /// Ratio of the p90 of `max_blob_fee` to its median. Allowed: 1 to 1000.
     pub max_blob_fee_p90: Option<Factor>,
     /// Tip per gas at first: median over rollups. Allowed: 1 wei to 1 eth.
     pub tip: Option<Price>,
-    /// The tip doubles every so long until the batch is in. Allowed: 1 s to 30 days.
+    /// Interval at which the tip doubles until the batch is included. Allowed: 1 s to 30 days.
     pub tip_doubles: Option<Duration>,
-    /// Bytes executed and not posted above which blocks are throttled; 0: never.
+    /// Backlog of executed but unposted bytes above which blocks are throttled; 0 means never.
     pub throttle_at: Option<Size>,
     /// Bytes of transactions in a throttled block. Default: "21 kB".
     pub throttle_block: Option<Size>,
@@ -221,21 +222,21 @@ pub struct BatchSpec {
 pub enum DataSpec {
     /// Into blobs.
     Blobs,
-    /// Into calldata, at most so much a batch.
+    /// Into calldata, up to this size per batch.
     Calldata(Size),
-    /// Into blobs, or calldata (at most so much a batch) when that is cheaper at the prices seen.
+    /// Into blobs, or into calldata (up to this size per batch) when that is cheaper at the observed fees.
     Cheaper(Size),
 }
 
-/// How a batch comes to count as proven.
+/// How batches are proven.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum ProofSpec {
-    /// Never.
+    /// Batches are never proven.
     Off,
     /// A proof, or an assertion, some time after the batch is on the L1.
     On {
-        /// Until it is ready. Allowed: 0 to 30 days. Default: the preset's.
+        /// Time until the proof is ready. Allowed: 0 to 30 days. Default: the preset's.
         #[serde(default)]
         latency: Option<Duration>,
         /// From its finality until it takes effect (dispute window, execution delay); added by rule. Allowed: 0
@@ -469,7 +470,7 @@ impl Section<'_> {
         let express = matches!(spec.order, Some(OrderSpec::Timeboost { .. }));
         let traded = spec.demand.as_ref().is_some_and(|demand| demand.trade.is_some());
         let said = [
-            ("block", spec.block.is_some(), "it has one block a slot of the L1"),
+            ("block", spec.block.is_some(), "it has one block per L1 slot"),
             ("flashblock", spec.flashblock.is_some(), "nobody confirms before the L1 does"),
             ("on_demand", spec.on_demand.is_some(), "its blocks are on the L1's clock"),
             ("order", express, "there is no sequencer that could run an express lane"),
@@ -489,12 +490,12 @@ impl Section<'_> {
                 !matches!(spec.batch.data, None | Some(DataSpec::Blobs)),
                 "its batches go into blobs",
             ),
-            ("liquidity", spec.liquidity.is_some(), "swaps are not followed there"),
-            ("market", spec.market.is_some(), "swaps are not followed there"),
-            ("pools", spec.pools.is_some(), "swaps are not followed there"),
-            ("bridges", spec.bridges.is_some(), "bridges need a sequencer to tell them"),
-            ("travellers", spec.travellers.is_some(), "travellers need a sequencer to tell them"),
-            ("demand.trade", traded, "swaps are not followed there"),
+            ("liquidity", spec.liquidity.is_some(), "swaps are not tracked on based rollups"),
+            ("market", spec.market.is_some(), "swaps are not tracked on based rollups"),
+            ("pools", spec.pools.is_some(), "swaps are not tracked on based rollups"),
+            ("bridges", spec.bridges.is_some(), "bridges need a sequencer to notify them"),
+            ("travellers", spec.travellers.is_some(), "travellers need a sequencer to notify them"),
+            ("demand.trade", traded, "swaps are not tracked on based rollups"),
         ];
         match said.into_iter().find(|(_, said, _)| *said) {
             Some((field, _, why)) => {
@@ -842,7 +843,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
         for (number, bridge) in fleet.bridges.iter().enumerate() {
             let crossed = |plan: &TravellersPlan| plan.policy.bridge() == Some(number as u32);
             if !fleet.travellers.iter().any(crossed) {
-                let message = format!("nobody crosses the bridge `{}`", bridge.name);
+                let message = format!("no traveller uses the bridge `{}`", bridge.name);
                 context.warn(&format!("rollups.{index}.bridges.{number}"), message);
             }
         }

@@ -19,10 +19,10 @@ use serde::de::SeqAccess;
 use serde::{Deserialize, Serialize, de};
 use std::collections::BTreeMap;
 
-/// What goes into the blocks.
+/// The workload: the transactions that fill the blocks.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub enum WorkloadSpec {
-    /// People sending transactions, executed on our contracts.
+    /// Simulated users send transactions, which are executed on the built-in contracts.
     Users(Box<UsersSpec>),
     /// Recorded blocks (`evm-block/1` files), proposed in turn, each on its own pre-state: a file, a folder,
     /// a pattern with `*` in the file name, or a list of those. `${LIGHTCONE_DATA}` stands for the folder
@@ -30,44 +30,43 @@ pub enum WorkloadSpec {
     Blocks(PathsSpec),
     /// Nothing: empty blocks, or the payload of `Broadcast`.
     Empty,
-    /// Every block is full, whatever the gas limit, of one kind of transaction, as `Fill(Calldata)`. No block exceeds
+    /// Every block is filled to the gas limit with one kind of transaction, as in `Fill(Calldata)`. No block exceeds
     /// `chain.size_limit` or `chain.transaction_limit`.
     Fill(FillSpec),
-    /// Every block is full, whatever the gas limit, of the transactions of recorded blocks. The files are named as for
-    /// `Blocks`.
+    /// Every block is filled to the gas limit with transactions from recorded blocks. Files are specified as for `Blocks`.
     Fused(PathsSpec),
 }
 
-/// What full blocks are full of.
+/// The kind of transaction that fills the blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum FillSpec {
-    /// Transfers of ether: signatures and accounts.
+    /// Ether transfers; stresses signature recovery and account access.
     Transfers,
-    /// Data that does not compress, for the least gas it may cost: the wires.
+    /// Incompressible calldata at the minimum gas cost; stresses the network.
     Calldata,
-    /// Reads of slots that nobody has read before: the state.
+    /// Reads of storage slots that have never been read; stresses state access.
     Storage,
-    /// Hashes of single words: the processors.
+    /// Hashes of single words; stresses the CPU.
     Hashes,
-    /// As `Calldata`, where other rules hold: `Fill(CalldataAt(gas: 64, block: "10 MiB"))`.
+    /// Like `Calldata`, with a custom gas cost and block size: `Fill(CalldataAt(gas: 64, block: "10 MiB"))`.
     CalldataAt {
-        /// Least gas for a byte of data that is not zero. Allowed: 40 to 1000. Default: 64 (EIP-7976).
+        /// Minimum gas per non-zero byte of calldata. Allowed: 40 to 1000. Default: 64 (EIP-7976).
         #[serde(default)]
         gas: Option<u64>,
         /// Maximum size of a block, in place of `chain.size_limit`. Allowed: 1 kB to 1 GB. Default: `chain.size_limit`.
         #[serde(default)]
         block: Option<Size>,
     },
-    /// Writes to slots that nobody has written before: the state.
+    /// Writes to storage slots that have never been written; stresses state access.
     Writes,
     /// Calls of the precompile `ecrecover`.
     Signatures,
     /// Calls of the precompile `modexp` with numbers of 32 bytes.
     Modexp,
-    /// Calls of the precompile that pairs points of BN254.
+    /// Calls of the BN254 pairing precompile.
     Pairings,
-    /// What people usually do: transfers, tokens, swaps and mints on contracts that some of them share.
+    /// A typical mix: transfers, token transfers, swaps and mints, on partly shared contracts.
     Calls,
     /// Calls of one precompile: `Fill(Precompile(bls12_g1add))`. Allowed: sha256, ripemd160, identity, blake2f, bn254_add,
     /// bn254_mul, bn254_pairing, point_evaluation, bls12_g1add, bls12_g1msm, bls12_g2add, bls12_g2msm, bls12_pairing,
@@ -89,10 +88,10 @@ pub enum PathsSpec {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct UsersSpec {
-    /// Transactions sent a second, over all regions (Poisson). Allowed: 0.001 to 10,000,000 tx/s. Default:
-    /// "20 tx/s".
+    /// Transactions sent per second, summed over all regions (Poisson arrivals). Allowed: 0.001 to 10,000,000 tx/s.
+    /// Default: "20 tx/s".
     pub rate: Option<TxRate>,
-    /// How often each contract, counterparty or pool is used. Default: Zipf(0.8).
+    /// The popularity distribution of contracts, counterparties and pools. Default: Zipf(0.8).
     pub hot_spot: Option<HotSpotSpec>,
     /// Relative shares of the kinds of transaction: transfer, erc20, swap, mint, compute. Default:
     /// { "transfer": 40, "erc20": 40, "swap": 18, "mint": 2 }.
@@ -107,7 +106,7 @@ pub struct UsersSpec {
     /// Median of what a sender is willing to pay per gas (log-normal). Allowed: 1 wei to 1 eth. Default:
     /// "20 gwei".
     pub max_fee: Option<Price>,
-    /// 90th percentile of the willingness to pay over its median. Allowed: 1 to 1000. Default: 3.
+    /// Ratio of the p90 of the willingness to pay to its median. Allowed: 1 to 1000. Default: 3.
     pub max_fee_p90: Option<Factor>,
     /// How transactions get from RPC nodes to proposers. Default: Leaders(2).
     pub delivery: Option<DeliverySpec>,
@@ -115,16 +114,15 @@ pub struct UsersSpec {
     /// reality and, with Gossip, costs proportionally more events. Allowed: 1 ms to 1 min. Default: "100 ms"
     /// with Leaders, "1 s" with Gossip.
     pub bundle: Option<Duration>,
-    /// RPC nodes a region; users talk to one in their own region. Allowed: 1 to 1000. Default: 1.
+    /// Number of RPC nodes per region; users connect to one in their own region. Allowed: 1 to 1000. Default: 1.
     pub rpc_nodes_per_region: Option<u64>,
-    /// One application is in demand for a while; `summary.json` and the report then tell how the others fared.
+    /// A temporary demand spike for one application. `summary.json` and the report then show its effect on other users.
     /// Default: none.
     pub burst: Option<BurstSpec>,
-    /// Sizes of swaps (log-normal), at least one field; what each cost is then in the tables of rollups and the
-    /// report. Default: about a millionth of a pool each.
+    /// Swap sizes (log-normal); set at least one field. The rollup tables and the report then show the cost of each swap.
+    /// Default: about one millionth of a pool per swap.
     pub trade: Option<TradeSpec>,
-    /// Kinds of transaction whose contracts are programs in WASM, as Arbitrum's Stylus has them: erc20, swap, compute. Default:
-    /// none.
+    /// Transaction kinds whose contracts are WASM programs, as in Arbitrum Stylus: erc20, swap, compute. Default: none.
     pub wasm: Option<Vec<String>>,
 }
 
@@ -132,28 +130,28 @@ pub struct UsersSpec {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct TradeSpec {
-    /// Median, as a share of the reserve of a pool that holds all liquidity there is. Allowed: more than 0, at
-    /// most 1. If left out: 0.0001.
+    /// Median swap size, as a share of the reserve of a pool that holds all liquidity. Allowed: more than 0, at most 1. If
+    /// left out: 0.0001.
     pub median: Option<Real>,
-    /// 90th percentile over the median. Allowed: 1 to 1000. If left out: 10.
+    /// Ratio of the p90 to the median. Allowed: 1 to 1000. If left out: 10.
     pub p90: Option<Factor>,
 }
 
 /// How transactions get from RPC nodes to proposers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub enum DeliverySpec {
-    /// Every bundle is gossiped to every node, as on Ethereum. At thousands of transactions a second this
-    /// alone fills home uplinks.
+    /// Every bundle is gossiped to every node, as in Ethereum's mempool. At thousands of transactions per second, this
+    /// alone saturates residential uplinks.
     Gossip,
-    /// Every bundle goes straight to the proposers of this many coming slots; what they leave over is sent
-    /// again. Allowed: 1 to 64.
+    /// Every bundle is sent directly to the proposers of this many upcoming slots; transactions that they do not include
+    /// are resent. Allowed: 1 to 64.
     Leaders(u64),
 }
 
-/// How use is spread over contracts and counterparties.
+/// The popularity distribution of contracts, counterparties and pools.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub enum HotSpotSpec {
-    /// All alike.
+    /// Uniform distribution.
     Uniform,
     /// The r-th is used in proportion to r^-exponent. Allowed exponent: 0 to 10.
     Zipf(Real),
@@ -168,7 +166,7 @@ text_or! { PathsSpec, "a path in quotes, or a list of paths",
     }
 }
 
-/// One application is in demand for a while.
+/// A temporary demand spike for one application.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BurstSpec {
@@ -178,10 +176,10 @@ pub struct BurstSpec {
     pub from: Duration,
     /// When it ends. Allowed: after `from`.
     pub until: Duration,
-    /// Demand over the usual. Allowed: more than 1, at most 1000.
+    /// Demand during the burst, as a multiple of normal demand. Allowed: more than 1, at most 1000.
     pub factor: Factor,
-    /// Accounts of those who come for it; they send nothing else. Allowed: 1 to 100,000,000. Default: as many as
-    /// `accounts`.
+    /// Number of accounts that send the burst's transactions; they send nothing else. Allowed: 1 to 100,000,000. Default:
+    /// as many as `accounts`.
     #[serde(default)]
     pub accounts: Option<u64>,
 }
@@ -290,7 +288,7 @@ pub(in crate::scenario) fn users(
         None => None,
         Some(_) if section != "workload" => {
             let problem =
-                "only the users of a chain itself can have an application in demand, not those of rollups";
+                "bursts are only supported for a chain's own users, not for those of rollups";
             return Err(context.error(&field("burst"), problem));
         }
         Some(burst) => Some(self::burst(context, burst, &mix, (accounts, instances))?),
@@ -422,7 +420,7 @@ fn burst(
     };
     if !mix.iter().any(|(known, _)| known == kind) {
         return Err(unknown(format!(
-            "nobody calls `{name}`: the mix has none, and a multiple of none is none"
+            "nobody calls `{name}`: it is not in the mix, so there is no demand to multiply"
         )));
     }
     let instance = number.parse::<u32>().ok().filter(|n| *n < instances);

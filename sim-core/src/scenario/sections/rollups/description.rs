@@ -48,7 +48,7 @@ pub(in crate::scenario) fn described(fleet: &FleetPlan) -> String {
     let searchers = if searchers > 0 { format!(", {searchers} searchers") } else { String::new() };
     let market = fleet.market.as_ref().map_or(String::new(), |market| {
         format!(
-            "; prices outside move every {}, {arbitrageurs} arbitrageurs{searchers}{providers}",
+            "; reference prices move every {}, {arbitrageurs} arbitrageurs{searchers}{providers}",
             Duration(market.step_ns)
         )
     });

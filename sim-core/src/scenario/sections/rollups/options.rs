@@ -49,7 +49,7 @@ impl Section<'_> {
         let path = self.path("costs.worth_eth");
         if spec.costs.worth_eth.is_some() && fleet.worth_milli_eth().is_some() {
             return Err(context
-                .error(&path, "`market.worth_eth` says this already")
+                .error(&path, "`market.worth_eth` already sets this")
                 .help("leave one of them out"));
         }
         let worth = |eth: Real| context.between(&path, eth.0, (1_000, 1_000_000_000_000_000), Real);
