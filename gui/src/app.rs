@@ -127,7 +127,7 @@ impl App {
     pub(crate) fn recover_from(&mut self, folder: &Path) {
         if let Err(why) = self.files.recover_from(folder) {
             self.notices
-                .warning(format!("Unsaved work would be lost in a crash: it cannot be backed up: {why}"));
+                .warning(format!("Unsaved work cannot be backed up and would be lost in a crash: {why}"));
         }
     }
 

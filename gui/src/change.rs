@@ -57,14 +57,14 @@ pub fn words(change: &Change, plan: &Plan) -> String {
         Change::Cores { cores } => format!("{cores} cores"),
         Change::Algorithm(Algorithm::Serial) => "serial execution".to_owned(),
         Change::Algorithm(Algorithm::BlockStm) => "parallel execution (Block-STM)".to_owned(),
-        Change::Algorithm(Algorithm::AccessList) => "execution with access lists".to_owned(),
+        Change::Algorithm(Algorithm::AccessList) => "execution with block-level access lists".to_owned(),
         Change::GasLimit { gas } => format!("gas limit {}gas", format::prefixed(*gas as f64)),
         Change::Pipeline(pipeline) => format!("blocks are executed {}", when(*pipeline)),
         Change::VotesBy { ns } => format!("votes due after {}", format::duration(*ns)),
         Change::PayloadDue { ns } => format!("payloads due after {}", format::duration(*ns)),
         Change::Load { factor_ppm } => format!("load {}", factor(*factor_ppm)),
         Change::Kill { of: scope } => format!("nodes fail {}", of(*scope)),
-        Change::Restore { of: scope } => format!("nodes are back {}", of(*scope)),
+        Change::Restore { of: scope } => format!("nodes recover {}", of(*scope)),
     }
 }
 

@@ -207,10 +207,10 @@ impl Command {
             Self::RunText => ("Run the edited text", File, const { &[command(Key::Enter)] }),
             Self::Restart => ("Restart the run", File, const { &[command(Key::R)] }),
             Self::ExportPicture => {
-                ("Save a picture of the window (PNG)", File, const { &[command_shift(Key::E)] })
+                ("Save a screenshot (PNG)", File, const { &[command_shift(Key::E)] })
             }
             Self::ExportAll => ("Save all plots (SVG and CSV)", File, const { &[command_shift(Key::A)] }),
-            Self::Numbers => ("Show numbers beside the plots", View, const { &[key(Key::T)] }),
+            Self::Numbers => ("Show the data of all plots", View, const { &[key(Key::T)] }),
             Self::Quit => ("Quit", File, const { &[command(Key::Q)] }),
             Self::Undo => ("Undo", Edit, const { &[command(Key::Z)] }),
             Self::Redo => ("Redo", Edit, const { &[command_shift(Key::Z), command(Key::Y)] }),

@@ -80,7 +80,7 @@ impl Comparison {
         let at = format::clock_ns(found.at_ns);
         let event = match &found.cause {
             Some(cause) => happened(cause, node, &lane.name, found.at_ns),
-            None => format!("Node {node} has another history from then on"),
+            None => format!("Node {node} diverges from then on"),
         };
         let others = match found.nodes.len() {
             0 | 1 => String::new(),
@@ -103,12 +103,12 @@ fn happened(cause: &Cause, node: u32, arm: &str, at_ns: u64) -> String {
         Act::Received(block) => format!("receives the block of slot {}", block.slot),
         Act::Executed(block) => format!("has executed the block of slot {}", block.slot),
         Act::Message(kind) => format!("receives a message ({})", kind.name()),
-        Act::Other => "does something that it does not do in the other run".to_owned(),
+        Act::Other => "behaves differently".to_owned(),
     };
     let (one, other) = if cause.in_arm { (arm, "the base") } else { ("the base", arm) };
     let later = match cause.other_ns {
         Some(ns) => format!("; in {other} {} later", format::duration(ns.saturating_sub(at_ns))),
-        None => format!("; not so in {other}"),
+        None => format!("; not in {other}"),
     };
     format!("Node {node} {act} in {one}{later}")
 }
@@ -266,10 +266,10 @@ pub fn rows(snapshots: &[&Snapshot], plans: &[&Plan]) -> Vec<Row> {
         row("execution, median", &median(&|b| Some(b.execution_ns).filter(|ns| *ns > 0)), Measure::Time),
         row("executed by 95 % of nodes, median", &median(&|b| b.executed_ns[2]), Measure::Time),
         row("final at 95 % of nodes, median", &median(&|b| b.final_ns[2]), Measure::Time),
-        row("gas on the chain", &rate(&|r| r.gas), Measure::Rate("gas/s")),
-        row("transactions on the chain", &rate(&|r| r.transactions), Measure::Rate("tx/s")),
-        row("users: included, median", &waits(&|s| s.confirmation.included.clone(), 500), Measure::Time),
-        row("users: final, 95 %", &waits(&|s| s.confirmation.finalised.clone(), 950), Measure::Time),
+        row("gas per second", &rate(&|r| r.gas), Measure::Rate("gas/s")),
+        row("transactions per second", &rate(&|r| r.transactions), Measure::Rate("tx/s")),
+        row("included txs: inclusion, median", &waits(&|s| s.confirmation.included.clone(), 500), Measure::Time),
+        row("included txs: finality, p95", &waits(&|s| s.confirmation.finalised.clone(), 950), Measure::Time),
         words(
             "bottleneck",
             snapshots.iter().map(|s| verdict(s).map_or("-".to_owned(), |v| v.resource.name().to_owned())),
@@ -338,6 +338,6 @@ mod tests {
         assert_eq!(by_name("final").cells[1], Cell { text: "-".into(), value: None, change: None });
         let csv = data(&["base".to_owned(), "10x EVM".to_owned()], &rows).csv();
         assert!(csv.starts_with("quantity,unit,base,10x EVM,10x EVM: change (%)\n"), "{csv}");
-        assert!(csv.contains("gas on the chain,gas/s,"), "{csv}");
+        assert!(csv.contains("gas per second,gas/s,"), "{csv}");
     }
 }

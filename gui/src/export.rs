@@ -45,9 +45,9 @@ impl Form {
     /// As a menu says it.
     pub fn name(self) -> &'static str {
         match self {
-            Self::Png => "Picture (PNG)",
-            Self::Svg => "Drawing (SVG)",
-            Self::Csv => "Numbers (CSV)",
+            Self::Png => "Image (PNG)",
+            Self::Svg => "Vector image (SVG)",
+            Self::Csv => "Data (CSV)",
         }
     }
 }

@@ -263,7 +263,7 @@ impl Tiled<'_, '_> {
             });
         let name = format!("Export {title}");
         response
-            .on_hover_text("Save the picture, the drawing or the numbers as a file")
+            .on_hover_text("Export as PNG, SVG or CSV")
             .widget_info(|| WidgetInfo::labeled(Role::Button, true, name.clone()));
     }
 }
@@ -313,8 +313,8 @@ impl Behavior<String> for Tiled<'_, '_> {
         let shown = self.with_numbers.contains(registration.id);
         let text = RichText::new("123").size(10.0).color(self.cx.tokens.faint);
         let button = Button::selectable(shown, text).min_size(vec2(26.0, 18.0));
-        let response = ui.add(button).on_hover_text("Show the numbers of this plot (T: of all)");
-        let name = format!("Numbers of {}", registration.title);
+        let response = ui.add(button).on_hover_text("Show this plot's data (T: all plots)");
+        let name = format!("Data of {}", registration.title);
         response.widget_info(|| WidgetInfo::selected(Role::Button, true, shown, name.clone()));
         if response.clicked() && !self.with_numbers.remove(registration.id) {
             self.with_numbers.insert(registration.id.to_owned());

@@ -41,7 +41,7 @@ impl Numbers {
         }
         let mut pressed = None;
         let Some(table) = self.table.as_ref().filter(|t| !t.rows.is_empty()) else {
-            crate::panels::nothing(ui, tokens, "No numbers yet");
+            crate::panels::nothing(ui, tokens, "No data yet");
             return;
         };
         ui.horizontal(|ui| {
@@ -50,7 +50,7 @@ impl Numbers {
             ui.with_layout(Layout::right_to_left(Align::Center), |ui| {
                 let copy = Button::new(RichText::new("Copy").size(size::SMALL));
                 let copy = ui.add(copy).on_hover_text("Copy the table for a spreadsheet");
-                let name = format!("Copy the numbers of {title}");
+                let name = format!("Copy the data of {title}");
                 copy.widget_info(|| WidgetInfo::labeled(Role::Button, true, name.clone()));
                 if copy.clicked() {
                     ui.ctx().copy_text(tabbed(table, &self.order));

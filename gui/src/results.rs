@@ -145,7 +145,7 @@ impl Results {
         let monitor = Arc::new(Monitor::new(plans.len()));
         let watched = Arc::clone(&monitor);
         let work = move || {
-            let (base, arms) = plans.split_first().ok_or("the folder holds no run")?;
+            let (base, arms) = plans.split_first().ok_or("the folder contains no run")?;
             let threads = std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN);
             let records = run_paired(base, arms, threads, &watched).map_err(|e| e.to_string())?;
             Ok(records.iter().zip(&digests).map(|(r, d)| r.digest == *d).collect())
@@ -191,7 +191,7 @@ impl Results {
                 notices.error(About::Results, "Not reproduced: a digest differs from that in the folder");
             }
             Err(reason) => {
-                notices.warning(format!("The run that was to reproduce the results ended: {reason}"))
+                notices.warning(format!("The run to reproduce the results stopped: {reason}"))
             }
         }
         if let Some(folder) = self.folders.iter_mut().find(|f| f.path == path) {

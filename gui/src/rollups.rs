@@ -182,7 +182,7 @@ impl Lane {
                 });
             }
             for found in spans.iter().filter(|found| found.bridge.chain == chain) {
-                let title = format!("bridge {}, one crossing", name(&found.bridge.name));
+                let title = format!("bridge {}, one transfer", name(&found.bridge.name));
                 fleet.crossings.push(Curve::of(title, &found.times, S));
             }
             for curves in [&mut fleet.waits, &mut fleet.fees, &mut fleet.losses, &mut fleet.crossings] {

@@ -354,13 +354,13 @@ impl Session {
             Report::ChangeRefused { reason } => notices.error(About::Change, reason),
             Report::TooLate { change } => self.too_late = Some(change),
             Report::NotAddedUp { reason } => {
-                notices.warning(format!("The figures of the whole run are missing: {reason}"));
+                notices.warning(format!("Metrics for the whole run are unavailable: {reason}"));
             }
             Report::Replayed { at_ns, equal: false } => {
                 let at = crate::format::clock(at_ns);
                 notices.error(
                     About::Run,
-                    format!("This replay differs from the first run: the digest at {at} is another one"),
+                    format!("This replay diverges from the original run: the digests at {at} differ"),
                 );
             }
             Report::Finished { generation, digest } => {
@@ -377,7 +377,7 @@ impl Session {
                 let Some(comparison) = &mut self.comparison else { return };
                 let Some(found) = found else {
                     let name = &comparison.lanes[arm].name;
-                    notices.info(format!("{name} does the same as the base up to the end"));
+                    notices.info(format!("{name} does not diverge from the base"));
                     return;
                 };
                 self.selection.node = found.nodes.first().copied();

@@ -108,9 +108,9 @@ impl Opened {
             let kept: Vec<String> = store.other_engines().into_iter().map(|(engine, _)| engine).collect();
             let apart = match kept.as_slice() {
                 [] => String::new(),
-                engines => format!("; there are runs of other engines ({})", engines.join(", ")),
+                engines => format!("; there are runs from other engine versions ({})", engines.join(", ")),
             };
-            return Err(format!("{}: no run of this version's engine is there{apart}", path.display()));
+            return Err(format!("{}: no runs from this engine version{apart}", path.display()));
         }
         // Where every run failed there is no metric, and no field of the grid has a value.
         let grid = Grid::new(&sweep, &merged, metrics.first().copied().unwrap_or(0));

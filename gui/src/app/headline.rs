@@ -85,7 +85,7 @@ impl App {
             }
             (None, None) => {
                 let what = session.frame.busy.as_ref().map_or("No block has been executed yet", |b| b.what);
-                let text = "The first verdict needs a block that two thirds of the stake have executed.";
+                let text = "Appears once two thirds of the stake have executed a block.";
                 Words { when: String::new(), ..words(tokens.faint, what, text.to_owned()) }
             }
         }
@@ -96,7 +96,7 @@ impl App {
         let whole = self.session.whole().filter(|whole| whole.answer.is_some());
         let when = "rollups, so far".to_owned();
         let Some(run) = whole.and_then(|whole| whole.runs.get(self.session.lane())) else {
-            let text = "The first figures need a measured slot of the L1 that is three slots old.".to_owned();
+            let text = "Appears three slots after the first measured L1 slot.".to_owned();
             return Words {
                 colour: tokens.faint,
                 when,
@@ -108,7 +108,7 @@ impl App {
             Some((found, shown)) => {
                 (tokens.resource(found.resource()), format!("Saturated: {}", found.name()), Some(shown))
             }
-            None => (tokens.faint, "No resource of the rollups is saturated".to_owned(), None),
+            None => (tokens.faint, "No rollup resource is saturated".to_owned(), None),
         };
         let figures = shown.into_iter().chain(figures(run, ["soft_p95_ms", "rollup_served_share"]));
         let l1 =
@@ -120,17 +120,17 @@ impl App {
     fn whole(&self, tokens: &Tokens) -> Option<Words> {
         let whole = self.session.whole()?;
         let (answer, run) = (whole.answer.as_ref()?, whole.runs.get(self.session.lane())?);
-        let mut facts = vec![format!("{}gas/s on the chain", format::prefixed(run.gas_per_second))];
+        let mut facts = vec![format!("{}gas/s on the canonical chain", format::prefixed(run.gas_per_second))];
         if run.stale_share > 0.0 {
-            facts.push(format!("{} of the blocks on abandoned forks", format::percent(run.stale_share)));
+            facts.push(format!("{} stale blocks", format::percent(run.stale_share)));
         }
         if run.missed_votes_share >= 0.01 {
-            facts.push(format!("{} of the votes late or missing", format::percent(run.missed_votes_share)));
+            facts.push(format!("{} of votes late or missing", format::percent(run.missed_votes_share)));
         }
         if run.rollups.is_some() {
             facts = figures(run, ["rollup_tx_per_second"]).collect();
         }
-        let when = if whole.finished { "whole run, as its report says" } else { "whole run until" };
+        let when = if whole.finished { "whole run, as in the report" } else { "whole run until" };
         let until = if whole.finished { String::new() } else { format!(" {}", format::clock(whole.at_ns)) };
         if let Some(found) = self.session.bottleneck() {
             return Some(Words {

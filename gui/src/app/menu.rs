@@ -98,7 +98,7 @@ impl App {
         }
         if menu == Menu::File {
             ui.separator();
-            let name = "Use the desktop's own file dialogs";
+            let name = "Use the system file dialogs";
             ui.checkbox(&mut self.settings.system_dialogs, name);
         }
         if menu == Menu::View {

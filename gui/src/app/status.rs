@@ -25,13 +25,13 @@ impl App {
     fn digest(&self, ui: &mut Ui, tokens: &Tokens) {
         let frame = &self.session.frame;
         let (name, digest, meaning) = match self.session.digests().first() {
-            Some(digest) => ("digest", digest.clone(), "Digest of the run, as the command line prints it"),
+            Some(digest) => ("digest", digest.clone(), "Digest of the run, as printed on the command line"),
             None => {
                 let state = frame.snapshot.digest.to_string();
                 (
                     "digest so far",
                     state,
-                    "Hash of all nodes' histories so far; the run's digest comes at its end",
+                    "Hash of all nodes' histories so far; the final digest appears when the run ends",
                 )
             }
         };
@@ -43,7 +43,7 @@ impl App {
                 if equal { ("replay equal", tokens.good) } else { ("replay differs", tokens.error) };
             let at = format::clock(at_ns);
             ui.label(RichText::new(text).size(size::SMALL).color(colour))
-                .on_hover_text(format!("At {at} the digest was compared with that of the first time"));
+                .on_hover_text(format!("The digest at {at} was compared with the original run's"));
         }
     }
 }

@@ -127,15 +127,15 @@ impl Timeline {
                     let standing = crate::panels::standing(block);
                     ui.label(format!("block {}, slot {}, {standing}", block.height, block.key.slot));
                 } else if let Some(block) = &ahead {
-                    ui.label(format!("block {}, slot {}, computed before", block.height, block.key.slot));
+                    ui.label(format!("block {}, slot {}, already computed", block.height, block.key.slot));
                 }
                 let near = session.frame.interventions.iter().filter(|i| i.at_ns.abs_diff(ns) < end_ns / 150);
                 if let Some(plan) = session.plan() {
                     near.for_each(|i| _ = ui.label(crate::change::words(&i.change, plan)));
                 }
-                ui.weak("Click or drag to go there");
+                ui.weak("Click or drag to seek");
                 if block.is_some() {
-                    ui.weak("Right-click to show that block without going there");
+                    ui.weak("Right-click to show this block without seeking");
                 }
             });
         }

@@ -103,7 +103,7 @@ impl App {
         let Some(busy) = &frame.busy else {
             if frame.playing {
                 let events = format::prefixed(frame.events_per_s);
-                let text = format!("{:.2}x reached · {events}events/s", frame.achieved);
+                let text = format!("{:.2}x achieved · {events}events/s", frame.achieved);
                 ui.label(RichText::new(text).size(size::SMALL).color(tokens.faint));
             }
             return;

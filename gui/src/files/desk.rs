@@ -76,7 +76,7 @@ impl Desk {
     pub fn ask(&self, job: impl FnOnce() -> Answer + Send + 'static) {
         let sent = self.jobs.as_ref().is_some_and(|jobs| jobs.send(Box::new(job)).is_ok());
         if !sent {
-            let _ = self.outbox.send(Answer::Panicked("the thread for files is gone".to_owned()));
+            let _ = self.outbox.send(Answer::Panicked("the file thread has stopped".to_owned()));
         }
     }
 

@@ -41,7 +41,7 @@ pub fn read(path: &Path) -> Result<String, String> {
     }
     match String::from_utf8(bytes) {
         Ok(text) if !text.contains('\0') => Ok(text),
-        _ => refuse("is not a text, so not a scenario"),
+        _ => refuse("is not a text file, so not a scenario"),
     }
 }
 
@@ -79,7 +79,7 @@ pub fn write(path: &Path, text: &str, replace: &Replace) -> Result<(), Unwritten
     }
     let exists = target.exists();
     match replace {
-        Replace::Nothing if exists => return Err(Unwritten::Exists("A file of this name exists.")),
+        Replace::Nothing if exists => return Err(Unwritten::Exists("A file with this name already exists.")),
         Replace::This(known) if exists => {
             let same = fs::read(&target).is_ok_and(|found| found == known.as_bytes());
             if !same {

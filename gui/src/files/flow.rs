@@ -108,7 +108,7 @@ impl App {
     fn write(&mut self, path: PathBuf, replace: Replace, then: Option<Intent>) {
         if self.files.document.is_apart() {
             self.notices.warning(
-                "Interventions made in the window are not in the text, because its own list was edited or it is \
+                "Interventions made in the GUI are not in the text, because its own list was edited or it is \
                  not RON. They were not saved.",
             );
         }
@@ -317,7 +317,7 @@ impl App {
             }
             Answer::NotKept(why) => {
                 self.notices
-                    .warning(format!("Unsaved work would be lost in a crash: it cannot be backed up: {why}"));
+                    .warning(format!("Unsaved work cannot be backed up and would be lost in a crash: {why}"));
             }
             Answer::Explained { path, meaning } => _ = self.files.meanings.insert(path, meaning),
             Answer::Done => {}

@@ -80,7 +80,7 @@ fn main_button(ui: &mut Ui, tokens: &Tokens, name: &str) -> bool {
 fn unsaved(ui: &mut Ui, tokens: &Tokens, name: &str, intent: &Intent, reply: &mut Option<Reply>) {
     heading(ui, tokens, &format!("Save the changes to {name}?"));
     let what = match intent {
-        Intent::Quit => "The window is about to close.",
+        Intent::Quit => "Lightcone is about to close.",
         Intent::Open(_) | Intent::Shipped(_) | Intent::Restore(_) => {
             "Another scenario is about to be opened."
         }

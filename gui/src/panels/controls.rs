@@ -74,7 +74,7 @@ impl Panel for Controls {
             late::show(ui, cx.session, tokens, &plan, &mut self.offered);
             if let Some(spent) = &self.spent {
                 let text = format!(
-                    "A block takes {}. Bars: the part of it that a control can shorten.",
+                    "A block takes {}. Bars show the share that each control can reduce.",
                     format::duration(spent.total_ns())
                 );
                 ui.add(Label::new(RichText::new(text).size(size::SMALL).color(tokens.faint)).wrap());
@@ -447,7 +447,7 @@ impl Controls {
             ui.with_layout(Layout::right_to_left(Align::Center), |ui| {
                 let label = ui.label(RichText::new(text).size(size::SMALL).color(colour));
                 label.on_hover_text(format!(
-                    "{} of a block's time depends on this: {}",
+                    "{} of the block time depends on this: {}",
                     format::percent(all),
                     knob.name.to_lowercase()
                 ));

@@ -43,7 +43,7 @@ impl Panel for Crossover {
         // In a narrow panel the choice stands below.
         ui.horizontal_wrapped(|ui| {
             ui.label(RichText::new(headline(&dots)).color(tokens.ink));
-            for (over_time, name) in [(false, "one against the other"), (true, "over time")] {
+            for (over_time, name) in [(false, "scatter plot"), (true, "over time")] {
                 let name = RichText::new(name).size(size::SMALL);
                 ui.selectable_value(&mut cx.settings.over_time, over_time, name);
             }
@@ -51,7 +51,7 @@ impl Panel for Crossover {
         if dots.is_empty() {
             let has_spread = cx.session.snapshot().blocks.iter().any(|b| b.network_ns[2].is_some());
             let why = if has_spread {
-                "No block has had anything to execute: only the network takes time"
+                "No block has needed execution: all of the delay is in the network"
             } else {
                 "Appears with the first block that has reached 95 % of the nodes"
             };
@@ -166,10 +166,10 @@ fn against(
         let inset = (high - low) * 0.03;
         let text = |resource| tokens.resource_text(resource);
         let right = [high - inset, low + inset];
-        let wires = ("network is slower", "faster execution does not help", text(Resource::Uplink));
+        let wires = ("network is slower", "than execution", text(Resource::Uplink));
         corner(plot, right, wires, Align2::RIGHT_BOTTOM);
         let left = [low + inset, high - inset];
-        let evm = ("execution is slower", "faster execution helps", text(Resource::Execution));
+        let evm = ("execution is slower", "than the network", text(Resource::Execution));
         corner(plot, left, evm, Align2::LEFT_TOP);
         for d in dots {
             let new = d.age >= 1.0 || dots.len() == 1;

@@ -209,12 +209,12 @@ fn state(ui: &mut Ui, cx: &mut Cx<'_>, problems: &[Problem]) {
     let wrong = problems.iter().any(|p| p.fatal);
     let (text, colour) = match (document.is_running(), document.has_run()) {
         _ if document.is_apart() => (
-            "interventions made in the window are missing here, because the list in this text was edited",
+            "interventions made in the GUI are missing here, because the list in this text was edited",
             tokens.warning,
         ),
         (true, _) => ("running", tokens.good),
         _ if wrong && cx.session.opened.is_none() => ("has errors", tokens.error),
-        _ if wrong => ("has errors; the previous run goes on", tokens.error),
+        _ if wrong => ("has errors; the previous run continues", tokens.error),
         (false, true) => ("edited since it was started", tokens.warning),
         (false, false) => ("not running", tokens.warning),
     };

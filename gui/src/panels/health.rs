@@ -39,7 +39,7 @@ enum Became {
 }
 
 const NAMES: [(Became, &str); 3] =
-    [(Became::Chain, "on the chain"), (Became::Fork, "abandoned fork"), (Became::Missed, "no block")];
+    [(Became::Chain, "canonical"), (Became::Fork, "stale block"), (Became::Missed, "no block")];
 
 fn became(slot: &SlotState) -> Became {
     match slot {
@@ -64,13 +64,13 @@ impl Panel for Health {
         let tokens = cx.tokens;
         let slots = slots(cx.session);
         let Some(last) = slots.last().copied() else {
-            nothing(ui, tokens, "Appears when the first slot is over");
+            nothing(ui, tokens, "Appears after the first slot");
             return;
         };
         if let (Some(health), Some(opened)) = (cx.session.health(), &cx.session.opened) {
             let facts = health.facts(opened.slot_ns);
             let text = match facts.is_empty() {
-                true => "Every slot has a block on the chain, and blocks become final.".to_owned(),
+                true => "Every slot has a canonical block, and the chain is finalising.".to_owned(),
                 false => format!("{}.", facts.join("; ")),
             };
             let colour = if facts.is_empty() { tokens.faint } else { tokens.warning };
@@ -132,7 +132,7 @@ impl Panel for Health {
     }
 }
 
-const TITLES: [&str; 3] = ["slots", "votes that are late or missing", "slots since the newest final block"];
+const TITLES: [&str; 3] = ["slots", "late or missing votes", "slots since the newest final block"];
 
 /// Where the strips are.
 struct Strips {
@@ -184,10 +184,10 @@ fn point(
         ui.strong(format!("Slot {}", slot.slot));
         ui.label(state(&slot));
         if let Some(late) = slot.late {
-            ui.label(format!("{} of the votes late or missing", format::percent(late)));
+            ui.label(format!("{} of votes late or missing", format::percent(late)));
         }
         ui.label(match slot.behind {
-            0 => "final by its end".to_owned(),
+            0 => "finalised within the slot".to_owned(),
             n => format!("{} since the newest final block", format::plural(n.into(), "slot")),
         });
     });
@@ -195,11 +195,11 @@ fn point(
 
 fn state(slot: &SlotState) -> &'static str {
     match became(slot) {
-        Became::Chain if slot.stale > 0 => "a block on the chain, another on an abandoned fork",
-        Became::Chain => "its block is on the chain",
-        Became::Fork => "its block is on an abandoned fork",
+        Became::Chain if slot.stale > 0 => "one canonical block and one stale block",
+        Became::Chain => "its block is canonical",
+        Became::Fork => "its block is stale",
         Became::Missed => "no block",
-        Became::Open => "its block is not yet on the chain",
+        Became::Open => "its block is not yet canonical",
     }
 }
 
@@ -228,7 +228,7 @@ impl Exportable for Health {
         let slots = slots(session);
         let last = f64::from(slots.last()?.slot);
         let mut canvas =
-            Canvas::new("Forks and finality", "What became of every slot, late votes, and finality");
+            Canvas::new("Forks and finality", "Slot outcomes, late votes and finality");
         let ink = |became: Became| match became {
             Became::Chain => paper::resource_colour(Resource::Uplink),
             Became::Fork => paper::resource_colour(Resource::Execution),
@@ -259,6 +259,6 @@ impl Exportable for Health {
             let points: Vec<_> = slots.iter().map(|s| value(s).map(|v| (f64::from(s.slot), v))).collect();
             line::draw(&mut canvas.svg, &plot, &points, paper::series_colour(index + 1), 1.8, "");
         }
-        Some(canvas.finish(8.0, "Slots by what became of them, late votes and the distance to finality."))
+        Some(canvas.finish(8.0, "Slot outcomes, late votes and the distance to finality."))
     }
 }

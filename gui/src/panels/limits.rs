@@ -122,7 +122,7 @@ impl Limits {
     /// What the frames' colours mean, for those that are there.
     fn legend(&self, ui: &mut Ui, tokens: &Tokens) {
         ui.horizontal_wrapped(|ui| {
-            ui.label(small(tokens, "Bound by"));
+            ui.label(small(tokens, "Limited by"));
             let mut known: Vec<_> = self.kept.places.iter().filter_map(|place| place.binds).collect();
             known.sort_unstable();
             known.dedup();

@@ -63,7 +63,7 @@ impl Panel for Network {
             });
         });
         let (rect, response) = ui.allocate_exact_size(ui.available_size(), Sense::click());
-        response.widget_info(|| WidgetInfo::labeled(Role::Image, true, "Who is connected to whom"));
+        response.widget_info(|| WidgetInfo::labeled(Role::Image, true, "Network topology"));
         let stand = Stand { rect, response };
         match centre {
             Some(node) => around::show(ui, cx, &stand, node),

@@ -52,7 +52,7 @@ impl Panel for Overlay {
             ui,
             cx.tokens,
             &curves,
-            ["mean time until 2/3 of the stake have executed a block", "gas on the chain (Mgas/s)"],
+            ["mean time until 2/3 of the stake have executed a block", "canonical throughput (Mgas/s)"],
         );
     }
 }
@@ -79,7 +79,7 @@ fn charts(curves: &[Curve], gas_unit: &'static str) -> [Chart; 3] {
     let slots = Axis::slots(slots().min().unwrap_or(0), slots().max().unwrap_or(0));
     [
         crossover::chart(means.chain(blocks).collect(), []),
-        Chart::new(Axis::from_zero("time until final", "s"), Axis::percent("users"), lines(|run| &run.waits)),
+        Chart::new(Axis::from_zero("time to finality", "s"), Axis::percent("included txs"), lines(|run| &run.waits)),
         Chart::new(slots, Axis::from_zero("gas", gas_unit), lines(|run| &run.gas)),
     ]
 }
@@ -93,7 +93,7 @@ pub fn plots(ui: &mut Ui, tokens: &'static Tokens, curves: &[Curve], [time, gas]
     // The caption gives the unit of gas.
     let charts = charts(curves, "");
     let names =
-        ["network against execution", "share of users whose transaction is final within a time", gas, time];
+        ["network against execution", "time to finality, included transactions only", gas, time];
     for (index, name) in names.into_iter().enumerate() {
         let at = vec2((index % columns) as f32 * wide, (index / columns) as f32 * high);
         let cell = Rect::from_min_size(area.min + at, vec2(wide, high)).shrink2(vec2(4.0, 2.0));

@@ -242,7 +242,7 @@ impl Exportable for Parts {
             "From the start of the slot until two thirds of the stake have executed the block, by cause",
         );
         draw_bars(&mut canvas, &rows, Some(1), "time since the start of the slot (ms)");
-        Some(canvas.finish(8.0, "Stacked bars of time by cause, a block each."))
+        Some(canvas.finish(8.0, "Stacked bars of time by cause, one per block."))
     }
 }
 

@@ -122,7 +122,7 @@ fn head(ui: &mut Ui, tokens: &Tokens, opened: &mut Opened) {
             .merged
             .maker
             .as_ref()
-            .map_or_else(String::new, |maker| format!(" · made by the engine {maker}"))
+            .map_or_else(String::new, |maker| format!(" · produced by engine {maker}"))
     );
     ui.add(Label::new(small(tokens, &facts)).truncate());
     let mut metric = opened.metric;
@@ -251,7 +251,7 @@ fn point(ui: &mut Ui, cx: &mut Cx<'_>, opened: &mut Opened) {
     let tokens = cx.tokens;
     ui.add_space(size::GAP);
     let Some(point) = opened.point else {
-        ui.label(small(tokens, "Click a field to see its numbers."));
+        ui.label(small(tokens, "Click a cell to see its values."));
         return;
     };
     let axes = &opened.sweep.axes;

@@ -62,7 +62,7 @@ impl Panel for Throughput {
 }
 
 /// What counts.
-const MEANING: &str = "Blocks on the chain count; blocks on abandoned forks do not. Slots without a block are time, \
+const MEANING: &str = "Only canonical blocks count, not stale ones. Missed slots count as elapsed time, \
                        too. The warm-up is left out of the whole run, as in the report.";
 
 fn published(blocks: &[Arc<BlockSummary>]) -> Vec<&BlockSummary> {
@@ -118,9 +118,9 @@ fn chart(blocks: &[&BlockSummary]) -> Option<Chart> {
 /// Whether a block is on the chain, in words.
 pub fn standing(block: &BlockSummary) -> &'static str {
     match block.standing {
-        Standing::Canonical => "on the chain",
-        Standing::Open => "not yet on the chain",
-        Standing::Stale => "on an abandoned fork",
+        Standing::Canonical => "canonical",
+        Standing::Open => "not yet canonical",
+        Standing::Stale => "stale",
     }
 }
 

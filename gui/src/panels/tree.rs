@@ -50,7 +50,7 @@ impl Panel for Tree {
         }
         ui.horizontal(|ui| {
             let text = match cx.session.block() {
-                Some(block) => format!("Who received block {} from whom", block.height),
+                Some(block) => format!("Propagation tree of block {}", block.height),
                 None => String::new(),
             };
             ui.label(RichText::new(text).size(size::SMALL).color(tokens.faint));
@@ -61,7 +61,7 @@ impl Panel for Tree {
             });
         });
         let (rect, response) = ui.allocate_exact_size(ui.available_size(), Sense::click_and_drag());
-        response.widget_info(|| WidgetInfo::labeled(Role::Image, true, "Who received the block from whom"));
+        response.widget_info(|| WidgetInfo::labeled(Role::Image, true, "Block propagation by sender"));
         let key = (cx.session.frame.number, cx.session.shown_ns(), cx.session.lane());
         if self.laid.as_ref().is_none_or(|l| l.key != key) {
             self.laid = Ways::new(cx.session.snapshot(), key.1).map(|ways| {
@@ -240,9 +240,9 @@ impl Exportable for Tree {
             "nodes",
             "first (ms)",
             "median (ms)",
-            "95 % (ms)",
+            "p95 (ms)",
             "last (ms)",
-            "passed it on",
+            "forwarded it",
             "most direct receivers",
         ]);
         for hops in 0..=deepest {
@@ -274,7 +274,7 @@ impl Exportable for Tree {
         let block = session.block()?;
         let (rows, count) = ways.rows();
         let span = Span::of(session, &ways, self.by_hops);
-        let title = format!("Block {}: who received it from whom", block.height);
+        let title = format!("Propagation tree of block {}", block.height);
         let nodes = format::count(ways.order.len() as u64);
         let mut canvas =
             Canvas::new(&title, &format!("{nodes} nodes, each joined to the sender of its first copy"));

@@ -9,6 +9,7 @@ use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{RichText, Ui};
 use egui_plot::Corner;
+use sim_core::observe::metrics;
 use sim_core::observe::plot::scale::Scale;
 use sim_core::observe::plot::table::{Cell, DataTable};
 use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Series};
@@ -17,6 +18,13 @@ use sim_core::scenario::plan::{ChainPlan, WorkloadPlan};
 use sim_core::simulation::snapshot::{BlockSummary, Histogram};
 use std::collections::BTreeSet;
 
+/// Labels and names of the whole run's metrics. Unlike the curves, they count transactions that are still pending.
+const FIGURES: [(&str, &str); 3] = [
+    ("share included", "user_included_share"),
+    ("included, median", "user_included_p50_ms"),
+    ("final, p95", "user_final_p95_ms"),
+];
+
 /// The figures and the plot.
 #[derive(Default)]
 pub struct Users;
@@ -24,17 +32,17 @@ pub struct Users;
 impl Panel for Users {
     fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         let tokens = cx.tokens;
-        let all = curves(cx.session).into_iter().next();
-        if all.is_none() && cx.session.has_rollups() {
+        if curves(cx.session).is_empty() && cx.session.has_rollups() {
             super::rollups::waits(ui, cx);
             return;
         }
-        let at = |pick: fn(&Waits) -> &Histogram, permille| {
-            format::maybe(all.as_ref().and_then(|w| pick(w).percentile(permille)))
-        };
-        ui.columns(2, |columns| {
-            figure(&mut columns[0], tokens, "included, median", &at(|w| &w.included, 500));
-            figure(&mut columns[1], tokens, "final, 95 %", &at(|w| &w.finalised, 950));
+        let run = cx.session.whole().and_then(|whole| whole.runs.get(cx.session.lane()));
+        let run = run.filter(|run| run.blocks_measured > 0);
+        ui.columns(FIGURES.len(), |columns| {
+            for (column, (label, name)) in columns.iter_mut().zip(FIGURES) {
+                let value = run.zip(metrics::find(name)).map(|(run, metric)| metric.text(run));
+                figure(column, tokens, label, value.as_deref().unwrap_or("-"));
+            }
         });
         ui.add_space(4.0);
         waits(ui, tokens, cx.session);
@@ -84,7 +92,7 @@ pub fn figure(ui: &mut Ui, tokens: &Tokens, label: &str, value: &str) {
     });
 }
 
-/// How many users have waited no longer than that.
+/// The distribution of latency over the transactions that were included.
 fn waits(ui: &mut Ui, tokens: &Tokens, session: &Session) {
     let curves = curves(session);
     let Some(all) = curves.first() else {
@@ -98,7 +106,7 @@ fn waits(ui: &mut Ui, tokens: &Tokens, session: &Session) {
         return;
     };
     let count = format::count(all.included.total());
-    let mut text = format!("share of users served within a time · {count} transactions");
+    let mut text = format!("latency of the {count} included transactions only");
     let final_but_open = |b: &&std::sync::Arc<BlockSummary>| !b.closed && b.final_ns[2].is_some();
     let open = session.snapshot().blocks.iter().filter(final_but_open).count();
     // One or two are on their way; more wait for a node that is down.
@@ -125,7 +133,7 @@ fn chart(curves: &[Waits]) -> Chart {
     });
     Chart::new(
         Axis::fixed("time since submission", "s", Scale::from_zero(end_s)),
-        Axis::percent("users"),
+        Axis::percent("included txs"),
         series,
     )
 }
@@ -143,7 +151,7 @@ impl Exportable for Users {
         curves.first()?;
         let names =
             curves.iter().flat_map(|w| ["included", "final"].map(|what| format!("{what}{} (s)", w.who)));
-        let mut table = DataTable::new(["users (%)".to_owned()].into_iter().chain(names));
+        let mut table = DataTable::new(["included txs (%)".to_owned()].into_iter().chain(names));
         for percent in [1, 5, 10, 25, 50, 75, 90, 95, 99, 100] {
             let at = |h: &Histogram| Cell::maybe(h.percentile(percent * 10).map(|ns| ns as f64 / 1e9));
             let values = curves.iter().flat_map(|w| [at(&w.included), at(&w.finalised)]);
@@ -155,7 +163,7 @@ impl Exportable for Users {
     fn drawing(&self, session: &Session) -> Option<String> {
         let curves = curves(session);
         let count = format::count(curves.first()?.included.total());
-        let subtitle = format!("Share of {count} transactions that are included and final within a time");
-        Some(chart(&curves).svg("How long users wait", &subtitle, 320.0))
+        let subtitle = format!("Over the {count} included transactions only; pending ones are not shown");
+        Some(chart(&curves).svg("Transaction latency", &subtitle, 320.0))
     }
 }

@@ -203,9 +203,9 @@ impl Health {
     /// What is wrong, in a few words; `None`: the chain is sound.
     pub fn headline(&self) -> Option<&'static str> {
         match (self.is_stalled(), self.is_losing()) {
-            (true, true) => Some("Finality has stalled, and blocks are lost"),
+            (true, true) => Some("Finality has stalled, and slots are missed or stale"),
             (true, false) => Some("Finality has stalled"),
-            (false, true) => Some("The chain is losing blocks"),
+            (false, true) => Some("Many slots are missed or have stale blocks"),
             (false, false) => None,
         }
     }
@@ -216,7 +216,7 @@ impl Health {
         if self.is_stalled() {
             let time = format::duration(slot_ns * u64::from(self.behind));
             facts.push(format!(
-                "no block has become final for {} ({time})",
+                "no block finalised for {} ({time})",
                 plural(self.behind.into(), "slot")
             ));
         }
@@ -224,7 +224,7 @@ impl Health {
         if self.stale > 0 {
             let are = if self.stale == 1 { "is" } else { "are" };
             let blocks = plural(self.stale.into(), "block");
-            facts.push(format!("{blocks} {of} {are} on abandoned forks"));
+            facts.push(format!("{blocks} {of} {are} stale"));
         }
         if self.missed > 0 {
             let have = if self.missed == 1 { "has" } else { "have" };
@@ -292,12 +292,12 @@ mod tests {
         assert_eq!(slots.iter().filter(|s| s.is_missed()).map(|s| s.slot).collect::<Vec<_>>(), [5, 7, 8]);
         let health = Health::now(&slots).expect("there are slots");
         assert_eq!(health, Health { slots: 8, missed: 3, stale: 1, late: 0.25, behind: 6 });
-        assert_eq!(health.headline(), Some("Finality has stalled, and blocks are lost"));
+        assert_eq!(health.headline(), Some("Finality has stalled, and slots are missed or stale"));
         assert_eq!(
             health.facts(SLOT_NS),
             [
-                "no block has become final for 6 slots (12.0 s)",
-                "1 block of the last 8 slots is on abandoned forks",
+                "no block finalised for 6 slots (12.0 s)",
+                "1 block of the last 8 slots is stale",
                 "3 of the last 8 slots have no block",
                 "25 % of the votes are late or missing",
             ]

@@ -23,7 +23,7 @@ impl Runner {
             self.aside = self.live.take();
         }
         if self.set_up(plans, generation) {
-            self.run_to(until_ns, "Running up to the present")?;
+            self.run_to(until_ns, "Catching up to the current time")?;
             self.playing = playing;
             self.resume();
         } else {

@@ -96,19 +96,19 @@ fn every_plot_has_its_numbers_beside_it() {
         "Confirmation times",
         "Light cone",
     ] {
-        let copy = format!("Copy the numbers of {title}");
+        let copy = format!("Copy the data of {title}");
         assert!(window.query_by_label(&copy).is_none(), "{title}");
-        window.get_by_label(&format!("Numbers of {title}")).click();
+        window.get_by_label(&format!("Data of {title}")).click();
         window.run_steps(4);
         window.get_by_label(&copy);
-        window.get_by_label(&format!("Numbers of {title}")).click();
+        window.get_by_label(&format!("Data of {title}")).click();
         window.run_steps(4);
         assert!(window.query_by_label(&copy).is_none(), "{title}");
     }
     window.key_press(Key::T);
     window.run_steps(4);
-    window.get_by_label("Copy the numbers of Map");
-    window.get_by_label("Copy the numbers of Network or execution?");
+    window.get_by_label("Copy the data of Map");
+    window.get_by_label("Copy the data of Network or execution?");
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn all_plots_are_written_as_drawings_and_numbers() {
 fn a_node_is_found_in_the_tree_and_in_the_network() {
     let mut window = on_its_way("tree.ron");
     for (tab, image) in
-        [("Tree", "Who received the block from whom"), ("Network", "Who is connected to whom")]
+        [("Tree", "Block propagation by sender"), ("Network", "Network topology")]
     {
         window.get_by_role_and_label(Role::Button, tab).click();
         window.run_steps(4);
@@ -187,7 +187,7 @@ fn a_block_in_parts_shows_how_much_of_it_is_there_and_who_sent_it() {
     assert!((7..16).contains(&came), "{came}");
     window.state_mut().reveal("inspector");
     window.run_steps(3);
-    window.get_by_label("parts from");
+    window.get_by_label("chunks from");
 }
 
 #[test]
@@ -200,7 +200,7 @@ fn panels_that_stay_empty_say_why() {
     window.state_mut().session.seek(at_ns);
     until(&mut window, "the time is there", |app| now_ns(app) == at_ns && !app.session.is_moving());
     window.run_steps(3);
-    window.get_by_label_contains("No block has had anything to execute");
+    window.get_by_label_contains("No block has needed execution");
     window.get_by_label_contains("This chain's workload has no users");
 }
 

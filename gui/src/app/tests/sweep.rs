@@ -124,7 +124,7 @@ fn what_is_no_sweep_is_a_message_and_the_window_goes_on() {
     until(&mut window, "it is ready", |app| app.session.is_ready());
     let says = |app: &App, what: &str| app.notices.list().iter().any(|n| n.text.contains(what));
     open(&mut window, &folder);
-    until(&mut window, "it is refused", |app| says(app, "no run of this version's engine is there"));
+    until(&mut window, "it is refused", |app| says(app, "no runs from this engine version"));
     std::fs::write(folder.join("sweep.json"), "{}").expect("written");
     window.get_by_label("Open sweep").click();
     until(&mut window, "it is refused", |app| says(app, "is not the folder of a sweep"));

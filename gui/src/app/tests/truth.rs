@@ -59,13 +59,29 @@ fn throughput_and_verdict_of_a_broken_chain_are_those_of_the_report() {
         assert_eq!(on_chain, block.canonical, "slot {}", block.slot);
     }
     // It is said, and plotted.
-    for label in [analysis.answer.headline.as_str(), "abandoned forks", "gas, whole run"] {
+    for label in [analysis.answer.headline.as_str(), "stale blocks", "gas, whole run"] {
         assert!(has(&window, label), "{label}");
     }
     assert!(session.health().is_some_and(|health| health.headline().is_some()));
     window.state_mut().reveal("health");
     window.run_steps(5);
     window.get_by_label("Slots, votes and finality over time");
+}
+
+#[test]
+fn confirmation_times_count_transactions_that_are_still_pending() {
+    let overloaded = SMALL.replace("50 tx/s", "400 tx/s").replace("20 Mgas", "5 Mgas");
+    let mut window = window("overloaded.ron", &overloaded);
+    finished(&mut window);
+    window.state_mut().reveal("users");
+    window.run_steps(5);
+    let run = &window.state().session.whole().expect("it is added up").runs[0];
+    let text = |name: &str| sim_core::observe::metrics::find(name).expect("a metric").text(run);
+    let (share, p95) = (text("user_included_share"), text("user_final_p95_ms"));
+    assert_eq!(p95, "censored");
+    for label in ["share included", share.as_str(), p95.as_str(), "included transactions only"] {
+        assert!(has(&window, label), "{label}");
+    }
 }
 
 #[test]
@@ -145,7 +161,7 @@ fn a_change_after_the_end_is_offered_earlier() {
     until(&mut window, "it is offered", |app| app.session.too_late.is_some());
     window.run_steps(3);
     assert!(has(&window, "The run is over. Go back and make this change earlier"));
-    window.get_by_label_contains("(half way)").click();
+    window.get_by_label_contains("(halfway)").click();
     until(&mut window, "it is made there", |app| {
         let made = app.session.frame.interventions.first().map(|made| made.at_ns);
         made.is_some_and(|ns| (12_000_000_000..12_000_001_000).contains(&ns))

@@ -48,7 +48,7 @@ pub fn show(
             );
             if !found.is_alike() {
                 text +=
-                    &format!("; the blocks hold {} gas, so compare runs to be sure", signed(found.gas - 1.0));
+                    &format!("; gas per block changed by {}, so compare runs to confirm", signed(found.gas - 1.0));
             }
             let colour = match found.change() {
                 c if c < -0.03 && found.is_alike() => tokens.good,

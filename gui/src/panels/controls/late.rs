@@ -23,7 +23,7 @@ pub fn show(ui: &mut Ui, session: &mut Session, tokens: &Tokens, plan: &Plan, se
         let text =
             format!("The run is over. Go back and make this change earlier: {}?", words(&change, plan));
         ui.add(Label::new(RichText::new(text).color(tokens.ink)).wrap());
-        for (ns, what) in [(first, "after the warm-up"), (half, "half way")] {
+        for (ns, what) in [(first, "after the warm-up"), (half, "halfway")] {
             let name = format!("Go back to {} ({what})", format::clock(ns));
             if ui.add(Button::new(RichText::new(name).size(size::SMALL)).wrap()).clicked() {
                 at_ns = Some(ns);

@@ -19,7 +19,7 @@ impl Exportable for Crossover {
         let mut table = DataTable::new([
             "block",
             "slot",
-            "network to 95 % (ms)",
+            "network p95 (ms)",
             "execution (ms)",
             "network / execution",
             "size (kB)",
@@ -50,11 +50,11 @@ impl Exportable for Crossover {
         let colours = [Resource::Uplink, Resource::Execution].map(paper::resource_colour);
         canvas.legend(&[
             LegendItem::new(
-                "below: the network is slower, faster execution does not help",
+                "below: propagation takes longer than execution",
                 colours[0],
                 Swatch::Square,
             ),
-            LegendItem::new("above: execution is slower, faster execution helps", colours[1], Swatch::Square),
+            LegendItem::new("above: execution takes longer than propagation", colours[1], Swatch::Square),
         ]);
         let panel = chart(vec![trail(&dots)], []).draw(&mut canvas, 420.0);
         for (index, Dot { key, network_ms, execution_ms, age }) in dots.iter().enumerate() {
@@ -69,6 +69,6 @@ impl Exportable for Crossover {
                 canvas.svg.text((at.0 + 10.0, at.1 + 4.0), style, &format!("slot {}", key.slot));
             }
         }
-        Some(canvas.finish(8.0, "Execution time against network time, a dot for each block."))
+        Some(canvas.finish(8.0, "Execution time against network time, one dot per block."))
     }
 }

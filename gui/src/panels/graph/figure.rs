@@ -110,6 +110,6 @@ impl Exportable for Graph {
             canvas.svg.text((at.0, at.1 + 4.0), TextStyle::NOTE.at(anchor), &region_name(plan, *region));
         }
         canvas.top += 680.0;
-        Some(canvas.finish(8.0, "Every node at the time at which a block came to it."))
+        Some(canvas.finish(8.0, "The arrival time of a block at every node."))
     }
 }

@@ -56,7 +56,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary) {
         ],
     );
     slot::show(ui, cx.session, tokens, block);
-    section(ui, tokens, "Time until this share of the nodes");
+    section(ui, tokens, "Time until this share of nodes");
     Grid::new("quantiles").num_columns(5).spacing([14.0, 2.0]).show(ui, |ui| {
         for head in ["", "50 %", "90 %", "95 %", "all"] {
             ui.label(RichText::new(head).size(size::SMALL).color(tokens.faint));

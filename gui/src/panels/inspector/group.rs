@@ -76,10 +76,10 @@ const LINES: [Line; 8] = [
     ("nodes", |g| format::count(g.nodes.into())),
     ("received it", |g| of(g.progress.arrived, g.nodes)),
     ("median arrival", |g| format::maybe(g.arrived_ns[0])),
-    ("95 % arrival", |g| format::maybe(g.arrived_ns[2])),
+    ("p95 arrival", |g| format::maybe(g.arrived_ns[2])),
     ("executed it", |g| of(g.progress.executed, g.nodes)),
     ("median executed", |g| format::maybe(g.executed_ns[0])),
-    ("95 % executed", |g| format::maybe(g.executed_ns[2])),
+    ("p95 executed", |g| format::maybe(g.executed_ns[2])),
     ("first copy from the same group", |g| of(g.from_inside, g.progress.arrived)),
 ];
 

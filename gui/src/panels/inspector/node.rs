@@ -62,7 +62,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Plan, detail: &NodeDetail) {
             ),
             ("stake", format::count(detail.stake)),
             (
-                "votes in time",
+                "timely votes",
                 format!("{} of {}", format::count(detail.votes_timely), format::count(detail.votes_due)),
             ),
             (
@@ -151,7 +151,7 @@ fn arrival(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary, detail: &NodeDeta
     }
     let arrived = match state.parts_percent {
         0 => after(state.arrived_ns),
-        percent => format!("{percent} % of its parts are there"),
+        percent => format!("{percent} % of its chunks received"),
     };
     let mut list = vec![("arrived", arrived), ("executed", after(state.executed_ns))];
     if state.voted_ns > 0 {
@@ -166,7 +166,7 @@ fn arrival(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary, detail: &NodeDeta
 fn served(ui: &mut Ui, cx: &mut Cx<'_>, detail: &NodeDetail) {
     const SHOWN: usize = 8;
     let count: [fn(&PartsWith) -> u32; 2] = [|with| with.came, |with| with.went];
-    for (what, count) in ["parts from", "parts to"].into_iter().zip(count) {
+    for (what, count) in ["chunks from", "chunks to"].into_iter().zip(count) {
         let mut with: Vec<&PartsWith> = detail.parts.iter().filter(|with| count(with) > 0).collect();
         with.sort_by_key(|with| (std::cmp::Reverse(count(with)), with.peer));
         if with.is_empty() {
@@ -201,7 +201,7 @@ fn neighbours(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Plan, detail: &NodeDetail) {
             let name = RichText::new(format!("{other} {mesh}")).size(12.0);
             let link = ui
                 .link(name)
-                .on_hover_text("Show this link; mesh: this node sends new messages to it at once");
+                .on_hover_text("Show this link; mesh: this node forwards new messages to it immediately");
             let label = format!("Link to node {other}");
             link.widget_info(|| WidgetInfo::labeled(Role::Link, true, label.clone()));
             if link.hovered() {

@@ -88,7 +88,7 @@ fn short_name(step: &Step) -> &'static str {
 
 /// The steps as a table.
 pub fn numbers(way: &[Step], slot_start_ns: u64) -> DataTable {
-    let mut table = DataTable::new(["node", "part", "resource", "from (ms)", "to (ms)", "took (ms)"]);
+    let mut table = DataTable::new(["node", "part", "resource", "from (ms)", "to (ms)", "duration (ms)"]);
     let ms = |ns: u64| Cell::Num(ns as f64 / 1e6);
     for step in way {
         let took_ns = step.end_ns - step.start_ns;
@@ -109,7 +109,7 @@ pub fn drawing(way: &[Step], block: &BlockSummary, node: u32) -> Option<String> 
     let (first, last) = (way.first()?, way.last()?);
     let total = format::duration(last.end_ns - first.start_ns);
     let mut canvas = Canvas::new(
-        &format!("How block {} came to node {node}", block.height),
+        &format!("How block {} reached node {node}", block.height),
         &format!("{total} from the start of slot {}", block.key.slot),
     );
     let ms = |ns: u64| ns as f64 / 1e6;
@@ -129,5 +129,5 @@ pub fn drawing(way: &[Step], block: &BlockSummary, node: u32) -> Option<String> 
     };
     let rows: Vec<Row> = way.iter().map(row).collect();
     stacked_rows(&mut canvas, &rows, "time since the start of the slot (ms)");
-    Some(canvas.finish(8.0, "A waterfall of the causes that brought a block to a node."))
+    Some(canvas.finish(8.0, "A waterfall of the delays on a block's path to a node."))
 }

@@ -115,7 +115,7 @@ pub fn legend(painter: &Painter, tokens: &Tokens, rect: Rect, counts: [u32; 6], 
         let copies = if under_way == 1 { "copy" } else { "copies" };
         let of_parts = match snapshot.parts {
             0 => String::new(),
-            parts => format!(" of {} parts", format::count(parts.into())),
+            parts => format!(" of {} chunks", format::count(parts.into())),
         };
         format!("{} {copies}{of_parts} in flight", format::count(under_way.into()))
     } else {

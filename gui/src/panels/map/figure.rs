@@ -85,6 +85,6 @@ impl Exportable for Map {
             });
         }
         draw(&mut canvas, &places);
-        Some(canvas.finish(8.0, "World map of regions and how far a block is in each."))
+        Some(canvas.finish(8.0, "World map of a block's propagation by region."))
     }
 }

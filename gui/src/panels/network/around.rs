@@ -254,8 +254,8 @@ pub fn drawing(session: &Session, node: u32) -> Option<String> {
     canvas.svg.text(
         (MARGIN, canvas.top + 16.0),
         TextStyle::NOTE,
-        "Colour of a node: its stage with the block.",
+        "Node colour: the block's stage at that node.",
     );
     canvas.top += 580.0;
-    Some(canvas.finish(8.0, "A node of the network and those it is connected to."))
+    Some(canvas.finish(8.0, "A node and its peers."))
 }

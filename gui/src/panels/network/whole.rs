@@ -238,7 +238,7 @@ impl Whole {
     }
 
     pub fn drawing(&self) -> Option<String> {
-        let mut canvas = Canvas::new("Who is connected to whom", &self.title());
+        let mut canvas = Canvas::new("Network topology", &self.title());
         let (middle, reach) = ((paper::WIDTH / 2.0, canvas.top + 300.0), 250.0);
         let at = |v: Vec2| (middle.0 + f64::from(v.x) * reach, middle.1 + f64::from(v.y) * reach);
         let most = self.links.iter().filter(|((a, b), _)| a != b).map(|(_, n)| *n).max().unwrap_or(1);

@@ -10,7 +10,7 @@ pub fn numbers(curves: &[Curve], gas_unit: &'static str) -> Option<DataTable> {
     let mut table = DataTable::new(["run", "plot", "x", "y"]);
     let plots = [
         "network (ms), execution (ms)",
-        "time until final (s), users (%)",
+        "time to finality (s), included txs (%)",
         &format!("slot, gas ({gas_unit})"),
     ];
     for (plot, chart) in plots.into_iter().zip(charts(curves, gas_unit)) {
@@ -43,7 +43,7 @@ pub fn drawing(curves: &[Curve], gas_unit: &'static str) -> Option<String> {
     }
     Some(
         canvas
-            .finish(8.0, "Several runs: network against execution, users' waits, gas, where the time went."),
+            .finish(8.0, "Several runs: network against execution time, transaction latency, gas, and delay by cause."),
     )
 }
 
@@ -74,7 +74,7 @@ mod tests {
         let csv = table.csv();
         assert!(csv.contains("base,\"network (ms), execution (ms)\",100,10\n"), "{csv}");
         let svg = drawing(&curves, "Mgas/s").expect("a drawing");
-        for what in ["10x EVM", "users (%)", "gas (Mgas/s)", "execution"] {
+        for what in ["10x EVM", "included txs (%)", "gas (Mgas/s)", "execution"] {
             assert!(svg.contains(what), "{what}");
         }
         assert!(numbers(&[], "").is_none() && drawing(&[], "").is_none());

@@ -30,14 +30,14 @@ fn charts(blocks: &[BlobBlockRecord]) -> Option<[Chart; 2]> {
         .rules([last.target, last.max].map(|blobs| Rule::Level(blobs.into())));
     let prices = blocks.iter().map(|b| [b.slot.into(), b.blob_fee_wei.max(1) as f64]);
     let prices = Series::new(Mark::Line, Colour::Resource(Resource::Execution), prices).named("price");
-    Some([blobs, Chart::new(slots, Axis::log("price of blob gas", "wei"), [prices])])
+    Some([blobs, Chart::new(slots, Axis::log("blob gas price", "wei"), [prices])])
 }
 
 pub fn show(ui: &mut Ui, tokens: &Tokens, blocks: &[BlobBlockRecord]) {
     // A bar needs three points to be seen.
     let shown = &blocks[blocks.len().saturating_sub((ui.available_width() as usize / 3).max(1))..];
     let Some([blobs, price]) = charts(shown) else {
-        nothing(ui, tokens, "Appears with the first block of the L1");
+        nothing(ui, tokens, "Appears with the first L1 block");
         return;
     };
     let caption = |ui: &mut Ui, text: String| {
@@ -47,19 +47,19 @@ pub fn show(ui: &mut Ui, tokens: &Tokens, blocks: &[BlobBlockRecord]) {
     let all = format::plural(blocks.len() as u64, "block");
     caption(
         ui,
-        format!("blobs in each block of the L1, with target and limit; {full} of {all} are full (red)"),
+        format!("blobs per L1 block, with target and limit; {full} of {all} are full (red)"),
     );
     let height = (ui.available_height() - 20.0) * 0.6;
     let (slot, response) =
         ChartView::new("Blobs by block", &blobs).height(height).show_slots(ui, tokens, None);
     caption(ui, price.y.title());
-    ChartView::new("Price of blob gas by block", &price).show(ui, tokens);
+    ChartView::new("Blob gas price by block", &price).show(ui, tokens);
     if let Some(block) = shown.iter().rfind(|block| Some(block.slot) == slot) {
         response.on_hover_ui_at_pointer(|ui| {
             ui.strong(format!("Slot {}", block.slot));
             ui.label(format!("{} blobs; target {}, limit {}", block.blobs, block.target, block.max));
             let price = u64::try_from(block.blob_fee_wei).unwrap_or(u64::MAX);
-            ui.label(format!("price of blob gas {}", gwei(price)));
+            ui.label(format!("blob gas price {}", gwei(price)));
             ui.label(format!(
                 "{} batches or proofs included, {} were eligible",
                 block.offers, block.eligible
@@ -103,5 +103,5 @@ pub fn drawing(blocks: &[BlobBlockRecord]) -> Option<String> {
     canvas.legend(&blobs.legend());
     blobs.draw(&mut canvas, 180.0);
     price.draw(&mut canvas, 180.0);
-    Some(canvas.finish(8.0, "Blobs of the blocks of an L1, and the price of blob gas."))
+    Some(canvas.finish(8.0, "Blobs per L1 block, and the blob gas price."))
 }

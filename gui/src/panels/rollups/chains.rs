@@ -36,7 +36,7 @@ pub fn show(ui: &mut Ui, tokens: &Tokens, view: &FleetView) {
             }
             if view.busiest[0].price.is_some() {
                 let text = RichText::new("price").size(size::SMALL).color(tokens.faint);
-                ui.label(text).on_hover_text("price in its first pool: second token for the first");
+                ui.label(text).on_hover_text("price in its first pool: second token per first token");
             }
             ui.end_row();
             for rollup in &view.busiest {

@@ -47,7 +47,7 @@ impl Story {
     }
 
     fn of_trip(trip: &TripView) -> Self {
-        let title = format!("Journey {}: {}", trip.number, way(trip));
+        let title = format!("Transfer {}: {}", trip.number, way(trip));
         let next = match trip.outcome {
             Some(Outcome::Done) => None,
             Some(outcome) => Some(format!("ended: {}", outcome_name(outcome))),
@@ -97,7 +97,7 @@ impl Follow {
             ui.vertical(|ui| match &self.known {
                 Some(story) => steps(ui, cx, story),
                 None => {
-                    let text = "Select a transaction or a journey to see its steps";
+                    let text = "Select a transaction or a cross-rollup transfer to see its steps";
                     ui.label(RichText::new(text).size(size::SMALL).color(tokens.faint));
                 }
             });
@@ -123,7 +123,7 @@ fn list(ui: &mut Ui, cx: &mut Cx<'_>, view: &FleetView) {
             for (followed, text) in trips.chain(txs) {
                 let of_trips = matches!(followed, Followed::Trip(_));
                 if section != Some(of_trips) {
-                    let name = if of_trips { "journeys" } else { "transactions" };
+                    let name = if of_trips { "transfers" } else { "transactions" };
                     ui.label(RichText::new(name).size(size::SMALL).color(tokens.faint));
                     section = Some(of_trips);
                 }
@@ -165,13 +165,13 @@ fn words(step: &TxStep) -> String {
         Step::Posted { slot } => format!("posted to the L1, slot {slot}"),
         Step::Settled => "final on the L1".to_owned(),
         Step::Proven => "proven, challenge window over".to_owned(),
-        Step::SetOut => "journey started".to_owned(),
+        Step::SetOut => "transfer started".to_owned(),
         Step::Sent { from, to } => format!("sent from rollup {from} to {to}"),
         Step::Ready { to } => format!("can be claimed on rollup {to}"),
         Step::Landed { to } => format!("arrived on rollup {to}"),
         Step::Returned { from } => format!("returned to rollup {from}"),
         Step::Traded { rollup } => format!("traded on rollup {rollup}"),
-        Step::Over => "journey completed".to_owned(),
+        Step::Over => "transfer completed".to_owned(),
     }
 }
 

@@ -48,9 +48,9 @@ impl Unit {
 fn plots(fleet: &Fleet) -> Vec<(&'static str, Unit, &[Curve])> {
     let all: [(&str, Unit, &[Curve]); 4] = [
         ("Waiting time since submission", Unit::Seconds, &fleet.waits),
-        ("Bridges: time until the money is there", Unit::Seconds, &fleet.crossings),
-        ("Fees of a transaction", Unit::Gwei, &fleet.fees),
-        ("Value lost by trades and journeys", Unit::Percent, &fleet.losses),
+        ("Bridges: time until funds arrive", Unit::Seconds, &fleet.crossings),
+        ("Fees per transaction", Unit::Gwei, &fleet.fees),
+        ("Value lost in trades and cross-rollup transfers", Unit::Percent, &fleet.losses),
     ];
     all.into_iter().filter(|(.., curves)| curves.iter().any(|curve| !curve.points.is_empty())).collect()
 }
@@ -76,7 +76,7 @@ pub fn show(ui: &mut Ui, cx: &Cx<'_>) {
     ui.add(Label::new(note).wrap());
     let plots = plots(fleet);
     if plots.is_empty() && fleet.journeys.is_empty() {
-        nothing(ui, tokens, "No user has been served yet");
+        nothing(ui, tokens, "No transaction has been confirmed yet");
         return;
     }
     let cells = plots.len() + usize::from(!fleet.journeys.is_empty());
@@ -107,7 +107,7 @@ pub fn waits(ui: &mut Ui, cx: &Cx<'_>) {
             distribution(
                 ui,
                 cx.tokens,
-                "Users of rollups: time since submission",
+                "Rollup users: time since submission",
                 Unit::Seconds,
                 &fleet.waits,
             );
@@ -121,7 +121,7 @@ fn in_words(blobs: Blobs) -> String {
     let full = format::percent(blobs.full as f64 / blobs.blocks.max(1) as f64);
     let price = |wei: u128| super::chains::gwei(u64::try_from(wei).unwrap_or(u64::MAX));
     format!(
-        "{full} of the L1's blocks are full of blobs ({} at most, {} on average); blob gas costs {}, {} at most",
+        "{full} of L1 blocks are full of blobs (limit {}, mean {}); blob gas price {}, peak {}",
         blobs.max,
         format::three_digits(blobs.mean),
         price(blobs.fee_wei[0]),
@@ -136,7 +136,7 @@ fn distribution(ui: &mut Ui, tokens: &Tokens, title: &'static str, unit: Unit, c
     for (at, curve) in curves.iter().enumerate() {
         let [median, p95, _] =
             curve.percentiles.map(|p| p.map_or("not reached".to_owned(), |v| unit.text(v)));
-        let text = format!("{}: median {median}, 95 % {p95}", curve.name);
+        let text = format!("{}: median {median}, p95 {p95}", curve.name);
         legend(ui, tokens, tokens.lane(at), &text, &missing(curve));
     }
     ChartView::new(&format!("Chart of {title}"), &chart(title, unit, curves)).show(ui, tokens);
@@ -154,8 +154,8 @@ fn chart(title: &str, unit: Unit, curves: &[Curve]) -> Chart {
 /// Who is left out at the end of a curve.
 fn missing(curve: &Curve) -> String {
     match curve.missing {
-        0 => format!("{} cases", format::count(curve.of)),
-        n => format!("{} cases, {} of them not within the run", format::count(curve.of), format::count(n)),
+        0 => format!("{} samples", format::count(curve.of)),
+        n => format!("{} samples, {} unfinished at the end of the run", format::count(curve.of), format::count(n)),
     }
 }
 
@@ -179,11 +179,11 @@ fn outcome(tokens: &Tokens, name: &str, at: usize) -> Color32 {
 
 /// How journeys ended, a bar each.
 fn endings(ui: &mut Ui, tokens: &Tokens, journeys: &[Journeys]) {
-    ui.label(RichText::new("How journeys over bridges end").size(size::SMALL).color(tokens.ink).strong());
+    ui.label(RichText::new("Outcomes of cross-rollup transfers").size(size::SMALL).color(tokens.ink).strong());
     for found in journeys {
         let failed =
             found.failed.map_or(String::new(), |share| format!(", {} failed", format::percent(share)));
-        let text = format!("{}: {} journeys{failed}", found.name, format::count(found.started));
+        let text = format!("{}: {} transfers{failed}", found.name, format::count(found.started));
         ui.add(Label::new(RichText::new(&text).size(10.5).color(tokens.faint)).truncate())
             .on_hover_text(&text);
         let (rect, response) = ui.allocate_exact_size(vec2(ui.available_width(), 14.0), Sense::hover());
@@ -206,7 +206,7 @@ fn endings(ui: &mut Ui, tokens: &Tokens, journeys: &[Journeys]) {
 
 pub fn numbers(session: &Session) -> Option<DataTable> {
     let (fleet, _) = shown(session)?;
-    let names = ["what", "of", "unit", "median", "95 %", "99 %", "cases", "not within the run"];
+    let names = ["what", "of", "unit", "median", "p95", "p99", "samples", "unfinished"];
     let mut table = DataTable::new(names);
     for (title, unit, curves) in plots(fleet) {
         for curve in curves {
@@ -220,7 +220,7 @@ pub fn numbers(session: &Session) -> Option<DataTable> {
     for found in &fleet.journeys {
         for (name, many) in &found.outcomes {
             let text = |text: String| Cell::Text(text);
-            let mut row = vec![text(format!("journeys: {name}")), text(found.name.clone()), Cell::Empty];
+            let mut row = vec![text(format!("transfers: {name}")), text(found.name.clone()), Cell::Empty];
             row.extend([Cell::Empty, Cell::Empty, Cell::Empty, Cell::Int(*many), Cell::Empty]);
             table.push(row);
         }
@@ -232,7 +232,7 @@ pub fn drawing(session: &Session) -> Option<String> {
     let (fleet, blobs) = shown(session)?;
     let plots = plots(fleet);
     plots.first()?;
-    let title = format!("What users of {} get", fleet.name);
+    let title = format!("Latency and fees for users of {}", fleet.name);
     let mut canvas = Canvas::new(&title, &blobs.map_or(String::new(), in_words));
     for (title, unit, curves) in plots {
         let chart = chart(title, unit, curves);
@@ -252,7 +252,7 @@ pub fn drawing(session: &Session) -> Option<String> {
     };
     let rows: Vec<Row> = fleet.journeys.iter().map(row).collect();
     if !rows.is_empty() {
-        stacked_rows(&mut canvas, &rows, "journeys by how they ended");
+        stacked_rows(&mut canvas, &rows, "cross-rollup transfers by outcome");
     }
-    Some(canvas.finish(8.0, "Distributions of what users of rollups wait and pay."))
+    Some(canvas.finish(8.0, "Distributions of latency and fees for rollup users."))
 }
