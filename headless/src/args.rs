@@ -27,7 +27,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 use sweep::SweepCommand;
 
-/// Lightcone: what limits a blockchain, its wires or its virtual machine?
+/// Lightcone: what limits a blockchain, its network or its execution?
 #[derive(Debug, Parser)]
 #[command(name = "lightcone", bin_name = "lightcone", version, arg_required_else_help = true)]
 pub struct Cli {
@@ -37,49 +37,49 @@ pub struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run a scenario and its arms; ends with the answer and a report
+    /// Run a scenario and its arms, print the results and write a report
     Run(RunArgs),
-    /// Check a scenario file: what was understood, warnings, and what it will cost
+    /// Validate a scenario and print its summary, warnings and estimated run time and memory
     Check(CheckArgs),
-    /// Write a scenario to start from: a short commented one, or a copy of one that comes with lightcone
+    /// Create a scenario from a short commented template or from a built-in scenario
     New {
-        /// File to write; printed if absent. Never overwritten.
+        /// File to create; an existing file is never overwritten [default: print to standard output]
         file: Option<PathBuf>,
-        /// Copy this scenario or sweep; `lightcone list` has the names [default: the commented one]
+        /// Copy this built-in scenario or sweep; see `lightcone list` [default: the commented template]
         #[arg(long, value_name = "NAME")]
         from: Option<String>,
     },
-    /// Explain a field of a scenario (its form, default, bounds and source) or a metric
+    /// Describe a scenario key (its format, default, range and source) or a metric
     Explain {
-        /// Path or name of a field, such as `network.gossip` or `attest_by`, or of a metric; `metrics` lists the metrics;
-        /// `keys` lists all fields; an overview if absent
+        /// A key such as `network.gossip` or `attest_by`, or a metric; `metrics` lists all metrics and
+        /// `keys` lists all keys [default: an overview of the sections]
         key: Option<String>,
     },
     /// Print the JSON Schema of scenario files, for editors
     Schema,
-    /// List the scenarios and sweeps that come with lightcone, those of a folder, and what a scenario can name
+    /// List the built-in scenarios, sweeps, presets and data sets, and the scenarios in a folder
     List {
         /// Folder with scenario files [default: ./scenarios]
         #[arg(long)]
         dir: Option<PathBuf>,
     },
-    /// Find how far a value can go: the greatest or least with which some conditions hold, and what stops it there
+    /// Find the maximum or minimum value of a parameter that meets given conditions, and the bottleneck at that limit
     Find(FindArgs),
-    /// Tell what a tenth more of everything does to a number, and how sure the number is
+    /// Report a metric's sensitivity to a 10 % change in each parameter, with confidence intervals
     Sensitivity(SensitivityArgs),
-    /// Many runs of one scenario with some of its values varied: plan, run, resume, merge, hand to a cluster
+    /// Run a scenario over many parameter values: plan, run, resume, merge, or submit to a cluster
     #[command(subcommand)]
     Sweep(SweepCommand),
-    /// Run two things again beside each other: what changed going in, what came out differently, and the first node
-    /// and moment at which they part
+    /// Rerun two scenarios or results; show changed inputs, changed outputs, and the node
+    /// and time of the first divergence
     Diff(DiffArgs),
-    /// Run two things in pairs with shared random numbers: differences with intervals, and a page with both over
-    /// each other
+    /// Compare two scenarios or results in paired runs with common random numbers; report differences with
+    /// confidence intervals and overlaid plots
     Compare(CompareArgs),
-    /// Execute recorded blocks serially and in parallel, compare with their headers, tell what was gained
+    /// Execute recorded blocks serially and in parallel, verify them against their headers and report the speed-up
     ///
-    /// Compared are gas used, logs bloom and receipts root, as far as the header has them, and that number, time, miner
-    /// and base fee are those of the execution environment; state and transactions root and the block's own hash are not.
+    /// Gas used, logs bloom and receipts root are verified if the header has them. Its number, timestamp, miner and base fee
+    /// must match the execution environment. The state root, transactions root and block hash are not verified.
     /// Exit codes: 0 all agree, 1 a block differs or cannot be executed, 2 a file cannot be read.
     Exec {
         /// Block files (evm-block/1), .json or .json.gz
@@ -88,60 +88,60 @@ enum Command {
         /// Threads of the parallel engine [default: all cores]
         #[arg(long, value_name = "N")]
         threads: Option<NonZeroUsize>,
-        /// Also say what the simulator expects on so many cores, and how far it is from what was measured
+        /// Also predict execution times for these numbers of cores, and report the error against the measurements
         #[arg(long, value_name = "1,2,4,..,64")]
         virtual_cores: Vec<Cores>,
-        /// What work costs on virtual cores: a cost profile, by name or file
+        /// Cost profile for the virtual cores, by name or file
         #[arg(long, value_name = "NAME", default_value = "revm43-memory-2026", requires = "virtual_cores")]
         profile: String,
-        /// Plot the speed-up over the number of virtual cores into this SVG file; must not exist
+        /// Plot speed-up against the number of virtual cores to this SVG file, which must not exist
         #[arg(long, value_name = "FILE", requires = "virtual_cores")]
         plot: Option<PathBuf>,
     },
-    /// Measure what work costs on this machine, and write a cost profile for `execution.profile`
+    /// Measure execution costs on this machine and write a cost profile for `execution.profile`
     ///
-    /// Loops that do one kind of work, and recorded blocks if there are some, are executed on a single thread; prices are
-    /// fitted to their times. Each half of the blocks is predicted by prices in which it has no part, which tells the error.
+    /// Microbenchmarks and any recorded blocks are executed on a single thread, and the cost model is fitted to their times.
+    /// The error is estimated by 2-fold cross-validation: each half of the blocks is predicted by a model fitted without it.
     Calibrate {
         /// Block files (evm-block/1), .json or .json.gz: the more, the better
         files: Vec<PathBuf>,
         /// The file to write; must not exist
         #[arg(long, value_name = "FILE", default_value = "calibrated.ron")]
         out: PathBuf,
-        /// Cost profile, by name or file, that says what is not measured: the state root, and what nothing here does
+        /// Cost profile, by name or file, that supplies unmeasured costs: the state root and operations that no input exercises
         #[arg(long, value_name = "NAME", default_value = "revm43-memory-2026")]
         base: String,
-        /// Most threads to measure [default: all cores]
+        /// Maximum number of threads to measure [default: all cores]
         #[arg(long, value_name = "N")]
         threads: Option<NonZeroUsize>,
     },
-    /// Make block files from a node's ordinary JSON-RPC methods, each checked against its header
+    /// Import blocks from a node through standard JSON-RPC methods, verifying each against its header
     ImportBlock {
-        /// Address of a node that knows the state before the blocks
+        /// URL of a node that has the pre-state of the blocks
         #[arg(long, value_name = "URL")]
         rpc: String,
-        /// Numbers of the blocks
+        /// Block numbers
         #[arg(required = true)]
         numbers: Vec<u64>,
-        /// Rules in force; needed for chains other than the Ethereum main net
+        /// Fork whose rules apply; required for chains other than Ethereum mainnet
         #[arg(long, value_parser = PossibleValuesParser::new(parallel_evm::evm_block::FORKS))]
         fork: Option<String>,
-        /// Update fraction of the blob base fee, where it is not the fork's own (EIP-7892)
+        /// Blob base fee update fraction, if it differs from the fork's default (EIP-7892)
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
         blob_fee_fraction: Option<u64>,
         /// Folder for the files
         #[arg(long, default_value = ".")]
         dir: PathBuf,
-        /// Seconds to wait for each answer of the node
+        /// Timeout per request, in seconds
         #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=3600))]
         timeout: u64,
-        /// Seconds for all blocks together; what is not done by then is given up
+        /// Timeout for the whole import, in seconds; unfinished blocks are skipped
         #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=604_800))]
         total_timeout: Option<u64>,
-        /// How often to repeat a request that is not answered
+        /// Number of retries for an unanswered request
         #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u32).range(0..=10))]
         retries: u32,
-        /// No progress line
+        /// Do not show progress
         #[arg(long)]
         quiet: bool,
     },
@@ -155,15 +155,15 @@ enum Command {
 /// What a scenario is loaded with, the same for every command that takes one.
 #[derive(Debug, Args)]
 pub struct ScenarioArgs {
-    /// Scenario: a file (RON or JSON), or the name of one that comes with lightcone, such as quickstart
+    /// Scenario: a file (RON or JSON), or the name of a built-in scenario such as quickstart
     pub scenario: PathBuf,
-    /// Change a value of the base, such as network.gossip=Flood (may be repeated); compare=[] runs it without arms
+    /// Override a value in the base scenario, such as network.gossip=Flood (may be repeated); compare=[] removes the arms
     #[arg(long, value_name = "PATH=VALUE")]
     pub set: Vec<String>,
-    /// Compare with a further arm that changes a value (may be repeated)
+    /// Add a comparison arm that changes one value (may be repeated)
     #[arg(long, value_name = "PATH=VALUE")]
     pub vs: Vec<String>,
-    /// Replace the seed
+    /// Override the seed
     #[arg(long)]
     pub seed: Option<u64>,
 }
@@ -182,10 +182,10 @@ struct RunArgs {
     /// Folder for the results; must not exist [default: results/NAME; an earlier run there moves to results/NAME-2]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Delete the results that are already there, instead
+    /// Replace existing results in the output folder
     #[arg(long)]
     overwrite: bool,
-    /// Leave results that are already there, and write to a free name beside them
+    /// Keep existing results in place and write to a new folder next to them
     #[arg(long, conflicts_with = "overwrite")]
     keep: bool,
     /// Plots without titles, for a paper (the report keeps them)
@@ -194,10 +194,10 @@ struct RunArgs {
     /// Repeat every arm with this many seeds, for confidence intervals [default: run.replications, or 1]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=REPLICATIONS_MAX.cast_signed()))]
     replications: Option<u32>,
-    /// Measure the bottleneck with probe runs, whatever they cost [default: only if they are cheap]
+    /// Measure the bottleneck with probe runs, regardless of their cost [default: only if they are cheap]
     #[arg(long)]
     probes: bool,
-    /// Make no probe runs, and only estimate the bottleneck
+    /// Skip the probe runs and only estimate the bottleneck
     #[arg(long, conflicts_with = "probes")]
     no_probes: bool,
     /// Also print every arm, every fleet of rollups and every warning in full
@@ -206,7 +206,7 @@ struct RunArgs {
     /// Host threads to use; never changes a result [default: all cores]
     #[arg(long, value_name = "N", visible_alias = "jobs")]
     threads: Option<NonZeroUsize>,
-    /// No progress lines
+    /// Do not show progress
     #[arg(long, short)]
     quiet: bool,
 }
@@ -215,7 +215,7 @@ struct RunArgs {
 struct CheckArgs {
     #[command(flatten)]
     scenario: ScenarioArgs,
-    /// Print the resolved plan instead, every default filled in
+    /// Print the resolved plan instead, with all defaults filled in
     #[arg(long, value_name = "NOTATION", num_args = 0..=1, require_equals = true, default_missing_value = "ron")]
     resolved: Option<NotationArg>,
     /// Which arm to print with --resolved [default: base]
@@ -247,10 +247,10 @@ pub fn refuse(error: &clap::Error) -> ExitCode {
     if let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand)
         && shipped::find(shipped::Kind::Scenario, Path::new(word)).is_ok()
     {
-        text += &format!("  help: a scenario is run by `lightcone run {}`\n", quoted(word));
+        text += &format!("  help: to run this scenario, use `lightcone run {}`\n", quoted(word));
     }
     if error.kind() == MissingRequiredArgument && ["<SCENARIO>", "<SWEEP>"].iter().any(|a| text.contains(a)) {
-        text += "  help: `lightcone list` shows those that come with it\n";
+        text += "  help: `lightcone list` shows the built-in scenarios and sweeps\n";
     }
     let _ = terminal::stderr().write_all(text.as_bytes());
     ExitCode::from(2)

@@ -19,7 +19,7 @@ pub enum Failure {
     #[error("{0}")]
     SomeRunsFailed(String),
     /// Whoever read our output stopped, as `| head` does: not an error.
-    #[error("nobody reads the output")]
+    #[error("the output pipe was closed")]
     ReaderGone,
 }
 

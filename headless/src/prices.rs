@@ -26,7 +26,7 @@ pub fn errors_in_words(predicted_over_measured: &[f64]) -> String {
     let rank = |share: f64| errors.get(((errors.len() as f64 * share).ceil() as usize).saturating_sub(1));
     match (rank(0.5), rank(0.9)) {
         (Some(half), Some(most)) => {
-            format!("median error {:.0} %, nine of ten up to {:.0} %", half * 100.0, most * 100.0)
+            format!("median error {:.0} %, p90 {:.0} %", half * 100.0, most * 100.0)
         }
         _ => "nothing to compare".to_owned(),
     }
@@ -39,8 +39,8 @@ mod tests {
     #[test]
     fn errors_are_those_of_a_rank() {
         let ratios: Vec<f64> = (1..=10).map(|n| 1.0 - f64::from(n) / 100.0).collect();
-        assert_eq!(errors_in_words(&ratios), "median error 5 %, nine of ten up to 9 %");
-        assert_eq!(errors_in_words(&[1.25]), "median error 25 %, nine of ten up to 25 %");
+        assert_eq!(errors_in_words(&ratios), "median error 5 %, p90 9 %");
+        assert_eq!(errors_in_words(&[1.25]), "median error 25 %, p90 25 %");
         assert_eq!(errors_in_words(&[]), "nothing to compare");
     }
 }

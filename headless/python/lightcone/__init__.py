@@ -7,7 +7,7 @@
     run.table("blocks")       # a polars or pandas frame
     run.plot("time-breakdown")  # shown in a notebook
 
-The work is done by the command `lightcone`, which comes with this package; results are the same folders.
+This package calls the bundled `lightcone` command and produces the same result folders.
 """
 
 from importlib import metadata

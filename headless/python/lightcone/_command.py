@@ -1,4 +1,4 @@
-"""Calls the command: its progress is shown, its errors are exceptions."""
+"""Calls the command, shows its progress and raises its errors as exceptions."""
 
 import json
 import os
@@ -14,11 +14,11 @@ from ._progress import Progress
 
 
 class LightconeError(Exception):
-    """Something went wrong; the message is that of the command."""
+    """Base class of all errors; carries the command's error message."""
 
 
 class InputError(LightconeError, ValueError):
-    """A scenario, a path, a value or a folder is at fault; nothing was run."""
+    """A scenario, a path, a value or a folder is invalid; nothing was run."""
 
 
 class RunError(LightconeError, RuntimeError):

@@ -11,24 +11,24 @@ from os import PathLike
 from typing import Any, TypeAlias
 
 Value: TypeAlias = Any
-"""What a field can be set to: numbers, texts, booleans, None, lists and mappings of them.
+"""What a field can be set to: numbers, strings, booleans, None, lists and mappings of them.
 
 A choice with fields is written as in a scenario, `"Gossipsub(mesh: 8)"`, or as a mapping,
-`{"Gossipsub": {"mesh": 8}}`. Quantities are texts with their unit, `"2x"` or `"80 ms"`, or a `timedelta`.
+`{"Gossipsub": {"mesh": 8}}`. Quantities are strings with a unit, `"2x"` or `"80 ms"`, or a `timedelta`.
 """
 
 _CHOICE = re.compile(r"[A-Z][A-Za-z0-9]*\s*\(.*\)", re.DOTALL)
 
 
 def written(value: Value) -> str:
-    """The value of a field as a scenario has it; numbers keep every digit."""
+    """Formats a value in scenario notation; numbers keep their full precision."""
     if isinstance(value, str) and _CHOICE.fullmatch(value.strip()):
         return value.strip()
     return exact(value)
 
 
 def exact(value: Value) -> str:
-    """As `written`, but a text is a text whatever it looks like: names, and what lists and mappings hold."""
+    """Like `written`, but always quotes strings; used for names and for the items of lists and mappings."""
     match value:
         case None:
             return "None"
@@ -52,11 +52,11 @@ def exact(value: Value) -> str:
             return f"[{', '.join(map(exact, value))}]"
     if hasattr(value, "tolist"):  # of numpy: an array, or one of its numbers and booleans
         return exact(value.tolist())
-    raise TypeError(f"{value!r} has no form in a scenario: use a number, a text, a list or a mapping")
+    raise TypeError(f"{value!r} has no form in a scenario: use a number, a string, a list or a mapping")
 
 
 def mapping(entries: Mapping[str, str]) -> str:
-    """A mapping of names to what is in notation already."""
+    """Formats a mapping whose values are already in scenario notation."""
     return "{" + ", ".join(f"{exact(str(key))}: {item}" for key, item in entries.items()) + "}"
 
 
@@ -66,7 +66,7 @@ def changes(values: Mapping[str, Value] | None) -> list[str]:
 
 
 def arms(compare: Mapping[str, Mapping[str, Value]] | None) -> list[str]:
-    """Arguments that give the arms a scenario is compared with, in place of its own."""
+    """Arguments that replace the scenario's comparison arms."""
     if compare is None:
         return []
     changed = {name: mapping({path: written(v) for path, v in values.items()}) for name, values in compare.items()}

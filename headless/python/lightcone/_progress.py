@@ -8,10 +8,10 @@ from typing import Any
 
 
 class Progress:
-    """Shows lines in place of those before; they are gone at the end."""
+    """Redraws progress lines in place and clears them at the end."""
 
     def __init__(self, *, quiet: bool) -> None:
-        """Shows nothing if `quiet`, nor where nobody looks."""
+        """Shows nothing if `quiet`, or outside a terminal or notebook."""
         self._notebook = None if quiet else _notebook()
         self._terminal = not quiet and self._notebook is None and sys.stderr.isatty()
         self._cell: Any = None

@@ -16,9 +16,9 @@ Frames: TypeAlias = Literal["polars", "pandas"]
 
 
 def _library(frames: Frames | None) -> Any:  # noqa: ANN401 (one of two modules)
-    """The library for frames that was asked for, or the one that is there; polars first."""
+    """The requested data frame library, or whichever is installed, preferring polars."""
     if frames not in (None, "polars", "pandas"):
-        raise ValueError(f"frames={frames!r}: there are 'polars' and 'pandas'")
+        raise ValueError(f"frames={frames!r}: expected 'polars' or 'pandas'")
     if frames != "pandas":
         try:
             import polars
@@ -49,7 +49,7 @@ class Plot:
         return self.svg
 
     def __repr__(self) -> str:
-        """Says where it is, for whoever cannot see it."""
+        """The plot's path, for environments that cannot display it."""
         return f"<Plot {self.path}>"
 
     def save(self, path: str | os.PathLike[str]) -> None:
@@ -63,7 +63,7 @@ class Plot:
     @overload
     def data(self, frames: None = None) -> Any: ...  # noqa: ANN401
     def data(self, frames: Frames | None = None) -> Any:
-        """The numbers it was drawn from, as a polars or pandas frame."""
+        """The plotted data, as a polars or pandas frame."""
         return _library(frames).read_csv(self.path.with_suffix(".csv"))
 
 
@@ -74,11 +74,11 @@ class _Folder:
     """The folder."""
 
     def _check(self) -> None:
-        """Refuses a folder that holds something else by now."""
+        """Raises an error if the folder's contents have been replaced."""
 
     @property
     def report(self) -> Path:
-        """The page with everything, to be opened in a browser."""
+        """Path of the HTML report."""
         return self.path / "report.html"
 
     @property
@@ -98,13 +98,13 @@ class _Folder:
     @overload
     def table(self, name: str, frames: None = None) -> Any: ...  # noqa: ANN401
     def table(self, name: str, frames: Frames | None = None) -> Any:
-        """A table as a frame: of polars if it is installed, else of pandas, or as `frames` says."""
+        """Reads a table as a data frame of the library `frames`; by default polars if installed, otherwise pandas."""
         library = _library(frames)
         self._check()
         return library.read_parquet(self._file("table", name, self.tables, self.path / f"{name}.parquet"))
 
     def plot(self, name: str) -> Plot:
-        """A plot."""
+        """Loads a plot by name."""
         self._check()
         return Plot(self._file("plot", name, self.plots, self.path / "plots" / f"{name}.svg"))
 
@@ -122,15 +122,17 @@ class Run(_Folder):
         self.path = Path(path)
         manifest = self._read("manifest.json")
         self.summary: dict[str, Any] = self._read("summary.json")
-        """The numbers of every arm, and how arms differ."""
+        """Statistics of every arm, and the differences between arms."""
         self.answer: str = "\n".join(filter(None, (self.summary["answer"][part] for part in ("headline", "detail"))))
-        """What limits this chain, in words, and what its numbers are."""
+        """The bottleneck and the main results, as text."""
+        self.bottleneck: dict[str, Any] | None = self.summary.get("bottleneck")
+        """The bottleneck: its `resource`, whether it was `measured`, and more. `None` for earlier releases' folders."""
         self.digest: str = manifest["digest"]
-        """Hash of all that happened in the base run: equal on every machine."""
+        """Hash of the base run's entire history; identical on every machine."""
         self.command: str = manifest["command"]
         """The command that reproduces it."""
         self.arms: list[str] = [arm["name"] for arm in manifest["arms"]]
-        """Names of the runs, `base` first; they stand in the column `arm` of every table."""
+        """Names of the runs, `base` first; they appear in the column `arm` of every table."""
         self.metrics: dict[str, dict[str, float | None]] = {
             arm["name"]: arm.get("metrics", {}) for arm in self.summary["arms"]
         }
@@ -149,7 +151,7 @@ class Run(_Folder):
             raise InputError(f"{self.path} holds another run by now; this one was moved, or deleted with --overwrite")
 
     def __repr__(self) -> str:
-        """The answer, and where the rest is."""
+        """The answer and the path of the report."""
         return f"{self.answer}\n{self.report}"
 
     def _repr_html_(self) -> str:
@@ -159,22 +161,22 @@ class Run(_Folder):
 
 
 class Limits(_Folder):
-    """Limits with their table and picture, as `lightcone.find` returns them; `Limits(FOLDER)` opens a folder."""
+    """Limits with their table and plot, as `lightcone.find` returns them; `Limits(FOLDER)` opens a folder."""
 
     def __init__(self, path: str | os.PathLike[str]) -> None:
-        """Opens the folder of an answer."""
+        """Opens a result folder of `find`."""
         self.path = Path(path)
         try:
             kept: dict[str, Any] = json.loads((self.path / "answers.json").read_text(encoding="utf-8"))
         except (FileNotFoundError, NotADirectoryError):
             raise InputError(f"{self.path} holds no limits: it has no answers.json") from None
         self.question: str = kept["question"]
-        """What was asked."""
+        """The search question, as text."""
         self.places: list[dict[str, Any]] = kept["places"]
-        """What was found for every arm and value."""
+        """The result for every arm and every value of `along`."""
 
     def __repr__(self) -> str:
-        """What was found, line by line."""
+        """The question and one line per result."""
         found = (f"{', '.join([place['arm'], *place['values']])}: {place['told']}" for place in self.places)
         return "\n".join([self.question, *found])
 
@@ -189,5 +191,5 @@ class Sweep(_Folder):
             raise InputError(f"{self.path} has no merged sweep; `lightcone sweep merge` makes the tables")
 
     def __repr__(self) -> str:
-        """Where it is."""
+        """The sweep's path."""
         return f"<Sweep {self.path}>"

@@ -17,6 +17,8 @@ def run(
     set: Mapping[str, Value] | None = None,
     compare: Mapping[str, Mapping[str, Value]] | None = None,
     seed: int | None = None,
+    replications: int | None = None,
+    probes: bool | None = None,
     threads: int | None = None,
     out: str | os.PathLike[str] | None = None,
     overwrite: bool = False,
@@ -24,15 +26,20 @@ def run(
 ) -> Run:
     """Runs a scenario and its arms.
 
-    `scenario` is a file, or the name of a scenario that comes with lightcone. `set` changes values by path.
-    `compare` gives the arms, each a name with what it changes; without it the scenario's own are run, with `{}`
-    none.
+    `scenario` is a file, or the name of a built-in scenario. `set` overrides values by path.
+    `compare` maps arm names to their overrides. By default the scenario's own arms are run; `{}` runs none.
+
+    `replications` is the number of seeds per arm, for confidence intervals; it defaults to `run.replications`.
+    `probes=True` measures the bottleneck with probe runs and `probes=False` only estimates it. By default, probes
+    are run if they are cheap.
 
     Results go to `out`, which must not exist unless `overwrite`, or to `results/NAME`, `results/NAME-2` and so
-    on: each run of other inputs has a folder of its own.
+    on: runs with different inputs get separate folders.
     """
     arguments = ["run", os.fspath(scenario), *changes(set), *arms(compare)]
     arguments += [] if seed is None else ["--seed", str(seed)]
+    arguments += [] if replications is None else ["--replications", str(replications)]
+    arguments += [] if probes is None else ["--probes" if probes else "--no-probes"]
     arguments += [] if threads is None else ["--threads", str(threads)]
     arguments += [] if out is None else ["--out", os.fspath(out)]
     if overwrite:
@@ -52,12 +59,12 @@ def sweep(
     out: str | os.PathLike[str] | None = None,
     quiet: bool = False,
 ) -> Sweep:
-    """Runs what is missing of a sweep and brings its runs together.
+    """Executes the missing runs of a sweep and merges the results.
 
-    `sweep` is a file, or the name of a sweep that comes with lightcone. With `axes` it is a scenario, run three
+    `sweep` is a file, or the name of a built-in sweep. With `axes` it is a scenario, run three
     times at every combination of their values: `lightcone.sweep("quickstart", axes={"execution.cores": [1, 8]})`.
 
-    What has been run before is found again, in `out` or in a folder below `results/sweeps` that belongs to this
+    Completed runs are reused. They are stored in `out`, or in a folder under `results/sweeps` specific to this
     sweep and these changes.
     """
     file = Path(sweep)
@@ -97,11 +104,11 @@ def find(
     out: str | os.PathLike[str] | None = None,
     quiet: bool = False,
 ) -> Limits:
-    """Finds how far a value can go before a condition fails, and what stops it there.
+    """Finds the maximum or minimum value of a parameter that meets the conditions, and the bottleneck there.
 
-    `until` is what has to hold, such as `"missed_votes <= 1 %"`. `along` finds the limit for several values of up to
+    `until` gives the conditions, such as `"missed_votes <= 1 %"`. `along` finds the limit for several values of up to
     two other fields: `{"execution.speed": "1x..64x/4"}` or `{"execution.cores": [1, 4, 16]}`.
-    With `minimize` or `maximize`, it finds the value in the field's range with the least or greatest of that metric.
+    With `minimize` or `maximize`, it finds the value in the field's range that optimizes that metric.
     `show` names further metrics to report there. The rest is as in `run`.
     """
     conditions = [until] if isinstance(until, str) else until
@@ -142,5 +149,5 @@ def _short(text: str) -> str:
 
 
 def _report(lines: Sequence[str]) -> Path:
-    """The folder whose page the command has told."""
+    """The folder of the report whose path the command printed."""
     return Path(next(line for line in lines if line.startswith("report ")).removeprefix("report ")).parent

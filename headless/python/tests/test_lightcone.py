@@ -7,6 +7,7 @@ import lightcone
 import pytest
 
 TINY: dict[str, lightcone.Value] = {"nodes.count": 30, "run.blocks": 3, "run.warm_up": 1, "workload": "Empty"}
+ONCE = TINY | {"run.replications": 1}
 
 
 @pytest.fixture(autouse=True)
@@ -32,10 +33,17 @@ def test_a_run_has_its_answer_tables_and_plots() -> None:
     assert "results/quickstart/report.html" in run._repr_html_()
 
 
+def test_replications_and_probes_can_be_chosen_and_the_bottleneck_is_read() -> None:
+    run = lightcone.run("quickstart", set=TINY, compare={}, replications=1, probes=False)
+    assert "--replications 1 --no-probes" in run.command
+    assert run.bottleneck is not None and run.bottleneck["measured"] is False
+    assert lightcone.Run(Path(__file__).parents[2] / "tests/release/result").bottleneck is None
+
+
 @pytest.mark.parametrize("frames", ["polars", "pandas"])
 def test_tables_come_as_frames_of_the_library_that_is_asked_for(frames: Literal["polars", "pandas"]) -> None:
     library: Any = pytest.importorskip(frames)
-    run = lightcone.run("quickstart", set=TINY, compare={}, quiet=True)
+    run = lightcone.run("quickstart", set=ONCE, compare={}, quiet=True)
     blocks = run.table("blocks", frames)
     assert isinstance(blocks, library.DataFrame)
     assert len(blocks) == 4
@@ -44,14 +52,14 @@ def test_tables_come_as_frames_of_the_library_that_is_asked_for(frames: Literal[
 
 
 def test_each_run_keeps_its_folder_and_the_same_inputs_find_it_again() -> None:
-    first = lightcone.run("quickstart", set=TINY, compare={}, seed=1)
-    second = lightcone.run("quickstart", set=TINY, compare={}, seed=2)
-    again = lightcone.run("quickstart", set=TINY, compare={}, seed=1)
+    first = lightcone.run("quickstart", set=ONCE, compare={}, seed=1)
+    second = lightcone.run("quickstart", set=ONCE, compare={}, seed=2)
+    again = lightcone.run("quickstart", set=ONCE, compare={}, seed=1)
     assert [run.path.name for run in (first, second, again)] == ["quickstart", "quickstart-2", "quickstart"]
     assert first.digest == again.digest != second.digest
     assert len(first.table("blocks")) == 4
     # Another run in its place is not taken for it.
-    lightcone.run("quickstart", set=TINY, compare={}, seed=3, out="results/quickstart", overwrite=True)
+    lightcone.run("quickstart", set=ONCE, compare={}, seed=3, out="results/quickstart", overwrite=True)
     with pytest.raises(lightcone.InputError, match="holds another run by now"):
         first.table("blocks")
 
@@ -85,7 +93,7 @@ def test_a_mistake_raises_the_message_of_the_command() -> None:
         lightcone.run("quikstart")
     with pytest.raises(lightcone.InputError, match="already holds results"):
         for _ in range(2):
-            lightcone.run("quickstart", set=TINY, compare={}, out="mine")
+            lightcone.run("quickstart", set=ONCE, compare={}, out="mine")
     with pytest.raises(lightcone.InputError, match="not a finished result folder"):
         lightcone.Run("results/absent")
 

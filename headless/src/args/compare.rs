@@ -9,17 +9,17 @@ use std::path::PathBuf;
 /// Two things to compare.
 #[derive(Debug, Args)]
 pub struct Sides {
-    /// The first: a scenario (a file or a name) or a result folder
+    /// First input: a scenario (a file or a name) or a result folder
     a: PathBuf,
-    /// The second
+    /// Second input
     b: PathBuf,
-    /// Which run of the first, if it has arms [default: its base]
+    /// Arm of the first input [default: its base]
     #[arg(long, value_name = "NAME")]
     arm_a: Option<String>,
-    /// Which run of the second
+    /// Arm of the second input
     #[arg(long, value_name = "NAME")]
     arm_b: Option<String>,
-    /// Change a value in both that are scenario files, such as nodes.count=100 (may be repeated)
+    /// Override a value in each input that is a scenario, such as nodes.count=100 (may be repeated)
     #[arg(long, value_name = "PATH=VALUE")]
     set: Vec<String>,
 }
@@ -48,19 +48,19 @@ impl DiffArgs {
 pub struct CompareArgs {
     #[command(flatten)]
     sides: Sides,
-    /// Pairs of runs
+    /// Number of paired runs
     #[arg(long, value_name = "N", default_value = "10")]
     replications: NonZeroU32,
-    /// Pairs at a time; never changes a result [default: all cores]
+    /// Number of pairs to run in parallel; never changes a result [default: all cores]
     #[arg(long, value_name = "N")]
     jobs: Option<NonZeroUsize>,
-    /// Folder for the page; holds nothing or an earlier comparison [default: results/compare]
+    /// Folder for the report; must be empty or contain an earlier comparison [default: results/compare]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Plots for a paper: without titles, in its font and width
+    /// Format plots for a paper: no titles, and a paper's font and width
     #[arg(long)]
     plain_plots: bool,
-    /// No progress line
+    /// Do not show progress
     #[arg(long, short)]
     quiet: bool,
 }

@@ -13,7 +13,7 @@ impl std::str::FromStr for Cores {
             if matches!(part, ".." | "..." | "…") {
                 let last = parts.next().map(count).transpose()?;
                 last.and_then(|last| go_on(&mut cores, last)).ok_or(
-                    "dots need three rising numbers before them and a later one of that series after them, as in \
+                    "dots need three increasing numbers before them and a later term of the same series after them, as in \
                      1,2,4,..,64 or 2,4,6,..,16",
                 )?;
             } else {

@@ -12,30 +12,30 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Args)]
 pub struct FindArgs {
-    /// The field, such as chain.gas_limit; with a range to look in: 'chain.gas_limit=30 Mgas..600 Mgas'
+    /// Parameter to search, such as chain.gas_limit, optionally with a range: 'chain.gas_limit=30 Mgas..600 Mgas'
     field: String,
     #[command(flatten)]
     scenario: ScenarioArgs,
-    /// What has to hold, such as 'missed_votes <= 1 %' (may be repeated: all of them); any metric of a sweep's tables
+    /// Condition on any sweep metric, such as 'missed_votes <= 1 %' (may be repeated; all must hold)
     #[arg(long, value_name = "CONDITION", required_unless_present_any = ["minimize", "maximize"])]
     until: Vec<String>,
-    /// Find the value in the range with the least of this metric, among those with which the conditions hold
+    /// Find the value in the range that minimizes this metric, subject to the conditions
     #[arg(long, value_name = "METRIC", alias = "minimise")]
     minimize: Option<String>,
-    /// The same for the greatest
+    /// Find the value in the range that maximizes this metric, subject to the conditions
     #[arg(long, value_name = "METRIC", alias = "maximise", conflicts_with = "minimize")]
     maximize: Option<String>,
     /// Also report this metric at the value that is found (may be repeated)
     #[arg(long, value_name = "METRIC", value_delimiter = ',')]
     show: Vec<String>,
-    /// Find the limit for several values of another field, such as network.bandwidth=0.5x..8x or
-    /// execution.cores=1,4,16 (twice for a map)
+    /// Find the limit for several values of another parameter, such as network.bandwidth=0.5x..8x or
+    /// execution.cores=1,4,16 (give it twice for a two-dimensional map)
     #[arg(long, value_name = "PATH=VALUES")]
     along: Vec<String>,
-    /// Runs of every value, each with a seed of its own
+    /// Number of runs per value, each with a different seed
     #[arg(long, value_name = "N", default_value = "3")]
     replications: u32,
-    /// How far the two values may differ that the limit lies between
+    /// Maximum relative gap between the two values that bracket the limit
     #[arg(long, value_name = "SHARE", default_value = "5 %", value_parser = Factor::parse)]
     precision: Factor,
     #[command(flatten)]
@@ -57,31 +57,31 @@ impl FindArgs {
 
 #[derive(Debug, Args)]
 pub struct RunsArgs {
-    /// Runs at a time; never changes a result [default: all cores; 1 in each part with --emit]
+    /// Number of parallel runs; never changes a result [default: all cores; 1 per shard with --emit]
     #[arg(long, value_name = "N")]
     jobs: Option<NonZeroUsize>,
-    /// Folder for the runs and answers of `find` and `sensitivity`; what is there is not run again [default: results/find/NAME]
+    /// Folder for runs and results of `find` and `sensitivity`; stored runs are reused [default: results/find/NAME]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Make only the runs of part I of N, and write no answer
+    /// Run only shard I of N, without writing the final result
     #[arg(long, value_name = "I/N", value_parser = Shard::parse)]
     shard: Option<Shard>,
-    /// Run failed runs again
+    /// Retry failed runs
     #[arg(long)]
     retry_failed: bool,
-    /// First copy the runs of another folder, such as that of a part (may be repeated)
+    /// First copy the runs from another folder, such as a shard's (may be repeated)
     #[arg(long, value_name = "DIR")]
     from: Vec<PathBuf>,
-    /// Print a job file for an engine that runs the parts side by side; runs nothing
+    /// Print a job script that runs the shards in parallel on this scheduler; runs nothing
     #[arg(long, value_name = "ENGINE", conflicts_with_all = ["shard", "from"])]
     emit: Option<EngineArg>,
-    /// Parts in the job file
+    /// Number of shards in the job script
     #[arg(long, value_name = "N", default_value = "8", requires = "emit", conflicts_with_all = ["shard", "from"])]
     shards: NonZeroUsize,
-    /// Plots for a paper: without titles, in its font and width
+    /// Format plots for a paper: no titles, and a paper's font and width
     #[arg(long)]
     plain_plots: bool,
-    /// No progress line
+    /// Do not show progress
     #[arg(long, short)]
     quiet: bool,
 }

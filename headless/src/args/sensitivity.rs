@@ -10,11 +10,11 @@ use sim_core::sweep::sensitivity::Asked;
 pub struct SensitivityArgs {
     #[command(flatten)]
     scenario: ScenarioArgs,
-    /// The number that is asked about, such as p95_final; any metric of a sweep's tables [default: the scenario's `answer`, or
+    /// Metric to analyze, such as p95_final; any sweep metric is allowed [default: the scenario's `answer`, or
     /// the time until 95 % of the nodes have a block]
     #[arg(long, value_name = "METRIC")]
     metric: Option<String>,
-    /// Runs of everything, each with a seed of its own
+    /// Number of runs per variation, each with a different seed
     #[arg(long, value_name = "N", default_value = "5")]
     replications: u32,
     #[command(flatten)]

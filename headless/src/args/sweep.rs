@@ -8,71 +8,71 @@ use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub enum SweepCommand {
-    /// Print the points, what they will cost and how long they will take; runs nothing
+    /// Print the points and their estimated cost and run time; runs nothing
     Plan {
         #[command(flatten)]
         target: TargetArgs,
     },
-    /// Run what is missing; may be killed and called again at any time
+    /// Execute the missing runs; can be interrupted and resumed at any time
     Run {
         #[command(flatten)]
         target: TargetArgs,
-        /// Runs at a time; never changes a result [default: all cores]
+        /// Number of parallel runs; never changes a result [default: all cores]
         #[arg(long, value_name = "N")]
         jobs: Option<NonZeroUsize>,
-        /// Run only part I of N: the points whose position leaves remainder I - 1
+        /// Run only shard I of N: the points whose index modulo N is I - 1
         #[arg(long, value_name = "I/N", value_parser = Shard::parse)]
         shard: Option<Shard>,
-        /// Run failed runs again
+        /// Retry failed runs
         #[arg(long)]
         retry_failed: bool,
-        /// Write a result folder with a report for every run that has none, running it again for that if need be
+        /// Write a result folder with a report for every run that lacks one, rerunning it if necessary
         #[arg(long)]
         reports: bool,
-        /// No progress line
+        /// Do not show progress
         #[arg(long, short)]
         quiet: bool,
     },
-    /// Say what is there, what is missing, what failed
+    /// Show which runs are complete, missing or failed
     Status {
         #[command(flatten)]
         target: TargetArgs,
         #[command(flatten)]
         engine: EngineOfRuns,
     },
-    /// Bring the runs together into tables, from this folder and others
+    /// Merge the runs from this folder and others into tables
     Merge {
         #[command(flatten)]
         target: TargetArgs,
-        /// A further folder with runs of this sweep (may be repeated)
+        /// Additional folder with runs of this sweep (may be repeated)
         #[arg(long, value_name = "DIR")]
         from: Vec<PathBuf>,
-        /// Merge although runs are missing
+        /// Merge even if runs are missing
         #[arg(long)]
         partial: bool,
         #[command(flatten)]
         engine: EngineOfRuns,
     },
-    /// Write one self-contained page with plots of what is there, each also as SVG and CSV
+    /// Write a self-contained HTML report of the completed runs, with each plot also as SVG and CSV
     Report {
         #[command(flatten)]
         target: TargetArgs,
-        /// Plots for a paper: without titles, in its font and width
+        /// Format plots for a paper: no titles, and a paper's font and width
         #[arg(long)]
         plain_plots: bool,
         #[command(flatten)]
         engine: EngineOfRuns,
     },
-    /// Print a job file for an engine that runs shards side by side
+    /// Print a job script that runs the shards in parallel on a scheduler
     Emit {
-        /// The engine
+        /// The job scheduler
         engine: EngineArg,
         #[command(flatten)]
         target: TargetArgs,
-        /// Parts to run
+        /// Number of shards
         #[arg(long, value_name = "N", default_value = "8")]
         shards: NonZeroUsize,
-        /// Runs at a time in each part
+        /// Number of parallel runs per shard
         #[arg(long, value_name = "N", default_value = "1")]
         jobs: NonZeroUsize,
     },
@@ -97,16 +97,15 @@ impl EngineArg {
 
 #[derive(Debug, Args)]
 pub struct TargetArgs {
-    /// Sweep: a file, the name of one that comes with lightcone (such as cores-x-bandwidth), or the folder that a sweep has
-    /// written
+    /// Sweep: a file, the name of a built-in sweep (such as cores-x-bandwidth), or a sweep's output folder
     sweep: PathBuf,
     /// Folder of the sweep [default: results/sweeps/NAME, or the folder given]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Change a value at every point, such as nodes.count=100 (may be repeated)
+    /// Override a value at every point, such as nodes.count=100 (may be repeated)
     #[arg(long, value_name = "PATH=VALUE")]
     set: Vec<String>,
-    /// Run every point so often, instead of what the file says
+    /// Number of runs per point, overriding the sweep file
     #[arg(long, value_name = "N")]
     replications: Option<u32>,
 }
@@ -114,8 +113,8 @@ pub struct TargetArgs {
 /// A folder may hold runs of several versions of Lightcone; they are never mixed.
 #[derive(Debug, Args)]
 pub struct EngineOfRuns {
-    /// Look at the runs of this engine, by the first digits of its hash [default: this one's if all are there, else
-    /// those of the engine that has the most]
+    /// Use the runs of this engine version, given by a prefix of its hash [default: the current engine if its runs are
+    /// complete, otherwise the engine with the most runs]
     #[arg(long = "engine", value_name = "HASH")]
     engine: Option<String>,
 }

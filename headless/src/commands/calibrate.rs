@@ -73,7 +73,7 @@ pub fn calibrate(task: &CalibrateTask, out: &mut dyn Write) -> Result<(), Failur
         let [gas_ps, call_ps] = wasm::prices(prices).map_err(|error| Failure::Failed(error.to_string()))?;
         writeln!(
             out,
-            "programs in WASM: {:.1} ns for the steps that a unit of gas pays, {:.1} us to start one",
+            "WASM programs: {:.1} ns per unit of gas, {:.1} us per program start",
             gas_ps / 1e3,
             call_ps / 1e6
         )?;
@@ -81,23 +81,23 @@ pub fn calibrate(task: &CalibrateTask, out: &mut dyn Write) -> Result<(), Failur
     } else {
         writeln!(
             out,
-            "programs in WASM: not measured, as this program interprets them (`cargo install` with `--features \
-             wasm-compiled` makes one that compiles them)"
+            "WASM programs: not measured, because this build interprets them (`cargo install` with `--features \
+             wasm-compiled` gives a build that compiles them)"
         )?;
     }
     let by_threads = if blocks.is_empty() {
         writeln!(
             out,
-            "no blocks: no price is checked, and what threads cost each other is as in {}",
+            "no blocks given: the cost model is not validated, and threading overheads are taken from {}",
             base.name
         )?;
-        format!("threads as in {}", base.name)
+        format!("threading overheads as in {}", base.name)
     } else {
         told_errors(&fitted::held_back(&loops, &blocks, &base), &blocks, out)?;
         of_threads(&mut made, &recorded, &blocks, task.threads, out)?
     };
     made.source = format!(
-        "measured on {} with {} loops and {} recorded blocks, all state in memory; {by_threads}; state root as in {}",
+        "measured on {} with {} microbenchmarks and {} recorded blocks, all state in memory; {by_threads}; state root as in {}",
         machine(),
         loops.len(),
         blocks.len(),
@@ -116,7 +116,7 @@ pub fn calibrate(task: &CalibrateTask, out: &mut dyn Write) -> Result<(), Failur
     }
     let text = profile::write(&made);
     profile::parse(&text)
-        .map_err(|error| Failure::Failed(format!("no usable prices were found: {error}")))?;
+        .map_err(|error| Failure::Failed(format!("the fit produced no usable cost model: {error}")))?;
     new_file::write(&task.out, &text)?;
     let shown = task.out.display().to_string();
     Ok(writeln!(
@@ -177,7 +177,7 @@ fn told_prices(
     loops: &[Sample],
     out: &mut dyn Write,
 ) -> Result<(), Failure> {
-    writeln!(out, "{:<22} {:>12} {:>12}", "ps a unit", "here", base.name)?;
+    writeln!(out, "{:<22} {:>12} {:>12}", "ps/unit", "here", base.name)?;
     for (class, ps) in WorkClass::names().iter().zip(prices) {
         writeln!(out, "{class:<22} {ps:>12.0} {:>12}", base.unit_ps.get(*class).copied().unwrap_or(0))?;
     }
@@ -225,7 +225,7 @@ fn diagnosis(costs: &fitted::Costs, base: &str) -> String {
 }
 
 fn told_errors(held_back: &[f64], blocks: &[Sample], out: &mut dyn Write) -> Result<(), Failure> {
-    writeln!(out, "{:<46} {:>10} {:>20}", "block, held back", "ms", "predicted / measured")?;
+    writeln!(out, "{:<46} {:>10} {:>20}", "held-out block", "ms", "predicted / measured")?;
     for (sample, ratio) in blocks.iter().zip(held_back) {
         writeln!(out, "{:<46} {:>10.3} {ratio:>20.2}", sample.name, sample.time_ps / 1e9)?;
     }
@@ -237,7 +237,7 @@ fn told_errors(held_back: &[f64], blocks: &[Sample], out: &mut dyn Write) -> Res
         .collect();
     Ok(writeln!(
         out,
-        "{} blocks of half a millisecond or more, by prices from the other half of the blocks: {}\n",
+        "{} blocks of at least 0.5 ms, 2-fold cross-validation: {}\n",
         telling.len(),
         errors_in_words(&telling)
     )?)
@@ -267,7 +267,7 @@ fn of_threads(
         if next == 2 && found < CROWDED * 1e6 {
             writeln!(
                 terminal::stderr(),
-                "warning: two threads hold each other up: the machine is busy, or they share a core"
+                "warning: two threads slow each other down: the machine is busy, or they share a core"
             )?;
         }
     }
@@ -313,11 +313,11 @@ fn of_threads(
     (made.dispatch_ps, made.versioned_access_ps) = (costs.dispatch_ps, costs.versioned_access_ps);
     (made.validate_read_ps, made.commit_write_ps) = (costs.validate_read_ps, costs.commit_write_ps);
     if !is_told {
-        writeln!(out, "too few blocks run in parallel to tell what scheduling costs\n")?;
-        return Ok(format!("what threads cost each other measured on {most}, scheduling as in the base"));
+        writeln!(out, "too few blocks run in parallel to measure the scheduling overhead\n")?;
+        return Ok(format!("contention measured on {most} threads, scheduling overhead as in the base profile"));
     }
     for (name, algorithm) in [
-        ("Block-STM, to which its costs are fitted,", Algorithm::BlockStm),
+        ("Block-STM (in-sample)", Algorithm::BlockStm),
         ("access lists", Algorithm::AccessList),
     ] {
         let ratios = ratios(factor, algorithm);
@@ -329,7 +329,7 @@ fn of_threads(
         )?;
     }
     writeln!(out)?;
-    Ok(format!("scheduling costs {factor} times what they were, fitted on {most} threads"))
+    Ok(format!("scheduling costs scaled by {factor}, fitted on {most} threads"))
 }
 
 /// What this runs on.
@@ -338,7 +338,7 @@ fn machine() -> String {
     let info = std::fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
     let model =
         info.lines().find_map(|line| line.strip_prefix("model name")?.split(": ").nth(1).map(str::trim));
-    format!("{cores} cores of {}", model.unwrap_or("an unnamed processor"))
+    format!("{cores} cores of {}", model.unwrap_or("an unknown CPU"))
 }
 
 #[cfg(test)]

@@ -46,7 +46,7 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
 fn of_folder(error: &StoreError) -> Failure {
     match error {
         StoreError::Foreign { path } => Failure::BadInput(format!(
-            "{} holds something that is no comparison: it is left untouched, choose another --out",
+            "{} contains something other than a comparison and was left untouched; choose another --out",
             path.display()
         )),
         other => Failure::Failed(other.to_string()),
@@ -55,16 +55,16 @@ fn of_folder(error: &StoreError) -> Failure {
 
 fn table(found: &Replicated, out: &mut dyn Write) -> Result<(), Failure> {
     let [a, b] = found.labels.each_ref().map(|label| visible(label));
-    let contents = if found.pinned { "with equal block contents" } else { "each with contents of its own" };
+    let contents = if found.pinned { "with equal block contents" } else { "with different block contents" };
     let pairs = match found.pairs.len() {
-        1 => "1 pair, and so no intervals".to_owned(),
+        1 => "1 pair, so no confidence intervals".to_owned(),
         n => format!("{n} pairs"),
     };
     writeln!(out, "{pairs}, {contents}; a = {a}, b = {b}")?;
     let (equal, rest): (Vec<&Row>, Vec<&Row>) =
         found.rows.iter().partition(|r| r.difference.interval.mean == 0.0 && r.difference.effect.is_none());
     let widest = rest.iter().map(|r| metrics::metric(r.metric).name.len()).max().unwrap_or(0);
-    let last = if found.pairs.len() > 1 { "95 % interval of b - a; * leaves zero out" } else { "" };
+    let last = if found.pairs.len() > 1 { "95 % confidence interval of b - a; * significant" } else { "" };
     writeln!(
         out,
         "{}",

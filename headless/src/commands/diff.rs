@@ -39,7 +39,7 @@ fn reproduced(outcome: &Outcome) -> String {
         None => String::new(),
         Some(recorded) if *recorded == outcome.digest => ", as recorded".to_owned(),
         Some(recorded) => format!(
-            "; the folder says {recorded}: it was made by another version, and what follows is about this one"
+            "; the folder records {recorded}: it was made by another version, and the results below are from the current one"
         ),
     }
 }
@@ -73,12 +73,12 @@ fn parting(found: &Difference, out: &mut dyn Write) -> Result<(), Failure> {
     };
     let others = match parting.nodes.len() - 1 {
         0 => String::new(),
-        1 => "; with it 1 other node".to_owned(),
-        n => format!("; with it {n} other nodes"),
+        1 => "; also at 1 other node".to_owned(),
+        n => format!("; also at {n} other nodes"),
     };
     writeln!(
         out,
-        "histories: part at {seconds}.{ns:09} s, in second {seconds}, first at node {} ({}, {}){others}",
+        "histories: diverge at {seconds}.{ns:09} s, in second {seconds}, first at node {} ({}, {}){others}",
         first.node,
         visible(&first.region),
         visible(&first.class)

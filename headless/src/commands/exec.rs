@@ -95,7 +95,7 @@ pub fn exec(task: &ExecTask, out: &mut dyn Write) -> Result<(), Failure> {
     let mean = mean.map_or_else(|| "none".to_owned(), |mean| format!("{mean:.2}"));
     let counts = [
         (count(End::AsExpected), "as expected"),
-        (count(End::Agreed), "with nothing to compare but the engines, which agree"),
+        (count(End::Agreed), "without reference values (the engines agree)"),
         (count(End::Differs), "differ"),
         (count(End::Failed), "cannot be executed"),
         (unread.len(), "unreadable"),
@@ -119,7 +119,7 @@ pub fn exec(task: &ExecTask, out: &mut dyn Write) -> Result<(), Failure> {
         (0, 0) => Err(Failure::BadInput(unread.join("\n"))),
         (differ, failed) => {
             let wrong = format!(
-                "of {} blocks {differ} differ from what their files say or between engines, {failed} cannot be executed",
+                "of {} blocks {differ} differ from their files' expected values or between engines, {failed} cannot be executed",
                 rows.len()
             );
             unread.insert(0, wrong);

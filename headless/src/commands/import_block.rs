@@ -36,7 +36,7 @@ pub fn import_block(task: &ImportTask, out: &mut dyn Write) -> Result<(), Failur
         }
         match importer.import(*number, &path) {
             Ok(imported) => {
-                let state = if imported.proven { "proven" } else { "as the node tells it" };
+                let state = if imported.proven { "proven" } else { "not proven" };
                 let line = format!(
                     "{}: {} transactions, {} gas, {} accounts, {} slots, {} requests, header verified, state {state}",
                     path.display(),

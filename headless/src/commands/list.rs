@@ -10,9 +10,9 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 pub fn list(dir: Option<&Path>, out: &mut dyn Write) -> Result<(), Failure> {
-    writeln!(out, "Scenarios that come with lightcone: `lightcone run NAME`")?;
+    writeln!(out, "Built-in scenarios: `lightcone run NAME`")?;
     shipped(Kind::Scenario, out)?;
-    writeln!(out, "\nSweeps that come with lightcone: `lightcone sweep run NAME`")?;
+    writeln!(out, "\nBuilt-in sweeps: `lightcone sweep run NAME`")?;
     shipped(Kind::Sweep, out)?;
     writeln!(out)?;
     let folder = dir.unwrap_or(Path::new("scenarios"));
@@ -49,7 +49,7 @@ pub fn list(dir: Option<&Path>, out: &mut dyn Write) -> Result<(), Failure> {
         let source = profile::named(name).map(|p| p.source).unwrap_or_default();
         writeln!(out, "  {name:<22} {}", short(&source))?;
     }
-    writeln!(out, "\nDesigns of rollups (rollups.N.preset)")?;
+    writeln!(out, "\nRollup presets (rollups.N.preset)")?;
     for preset in rollup_presets::all() {
         writeln!(out, "  {:<22} {}", preset.name, short(&preset.source))?;
     }
@@ -77,7 +77,7 @@ fn scenarios(folder: &Path, files: &[PathBuf], out: &mut dyn Write) -> io::Resul
         let name = file.file_name().unwrap_or_default().to_string_lossy();
         let comment = std::fs::read_to_string(file).map(|text| reader::head_comment(&text));
         let question = match &comment {
-            Ok(lines) => question_of(lines).unwrap_or("(asks no question)"),
+            Ok(lines) => question_of(lines).unwrap_or("(no question given)"),
             Err(_) => "(cannot be read)",
         };
         writeln!(out, "  {name:<22} {question}")?;

@@ -38,14 +38,14 @@ fn named(name: &str) -> Result<(Kind, Shipped), Failure> {
             kinds.iter().flat_map(|kind| kind.shipped()).map(|shipped| shipped.name.to_owned()).collect();
         let meant = error::closest(name, &names).map_or_else(String::new, |n| format!("; did you mean `{n}`?"));
         Failure::BadInput(format!(
-            "--from {name}: nothing of that name comes with lightcone{meant}\n  help: `lightcone list` shows what does"
+            "--from {name}: no built-in scenario or sweep has that name{meant}\n  help: `lightcone list` shows their names"
         ))
     })
 }
 
 /// What there is to start from.
 fn starting_points(out: &mut dyn Write) -> Result<(), Failure> {
-    writeln!(out, "\nThis is the commented one. `lightcone new FILE --from NAME` copies another:")?;
+    writeln!(out, "\nThis is the commented template. `lightcone new FILE --from NAME` copies one of these instead:")?;
     list::shipped(Kind::Scenario, out)?;
     list::shipped(Kind::Sweep, out)?;
     Ok(())

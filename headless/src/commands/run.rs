@@ -136,7 +136,7 @@ fn told(wanted: &Path, placed: &Placed, keep: bool, out: &mut dyn Write) -> Resu
         writeln!(out, "note: {shown} held other results, which are now in {}", moved.display())?;
     }
     if placed.path != wanted && !keep {
-        writeln!(out, "note: {shown} was taken while this ran, so its results are beside it")?;
+        writeln!(out, "note: {shown} was taken during this run, so the results are in a folder next to it")?;
     }
     Ok(())
 }
@@ -144,7 +144,7 @@ fn told(wanted: &Path, placed: &Placed, keep: bool, out: &mut dyn Write) -> Resu
 /// The results cannot go where they are to go.
 fn refused(error: &OutputError, task: &RunTask) -> Failure {
     let help = match task.out {
-        None => "\n  help: `--out DIR` names another folder for the results",
+        None => "\n  help: use `--out DIR` to choose another folder for the results",
         Some(_) => "",
     };
     Failure::BadInput(format!("{error}{help}"))

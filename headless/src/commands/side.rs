@@ -16,7 +16,7 @@ pub fn load(task: &SideTask, out: &mut dyn Write) -> Result<Side, Failure> {
     let runs = if task.path.is_dir() {
         let manifest = read_manifest(&task.path).map_err(|e| Failure::BadInput(e.to_string()))?;
         if !task.set.is_empty() {
-            writeln!(out, "note: --set changes no finished result: {source} is taken as it is")?;
+            writeln!(out, "note: --set does not apply to finished results: {source} is used unchanged")?;
         }
         manifest.arms.into_iter().map(|arm| (arm.plan, Some(arm.digest))).collect()
     } else {

@@ -97,7 +97,7 @@ fn withdrawals(
     let Some(root) = header.withdrawals_root else {
         return match told {
             Some(list) if !list.is_empty() => {
-                Err(inconsistent("there are withdrawals, and no root of them in the header"))
+                Err(inconsistent("the block has withdrawals, but its header has no withdrawals root"))
             }
             _ => Ok(Some(Vec::new())),
         };
@@ -124,7 +124,7 @@ fn uncles(
     let Some(hashes) = told else { return Ok(has_none.then(Default::default)) };
     if hashes.is_empty() != has_none || hashes.len() > UNCLES_MAX {
         return Err(inconsistent(format!(
-            "it tells of {} uncles, which cannot hash to {} as in the header",
+            "it reports {} uncles, which cannot hash to {} as in the header",
             hashes.len(),
             header.sha3_uncles
         )));

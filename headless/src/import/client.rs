@@ -22,7 +22,7 @@ pub enum RpcError {
     #[error("{method}: the node's answer is not JSON-RPC: {what}")]
     NotRpc { method: String, what: String },
     /// There is no time left to ask.
-    #[error("{method}: the time for everything is used up")]
+    #[error("{method}: the total timeout has expired")]
     OutOfTime { method: String },
     /// The node refuses.
     #[error("{method}: the node refuses: {message} (code {code})")]
@@ -114,7 +114,7 @@ impl<'w> Client<'w> {
         watch: &'w (dyn Fn(u64) + Sync),
     ) -> Result<Self, super::ImportError> {
         if !url.starts_with("http://") && !url.starts_with("https://") {
-            let what = format!("--rpc {url}: not the address of a node; it begins with http:// or https://");
+            let what = format!("--rpc {url}: not a node URL; it must begin with http:// or https://");
             return Err(super::ImportError::Usage(what));
         }
         let config = ureq::Agent::config_builder().http_status_as_error(false).build();

@@ -46,7 +46,7 @@ pub fn signer(tx: &Transaction) -> Result<Address, String> {
         }
         (0, Ok(v @ 27..=28)) => v == 28,
         (1..=4, Ok(v @ 0..=1)) => v == 1,
-        _ => return Err(format!("{v} is no parity of a signature")),
+        _ => return Err(format!("{v} is not a valid signature parity")),
     };
     let hash = alloy_primitives::keccak256(with_type(tx, &fields));
     let signature = Signature::new(tx.r, tx.s, odd);
@@ -68,7 +68,7 @@ fn fields(tx: &Transaction) -> Result<Vec<u8>, String> {
             tx.max_priority_fee_per_gas.ok_or_else(|| lacks("maxPriorityFeePerGas"))?.encode(&mut fields);
             tx.max_fee_per_gas.ok_or_else(|| lacks("maxFeePerGas"))?.encode(&mut fields);
         }
-        other => return Err(format!("type {other} is not known; known are 0 to 4")),
+        other => return Err(format!("type {other} is unknown; the supported types are 0 to 4")),
     }
     tx.gas.encode(&mut fields);
     match tx.to {

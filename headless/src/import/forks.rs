@@ -42,7 +42,7 @@ pub struct Rules {
 pub fn main_net(chain_id: u64, number: u64, timestamp: u64) -> Result<Rules, String> {
     if chain_id != 1 {
         return Err(format!(
-            "the node serves chain {chain_id}, whose forks are not known here: say which rules hold with --fork, \
+            "the node serves chain {chain_id}, whose fork schedule is unknown: specify the fork with --fork, \
              such as --fork OSAKA"
         ));
     }

@@ -49,7 +49,7 @@ impl Header {
             return Ok(());
         }
         Err(format!(
-            "the header of block {} hashes to {found}, not to {} (or has fields that are not known here)",
+            "the header of block {} hashes to {found}, not to {} (or has unknown fields)",
             self.number, self.hash
         ))
     }

@@ -166,7 +166,7 @@ impl<'a> Importer<'a> {
 fn rules(source: &Source<'_>, chain_id: u64, block: &RpcBlock) -> Result<Rules, ImportError> {
     if block.number == forks::DAO_BLOCK && chain_id == 1 {
         let what = format!(
-            "block {}: ether was moved in it by no transaction: no block file can say so",
+            "block {}: the DAO fork moved ether without a transaction, which a block file cannot represent",
             block.number
         );
         return Err(ImportError::Usage(what));
@@ -190,7 +190,7 @@ fn check_blob_fee(client: &Client<'_>, block: &RpcBlock, loaded: &LoadedBlock) -
     let computed = loaded.block.env.blob_excess_gas_and_price.map_or(0, |price| price.blob_gasprice);
     match told.and_then(|told| told.parse::<parallel_evm::U256>().ok()) {
         Some(told) if told != parallel_evm::U256::from(computed) => Err(ImportError::Usage(format!(
-            "a unit of blob gas costs {told} wei in block {}, by the rules that are known here {computed}: say the update \
+            "a unit of blob gas costs {told} wei in block {}, but {computed} under the known rules: specify the update \
              fraction of the blob base fee with --blob-fee-fraction",
             block.number
         ))),

@@ -89,7 +89,7 @@ pub fn ask(
         })?;
         if account.exists {
             return Err(unproven(
-                "the proof says that the account does not exist, the answer that it does".to_owned(),
+                "the proof shows that the account does not exist, but the response says it does".to_owned(),
             ));
         }
     }

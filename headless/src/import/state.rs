@@ -94,7 +94,7 @@ impl<'c> RemoteState<'c> {
             let Proven { account, slots } = proven;
             if account.code_hash != told.code_hash {
                 let what = format!(
-                    "the code of {address} hashes to {:?}, proven is {:?}",
+                    "the code of {address} hashes to {:?}, but the proven hash is {:?}",
                     told.code_hash, account.code_hash
                 );
                 return Err(inconsistent(what));

@@ -51,7 +51,7 @@ impl Bench {
 
 /// The moment at which `diff` says the runs part, s.
 fn parts_at(text: &str) -> f64 {
-    let after = text.split("histories: part at ").nth(1).unwrap_or_else(|| panic!("{text}"));
+    let after = text.split("histories: diverge at ").nth(1).unwrap_or_else(|| panic!("{text}"));
     after.split(' ').next().unwrap().parse().unwrap()
 }
 
@@ -87,12 +87,12 @@ fn two_runs_part_after_what_was_changed_and_not_before() {
 fn a_result_folder_is_run_again_and_said_to_be_as_recorded() {
     let bench = Bench::new();
     bench.file("a.ron", &scenario("compare: [(\"4x\", { \"network.bandwidth\": \"4x\" })]"));
-    bench.fine(&["run", "a.ron", "--out", "found", "--quiet"]);
+    bench.fine(&["run", "a.ron", "--out", "found", "--quiet", "--no-probes"]);
     let text = bench.fine(&["diff", "found", "a.ron"]);
     assert!(text.contains("as recorded") && text.contains("histories: equal at every node"), "{text}");
     let text = bench.fine(&["diff", "found", "found", "--arm-b", "4x"]);
     assert_eq!(text.matches("as recorded").count(), 2, "{text}");
-    assert!(text.contains("histories: part at") && text.contains("arrived_p95_ms"), "{text}");
+    assert!(text.contains("histories: diverge at") && text.contains("arrived_p95_ms"), "{text}");
     // Somebody else's digest.
     let manifest = fs::read_to_string(bench.path("found/manifest.json")).unwrap();
     let digest = text.split("digest ").nth(1).unwrap().split([' ', ',']).next().unwrap().to_owned();
@@ -107,7 +107,7 @@ fn an_arm_that_executes_the_bases_blocks_is_made_again_with_them() {
     let small = "(version: 1, base: \"ethereum-2026\", seed: 3, run: (blocks: 3, warm_up: 1), nodes: (count: 40), workload: \
                  Users(rate: \"40 tx/s\"), compare: [(\"fast\", { \"network.bandwidth\": \"10x\" })])";
     bench.file("users.ron", small);
-    bench.fine(&["run", "users.ron", "--out", "found", "--quiet"]);
+    bench.fine(&["run", "users.ron", "--out", "found", "--quiet", "--no-probes"]);
     let text = bench.fine(&["diff", "found", "found", "--arm-b", "fast"]);
     assert_eq!(text.matches("as recorded").count(), 2, "{text}");
 }

@@ -39,7 +39,7 @@ fn a_limit_is_told_and_kept_and_asking_again_runs_nothing() {
     };
     let first = told(find(folder.path(), &question));
     assert_eq!(first.matches("base, execution.speed 0.").count(), 2, "{first}");
-    assert!(first.contains("up to ") && first.contains("bound by "), "{first}");
+    assert!(first.contains("up to ") && first.contains("bottleneck: "), "{first}");
     let again = told(find(folder.path(), &question));
     assert!(again.contains("\n0 runs made"), "{again}");
     let page = first.lines().find_map(|line| line.strip_prefix("report ")).unwrap();

@@ -204,6 +204,9 @@ fn told(output: Output) -> (Option<i32>, String, String) {
     (output.status.code(), text(output.stdout), text(output.stderr))
 }
 
+/// One run per arm, for tests that do not look at the answer.
+const ONCE: [&str; 3] = ["--no-probes", "--replications", "1"];
+
 /// Makes a run of any shipped scenario take no time.
 const TINY: [&str; 8] =
     ["--set", "nodes.count=30", "--set", "run.blocks=2", "--set", "run.warm_up=0", "--set", "workload=Empty"];
@@ -212,7 +215,7 @@ const TINY: [&str; 8] =
 fn what_comes_with_the_program_is_there_by_name_in_an_empty_folder() {
     let folder = tempfile::tempdir().unwrap();
     let call = |args: &[&str]| told(called_in(folder.path(), args));
-    let (code, text, messages) = call(&[&["run", "quickstart", "--quiet"][..], &TINY].concat());
+    let (code, text, messages) = call(&[&["run", "quickstart", "--quiet"][..], &TINY, &ONCE].concat());
     assert_eq!((code, messages.as_str()), (Some(0), ""), "{text}");
     assert!(text.contains("\nreport results/quickstart/report.html\n"), "{text}");
     let manifest = std::fs::read_to_string(folder.path().join("results/quickstart/manifest.json")).unwrap();
@@ -237,7 +240,7 @@ fn an_earlier_run_of_other_inputs_is_moved_aside_and_its_new_place_told() {
     let folder = tempfile::tempdir().unwrap();
     file(&folder, "mine.ron", &small(FULL_MESH));
     let run =
-        |more: &[&str]| told(called_in(folder.path(), &[&["run", "mine", "--quiet"][..], more].concat()));
+        |more: &[&str]| told(called_in(folder.path(), &[&["run", "mine", "--quiet"][..], &ONCE, more].concat()));
     let results = folder.path().join("results");
     let (_, first, _) = run(&[]);
     assert_eq!(run(&[]).1.matches("note:").count(), 0, "the same inputs again");
@@ -266,7 +269,8 @@ fn of_two_runs_at_once_none_is_lost() {
     let start = |seed: u32, out: &[&str]| {
         let mut program = Command::new(env!("CARGO_BIN_EXE_lightcone"));
         let seed = seed.to_string();
-        program.args(["run", "mine.ron", "--quiet", "--seed", &seed]).args(out).current_dir(folder.path());
+        program.args(["run", "mine.ron", "--quiet", "--seed", &seed]).args(ONCE);
+        program.args(out).current_dir(folder.path());
         program.stdout(std::process::Stdio::piped()).spawn().unwrap()
     };
     let out = &["--out", "results/mine"][..];
@@ -366,7 +370,7 @@ fn a_run_is_finished_though_nobody_reads_what_it_says() {
         &small("network: (topology: FullMesh), compare: [(\"same\", { \"nodes.count\": 4 })],"),
     );
     let mut program = Command::new(env!("CARGO_BIN_EXE_lightcone"));
-    program.args(["run", "mine", "--quiet"]).current_dir(folder.path());
+    program.args(["run", "mine", "--quiet"]).args(ONCE).current_dir(folder.path());
     let mut running = program.stdout(std::process::Stdio::piped()).spawn().unwrap();
     drop(running.stdout.take());
     assert!(running.wait().unwrap().success());
@@ -400,7 +404,8 @@ fn explain_tells_unit_default_and_choices() {
     assert!(fine(&["explain", "network.gossip"]).contains("Flood"));
     assert!(fine(&["explain", "final_p95_ms"]).contains("unit: ms\n  better: lower"));
     assert!(fine(&["explain", "metrics"]).lines().any(|line| line == "block_interval_ms"));
-    assert!(fine(&["explain"]).lines().count() > 60);
+    assert!(fine(&["explain", "keys"]).lines().count() > 60);
+    assert!(fine(&["explain"]).contains("\n  network "));
     assert!(refused(&["explain", "network.gosip"]).contains("network.gossip"));
 }
 

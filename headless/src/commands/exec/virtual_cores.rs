@@ -113,7 +113,7 @@ impl<'t> VirtualCores<'t> {
             return Ok(());
         }
         let threads = self.threads;
-        writeln!(out, "\non virtual cores, transactions alone, ms, by the prices of {}", self.name)?;
+        writeln!(out, "\non virtual cores, transactions only, in ms, with cost profile {}", self.name)?;
         writeln!(out, "source: {}", self.source)?;
         write!(out, "{:<26} {:<12} {:>9}", "block", "", "serial")?;
         for cores in &self.task.cores {
@@ -158,7 +158,7 @@ impl<'t> VirtualCores<'t> {
             telling().filter(|row| row.algorithm == 0).map(|row| row.over_measured.0).collect();
         writeln!(
             out,
-            "{} blocks of half a millisecond or more, serial time: {}",
+            "{} blocks of at least 0.5 ms, serial time: {}",
             serial.len(),
             errors_in_words(&serial)
         )?;
@@ -197,7 +197,7 @@ impl<'t> VirtualCores<'t> {
     fn plot(&self, path: &Path, out: &mut dyn Write) -> Result<(), Failure> {
         let blocks = self.rows.len() / ALGORITHMS.len();
         let subtitle = format!(
-            "Speed-up over one core, geometric mean of {blocks} blocks, by the prices of {}. Dashed: extrapolated.",
+            "Speed-up over one core, geometric mean of {blocks} blocks, with cost profile {}. Dashed: extrapolated.",
             self.name
         );
         let mut canvas = Canvas::new("Blocks on virtual cores", &subtitle);

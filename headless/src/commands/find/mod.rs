@@ -18,7 +18,7 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
     let question = Question::read_with(&task.file, &task.asked, &task.extras)?;
     if let Some(emit) = runs.emit {
         let rows = question.cells().len() / question.row_length();
-        let size = format!("{rows} rows of limits, each with {} runs at a time,", question.replications);
+        let size = format!("{rows} rows of limits, each with {} parallel runs,", question.replications);
         return runs.emit(emit, arguments(task), (&task.file, &task.asked.changes), size, out);
     }
     for warning in question.warnings() {

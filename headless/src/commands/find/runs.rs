@@ -74,7 +74,7 @@ impl QuestionRuns {
             return Ok(Some(Finished { store, answer, counts }));
         }
         writeln!(out, "part {} of {}: {counts}", self.shard.index, self.shard.of)?;
-        writeln!(out, "When all parts are done, the same command without --shard writes the answer.")?;
+        writeln!(out, "When all shards are done, run the same command without --shard to write the result.")?;
         Ok(None)
     }
 
@@ -83,7 +83,7 @@ impl QuestionRuns {
         if let Some(dir) = self.from.iter().find(|dir| !dir.join("runs").is_dir()) {
             let dir = dir.display();
             return Err(Failure::BadInput(format!(
-                "--from {dir}: it holds no runs; name the --out folder of a part"
+                "--from {dir}: it holds no runs; specify the --out folder of a shard"
             )));
         }
         let store = page::open(&self.out).map_err(of_store)?;
@@ -149,7 +149,7 @@ pub fn failure(error: FindError) -> Failure {
 fn of_store(error: StoreError) -> Failure {
     match error {
         StoreError::Foreign { path } => Failure::BadInput(format!(
-            "{} holds something that is no answer of `find`: it is left untouched, choose another --out",
+            "{} contains something other than results of `find` and was left untouched; choose another --out",
             path.display()
         )),
         other => Failure::Failed(other.to_string()),

@@ -82,8 +82,8 @@ impl JobFile {
         let text = match engine {
             Engine::Slurm => format!(
                 "#!/bin/bash\n\
-                 # {size} in {shards} parts. Submit with: sbatch THIS-FILE\n\
-                 # A part that was killed goes on where it was when it is submitted again; exit code {failure_code}: some of its runs failed.\n\
+                 # {size} in {shards} shards. Submit with: sbatch THIS-FILE\n\
+                 # A killed shard resumes when it is resubmitted. Exit code {failure_code} means that some of its runs failed.\n\
                  # Afterwards: {afterwards}\n\
                  #SBATCH --job-name={name}\n\
                  #SBATCH --array=1-{shards}\n\
@@ -96,8 +96,8 @@ impl JobFile {
             ),
             Engine::Hyperqueue => format!(
                 "#!/bin/bash\n\
-                 # {size} in {shards} parts. Submit with: hq submit --array=1-{shards} --cpus={jobs} THIS-FILE\n\
-                 # (the lines below say the same to `hq submit`). A worker that dies loses nothing: its part goes on.\n\
+                 # {size} in {shards} shards. Submit with: hq submit --array=1-{shards} --cpus={jobs} THIS-FILE\n\
+                 # (the directives below set the same options). If a worker dies, its shard resumes without losing work.\n\
                  # Afterwards: {afterwards}\n\
                  #HQ --name={name}\n\
                  #HQ --array=1-{shards}\n\
@@ -109,8 +109,8 @@ impl JobFile {
             ),
             Engine::GnuParallel => format!(
                 "#!/bin/bash\n\
-                 # {size} in {shards} parts. Run with: bash THIS-FILE [options of parallel, such as --sshlogin].\n\
-                 # -j: parts at a time on a machine, as a share of its cores; a part uses {jobs}. A later -j replaces it.\n\
+                 # {size} in {shards} shards. Run with: bash THIS-FILE [options of parallel, such as --sshlogin].\n\
+                 # -j: parallel shards per machine, as a share of its cores; each shard uses {jobs}. A later -j overrides it.\n\
                  # Afterwards: {afterwards}\n\
                  set -euo pipefail\n\
                  seq {shards} | parallel -j {}% --halt never --retries 3 \"$@\" {}\n",

@@ -81,7 +81,7 @@ fn merged(
     if let Some(maker) = &merged.maker {
         writeln!(
             out,
-            "note: these are runs of another engine, {maker}; this one is {}. `lightcone sweep run` makes them anew, beside \
+            "note: these are runs of another engine, {maker}; this one is {}. `lightcone sweep run` repeats them and keeps \
              the old ones",
             Maker::this()
         )?;
@@ -96,7 +96,7 @@ fn status(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
     writeln!(out, "{} in {}", sweep.name, target.out.display())?;
     writeln!(out, "  engine       {}", merged.made_by())?;
     writeln!(out, "  points       {}", sweep.points.len())?;
-    let more = if merged.is_complete() { "complete" } else { "run `lightcone sweep run` to go on" };
+    let more = if merged.is_complete() { "complete" } else { "run `lightcone sweep run` to continue" };
     writeln!(out, "  runs         {} there, {} missing: {more}", merged.runs(), merged.missing.len())?;
     let seconds: f64 = merged.points.iter().flat_map(|p| &p.runs).map(|r| r.wall_seconds).sum();
     writeln!(out, "  time spent   {} on one core", plan::duration(seconds))?;
@@ -113,7 +113,7 @@ fn other_engines(store: &Store, shown: &Maker, out: &mut dyn Write) -> Result<()
         let engine = &maker.engine;
         writeln!(
             out,
-            "  kept apart   {count} runs of the engine {maker}: `--engine {engine}` looks at them"
+            "  kept apart   {count} runs of the engine {maker}: `--engine {engine}` selects them"
         )?;
     }
     Ok(())
@@ -161,7 +161,7 @@ fn merge_runs(task: &MergeTask, out: &mut dyn Write) -> Result<(), Failure> {
     };
     writeln!(out, "{} runs of {} points merged{missing}", merged.runs(), sweep.points.len())?;
     if merged.repeated > 0 {
-        writeln!(out, "{} runs lie in more than one folder, with the same results", merged.repeated)?;
+        writeln!(out, "{} runs are in more than one folder, with identical results", merged.repeated)?;
     }
     failures(&sweep, &merged.failed(), out)?;
     tell_notes(&sweep, &merged, out)?;
@@ -182,7 +182,7 @@ fn write_report(task: &SweepReportTask, out: &mut dyn Write) -> Result<(), Failu
     let store = Store::open_for(&target.out, &sweep).map_err(of_store)?;
     let merged = merged(&sweep, std::slice::from_ref(&store), target, out)?;
     if !merged.is_complete() {
-        writeln!(out, "warning: {} runs are missing: the page shows what is there", merged.missing.len())?;
+        writeln!(out, "warning: {} runs are missing: the report covers only the completed runs", merged.missing.len())?;
     }
     tell_notes(&sweep, &merged, out)?;
     let page = report::write_plots(&sweep, &merged, &store, task.plain_plots).map_err(of_store)?;

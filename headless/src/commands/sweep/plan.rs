@@ -70,7 +70,7 @@ pub fn plan(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
             let each = made.iter().sum::<f64>() / made.len() as f64;
             let left = duration(each * merged.missing.len() as f64 / cores as f64);
             line = format!(
-                "{} runs are there, {} missing: about {left} on {cores} cores at {} a run, as measured",
+                "{} runs done, {} missing: about {left} on {cores} cores at the measured {} per run",
                 made.len(),
                 merged.missing.len(),
                 duration(each)
@@ -79,7 +79,7 @@ pub fn plan(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
     }
     writeln!(out, "  time         {line}")?;
     if let Some(ns) = sweep.time_ns {
-        writeln!(out, "  budget       {} a call", duration(ns as f64 / 1e9))?;
+        writeln!(out, "  budget       {} per invocation", duration(ns as f64 / 1e9))?;
     }
     Ok(())
 }
@@ -117,7 +117,7 @@ fn replications(rule: &Replications) -> String {
         Replications::Fixed(1) => "1: no intervals".to_owned(),
         Replications::Fixed(n) => n.to_string(),
         Replications::UntilWidth { metric, relative, confidence, min, max } => format!(
-            "{min} to {max}, until half the {:.0} % interval of {} is at most {:.1} % of its mean",
+            "{min} to {max}, until the half-width of the {:.0} % confidence interval of {} is at most {:.1} % of its mean",
             confidence * 100.0,
             metrics::metric(metric).name,
             relative * 100.0

@@ -42,17 +42,17 @@ pub fn run(task: &SweepRunTask, out: &mut dyn Write) -> Result<(), Failure> {
         plan::duration(clock())
     )?;
     if summary.shared > 0 {
-        writeln!(out, "{} of those found were made by another call meanwhile", summary.shared)?;
+        writeln!(out, "{} of the runs found were completed by another process in the meantime", summary.shared)?;
     }
     if let Replications::UntilWidth { metric, max, .. } = sweep.replications {
         let name = &metrics::metric(metric).name;
         for (point, without) in summary.wide.iter().take(LISTED) {
             let why = match without {
-                0 => "its interval is still wider than asked for".to_owned(),
-                n => format!("{n} of them have no {name}, so that there is no interval"),
+                0 => "its confidence interval is still wider than requested".to_owned(),
+                n => format!("{n} of them have no {name}, so there is no confidence interval"),
             };
             let values = sweep.points[*point].describe(&sweep.axes);
-            writeln!(out, "point {point} ({values}) went on to {max} replications: {why}")?;
+            writeln!(out, "point {point} ({values}) reached the maximum of {max} replications: {why}")?;
         }
         if summary.wide.len() > LISTED {
             writeln!(out, "and so did {} more points", summary.wide.len() - LISTED)?;
@@ -67,7 +67,7 @@ pub fn run(task: &SweepRunTask, out: &mut dyn Write) -> Result<(), Failure> {
         writeln!(out, "failed: point {point} ({values}), replication {replication}: {error}")?;
     }
     if summary.left > 0 {
-        writeln!(out, "the time budget is spent with {} runs left: run again to go on", summary.left)?;
+        writeln!(out, "the time budget is spent with {} runs left: run again to continue", summary.left)?;
     }
     match summary.failed.len() {
         0 => Ok(()),

@@ -93,7 +93,7 @@ fn recorded_blocks_are_imported_with_and_without_a_tracer() {
         let (plain_file, plain_block) = (file.clone(), block.clone());
         let plain = Node::start(move |method, params| answer_from(&plain_file, &plain_block, method, params));
         let (said, without) = imported(&plain, name);
-        assert!(said.contains("header verified") && said.contains("as the node tells it"), "{said}");
+        assert!(said.contains("header verified") && said.contains("state not proven"), "{said}");
         let traces = traces(&file);
         let tracing = Node::start(move |method, params| match method {
             "debug_traceBlockByNumber" => Answer::Result(traces.clone()),
@@ -147,7 +147,7 @@ fn a_node_that_lies_is_found_out() {
     type Lie = fn(&mut Value, &mut Value);
     let lies: [(&str, Lie); 10] = [
         ("withdrawals' root", |_, block| block["withdrawals"][3]["amount"] = json!("0x5")),
-        ("it tells of 1 uncles", |_, block| block["uncles"] = json!([block["hash"]])),
+        ("it reports 1 uncles", |_, block| block["uncles"] = json!([block["hash"]])),
         ("hashes to", |_, block| block["transactions"][0]["nonce"] = json!("0x5")),
         ("is signed by", |_, block| {
             block["transactions"][0]["from"] = json!("0x00000000000000000000000000000000000000aa");
@@ -396,7 +396,7 @@ fn the_time_for_everything_is_limited() {
     // A second, and time to spare for a busy machine.
     assert!(started.elapsed() < Duration::from_secs(50));
     assert_eq!(output.status.code(), Some(1));
-    assert!(text(&output.stderr).contains("the time for everything is used up"), "{}", text(&output.stderr));
+    assert!(text(&output.stderr).contains("the total timeout has expired"), "{}", text(&output.stderr));
 }
 
 #[test]
@@ -444,7 +444,7 @@ fn what_the_header_does_not_show_a_proof_does() {
         })
     };
     let (said, file) = imported(&lying(false, false), &number);
-    assert!(said.contains("as the node tells it"), "{said}");
+    assert!(said.contains("state not proven"), "{said}");
     assert_eq!(file["pre_state"][chain::PAYEE]["balance"], json!("0x7"));
     let (said, file) = imported(&lying(true, false), &number);
     assert!(said.contains("state proven"), "{said}");
@@ -545,7 +545,7 @@ fn exec_refuses_what_is_no_block_and_fails_on_one_that_differs() {
     let differs = lightcone(&["exec", &shown]);
     assert_eq!(differs.status.code(), Some(1));
     assert!(text(&differs.stdout).lines().last().unwrap().starts_with("1 blocks, 0 verified"));
-    assert!(text(&differs.stderr).contains("differ from what their files say"));
+    assert!(text(&differs.stderr).contains("differ from their files' expected values"));
     // Incomplete: the sender has nothing.
     let mut poor = block;
     poor["pre_state"] = json!({});

@@ -167,7 +167,7 @@ fn a_metric_that_is_never_reached_has_no_mean_and_its_stop_rule_says_why_it_went
     fs::write(bench.path("base.ron"), scenario).unwrap();
     let text = bench.fine("run", "out", &[]);
     assert_eq!(made_and_found(&text), (10, 0));
-    assert!(text.contains("went on to 5 replications: 5 of them have no final_p95_ms"), "{text}");
+    assert!(text.contains("reached the maximum of 5 replications: 5 of them have no final_p95_ms"), "{text}");
     let merged = bench.fine("merge", "out", &[]);
     assert!(merged.contains("final_p95_ms has no mean at run.blocks 3: 5 of 5 runs"), "{merged}");
     bench.fine("report", "out", &[]);

@@ -78,7 +78,7 @@ fn shards_in_folders_of_their_own_merge_to_the_same_bytes_in_any_order() {
     for (out, names) in [("a", ["1-3", "2-3", "3-3", "overlap"]), ("b", ["overlap", "3-3", "1-3", "2-3"])] {
         let arguments = order(names);
         let text = bench.fine("merge", out, &arguments.iter().map(String::as_str).collect::<Vec<_>>());
-        assert!(text.contains("12 runs lie in more than one folder"), "{text}");
+        assert!(text.contains("12 runs are in more than one folder"), "{text}");
         assert_eq!(bench.tables(out), bench.tables("whole"));
     }
     let message = bench.refused("merge", "2-3", &[]);
