@@ -206,9 +206,7 @@ impl Command {
             Self::Revert => ("Revert to the saved file", File, const { &[] }),
             Self::RunText => ("Run the edited text", File, const { &[command(Key::Enter)] }),
             Self::Restart => ("Restart the run", File, const { &[command(Key::R)] }),
-            Self::ExportPicture => {
-                ("Save a screenshot (PNG)", File, const { &[command_shift(Key::E)] })
-            }
+            Self::ExportPicture => ("Save a screenshot (PNG)", File, const { &[command_shift(Key::E)] }),
             Self::ExportAll => ("Save all plots (SVG and CSV)", File, const { &[command_shift(Key::A)] }),
             Self::Numbers => ("Show the data of all plots", View, const { &[key(Key::T)] }),
             Self::Quit => ("Quit", File, const { &[command(Key::Q)] }),

@@ -268,7 +268,11 @@ pub fn rows(snapshots: &[&Snapshot], plans: &[&Plan]) -> Vec<Row> {
         row("final at 95 % of nodes, median", &median(&|b| b.final_ns[2]), Measure::Time),
         row("gas per second", &rate(&|r| r.gas), Measure::Rate("gas/s")),
         row("transactions per second", &rate(&|r| r.transactions), Measure::Rate("tx/s")),
-        row("included txs: inclusion, median", &waits(&|s| s.confirmation.included.clone(), 500), Measure::Time),
+        row(
+            "included txs: inclusion, median",
+            &waits(&|s| s.confirmation.included.clone(), 500),
+            Measure::Time,
+        ),
         row("included txs: finality, p95", &waits(&|s| s.confirmation.finalised.clone(), 950), Measure::Time),
         words(
             "bottleneck",
@@ -309,6 +313,7 @@ mod tests {
                 network_ns: [None, None, Some(*network), None],
                 gas_used: 10_000_000,
                 standing: Standing::Canonical,
+                missed_payload: false,
                 ..BlockSummary::default()
             })
         };

@@ -190,9 +190,7 @@ impl Results {
             Ok(_) => {
                 notices.error(About::Results, "Not reproduced: a digest differs from that in the folder");
             }
-            Err(reason) => {
-                notices.warning(format!("The run to reproduce the results stopped: {reason}"))
-            }
+            Err(reason) => notices.warning(format!("The run to reproduce the results stopped: {reason}")),
         }
         if let Some(folder) = self.folders.iter_mut().find(|f| f.path == path) {
             folder.again = Some(outcome);

@@ -156,7 +156,11 @@ fn draw_block(
     let right = x(block.slot_start_ns + slot_ns) - 0.5;
     if right - left < 1.5 {
         let mark = Rect::from_min_max(pos2(left, track.center().y), pos2(left + 1.0, track.bottom() - 3.0));
-        let colour = if block.standing == Standing::Stale { tokens.error } else { tokens.arrived };
+        let colour = if block.standing == Standing::Stale || block.missed_payload {
+            tokens.error
+        } else {
+            tokens.arrived
+        };
         painter.rect_filled(mark, 0.0, colour.gamma_multiply(strength));
         return;
     }

@@ -227,8 +227,7 @@ impl Exportable for Health {
     fn drawing(&self, session: &Session) -> Option<String> {
         let slots = slots(session);
         let last = f64::from(slots.last()?.slot);
-        let mut canvas =
-            Canvas::new("Forks and finality", "Slot outcomes, late votes and finality");
+        let mut canvas = Canvas::new("Forks and finality", "Slot outcomes, late votes and finality");
         let ink = |became: Became| match became {
             Became::Chain => paper::resource_colour(Resource::Uplink),
             Became::Fork => paper::resource_colour(Resource::Execution),

@@ -79,7 +79,11 @@ fn charts(curves: &[Curve], gas_unit: &'static str) -> [Chart; 3] {
     let slots = Axis::slots(slots().min().unwrap_or(0), slots().max().unwrap_or(0));
     [
         crossover::chart(means.chain(blocks).collect(), []),
-        Chart::new(Axis::from_zero("time to finality", "s"), Axis::percent("included txs"), lines(|run| &run.waits)),
+        Chart::new(
+            Axis::from_zero("time to finality", "s"),
+            Axis::percent("included txs"),
+            lines(|run| &run.waits),
+        ),
         Chart::new(slots, Axis::from_zero("gas", gas_unit), lines(|run| &run.gas)),
     ]
 }
@@ -92,8 +96,7 @@ pub fn plots(ui: &mut Ui, tokens: &'static Tokens, curves: &[Curve], [time, gas]
     let (wide, high) = (area.width() / columns as f32, area.height() / (4 / columns) as f32);
     // The caption gives the unit of gas.
     let charts = charts(curves, "");
-    let names =
-        ["network against execution", "time to finality, included transactions only", gas, time];
+    let names = ["network against execution", "time to finality, included transactions only", gas, time];
     for (index, name) in names.into_iter().enumerate() {
         let at = vec2((index % columns) as f32 * wide, (index / columns) as f32 * high);
         let cell = Rect::from_min_size(area.min + at, vec2(wide, high)).shrink2(vec2(4.0, 2.0));

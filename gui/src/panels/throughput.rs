@@ -76,8 +76,9 @@ fn gas_by_block(
     blocks: &[&BlockSummary],
     chosen: Option<BlockKey>,
 ) -> Option<(BlockKey, bool)> {
-    let lost = blocks.iter().any(|b| b.standing == Standing::Stale);
-    let title = if lost { "Mgas by slot and limit; red: stale block" } else { "Mgas by slot, and limit" };
+    let lost = blocks.iter().any(|b| is_lost(b));
+    let title =
+        if lost { "Mgas by slot and limit; red: stale or missed payload" } else { "Mgas by slot, and limit" };
     ui.add(Label::new(RichText::new(title).size(10.5).color(tokens.faint)).truncate());
     let fit = (ui.available_width() as usize / 7).clamp(1, 60);
     let shown = &blocks[blocks.len().saturating_sub(fit)..];
@@ -100,12 +101,13 @@ fn chart(blocks: &[&BlockSummary]) -> Option<Chart> {
     let slots = || blocks.iter().map(|b| b.key.slot);
     let x = Axis::slots(slots().min()?, slots().max()?);
     let point = |block: &BlockSummary, gas: u64| [block.key.slot.into(), gas as f64 / 1e6];
-    let kinds =
-        [(false, "gas used", Colour::Resource(Resource::Uplink)), (true, "stale block", Colour::Alert)];
+    let kinds = [
+        (false, "gas used", Colour::Resource(Resource::Uplink)),
+        (true, "stale or missed payload", Colour::Alert),
+    ];
     let bars = kinds.into_iter().flat_map(|(stale, name, colour)| {
         let bars = |closed: bool| {
-            let blocks =
-                blocks.iter().filter(|b| (b.standing == Standing::Stale) == stale && b.closed == closed);
+            let blocks = blocks.iter().filter(|b| is_lost(b) == stale && b.closed == closed);
             Series::new(Mark::Bars, colour, blocks.map(|b| point(b, b.gas_used))).named(name)
         };
         [bars(true), bars(false).opacity(0.5).unlisted()]
@@ -115,9 +117,15 @@ fn chart(blocks: &[&BlockSummary]) -> Option<Chart> {
     Some(Chart::new(x, Axis::from_zero("gas", "Mgas"), bars.chain([limit.size(1.2)])))
 }
 
+/// Whether a block's gas does not count.
+fn is_lost(block: &BlockSummary) -> bool {
+    block.standing == Standing::Stale || block.missed_payload
+}
+
 /// Whether a block is on the chain, in words.
 pub fn standing(block: &BlockSummary) -> &'static str {
     match block.standing {
+        Standing::Canonical if block.missed_payload => "missed payload",
         Standing::Canonical => "canonical",
         Standing::Open => "not yet canonical",
         Standing::Stale => "stale",

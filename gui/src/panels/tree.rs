@@ -240,9 +240,9 @@ impl Exportable for Tree {
             "nodes",
             "first (ms)",
             "median (ms)",
-            "p95 (ms)",
+            "95 % (ms)",
             "last (ms)",
-            "forwarded it",
+            "passed it on",
             "most direct receivers",
         ]);
         for hops in 0..=deepest {

@@ -151,7 +151,7 @@ impl Exportable for Users {
         curves.first()?;
         let names =
             curves.iter().flat_map(|w| ["included", "final"].map(|what| format!("{what}{} (s)", w.who)));
-        let mut table = DataTable::new(["included txs (%)".to_owned()].into_iter().chain(names));
+        let mut table = DataTable::new(["users (%)".to_owned()].into_iter().chain(names));
         for percent in [1, 5, 10, 25, 50, 75, 90, 95, 99, 100] {
             let at = |h: &Histogram| Cell::maybe(h.percentile(percent * 10).map(|ns| ns as f64 / 1e9));
             let values = curves.iter().flat_map(|w| [at(&w.included), at(&w.finalised)]);

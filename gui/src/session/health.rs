@@ -115,7 +115,7 @@ impl<'a> Clock<'a> {
         let seconds = (to_ns - self.start_ns(first)) as f64 / 1e9;
         let carried = || {
             let inside = self.snapshot.blocks.iter().filter(|b| (first..=last).contains(&b.key.slot));
-            inside.filter(|b| b.standing == Standing::Canonical)
+            inside.filter(|b| b.standing == Standing::Canonical && !b.missed_payload)
         };
         (seconds > 0.0).then(|| Rate {
             gas: carried().map(|b| b.gas_used).sum::<u64>() as f64 / seconds,
@@ -215,10 +215,7 @@ impl Health {
         let mut facts = Vec::new();
         if self.is_stalled() {
             let time = format::duration(slot_ns * u64::from(self.behind));
-            facts.push(format!(
-                "no block finalised for {} ({time})",
-                plural(self.behind.into(), "slot")
-            ));
+            facts.push(format!("no block finalised for {} ({time})", plural(self.behind.into(), "slot")));
         }
         let of = format!("of the last {}", plural(self.slots.into(), "slot"));
         if self.stale > 0 {
@@ -270,6 +267,7 @@ mod tests {
             published_ns: SLOT_NS * u64::from(slot) + 1,
             final_ns: [final_ns; 4],
             standing,
+            missed_payload: false,
             gas_used: 10_000_000,
             transactions: 20,
             ..BlockSummary::default()

@@ -314,12 +314,13 @@ fn of_threads(
     (made.validate_read_ps, made.commit_write_ps) = (costs.validate_read_ps, costs.commit_write_ps);
     if !is_told {
         writeln!(out, "too few blocks run in parallel to measure the scheduling overhead\n")?;
-        return Ok(format!("contention measured on {most} threads, scheduling overhead as in the base profile"));
+        return Ok(format!(
+            "contention measured on {most} threads, scheduling overhead as in the base profile"
+        ));
     }
-    for (name, algorithm) in [
-        ("Block-STM (in-sample)", Algorithm::BlockStm),
-        ("access lists", Algorithm::AccessList),
-    ] {
+    for (name, algorithm) in
+        [("Block-STM (in-sample)", Algorithm::BlockStm), ("access lists", Algorithm::AccessList)]
+    {
         let ratios = ratios(factor, algorithm);
         writeln!(
             out,

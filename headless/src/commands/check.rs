@@ -4,6 +4,7 @@ use super::run::failure;
 use crate::failure::Failure;
 use crate::memory;
 use crate::task::CheckTask;
+use sim_core::observe::bottleneck::first_probes;
 use sim_core::scenario::describe::{describe, differences, write_plan};
 use sim_core::scenario::estimate::{Estimate, estimate};
 use sim_core::scenario::notes::Notes;
@@ -13,6 +14,7 @@ use sim_core::scenario::units::Duration;
 use sim_core::scenario::{Scenario, error};
 use sim_core::simulation::cost::{self, ExperimentCost};
 use sim_core::simulation::graph;
+use sim_core::sweep::replicated::is_cheap;
 use std::io::Write;
 use std::num::NonZeroUsize;
 use std::thread;
@@ -58,6 +60,15 @@ fn report(scenario: &Scenario, out: &mut dyn Write) -> Result<(), Failure> {
     let cost = cost_of(scenario, None);
     if let Ok(cost) = &cost {
         line("cost", &in_words(cost))?;
+        let probes = match is_cheap(&scenario.base, scenario.replications) {
+            true => format!("at least {} probes of the bottleneck", first_probes(&scenario.base).len()),
+            false => "no probes of the bottleneck, unless `--probes` is given".to_owned(),
+        };
+        let seeds = match scenario.replications {
+            1 => String::new(),
+            seeds => format!("; all of it for each of {seeds} seeds"),
+        };
+        line("in addition", &format!("{probes}{seeds}"))?;
     }
     for warning in &scenario.warnings {
         writeln!(out, "warning: {warning}")?;

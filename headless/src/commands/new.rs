@@ -45,7 +45,10 @@ fn named(name: &str) -> Result<(Kind, Shipped), Failure> {
 
 /// What there is to start from.
 fn starting_points(out: &mut dyn Write) -> Result<(), Failure> {
-    writeln!(out, "\nThis is the commented template. `lightcone new FILE --from NAME` copies one of these instead:")?;
+    writeln!(
+        out,
+        "\nThis is the commented template. `lightcone new FILE --from NAME` copies one of these instead:"
+    )?;
     list::shipped(Kind::Scenario, out)?;
     list::shipped(Kind::Sweep, out)?;
     Ok(())

@@ -93,7 +93,10 @@ impl RpcBlock {
         let transactions: Vec<Transaction> =
             serde_json::from_value(raw["transactions"].clone()).map_err(malformed)?;
         if header.number != U256::from(number) {
-            return Err(inconsistent(format!("asked for block {number}, but received block {}", header.number)));
+            return Err(inconsistent(format!(
+                "asked for block {number}, but received block {}",
+                header.number
+            )));
         }
         header.check().map_err(inconsistent)?;
         for (index, tx) in transactions.iter().enumerate() {

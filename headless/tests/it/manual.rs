@@ -29,7 +29,8 @@ fn the_key_reference_is_what_explain_prints() {
     for key in explain::keys().iter().filter(|key| !key.starts_with("chains.")) {
         let found = explain::explain(key).expect("a key");
         let choices: Vec<String> = found.choices.iter().map(|(name, _)| format!("`{name}`")).collect();
-        let choices = if choices.is_empty() { String::new() } else { format!(" Choices: {}.", choices.join(", ")) };
+        let choices =
+            if choices.is_empty() { String::new() } else { format!(" Choices: {}.", choices.join(", ")) };
         if !key.contains('.') {
             text += &format!("\n## {key}\n| key | meaning |\n|---|---|\n");
         }
@@ -40,17 +41,22 @@ fn the_key_reference_is_what_explain_prints() {
 
 /// The help of a command, followed by that of its subcommands.
 fn help(command: &[&str]) -> String {
-    let output = Command::new(PROGRAM).args(command).arg("-h").env("COLUMNS", "140").output().expect("it starts");
+    let output =
+        Command::new(PROGRAM).args(command).arg("-h").env("COLUMNS", "140").output().expect("it starts");
     let own = String::from_utf8(output.stdout).expect("text");
-    let listed = own.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
-    let names = listed.filter(|line| !line.starts_with("   ")).filter_map(|line| line.split_whitespace().next());
-    let below: String = names.filter(|name| *name != "help").map(|name| help(&[command, &[name]].concat())).collect();
+    let listed =
+        own.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
+    let names =
+        listed.filter(|line| !line.starts_with("   ")).filter_map(|line| line.split_whitespace().next());
+    let below: String =
+        names.filter(|name| *name != "help").map(|name| help(&[command, &[name]].concat())).collect();
     format!("\n## {}\n```text\n{own}```\n{below}", [&["lightcone"], command].concat().join(" "))
 }
 
 #[test]
 fn the_command_reference_is_what_help_prints() {
-    let introduction = "# Commands\n\nThis page is generated from `-h`. For some commands, `--help` says more.\n";
+    let introduction =
+        "# Commands\n\nThis page is generated from `-h`. For some commands, `--help` says more.\n";
     assert_current("commands.md", &format!("{introduction}{}", help(&[])));
 }
 
@@ -62,11 +68,22 @@ fn the_tutorial_runs_and_ends_with_a_figure_that_has_intervals() {
     let (script, home) = (blocks.collect::<String>(), tempfile::tempdir().expect("a folder"));
     let programs = Path::new(PROGRAM).parent().expect("a folder").display();
     let path = format!("{programs}:{}", std::env::var("PATH").unwrap_or_default());
-    let output = Command::new("sh").args(["-ec", &script]).env("PATH", path).current_dir(&home).output().expect("a shell");
+    let output = Command::new("sh")
+        .args(["-ec", &script])
+        .env("PATH", path)
+        .current_dir(&home)
+        .output()
+        .expect("a shell");
     let printed = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{printed}{}", String::from_utf8_lossy(&output.stderr));
     // What the tutorial says that the reader will see.
-    for expected in ["come from one seed", "means over 5 seeds", "\nBottleneck: bandwidth.", "not significant", "base: up to "] {
+    for expected in [
+        "come from one seed",
+        "means over 5 seeds",
+        "\nBottleneck: bandwidth.",
+        "not significant",
+        "base: up to ",
+    ] {
         assert!(printed.contains(expected), "{expected}: {printed}");
     }
     let summary = fs::read_to_string(home.path().join("results/blocks/summary.json")).expect("a summary");

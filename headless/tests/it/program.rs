@@ -239,8 +239,9 @@ fn what_comes_with_the_program_is_there_by_name_in_an_empty_folder() {
 fn an_earlier_run_of_other_inputs_is_moved_aside_and_its_new_place_told() {
     let folder = tempfile::tempdir().unwrap();
     file(&folder, "mine.ron", &small(FULL_MESH));
-    let run =
-        |more: &[&str]| told(called_in(folder.path(), &[&["run", "mine", "--quiet"][..], &ONCE, more].concat()));
+    let run = |more: &[&str]| {
+        told(called_in(folder.path(), &[&["run", "mine", "--quiet"][..], &ONCE, more].concat()))
+    };
     let results = folder.path().join("results");
     let (_, first, _) = run(&[]);
     assert_eq!(run(&[]).1.matches("note:").count(), 0, "the same inputs again");

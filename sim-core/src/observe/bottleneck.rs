@@ -332,7 +332,9 @@ mod tests {
         let found = of(|[_, hops, cpu]| (cpu < 0.2).then_some(100.0 + hops));
         assert_eq!(found.verdict(), "Bottleneck: execution.");
         assert!(
-            found.evidence().contains("8x execution speed gives 101 ms; 8x bandwidth gives no value (censored)"),
+            found
+                .evidence()
+                .contains("8x execution speed gives 101 ms; 8x bandwidth gives no value (censored)"),
             "{}",
             found.evidence()
         );

@@ -161,7 +161,8 @@ pub fn read_manifest(dir: &Path) -> Result<Manifest, ReadError> {
 /// The sentences on the bottleneck that a result folder's summary holds: the verdict and its evidence. Probes are not in the
 /// tables, so they cannot be derived from the records. `None` if the folder has none, as those of earlier releases.
 pub fn read_bottleneck(dir: &Path) -> Option<[String; 2]> {
-    let summary: serde_json::Value = serde_json::from_str(&fs::read_to_string(dir.join("summary.json")).ok()?).ok()?;
+    let summary: serde_json::Value =
+        serde_json::from_str(&fs::read_to_string(dir.join("summary.json")).ok()?).ok()?;
     let text = |field: &str| summary["answer"][field].as_str().map(str::to_owned);
     Some([text("bottleneck")?, text("evidence")?])
 }

@@ -396,7 +396,8 @@ fn inclusion_lists(
             [("inclusion_list", spec.inclusion_list.is_some()), ("inclusion_by", spec.inclusion_by.is_some())]
         {
             if is_given {
-                let message = "there are no inclusion lists: set their number with `consensus.inclusion_lists`";
+                let message =
+                    "there are no inclusion lists: set their number with `consensus.inclusion_lists`";
                 context.warn(&format!("consensus.{key}"), message);
             }
         }

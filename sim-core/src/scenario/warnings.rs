@@ -29,7 +29,8 @@ pub(super) fn if_written(context: &Context<'_>, path: &str, why: &str) {
 
 fn run(context: &Context<'_>, plan: &Plan) {
     if plan.run.warm_up > plan.run.blocks {
-        let message = format!("{} warm-up blocks are discarded to measure only {}", plan.run.warm_up, plan.run.blocks);
+        let message =
+            format!("{} warm-up blocks are discarded to measure only {}", plan.run.warm_up, plan.run.blocks);
         context.warn("run.warm_up", message);
     }
     if plan.run.partitions > plan.nodes.count {

@@ -129,19 +129,25 @@ impl Observer {
         into: &mut Snapshot,
     ) {
         self.count_votes(slots, into.now_ns);
-        let standings = standings(slots);
+        let (standings, missed) = standings(slots);
         for ix in slots.ledger.handles().skip(1) {
-            let standing = standings[ix.index()];
+            let (standing, missed_payload) = (standings[ix.index()], missed[ix.index()]);
             let summary = match self.done.get(ix.index()).and_then(Option::as_ref) {
-                Some(done) if done.standing == standing => Arc::clone(done),
+                Some(done) if (done.standing, done.missed_payload) == (standing, missed_payload) => {
+                    Arc::clone(done)
+                }
                 // The chain may leave a block behind long after nothing else happens to it.
                 Some(done) => {
-                    let summary = Arc::new(BlockSummary { standing, ..(**done).clone() });
+                    let summary = Arc::new(BlockSummary { standing, missed_payload, ..(**done).clone() });
                     self.remember(ix.index(), &summary);
                     summary
                 }
                 None => {
-                    let summary = Arc::new(BlockSummary { standing, ..self.summarise(world, slots, ix) });
+                    let summary = Arc::new(BlockSummary {
+                        standing,
+                        missed_payload,
+                        ..self.summarise(world, slots, ix)
+                    });
                     if summary.closed {
                         self.close(slots, ix, &summary);
                     }
@@ -243,6 +249,7 @@ impl Observer {
                 measured: broadcast.is_measured(key.slot),
                 closed: payload.item.is_none(),
                 standing: Standing::Canonical,
+                missed_payload: false,
                 ..BlockSummary::default()
             };
             summary.progress.nodes = into.nodes;
@@ -468,11 +475,16 @@ pub(super) fn checkpoint_bytes<D: Dissemination>(world: &World<D>) -> usize {
         + chains.sum::<usize>()
 }
 
-/// By position in the ledger: whether a block is on the chain that wins, as it looks now.
-fn standings(slots: &Slots) -> Vec<Standing> {
+/// By position in the ledger: whether a block is on the canonical chain as it looks now, and whether its payload was missed.
+fn standings(slots: &Slots) -> (Vec<Standing>, Vec<bool>) {
     let mut standings = vec![Standing::Stale; slots.ledger.len()];
     let chain = slots.canonical_now();
     chain.iter().for_each(|ix| standings[ix.index()] = Standing::Canonical);
+    let mut missed = vec![false; standings.len()];
+    // The head's payload may still come.
+    for (ix, counts) in chain.iter().zip(slots.with_contents(&chain)).rev().skip(1) {
+        missed[ix.index()] = !counts;
+    }
     // What builds on the head may still join it; parents come before children.
     for ix in slots.ledger.handles().skip(chain.last().map_or(0, |head| head.index() + 1)) {
         let parent = slots.ledger.tree.parent(ix);
@@ -482,7 +494,7 @@ fn standings(slots: &Slots) -> Vec<Standing> {
             standings[ix.index()] = Standing::Open;
         }
     }
-    standings
+    (standings, missed)
 }
 
 /// Position of the block to show.

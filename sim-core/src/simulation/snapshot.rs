@@ -239,6 +239,8 @@ pub struct BlockSummary {
     pub closed: bool,
     /// Whether it is on the chain that wins, seen from the node that decides it at the end.
     pub standing: Standing,
+    /// It is canonical, but the next block does not build on its payload, so its gas and transactions do not count.
+    pub missed_payload: bool,
 }
 
 /// How long users waited from handing in a transaction, over the blocks that are closed and final.

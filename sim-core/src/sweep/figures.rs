@@ -368,8 +368,7 @@ fn tornado(sweep: &Sweep, metric: usize, effects: &[Effect]) -> Figure {
         name: format!("tornado-{}", metrics::metric(metric).name),
         svg: canvas.finish(8.0, &title),
         title,
-        see: "A wider bar means a larger effect. The widths depend on the ranges that were swept."
-            .into(),
+        see: "A wider bar means a larger effect. The widths depend on the ranges that were swept.".into(),
         table,
     }
 }
@@ -382,8 +381,7 @@ fn parallel(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
         return None;
     }
     let title = format!("All points: {}", named(metric));
-    let mut canvas =
-        Canvas::new(&title, "One line per point; the last axis and the colour show the metric");
+    let mut canvas = Canvas::new(&title, "One line per point; the last axis and the colour show the metric");
     let all: Vec<Levels> = (0..sweep.axes.len()).map(|axis| Levels::new(sweep, axis, usize::MAX)).collect();
     let (low, high) = lines.iter().fold((f64::MAX, f64::MIN), |(l, h), (_, v)| (l.min(*v), h.max(*v)));
     let share = |value: f64| if high > low { (value - low) / (high - low) } else { 0.5 };

@@ -235,7 +235,10 @@ fn edge_list_errors_name_file_line_and_fault() {
             "0 1\n\n1 2 3\n",
             "g.txt:3: 3 values in this line, 2 in those above; an edge list has two nodes per line",
         ),
-        ("0 1\n5\n", "g.txt:2: one value in this line, 2 in those above; an edge list has two nodes per line"),
+        (
+            "0 1\n5\n",
+            "g.txt:2: one value in this line, 2 in those above; an edge list has two nodes per line",
+        ),
         ("0 1\n1 4\n", "g.txt:2: node 4 is out of range: 4 nodes, 0 to 3"),
         ("0 1\n2 -1\n", "g.txt:2: `-1` is not a node number; nodes are numbered from 0"),
         ("0 1\n2 2\n", "g.txt:2: node 2 is connected to itself"),

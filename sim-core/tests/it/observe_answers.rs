@@ -36,10 +36,7 @@ fn users_of_a_full_rollup_hear_how_long_they_wait_and_that_its_gas_limit_binds()
         answer.base[0].starts_with("Users wait ") && answer.headline.contains("sequencer's confirmation"),
         "{answer}"
     );
-    assert!(
-        answer.arms[0].text.starts_with("wait ") && answer.arms[0].text.contains(" (base: "),
-        "{answer}"
-    );
+    assert!(answer.arms[0].text.starts_with("wait ") && answer.arms[0].text.contains(" (base: "), "{answer}");
     assert!(!answer.headline.contains("Largest part of the delay"), "{answer}");
     let [binding] = &found.found.limits[..] else { panic!("{answer}") };
     assert_eq!((binding.limit.key.as_str(), binding.limit.value.as_str()), ("rollups.0.gas_limit", "2 Mgas"));
@@ -84,7 +81,8 @@ fn scenarios_with_travellers_and_with_markets_are_answered_by_their_own_numbers(
     let (_, found) = answer(&rollups(""));
     assert!(found.answer.base[0].starts_with("Swaps cost "), "{}", found.answer);
     assert!(
-        found.answer.headline.contains("Prices are ") && found.answer.headline.contains("away from the reference price")
+        found.answer.headline.contains("Prices are ")
+            && found.answer.headline.contains("away from the reference price")
     );
 }
 
@@ -95,7 +93,11 @@ fn an_l1_with_users_is_told_beside_its_rollups() {
          workload: Users(rate: \"60 tx/s\"), rollups: [Fleet(demand: (rate: \"2 tx/s\"))],",
     );
     let base = &found.answer.base;
-    assert!(base[0].starts_with("Users wait ") && base[1].starts_with("Largest part of the delay: "), "{}", found.answer);
+    assert!(
+        base[0].starts_with("Users wait ") && base[1].starts_with("Largest part of the delay: "),
+        "{}",
+        found.answer
+    );
 }
 
 #[test]

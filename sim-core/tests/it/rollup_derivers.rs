@@ -210,7 +210,9 @@ fn what_a_lost_block_of_the_l1_held_is_not_derived_from_it() {
     assert!(lost.count() > 0, "some work was in vain");
     check(&record, 3, false);
     let lines = sim_core::observe::rollups::lines(&record);
-    assert!(lines.iter().any(|line| line.contains("derived from the L1 at 3 nodes per rollup, after posted")));
+    assert!(
+        lines.iter().any(|line| line.contains("derived from the L1 at 3 nodes per rollup, after posted"))
+    );
 }
 
 #[test]

@@ -68,7 +68,8 @@ pub(super) const ALL: [Arms; 3] = [
     },
 ];
 
-const PAYLOADS: &[&str] = &["empty_share", "missed_votes_share", "gas_per_second", "verified_p95_ms"];
+const PAYLOADS: &[&str] =
+    &["empty_share", "missed_votes_share", "gas_per_second", "arrived_p95_ms", "verified_p95_ms"];
 /// An assumption is printed in bold if it changes the headline by more than this share.
 const MATTERS: f64 = 0.25;
 

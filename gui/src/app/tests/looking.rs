@@ -143,9 +143,7 @@ fn all_plots_are_written_as_drawings_and_numbers() {
 #[test]
 fn a_node_is_found_in_the_tree_and_in_the_network() {
     let mut window = on_its_way("tree.ron");
-    for (tab, image) in
-        [("Tree", "Block propagation by sender"), ("Network", "Network topology")]
-    {
+    for (tab, image) in [("Tree", "Block propagation by sender"), ("Network", "Network topology")] {
         window.get_by_role_and_label(Role::Button, tab).click();
         window.run_steps(4);
         let rect = window.get_by_label(image).rect();

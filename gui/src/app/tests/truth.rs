@@ -350,7 +350,8 @@ fn the_bottleneck_is_the_one_that_the_command_line_measures() {
     let text = r#"(version: 1, answer: "accepted_p50_ms", run: (blocks: 6, warm_up: 1), nodes: (count: 24, hardware: "datacenter", stake: Equal),
         execution: (speed: 0.01, pipeline: Deferred(blocks: 3)), workload: Users(rate: "5 tx/s", accounts: 100, instances: 1))"#;
     let scenario = Scenario::load(file("deferred.ron", text)).expect("it is sound");
-    let expected = run(&scenario, Probing::IfCheap, std::num::NonZeroUsize::MIN, &Monitor::new(1)).expect("it runs");
+    let expected =
+        run(&scenario, Probing::IfCheap, std::num::NonZeroUsize::MIN, &Monitor::new(1)).expect("it runs");
     assert_eq!(expected.analysis.answer.bottleneck, "Bottleneck: latency.");
     let mut window = window("deferred.ron", text);
     until(&mut window, "it is open", |app| app.session.is_ready());
@@ -358,8 +359,25 @@ fn the_bottleneck_is_the_one_that_the_command_line_measures() {
     session.is_probing = true;
     session.start(scenario, true);
     session.set_speed(crate::worker::Speed::Unlimited);
-    until(&mut window, "it is probed", |app| app.session.bottleneck().is_some() && app.session.whole().is_some_and(|whole| whole.finished));
+    until(&mut window, "it is probed", |app| {
+        app.session.bottleneck().is_some() && app.session.whole().is_some_and(|whole| whole.finished)
+    });
     window.run_steps(2);
     window.get_by_label("Bottleneck: latency.");
     window.get_by_label("Largest part of the delay: execution");
+}
+
+#[test]
+fn missed_payloads_are_marked_and_left_out_of_the_throughput() {
+    let text = r#"(version: 1, base: "glamsterdam", run: (blocks: 8, warm_up: 1), nodes: (count: 30), chain: (gas_limit: "1 Mgas"),
+        consensus: Slots(payload: Later(withheld: 0.4)), workload: Fill(Transfers))"#;
+    let mut window = window("withheld.ron", text);
+    finished(&mut window);
+    let session = &window.state().session;
+    let (snapshot, report) = (session.snapshot(), &session.whole().expect("it is added up").runs[0]);
+    let marked = snapshot.blocks.iter().filter(|b| b.missed_payload && (2..=9).contains(&b.key.slot)).count();
+    assert!(marked > 0 && marked as f64 == report.empty_share * 8.0, "{marked}, {}", report.empty_share);
+    let rate =
+        Clock::of(snapshot, session.plan().expect("it is open")).and_then(|clock| clock.measured_rate());
+    assert_eq!(rate.expect("slots are over").gas, report.gas_per_second);
 }

@@ -47,8 +47,10 @@ pub fn show(
                 format::plural(found.blocks as u64, "block"),
             );
             if !found.is_alike() {
-                text +=
-                    &format!("; gas per block changed by {}, so compare runs to confirm", signed(found.gas - 1.0));
+                text += &format!(
+                    "; gas per block changed by {}, so compare runs to confirm",
+                    signed(found.gas - 1.0)
+                );
             }
             let colour = match found.change() {
                 c if c < -0.03 && found.is_alike() => tokens.good,

@@ -19,7 +19,7 @@ impl Exportable for Crossover {
         let mut table = DataTable::new([
             "block",
             "slot",
-            "network p95 (ms)",
+            "network to 95 % (ms)",
             "execution (ms)",
             "network / execution",
             "size (kB)",
@@ -49,11 +49,7 @@ impl Exportable for Crossover {
         );
         let colours = [Resource::Uplink, Resource::Execution].map(paper::resource_colour);
         canvas.legend(&[
-            LegendItem::new(
-                "below: propagation takes longer than execution",
-                colours[0],
-                Swatch::Square,
-            ),
+            LegendItem::new("below: propagation takes longer than execution", colours[0], Swatch::Square),
             LegendItem::new("above: execution takes longer than propagation", colours[1], Swatch::Square),
         ]);
         let panel = chart(vec![trail(&dots)], []).draw(&mut canvas, 420.0);

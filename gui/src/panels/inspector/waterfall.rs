@@ -88,7 +88,7 @@ fn short_name(step: &Step) -> &'static str {
 
 /// The steps as a table.
 pub fn numbers(way: &[Step], slot_start_ns: u64) -> DataTable {
-    let mut table = DataTable::new(["node", "part", "resource", "from (ms)", "to (ms)", "duration (ms)"]);
+    let mut table = DataTable::new(["node", "part", "resource", "from (ms)", "to (ms)", "took (ms)"]);
     let ms = |ns: u64| Cell::Num(ns as f64 / 1e6);
     for step in way {
         let took_ns = step.end_ns - step.start_ns;

@@ -10,7 +10,7 @@ pub fn numbers(curves: &[Curve], gas_unit: &'static str) -> Option<DataTable> {
     let mut table = DataTable::new(["run", "plot", "x", "y"]);
     let plots = [
         "network (ms), execution (ms)",
-        "time to finality (s), included txs (%)",
+        "time until final (s), users (%)",
         &format!("slot, gas ({gas_unit})"),
     ];
     for (plot, chart) in plots.into_iter().zip(charts(curves, gas_unit)) {
@@ -41,10 +41,10 @@ pub fn drawing(curves: &[Curve], gas_unit: &'static str) -> Option<String> {
     if !known.is_empty() {
         draw_bars(&mut canvas, &known, None, "mean time (ms)");
     }
-    Some(
-        canvas
-            .finish(8.0, "Several runs: network against execution time, transaction latency, gas, and delay by cause."),
-    )
+    Some(canvas.finish(
+        8.0,
+        "Several runs: network against execution time, transaction latency, gas, and delay by cause.",
+    ))
 }
 
 #[cfg(test)]

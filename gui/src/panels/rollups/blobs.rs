@@ -45,10 +45,7 @@ pub fn show(ui: &mut Ui, tokens: &Tokens, blocks: &[BlobBlockRecord]) {
     };
     let full = blocks.iter().filter(|b| is_full(b)).count();
     let all = format::plural(blocks.len() as u64, "block");
-    caption(
-        ui,
-        format!("blobs per L1 block, with target and limit; {full} of {all} are full (red)"),
-    );
+    caption(ui, format!("blobs per L1 block, with target and limit; {full} of {all} are full (red)"));
     let height = (ui.available_height() - 20.0) * 0.6;
     let (slot, response) =
         ChartView::new("Blobs by block", &blobs).height(height).show_slots(ui, tokens, None);

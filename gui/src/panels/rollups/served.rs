@@ -104,13 +104,7 @@ pub fn show(ui: &mut Ui, cx: &Cx<'_>) {
 pub fn waits(ui: &mut Ui, cx: &Cx<'_>) {
     match shown(cx.session).filter(|(fleet, _)| !fleet.waits.is_empty()) {
         Some((fleet, _)) => {
-            distribution(
-                ui,
-                cx.tokens,
-                "Rollup users: time since submission",
-                Unit::Seconds,
-                &fleet.waits,
-            );
+            distribution(ui, cx.tokens, "Rollup users: time since submission", Unit::Seconds, &fleet.waits);
         }
         None => nothing(ui, cx.tokens, "Appears when the first slots after the warm-up are over"),
     }
@@ -155,7 +149,11 @@ fn chart(title: &str, unit: Unit, curves: &[Curve]) -> Chart {
 fn missing(curve: &Curve) -> String {
     match curve.missing {
         0 => format!("{} samples", format::count(curve.of)),
-        n => format!("{} samples, {} unfinished at the end of the run", format::count(curve.of), format::count(n)),
+        n => format!(
+            "{} samples, {} unfinished at the end of the run",
+            format::count(curve.of),
+            format::count(n)
+        ),
     }
 }
 
@@ -179,7 +177,9 @@ fn outcome(tokens: &Tokens, name: &str, at: usize) -> Color32 {
 
 /// How journeys ended, a bar each.
 fn endings(ui: &mut Ui, tokens: &Tokens, journeys: &[Journeys]) {
-    ui.label(RichText::new("Outcomes of cross-rollup transfers").size(size::SMALL).color(tokens.ink).strong());
+    ui.label(
+        RichText::new("Outcomes of cross-rollup transfers").size(size::SMALL).color(tokens.ink).strong(),
+    );
     for found in journeys {
         let failed =
             found.failed.map_or(String::new(), |share| format!(", {} failed", format::percent(share)));

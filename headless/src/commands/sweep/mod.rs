@@ -111,10 +111,7 @@ fn status(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
 fn other_engines(store: &Store, shown: &Maker, out: &mut dyn Write) -> Result<(), Failure> {
     for (maker, count) in store.makers().iter().filter(|(maker, _)| maker != shown) {
         let engine = &maker.engine;
-        writeln!(
-            out,
-            "  kept apart   {count} runs of the engine {maker}: `--engine {engine}` selects them"
-        )?;
+        writeln!(out, "  kept apart   {count} runs of the engine {maker}: `--engine {engine}` selects them")?;
     }
     Ok(())
 }
@@ -182,7 +179,11 @@ fn write_report(task: &SweepReportTask, out: &mut dyn Write) -> Result<(), Failu
     let store = Store::open_for(&target.out, &sweep).map_err(of_store)?;
     let merged = merged(&sweep, std::slice::from_ref(&store), target, out)?;
     if !merged.is_complete() {
-        writeln!(out, "warning: {} runs are missing: the report covers only the completed runs", merged.missing.len())?;
+        writeln!(
+            out,
+            "warning: {} runs are missing: the report covers only the completed runs",
+            merged.missing.len()
+        )?;
     }
     tell_notes(&sweep, &merged, out)?;
     let page = report::write_plots(&sweep, &merged, &store, task.plain_plots).map_err(of_store)?;

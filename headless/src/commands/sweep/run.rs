@@ -42,7 +42,11 @@ pub fn run(task: &SweepRunTask, out: &mut dyn Write) -> Result<(), Failure> {
         plan::duration(clock())
     )?;
     if summary.shared > 0 {
-        writeln!(out, "{} of the runs found were completed by another process in the meantime", summary.shared)?;
+        writeln!(
+            out,
+            "{} of the runs found were completed by another process in the meantime",
+            summary.shared
+        )?;
     }
     if let Replications::UntilWidth { metric, max, .. } = sweep.replications {
         let name = &metrics::metric(metric).name;

@@ -138,7 +138,9 @@ impl Subject for Blocks {
     fn how(&self, run: &Run<'_>) -> Option<String> {
         let (base, d) = (run.summary, &run.summary.to_verified);
         if d.samples == 0 {
-            return Some("p95 has no value because no block was measured or no node was observed.".to_owned());
+            return Some(
+                "p95 has no value because no block was measured or no node was observed.".to_owned(),
+            );
         }
         let missing = if d.censored == d.missing { "censored" } else { "not reached" };
         let reached = |ns: Option<u64>| ns.map_or_else(|| missing.to_owned(), format::duration);

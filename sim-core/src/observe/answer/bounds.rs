@@ -41,7 +41,8 @@ pub fn distance(summary: &ArmSummary) -> Option<String> {
     let gap_ns = physics.took_ns - physics.least_ns;
     let told = parts.iter().filter(|(_, ns)| *ns > (LITTLE * gap_ns).max(1.0));
     let told: Vec<String> = told.map(|(name, ns)| format!("{name} {}", duration(*ns as u64))).collect();
-    let adds = if told.is_empty() { String::new() } else { format!(" The excess is due to {}.", list(&told)) };
+    let adds =
+        if told.is_empty() { String::new() } else { format!(" The excess is due to {}.", list(&told)) };
     Some(format!(
         "Two thirds of the stake have {} a block after {} on average, {}x the physical lower bound.{adds}",
         if summary.executes { "executed" } else { "received" },

@@ -37,7 +37,8 @@ pub struct Fact {
 impl Fact {
     /// A time, ns; `None`: it was not over when the run ended.
     pub fn time(what: &'static str, verb: &'static str, ns: Option<u64>, rest: impl Into<String>) -> Self {
-        let value = ns.map_or_else(|| "an unknown time (not measured because the run ended first)".to_owned(), time);
+        let value =
+            ns.map_or_else(|| "an unknown time (not measured because the run ended first)".to_owned(), time);
         let number = ns.map(|ns| ns as f64 / 1e9);
         Self { what, verb, value, rest: rest.into(), number, unit: "s", slack: 0.0, quiet: false }
     }
@@ -228,7 +229,9 @@ mod tests {
         assert_eq!(base.sentence().as_deref(), Some(expected));
         assert_eq!(
             users(None, 0.001).sentence().as_deref(),
-            Some("Users wait an unknown time (not measured because the run ended first) for their sequencer's confirmation.")
+            Some(
+                "Users wait an unknown time (not measured because the run ended first) for their sequencer's confirmation."
+            )
         );
         assert_eq!(Statement::new("users", []).sentence(), None);
     }
@@ -241,7 +244,10 @@ mod tests {
         assert_eq!(told(users(Some(1_130_000_000), 0.0)), expected);
         assert_eq!(told(users(Some(1_130_000_000), 0.003))[1], "not served < 1 % (base: 41 %)");
         assert!(told(users(Some(24_500_000_000), 0.405)).is_empty());
-        assert_eq!(told(users(None, 0.41)), ["wait an unknown time (not measured because the run ended first) (base: 23.1 s)"]);
+        assert_eq!(
+            told(users(None, 0.41)),
+            ["wait an unknown time (not measured because the run ended first) (base: 23.1 s)"]
+        );
     }
 
     #[test]

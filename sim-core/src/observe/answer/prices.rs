@@ -30,10 +30,9 @@ impl Subject for Prices {
                 welfare::summarise(run.record, fleet.fleet).and_then(|welfare| welfare.lvr_over_volume());
             let part = |ppb: u64| ppb as f64 / 1e9;
             let facts = [
-                market
-                    .mispricing
-                    .percentile(500)
-                    .map(|ppb| Fact::part("prices off by", "are", part(ppb), "away from the reference price")),
+                market.mispricing.percentile(500).map(|ppb| {
+                    Fact::part("prices off by", "are", part(ppb), "away from the reference price")
+                }),
                 Some(Fact::share(
                     "gas for arbitrage",
                     "take",

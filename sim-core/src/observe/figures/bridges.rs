@@ -43,8 +43,7 @@ pub fn journeys(records: &[RunRecord]) -> Option<Figure> {
             kinds.push(found.name.clone());
         }
     }
-    let subtitle =
-        "Share of journeys (%) by time from the start until the user learns of completion";
+    let subtitle = "Share of journeys (%) by time from the start until the user learns of completion";
     let mut canvas = Canvas::new("How long journeys take", subtitle);
     canvas.legend(&grid::legend(records));
     let x = Scale::log_around([seconds(least.max(1)), seconds(most.max(2))].into_iter());
@@ -111,8 +110,10 @@ pub fn inventories(records: &[RunRecord]) -> Option<Figure> {
             bridges.push(inventory.bridge);
         }
     }
-    let mut canvas =
-        Canvas::new("Relayer liquidity", "As a share of total pool liquidity, summed over rollups and tokens");
+    let mut canvas = Canvas::new(
+        "Relayer liquidity",
+        "As a share of total pool liquidity, summed over rollups and tokens",
+    );
     canvas.legend(&grid::legend(records));
     for bridge in &bridges {
         for (name, is_owed) in [("inventory", false), ("owed", true)] {

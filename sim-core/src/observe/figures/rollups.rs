@@ -49,9 +49,7 @@ pub fn labels(records: &[RunRecord]) -> Option<Figure> {
         }
     }
     let whose = grid::whose(records, "Every run");
-    let subtitle = format!(
-        "{whose}; share of transactions (%) by time since submission, at the user's node"
-    );
+    let subtitle = format!("{whose}; share of transactions (%) by time since submission, at the user's node");
     let mut canvas = Canvas::new("What users of rollups wait for", &subtitle);
     // Labels that nobody got, such as proofs where there are none, have no line.
     let shown = LABELS.into_iter().chain([DERIVED]).enumerate().filter(|(_, label)| {

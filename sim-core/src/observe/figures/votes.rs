@@ -122,11 +122,8 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         grouped_columns(&mut canvas.svg, panel, &names, &values, &tip);
         panel.draw_floor(&mut canvas.svg, floor);
     }
-    let slope = if equal {
-        ""
-    } else {
-        "; if the share falls with stake, the parameters disadvantage small stakers"
-    };
+    let slope =
+        if equal { "" } else { "; if the share falls with stake, the parameters disadvantage small stakers" };
     let deciles = if equal {
         "All stakes are equal."
     } else {

@@ -69,7 +69,9 @@ impl Library {
         };
         if is_ron(&name) {
             let help = format!("write `latency: {name:?}`");
-            return Err(Missing::new(format!("{name} already specifies the type of its latencies")).help(help));
+            return Err(
+                Missing::new(format!("{name} already specifies the type of its latencies")).help(help)
+            );
         }
         let text = self.text(&name)?;
         let measured = Measured::read(&name, &text).map_err(|error| Missing::in_file(&name, &error))?;

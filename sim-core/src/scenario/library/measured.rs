@@ -235,8 +235,10 @@ fn value(sheet: &mut Sheet<'_>, cell: &Cell<'_>, unit: f64) -> Result<Option<Val
     // `ping` prints milliseconds with three decimals.
     let ns = if unit >= 1e6 { sheet.small_number(&number) } else { sheet.number(&number) }? * unit;
     if !(0.0..=2.0 * ONE_WAY_MAX_NS as f64).contains(&ns) {
-        let problem =
-            format!("{} is no latency on Earth; values are in milliseconds unless the table gives a unit", cell.text);
+        let problem = format!(
+            "{} is no latency on Earth; values are in milliseconds unless the table gives a unit",
+            cell.text
+        );
         return Err(sheet.error(Some(cell), problem));
     }
     Ok(Some((ns.round() as u64, cell.at)))

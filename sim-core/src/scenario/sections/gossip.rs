@@ -392,8 +392,10 @@ impl Asked<'_> {
         };
         let redundancy = spec.redundancy.map_or(2_500_000, |r| r.0);
         if redundancy < ONE {
-            let problem =
-                format!("{} times the size is less than is needed to reconstruct a message", Real(redundancy));
+            let problem = format!(
+                "{} times the size is less than is needed to reconstruct a message",
+                Real(redundancy)
+            );
             return Err(self.context.error(&format!("{path}.redundancy"), problem).help("1 to 10"));
         }
         let here = format!("{path}.redundancy");

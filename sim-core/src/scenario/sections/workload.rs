@@ -287,8 +287,7 @@ pub(in crate::scenario) fn users(
     let burst = match &spec.burst {
         None => None,
         Some(_) if section != "workload" => {
-            let problem =
-                "bursts are only supported for a chain's own users, not for those of rollups";
+            let problem = "bursts are only supported for a chain's own users, not for those of rollups";
             return Err(context.error(&field("burst"), problem));
         }
         Some(burst) => Some(self::burst(context, burst, &mix, (accounts, instances))?),

@@ -33,7 +33,9 @@ impl Condition {
         let limit = value_of(metrics::metric(metric).unit, value.trim()).map_err(|e| e.to_string())?;
         let name = &metrics::metric(metric).name;
         if name.ends_with("share") && limit >= 1.0 || name.ends_with("utilisation") && limit > 1.0 {
-            return Err(format!("`{text}`: a share of {value} means 100 % or more; write 1 % as `1 %` or `0.01`"));
+            return Err(format!(
+                "`{text}`: a share of {value} means 100 % or more; write 1 % as `1 %` or `0.01`"
+            ));
         }
         Ok(Self { metric, is_most, limit, text: text.trim().to_owned() })
     }

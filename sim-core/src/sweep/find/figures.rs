@@ -137,8 +137,10 @@ pub fn figure(question: &Question, answers: &[Answer]) -> Figure {
         Some(_) => format!("Minimum {}", asked(question)),
         None => format!("No limit of {}", asked(question)),
     };
-    let of_seeds =
-        format!("Mean over {} seeds; coloured by bottleneck (largest effect of +10 %)", question.replications);
+    let of_seeds = format!(
+        "Mean over {} seeds; coloured by bottleneck (largest effect of +10 %)",
+        question.replications
+    );
     let mut canvas = Canvas::new(&title, &of_seeds);
     let resources = [
         ("execution", Resource::Execution),

@@ -25,13 +25,18 @@ pub(super) fn svg(maps: &[(String, Vec<Fewest>)]) -> String {
         "Serial execution, enough blobs, {SEEDS} seeds, 95 % confidence intervals. The colour is the bottleneck with one rollup fewer."
     );
     let mut canvas = Canvas::new(title, &subtitle);
-    let mut found: Vec<_> = maps.iter().flat_map(|(_, cells)| cells).map(|cell| cell.bottleneck).collect();
+    // Sequencers and followers execute the same blocks, and share a colour.
+    let merged =
+        |own| if own == RollupBottleneck::FollowerExecution { RollupBottleneck::Sequencer } else { own };
+    let mut found: Vec<_> =
+        maps.iter().flat_map(|(_, cells)| cells).map(|cell| cell.bottleneck.map(merged)).collect();
     found.sort_unstable();
     found.dedup();
     let item = |own: Option<RollupBottleneck>| {
         let name = match own {
             None => "no number is enough",
             Some(RollupBottleneck::Nothing) => "one rollup is enough",
+            Some(RollupBottleneck::Sequencer) => "execution at sequencers or followers",
             Some(own) => own.name(),
         };
         LegendItem::new(name, colour(own), Swatch::Square)
