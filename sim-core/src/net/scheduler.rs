@@ -75,7 +75,8 @@ impl Scheduler {
     }
 
     fn partition(&self, node: NodeId) -> usize {
-        (node.0 / self.nodes_per_partition) as usize
+        // Followers of rollups come after the nodes, and belong to the last partition.
+        ((node.0 / self.nodes_per_partition) as usize).min(self.others.len())
     }
 
     /// The earliest pending time.

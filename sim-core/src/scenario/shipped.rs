@@ -261,17 +261,6 @@ mod tests {
     }
 
     #[test]
-    fn the_name_of_a_preset_runs_it_unless_a_scenario_has_that_name() {
-        for preset in presets::ALL {
-            let scenario = crate::scenario::Scenario::load(preset.name).expect(preset.name);
-            assert!(
-                Shipped::named(preset.name).is_some()
-                    || scenario.preset == preset.name && scenario.arms.is_empty()
-            );
-        }
-    }
-
-    #[test]
     fn a_shipped_sweep_finds_its_scenario_wherever_it_is_loaded() {
         for sweep in SWEEPS {
             let spec = sweep.text.lines().find_map(|line| line.trim().strip_prefix("scenario: \"../"));

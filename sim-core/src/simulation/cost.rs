@@ -248,7 +248,7 @@ fn run_cost(plan: &Plan, shared: bool, pieces: &mut Pieces<'_>) -> Result<RunCos
         let seen = pieces.fleets(plan, &rhythm)?;
         let scale =
             f64::from(plan.last_slot_of(&plan.chains[0])) * interval_ns / seen.span_ns * load_factor(plan);
-        events += seen.events * scale + nodes * rhythm.item * rollups::blob_transactions(plan);
+        events += seen.events * scale;
         if plan.chains[0].blobs.as_ref().is_none_or(|blobs| blobs.others == 0) {
             events += nodes * rhythm.item * rollups::posts(plan) * blob_messages(&plan.chains[0]);
         }

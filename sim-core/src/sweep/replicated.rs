@@ -53,7 +53,7 @@ pub struct Replicated {
 /// Runs a scenario with its `replications`. `monitor` has an entry for the base and each arm, and follows the first seed.
 ///
 /// # Errors
-/// The first run that fails, or [`ExperimentError::Cancelled`].
+/// The first run of an arm that fails, or [`ExperimentError::Cancelled`].
 pub fn run(
     scenario: &Scenario,
     probing: Probing,
@@ -83,12 +83,13 @@ pub fn run(
     };
     let is_probed = probing == Probing::Always
         || probing == Probing::IfCheap && is_cheap(&scenario.base, scenario.replications);
-    let mut probes: Vec<Probe> = Vec::new();
+    // A probe that fails must not cost the user the runs that were asked for.
+    let mut probes: Result<Vec<Probe>, ExperimentError> = Ok(Vec::new());
     if is_probed {
         let known: Vec<_> = scenario.plans().zip(arms.iter().map(|(_, runs)| &runs[0])).collect();
         probes = bottleneck::probe(&scenario.base, metric, &arms[0].1, |plans| {
             Ok::<_, ExperimentError>(values(&base, plans, &known)?.into_iter().map(|own| vec![own]).collect())
-        })?;
+        });
     }
     drop(base);
     for replication in 1..scenario.replications {
@@ -98,14 +99,23 @@ pub fn run(
         let mut own = vec![values_of(&summarise(&record))];
         drop(record);
         own.extend(values(&base, &plans[1..], &[])?);
-        let probed: Vec<Plan> = probes.iter().map(|probe| seeded(&probe.plan)).collect();
-        let probed = values(&base, &probed, &plans.iter().zip(&own).collect::<Vec<_>>())?;
-        probes.iter_mut().zip(probed).for_each(|(probe, values)| probe.runs.push(values));
+        probes = probes.and_then(|mut probes| {
+            let probed: Vec<Plan> = probes.iter().map(|probe| seeded(&probe.plan)).collect();
+            let probed = values(&base, &probed, &plans.iter().zip(&own).collect::<Vec<_>>())?;
+            probes.iter_mut().zip(probed).for_each(|(probe, values)| probe.runs.push(values));
+            Ok(probes)
+        });
         arms.iter_mut().zip(own).for_each(|((_, runs), values)| runs.push(values));
     }
-    let found = match is_probed {
-        true => Bottleneck::measured(metric, &arms[0].1, &probes),
-        false => Bottleneck::estimated(metric, &scenario.base, &analysis.arms[0]),
+    let found = match probes {
+        Err(ExperimentError::Cancelled) => return Err(ExperimentError::Cancelled),
+        Ok(probes) if is_probed => Bottleneck::measured(metric, &arms[0].1, &probes),
+        unmeasured => {
+            let warning =
+                |error| format!("The bottleneck is only an estimate, because a probe failed: {error}");
+            analysis.arms[0].warnings.extend(unmeasured.err().map(warning));
+            Bottleneck::estimated(metric, &scenario.base, &analysis.arms[0])
+        }
     };
     let seeds: Vec<u64> = (0..scenario.replications).map(|n| seed_of(&scenario.base, n)).collect();
     analysis.conclude(Outcome::about(metric, &seeds, &arms), found);

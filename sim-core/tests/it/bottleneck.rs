@@ -1,11 +1,14 @@
 //! The measured bottleneck, on generated scenarios in which one resource was made scarce; replications.
 
 use crate::common::draw;
-use sim_core::observe::metrics;
+use sim_core::observe::bottleneck::{Bottleneck, probe};
+use sim_core::observe::metrics::{self, Missing, REGISTRY, Value};
 use sim_core::observe::outcome::Estimate;
+use sim_core::scenario::plan::Plan;
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::experiment::{Monitor, run_paired};
 use sim_core::sweep::replicated::{self, Probing, Replicated, is_cheap};
+use std::convert::Infallible;
 use std::num::NonZeroUsize;
 
 /// A chain that has plenty of everything.
@@ -126,4 +129,49 @@ fn a_metric_that_the_scenario_cannot_produce_is_refused() {
         let problem = scenario(&set.iter().map(ToString::to_string).collect::<Vec<_>>()).expect_err(cause);
         assert!(problem.contains(cause), "{problem}");
     }
+}
+
+/// The bottleneck if the metric is this function of the factors on bandwidth, latency and execution time.
+fn of(time_ms: impl Fn([f64; 3]) -> Option<f64>) -> Bottleneck {
+    let text = "(version: 1, workload: Empty, network: (connections: (window: None)))";
+    let base =
+        Scenario::parse(text, "a.ron".as_ref(), &Library::default(), &Changes::default()).unwrap().base;
+    let runs = |plan: &Plan| {
+        let network = &plan.network;
+        let ppm =
+            [network.bandwidth_scale_ppm, network.latency_scale_ppm, plan.chains[0].execution.speed_ppm];
+        let [bandwidth, latency, speed] = ppm.map(|ppm| ppm as f64 / 1e6);
+        let value = time_ms([1.0 / bandwidth, latency, 1.0 / speed]);
+        vec![vec![value.map_or(Value::Missing(Missing::Censored), Value::Number); REGISTRY.len()]]
+    };
+    let metric = metrics::find(metrics::HEADLINE).unwrap();
+    let run = |plans: &[Plan]| Ok::<_, Infallible>(plans.iter().map(runs).collect());
+    Bottleneck::measured(metric, &runs(&base), &probe(&base, metric, &runs(&base), run).unwrap())
+}
+
+#[test]
+fn a_bottleneck_is_one_resource_a_pair_or_none() {
+    let sum = of(|[bytes, hops, cpu]| Some(10.0 * bytes + 70.0 * hops + 20.0 * cpu));
+    assert_eq!((sum.verdict().as_str(), sum.effects.len()), ("Bottleneck: latency.", 3));
+    assert!(
+        sum.evidence()
+            .contains("1/2 latency gives -35 %; 2x execution speed gives -10 %; 2x bandwidth gives -5 %")
+    );
+    let either = of(|[bytes, hops, _]| Some(52.0 * bytes + 48.0 * hops));
+    assert_eq!(either.verdict(), "Bottleneck: bandwidth and latency; each helps about as much.");
+    let both = of(|[bytes, _, cpu]| Some(100.0 * bytes.max(cpu)));
+    assert_eq!(both.verdict(), "Bottleneck: bandwidth and execution together; neither helps alone.");
+    assert_eq!(of(|[_, hops, _]| Some(100.0 + hops)).verdict(), "Bottleneck: none.");
+    assert_eq!(of(|_| None).verdict(), "Bottleneck: none.");
+}
+
+#[test]
+fn an_overload_that_a_factor_of_two_does_not_relieve_is_found() {
+    let found = of(|[_, hops, cpu]| (cpu < 0.2).then_some(100.0 + hops));
+    assert_eq!(found.verdict(), "Bottleneck: execution.");
+    assert!(
+        found.evidence().contains("8x execution speed gives 101 ms; 8x bandwidth gives no value (censored)"),
+        "{}",
+        found.evidence()
+    );
 }

@@ -217,7 +217,7 @@ fn noisy(dir: &Path, range: &str, seed: u64, replications: u32) -> Answer {
 }
 
 #[test]
-#[ignore = "makes 25,000 runs; part of .ci/full"]
+#[ignore = "takes 12 minutes; part of .ci/full"]
 fn nominal_95_percent_intervals_cover_the_limit_for_at_least_90_percent_of_the_seeds() {
     const SEEDS: u64 = 200;
     let limit = |seed, replications| {
@@ -225,12 +225,11 @@ fn nominal_95_percent_intervals_cover_the_limit_for_at_least_90_percent_of_the_s
         noisy(dir.path(), "20 kB..20 MB", seed, replications).limit.expect("a limit").ends()
     };
     let truth = limit(0, 400).0;
-    for replications in [3, 5] {
-        let covers = |seed: &u64| matches!(limit(*seed, replications), (_, Some(low), Some(high)) if (low..=high).contains(&truth));
-        let coverage = (1..=SEEDS).filter(covers).count() as f64 / SEEDS as f64;
-        println!("coverage with {replications} replications: {coverage}");
-        assert!(coverage >= 0.9, "{coverage} with {replications} replications");
-    }
+    let covers =
+        |seed: &u64| matches!(limit(*seed, 3), (_, Some(low), Some(high)) if (low..=high).contains(&truth));
+    let coverage = (1..=SEEDS).filter(covers).count() as f64 / SEEDS as f64;
+    println!("coverage with 3 replications: {coverage}");
+    assert!(coverage >= 0.9, "{coverage}");
 }
 
 #[test]

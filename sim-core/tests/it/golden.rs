@@ -48,7 +48,8 @@ golden! {
     deferred_execution: ["workload.rate=\"100 tx/s\""],
     gas_limit_after_glamsterdam: [],
     how_fast: ["chain.gas_limit=\"5 Mgas\""],
-    how_many_rollups: [r#"rollups.0.demand.rate="50 tx/s""#, "rollups.0.demand.accounts=500"],
+    // On its own sparse graph, the estimate counts too few events for the columns of blobs.
+    how_many_rollups: [r#"rollups.0.demand.rate="50 tx/s""#, "rollups.0.demand.accounts=500", "network.topology.degree=20"],
     io_bound: ["workload.rate=\"20 tx/s\"", "workload.accounts=300"],
     local_fee_markets: [
         "run.blocks=10",

@@ -130,6 +130,9 @@ fn interventions_reach_followers() {
     let killed = at_20_s(r#"Kill(Hardware("laggy"))"#);
     assert!(value(&killed, "follower_lag_p95_ms").number().is_none());
     assert_eq!(killed.missed_votes_share, 0.0);
+    // A node fails while blocks are in flight to the slowed followers.
+    let changes = r#"interventions=[(at: "20 s", change: Bandwidth(factor: 0.001, of: Hardware("laggy"))), (at: "30 s", change: Kill(Node(0)))]"#;
+    assert!(run(fleet, &[changes]).1.missed_votes_share < 0.1);
 }
 
 const SWAPS: &str = r#"rollups.0.demand.mix={ "transfer": 999, "swap": 1 }"#;

@@ -292,7 +292,7 @@ fn parameters_without_effect_are_warned_about() {
         (
             "network: (bandwidth: 2), compare: [(\"x\", { \"network.bandwidth\": 3 })],",
             "compare \"x\"",
-            "not 3x of",
+            "replaces the base's 2x",
         ),
     ];
     for (line, path, snippet) in cases {

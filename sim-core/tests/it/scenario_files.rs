@@ -52,7 +52,8 @@ fn the_quickstart_means_what_it_says() {
     let scenario = load("quickstart.ron");
     let base = &scenario.base;
     assert_eq!((base.name.as_str(), base.seed), ("base", 7));
-    assert_eq!(base.run, RunPlan { blocks: 40, warm_up: 5, partitions: 1 });
+    assert_eq!(base.run, RunPlan { blocks: 20, warm_up: 4, partitions: 1 });
+    assert_eq!(scenario.replications, 3);
     assert_eq!(base.nodes.count, 1000);
     let classes: Vec<_> = base.nodes.hardware.iter().map(|(c, w)| (c.name.as_str(), *w)).collect();
     assert_eq!(classes, [("datacenter", 40), ("home-staker", 60)]);
@@ -68,7 +69,7 @@ fn the_quickstart_means_what_it_says() {
     assert_eq!(chain.execution.algorithm, Algorithm::BlockStm);
     assert_eq!((chain.execution.cores, chain.execution.speed_ppm), (Some(8), 1_000_000));
     let WorkloadPlan::Users(users) = &chain.workload else { panic!("users") };
-    assert_eq!((users.rate_milli_tps, users.zipf_ppm), (2_500_000, 800_000));
+    assert_eq!((users.rate_milli_tps, users.zipf_ppm), (400_000, 800_000));
     assert_eq!(users.mix, [(TxKind::Erc20, 50), (TxKind::Swap, 30), (TxKind::Compute, 20)]);
 }
 
@@ -97,4 +98,15 @@ fn every_preset_gives_every_field() {
     }
     let starter = parse(presets::STARTER);
     assert_eq!(starter.warnings, []);
+}
+
+#[test]
+fn the_name_of_a_preset_runs_it_unless_a_scenario_has_that_name() {
+    for preset in presets::ALL {
+        let scenario = Scenario::load(preset.name).expect(preset.name);
+        assert!(
+            sim_core::scenario::shipped::Shipped::named(preset.name).is_some()
+                || scenario.preset == preset.name && scenario.arms.is_empty()
+        );
+    }
 }

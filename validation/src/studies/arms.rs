@@ -26,11 +26,14 @@ struct Part {
 pub(super) struct Arms {
     page: &'static str,
     parts: &'static [Part],
+    /// The blocks of the short runs behind its fingerprint. Deferred execution needs more.
+    sample_blocks: u32,
 }
 
 pub(super) const ALL: [Arms; 3] = [
     Arms {
         page: "quickstart",
+        sample_blocks: 2,
         parts: &[Part {
             scenario: "quickstart",
             seeds: 3,
@@ -40,6 +43,7 @@ pub(super) const ALL: [Arms; 3] = [
     },
     Arms {
         page: "slots",
+        sample_blocks: 2,
         parts: &[
             Part { scenario: "shorter-slots", seeds: 6, metrics: PAYLOADS, plot: None },
             Part { scenario: "gas-limit-after-glamsterdam", seeds: 4, metrics: PAYLOADS, plot: None },
@@ -53,6 +57,7 @@ pub(super) const ALL: [Arms; 3] = [
     },
     Arms {
         page: "monad",
+        sample_blocks: 4,
         parts: &[Part {
             scenario: "monad",
             seeds: 5,
@@ -134,7 +139,11 @@ impl Study for Arms {
     fn samples(&self, lab: &Lab) -> Result<Vec<Plan>> {
         let mut plans = Vec::new();
         for part in self.parts {
-            plans.extend(part.load(lab, &["run.blocks=2", "run.warm_up=1"])?.plans().cloned());
+            plans.extend(
+                part.load(lab, &[&format!("run.blocks={}", self.sample_blocks), "run.warm_up=1"])?
+                    .plans()
+                    .cloned(),
+            );
         }
         Ok(plans)
     }

@@ -80,12 +80,11 @@ pub fn all() -> Vec<Box<dyn Study>> {
 /// # Errors
 /// It could not be run, or its page lacks a marker.
 pub fn rewrite(study: &dyn Study, lab: &Lab) -> Result<()> {
-    let (name, results) = (study.name(), study.run(lab)?);
+    let (name, fingerprint, results) = (study.name(), fingerprint(study, lab)?, study.run(lab)?);
     let provenance = format!(
-        "{} Intervals are 95 % confidence intervals. Fingerprint of the digests: `{}`. To regenerate the results:\n```sh\n\
+        "{} Intervals are 95 % confidence intervals. Fingerprint of the digests: `{fingerprint}`. To regenerate the results:\n```sh\n\
          cargo run --release -p validation --bin studies {name}\n```",
-        results.seeds,
-        fingerprint(study, lab)?
+        results.seeds
     );
     let path = lab.file(&format!("{name}.md"));
     let mut page = fs::read_to_string(&path).with_context(|| path.display().to_string())?;

@@ -14,7 +14,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 
 /// Scenarios that the test draws unless it is told otherwise.
-const DEFAULT_CASES: u64 = 600;
+const DEFAULT_CASES: u64 = 1_000;
 /// Later cases that have found a fault. They run along with the first ones.
 const ONCE_FAILED: &[u64] =
     &[609, 1341, 1474, 1553, 1815, 2091, 2379, 3606, 3806, 3813, 3834, 4038, 5559, 8332, 8363, 8834, 9985];

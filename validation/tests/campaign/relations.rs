@@ -6,11 +6,12 @@ use sim_core::observe::measure::{ArmSummary, summarise};
 use sim_core::observe::metrics::{Missing, REGISTRY, Unit};
 use sim_core::observe::record::{BlockRecord, Ending, RunRecord};
 use sim_core::observe::{ReportMeta, WriteOptions, analyse, read_results, write_results};
-use sim_core::scenario::Changes;
 use sim_core::scenario::plan::{LinkDiscipline, Plan};
+use sim_core::scenario::{Changes, Library, Scenario};
+use sim_core::simulation::experiment::Monitor;
 use sim_core::simulation::snapshot::{Request, Snapshot, Standing};
 use sim_core::simulation::{Observer, Resources, Simulation};
-use sim_core::sweep::{find, metrics};
+use sim_core::sweep::{find, metrics, replicated};
 use std::num::NonZeroUsize;
 use std::path::Path;
 
@@ -31,7 +32,7 @@ pub struct Trial<'a> {
 type Checked = Result<bool, String>;
 type Relation = fn(&Trial<'_>) -> Checked;
 
-pub const RELATIONS: [(&str, Relation); 14] = [
+pub const RELATIONS: [(&str, Relation); 15] = [
     ("numbers are in range", numbers_are_in_range),
     ("all chains cover the measured time", all_chains_cover_the_measured_time),
     ("a healthy chain loses nothing", a_healthy_chain_loses_nothing),
@@ -46,6 +47,7 @@ pub const RELATIONS: [(&str, Relation); 14] = [
     ("summary and tables agree", summary_and_tables_agree),
     ("partitions change nothing", partitions_change_nothing),
     ("a limit satisfies its condition", a_limit_satisfies_its_condition),
+    ("probes can be run and change no record", probes_can_be_run_and_change_no_record),
 ];
 
 /// Checks all relations, and returns the names of those that applied.
@@ -228,7 +230,10 @@ fn canonical_holds_what_most_finalised(trial: &Trial<'_>) -> Checked {
 
 fn half_of_the_stake_finalises_nothing(trial: &Trial<'_>) -> Checked {
     let Trial { case, record, summary, .. } = trial;
-    if !case.has("halt") || case.has("nakamoto") || case.has("broadcast") {
+    // Sequencers have no stake, so half of the nodes may hold less than half of it.
+    let down: u64 = case.failing_nodes().iter().map(|node| record.nodes[*node as usize].stake).sum();
+    let is_minority = 2 * down < record.nodes.iter().map(|node| node.stake).sum();
+    if !case.has("halt") || is_minority || case.has("nakamoto") || case.has("broadcast") {
         return Ok(false);
     }
     let later = |block: &&BlockRecord| block.slot_start_ns > case.outage_ms[0] * 1_000_000;
@@ -414,5 +419,21 @@ fn a_limit_satisfies_its_condition(trial: &Trial<'_>) -> Checked {
             .unwrap_or(f64::NAN);
     }
     ensure!(condition.holds(Some(sum / 2.0)), "{} is {} at {}", condition.text, sum / 2.0, limit.ends().0);
+    Ok(true)
+}
+
+fn probes_can_be_run_and_change_no_record(trial: &Trial<'_>) -> Checked {
+    if !trial.is_one_of(29) {
+        return Ok(false);
+    }
+    let path = trial.folder.join("case.ron");
+    let set = trial.case.number.is_multiple_of(2).then(|| r#"answer="gas_per_second""#.to_owned());
+    let changes = Changes { set: set.into_iter().collect(), ..Changes::default() };
+    let scenario = Scenario::parse(&trial.case.text(), &path, &Library::of(&path), &changes)
+        .map_err(|error| error.to_string())?;
+    let found = replicated::run(&scenario, replicated::Probing::Always, NonZeroUsize::MIN, &Monitor::new(1));
+    let found = found.map_err(|error| error.to_string())?;
+    ensure!(found.analysis.bottleneck.measured, "{:?}", found.analysis.arms[0].warnings);
+    ensure!(found.records[0].digest == trial.record.digest, "the digest changed");
     Ok(true)
 }

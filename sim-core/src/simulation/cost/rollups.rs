@@ -46,7 +46,7 @@ fn batches(plan: &Plan, fleet: &FleetPlan, transactions: f64) -> (f64, f64) {
         return ((active * span_ns / slot_ns).min(transactions), transactions);
     }
     let delay_ns = fleet.batcher.max_delay_ns as f64;
-    let by_time = if span_ns > delay_ns { (span_ns / delay_ns).floor() } else { 0.0 };
+    let by_time = if span_ns > delay_ns { ((span_ns - delay_ns) / delay_ns).max(1.0) } else { 0.0 };
     let full = f64::from(fleet.batcher.target_blobs) * BLOB_PAYLOAD_BYTES as f64 / PACKED / TRANSACTION_BYTES;
     let by_size = (transactions / active.max(1.0) / full).floor();
     let wanted = active * by_time.max(by_size);
@@ -60,21 +60,12 @@ fn batches(plan: &Plan, fleet: &FleetPlan, transactions: f64) -> (f64, f64) {
 
 /// Slots with blobs of batches in them.
 pub(super) fn posts(plan: &Plan) -> f64 {
-    batch_count(plan).min(plan.last_slot_of(&plan.chains[0]).into())
-}
-
-/// The batches of all fleets.
-fn batch_count(plan: &Plan) -> f64 {
+    let slots = f64::from(plan.last_slot_of(&plan.chains[0]));
     let of = |fleet: &FleetPlan| {
         let sent = people::span_ns(plan, &plan.chains[0]) * fleet.demand.rate_milli_tps as f64 / 1e12;
         batches(plan, fleet, sent).0
     };
-    plan.rollups.iter().map(of).sum()
-}
-
-/// The blob transactions that are gossiped. Batches that share blobs are not sent one by one.
-pub(super) fn blob_transactions(plan: &Plan) -> f64 {
-    if plan.rollups.iter().any(|fleet| fleet.batcher.sharing) { posts(plan) } else { batch_count(plan) }
+    plan.rollups.iter().map(of).sum::<f64>().min(slots)
 }
 
 /// Rollups that so many transactions go to.

@@ -471,7 +471,7 @@ pub(in crate::sweep) fn missing(runs: &[Vec<Value>], metric: usize) -> Option<Mi
 pub(in crate::sweep) fn missing_in_words(reason: Missing) -> &'static str {
     match reason {
         Missing::NotApplicable => "has no value",
-        Missing::Censored => "was not measured because the run ended first",
+        Missing::Censored => "is censored (the run ended first)",
         Missing::Failed => "is never reached",
     }
 }
