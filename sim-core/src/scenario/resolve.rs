@@ -69,7 +69,9 @@ fn further_chain(
     let prefix = format!("chains.{index}");
     let entry = context.tree.nearest(&prefix);
     let mut main = context.tree.clone();
-    for key in ["version", "base", "seed", "run", "nodes", "network", "chains", "rollups", "interventions"] {
+    for key in
+        ["version", "base", "answer", "seed", "run", "nodes", "network", "chains", "rollups", "interventions"]
+    {
         merge::take(&mut main, key);
     }
     let merged = merge::over(&main, entry);

@@ -15,6 +15,8 @@ use std::sync::Mutex;
 
 /// Scenarios that the test draws unless it is told otherwise.
 const DEFAULT_CASES: u64 = 1_000;
+/// Later cases with a pair of features that none of those has.
+const RARE: [u64; 1] = [1_563];
 /// Later cases that have found a fault. They run along with the first ones.
 const ONCE_FAILED: &[u64] =
     &[609, 1341, 1474, 1553, 1815, 2091, 2379, 3606, 3806, 3813, 3834, 4038, 5559, 8332, 8363, 8834, 9985];
@@ -30,7 +32,8 @@ fn numbers() -> Range<u64> {
 
 #[test]
 fn every_pair_of_features_is_drawn() {
-    let drawn: BTreeSet<_> = (0..DEFAULT_CASES).flat_map(|number| Case::draw(number).pairs()).collect();
+    let drawn: BTreeSet<_> =
+        (0..DEFAULT_CASES).chain(RARE).flat_map(|number| Case::draw(number).pairs()).collect();
     let never: Vec<_> = draw::possible_pairs().filter(|pair| !drawn.contains(pair)).collect();
     assert!(never.is_empty(), "never drawn: {never:?}");
 }
@@ -44,7 +47,11 @@ fn relations_hold_in_all_combinations() {
         .iter()
         .map(|number| Case::draw(*number).with("built in").with("one batch").with("plain fleet"));
     let (numbers, failures, checked) = (
-        Mutex::new(numbers().map(Case::draw).chain(once_failed.filter(|_| numbers().start == 0))),
+        Mutex::new(
+            numbers()
+                .map(Case::draw)
+                .chain(once_failed.chain(RARE.map(Case::draw)).filter(|_| numbers().start == 0)),
+        ),
         Mutex::new(Vec::new()),
         Mutex::new(BTreeSet::new()),
     );
