@@ -94,8 +94,7 @@ impl Subject for Users {
             .map(|(_, p95)| *p95)
             .collect::<Option<Vec<_>>>()
             .and_then(|all| all.into_iter().max());
-        let slow =
-            most.map_or("not measured because the run ended first".to_owned(), |ns| format!("{}", time(ns)));
+        let slow = most.map_or("not measured because the run ended first".to_owned(), time);
         let all = samples.iter().map(|(many, _)| many).sum::<u64>();
         (all > 0).then(|| {
             let all = count(all);
