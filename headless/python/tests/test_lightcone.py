@@ -1,5 +1,6 @@
 """The package against the real command, in an empty folder."""
 
+import json
 from pathlib import Path
 from typing import Any, Literal
 
@@ -37,7 +38,10 @@ def test_replications_and_probes_can_be_chosen_and_the_bottleneck_is_read() -> N
     run = lightcone.run("quickstart", set=TINY, compare={}, replications=1, probes=False)
     assert "--replications 1 --no-probes" in run.command
     assert run.bottleneck is not None and run.bottleneck["measured"] is False
-    assert lightcone.Run(Path(__file__).parents[2] / "tests/release/result").bottleneck is None
+    # Folders of earlier releases have no such field.
+    older = {key: value for key, value in run.summary.items() if key != "bottleneck"}
+    (run.path / "summary.json").write_text(json.dumps(older), encoding="utf-8")
+    assert lightcone.Run(run.path).bottleneck is None
 
 
 @pytest.mark.parametrize("frames", ["polars", "pandas"])
@@ -76,7 +80,7 @@ def test_limits_are_found_along_a_field_and_opened_again() -> None:
         quiet=True,
     )
     assert [place["values"] for place in limits.places] == [["1x"], ["2x"]]
-    assert limits.tables == ["limits"] and limits.plots == ["limits"]
+    assert limits.tables == ["limits"] and limits.plots == ["limits", "metric-1"]
     assert "network.bandwidth with which" in repr(limits)
     assert lightcone.Limits(limits.path).places == limits.places
     with pytest.raises(lightcone.InputError, match="no limits"):

@@ -90,6 +90,6 @@ fn the_tutorial_runs_and_ends_with_a_figure_that_has_intervals() {
     let bottleneck = &serde_json::from_str::<serde_json::Value>(&summary).expect("JSON")["bottleneck"];
     assert_eq!([&bottleneck["metric"], &bottleneck["resource"]], ["verified_p95_ms", "bandwidth"]);
     let report = printed.lines().rev().find_map(|line| line.strip_prefix("report ")).expect("a report");
-    let figure = home.path().join(report).with_file_name("plots/condition-1.svg");
+    let figure = home.path().join(report).with_file_name("plots/metric-1.svg");
     assert!(fs::read_to_string(figure).expect("the figure").contains("95 % confidence intervals"));
 }

@@ -64,7 +64,7 @@ pub(super) fn figure(question: &Question, answers: &[Answer], condition: usize) 
         String::new()
     };
     Figure {
-        name: format!("condition-{}", condition + 1),
+        name: format!("metric-{}", condition + 1),
         see: format!("The limit is where a curve crosses the dashed bound. Gaps mark values at which the metric is missing.{more}").into(),
         svg: canvas.finish(8.0, &title),
         title,
