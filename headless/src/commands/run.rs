@@ -27,6 +27,8 @@ const REDRAW: Duration = Duration::from_millis(100);
 const STEPS: u64 = 1_000;
 /// The most warnings about the runs that follow the answer.
 const WARNINGS_SHOWN: usize = 5;
+/// The most limits that are printed for arms other than the base.
+const LIMITS_SHOWN: usize = 3;
 
 pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     let mut scenario = Scenario::load_with(&task.file, &task.changes)?;
@@ -100,15 +102,20 @@ fn answer(analysis: &Analysis, details: bool, out: &mut dyn Write) -> std::io::R
         writeln!(out, "{answer}")?;
     } else {
         writeln!(out, "{}\n  {}", answer.bottleneck, answer.evidence)?;
-        let of_base = analysis
-            .found
-            .limits
-            .iter()
-            .filter(|limit| limit.arms.first() == analysis.arms.first().map(|base| &base.name));
-        let limits = of_base.map(|limit| limit.sentence(limit.arms.len()));
-        writeln!(out, "In the base{}:", if table.seeds.len() > 1 { ", with the first seed" } else { "" })?;
+        let base = analysis.arms.first().map(|base| &base.name);
+        let (of_base, of_others): (Vec<_>, Vec<_>) =
+            analysis.found.limits.iter().partition(|limit| limit.arms.first() == base);
+        let seed = if table.seeds.len() > 1 { ", with the first seed" } else { "" };
+        writeln!(out, "In the base{seed}:")?;
+        let limits = of_base.iter().map(|limit| limit.sentence(limit.arms.len()));
         for sentence in answer.base.iter().cloned().chain(limits) {
             writeln!(out, "  {sentence}")?;
+        }
+        if !of_others.is_empty() {
+            writeln!(out, "In other arms{seed}:")?;
+        }
+        for limit in of_others.iter().take(LIMITS_SHOWN) {
+            writeln!(out, "  {}", limit.sentence(analysis.arms.len()))?;
         }
     }
     let warnings = warnings::told(analysis);

@@ -56,6 +56,12 @@ fn depends_on_capacity(metric: &Metric) -> bool {
     metric.scope == Scope::Fleet || metric.better != Better::Less || is_of_users
 }
 
+/// Whether a fleet's final gas limit per second lies below the one in its plan.
+fn is_lowered(plan: &Plan, gas_per_second: Option<f64>) -> bool {
+    let planned = plan.rollups.iter().map(|own| own.rules.gas_limit as f64 * 1e9 / own.rules.block_ns as f64);
+    gas_per_second.is_some_and(|gas| gas < 0.99 * planned.fold(f64::MAX, f64::min))
+}
+
 /// Makes the probe runs from which [`Bottleneck::measured`] decides. `runs` are the base's, and `run` returns those of each plan
 /// that it is given, with the same seeds.
 ///
@@ -219,7 +225,17 @@ impl Bottleneck {
             Resource::Protocol => None,
         };
         let cap = Lever::saturated(plan, &[values_of(base)]).into_iter().find(|cap| *cap == Lever::GasLimit);
+        let is_sustained = plan.rollups.iter().any(|fleet| fleet.options().sustain_ppm.is_some());
+        let busy = |name: &str| metrics::find(name).and_then(|metric| metric.read(base).number());
         let lever = match (metric.scope, saturation::of(base)) {
+            // A sustained gas limit follows the busiest machine, which it keeps just short of saturation.
+            (Scope::Fleet, Some((RollupBottleneck::GasLimit, _)))
+                if is_sustained && is_lowered(plan, busy("rollup_gas_limit_per_second")) =>
+            {
+                let links = busy("follower_link_utilisation");
+                let is_links = links > busy("sequencer_utilisation") && links > busy("follower_utilisation");
+                Some(if is_links { Lever::Bandwidth } else { Lever::Execution })
+            }
             (Scope::Fleet, Some((RollupBottleneck::GasLimit, _))) if plan.rollups.len() == 1 => {
                 Some(Lever::RollupGasLimit(0))
             }
@@ -241,6 +257,11 @@ impl Bottleneck {
             "execution" => Some(Resource::Execution),
             _ => Some(Resource::Protocol),
         }
+    }
+
+    /// The resource, or both of a pair.
+    pub fn name(&self) -> String {
+        [&self.resource].into_iter().chain(&self.second_resource).cloned().collect::<Vec<_>>().join(" and ")
     }
 
     /// The verdict: `Bottleneck: latency.`

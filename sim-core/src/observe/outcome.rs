@@ -10,7 +10,7 @@ use serde::Serialize;
 /// The level of all confidence intervals of an answer.
 const CONFIDENCE: f64 = 0.95;
 /// The metrics that may accompany the scenario's own, the most informative first.
-const COMPANIONS: [&str; 18] = [
+const COMPANIONS: [&str; 19] = [
     "empty_share",
     "missed_votes_share",
     "stale_share",
@@ -25,6 +25,7 @@ const COMPANIONS: [&str; 18] = [
     "rollup_tx_per_second",
     "posted_p50_ms",
     "blob_utilisation",
+    "mean_execution_ms",
     "user_included_share",
     "gas_per_second",
     "verified_p95_ms",
@@ -192,6 +193,8 @@ impl Outcome {
         };
         let mut companions: Vec<&Metric> =
             COMPANIONS.into_iter().filter_map(metrics::find).filter(is_of_interest).collect();
+        // The execution time only explains differences between arms.
+        companions.retain(|own| own.name != "mean_execution_ms" || !is_constant(own));
         companions.sort_by_key(is_constant);
         companions.truncate(COMPANIONS_MAX);
         Self::of(&[&[metric], &companions[..]].concat(), seeds, arms)

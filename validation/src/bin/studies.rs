@@ -26,6 +26,9 @@ struct Arguments {
     /// Folder in which runs are kept, so that an interrupted study resumes.
     #[arg(long, default_value = "results/studies")]
     runs: PathBuf,
+    /// The checkout whose pages are rewritten. Default: the one that this program was built in.
+    #[arg(long)]
+    root: Option<PathBuf>,
     /// Runs at a time. Default: the number of cores.
     #[arg(long)]
     jobs: Option<NonZeroUsize>,
@@ -39,14 +42,14 @@ fn main() -> ExitCode {
 }
 
 fn go(arguments: &Arguments) -> Result<ExitCode> {
-    let all = studies::all();
+    let jobs = arguments.jobs.or_else(|| std::thread::available_parallelism().ok());
+    let root = arguments.root.clone().unwrap_or_else(|| Path::new(env!("CARGO_MANIFEST_DIR")).join(".."));
+    let lab = Lab { root, runs: arguments.runs.clone(), jobs: jobs.unwrap_or(NonZeroUsize::MIN) };
+    let all = studies::all(&lab)?;
     if let Some(name) = arguments.names.iter().find(|name| all.iter().all(|study| study.name() != *name)) {
         let names: Vec<&str> = all.iter().map(|study| study.name()).collect();
         bail!("no generated study is called `{name}`; there are: {}", names.join(", "));
     }
-    let jobs = arguments.jobs.or_else(|| std::thread::available_parallelism().ok());
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let lab = Lab { root, runs: arguments.runs.clone(), jobs: jobs.unwrap_or(NonZeroUsize::MIN) };
     let mut code = ExitCode::SUCCESS;
     let is_wanted = |name: &str| arguments.names.is_empty() || arguments.names.iter().any(|own| own == name);
     for study in all.iter().filter(|study| is_wanted(study.name())) {

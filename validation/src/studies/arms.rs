@@ -1,115 +1,173 @@
-//! Studies that consist of shipped scenarios: a table of arms for each, and the assumptions behind the first.
+//! Parts of a study that run a shipped scenario: the table of its arms, and the assumptions behind its headline.
 
-use super::{Lab, Results, Study, table};
-use anyhow::{Context, Result};
+use super::{Files, Lab, markdown};
+use anyhow::{Context, Result, ensure};
+use serde::{Deserialize, Serialize};
 use sim_core::observe::figures;
-use sim_core::observe::metrics::{self, Metric};
+use sim_core::observe::metrics::{self, Metric, Missing, Value};
 use sim_core::observe::outcome::Outcome;
 use sim_core::scenario::plan::Plan;
 use sim_core::scenario::tree::Sources;
 use sim_core::scenario::{Changes, Scenario, Template};
 use sim_core::simulation::experiment::Monitor;
-use sim_core::sweep::replicated::{self, Probing, Replicated};
+use sim_core::sweep::replicated::{self, Probing};
 use sim_core::sweep::sensitivity::variations::{Kind, Variations};
+use sim_core::sweep::store::ENGINE;
+use std::collections::BTreeMap;
+use std::fs;
 
-/// A scenario of a study. Its name is that of its marker on the page.
-struct Part {
-    scenario: &'static str,
-    seeds: u32,
-    /// The columns, the headline first.
-    metrics: &'static [&'static str],
-    /// A plot of the first seed's report, which is saved beside the page under the scenario's name.
-    plot: Option<&'static str>,
-}
-
-/// A page and its scenarios.
-pub(super) struct Arms {
-    page: &'static str,
-    parts: &'static [Part],
-    /// The blocks of the short runs behind its fingerprint. Deferred execution needs more.
-    sample_blocks: u32,
-}
-
-pub(super) const ALL: [Arms; 3] = [
-    Arms {
-        page: "quickstart",
-        sample_blocks: 2,
-        parts: &[Part {
-            scenario: "quickstart",
-            seeds: 3,
-            metrics: &["verified_p95_ms", "user_included_share", "gas_per_second"],
-            plot: Some("time-breakdown"),
-        }],
-    },
-    Arms {
-        page: "slots",
-        sample_blocks: 2,
-        parts: &[
-            Part { scenario: "shorter-slots", seeds: 6, metrics: PAYLOADS, plot: None },
-            Part { scenario: "gas-limit-after-glamsterdam", seeds: 4, metrics: PAYLOADS, plot: None },
-            Part {
-                scenario: "payload-withheld",
-                seeds: 4,
-                metrics: &["empty_share", "gas_per_second", "user_included_p50_ms", "user_included_p95_ms"],
-                plot: None,
-            },
-        ],
-    },
-    Arms {
-        page: "monad",
-        sample_blocks: 4,
-        parts: &[Part {
-            scenario: "monad",
-            seeds: 5,
-            metrics: &[
-                "final_p50_ms",
-                "block_interval_ms",
-                "gas_per_second",
-                "execution_utilisation",
-                "stale_share",
-            ],
-            plot: None,
-        }],
-    },
-];
-
-const PAYLOADS: &[&str] =
-    &["empty_share", "missed_votes_share", "gas_per_second", "arrived_p95_ms", "verified_p95_ms"];
 /// An assumption is printed in bold if it changes the headline by more than this share.
 const MATTERS: f64 = 0.25;
 
-impl Part {
-    fn load(&self, lab: &Lab, set: &[&str]) -> Result<Scenario> {
-        let own = [format!("answer={:?}", self.metrics[0]), format!("run.replications={}", self.seeds)];
-        let set = own.into_iter().chain(set.iter().map(ToString::to_string)).collect();
-        Ok(Scenario::load_with(lab.scenario(self.scenario), &Changes { set, ..Changes::default() })?)
+/// A scenario and what is shown of it.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Arms {
+    scenario: String,
+    seeds: u32,
+    /// The columns, the headline first.
+    metrics: Vec<String>,
+    /// `path=value` changes to the scenario.
+    #[serde(default)]
+    set: Vec<String>,
+    /// The arms that are run in addition to the base; `None`: all.
+    #[serde(default)]
+    only: Option<Vec<String>>,
+    /// Leaves out the bottleneck, and the runs that measure it.
+    #[serde(default)]
+    no_probes: bool,
+    /// Plots of the first seed's report, each with the name of its file.
+    #[serde(default)]
+    plots: Vec<(String, String)>,
+    /// Further assumptions, each with its `path=value` change.
+    #[serde(default)]
+    vary: Vec<(String, String)>,
+}
+
+/// What is stored of a scenario's runs, so that other columns or plots need no new ones.
+#[derive(Serialize, Deserialize)]
+struct Stored {
+    seeds: Vec<u64>,
+    /// By arm, seed and metric.
+    values: Vec<Vec<Vec<Result<f64, Missing>>>>,
+    bottleneck: String,
+    digest: String,
+    plots: BTreeMap<String, String>,
+}
+
+impl Stored {
+    fn of(lab: &Lab, scenario: &Scenario, probing: Probing) -> Result<Self> {
+        let plans: Vec<&Plan> = scenario.plans().collect();
+        let key = (ENGINE, &plans, scenario.replications, scenario.answer, probing == Probing::Always);
+        let key = alloy_primitives::keccak256(serde_json::to_vec(&key)?);
+        let path = lab.runs.join(format!("{}.json", alloy_primitives::hex::encode(&key[..16])));
+        if let Some(stored) = fs::read(&path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()) {
+            return Ok(stored);
+        }
+        let found = replicated::run(scenario, probing, lab.jobs, &Monitor::new(plans.len()))?;
+        let stored = |value: &Value| value.number().ok_or(value.missing().unwrap_or(Missing::NotApplicable));
+        let values = found
+            .arms
+            .iter()
+            .map(|(_, runs)| runs.iter().map(|run| run.iter().map(stored).collect()).collect());
+        let bottleneck = &found.analysis.bottleneck;
+        let stored = Self {
+            seeds: found.analysis.table.seeds.clone(),
+            values: values.collect(),
+            bottleneck: format!("{} {}", bottleneck.verdict(), bottleneck.evidence()),
+            digest: found.records[0].digest.to_string(),
+            plots: figures::all(&found.records)
+                .into_iter()
+                .map(|own| (own.name.to_owned(), own.svg))
+                .collect(),
+        };
+        fs::create_dir_all(&lab.runs)?;
+        fs::write(&path, serde_json::to_vec(&stored)?).with_context(|| path.display().to_string())?;
+        Ok(stored)
     }
 
-    fn outcome(&self, found: &Replicated, columns: usize) -> Result<Outcome> {
-        let metric = |name: &&str| metrics::find(name).with_context(|| format!("no metric {name}"));
-        let metrics: Vec<&Metric> = self.metrics.iter().take(columns).map(metric).collect::<Result<_>>()?;
-        Ok(Outcome::of(&metrics, &found.analysis.table.seeds, &found.arms))
+    fn outcome(&self, scenario: &Scenario, metrics: &[&'static Metric]) -> Outcome {
+        let value = |stored: &Result<f64, Missing>| stored.map_or_else(Value::Missing, Value::Number);
+        let arms = scenario.plans().zip(&self.values).map(|(plan, runs)| {
+            (plan.name.clone(), runs.iter().map(|run| run.iter().map(value).collect()).collect())
+        });
+        Outcome::of(metrics, &self.seeds, &arms.collect::<Vec<_>>())
+    }
+}
+
+impl Arms {
+    fn metrics(&self) -> Result<Vec<&'static Metric>> {
+        ensure!(!self.metrics.is_empty(), "a table needs a metric");
+        self.metrics
+            .iter()
+            .map(|name| metrics::find(name).with_context(|| format!("no metric {name}")))
+            .collect()
+    }
+
+    fn load(&self, lab: &Lab, more: &[String]) -> Result<Scenario> {
+        let own =
+            [format!("answer={:?}", self.metrics()?[0].name), format!("run.replications={}", self.seeds)];
+        let changes = Changes { set: [&own, &self.set[..], more].concat(), ..Changes::default() };
+        Ok(Scenario::load_with(lab.scenario(&self.scenario), &changes)?)
+    }
+
+    fn chosen(&self, lab: &Lab, more: &[String]) -> Result<Scenario> {
+        let mut scenario = self.load(lab, more)?;
+        if let Some(only) = &self.only {
+            scenario.arms.retain(|arm| only.contains(&arm.name));
+            ensure!(scenario.arms.len() == only.len(), "{} lacks one of the arms {only:?}", self.scenario);
+        }
+        Ok(scenario)
+    }
+
+    pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Plan>> {
+        Ok(self.chosen(lab, shorter)?.plans().cloned().collect())
+    }
+
+    pub fn table(&self, lab: &Lab, files: &mut Files) -> Result<String> {
+        let scenario = self.chosen(lab, &[])?;
+        let stored =
+            Stored::of(lab, &scenario, if self.no_probes { Probing::Never } else { Probing::Always })?;
+        for (name, file) in &self.plots {
+            let known = || format!("no plot {name}; there are {:?}", stored.plots.keys());
+            files.push((file.clone(), stored.plots.get(name).with_context(known)?.clone()));
+        }
+        let outcome = stored.outcome(&scenario, &self.metrics()?);
+        let bottleneck = if self.no_probes { String::new() } else { format!("{}\n\n", stored.bottleneck) };
+        let changes: String = self.set.iter().map(|change| format!(" with `{change}`")).collect();
+        Ok(format!(
+            "{}\n{bottleneck}{} For `{}`{changes}, the base's digest with seed {} is `{}`.",
+            markdown(outcome.cells()),
+            outcome.precision(),
+            self.scenario,
+            stored.seeds[0],
+            stored.digest
+        ))
     }
 
     /// The headline of the base with three times the nodes, and with each of the model's uncertain parameters changed.
-    fn assumptions(&self, lab: &Lab) -> Result<String> {
-        let mut scenario = self.load(lab, &["compare=[]"])?;
-        let template = Template::load(&lab.scenario(self.scenario), Sources::default())?;
-        let changed = |name: &str, change: &str| -> Result<Plan> {
-            Ok(Plan { name: name.to_owned(), ..self.load(lab, &["compare=[]", change])?.base })
-        };
-        scenario.arms = vec![changed(
-            "three times the nodes",
-            &format!("nodes.count={}", 3 * scenario.base.nodes.count),
-        )?];
-        if scenario.base.network.connections.window_bytes > 0 {
-            scenario.arms.push(changed("no connection window", "network.connections.window=None")?);
+    pub fn assumptions(&self, lab: &Lab) -> Result<String> {
+        let alone = "compare=[]".to_owned();
+        let mut scenario = self.load(lab, std::slice::from_ref(&alone))?;
+        let base = &scenario.base;
+        let mut varied =
+            vec![("three times the nodes".to_owned(), format!("nodes.count={}", 3 * base.nodes.count))];
+        if base.network.connections.window_bytes > 0 {
+            varied.push(("no connection window".to_owned(), "network.connections.window=None".to_owned()));
         }
-        let uncertain = Variations::of(&template, &scenario.base).all.into_iter();
-        let uncertain = uncertain
-            .filter(|own| own.kind == Kind::Doubt && own.plan.nodes.count == scenario.base.nodes.count);
-        scenario.arms.extend(uncertain.map(|own| Plan { name: own.name, ..own.plan }).collect::<Vec<_>>());
-        let outcome = self.outcome(&run(lab, &scenario, Probing::Never)?, 1)?;
+        let changed = |(name, change): &(String, String)| {
+            Ok(Plan { name: name.clone(), ..self.load(lab, &[alone.clone(), change.clone()])?.base })
+        };
+        let mut arms: Vec<Plan> = varied.iter().chain(&self.vary).map(changed).collect::<Result<_>>()?;
+        let mut template = Template::load(&lab.scenario(&self.scenario), Sources::default())?;
+        template.change_from_outside(&Changes { set: self.set.clone(), ..Changes::default() })?;
+        let uncertain = Variations::of(&template, base).all.into_iter();
+        let uncertain =
+            uncertain.filter(|own| own.kind == Kind::Doubt && own.plan.nodes.count == base.nodes.count);
+        arms.extend(uncertain.map(|own| Plan { name: own.name, ..own.plan }));
+        scenario.arms = arms;
+
+        let outcome = Stored::of(lab, &scenario, Probing::Never)?.outcome(&scenario, &self.metrics()?[..1]);
         let (mut rows, base) = (outcome.cells(), outcome.arms[0].estimates[0].mean);
         "assumption".clone_into(&mut rows[0][0]);
         for (row, arm) in rows[1..].iter_mut().zip(&outcome.arms).skip(1) {
@@ -119,60 +177,5 @@ impl Part {
             }
         }
         Ok(markdown(rows))
-    }
-}
-
-fn run(lab: &Lab, scenario: &Scenario, probing: Probing) -> Result<Replicated> {
-    Ok(replicated::run(scenario, probing, lab.jobs, &Monitor::new(1 + scenario.arms.len()))?)
-}
-
-fn markdown(mut rows: Vec<Vec<String>>) -> String {
-    let headings = rows.remove(0);
-    table(&headings.iter().map(String::as_str).collect::<Vec<_>>(), rows)
-}
-
-impl Study for Arms {
-    fn name(&self) -> &str {
-        self.page
-    }
-
-    fn samples(&self, lab: &Lab) -> Result<Vec<Plan>> {
-        let mut plans = Vec::new();
-        for part in self.parts {
-            plans.extend(
-                part.load(lab, &[&format!("run.blocks={}", self.sample_blocks), "run.warm_up=1"])?
-                    .plans()
-                    .cloned(),
-            );
-        }
-        Ok(plans)
-    }
-
-    fn run(&self, lab: &Lab) -> Result<Results> {
-        let mut results = Results {
-            parts: vec![("assumptions".to_owned(), self.parts[0].assumptions(lab)?)],
-            seeds: "The first seed is the scenario's own, and the others are derived from it.".to_owned(),
-            ..Results::default()
-        };
-        for part in self.parts {
-            let found = run(lab, &part.load(lab, &[])?, Probing::Always)?;
-            let (outcome, bottleneck) = (part.outcome(&found, usize::MAX)?, &found.analysis.bottleneck);
-            let text = format!(
-                "{}\n{} {}\n\n{} The base's digest with seed {} is `{}`.",
-                markdown(outcome.cells()),
-                bottleneck.verdict(),
-                bottleneck.evidence(),
-                outcome.precision(),
-                outcome.seeds[0],
-                found.records[0].digest
-            );
-            results.parts.push((part.scenario.to_owned(), text));
-            if let Some(name) = part.plot {
-                let figure = figures::all(&found.records).into_iter().find(|figure| figure.name == name);
-                let figure = figure.with_context(|| format!("{} has no plot {name}", part.scenario))?;
-                results.files.push((format!("{}.svg", part.scenario), figure.svg));
-            }
-        }
-        Ok(results)
     }
 }

@@ -5,13 +5,16 @@
 //! <!-- end -->
 //! ```
 //!
-//! The README repeats a part under the marker `PAGE/NAME`.
+//! `docs/studies/studies.ron` describes these parts. The README repeats a part under the marker `PAGE/NAME`.
 //!
 //! The part `provenance` holds a fingerprint of the digests of a few short runs. A page is stale when the simulator no longer
 //! gives them.
 
 mod arms;
 mod how_many_rollups;
+mod limits;
+mod pages;
+mod sweeps;
 
 use anyhow::{Context, Result, anyhow};
 use sim_core::scenario::plan::Plan;
@@ -40,13 +43,16 @@ impl Lab {
     }
 }
 
+/// Files beside a page, such as figures, by name.
+pub type Files = Vec<(String, String)>;
+
 /// What a study generates.
 #[derive(Default)]
 pub struct Results {
     /// Markdown by the name of its marker.
     pub parts: Vec<(String, String)>,
-    /// Files beside the page, such as figures, by name.
-    pub files: Vec<(String, String)>,
+    /// Its figures.
+    pub files: Files,
     /// A sentence on the seeds.
     pub seeds: String,
 }
@@ -55,6 +61,11 @@ pub struct Results {
 pub trait Study {
     /// The name of its page.
     fn name(&self) -> &str;
+
+    /// The markers that its page needs, as far as they are known before it is run.
+    fn markers(&self) -> Vec<&str> {
+        Vec::new()
+    }
 
     /// Short runs that exercise every part of the model on which its results rest.
     ///
@@ -70,9 +81,12 @@ pub trait Study {
 }
 
 /// All generated studies.
-pub fn all() -> Vec<Box<dyn Study>> {
-    let of_arms = arms::ALL.into_iter().map(|study| Box::new(study) as Box<dyn Study>);
-    of_arms.chain([Box::new(how_many_rollups::HowManyRollups) as Box<dyn Study>]).collect()
+///
+/// # Errors
+/// `studies.ron` cannot be read.
+pub fn all(lab: &Lab) -> Result<Vec<Box<dyn Study>>> {
+    let described = pages::read(lab)?.into_iter().map(|page| Box::new(page) as Box<dyn Study>);
+    Ok(described.chain([Box::new(how_many_rollups::HowManyRollups) as Box<dyn Study>]).collect())
 }
 
 /// Runs a study, and rewrites its page and figures.
@@ -80,17 +94,22 @@ pub fn all() -> Vec<Box<dyn Study>> {
 /// # Errors
 /// It could not be run, or its page lacks a marker.
 pub fn rewrite(study: &dyn Study, lab: &Lab) -> Result<()> {
-    let (name, fingerprint, results) = (study.name(), fingerprint(study, lab)?, study.run(lab)?);
+    let name = study.name();
+    let path = lab.file(&format!("{name}.md"));
+    let read = || fs::read_to_string(&path).with_context(|| path.display().to_string());
+    let lacks = |marker: &str| anyhow!("{name}.md has no generated part `{marker}`");
+    for marker in study.markers().into_iter().chain(["provenance"]) {
+        with_part(&read()?, marker, "").ok_or_else(|| lacks(marker))?;
+    }
+    let (fingerprint, results) = (fingerprint(study, lab)?, study.run(lab)?);
     let provenance = format!(
         "{} Intervals are 95 % confidence intervals. Fingerprint of the digests: `{fingerprint}`. To regenerate the results:\n```sh\n\
          cargo run --release -p validation --bin studies {name}\n```",
         results.seeds
     );
-    let path = lab.file(&format!("{name}.md"));
-    let mut page = fs::read_to_string(&path).with_context(|| path.display().to_string())?;
+    let mut page = read()?;
     for (marker, text) in results.parts.iter().chain([&("provenance".to_owned(), provenance)]) {
-        page = with_part(&page, marker, text)
-            .ok_or_else(|| anyhow!("{name}.md has no generated part `{marker}`"))?;
+        page = with_part(&page, marker, text).ok_or_else(|| lacks(marker))?;
     }
     let readme = lab.root.join("README.md");
     for (marker, text) in &results.parts {
@@ -148,6 +167,12 @@ fn table(headings: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> Stri
     text
 }
 
+/// A Markdown table whose first row holds the headings.
+fn markdown(mut rows: Vec<Vec<String>>) -> String {
+    let headings = rows.remove(0);
+    table(&headings.iter().map(String::as_str).collect::<Vec<_>>(), rows)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -173,6 +198,22 @@ mod tests {
                 parts: vec![("table".to_owned(), format!("seed {}", self.0))],
                 ..Results::default()
             })
+        }
+    }
+
+    #[test]
+    fn every_page_of_a_study_is_generated_and_its_scenarios_load() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+        let lab = Lab { root, runs: PathBuf::new(), jobs: NonZeroUsize::MIN };
+        let studies = all(&lab).unwrap();
+        for entry in fs::read_dir(lab.file("")).unwrap() {
+            let file = entry.unwrap().file_name().into_string().unwrap();
+            let Some(name) = file.strip_suffix(".md") else { continue };
+            let study = studies.iter().find(|study| study.name() == name);
+            let study = study.unwrap_or_else(|| panic!("{file} is not in studies.ron"));
+            assert!(!study.samples(&lab).unwrap().is_empty(), "{file}");
+            let page = fs::read_to_string(lab.file(&file)).unwrap();
+            assert!(page.contains("Fingerprint of the digests"), "{file} was never generated");
         }
     }
 

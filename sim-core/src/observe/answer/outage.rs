@@ -64,9 +64,15 @@ impl Subject for Outage {
         let slots = format!("{} of {}", count(empty), count(health.slots));
         let gap = longest_without_final(run.record);
         let chain = [
-            Some(Fact::worded("slots without a block", "left", slots, empty as f64, "slots without a block")),
+            Some(Fact::worded(
+                "empty slots",
+                "had",
+                slots,
+                empty as f64,
+                "slots empty in a run with an outage",
+            )),
             gap.map(|ns| {
-                Fact::time("without a new final one", "went at most", Some(ns), "without a new final one")
+                Fact::time("longest gap in finality", "went at most", Some(ns), "without finalising a block")
             }),
         ];
         let nodes = (!times.is_empty()).then(|| {

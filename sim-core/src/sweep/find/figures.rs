@@ -19,7 +19,7 @@ const ROW: f64 = 44.0;
 /// Room for the names of rows.
 const NAMES: f64 = 150.0;
 
-/// What binds, in a word.
+/// The kind of the bottleneck, in a word.
 pub fn binding(limit: &Limit) -> &'static str {
     let other = if limit.of_rollups == Some(RollupBottleneck::Nothing) { "none" } else { "protocol" };
     limit.binds().map_or(other, Push::name)
@@ -31,7 +31,7 @@ pub fn bottleneck_in_words(limit: &Limit) -> String {
         Some(own) => format!("bottleneck: {}", own.name()),
         None => format!(
             "bottleneck: {} (a 10 % improvement moves the limit: {})",
-            binding(limit),
+            limit.bottleneck_name(),
             gains_in_words(limit)
         ),
     }
@@ -74,6 +74,8 @@ pub fn open_in_words(question: &Question, open: &Open) -> String {
 pub const WORDS: [&str; 3] = ["binds", "ends", "open"];
 /// A further column of words.
 pub(super) const NOTES: &str = "notes";
+/// The last column, which names the bottleneck in full.
+pub(super) const BOTTLENECK: &str = "bottleneck";
 
 /// The ending of a column that holds values of the field, and how many smallest units make one of its numbers.
 pub(super) fn column_unit(question: &Question) -> (String, f64) {
@@ -92,6 +94,7 @@ pub fn table(question: &Question, answers: &[Answer]) -> DataTable {
     columns.extend(Push::ALL.map(|push| format!("gain_{}_percent", push.name())));
     columns.extend(["open", NOTES].map(str::to_owned));
     columns.extend(question.shown.iter().copied().flat_map(Reading::columns));
+    columns.push(BOTTLENECK.to_owned());
     let mut table = DataTable::new(columns);
     for answer in answers {
         let mut row = vec![Cell::Text(question.arms[answer.cell.arm].name.clone())];
@@ -112,7 +115,8 @@ pub fn table(question: &Question, answers: &[Answer]) -> DataTable {
         }
         row.push(if answer.notes.is_empty() { Cell::Empty } else { Cell::Text(answer.notes.join(" ")) });
         row.extend(answer.limit.iter().flat_map(|limit| &limit.shown).flat_map(Reading::cells));
-        row.resize(table.columns.len(), Cell::Empty);
+        row.resize(table.columns.len() - 1, Cell::Empty);
+        row.push(answer.limit.as_ref().map_or(Cell::Empty, |limit| Cell::Text(limit.bottleneck_name())));
         table.push(row);
     }
     table
@@ -137,16 +141,13 @@ pub fn figure(question: &Question, answers: &[Answer]) -> Figure {
         Some(_) => format!("Minimum {}", asked(question)),
         None => format!("No limit of {}", asked(question)),
     };
-    let of_seeds = format!(
-        "Mean over {} seeds; coloured by bottleneck (largest effect of +10 %)",
-        question.replications
-    );
+    let of_seeds = format!("Mean over {} seeds; coloured by bottleneck", question.replications);
     let mut canvas = Canvas::new(&title, &of_seeds);
     let resources = [
         ("execution", Resource::Execution),
         ("bandwidth", Resource::Uplink),
         ("latency", Resource::Latency),
-        ("protocol: none of them", Resource::Protocol),
+        ("protocol, or none", Resource::Protocol),
     ];
     canvas.legend(
         &resources
@@ -345,9 +346,10 @@ pub fn answer_in_words(question: &Question, answer: &Answer) -> String {
     match &answer.limit {
         Ok(limit) if limit.of_rollups == Some(RollupBottleneck::Nothing) => "1 is enough".to_owned(),
         Ok(limit) => format!(
-            "{} {}; beyond, {}; {}",
+            "{} {}; {}, {}; {}",
             if limit.is_greatest { "up to" } else { "down to" },
             in_words(question, limit),
+            if limit.is_greatest { "beyond" } else { "below" },
             limit.beyond(&question.until),
             bottleneck_in_words(limit),
         ),

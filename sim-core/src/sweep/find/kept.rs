@@ -47,7 +47,7 @@ pub struct Place {
     pub unwritten: Option<String>,
 }
 
-/// The resource that a tenth more of moves a limit most.
+/// The kind of resource that is the bottleneck at a limit.
 pub fn resource(limit: &Limit) -> Resource {
     match limit.binds() {
         Some(Push::Execution) => Resource::Execution,

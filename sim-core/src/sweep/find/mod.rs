@@ -1,13 +1,13 @@
 //! The greatest or least value of a field under some conditions, and what stops it there.
 //!
 //! ```text
-//! question --cells--> rows of cells --border, for each seed--> limits --a tenth more of everything--> what binds
+//! question --cells--> rows of cells --border, for each seed--> limits --probes--> bottleneck
 //! ```
 //!
 //! **Captures.** The border between the values with which all conditions hold, on average over several seeds, and those with which
 //! one does not. All values share their seeds. Between two neighbouring values the border lies where the condition's metric would cross
-//! its limit on a straight line, if a run confirms that the conditions hold there; its interval is a jackknife over the seeds. What binds is what moves the border most if there is a
-//! tenth more of it. **Leaves out** borders that come and go between the values asked; the field's effect on what the scenario does not
+//! its limit on a straight line, if a run confirms that the conditions hold there; its interval is a jackknife over the seeds. The bottleneck is measured just beyond the border by
+//! [`bottleneck`], as for a single run; in addition, each resource is improved by 10 % to see how far the border moves. **Leaves out** borders that come and go between the values asked; the field's effect on what the scenario does not
 //! tie to it. **Parameters** [`Asked`]. **Checked against** closed forms (`tests/it/find.rs`).
 //!
 //! * [`question`]: what is asked. [`condition`]: what has to hold. [`border`]: the search.
@@ -37,9 +37,10 @@ use super::stats::{self, Interval};
 use super::store::{Store, StoreError};
 use super::tables::CONFIDENCE;
 use crate::kernel::math;
+use crate::observe::bottleneck::{self, Bottleneck};
 use crate::observe::format::duration;
 use crate::observe::measure::overrun_ns;
-use crate::observe::metrics::{Missing, Value};
+use crate::observe::metrics::{Missing, REGISTRY, Value};
 use crate::observe::record::Resource;
 use crate::observe::saturation::{self, RollupBottleneck};
 use crate::scenario::ScenarioError;
@@ -50,9 +51,6 @@ use question::{Cell, Ground, Push};
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicUsize, Ordering};
-
-/// A tenth more of something binds if it moves the limit by so much.
-const BINDS: f64 = 0.01;
 
 /// A question has no answer.
 #[derive(Debug, thiserror::Error)]
@@ -119,6 +117,8 @@ pub struct Limit {
     /// The bottleneck just beyond a limit of rollups that is a whole number. It takes the place of `gains`, because a change of
     /// 10 % seldom moves such a limit.
     pub of_rollups: Option<RollupBottleneck>,
+    /// For all other limits, the bottleneck of the condition's metric just beyond the limit.
+    pub bottleneck: Option<Bottleneck>,
 }
 
 impl Limit {
@@ -136,19 +136,22 @@ impl Limit {
         }
     }
 
-    /// What binds: what a tenth more of moves the limit most; `None`: none of them, so the protocol does.
+    /// The bottleneck, if it is hardware. `None`: it is a limit of the protocol, or there is none.
     pub fn binds(&self) -> Option<Push> {
-        if let Some(bottleneck) = self.of_rollups {
-            return match bottleneck.resource() {
-                Resource::Execution => Some(Push::Execution),
-                Resource::Uplink | Resource::Downlink => Some(Push::Bandwidth),
-                Resource::Latency => Some(Push::Latency),
-                Resource::Protocol => None,
-            };
+        match self.of_rollups.map(RollupBottleneck::resource).or_else(|| self.bottleneck.as_ref()?.kind())? {
+            Resource::Execution => Some(Push::Execution),
+            Resource::Uplink | Resource::Downlink => Some(Push::Bandwidth),
+            Resource::Latency => Some(Push::Latency),
+            Resource::Protocol => None,
         }
-        let known = Push::ALL.into_iter().zip(self.gains);
-        let best = known.filter_map(|(push, gain)| Some((push, gain?))).max_by(|a, b| a.1.total_cmp(&b.1));
-        best.filter(|(_, gain)| *gain >= BINDS).map(|(push, _)| push)
+    }
+
+    /// The bottleneck's name: a resource, a scenario key, two of them, or `none`.
+    pub fn bottleneck_name(&self) -> String {
+        match (&self.bottleneck, self.of_rollups) {
+            (Some(found), _) => found.name(),
+            (None, found) => found.map_or(bottleneck::NONE, RollupBottleneck::name).to_owned(),
+        }
     }
 }
 
@@ -341,15 +344,43 @@ impl Search<'_> {
                 Err(error) => return Err(error),
             };
         }
+        let metric = question.until[condition].metric;
+        let bottleneck =
+            (!is_count).then(|| self.bottleneck(cell, (fails, failing), metric, gains)).transpose()?;
         let (value, runs) = self.confirmed(cell, &curve, border, log)?;
         if question.until.iter().all(|until| Some(until.metric) != metrics::position("block_interval_ms")) {
             notes.extend(overrun(&question.plan(cell, value, None, 0)?, &runs));
         }
-        let missing_beyond = missing(failing, question.until[condition].metric);
+        let missing_beyond = missing(failing, metric);
         let log = curve.interval(border, math::ln(value as f64));
         notes.extend(curve.advice(&log));
         let shown = question.shown.iter().map(|metric| Reading::of(&runs, *metric)).collect();
-        Ok(Ok(Limit { is_greatest, log, condition, gains, missing_beyond, shown, of_rollups }))
+        Ok(Ok(Limit { is_greatest, log, condition, gains, missing_beyond, shown, of_rollups, bottleneck }))
+    }
+
+    /// The bottleneck of a metric at a value whose `runs` fail the conditions. Of two resources that help equally, the one with
+    /// the larger of the `gains` comes first.
+    fn bottleneck(
+        &self,
+        cell: &Cell,
+        (value, runs): (u64, &Runset),
+        metric: usize,
+        gains: [Option<f64>; 3],
+    ) -> Result<Bottleneck, FindError> {
+        let question = self.question;
+        let seeded = |plan: &Plan, replication| Plan { seed: question.seed_of(replication), ..plan.clone() };
+        let run =
+            |plan: &Plan| measure(self.runner, (0..question.replications).map(|n| seeded(plan, n)).collect());
+        let (base, metric) = (question.plan(cell, value, None, 0)?, &REGISTRY[metric]);
+        let probes = bottleneck::probe(&base, metric, runs, |plans| plans.iter().map(run).collect())?;
+        let mut found = Bottleneck::measured(metric, runs, &probes);
+        let gain = |name: &str| Push::ALL.into_iter().zip(gains).find(|(push, _)| push.name() == name)?.1;
+        if let Some(second) = &mut found.second_resource
+            && gain(second).zip(gain(&found.resource)).is_some_and(|(second, first)| second > first)
+        {
+            std::mem::swap(second, &mut found.resource);
+        }
+        Ok(found)
     }
 
     /// Why rollups fail the conditions with this value: the hardware that is saturated in its `runs`, or else the resource
@@ -645,6 +676,7 @@ impl<'a> Curve<'a> {
             missing_beyond: None,
             shown: question.shown.iter().map(|metric| Reading::of(runs, *metric)).collect(),
             of_rollups: Some(RollupBottleneck::Nothing),
+            bottleneck: None,
         }
     }
 

@@ -5,7 +5,7 @@
 //! DIR/answers/NAME/              the page and its files, one folder for each question
 //! ```
 
-use super::figures::{WORDS, answer_in_words, figure, in_words, table};
+use super::figures::{BOTTLENECK, NOTES, WORDS, answer_in_words, figure, in_words, table};
 use super::question::{Asked, Question};
 use super::{Answer, FindError, curve_figure, kept};
 use crate::observe::format::prose;
@@ -133,7 +133,8 @@ fn parquet(table: &DataTable, axes: usize) -> io::Result<Vec<u8>> {
     type Row = Vec<Cell>;
     // The same types whatever was found.
     let is_text = |n: usize| {
-        n <= axes || table.columns[n] == super::figures::NOTES || WORDS.contains(&table.columns[n].as_str())
+        let name = table.columns[n].as_str();
+        n <= axes || [NOTES, BOTTLENECK].contains(&name) || WORDS.contains(&name)
     };
     let text = |row: &Row, n: usize| if let Cell::Text(text) = &row[n] { Some(text.clone()) } else { None };
     let number = |row: &Row, n: usize| match row[n] {

@@ -532,8 +532,13 @@ impl Question {
         if let Some(idle) = warnings.iter().find(idle) {
             return Err(ScenarioError::new(Place::whole(self.path.clone()), "", idle.message.clone()));
         }
-        plan.seed = crate::sweep::load::replication_seed(self.seed, 0, replication);
+        plan.seed = self.seed_of(replication);
         Ok(plan)
+    }
+
+    /// The seed that all values share in a replication.
+    pub(super) fn seed_of(&self, replication: u32) -> u64 {
+        crate::sweep::load::replication_seed(self.seed, 0, replication)
     }
 
     /// The run of a cell at its limit.

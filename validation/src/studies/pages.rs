@@ -1,0 +1,81 @@
+//! Studies that `docs/studies/studies.ron` describes: pages whose parts are tables of arms, limits and sweeps.
+
+use super::arms::Arms;
+use super::limits::Limits;
+use super::sweeps::Swept;
+use super::{Lab, Results, Study};
+use anyhow::{Context, Result};
+use ron::extensions::Extensions;
+use serde::Deserialize;
+use sim_core::scenario::plan::Plan;
+use std::fs;
+
+/// A page and its generated parts, each with the name of its marker.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Page {
+    page: String,
+    /// `path=value` changes that shorten the runs behind the page's fingerprint.
+    sample: Vec<String>,
+    parts: Vec<(String, Part)>,
+}
+
+#[derive(Deserialize)]
+enum Part {
+    /// A table of a scenario's arms, with its bottleneck.
+    Arms(Arms),
+    /// The first metric of a scenario's base under other assumptions.
+    Assumptions(Arms),
+    /// A table of limits, as `lightcone find` gives them.
+    Limits(Limits),
+    /// A table of a sweep's points.
+    Sweep(Swept),
+}
+
+/// Reads the descriptions.
+pub(super) fn read(lab: &Lab) -> Result<Vec<Page>> {
+    let path = lab.file("studies.ron");
+    let options = ron::Options::default()
+        .with_default_extension(Extensions::IMPLICIT_SOME | Extensions::UNWRAP_VARIANT_NEWTYPES);
+    let read = || anyhow::Ok(options.from_str(&fs::read_to_string(&path)?)?);
+    read().with_context(|| path.display().to_string())
+}
+
+impl Study for Page {
+    fn name(&self) -> &str {
+        &self.page
+    }
+
+    fn markers(&self) -> Vec<&str> {
+        self.parts.iter().map(|(marker, _)| marker.as_str()).collect()
+    }
+
+    fn samples(&self, lab: &Lab) -> Result<Vec<Plan>> {
+        let mut plans = Vec::new();
+        for (_, part) in &self.parts {
+            plans.extend(match part {
+                Part::Arms(part) => part.samples(lab, &self.sample)?,
+                Part::Assumptions(_) => Vec::new(),
+                Part::Limits(part) => part.samples(lab, &self.sample)?,
+                Part::Sweep(part) => part.samples(lab, &self.sample)?,
+            });
+        }
+        Ok(plans)
+    }
+
+    fn run(&self, lab: &Lab) -> Result<Results> {
+        let seeds = "All seeds are derived from the scenario's own.".to_owned();
+        let mut results = Results { seeds, ..Results::default() };
+        for (marker, part) in &self.parts {
+            let files = &mut results.files;
+            let text = match part {
+                Part::Arms(part) => part.table(lab, files),
+                Part::Assumptions(part) => part.assumptions(lab),
+                Part::Limits(part) => part.table(lab, files),
+                Part::Sweep(part) => part.table(lab, files),
+            };
+            results.parts.push((marker.clone(), text.with_context(|| format!("{}, {marker}", self.page))?));
+        }
+        Ok(results)
+    }
+}
