@@ -1,9 +1,8 @@
-//! Block-level access lists (EIP-7928): what every transaction of a block touches, and what it leaves there.
+//! Block-level access lists (EIP-7928): the state that each transaction accesses, and the values that it writes.
 //!
-//! **Captures.** The list that follows from executing the transactions one after the other: accounts and slots that were
-//! read, and balances, nonces, codes and slots after every transaction that changed them, in the order and encoding of the
-//! EIP. **Leaves out** what happens before the first transaction and after the last one: system calls and withdrawals.
-//! Rules of `AMSTERDAM` are not final.
+//! **Captures** the list that serial execution produces, in the EIP's order and encoding: the accounts and slots read, and the
+//! balances, nonces, code and slots after each transaction that changed them. **Leaves out** system calls and withdrawals,
+//! which happen before the first transaction and after the last. The `AMSTERDAM` rules are not final.
 
 use crate::{Block, ExecuteError, InvalidReason, PreState, StateError};
 use revm::bytecode::Bytecode;
@@ -13,7 +12,7 @@ use revm::primitives::{Address, B256, StorageKey, StorageValue};
 use revm::state::AccountInfo;
 use revm::{Context, ExecuteCommitEvm, ExecuteEvm, MainBuilder, MainContext, context::result::EVMError};
 
-/// The access list of a block, encoded.
+/// Computes the encoded block-level access list of a block.
 ///
 /// # Errors
 /// As [`Executor::execute`](crate::Executor::execute).

@@ -7,10 +7,10 @@ use revm::{
 
 /// A block to execute: rules, environment, transactions in order.
 ///
-/// Senders are given, not recovered: signatures are the caller's business.
+/// Senders are given, not recovered; the caller must check signatures.
 #[derive(Clone, Debug)]
 pub struct Block {
-    /// The rules in force.
+    /// The hard fork whose rules apply.
     pub spec: SpecId,
     /// The chain's id; a transaction that states another is invalid.
     pub chain_id: u64,

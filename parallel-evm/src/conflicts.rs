@@ -1,11 +1,10 @@
-//! Which transactions of an executed block depend on which, and what that leaves to gain.
+//! The dependencies between the transactions of an executed block, and the parallelism that they allow.
 //!
-//! A dependence is on the last lower transaction that made a value what it was: schedules that respect these,
-//! and nothing else, yield the serial result. Two ways to define a conflict are compared. **Coarse**: whole
-//! accounts; who touches an account that a lower one changed depends on it. **Fine**: code, nonce, each slot
-//! and the balance apart; a sender's own nonce is known beforehand; shifts of a balance commute, and a check of
-//! it depends on the transaction since which the balance has been in the range the check needed. The fee to the
-//! beneficiary is left out of the coarse definition, or every block would be a chain.
+//! A transaction depends on the last earlier writer of each value that it reads; respecting these dependencies suffices for the
+//! serial result. There are two definitions of conflict. **Coarse** conflicts are per account: any access depends on an earlier
+//! change. **Fine** conflicts treat code, nonce, balance and each slot separately. A sender's own nonce is known in advance,
+//! balance deltas commute, and a balance check depends on the transaction since which the balance has been in the required
+//! range. The coarse definition ignores the beneficiary's fee, which would otherwise make every block serial.
 
 use crate::{BalanceUse, Block, BlockOutput, Location, PreState, StateError, TxReport};
 use revm::{
@@ -21,31 +20,31 @@ use std::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Conflicts {
-    /// By whole accounts.
+    /// Dependencies per account.
     pub coarse: Dependencies,
-    /// By exact locations, with commutative shifts of balances and checks as predicates.
+    /// Dependencies per location, with commutative balance deltas and balance checks as predicates.
     pub fine: Dependencies,
 }
 
-/// For every transaction the lower ones it depends on, sorted, each once.
+/// For each transaction, the sorted and distinct indices of the earlier ones that it depends on.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Dependencies(Vec<Vec<usize>>);
 
-/// A transaction cannot depend on itself or on a higher one.
+/// A transaction cannot depend on itself or on a later one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("transaction {index} cannot depend on transaction {on}, which is not lower")]
 pub struct NotLower {
     /// The transaction.
     pub index: usize,
-    /// What it was said to depend on.
+    /// The invalid dependency.
     pub on: usize,
 }
 
 impl Dependencies {
-    /// From lists of any order.
+    /// Creates dependencies from lists, which need not be sorted.
     ///
     /// # Errors
-    /// The lowest transaction that is said to depend on one that is not lower.
+    /// [`NotLower`] for the first transaction that depends on itself or on a later one.
     pub fn new(lists: Vec<Vec<usize>>) -> Result<Self, NotLower> {
         for (index, list) in lists.iter().enumerate() {
             if let Some(on) = list.iter().copied().find(|on| *on >= index) {
@@ -60,7 +59,7 @@ impl Dependencies {
         &self.0
     }
 
-    /// All methods that take costs panic alike if they are not those of the same block.
+    /// Panics unless there is one cost per transaction.
     #[track_caller]
     fn expect_one_each(&self, costs: &[u64]) {
         assert_eq!(costs.len(), self.0.len(), "one cost for every transaction");
@@ -71,7 +70,7 @@ impl Dependencies {
         self.0.iter().filter(|on| !on.is_empty()).count()
     }
 
-    /// The most transactions that depend on each other in a row; 1 if all are independent.
+    /// The length of the longest dependency chain; 1 if all transactions are independent.
     pub fn longest_chain(&self) -> usize {
         self.critical_path(&vec![1; self.0.len()]) as usize
     }
@@ -93,8 +92,8 @@ impl Dependencies {
         ends.into_iter().max().unwrap_or(0)
     }
 
-    /// The time of a list schedule in block order on so many cores, without any overhead: what an executor
-    /// that foresaw all dependencies could reach. In the unit of `costs`. No cores count as one.
+    /// The makespan of an overhead-free list schedule in block order on `cores` cores, in the unit of `costs`. An executor that
+    /// knew all dependencies in advance could achieve it. Zero cores count as one.
     ///
     /// # Panics
     /// If there is not one cost for every transaction.
@@ -127,13 +126,12 @@ impl Dependencies {
         ends.into_iter().max().unwrap_or(0)
     }
 
-    /// The time of an optimistic execution on so many cores that foresees nothing and costs nothing besides the
-    /// executions: the zero-overhead replay. In the unit of `costs`.
+    /// The makespan of optimistic execution on `cores` cores, without overhead or advance knowledge of dependencies (the
+    /// zero-overhead replay), in the unit of `costs`.
     ///
-    /// Cores claim transactions in block order. An execution is in vain if, when it began, something that the
-    /// transaction depends on was not finished for good; it costs its full time all the same. Then the
-    /// transaction waits until all it depends on is finished, and is executed once more; those go first. No cores
-    /// count as one.
+    /// Cores claim transactions in block order. An execution aborts, after its full duration, if any dependency had not
+    /// completed successfully when it began. The transaction then waits for all its dependencies and is re-executed with
+    /// priority. Zero cores count as one.
     ///
     /// # Panics
     /// If there is not one cost for every transaction.
@@ -173,10 +171,10 @@ impl Dependencies {
 }
 
 impl BlockOutput {
-    /// What depends on what. Needs the reports of the execution.
+    /// Computes the block's dependencies from the execution's reports.
     ///
     /// # Errors
-    /// The pre-state fails to tell a balance.
+    /// Reading a balance from the pre-state failed.
     ///
     /// # Panics
     /// If the execution made no reports, or `block` is another block.

@@ -1,7 +1,7 @@
-//! What a block changed.
+//! The state changes of a block.
 //!
-//! Everything is ordered by key, so that two deltas of the same changes are equal, digest equally and print
-//! equally. Nothing here may iterate a hash map.
+//! Everything is ordered by key, so deltas with the same changes compare, hash and print identically. Nothing here may iterate
+//! over a hash map.
 
 use alloy_primitives::Keccak256;
 use revm::{
@@ -24,15 +24,15 @@ pub struct StateDelta {
 /// The changes of one account. Apply in order: `info`, `storage_cleared`, `storage`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AccountDelta {
-    /// What became of nonce, balance and code.
+    /// The change to nonce, balance and code.
     pub info: AccountChange,
-    /// Whether storage from before the block is void: the account was deleted or its contract created.
+    /// Whether earlier storage was cleared, because the account was deleted or its contract created.
     pub storage_cleared: bool,
     /// Slots written and their final values; zero means cleared.
     pub storage: BTreeMap<U256, U256>,
 }
 
-/// What became of an account's own fields.
+/// The change to an account's nonce, balance and code.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum AccountChange {
     /// Only storage changed.
@@ -44,7 +44,7 @@ pub enum AccountChange {
     Deleted,
 }
 
-/// An account's own fields.
+/// An account's fields, excluding storage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AccountFields {
     /// Transactions sent, or contracts created.

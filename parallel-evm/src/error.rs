@@ -1,4 +1,4 @@
-//! What can go wrong. Both engines report the same error for the same block: that of the lowest index.
+//! Execution errors. Both engines report the same error for a block: that of the lowest transaction index.
 
 use crate::ListFault;
 use revm::{
@@ -7,14 +7,14 @@ use revm::{
 };
 use thiserror::Error;
 
-/// A [`PreState`](crate::PreState) could not answer.
+/// A read from a [`PreState`](crate::PreState) failed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum StateError {
-    /// An account names a code the state does not hold.
+    /// The state lacks an account's code.
     #[error("no code with hash {0} in the pre-state")]
     MissingCode(B256),
-    /// A block hash was asked for that the state does not hold.
+    /// The state lacks a requested block hash.
     #[error("no hash of block {0} in the pre-state")]
     MissingBlockHash(u64),
     /// Any other failure of the state's storage.
@@ -32,7 +32,7 @@ pub enum InvalidReason {
     /// The block's environment lacks what the fork requires.
     #[error(transparent)]
     Block(#[from] InvalidHeader),
-    /// The transaction's gas limit exceeds what earlier transactions have left of the block's.
+    /// The transaction's gas limit exceeds the gas remaining in the block.
     #[error("gas limit {gas_limit} exceeds the {remaining} gas left in the block")]
     BlockGasLimit {
         /// The transaction's gas limit.
@@ -40,10 +40,10 @@ pub enum InvalidReason {
         /// The block's gas limit less the gas used by earlier transactions.
         remaining: u64,
     },
-    /// No fork up to Osaka knows transactions of this type.
+    /// No fork up to Osaka defines this transaction type.
     #[error("transaction type {0} is not known; known are 0 to 4")]
     UnknownType(u8),
-    /// The EVM refused for another reason.
+    /// The EVM rejected it for another reason.
     #[error("{0}")]
     Other(String),
 }
@@ -57,18 +57,18 @@ pub enum ExecuteError {
     InvalidTransaction {
         /// The transaction's index in the block.
         index: usize,
-        /// What is wrong with it.
+        /// The reason.
         reason: InvalidReason,
     },
-    /// The pre-state could not answer a read of a transaction.
+    /// A transaction's read from the pre-state failed.
     #[error("transaction {index}: {error}")]
     State {
         /// The transaction's index in the block.
         index: usize,
-        /// The state's answer.
+        /// The state's error.
         error: StateError,
     },
-    /// Executing a transaction panicked: a defect in the pre-state, in this crate or below it.
+    /// Executing a transaction panicked, because of a bug in the pre-state, this crate or a dependency.
     #[error("executing transaction {index} panicked")]
     WorkerPanicked {
         /// The transaction's index in the block.
@@ -77,12 +77,12 @@ pub enum ExecuteError {
     /// The block's access list is wrong.
     #[error("access list{}: {fault}", .index.map(|index| format!(", transaction {index}")).unwrap_or_default())]
     AccessList {
-        /// The transaction's index in the block; `None` if it concerns none alone.
+        /// The transaction's index in the block; `None` if no single transaction is at fault.
         index: Option<usize>,
-        /// What is wrong with it.
+        /// The fault in the list.
         fault: Box<ListFault>,
     },
-    /// An access list was given for a block that may call programs in WASM.
+    /// An access list was given for a block that may call WASM programs.
     #[error("access lists cannot be checked for blocks that may call programs in WASM")]
     ListWithPrograms,
 }

@@ -10,13 +10,13 @@ use revm::{
 };
 use std::num::NonZeroUsize;
 
-/// How a block is executed. The choice never shows in the results.
+/// How a block is executed. The choice never affects the results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Engine {
-    /// One transaction after the other, on the calling thread.
+    /// Serially, on the calling thread.
     Serial,
-    /// Optimistically, on several threads; on one, and where [too little is to gain](is_small), serially.
+    /// Optimistically on several threads, or serially with one thread or a [small block](is_small).
     Parallel {
         /// How many threads execute transactions.
         threads: NonZeroUsize,
@@ -30,7 +30,7 @@ pub struct Executor {
     options: Options,
 }
 
-/// What an execution does besides executing.
+/// Optional features of an execution.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Options {
     pub(crate) reports: bool,
@@ -44,7 +44,7 @@ pub(crate) struct Options {
 }
 
 impl Executor {
-    /// An executor with the given engine that makes reports.
+    /// Creates an executor with the given engine and with reports enabled.
     pub const fn new(engine: Engine) -> Self {
         let options = Options {
             reports: true,
@@ -59,41 +59,39 @@ impl Executor {
         Self { engine, options }
     }
 
-    /// Executes serially.
+    /// Creates a serial executor.
     pub const fn serial() -> Self {
         Self::new(Engine::Serial)
     }
 
-    /// Executes on so many threads.
+    /// Creates a parallel executor with this many threads.
     pub const fn parallel(threads: NonZeroUsize) -> Self {
         Self::new(Engine::Parallel { threads })
     }
 
-    /// Whether to make a [`TxReport`](crate::TxReport) a transaction (the default). Without, nothing is
-    /// counted at all.
+    /// Sets whether each transaction gets a [`TxReport`](crate::TxReport) (default: true). Without reports, no work is counted.
     #[must_use]
     pub const fn with_reports(mut self, reports: bool) -> Self {
         self.options.reports = reports;
         self
     }
 
-    /// Whether the serial engine takes the time of every transaction, for
-    /// [`Diagnostics::durations`](crate::Diagnostics) (not the default).
+    /// Sets whether the serial engine times each transaction for [`Diagnostics::durations`](crate::Diagnostics) (default: false).
     #[must_use]
     pub const fn with_timing(mut self, timing: bool) -> Self {
         self.options.timing = timing;
         self
     }
 
-    /// Whether blocks that are [too small to gain](is_small), and all blocks if there is but one thread, are executed
-    /// serially by the parallel engine (the default). With an access list that goes for blocks below a tenth of a millisecond.
+    /// Sets whether the parallel engine executes serially if a block is [small](is_small) or there is only one thread (default:
+    /// true). With an access list, this applies to blocks below 0.1 ms.
     #[must_use]
     pub const fn with_small_blocks_serial(mut self, serially: bool) -> Self {
         self.options.small_serially = serially;
         self
     }
 
-    /// Whether contracts may be [programs in WASM](crate::wasm) (not the default).
+    /// Sets whether contracts may be [WASM programs](crate::wasm) (default: false).
     #[cfg(feature = "wasm")]
     #[must_use]
     pub const fn with_programs(mut self, programs: bool) -> Self {
@@ -101,7 +99,7 @@ impl Executor {
         self
     }
 
-    /// Whether programs run as machine code (the default), or are interpreted. Results are the same.
+    /// Sets whether WASM programs are compiled (the default) or interpreted. The results are identical.
     #[cfg(feature = "wasm-compiled")]
     #[must_use]
     pub const fn with_compiled_programs(mut self, compiled: bool) -> Self {
@@ -109,7 +107,7 @@ impl Executor {
         self
     }
 
-    /// Disturbs the parallel engine, for tests.
+    /// Injects faults into the parallel engine, for tests.
     #[must_use]
     pub const fn with_stress(mut self, stress: Stress) -> Self {
         self.options.stress = Some(stress);
@@ -121,13 +119,13 @@ impl Executor {
         self.engine
     }
 
-    /// Says that a block is about to be [executed with its access list](Self::execute_listed), so that sleeping threads wake up
-    /// while the caller decodes the list. They stay awake for half a millisecond. Results do not depend on it.
+    /// Wakes sleeping threads for a block that is about to be [executed with its access list](Self::execute_listed), so that
+    /// they start while the caller decodes the list. They stay awake for 0.5 ms. Results are not affected.
     pub fn announce(&self, block: &Block) {
         parallel::rouse(block, self.threads_for(block));
     }
 
-    /// Threads that a block is worth, if none of its transactions waits for another.
+    /// The number of threads worth using for a block whose transactions never wait for each other.
     fn threads_for(&self, block: &Block) -> usize {
         let is_tiny = || self.options.small_serially && block_picos(block) < TINY_PICOS;
         match self.engine {
@@ -139,8 +137,7 @@ impl Executor {
     /// Executes a block on the given state, which is not changed.
     ///
     /// # Errors
-    /// The error of the lowest index if a transaction is invalid, the pre-state fails or something panics;
-    /// the same from every engine.
+    /// If a transaction is invalid, the pre-state fails or execution panics, every engine returns the error with the lowest index.
     pub fn execute<P: PreState + ?Sized>(&self, block: &Block, pre: &P) -> Result<BlockOutput, ExecuteError> {
         // One level of indirection instead of one copy of the EVM for every state type.
         let pre = &Borrowed(pre);
@@ -157,11 +154,11 @@ impl Executor {
         }
     }
 
-    /// Executes a block whose [access list](crate::access_list()) is known, on the engine's threads: no transaction waits for
-    /// another. The list is checked.
+    /// Executes a block with its [access list](crate::access_list()) on the engine's threads, and verifies the list. No
+    /// transaction waits for another.
     ///
     /// # Errors
-    /// As [`Executor::execute`], and if the list is wrong: then with the first entry that is.
+    /// As [`Executor::execute`], or the first wrong entry of the list.
     pub fn execute_listed<P: PreState + ?Sized>(
         &self,
         block: &Block,
@@ -185,15 +182,15 @@ impl Executor {
     }
 }
 
-/// Whether a block is too small to gain from threads, or its transactions are: fewer than two transactions, an
-/// estimated serial time below half a millisecond, or below two microseconds a transaction (four if fewer than
-/// eight, and not even one in twenty, have input); or if four fifths of that time are calls of one contract by one sender, of which each depends on the one before
-/// more often than not.
+/// Whether a block is unlikely to benefit from threads, because one of these holds:
+/// * It has fewer than 2 transactions.
+/// * Its estimated serial time is below 0.5 ms, or below 2 µs per transaction (4 µs if fewer than 8 transactions, and under 5 %
+///   of them, have input).
+/// * Over 80 % of that time is one sender's calls to one contract, which usually depend on each other.
 ///
-/// The estimate is half a microsecond for a transaction without input, most of which are plain transfers whatever gas
-/// they may use; for others 1.5 microseconds and 0.12 nanoseconds a unit of gas that they may use beyond the 21,000 of a
-/// transfer (gas used is not known yet). To execute a transfer ahead, record, check and commit it costs more than to
-/// execute it.
+/// The estimate is 0.5 µs for a transaction without input, which is usually a plain transfer whatever its gas limit. Others
+/// take 1.5 µs plus 0.12 ns per unit of gas limit above 21,000, since the gas used is not yet known. For a transfer,
+/// speculative execution with recording, validation and commit costs more than serial execution.
 pub fn is_small(block: &Block) -> bool {
     const SMALL_PICOS: u64 = 500_000_000;
     const SMALL_EACH_PICOS: u64 = 2_000_000;
@@ -212,7 +209,7 @@ pub fn is_small(block: &Block) -> bool {
     chains.into_values().max().is_some_and(|longest| longest > total / 5 * 4)
 }
 
-/// A block that takes less is over before a thread has woken up, ps.
+/// A block that takes less than this finishes before a thread can wake up, ps.
 const TINY_PICOS: u64 = 100_000_000;
 
 /// Serial time of a transaction as [`is_small`] estimates it, ps.

@@ -5,20 +5,20 @@ use alloy_primitives::Bloom;
 use revm::primitives::{B256, hardfork::SpecId};
 use std::time::Duration;
 
-/// What executing a block yields. All but `diagnostics` is a pure function of block and pre-state.
+/// The result of executing a block. All fields but `diagnostics` are a pure function of the block and pre-state.
 #[derive(Clone, Debug)]
 pub struct BlockOutput {
     /// The rules the block was executed under.
     pub spec: SpecId,
-    /// One receipt a transaction.
+    /// One receipt per transaction.
     pub receipts: Vec<Receipt>,
     /// Gas used by all transactions.
     pub gas_used: u64,
-    /// What the block changed.
+    /// The block's state changes.
     pub state: StateDelta,
-    /// One report a transaction; empty if the executor makes none.
+    /// One report per transaction; empty if reports are disabled.
     pub transactions: Vec<TxReport>,
-    /// What the threads happened to do. Differs from run to run; must never enter a result.
+    /// Scheduling statistics. They vary between runs and must never enter a result.
     pub diagnostics: Diagnostics,
 }
 
@@ -47,35 +47,34 @@ impl BlockOutput {
     }
 }
 
-/// What an engine's threads happened to do.
+/// Non-deterministic statistics of an engine's threads.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct Diagnostics {
     /// Whether the parallel engine executed the block; it leaves small blocks to the serial one.
     pub parallel: bool,
-    /// Executions of transactions; the number of transactions if none was in vain.
+    /// Number of transaction executions; without aborts, it equals the number of transactions.
     pub executions: u64,
     /// Executions whose reads turned out to be stale.
     pub aborts: u64,
-    /// Transactions that had to wait for a lower one after they had met an estimate of it.
+    /// Transactions that read an estimate of an earlier transaction's write and had to wait for it.
     pub waits: u64,
-    /// Checks of a transaction's reads before it was its turn to be committed.
+    /// Validations of a transaction's reads before its turn to commit.
     pub validations: u64,
-    /// The most executions any one transaction needed.
+    /// The maximum number of executions of any transaction.
     pub incarnations_max: u32,
-    /// How often a stretch was executed in order because too much had been executed in vain.
+    /// Number of fallbacks to in-order execution because of too many aborts.
     pub fallbacks: u64,
-    /// Share of the time of all threads asked for, between set-up and last commit, that they spent at work: neither
-    /// waiting for it nor still waking up. A thread that the system does not run while it has work counts as
-    /// at work.
+    /// Share of all requested threads' time, between set-up and the last commit, spent working rather than waiting or waking
+    /// up. A thread that has work but is descheduled counts as working.
     pub utilisation: f64,
     /// Time until the parallel engine's threads could begin.
     pub setting_up: Duration,
-    /// Time until the first helper began after that; zero if none did.
+    /// Time from then until the first helper thread began; zero if none did.
     pub waking_up: Duration,
     /// Time from the last commit to the finished output.
     pub finishing: Duration,
-    /// Time of every transaction in order, if the serial engine was asked for it.
+    /// Duration of each transaction in order, if the serial engine's timing is enabled.
     pub durations: Vec<Duration>,
 }
 

@@ -1,4 +1,4 @@
-//! Precompiles whose calls cost unlike times although they are one class of work.
+//! Precompiles that share a class of work but differ in cost.
 
 use crate::WorkClass;
 use revm::primitives::Address;
@@ -6,14 +6,14 @@ use serde::{Deserialize, Serialize};
 
 macro_rules! precompiles {
     ($($(#[$doc:meta])+ $variant:ident = $name:literal at $address:literal in $class:ident,)+) => {
-        /// A precompile that is counted by itself, beside its [class of work](Self::class) and in the same unit.
+        /// A precompile that is counted separately, in addition to its [class of work](Self::class) and in the same unit.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[repr(u8)]
         #[non_exhaustive]
         pub enum Precompile { $($(#[$doc])+ #[serde(rename = $name)] $variant,)+ }
 
         impl Precompile {
-            /// All of them.
+            /// All variants.
             pub const ALL: &[Self] = &[$(Self::$variant),+];
             pub(crate) const COUNT: usize = Self::ALL.len();
 
@@ -27,7 +27,7 @@ macro_rules! precompiles {
                 match self { $(Self::$variant => $address,)+ }
             }
 
-            /// The class that counts its work, in units of which it is counted here.
+            /// The class that counts its work and defines its unit.
             pub const fn class(self) -> WorkClass {
                 match self { $(Self::$variant => WorkClass::$class,)+ }
             }
@@ -50,28 +50,28 @@ precompiles! {
     Bn254Mul = "bn254_mul" at 0x07 in PrecompileGas,
     /// Pairings on BN254 (EIP-197).
     Bn254Pairing = "bn254_pairing" at 0x08 in PrecompileGas,
-    /// The value of a blob's polynomial at a point (EIP-4844).
+    /// KZG point evaluation of a blob (EIP-4844).
     PointEvaluation = "point_evaluation" at 0x0a in PrecompileGas,
-    /// Addition on the first group of BLS12-381 (EIP-2537).
+    /// Addition on G1 of BLS12-381 (EIP-2537).
     Bls12G1Add = "bls12_g1add" at 0x0b in PrecompileGas,
-    /// A sum of products on the first group of BLS12-381 (EIP-2537).
+    /// Multi-scalar multiplication on G1 of BLS12-381 (EIP-2537).
     Bls12G1Msm = "bls12_g1msm" at 0x0c in PrecompileGas,
-    /// Addition on the second group of BLS12-381 (EIP-2537).
+    /// Addition on G2 of BLS12-381 (EIP-2537).
     Bls12G2Add = "bls12_g2add" at 0x0d in PrecompileGas,
-    /// A sum of products on the second group of BLS12-381 (EIP-2537).
+    /// Multi-scalar multiplication on G2 of BLS12-381 (EIP-2537).
     Bls12G2Msm = "bls12_g2msm" at 0x0e in PrecompileGas,
     /// Pairings on BLS12-381 (EIP-2537).
     Bls12Pairing = "bls12_pairing" at 0x0f in PrecompileGas,
-    /// A field element to a point of the first group of BLS12-381 (EIP-2537).
+    /// Maps a field element to G1 of BLS12-381 (EIP-2537).
     Bls12MapFpToG1 = "bls12_map_fp_to_g1" at 0x10 in PrecompileGas,
-    /// The same to the second group (EIP-2537).
+    /// Maps an Fp2 element to G2 of BLS12-381 (EIP-2537).
     Bls12MapFp2ToG2 = "bls12_map_fp2_to_g2" at 0x11 in PrecompileGas,
-    /// Signatures on P-256 (EIP-7951).
+    /// Signature verification on P-256 (EIP-7951).
     P256Verify = "p256verify" at 0x100 in PrecompileGas,
 }
 
 impl Precompile {
-    /// The one at an address, unless it has a class of work of its own or is none.
+    /// The precompile at an address; `None` if there is none or it has its own class of work.
     pub fn at(address: Address) -> Option<Self> {
         let [zeros @ .., high, low] = address.into_array();
         let number = u16::from_be_bytes([high, low]);

@@ -1,12 +1,12 @@
-//! What one transaction did: work, reads and writes. Final values only, never those of an aborted attempt.
+//! A transaction's work, read set and write set. Aborted executions are never reported.
 
 use crate::WorkVector;
 use revm::primitives::{Address, U256};
 
 /// A piece of state that transactions can conflict on.
 ///
-/// Conflicts are defined finely: two transactions that call the same contract share only `Code`, which nobody
-/// writes, unless they meet in a slot or a balance.
+/// Conflicts are fine-grained: two calls to the same contract share only `Code`, which neither writes, unless they access the
+/// same slot or balance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Location {
     /// An account's nonce.
@@ -34,31 +34,30 @@ impl Location {
 /// A read, with the work the transaction had done before it first needed the value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Access {
-    /// What was read.
+    /// The location read.
     pub location: Location,
     /// Work done in this transaction before the first access to the location.
     pub prefix: WorkVector,
 }
 
-/// How a transaction depends on an account's balance, and what it does to it.
+/// A transaction's dependence on an account's balance, and its change to that balance.
 ///
-/// The transaction's outcome is the same for every balance from `least` to `most` that the account may have when
-/// it begins: it would read, write, log and use gas alike, and shift the balance alike. Both are equal if the
-/// balance was observed exactly.
+/// For every initial balance from `least` to `most`, the transaction has the same reads, writes, logs, gas usage and balance
+/// delta. The bounds are equal if the balance was observed exactly.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BalanceUse {
     /// The account.
     pub address: Address,
-    /// Least balance with the same outcome, wei: what all debits and checks needed.
+    /// Minimum balance with the same outcome, wei, as required by all debits and checks.
     pub least: U256,
-    /// Greatest balance with the same outcome, wei: more, and a check that failed would have passed.
+    /// Maximum balance with the same outcome, wei. Above it, a failed check would have passed.
     pub most: U256,
-    /// What the balance gains, wei.
+    /// Increase of the balance, wei.
     pub credit: U256,
-    /// What the balance loses, wei; one of the two is zero.
+    /// Decrease of the balance, wei. Either this or `credit` is zero.
     pub debit: U256,
-    /// The account is gone afterwards: what it held is lost, or was moved on.
+    /// Whether the account is deleted, so that its balance is destroyed or was transferred.
     pub vanishes: bool,
 }
 
@@ -78,23 +77,22 @@ impl BalanceUse {
     }
 }
 
-/// What one transaction did, identical from every engine.
+/// A transaction's work and state accesses, which are identical for every engine.
 ///
-/// Commutative, hence absent unless the transaction touches the account otherwise: the fee credited to the
-/// block's beneficiary. The sender's nonce is known from the transaction itself: it is written, not read.
-/// In `reads` and `writes` a value transfer is an exact read and write of both balances; `balances` says how
-/// much less it is. A transaction that creates contracts or carries authorisations reads the nonces of all
-/// accounts it loads.
+/// The fee credited to the block's beneficiary commutes, so it is omitted unless the transaction otherwise touches that
+/// account. The sender's nonce is known from the transaction, so it is written but not read. In `reads` and `writes`, a value
+/// transfer is an exact read and write of both balances; `balances` gives the weaker actual dependence. A transaction that
+/// creates contracts or carries authorisations reads the nonces of all accounts that it loads.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TxReport {
     /// Gas used, as in the receipt.
     pub gas_used: u64,
-    /// All work of the transaction, that of reverted calls included.
+    /// All work of the transaction, including reverted calls.
     pub work: WorkVector,
-    /// Reads, sorted by location, each location once.
+    /// The read set, sorted by location, without duplicates.
     pub reads: Vec<Access>,
-    /// Writes, sorted, each location once; a value that ends as it was is no write.
+    /// The write set, sorted, without duplicates. Values that end unchanged are omitted.
     pub writes: Vec<Location>,
-    /// How it depends on balances and shifts them, sorted by address, each account once.
+    /// Balance dependencies and deltas, sorted by address, one per account.
     pub balances: Vec<BalanceUse>,
 }

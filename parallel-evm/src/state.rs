@@ -1,7 +1,7 @@
 //! The state a block starts from.
 //!
-//! Executors read it through [`PreState`] and never write it: what a block changes comes out as a
-//! [`StateDelta`], which a [`MemoryState`] can apply.
+//! Executors read it through [`PreState`] and never write it. A block's changes are returned as a [`StateDelta`], which a
+//! [`MemoryState`] can apply.
 
 use crate::{AccountChange, StateDelta, StateError};
 use revm::{
@@ -11,13 +11,13 @@ use revm::{
 
 /// Read access to the state before a block.
 ///
-/// Answers must not change while a block executes. Several threads read at once.
+/// Values must not change while a block executes. Several threads read concurrently.
 pub trait PreState: Sync {
-    /// The account, or `None` if it does not exist. `code` may be left `None`; [`PreState::code`] is asked then.
+    /// The account, or `None` if it does not exist. If its `code` is `None`, [`PreState::code`] is called.
     fn account(&self, address: Address) -> Result<Option<AccountInfo>, StateError>;
     /// The value of a slot; zero if it was never written.
     fn storage(&self, address: Address, slot: U256) -> Result<U256, StateError>;
-    /// The code with the given hash. Never asked for the empty code.
+    /// The code with the given hash. Never called for empty code.
     fn code(&self, hash: B256) -> Result<Bytecode, StateError>;
     /// The hash of an earlier block.
     fn block_hash(&self, number: u64) -> Result<B256, StateError>;
@@ -68,7 +68,7 @@ impl MemoryState {
         self.accounts.entry(address).or_default().balance = balance;
     }
 
-    /// Places a contract: nonce 1, the given code, no balance unless it had one.
+    /// Inserts a contract with nonce 1 and the given code, keeping any existing balance.
     pub fn insert_contract(&mut self, address: Address, code: Bytecode) {
         let code_hash = self.insert_code(code);
         let account = self.accounts.entry(address).or_default();
@@ -110,7 +110,7 @@ impl MemoryState {
         self.accounts.len()
     }
 
-    /// Applies what a block changed.
+    /// Applies a block's state changes.
     pub fn apply(&mut self, delta: &StateDelta) {
         for (hash, code) in &delta.codes {
             self.codes.insert(*hash, code.clone());

@@ -1,22 +1,21 @@
-//! Makes the parallel engine stumble, so that tests reach what seldom happens.
+//! Fault injection for the parallel engine, so that tests reach rare paths.
 
 use crate::account::AccountRead;
 use revm::primitives::{Address, U256};
 use std::{thread, time::Duration};
 
-/// How to disturb the parallel engine. Results stay what they are; only time is lost.
+/// The faults to inject into the parallel engine. They cost time but never change results.
 ///
-/// With any stress every transaction is first executed ahead, even alone, and blocks of any size go parallel.
+/// Under stress, every transaction is first executed speculatively, even on one thread, and blocks of any size run in parallel.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stress {
-    /// Chooses when and where.
+    /// Seed that selects the faults.
     pub seed: u64,
     /// Share of reads that are delayed, by a microsecond or a yield, percent.
     pub delays: u8,
-    /// Share of checks that are taken to have failed, percent.
+    /// Share of validations that are forced to fail, percent.
     pub aborts: u8,
-    /// Give executions ahead wrong balances and nonces: the outcome must not depend on any value on which it
-    /// does not say it depends.
+    /// Whether speculative executions get wrong balances and nonces. The outcome must depend only on declared dependencies.
     pub pretend: bool,
 }
 

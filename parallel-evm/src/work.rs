@@ -1,7 +1,7 @@
-//! Work vectors: how much of which kind of work a transaction does.
+//! Work vectors, which count a transaction's work by class.
 //!
-//! A work vector counts what the EVM is asked to do, by class, in whole units. It is a property of the
-//! transaction and the state it runs on. It must never depend on the host, on the engine or on time.
+//! A work vector counts the EVM's operations by class, in whole units. It depends only on the transaction and its state, never
+//! on the host, the engine or time.
 
 use crate::Precompile;
 use std::fmt;
@@ -37,11 +37,11 @@ work_classes! {
     MulMod = "mul_mod",
     /// One significant byte in the exponent of an `EXP`.
     ExpByte = "exp_byte",
-    /// One 32-byte word loaded, stored or copied in memory (a started word counts).
+    /// One 32-byte word loaded, stored or copied in memory (rounded up).
     MemoryWord = "memory_word",
     /// One `KECCAK256`.
     HashCall = "hash_call",
-    /// One 32-byte word hashed by `KECCAK256` (a started word counts).
+    /// One 32-byte word hashed by `KECCAK256` (rounded up).
     HashWord = "hash_word",
     /// One slot fetched from the state: its first use in the transaction, by `SLOAD` or `SSTORE`.
     StorageReadCold = "storage_read_cold",
@@ -67,8 +67,7 @@ work_classes! {
     LogByte = "log_byte",
     /// One call of the `ecrecover` precompile.
     Ecrecover = "ecrecover",
-    /// One 32-byte input word of `sha256`, `ripemd160` or `identity` (a started word counts), or one round of
-    /// `blake2f`.
+    /// One 32-byte input word of `sha256`, `ripemd160` or `identity` (rounded up), or one round of `blake2f`.
     HashPrecompileWord = "hash_precompile_word",
     /// One unit of gas charged by the `modexp` precompile.
     ModExpGas = "mod_exp_gas",
@@ -91,17 +90,17 @@ impl WorkClass {
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct WorkVector {
     counts: [u32; WorkClass::COUNT],
-    /// Parts of two of the counts.
+    /// Per-precompile breakdown of two of the counts.
     precompiles: [u32; Precompile::COUNT],
     #[cfg(feature = "wasm")]
     wasm: WasmWork,
 }
 
-/// What programs in WASM did beside the EVM's classes of work, which count what they asked of the state.
+/// The work of WASM programs. Their state accesses are counted in the EVM's classes of work.
 #[cfg(feature = "wasm")]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct WasmWork {
-    /// Ink spent on steps and host functions: ten thousand are a unit of gas.
+    /// Ink spent on instructions and host functions; 10,000 ink is one unit of gas.
     pub ink: u64,
     /// Programs started.
     pub calls: u32,
@@ -139,12 +138,12 @@ impl WorkVector {
         self.add(class, u32::try_from(units).unwrap_or(u32::MAX));
     }
 
-    /// What a precompile had a part in its [class](Precompile::class), in the class's unit.
+    /// A precompile's contribution to its [class](Precompile::class), in the class's unit.
     pub const fn of_precompile(&self, precompile: Precompile) -> u32 {
         self.precompiles[precompile as usize]
     }
 
-    /// Says that a precompile did units of its class, which [`Self::add`] adds.
+    /// Attributes units to a precompile. Add them to its class separately, with [`Self::add`].
     pub const fn add_precompile(&mut self, precompile: Precompile, units: u32) {
         let own = &mut self.precompiles[precompile as usize];
         *own = own.saturating_add(units);
@@ -160,7 +159,7 @@ impl WorkVector {
         self.add_wasm(other.wasm.ink, other.wasm.calls);
     }
 
-    /// Whether no class exceeds its counter in `other`: a prefix is within its transaction's whole work.
+    /// Whether no counter exceeds that in `other`, as holds for a prefix of a transaction's work.
     pub fn is_within(&self, other: &Self) -> bool {
         #[cfg(feature = "wasm")]
         if self.wasm.ink > other.wasm.ink || self.wasm.calls > other.wasm.calls {
@@ -170,13 +169,13 @@ impl WorkVector {
         self.counts.iter().zip(other.counts).chain(precompiles).all(|(own, limit)| *own <= limit)
     }
 
-    /// The work of programs in WASM.
+    /// The work of WASM programs.
     #[cfg(feature = "wasm")]
     pub const fn wasm(&self) -> WasmWork {
         self.wasm
     }
 
-    /// Adds work of programs in WASM.
+    /// Adds work of WASM programs.
     #[cfg(feature = "wasm")]
     pub const fn add_wasm(&mut self, ink: u64, calls: u32) {
         self.wasm.ink = self.wasm.ink.saturating_add(ink);

@@ -1,7 +1,7 @@
 //! The simulator of Lightcone: a deterministic discrete-event model of blockchain networks.
 //!
-//! Blocks cross shared access links, are executed by a real EVM, and votes wait for both. The same plan gives the same
-//! result, bit for bit, on any machine and with any number of threads.
+//! Blocks propagate over shared access links and are executed by a real EVM; votes wait for both. A plan gives bit-identical
+//! results on any machine and with any number of threads.
 //!
 //! ```no_run
 //! use sim_core::{observe::analyse, scenario::Scenario, simulation::experiment};
@@ -14,14 +14,14 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! * [`scenario`]: scenario files, and the plans they are resolved to.
-//! * [`simulation`]: runs a plan: step, save, restore, change it while it runs.
-//! * [`observe`]: what a run leaves behind: records, numbers, the answer, tables, the report.
-//! * [`sweep`], [`compare`]: many runs, and two against each other.
-//! * [`extension`]: consensus protocols, dissemination protocols and workloads of your own.
+//! * [`scenario`]: scenario files and their resolution into plans.
+//! * [`simulation`]: runs a plan, with stepping, checkpoints and interventions.
+//! * [`observe`]: a run's output: records, metrics, the answer, tables and the report.
+//! * [`sweep`], [`compare`]: parameter sweeps and comparisons of two runs.
+//! * [`extension`]: user-defined consensus protocols, dissemination protocols and workloads.
 //!
-//! The items re-exported here, with [`extension`] and [`sweep`], are the supported API. The rest of the modules stays
-//! compatible, but is internal to the engine. They are in the order of their dependencies: each imports only those above it.
+//! The items re-exported here, with [`extension`] and [`sweep`], are the supported API. The other modules stay compatible, but
+//! are internal to the engine. Modules are declared in dependency order: each imports only those above it.
 
 pub mod kernel;
 pub mod net;

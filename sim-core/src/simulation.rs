@@ -1,4 +1,4 @@
-//! The facade: build a simulation from a plan, run it, take its record. CLI, GUI and validation use only this.
+//! The facade that builds a simulation from a plan, runs it and returns its record. The CLI, GUI and validation use only this.
 //!
 //! ```
 //! # use sim_core::simulation::Simulation;
@@ -10,8 +10,8 @@
 //! }
 //! ```
 //!
-//! Must never be true: that anything but the plan, the contents pinned from another run of the same scenario
-//! and the version of this code can change a result. Host threads only change how long it takes.
+//! Invariant: a result depends only on the plan, the contents pinned from another run of the same scenario, and the code
+//! version. Host threads affect only the wall time.
 
 mod archive;
 mod assemble;
@@ -61,10 +61,10 @@ use world::World;
 /// A plan cannot be turned into a simulation.
 #[derive(Debug, Error)]
 pub enum SetupError {
-    /// No such graph, or not connected.
+    /// The graph cannot be built or is disconnected.
     #[error(transparent)]
     Topology(#[from] TopologyError),
-    /// Latencies or jitter make no sense.
+    /// The latencies or the jitter are invalid.
     #[error(transparent)]
     Latency(#[from] LatencyError),
     /// Nodes cannot be placed.
@@ -79,10 +79,10 @@ pub enum SetupError {
     /// The contracts of the `Users` workload cannot be executed.
     #[error("the workload's contracts cannot be executed: {0}")]
     Contracts(#[from] parallel_evm::ExecuteError),
-    /// An intervention of the plan cannot be made.
+    /// An intervention of the plan is invalid.
     #[error("an intervention: {0}")]
     Change(#[from] ChangeError),
-    /// A number in the plan makes no sense together with another.
+    /// Values in the plan contradict each other.
     #[error("{0}")]
     Plan(String),
 }
@@ -90,48 +90,48 @@ pub enum SetupError {
 /// A change cannot be applied to a simulation.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ApplyError {
-    /// The change makes no sense in this run.
+    /// The change is invalid in this run.
     #[error(transparent)]
     Change(#[from] ChangeError),
-    /// The run is over: restore an earlier checkpoint first.
+    /// The run has finished; restore an earlier checkpoint first.
     #[error("the run is over")]
     Over,
-    /// More interventions than a run can have.
+    /// The number of interventions exceeds the limit.
     #[error("a run can have at most {INTERVENTIONS_MAX} interventions")]
     TooMany,
-    /// The list differs from what has already taken effect: restore an earlier checkpoint first.
+    /// The list differs from the interventions already applied; restore an earlier checkpoint first.
     #[error(
         "what took effect at {at_ns} ns is not in the list, or not in its place: the past cannot be changed"
     )]
     Past {
-        /// When, ns.
+        /// Time of the applied intervention, ns.
         at_ns: u64,
     },
-    /// The list has something new before the present: restore an earlier checkpoint first.
+    /// The list adds an intervention in the past; restore an earlier checkpoint first.
     #[error("an intervention at {at_ns} ns comes too late: the run has got to {now_ns} ns")]
     Late {
-        /// When it should take effect, ns.
+        /// Requested time, ns.
         at_ns: u64,
-        /// The earliest moment possible, ns.
+        /// Earliest possible time, ns.
         now_ns: u64,
     },
 }
 
-/// What runs of one experiment share, and how much of the host they may use. Never changes a result.
+/// Caches and host resources shared by the runs of one experiment. They never change a result.
 #[derive(Clone, Debug)]
 pub struct Resources {
     /// Executed blocks by content.
     pub executions: Arc<ExecutionCache>,
     /// Accounts, contracts and genesis states by workload.
     pub economies: Arc<Economies>,
-    /// Recorded blocks by file, read and executed.
+    /// Parsed and executed recorded blocks, by file.
     pub recorded: Arc<RecordedBlocks>,
     /// Threads for executing one block.
     pub execution_threads: NonZeroUsize,
     /// Contents of blocks to repeat, by chain.
     pub pinned: Option<Arc<Vec<Arc<Pinned>>>>,
-    /// Keep every node's first arrivals with their causes. Without, runs are smaller and faster, and records
-    /// have no propagation figures. Never changes what happens.
+    /// Whether to record every node's first arrivals with their causes. If not, runs are smaller and faster, but records have
+    /// no propagation figures. This never changes what happens.
     pub causes: bool,
 }
 
@@ -151,7 +151,7 @@ impl Default for Resources {
     }
 }
 
-/// What the facade needs of a world, whatever its dissemination protocol.
+/// The interface of a world, independent of its dissemination protocol.
 trait Run: Send {
     fn now(&self) -> SimTime;
     fn end(&self) -> SimTime;
@@ -181,7 +181,7 @@ pub struct Simulation {
     plan: Plan,
 }
 
-/// What does not change while a simulation runs.
+/// The node properties and topology, which are fixed during a run.
 #[derive(Clone, Debug)]
 pub struct Placement {
     /// Region of every node.
@@ -190,7 +190,7 @@ pub struct Placement {
     pub classes: Vec<u16>,
     /// Stake of every node.
     pub stakes: Arc<[u64]>,
-    /// Who is connected to whom.
+    /// The peer graph.
     pub topology: Arc<Topology>,
 }
 
@@ -198,15 +198,15 @@ pub struct Placement {
 pub struct Checkpoint(Box<dyn Run>);
 
 impl Simulation {
-    /// A simulation of `plan` at time 0.
+    /// Creates a simulation of `plan` at time 0.
     ///
     /// # Errors
-    /// [`SetupError`] where the plan contradicts itself or names blocks that cannot be used.
+    /// [`SetupError`] if the plan is inconsistent or names unusable blocks.
     pub fn new(plan: Plan) -> Result<Self, SetupError> {
         Self::with_resources(plan, &Resources::default())
     }
 
-    /// A simulation that shares executions with others.
+    /// Creates a simulation that shares executions with others.
     ///
     /// # Errors
     /// As [`Simulation::new`].
@@ -235,7 +235,7 @@ impl Simulation {
         }
     }
 
-    /// A simulation with a dissemination protocol of the caller's own in place of the plan's.
+    /// Creates a simulation with the caller's dissemination protocol instead of the plan's.
     ///
     /// # Errors
     /// As [`Simulation::new`].
@@ -250,23 +250,22 @@ impl Simulation {
         Ok(Self { world: Box::new(world), plan })
     }
 
-    /// What is being run, interventions made so far included.
+    /// The plan, including the interventions applied so far.
     pub fn plan(&self) -> &Plan {
         &self.plan
     }
 
-    /// Simulated time: everything before it has happened.
+    /// The current simulated time; all earlier events have been handled.
     pub fn now(&self) -> SimTime {
         self.world.now()
     }
 
-    /// When the run ends, as far as is known. The end moves, up to [`Plan::latest_end_ns`], if measured blocks need more
-    /// time.
+    /// The expected end of the run. It moves, up to [`Plan::latest_end_ns`], if measured blocks need more time.
     pub fn end(&self) -> SimTime {
         self.world.end()
     }
 
-    /// The run is over.
+    /// Whether the run has finished.
     pub fn is_finished(&self) -> bool {
         self.world.now() >= self.world.end()
     }
@@ -276,12 +275,12 @@ impl Simulation {
         self.world.events()
     }
 
-    /// Events waiting.
+    /// Number of pending events.
     pub fn pending_events(&self) -> usize {
         self.world.pending()
     }
 
-    /// Bytes held by nodes, items and queues (states and records not counted).
+    /// Bytes held by nodes, items and queues, excluding states and records.
     pub fn heap_bytes(&self) -> usize {
         self.world.heap_bytes()
     }
@@ -289,15 +288,15 @@ impl Simulation {
     /// Handles the next event (with several partitions: the next window).
     ///
     /// # Errors
-    /// [`RunError`]: the run cannot go on.
+    /// [`RunError`] if the run cannot continue.
     pub fn step(&mut self) -> Result<(), RunError> {
         self.world.run_until(SimTime::MAX, 1).map(|_| ())
     }
 
-    /// Runs until `until` or the end, or until about `budget` events were handled; true when it got there.
+    /// Runs until `until` or the end, handling at most about `budget` events. Returns whether that time was reached.
     ///
     /// # Errors
-    /// [`RunError`]: the run cannot go on.
+    /// [`RunError`] if the run cannot continue.
     pub fn run_until(&mut self, until: SimTime, budget: u64) -> Result<bool, RunError> {
         self.world.run_until(until, budget)
     }
@@ -305,17 +304,17 @@ impl Simulation {
     /// Runs to the end.
     ///
     /// # Errors
-    /// [`RunError`]: the run cannot go on.
+    /// [`RunError`] if the run cannot continue.
     pub fn run(&mut self) -> Result<(), RunError> {
         self.world.run_until(SimTime::MAX, u64::MAX).map(|_| ())
     }
 
-    /// Makes a change now: after the last event handled, before every other of the moment at which it takes
-    /// effect. Returns it with that moment; the list of all of them ([`Simulation::interventions`]), put into
-    /// the plan, gives the same run from the start. It takes effect when the run goes on.
+    /// Applies a change and returns it with its time. It takes effect when the run continues: after the last handled event and
+    /// before all other events of that instant. A plan with the full list ([`Simulation::interventions`]) reproduces the run
+    /// from the start.
     ///
     /// # Errors
-    /// [`ApplyError`]; nothing has changed then.
+    /// [`ApplyError`]; the simulation is unchanged.
     pub fn apply(&mut self, change: Change) -> Result<Intervention, ApplyError> {
         match change.is_deadline() {
             true => change.check(&in_force(&self.plan, &self.plan.interventions))?,
@@ -333,16 +332,16 @@ impl Simulation {
         Ok(intervention)
     }
 
-    /// All interventions: those in force and those to come.
+    /// All interventions, applied and pending.
     pub fn interventions(&self) -> &[Intervention] {
         &self.plan.interventions
     }
 
-    /// Replaces the interventions to come. `list` is the whole list, those in force included: to replay a run
-    /// with another past, restore a checkpoint from before the first difference.
+    /// Replaces the pending interventions. `list` must also contain those already applied. To change one of those, first
+    /// restore a checkpoint from before the first difference.
     ///
     /// # Errors
-    /// [`ApplyError`]; nothing has changed then.
+    /// [`ApplyError`]; the simulation is unchanged.
     pub fn set_interventions(&mut self, list: Vec<Intervention>) -> Result<(), ApplyError> {
         if list.len() > INTERVENTIONS_MAX {
             return Err(ApplyError::TooMany);
@@ -355,24 +354,23 @@ impl Simulation {
         Ok(())
     }
 
-    /// For tests of the accounts that every run of rollups takes: gives somebody a wei that comes from nowhere. False
-    /// where no rollup is in use.
+    /// Creates one wei from nothing, to test the conservation checks of rollups. Returns false if no rollup is in use.
     #[doc(hidden)]
     pub fn forge_a_wei(&mut self) -> bool {
         self.world.forge_a_wei()
     }
 
-    /// Saves the state. Cheap: states and blocks are shared.
+    /// Saves the state. This is cheap, because states and blocks are shared.
     pub fn checkpoint(&self) -> Checkpoint {
         Checkpoint(self.world.clone_box())
     }
 
-    /// About how many bytes a checkpoint taken now holds for itself alone.
+    /// The approximate unshared size of a checkpoint taken now, bytes.
     pub fn checkpoint_bytes(&self) -> usize {
         self.world.checkpoint_bytes()
     }
 
-    /// Goes back (or forward) to a saved state of this simulation, its interventions included.
+    /// Restores an earlier or later checkpoint of this simulation, with its interventions.
     pub fn restore(&mut self, checkpoint: &Checkpoint) {
         self.world = checkpoint.0.clone_box();
         self.plan.interventions = self.world.timeline().list().to_vec();
@@ -388,18 +386,18 @@ impl Simulation {
         self.world.trail()
     }
 
-    /// Every node's history so far, by node number.
+    /// The digest of each node's history so far, by node number.
     pub fn node_digests(&self) -> Vec<NodeDigest> {
         self.world.node_digests()
     }
 
-    /// What the simulation looks like now. Changes nothing; `into` is filled anew, its memory reused.
+    /// Overwrites `into` with the current state, reusing its memory. The simulation is unchanged.
     pub fn snapshot(&self, observer: &mut Observer, request: &Request, into: &mut Snapshot) {
         into.end_ns = self.world.end().0;
         self.world.observe(observer, request, into);
     }
 
-    /// Where the nodes are, and who is connected to whom.
+    /// The placement of the nodes and their topology.
     pub fn placement(&self) -> Placement {
         self.world.placement()
     }
@@ -409,13 +407,12 @@ impl Simulation {
         self.world.contents()
     }
 
-    /// The digest that the record of a run has which ends here: that of [`Simulation::finish`]. Costs a record;
-    /// the simulation stays as it is.
+    /// The digest that [`Simulation::finish`] would give now. This builds a whole record, but leaves the simulation unchanged.
     pub fn outcome_digest(&self) -> String {
         self.world.clone_box().finish(self.plan.clone()).digest
     }
 
-    /// Closes the run and takes its record.
+    /// Ends the run and returns its record.
     pub fn finish(self) -> RunRecord {
         self.world.finish(self.plan)
     }

@@ -1,13 +1,13 @@
-//! Two runs, or two scenarios, against each other.
+//! Compares two runs or two scenarios.
 //!
-//! * [`side`]: what is compared: a plan, and how it is run.
-//! * [`inputs`]: which values of two plans differ.
-//! * [`difference`](mod@difference): both run beside each other: what changed in, what changed out, where they part.
-//! * [`replications`]: both run many times with shared random numbers: differences with intervals.
-//! * [`page`]: the same as one self-contained page with plots.
+//! * [`side`]: one side of a comparison: a plan and how it is run.
+//! * [`inputs`]: the values in which two plans differ.
+//! * [`difference`](mod@difference): runs both in lockstep, and reports changed inputs, changed outputs and the first divergence.
+//! * [`replications`]: repeats both with common random numbers, and reports differences with confidence intervals.
+//! * [`page`]: the results as one self-contained page with plots.
 //!
-//! May import everything below; nothing imports it but programs. What must never be true here: that a number
-//! depends on the order or number of threads, or that a difference is told without how often it was seen.
+//! May import all lower modules; only programs import it. Invariants: no result depends on the order or number of threads, and
+//! every difference is reported with how often it was observed.
 
 pub mod difference;
 pub mod page;

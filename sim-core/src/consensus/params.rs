@@ -3,18 +3,18 @@
 use crate::kernel::ExtensionPlan;
 use serde::{Deserialize, Serialize};
 
-/// How blocks are made and agreed on.
+/// The consensus protocol and its parameters.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ConsensusPlan {
     /// A proposer per slot, attestation before a deadline, aggregation, finality by 2/3 of the stake.
     Slots(SlotsPlan),
-    /// No agreement: a payload of fixed size is published at intervals and spreads. For network studies.
+    /// No consensus: a payload of fixed size is published at intervals and propagates. For network studies.
     Broadcast(BroadcastPlan),
-    /// Leaders take turns, each collects the votes for the block before; final after two rounds.
+    /// Rotating-leader BFT: each leader collects the votes for the previous block, which is final after two rounds.
     Bft(BftPlan),
     /// Blocks are found at random times, and the longest chain wins.
     Nakamoto(NakamotoPlan),
-    /// A protocol with views from outside the crate.
+    /// A view-based protocol from outside the crate.
     External(ExternalPlan),
 }
 
@@ -22,22 +22,22 @@ pub enum ConsensusPlan {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ExternalPlan {
-    /// Which one, and its own parameters.
+    /// The extension and its parameters.
     pub extension: ExtensionPlan,
-    /// A block follows its parent after this time at the earliest, ns.
+    /// Minimum time between a block and its parent, ns.
     pub pace_ns: u64,
-    /// The longest that a node waits in a view, ns.
+    /// Maximum time that a node waits in a view, ns.
     pub timeout_ns: u64,
 }
 
-/// Slots (or intervals) a run goes on after the last proposal, so that it can become final.
+/// Slots (or intervals) for which a run continues after the last proposal, so that it can become final.
 pub const DRAIN_INTERVALS: u64 = 3;
 
-/// Unmeasured slots that a chain on a clock adds at most, so that late blocks can finish. If no block has become final
-/// for as many slots, the chain has stalled.
+/// Maximum number of unmeasured slots that a clocked chain adds so that late blocks can finish. A chain that finalises no block
+/// for this many slots has stalled.
 pub const EXTRA_SLOTS: u32 = 8;
 
-/// What others ask of a protocol, whichever it is.
+/// Properties common to all protocols.
 impl ConsensusPlan {
     /// Time between slots or (mean) between payloads, ns.
     pub fn interval_ns(&self) -> u64 {
@@ -57,19 +57,19 @@ impl ConsensusPlan {
         }
     }
 
-    /// How long a chain that is not on a clock may go without a block before it has stalled, ns.
+    /// The time without a block after which an unclocked chain has stalled, ns.
     pub(crate) fn stall_ns(&self) -> u64 {
         self.drain_ns() * u64::from(EXTRA_SLOTS)
     }
 
-    /// The latest end of a run of this many blocks, ns: twice the time that they take if every view times out, and nine
-    /// times the planned time after the last block.
+    /// The latest end of a run of this many blocks, ns: twice their duration if every view times out, plus nine times the
+    /// planned drain time.
     pub fn latest_end_ns(&self, blocks: u32) -> u64 {
         let slowest_ns = self.interval_ns().max(self.votes_by_ns().unwrap_or(0));
         slowest_ns.saturating_mul(2 * u64::from(blocks)).saturating_add(self.drain_ns() + self.stall_ns())
     }
 
-    /// For how long a run goes on after the last block, ns.
+    /// The drain time: how long a run continues after the last block, ns.
     pub fn drain_ns(&self) -> u64 {
         match self {
             Self::Slots(slots) => slots.slot_ns * DRAIN_INTERVALS,
@@ -87,12 +87,12 @@ impl ConsensusPlan {
         if self.keeps_time() { 0.0 } else { self.drain_ns() as f64 / self.interval_ns() as f64 }
     }
 
-    /// Where blocks are mined: how many must follow a block before it is final.
+    /// For mined blocks, the number of confirmations needed for finality.
     pub(crate) fn confirmations(&self) -> Option<u32> {
         if let Self::Nakamoto(own) = self { Some(own.confirmations) } else { None }
     }
 
-    /// Changes the time between blocks, and the deadlines within a slot, by a function of each.
+    /// Applies `scale` to the block interval and to the deadlines within a slot.
     pub(crate) fn scale_times(&mut self, scale: impl Fn(u64) -> u64) {
         let times = match self {
             Self::Slots(own) => {
@@ -114,7 +114,7 @@ impl ConsensusPlan {
         times.into_iter().for_each(|ns| *ns = scale(*ns));
     }
 
-    /// Blocks hold transactions, nodes execute them and agree on them. Else payloads only spread.
+    /// Whether nodes execute blocks of transactions and agree on them. Otherwise payloads only propagate.
     pub fn executes(&self) -> bool {
         !matches!(self, Self::Broadcast(_))
     }
@@ -124,12 +124,12 @@ impl ConsensusPlan {
         self.votes_by_ns().map(|_| self.interval_ns())
     }
 
-    /// Blocks come when the clock says so. Else the interval is the least, or a mean.
+    /// Whether blocks follow a clock. Otherwise the interval is a minimum or a mean.
     pub fn keeps_time(&self) -> bool {
         matches!(self, Self::Slots(_) | Self::Broadcast(_))
     }
 
-    /// Votes are due so long after a slot's start, ns; `None` where nobody votes.
+    /// The vote deadline after a slot's start, ns; `None` if there are no votes.
     pub fn votes_by_ns(&self) -> Option<u64> {
         match self {
             Self::Slots(slots) => Some(slots.attest_by_ns),
@@ -140,7 +140,7 @@ impl ConsensusPlan {
         }
     }
 
-    /// What is due in a slot, and so long after its start, ns.
+    /// The deadlines of a slot, each as ns after its start and a name.
     pub fn deadlines(&self) -> Vec<(u64, &'static str)> {
         let mut all: Vec<_> = self.votes_by_ns().map(|ns| (ns, "attestation deadline")).into_iter().collect();
         if let Self::Slots(SlotsPlan { payload: Some(payload), .. }) = self {
@@ -154,7 +154,7 @@ impl ConsensusPlan {
         all
     }
 
-    /// Committees that vote on a block, each with an aggregate that everybody gets; 0 where there are none.
+    /// The number of committees that vote on a block, each sending its aggregate to all nodes; 0 if there are none.
     pub fn committees(&self) -> u32 {
         match self {
             Self::Slots(slots) => slots.committees,
@@ -182,7 +182,7 @@ impl ConsensusPlan {
         }
     }
 
-    /// The same with another time between blocks, at most `committees`, and nothing left to chance.
+    /// A copy with another block interval, at most `committees` committees, and no random broadcast gaps.
     pub fn paced(&self, interval_ns: u64, committees: u32) -> Self {
         let mut paced = self.clone();
         match &mut paced {
@@ -209,7 +209,7 @@ impl ConsensusPlan {
 }
 
 impl BroadcastPlan {
-    /// For how long a run goes on after the last payload, ns.
+    /// How long a run continues after the last payload, ns.
     pub fn drain_ns(&self) -> u64 {
         DRAIN_INTERVALS * self.interval_ns.max(2_000_000_000)
     }
@@ -222,49 +222,49 @@ pub struct SlotsPlan {
     pub slot_ns: u64,
     /// Attestation deadline after the slot's start, ns.
     pub attest_by_ns: u64,
-    /// Aggregators publish what they have at this time after the slot's start, ns.
+    /// Time after the slot's start at which aggregators publish their aggregates, ns.
     pub aggregate_by_ns: u64,
-    /// Number of vote committees (and aggregators) a slot.
+    /// Number of vote committees (and aggregators) per slot.
     pub committees: u32,
     /// Size of one vote on the wire, bytes.
     pub vote_bytes: u64,
-    /// Fixed size of an aggregate, bytes; one bit per committee member comes on top.
+    /// Fixed size of an aggregate, bytes, excluding one bit per committee member.
     pub aggregate_bytes: u64,
-    /// Weight of a block that came in time, until its slot ends, as a share of all stake, parts per million. With any,
-    /// proposers also leave out a late block that few have voted for.
+    /// Proposer boost: the weight of a timely block until its slot ends, in parts per million of all stake. If it is not zero,
+    /// proposers also reorg a late block with few votes.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub boost_ppm: u64,
-    /// Blocks come in two parts, the second of which is this.
+    /// The execution payload, if it follows the block separately (ePBS).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payload: Option<PayloadPlan>,
-    /// Lists of transactions that the next block should not leave out, if there are any.
+    /// Inclusion lists, if there are any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inclusion_lists: Option<InclusionPlan>,
-    /// Proposers begin to build so long before their slot, ns, if they have executed its parent by then.
+    /// How long before their slot proposers begin to build, ns, if they have executed the parent by then.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub build_ahead_ns: u64,
 }
 
-/// Lists of transactions that the next block should not leave out.
+/// Inclusion lists (FOCIL): transactions that the next block should include.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct InclusionPlan {
-    /// Lists in a slot, each by another seat.
+    /// Number of lists per slot, one per committee seat.
     pub committee: u32,
     /// Size of a list, bytes.
     pub list_bytes: u64,
-    /// They go out so long after the slot's start, ns.
+    /// Publication time after the slot's start, ns.
     pub due_ns: u64,
 }
 
 impl SlotsPlan {
-    /// When votes can be due after a slot's start, ns.
+    /// The allowed range of the vote deadline after a slot's start, ns.
     pub fn votes_by_range_ns(&self) -> (u64, u64) {
         let due_ns = self.payload.as_ref().map_or(self.aggregate_by_ns, |payload| payload.due_ns);
         let last_ns = self.aggregate_by_ns.min(due_ns).saturating_sub(1);
         (last_ns.min(1_000_000), last_ns)
     }
 
-    /// When payloads can be due after a slot's start, ns; `None` where blocks come whole.
+    /// The allowed range of the payload deadline after a slot's start, ns; `None` without separate payloads.
     pub fn payload_due_range_ns(&self) -> Option<(u64, u64)> {
         let payload = self.payload.as_ref()?;
         Some((self.attest_by_ns.max(payload.reveal_ns) + 1, payload.votes_ns))
@@ -276,24 +276,24 @@ fn is_zero(ppm: &u64) -> bool {
     *ppm == 0
 }
 
-/// What follows a consensus block.
+/// The execution payload that follows a consensus block (ePBS).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PayloadPlan {
-    /// Builders reveal it so long after the slot's start, ns.
+    /// Time after the slot's start at which builders reveal it, ns.
     pub reveal_ns: u64,
-    /// It has to be there so long after the slot's start, ns.
+    /// Its deadline after the slot's start, ns.
     pub due_ns: u64,
-    /// The committee says so long after the slot's start whether it was, ns.
+    /// Time after the slot's start at which the committee votes on its timeliness, ns.
     pub votes_ns: u64,
     /// Seats in the committee.
     pub committee: u32,
     /// Size of a consensus block without its payload, bytes.
     pub block_bytes: u64,
-    /// Number of builders; 0: every proposer builds himself.
+    /// Number of builders; with 0, proposers build their own payloads.
     pub builders: u32,
-    /// It holds the block's access list (EIP-7928).
+    /// Whether it contains a block-level access list (EIP-7928).
     pub access_lists: bool,
-    /// The access list travels beside it.
+    /// Whether the access list propagates separately.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub access_list_apart: bool,
     /// Share of the payloads that are withheld, parts per million.
@@ -314,11 +314,11 @@ pub struct BroadcastPlan {
 /// Parameters of the `Bft` protocol.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct BftPlan {
-    /// A block follows the one before after this time at the earliest, ns.
+    /// Minimum time between blocks, ns.
     pub pace_ns: u64,
-    /// A view in which nothing comes for so long is given up, ns.
+    /// Timeout of a view without progress, ns.
     pub timeout_ns: u64,
-    /// A block whose votes a failed leader took along is proposed again.
+    /// Whether a block is reproposed if its votes were lost with a failed leader.
     pub recovers: bool,
     /// Size of one vote on the wire, bytes.
     pub vote_bytes: u64,
@@ -329,9 +329,9 @@ pub struct BftPlan {
 pub struct NakamotoPlan {
     /// Mean time between blocks, ns.
     pub interval_ns: u64,
-    /// A block counts as final under so many others.
+    /// Number of blocks on top of a block that make it final.
     pub confirmations: u32,
-    /// So many lost blocks that a block may name.
+    /// Maximum number of uncles (stale blocks) that a block may reference.
     #[serde(default)]
     pub uncles: u32,
 }

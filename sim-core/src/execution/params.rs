@@ -7,33 +7,33 @@ use serde::{Deserialize, Serialize};
 pub struct ExecutionPlan {
     /// Scheduling algorithm replayed on the virtual cores.
     pub algorithm: Algorithm,
-    /// Cores used on every node; `None`: as many as its hardware class has.
+    /// Cores used on every node; `None` uses those of its hardware class.
     pub cores: Option<u32>,
     /// Factor on every node's speed, parts per million.
     pub speed_ppm: u64,
     /// When execution happens relative to consensus.
     pub pipeline: Pipeline,
-    /// What one unit of each class of work costs.
+    /// The cost per unit of each class of work.
     pub profile: CostProfile,
-    /// Share of the state that blocks read or change which is at hand, parts per million. It matters where the profile says
-    /// what such state costs.
+    /// Cache hit rate of the state that blocks access, parts per million. It applies if the profile has costs for cached state.
     #[serde(default = "usual_cached_ppm", skip_serializing_if = "is_usual_cached_ppm")]
     pub cached_ppm: u64,
-    /// Factor on the speed of the EVM alone, parts per million: not of reading state, nor of its root.
+    /// Factor on the EVM's speed, parts per million. It does not affect state reads or the state root.
     #[serde(default = "one", skip_serializing_if = "is_one")]
     pub evm_ppm: u64,
-    /// Factor on the speed of programs in WASM, parts per million.
+    /// Factor on the speed of WASM programs, parts per million.
     #[serde(default = "one", skip_serializing_if = "is_one")]
     pub wasm_ppm: u64,
-    /// Reads of state under way at once, ahead of the transactions; `None`: each is made when it is needed.
+    /// Number of concurrent prefetch reads of state; with `None`, state is read on demand.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prefetch: Option<u32>,
-    /// Touched keys whose part of the trie is read at once for the state root; `None`: one after the other on each core.
+    /// Number of touched keys whose trie paths are read concurrently for the state root; with `None`, each core reads serially.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub root_batch: Option<u32>,
 }
 
-/// With it, reth takes its reported mean on EIP-7870 machines for recorded blocks of 30 Mgas: see `docs/validation.md`.
+/// The default cache hit rate. With it, reth takes its reported mean time for recorded 30 Mgas blocks on EIP-7870 machines; see
+/// `docs/validation.md`.
 pub const CACHED_PPM: u64 = 750_000;
 
 fn one() -> u64 {
@@ -59,23 +59,23 @@ fn is_usual_cached_ppm(ppm: &u64) -> bool {
     *ppm == CACHED_PPM
 }
 
-/// An execution client, as some nodes run it.
+/// An execution client that some nodes run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ClientPlan {
     /// Name shown in reports.
     pub name: String,
-    /// What work costs it.
+    /// Its execution costs.
     pub profile: CostProfile,
 }
 
 /// Scheduling algorithm of a block's transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Algorithm {
-    /// One after the other.
+    /// Serial execution.
     Serial,
     /// Optimistic, with multi-version memory, validation and re-execution.
     BlockStm,
-    /// With the block's access list: no transaction waits for another.
+    /// Parallel with a block-level access list, so that no transaction waits for another.
     AccessList,
 }
 
@@ -86,14 +86,14 @@ pub enum Pipeline {
     BeforeVoting,
     /// The proposer executes before proposing, everyone else after voting: before the next block at the latest.
     AfterVoting,
-    /// Nobody executes before voting: a block holds the state root of the one so many blocks before it (Monad).
+    /// No node executes before voting: a block holds the state root of an earlier block (Monad).
     Deferred {
-        /// So many blocks, at least 1.
+        /// The lag in blocks, at least 1.
         blocks: u32,
     },
 }
 
-/// What one unit of work costs on the reference core. Picoseconds unless said.
+/// The cost per unit of work on the reference core, in picoseconds unless stated otherwise.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct CostProfile {
     /// Name of the profile.
@@ -106,28 +106,28 @@ pub struct CostProfile {
     pub sender_recovery_ps: u64,
     /// Block-STM: validating one read, ps.
     pub validate_read_ps: u64,
-    /// Block-STM: what versioned memory adds to one access, ps.
+    /// Block-STM: overhead of multi-version memory per access, ps.
     pub versioned_access_ps: u64,
-    /// Handing one task to a core, ps.
+    /// Dispatching one task to a core, ps.
     pub dispatch_ps: u64,
     /// Committing one write in order, ps.
     pub commit_write_ps: u64,
     /// State root and database commit per touched key, ps.
     pub state_root_key_ps: u64,
-    /// Picoseconds per unit of classes of work where the state they need is at hand.
+    /// Picoseconds per unit of each class of work when its state is cached.
     #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
     pub cached_ps: std::collections::BTreeMap<String, u64>,
-    /// Picoseconds per unit of work of single precompiles, by [name](parallel_evm::Precompile::name); others cost what their class does.
+    /// Picoseconds per unit of work of individual precompiles, by [name](parallel_evm::Precompile::name). Others use their
+    /// class's cost.
     #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
     pub precompile_ps: std::collections::BTreeMap<String, u64>,
-    /// State root per touched key where the trie is at hand, ps; 0: not known, as otherwise.
+    /// State root per touched key when the trie is cached, ps; 0 (unknown) uses the uncached cost.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub cached_root_key_ps: u64,
-    /// Programs in WASM: steps for one unit of gas (10,000 ink), ps; 0: not known, as measured of
-    /// machine code.
+    /// WASM execution per unit of gas (10,000 ink), ps; 0 (unknown) uses the cost measured for compiled code.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub wasm_gas_ps: u64,
-    /// Programs in WASM: starting one, ps; 0: not known, the same.
+    /// Starting one WASM program, ps; 0 (unknown) uses the cost measured for compiled code.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub wasm_call_ps: u64,
     /// Speed of each core when n cores are busy, parts per million, for n = 1, 2, ...; the last repeats.

@@ -1,4 +1,4 @@
-//! From records to numbers and an answer. Pure functions.
+//! Pure functions that compute metrics and the answer from records.
 
 use super::answer::{self, Findings};
 use super::bottleneck::Bottleneck;
@@ -12,10 +12,10 @@ use std::collections::BTreeMap;
 
 pub use super::answer::Answer;
 
-/// Numbers of all arms, their differences with the base, and the answer.
+/// The metrics of all arms, their differences from the base, and the answer.
 #[derive(Clone, Debug, Serialize)]
 pub struct Analysis {
-    /// What a person reads at a glance.
+    /// The human-readable summary.
     pub answer: Answer,
     /// The table of the answer.
     pub table: Outcome,
@@ -25,7 +25,7 @@ pub struct Analysis {
     pub arms: Vec<ArmSummary>,
     /// One entry per run but the first, in the same order.
     pub comparisons: Vec<Comparison>,
-    /// What the answer is made of: numbers by subject and run, and what binds.
+    /// The data behind the answer: values by subject and run, and the limits reached.
     #[serde(flatten)]
     pub found: Findings,
 }
@@ -41,7 +41,7 @@ impl Analysis {
     }
 }
 
-/// An arm against the base. Relative changes are (arm - base) / base.
+/// An arm compared with the base. Relative changes are (arm - base) / base.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Comparison {
     /// The arm's name.
@@ -60,12 +60,12 @@ pub struct Comparison {
     pub missed_votes_difference: f64,
     /// Difference of stale shares, arm minus base (absolute).
     pub stale_difference: f64,
-    /// Block by block.
+    /// Per-block paired differences.
     pub paired: Option<Paired>,
 }
 
-/// Differences block by block: p95 over the observed nodes of one block in the arm, minus the same in the
-/// base, over the (chain, slot) pairs measured and canonical in both and with a value in both.
+/// Per-block differences, arm minus base, of the p95 over observed nodes. They cover the (chain, slot) pairs that are measured,
+/// canonical and have a value in both runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Paired {
     /// Blocks compared.
@@ -78,8 +78,8 @@ pub struct Paired {
     pub p75_ns: i64,
 }
 
-/// Computes all numbers. The first record is the base; without records there are no numbers and the answer
-/// says so. The table is that of one seed and the usual metric, and the bottleneck is an estimate: `sweep::replicated` measures it.
+/// Computes all metrics. The first record is the base; without records, the answer reports that there are none. The table
+/// covers one seed and the default metric. The bottleneck is an estimate; `sweep::replicated` measures it.
 pub fn analyse(records: &[RunRecord]) -> Analysis {
     let arms: Vec<ArmSummary> = records.iter().map(summarise).collect();
     let mut comparisons = Vec::new();

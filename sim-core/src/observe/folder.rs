@@ -1,9 +1,9 @@
-//! The result folder: all of it, or nothing.
+//! Writes result folders atomically.
 //!
-//! Everything is written into a hidden sibling folder, synced, and renamed into place, `manifest.json` last:
-//! a folder with a manifest is complete. An existing result folder is replaced only when asked to, and only
-//! if it holds nothing that we did not write; anything else that is in the way is left alone. Only a process
-//! killed while it writes leaves its hidden folder (`.NAME.partial-PID-N`) behind; it is safe to delete.
+//! Files are written into a hidden sibling folder, `manifest.json` last, then synced and renamed into place, so a folder with a
+//! manifest is complete. An existing result folder is replaced only on request, and only if it holds no foreign files; anything
+//! else at the path is left untouched. Only a process killed while writing leaves its hidden folder (`.NAME.partial-PID-N`)
+//! behind, which is safe to delete.
 
 use super::analysis::Analysis;
 use super::error::OutputError;
@@ -17,38 +17,38 @@ use std::fs;
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
-/// What the caller knows about a run and the records do not.
+/// Information about a run that its records do not hold.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ReportMeta {
     /// Name of the scenario (its file stem).
     pub scenario_name: String,
-    /// Head comment of the scenario: question, prediction.
+    /// Header comment of the scenario: question and prediction.
     pub question: String,
     /// Command that reproduces the result.
     pub command_line: String,
     /// Version of Lightcone (with the commit, if known).
     pub version: String,
-    /// Facts about the host (`cores`, `os`, ...); written to the manifest only.
+    /// Information about the host (`cores`, `os`, ...); written to the manifest only.
     pub host: Vec<(String, String)>,
     /// Wall time of each run, s, in the order of the records; written to the manifest only.
     pub wall_seconds: Vec<f64>,
-    /// Warnings about the scenario that no single run knows of.
+    /// Warnings about the scenario as a whole.
     pub warnings: Vec<String>,
 }
 
-/// How to write.
+/// Options for writing a result folder.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct WriteOptions {
-    /// Replace a result folder that is already there.
+    /// Whether to replace an existing result folder.
     pub overwrite: bool,
-    /// Fail as a full disk does after this many bytes in all.
+    /// Simulates a full disk after this many bytes in total.
     pub limit_bytes: Option<u64>,
 }
 
 /// Checks, before a long run, that a result folder could be written at `dir`. Leaves nothing behind.
 ///
 /// # Errors
-/// As [`write_results`] would fail: something is in the way, or the place is not writable.
+/// As [`write_results`]: the path is occupied or not writable.
 pub fn check_destination(dir: &Path, options: &WriteOptions) -> Result<(), OutputError> {
     check_place(dir, if options.overwrite { Earlier::Replace } else { Earlier::Refuse })
 }
@@ -56,7 +56,7 @@ pub fn check_destination(dir: &Path, options: &WriteOptions) -> Result<(), Outpu
 /// Writes a result folder at `dir`; missing parents are created.
 ///
 /// # Errors
-/// There is no run, something is in the way, or writing failed. Nothing partial is left behind.
+/// There is no run, the path is occupied, or writing failed. No partial output remains.
 pub fn write_results(
     dir: &Path,
     records: &[RunRecord],
@@ -67,7 +67,7 @@ pub fn write_results(
     write_report(dir, records, analysis, &meta.clone().into(), options)
 }
 
-/// Writes a result folder, with all that is said beside the numbers.
+/// Writes a result folder with the additional text of a [`Report`].
 ///
 /// # Errors
 /// As [`write_results`].
@@ -83,11 +83,11 @@ pub fn write_report(
     staging.publish(earlier, &|_| false).map(drop)
 }
 
-/// Writes a result folder at `dir`, or beside it. A finished run is never lost: where something has come in the way
-/// while it ran, it goes beside that.
+/// Writes a result folder at `dir`. If that path became occupied during the run, it writes a sibling folder, so a finished run
+/// is never lost.
 ///
 /// # Errors
-/// There is no run, or writing failed. Nothing partial is left behind.
+/// There is no run, or writing failed. No partial output remains.
 pub fn place_results(
     dir: &Path,
     records: &[RunRecord],
@@ -103,7 +103,7 @@ pub fn place_results(
     }
 }
 
-/// Whether a result folder holds these runs: of the same plans, seeds included, with the same digests.
+/// Whether a result folder holds runs with the same plans, seeds and digests.
 fn same_runs(dir: &Path, records: &[RunRecord]) -> bool {
     read_manifest(dir).is_ok_and(|manifest| {
         let there = manifest.arms.iter().map(|arm| (&arm.plan, &arm.digest));
@@ -111,7 +111,7 @@ fn same_runs(dir: &Path, records: &[RunRecord]) -> bool {
     })
 }
 
-/// Everything written, not yet in its place.
+/// Writes all files to a staging folder.
 fn staged(
     dir: &Path,
     earlier: Earlier,
@@ -171,7 +171,7 @@ fn fill(
     Ok(())
 }
 
-/// A buffered file that counts its bytes against what is left.
+/// A buffered file that charges its bytes to the remaining budget.
 struct Output<'a> {
     file: BufWriter<fs::File>,
     left: &'a mut u64,

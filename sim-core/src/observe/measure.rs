@@ -1,4 +1,4 @@
-//! The numbers of one run.
+//! Summary statistics of one run.
 //!
 //! *Measured* blocks, node-blocks and transactions are those outside the warm-up, by the record's flags.
 //! Times run from the start of the block's slot. All percentiles follow the rule in [`super::stats`].
@@ -32,13 +32,13 @@ pub struct ArmSummary {
     pub seed: u64,
     /// Nodes.
     pub nodes: u64,
-    /// Nodes whose blocks were recorded one by one.
+    /// Nodes with per-block records.
     pub observed_nodes: u64,
     /// Simulated end, ns.
     pub end_ns: u64,
     /// Events processed.
     pub events: u64,
-    /// Some measured block is executed by the nodes that receive it (not so on `Broadcast` chains).
+    /// Whether receivers execute any measured block; false on `Broadcast` chains.
     pub executes: bool,
     /// Blocks after the warm-up.
     pub blocks_measured: u64,
@@ -46,9 +46,9 @@ pub struct ArmSummary {
     pub blocks_canonical: u64,
     /// Share of the measured blocks that are stale; undecided ones are left out.
     pub stale_share: f64,
-    /// Share of the measured blocks that are not on that chain, but named by one of its blocks.
+    /// Share of the measured blocks that are uncles: not canonical, but referenced by a canonical block.
     pub uncle_share: f64,
-    /// Share of the canonical blocks whose payload did not count: nothing in them happened.
+    /// Share of the canonical blocks whose payload was missed.
     pub empty_share: f64,
     /// **Headline.** Slot start until a node has received and executed the block (received, on a
     /// `Broadcast` chain), over measured blocks, stale ones included, and observed nodes.
@@ -60,8 +60,8 @@ pub struct ArmSummary {
     /// Slot start until a node has seen 2/3 of the stake vote for the block, same population; empty on
     /// `Broadcast` chains.
     pub to_final: Distribution,
-    /// Slot start until half of the nodes know that the block was agreed on, though it is not final yet, ns: median over
-    /// measured canonical blocks; `None` where the protocol has no such step.
+    /// Slot start until the block is certified (agreed on but not yet final) at 50 % of the nodes, ns: median over measured
+    /// canonical blocks; `None` if the protocol has no such step.
     pub to_certified_p50_ns: Option<u64>,
     /// Gas in measured canonical blocks over the measured time, gas/s, summed over chains.
     pub gas_per_second: f64,
@@ -79,13 +79,13 @@ pub struct ArmSummary {
     pub votes_timely: u64,
     /// Share of due votes that were missed or late.
     pub missed_votes_share: f64,
-    /// Bits of measured canonical blocks an observed node received (first copies) a second, bit/s, mean.
+    /// Mean rate at which an observed node received first copies of measured canonical blocks, bit/s.
     pub goodput_bps: f64,
-    /// Bits a node received a second over the whole run, all kinds and copies, bit/s, mean.
+    /// Mean receive rate per node over the whole run, including all message kinds and duplicates, bit/s.
     pub received_bps: f64,
-    /// Copies beyond the first per item delivered.
+    /// Duplicates per delivered item.
     pub duplicates_per_item: f64,
-    /// Neighbours in a node's mesh when it passes an item on, mean over the whole run; `None` without a mesh.
+    /// Mean size of a node's mesh when it forwards an item, over the whole run; `None` without a mesh.
     pub mesh_degree: Option<f64>,
     /// Share of the whole run's time for which a node's uplink was busy, mean over nodes.
     pub uplink_utilisation: f64,
@@ -95,24 +95,24 @@ pub struct ArmSummary {
     pub sent_bytes: BTreeMap<&'static str, u64>,
     /// Mean time from slot start to verified by part, ns; empty where no node verified a block.
     pub mean_breakdown_ns: BTreeMap<&'static str, f64>,
-    /// How everybody fared while one application was in demand; `None` in a plan without.
+    /// Outcomes for each user group during a demand burst; `None` without a burst.
     pub burst: Option<BurstSummary>,
-    /// What limits the blocks.
+    /// The largest part of the blocks' delay.
     pub verdict: Verdict,
-    /// How far blocks are from what physics allows; `None` where there is no bound.
+    /// Block latency relative to its physical lower bound; `None` if there is no bound.
     pub physics: Option<Physics>,
-    /// The numbers of each chain on its own, in the order of the plan.
+    /// The summary of each chain, in plan order.
     pub chains: Vec<ChainSummary>,
-    /// The metrics of each fleet of rollups on its own, in the order of the plan.
+    /// The metrics of each fleet of rollups, in plan order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub fleets: Vec<FleetMetrics>,
-    /// What the metrics of all rollups together are read from.
+    /// The source of the metrics over all rollups.
     #[serde(skip)]
     pub rollups: Option<RollupSummary>,
     /// Every metric of the registry by name, and why some have no value.
     #[serde(flatten)]
     pub metrics: MetricValues,
-    /// Things to check before trusting the numbers.
+    /// Warnings to check before trusting the results.
     pub warnings: Vec<String>,
 }
 
@@ -127,12 +127,12 @@ pub struct FleetMetrics {
     pub metrics: MetricValues,
 }
 
-/// The chain has no agreement and no execution: a block counts as verified when it has arrived.
+/// Whether the chain has no consensus and no execution, so that a block counts as verified on arrival.
 pub fn is_broadcast(record: &RunRecord, chain: u32) -> bool {
     record.plan.chains.get(chain as usize).is_some_and(|c| !c.consensus.executes())
 }
 
-/// The block enters the statistics: measured and canonical.
+/// Whether the block enters the statistics, that is, is measured and canonical.
 pub fn counts(block: &BlockRecord) -> bool {
     block.measured && block.canonical
 }
@@ -156,8 +156,8 @@ pub fn to_verified_ns(record: &RunRecord, nb: &NodeBlockRecord, block: &BlockRec
     at.map(|ns| ns.saturating_sub(block.slot_start_ns))
 }
 
-/// The time for which a chain was measured, halts included, ns. The results of earlier releases keep their values: where
-/// blocks do not come by the clock, they took each measured block to last as long as on average.
+/// The duration of a chain's measured period, including halts, ns. Results of earlier releases keep their values: on chains
+/// without a slot clock, they assumed the mean interval for each measured block.
 pub fn measured_time_ns(record: &RunRecord, chain: usize) -> u64 {
     if record.measurements.is_empty()
         && record.plan.chains.get(chain).is_some_and(|c| !c.consensus.keeps_time())
@@ -173,7 +173,7 @@ pub fn measured_time_ns(record: &RunRecord, chain: usize) -> u64 {
     record.measurement(chain).duration_ns()
 }
 
-/// Mean of breakdowns, ns by part in the order of [`Part::ALL`]; zeros of nothing.
+/// Mean of breakdowns, ns by part in the order of [`Part::ALL`]; zeros if there are none.
 pub fn mean_breakdown<'a>(breakdowns: impl Iterator<Item = &'a Breakdown>) -> [f64; Part::COUNT] {
     let mut sums = [0_u128; Part::COUNT];
     let mut n = 0_u64;
@@ -284,20 +284,20 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
     summary
 }
 
-/// Breakdowns to verified of measured node-blocks that got there.
+/// The `to_verified` breakdowns of the measured node-blocks that were verified.
 pub fn reached_breakdowns(record: &RunRecord) -> impl Iterator<Item = &Breakdown> {
     timed_node_blocks(record)
         .filter(|(nb, b)| to_verified_ns(record, nb, b).is_some())
         .map(|(nb, _)| &nb.to_verified)
 }
 
-/// Mean bits a second of one of `nodes` nodes; 0 where there is no time or no node.
+/// Mean rate per node, bit/s; 0 if the time or the node count is zero.
 fn per_second_bits(bytes: u64, time_ns: u64, nodes: u64) -> f64 {
     let node_seconds = time_ns as f64 / 1e9 * nodes as f64;
     if node_seconds > 0.0 { bytes as f64 * 8.0 / node_seconds } else { 0.0 }
 }
 
-/// Warnings about the numbers, beside those the run itself gave: empty runs, broken sums, lost blocks.
+/// Warnings in addition to the run's own: empty runs, inconsistent sums, unverified blocks.
 fn check(record: &RunRecord, summary: &ArmSummary) -> Vec<String> {
     let mut warnings = Vec::new();
     if record.blocks.is_empty() {

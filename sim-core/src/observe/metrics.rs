@@ -1,4 +1,4 @@
-//! The registry of metrics: every number of a run that is shown, stored, compared or searched over.
+//! The registry of all metrics that are shown, stored, compared or searched over.
 //!
 //! The entries are in `scenario/metric_table.rs`.
 //!
@@ -34,7 +34,7 @@ pub enum Missing {
 }
 
 impl Missing {
-    /// What is shown in place of a number.
+    /// The text shown in place of a number.
     pub fn word(self) -> &'static str {
         match self {
             Self::NotApplicable => "not applicable",
@@ -49,7 +49,7 @@ impl Missing {
 pub enum Value {
     /// A finite number in the metric's unit.
     Number(f64),
-    /// There is none.
+    /// No value, for the given reason.
     Missing(Missing),
 }
 
@@ -135,7 +135,7 @@ pub enum Scope {
 /// Where a metric is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Prominence {
-    /// Among the key figures of the report and the GUI, and wherever the others are.
+    /// Among the key figures of the report and the GUI, and wherever detail metrics appear.
     Key,
     /// In tables, in `summary.json`, and on request.
     Detail,
@@ -155,7 +155,7 @@ pub struct Metric {
     pub scope: Scope,
     /// Where it is shown.
     pub prominence: Prominence,
-    /// Its heading in tables for people.
+    /// Its heading in human-readable tables.
     pub label: &'static str,
     /// Its definition.
     pub meaning: &'static str,
@@ -168,13 +168,12 @@ impl Metric {
         (self.reader)(summary)
     }
 
-    /// Its heading beside the other key figures of these runs. With rollups, the figures of the chain say that they are the
-    /// L1's.
+    /// Its heading among the key figures of these runs. With rollups, chain metrics are labelled as the L1's.
     pub fn label_among(&self, runs: &[ArmSummary]) -> String {
         if self.scope == Scope::Chain { of_l1(self.label, runs) } else { self.label.to_owned() }
     }
 
-    /// A number of this metric with its unit.
+    /// Formats a value of this metric with its unit.
     pub fn format(&self, number: f64) -> String {
         match self.unit {
             Unit::Milliseconds => duration((number.max(0.0) * 1e6).round() as u64),
@@ -212,10 +211,10 @@ macro_rules! entry {
 /// All metrics, in the order of the columns of tables.
 pub static REGISTRY: &[Metric] = &metric_table!(entry);
 
-/// The metric that answers a scenario which names none.
+/// The default main metric of a scenario.
 pub const HEADLINE: &str = "verified_p95_ms";
 
-/// The same for a scenario with rollups.
+/// The default main metric of a scenario with rollups.
 pub const ROLLUP_HEADLINE: &str = "soft_p95_ms";
 
 /// The heading of a figure of the chain, marked as the L1's if some of the runs have rollups.
@@ -223,13 +222,13 @@ pub fn of_l1(label: &str, runs: &[ArmSummary]) -> String {
     if runs.iter().any(|run| run.rollups.is_some()) { format!("L1: {label}") } else { label.to_owned() }
 }
 
-/// The metric of exactly this name.
+/// Looks up a metric by its exact name.
 pub fn find(name: &str) -> Option<&'static Metric> {
     REGISTRY.iter().find(|metric| metric.name == name)
 }
 
-/// The key figures that say something about these runs: those of rollups, if there are any, then those of the chain. Each
-/// group begins with its headline. The others are left out if they are zero or not applicable in every run.
+/// The key figures relevant to these runs: those of rollups, if there are any, then those of the chain. Each group begins with
+/// its headline. The others are omitted if they are zero or not applicable in every run.
 pub fn key_figures(runs: &[ArmSummary]) -> impl Iterator<Item = &'static Metric> {
     let is_trivial =
         |value: Value| [Value::Number(0.0), Value::Missing(Missing::NotApplicable)].contains(&value);
@@ -250,7 +249,7 @@ pub fn key_figures(runs: &[ArmSummary]) -> impl Iterator<Item = &'static Metric>
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct MetricValues {
-    /// The number of each, if it has one.
+    /// The value of each metric, if it has one.
     pub metrics: BTreeMap<String, Option<f64>>,
     /// Why the others have none.
     pub missing_metrics: BTreeMap<String, Missing>,
@@ -272,8 +271,7 @@ impl MetricValues {
     }
 }
 
-/// The percentile at `permille`, which is `ns`. Censored samples rank after those that happened, and before those that
-/// failed.
+/// The percentile at `permille`, whose value is `ns`. Censored samples rank after observed ones and before failed ones.
 fn percentile(distribution: &Distribution, permille: u32, ns: Option<u64>) -> Value {
     let Distribution { samples, missing, censored, .. } = *distribution;
     match ns {
@@ -286,7 +284,7 @@ fn percentile(distribution: &Distribution, permille: u32, ns: Option<u64>) -> Va
     }
 }
 
-/// The same for times of blocks, which a chain that never produced one has failed to give.
+/// Like `percentile`, for block latencies, which are missing if the chain produced no block.
 fn block_percentile(
     summary: &ArmSummary,
     distribution: &Distribution,

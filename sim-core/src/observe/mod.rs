@@ -1,17 +1,15 @@
-//! What a run leaves behind: records, statistics, tables, plots, the report.
+//! The output of a run: records, statistics, tables, plots and the report.
 //!
-//! The road from a finished run to a folder on disk:
+//! A finished run becomes a result folder in these steps:
 //!
-//! 1. [`record::RunRecord`]: plain data written by the simulation, one per arm of a comparison.
-//! 2. [`analysis::analyse`]: records to numbers ([`measure`]), the [`verdict`] and the answer. Pure.
-//! 3. [`folder::write_results`]: records and numbers to a result folder (Parquet [`tables`], JSON,
-//!    [`figures`] as SVG and CSV, one self-contained HTML [`report`]), all or nothing; [`place`] says where it goes and
-//!    what becomes of an earlier one.
-//! 4. [`reader::read_results`]: such a folder back to records, for whoever compares finished runs.
+//! 1. [`record::RunRecord`] is plain data written by the simulation, one per arm.
+//! 2. [`analysis::analyse`] is a pure function from records to metrics ([`measure`]), the [`verdict`] and the answer.
+//! 3. [`folder::write_results`] atomically writes a result folder (Parquet [`tables`], JSON, [`figures`] as SVG and CSV, one
+//!    self-contained HTML [`report`]). [`place`] chooses its location and handles an existing folder.
+//! 4. [`reader::read_results`] reads a folder back into records, to compare finished runs.
 //!
-//! May import `kernel`, the plan, and the plain data that records are made of. Architecture invariants: nothing here changes a run; the same
-//! records give the same bytes; host facts and wall time appear in `manifest.json` and nowhere else;
-//! nothing here prints.
+//! May import `kernel`, the plan, and the plain data in records. Invariants: nothing here changes a run or prints; equal
+//! records give identical bytes; host information and wall time appear only in `manifest.json`.
 
 mod action_cost;
 pub mod analysis;

@@ -1,10 +1,9 @@
-//! A finished result folder, read back into the records it was written from.
+//! Reads a finished result folder back into records.
 //!
-//! What comes back is what [`super::write_results`] was given, so that [`super::analyse`] and [`super::figures`]
-//! give the same for a folder as for a run. **Leaves out** [`ExecutionRecord::work`](super::record::ExecutionRecord),
-//! which a folder does not hold, and what was paid by block ([`FeeRecord`]: it stands with the transactions); of rollups
-//! see [`rollups`]. A folder is taken whole or not at all: half written or damaged, it is an error that names the file. Folders
-//! of all versions since the first release are read.
+//! The records equal those given to [`super::write_results`], so [`super::analyse`] and [`super::figures`] give the same output
+//! for a folder as for a run. **Leaves out** [`ExecutionRecord::work`](super::record::ExecutionRecord), which is not stored,
+//! and per-block payments ([`FeeRecord`]), which are stored per transaction; for rollups, see [`rollups`]. An incomplete or
+//! damaged folder gives an error that names the file. Folders of all releases can be read.
 
 mod rollups;
 
@@ -29,7 +28,7 @@ type TakesRows = fn(&Group, &mut Runs<'_>) -> Result<(), TableError>;
 /// A result folder cannot be read.
 #[derive(Debug, Error)]
 pub enum ReadError {
-    /// It is no result folder, or an unfinished one.
+    /// The path is not a finished result folder.
     #[error(
         "{} is not a finished result folder: it has no manifest.json (a folder is complete once it has one)",
         path.display()
@@ -38,29 +37,29 @@ pub enum ReadError {
         /// The folder.
         path: PathBuf,
     },
-    /// Another format.
+    /// The format is not supported.
     #[error("{}: found format {found}; this program reads \"{FORMAT}\"", path.display())]
     Format {
         /// The manifest.
         path: PathBuf,
-        /// What it says.
+        /// The format found.
         found: String,
     },
-    /// The operating system refused.
+    /// An I/O operation failed.
     #[error("cannot read {}: {source}", path.display())]
     Io {
         /// The file.
         path: PathBuf,
-        /// Why not.
+        /// The cause.
         #[source]
         source: io::Error,
     },
-    /// The manifest is no JSON, or something is missing in it.
+    /// The manifest is invalid JSON or lacks a field.
     #[error("{}: {source}", path.display())]
     Manifest {
         /// The manifest.
         path: PathBuf,
-        /// What and where.
+        /// The parse error.
         #[source]
         source: serde_json::Error,
     },
@@ -69,18 +68,18 @@ pub enum ReadError {
     Table {
         /// Its file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The cause.
         #[source]
         source: TableError,
     },
 }
 
-/// What `manifest.json` says.
+/// The contents of `manifest.json`.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Manifest {
     /// Name of the scenario.
     pub scenario: String,
-    /// Head comment of the scenario.
+    /// Header comment of the scenario.
     pub question: String,
     /// Version of Lightcone that ran it.
     pub version: String,
@@ -88,11 +87,11 @@ pub struct Manifest {
     pub command: String,
     /// By run, the base first.
     pub arms: Vec<ManifestArm>,
-    /// Facts about the host.
+    /// Information about the host.
     pub host: BTreeMap<String, String>,
 }
 
-/// What `manifest.json` says of one run.
+/// One run's entry in `manifest.json`.
 #[derive(Clone, Debug, Deserialize)]
 pub struct ManifestArm {
     /// Its name.
@@ -103,12 +102,12 @@ pub struct ManifestArm {
     pub events: u64,
     /// Simulated end, ns.
     pub end_ns: u64,
-    /// By chain: its measured part. Earlier releases did not store it.
+    /// The measured period of each chain. Earlier releases did not store it.
     #[serde(default)]
     pub measurements: Vec<super::record::Measurement>,
     /// Statistics of the graph.
     pub topology: TopologyStats,
-    /// What the mesh did, if there was one.
+    /// Statistics of the mesh, if there was one.
     #[serde(default)]
     pub mesh: Option<MeshRecord>,
     /// Bytes lost, by kind of message.
@@ -120,16 +119,16 @@ pub struct ManifestArm {
     /// Wall time, s.
     #[serde(default)]
     pub wall_seconds: Option<f64>,
-    /// What was run: everything that is needed to run it again.
+    /// The plan, which suffices to repeat the run.
     pub plan: Plan,
 }
 
 /// A finished result folder.
 #[derive(Clone, Debug)]
 pub struct ResultFolder {
-    /// Where it lies.
+    /// Its path.
     pub path: PathBuf,
-    /// What was run, and on what.
+    /// The plans and host information.
     pub manifest: Manifest,
     /// By run, the base first.
     pub records: Vec<RunRecord>,
@@ -138,7 +137,7 @@ pub struct ResultFolder {
 /// Reads the manifest of a result folder: plans, digests, versions, without the tables.
 ///
 /// # Errors
-/// [`ReadError`]: no finished folder, another format, damaged.
+/// [`ReadError`] if the folder is unfinished, damaged or in another format.
 pub fn read_manifest(dir: &Path) -> Result<Manifest, ReadError> {
     let path = dir.join("manifest.json");
     let text = fs::read_to_string(&path).map_err(|source| match source.kind() {
@@ -158,8 +157,8 @@ pub fn read_manifest(dir: &Path) -> Result<Manifest, ReadError> {
     serde_json::from_str(&text).map_err(broken)
 }
 
-/// The sentences on the bottleneck that a result folder's summary holds: the verdict and its evidence. Probes are not in the
-/// tables, so they cannot be derived from the records. `None` if the folder has none, as those of earlier releases.
+/// Reads the bottleneck's verdict and evidence from a folder's summary. They cannot be derived from the records, because the
+/// tables omit the probes. Returns `None` if they are absent, as in folders of earlier releases.
 pub fn read_bottleneck(dir: &Path) -> Option<[String; 2]> {
     let summary: serde_json::Value =
         serde_json::from_str(&fs::read_to_string(dir.join("summary.json")).ok()?).ok()?;
@@ -170,7 +169,7 @@ pub fn read_bottleneck(dir: &Path) -> Option<[String; 2]> {
 /// Reads a result folder.
 ///
 /// # Errors
-/// [`ReadError`]; there is no part of a folder.
+/// [`ReadError`]; partial results are never returned.
 pub fn read_results(dir: &Path) -> Result<ResultFolder, ReadError> {
     let manifest = read_manifest(dir)?;
     let empty = |arm: &ManifestArm| RunRecord {
@@ -214,13 +213,13 @@ pub fn read_results(dir: &Path) -> Result<ResultFolder, ReadError> {
     Ok(ResultFolder { path: dir.to_owned(), manifest, records })
 }
 
-/// The records that rows go to.
+/// The records that receive the rows.
 struct Runs<'a> {
     records: &'a mut [RunRecord],
 }
 
 impl Runs<'_> {
-    /// For every row the position of its run.
+    /// The index of each row's run.
     fn of(&self, group: &Group) -> Result<Vec<usize>, TableError> {
         let by_name: BTreeMap<&str, usize> =
             self.records.iter().enumerate().map(|(n, r)| (r.plan.name.as_str(), n)).collect();
@@ -233,7 +232,7 @@ impl Runs<'_> {
     }
 }
 
-/// A number that must fit.
+/// Converts a value to `u32`, or fails if it is too large.
 fn narrow(group: &Group, row: usize, value: u64) -> Result<u32, TableError> {
     u32::try_from(value).map_err(|_| group.value(row, format!("{value} is too large")))
 }
@@ -292,7 +291,7 @@ fn region(record: &RunRecord, name: Option<&str>) -> Option<u32> {
     regions.iter().position(|r| Some(r.name.as_str()) == name).map(|at| at as u32)
 }
 
-/// Several columns of whole numbers.
+/// Reads several integer columns.
 fn whole<const N: usize>(group: &Group, names: [&str; N]) -> Result<[Vec<u64>; N], TableError> {
     let columns: Vec<Vec<u64>> = names.iter().map(|n| group.whole(n)).collect::<Result<_, _>>()?;
     Ok(columns.try_into().expect("as many columns as names"))

@@ -1,7 +1,7 @@
-//! What a finished run leaves behind: plain data, complete enough for every table, plot and verdict.
+//! The record of a finished run: plain data from which every table, plot and verdict is computed.
 //!
-//! Invariant: a record holds simulated quantities only; host time and host facts live in the manifest.
-//! All times are nanoseconds of simulated time; vectors are in a content-derived order.
+//! Invariant: a record holds only simulated quantities; host time and host information are in the manifest. All times are
+//! simulated nanoseconds, and vectors are ordered by content.
 
 pub use crate::chain::fee_market::FeeRecord;
 pub use crate::consensus::{Ending, Measurement};
@@ -21,22 +21,22 @@ use crate::scenario::plan::Plan;
 pub use crate::workload::users::Group;
 use serde::{Deserialize, Serialize};
 
-/// Everything one run left behind.
+/// The complete output of one run.
 #[derive(Clone, Debug)]
 pub struct RunRecord {
-    /// What was run.
+    /// The run's plan.
     pub plan: Plan,
     /// Hex digest of all node histories and outputs.
     pub digest: String,
     /// Simulated end, ns.
     pub end_ns: u64,
-    /// By chain of the plan: its measured part. Empty in the results of earlier releases.
+    /// The measured period of each chain. Empty in the results of earlier releases.
     pub measurements: Vec<Measurement>,
     /// Events processed.
     pub events: u64,
     /// Statistics of the graph.
     pub topology: TopologyStats,
-    /// What the dissemination protocol's mesh did, if it has one.
+    /// Statistics of the dissemination protocol's mesh, if it has one.
     pub mesh: Option<MeshRecord>,
     /// One entry per node, by node number.
     pub nodes: Vec<NodeRecord>,
@@ -46,18 +46,18 @@ pub struct RunRecord {
     pub node_blocks: Vec<NodeBlockRecord>,
     /// One entry per user transaction, by (chain, submission order).
     pub transactions: Vec<TransactionRecord>,
-    /// What became of rollups, if there were any.
+    /// The records of rollups, if there are any.
     pub rollups: RollupsRecord,
-    /// Bytes lost on the way to or from nodes that were down, by kind of message.
+    /// Bytes lost in transit to or from nodes that were down, by kind of message.
     pub lost_bytes: [u64; MessageKind::COUNT],
     /// Nodes observed in `node_blocks`: every k-th; 1 means all.
     pub observed_every: u32,
-    /// Things to check before trusting the result.
+    /// Warnings to check before trusting the result.
     pub warnings: Vec<String>,
 }
 
 impl RunRecord {
-    /// The measured part of one of the plan's chains. Earlier releases did not record it, and measured by the clock.
+    /// The measured period of a chain. Earlier releases did not record it, and measured by the clock.
     pub fn measurement(&self, chain: usize) -> Measurement {
         self.measurements.get(chain).copied().unwrap_or_else(|| {
             let (run, slot_ns) =
@@ -72,7 +72,7 @@ impl RunRecord {
         })
     }
 
-    /// From when and until when submitted transactions are measured on a chain, ns. Users stop in the last measured slot.
+    /// The interval in which submitted transactions are measured on a chain, ns. Users stop in the last measured slot.
     pub fn submission_window_ns(&self, chain: usize) -> [u64; 2] {
         let measured = self.measurement(chain);
         let consensus = &self.plan.chains[chain].consensus;
@@ -98,7 +98,7 @@ pub struct NodeRecord {
     pub sent_bytes: [u64; MessageKind::COUNT],
     /// Bytes received by kind of message.
     pub received_bytes: [u64; MessageKind::COUNT],
-    /// Copies of items received beyond the first.
+    /// Duplicate copies received.
     pub duplicates: u64,
     /// Items received for the first time.
     pub first_arrivals: u64,
@@ -112,7 +112,7 @@ pub struct NodeRecord {
     pub votes_timely: u64,
 }
 
-/// Where a piece of time went. The parts of one chain of causes add up exactly to its length.
+/// A cause of delay. The parts of a causal chain sum exactly to its duration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[repr(u8)]
 pub enum Part {
@@ -120,17 +120,17 @@ pub enum Part {
     LeaderWait = 0,
     /// Building: the proposer executes the block before proposing.
     Build = 1,
-    /// Bytes over the sender's uplink at its line rate.
+    /// Transmission time at the sender's full uplink rate.
     SerialisationUp = 2,
-    /// What the receiver's downlink adds because it is slower than the sender's uplink.
+    /// Extra transmission time because the receiver's downlink is slower than the sender's uplink.
     SerialisationDown = 3,
-    /// Waiting behind other traffic on an uplink, own copies to other peers included.
+    /// Queueing at an uplink, including behind copies to other peers.
     QueueUp = 4,
-    /// Waiting behind other traffic on a downlink.
+    /// Queueing at a downlink.
     QueueDown = 5,
-    /// Light and routes: base latency, jitter, and the round trips that windows and losses cost.
+    /// Base latency, jitter, and the round trips caused by flow-control windows and losses.
     Propagation = 6,
-    /// Checks before passing on.
+    /// Validation before forwarding.
     ForwardCheck = 7,
     /// Protocol waits: announce and request, heartbeat.
     Protocol = 8,
@@ -144,7 +144,7 @@ pub enum Part {
     Aggregation = 12,
     /// The node, or the one it waited for, was down.
     Offline = 13,
-    /// Copies to other peers that shared the uplink at the same time.
+    /// Sharing the uplink with concurrent copies to other peers.
     Sharing = 14,
 }
 
@@ -203,14 +203,14 @@ impl Part {
     }
 }
 
-/// What binds.
+/// A resource that can limit a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Resource {
     /// Senders' access links.
     Uplink,
     /// Receivers' access links.
     Downlink,
-    /// Light, routes and jitter.
+    /// Propagation delay and jitter.
     Latency,
     /// Cores executing blocks.
     Execution,
@@ -233,7 +233,7 @@ impl Resource {
     }
 }
 
-/// Time by part, ns. The sum is the length of the chain of causes.
+/// Time by part, ns. The sum is the duration of the causal chain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Breakdown(pub [u64; Part::COUNT]);
 
@@ -273,15 +273,15 @@ pub struct BlockRecord {
     pub measured: bool,
     /// Start of the slot, ns.
     pub slot_start_ns: u64,
-    /// Moment the proposer handed the block to the network, ns; 0 if the run ended before.
+    /// When the proposer published the block, ns; 0 if the run ended first.
     pub published_ns: u64,
     /// Size on the wire, bytes.
     pub size_bytes: u64,
-    /// The part of this that is its access list, bytes; 0 where blocks have none.
+    /// Bytes of that size taken by the block-level access list; 0 if there is none.
     pub access_list_bytes: u64,
-    /// The chain went on without its payload: nothing in it happened.
+    /// Its payload was missed, so its transactions had no effect.
     pub empty: bool,
-    /// Lost, and named by a block of the canonical chain.
+    /// Not canonical, but referenced as an uncle by a canonical block.
     pub uncle: bool,
     /// Transactions.
     pub transactions: u32,
@@ -293,13 +293,13 @@ pub struct BlockRecord {
     pub base_fee_wei: u64,
     /// Name of the recorded block it replays, if any.
     pub recorded: Option<String>,
-    /// Recorded block: gas, bloom and receipts root matched the header.
+    /// For a recorded block, whether gas, bloom and receipts root matched the header.
     pub verified_header: Option<bool>,
     /// Execution on the reference core and its schedule.
     pub execution: ExecutionRecord,
-    /// Who paid what to whom.
+    /// The fees paid and their recipients.
     pub fees: FeeRecord,
-    /// Stake that voted for this block, and total stake.
+    /// Stake that voted for this block.
     pub votes_stake: u64,
     /// Total stake.
     pub total_stake: u64,
@@ -310,15 +310,15 @@ pub struct BlockRecord {
     pub arrival_quantiles_ns: [Option<u64>; 4],
     /// Verified (executed) by 50 %, 90 %, 95 % and 100 % of the nodes, ns after `slot_start_ns`.
     pub verified_quantiles_ns: [Option<u64>; 4],
-    /// Known to be agreed on, though not final yet, at 50 %, 90 %, 95 % and 100 % of the nodes, ns after `slot_start_ns`;
-    /// `None` where the protocol has no such step.
+    /// Certified (agreed on but not yet final) at 50 %, 90 %, 95 % and 100 % of the nodes, ns after `slot_start_ns`; `None` if
+    /// the protocol has no such step.
     pub certified_quantiles_ns: [Option<u64>; 4],
     /// Final at 50 %, 90 %, 95 % and 100 % of the nodes, ns after `slot_start_ns`.
     pub final_quantiles_ns: [Option<u64>; 4],
 }
 
 impl BlockRecord {
-    /// The canonical chain has left the block behind.
+    /// Whether the block is stale: neither canonical nor undecided.
     pub fn is_stale(&self) -> bool {
         !self.canonical && !self.undecided
     }
@@ -331,27 +331,27 @@ pub struct NodeBlockRecord {
     pub block: u32,
     /// Node number.
     pub node: u32,
-    /// Complete first copy at the node, ns.
+    /// When the first copy was complete, ns.
     pub arrived_ns: Option<u64>,
-    /// The node could vote for the block and build on it, ns: when it had executed it, unless the scenario's
-    /// `execution.pipeline` says otherwise.
+    /// When the node could vote for the block and build on it, ns. This is after execution, unless `execution.pipeline`
+    /// specifies otherwise.
     pub accepted_ns: Option<u64>,
-    /// Executed, ns.
+    /// When execution finished, ns.
     pub verified_ns: Option<u64>,
-    /// 2/3 of the stake seen, ns.
+    /// When the node had seen votes of 2/3 of the stake, ns.
     pub final_ns: Option<u64>,
-    /// Sender of the first copy; `None` at the proposer and where none came.
+    /// Sender of the first copy; `None` at the proposer or if none arrived.
     pub sender: Option<u32>,
     /// Overlay hops from the proposer.
     pub hops: u32,
     /// Execution at the node itself, ns: part of `to_verified`.
     pub executing_ns: u64,
-    /// For how long the node itself was down between `arrived_ns` and `verified_ns`, ns.
+    /// The node's own downtime between `arrived_ns` and `verified_ns`, ns.
     pub offline_ns: u64,
-    /// For how long it waited for the block's blobs, or its access list, after `arrived_ns`, ns: part of `to_verified`.
+    /// Time spent waiting for the block's blobs or access list after `arrived_ns`, ns: part of `to_verified`.
     pub blobs_ns: u64,
-    /// Executed so late that `verified_ns` and the parts of the time do not tell it any more, ns: the node had been down, or
-    /// was far behind.
+    /// When execution finished, ns, if that was too late to appear in `verified_ns` and the breakdown because the node had been
+    /// down or was far behind.
     pub late_ns: Option<u64>,
     /// The run ended while the node was still waiting for the block, its execution or its finality.
     pub censored: bool,
@@ -370,18 +370,18 @@ pub struct TransactionRecord {
     pub region: u32,
     /// Index into the plan's mix.
     pub kind: u32,
-    /// Handed to the RPC node, ns.
+    /// When it was submitted to the RPC node, ns.
     pub submitted_ns: u64,
     /// Index of the canonical block that includes it.
     pub block: Option<u32>,
-    /// The user's RPC node has verified that block, ns.
+    /// When the user's RPC node verified that block, ns.
     pub included_ns: Option<u64>,
-    /// That block is final at the user's RPC node, ns.
+    /// When that block became final at the user's RPC node, ns.
     pub final_ns: Option<u64>,
     /// Inside the measured part of the run.
     pub measured: bool,
-    /// What it has to do with the application in demand; `None` in a plan without.
+    /// Its relation to the application with a demand burst; `None` without a burst.
     pub group: Option<Group>,
-    /// What it paid in that block.
+    /// The fees that it paid in that block.
     pub paid: Option<Paid>,
 }

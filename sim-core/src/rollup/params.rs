@@ -25,32 +25,32 @@ pub struct FleetPlan {
     pub l1: u32,
     /// Number of rollups.
     pub count: u32,
-    /// How demand is spread over them.
+    /// The distribution of demand over the rollups.
     pub shares: SharesPlan,
-    /// How the liquidity of every pool is spread over them; `None`: each has as much as a chain of its own.
+    /// The distribution of each pool's liquidity over the rollups; with `None`, each has as much as a standalone chain.
     #[serde(default)]
     pub liquidity: Option<SharesPlan>,
-    /// Prices outside and those who even them out, if there are any.
+    /// Reference prices and arbitrageurs, if there are any.
     #[serde(default)]
     pub market: Option<MarketPlan>,
     /// Bridges between its rollups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub bridges: Vec<BridgePlan>,
-    /// People who cross them, or do at home what others cross them for.
+    /// Cross-rollup users, and users who perform the same operations locally.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub travellers: Vec<TravellersPlan>,
-    /// What people send, over all of them.
+    /// The users' demand, in total over all rollups.
     pub demand: UsersPlan,
     /// Nodes that run sequencers and batchers; each serves an equal number of rollups.
     pub sequencers: u32,
     /// Machines that follow each rollup: they receive every block from its sequencer and execute it.
     pub followers: u32,
-    /// Nodes that derive each rollup from the L1: they are sent nothing, and execute what is posted.
+    /// Nodes that derive each rollup from the L1: they receive no blocks, and execute the posted batches.
     #[serde(default)]
     pub derivers: u32,
-    /// Blocks and fees.
+    /// Block production and fees.
     pub rules: RulesPlan,
-    /// Posting.
+    /// Batch posting.
     pub batcher: BatcherPlan,
     /// Proofs or assertions.
     pub proof: Option<ProofPlan>,
@@ -58,58 +58,58 @@ pub struct FleetPlan {
     pub execution: ExecutionPlan,
 }
 
-/// Prices outside and arbitrageurs, as many as the demand's [`TradePlan`](crate::workload::params::TradePlan) says.
+/// Reference prices and arbitrageurs, whose number the demand's [`TradePlan`](crate::workload::params::TradePlan) sets.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct MarketPlan {
-    /// How the value of each token moves; a pair's price has the variance of both.
+    /// The price process of each token; a pair's price has the variance of both.
     pub price: PricePlan,
-    /// Time between two moves, ns.
+    /// Time between price updates, ns.
     pub step_ns: u64,
-    /// What a trade costs an arbitrageur beside the fee, and so the least profit it trades for: parts per billion of
-    /// the reserve that one pool with all liquidity holds.
+    /// An arbitrageur's cost per trade excluding the fee, and hence its minimum profit, in parts per billion of the reserve of
+    /// a pool that holds all liquidity.
     pub cost_ppb: u64,
-    /// What the reserve that one pool with all liquidity holds of one token is worth, thousandths of an ether. With it, what a
-    /// trade costs an arbitrageur is the gas its rollup sells at the price last shown, instead of `cost_ppb`, and gas and
-    /// gains can be compared.
+    /// The value of one token's reserve in a pool that holds all liquidity, thousandths of an ether. If it is set, gas and
+    /// gains are comparable, and an arbitrageur's cost per trade is its gas at the rollup's last published price instead of
+    /// `cost_ppb`.
     #[serde(default)]
     pub worth_milli_eth: Option<u64>,
-    /// Searchers, if there are any: as many as the demand's trade plan says.
+    /// Searchers, if there are any; the demand's trade plan sets their number.
     #[serde(default)]
     pub searchers: Option<SearchersPlan>,
-    /// Providers of liquidity who can leave, if they can: as many as the demand's trade plan says.
+    /// Liquidity providers who can withdraw, if there are any; the demand's trade plan sets their number.
     #[serde(default)]
     pub providers: Option<ProvidersPlan>,
 }
 
-/// How providers decide; see [`providers`](super::liquidity::providers).
+/// The strategy of liquidity providers; see [`providers`](super::liquidity::providers).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProvidersPlan {
-    /// Results are summed over about this long; a provider decides about a pool at most once in it, ns.
+    /// Approximate period over which returns are summed, ns. A provider decides about a pool at most once per period.
     pub window_ns: u64,
-    /// It takes a part out when its result against rebalancing over the window is below minus this, over what it has in the
-    /// pool, parts per billion.
+    /// A provider withdraws part of its position when its loss versus rebalancing over the period exceeds this share of the
+    /// position, parts per billion.
     pub leave_ppb: u64,
 }
 
-/// How searchers decide; see [`searchers`](super::liquidity::searchers).
+/// The strategy of searchers; see [`searchers`](super::liquidity::searchers).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SearchersPlan {
-    /// Tip per gas they pay, wei.
+    /// Their tip per gas, wei.
     pub tip_wei: u64,
-    /// Gains are averaged over about this long; each rollup is probed at least once in it, ns.
+    /// Approximate period over which gains are averaged, ns. Each rollup is probed at least once per period.
     pub window_ns: u64,
-    /// What a probe must be expected to gain beyond its price, over that price, parts per million.
+    /// The minimum expected profit of a probe, relative to its price, parts per million.
     pub margin_ppm: u64,
 }
 
 impl MarketPlan {
-    /// Units of outside value that so much ether buys; `None` where nobody says what liquidity is worth.
+    /// Converts wei to units of reference value; `None` if the value of liquidity is not set.
     pub fn units(&self, wei: u128) -> Option<U256> {
         let worth_wei = U256::from(self.worth_milli_eth?) * U256::from(MILLI_ETH_WEI);
         U256::from(wei).checked_mul(U256::from(RESERVE))?.checked_div(worth_wei)
     }
 
-    /// Ether for so many units of outside value, wei.
+    /// Converts units of reference value to wei.
     pub fn wei(&self, units: f64) -> Option<f64> {
         Some(units * (self.worth_milli_eth? as f64 * MILLI_ETH_WEI as f64 / RESERVE as f64))
     }
@@ -118,81 +118,81 @@ impl MarketPlan {
 /// A thousandth of an ether, wei.
 const MILLI_ETH_WEI: u64 = 1_000_000_000_000_000;
 
-/// How demand or liquidity is spread over the rollups of a fleet.
+/// The distribution of demand or liquidity over the rollups of a fleet.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum SharesPlan {
-    /// All alike.
+    /// Equal shares.
     Equal,
-    /// The r-th in proportion to r^-exponent.
+    /// The share of rollup r is proportional to r^-exponent.
     Zipf {
         /// Exponent, parts per million.
         exponent_ppm: u64,
     },
-    /// Relative shares, one a rollup.
+    /// Relative shares, one per rollup.
     Given(Vec<u64>),
 }
 
-/// Blocks of a rollup and the price of its gas.
+/// A rollup's block production and fee rules.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RulesPlan {
     /// Time between blocks, ns.
     pub block_ns: u64,
     /// Time between soft confirmations, ns: a part of the block time (flashblocks), or all of it.
     pub soft_ns: u64,
-    /// A block begins as soon as there is something to put in, `block_ns` after the last at the earliest;
-    /// otherwise blocks begin on a clock.
+    /// Whether a block begins as soon as a transaction is waiting, at least `block_ns` after the previous one. Otherwise blocks
+    /// follow a clock.
     pub on_demand: bool,
     /// Gas limit of a block.
     pub gas_limit: u64,
-    /// Which transaction goes first.
+    /// The transaction ordering policy.
     pub order: OrderPlan,
-    /// Who orders.
+    /// The sequencing model.
     #[serde(default)]
     pub sequencing: SequencingPlan,
-    /// Transactions that may wait at a sequencer; 0: no limit.
+    /// Capacity of a sequencer's queue, in transactions; 0 means unlimited.
     pub queue_max: u32,
-    /// After this long in the queue a transaction is given up, ns; 0: never.
+    /// Time after which a queued transaction is dropped, ns; 0 means never.
     pub timeout_ns: u64,
-    /// How the base fee moves.
+    /// The base fee mechanism.
     pub fees: FeesPlan,
-    /// Least base fee, wei per gas; also the first.
+    /// Minimum and initial base fee, wei per gas.
     pub base_fee_min_wei: u64,
 }
 
-/// How the price of a rollup's gas moves.
+/// The base fee mechanism of a rollup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FeesPlan {
-    /// With the gas of the block before.
+    /// The base fee follows the previous block's gas usage.
     Eip1559(Eip1559),
-    /// With the gas used beyond each of several targets ([`Windows`](crate::chain::fee_market::windows::Windows)).
+    /// The base fee follows the gas used above each of several targets ([`Windows`](crate::chain::fee_market::windows::Windows)).
     Windows(Vec<Target>),
-    /// A base fee for all, and a price for every callee that is in demand. The sequencer keeps the surcharge.
+    /// A global base fee, plus a surcharge for each callee in high demand. The sequencer keeps the surcharge.
     Local(LocalPrice),
-    /// One of the others, with the fleet's options. They ride here because the released plans get no new fields: use
+    /// Another variant with the fleet's options, which are stored here because released plans get no new fields. Use
     /// [`FleetPlan::options`] and [`FleetPlan::set_options`].
     WithOptions {
-        /// How the base fee moves.
+        /// The base fee mechanism.
         pricing: Box<FeesPlan>,
-        /// Never the default ones.
+        /// The options, which always differ from the defaults.
         options: Box<FleetOptions>,
     },
 }
 
 impl FeesPlan {
-    /// How the base fee moves: never [`FeesPlan::WithOptions`].
+    /// The base fee mechanism, which is never [`FeesPlan::WithOptions`].
     pub fn pricing(&self) -> &Self {
         if let Self::WithOptions { pricing, .. } = self { pricing.pricing() } else { self }
     }
 }
 
 impl FleetPlan {
-    /// Its further settings.
+    /// The fleet's options.
     pub fn options(&self) -> &FleetOptions {
         static DEFAULT: LazyLock<FleetOptions> = LazyLock::new(FleetOptions::default);
         if let FeesPlan::WithOptions { options, .. } = &self.rules.fees { options } else { &DEFAULT }
     }
 
-    /// Replaces its further settings.
+    /// Replaces the fleet's options.
     pub fn set_options(&mut self, options: FleetOptions) {
         let pricing = self.rules.fees.pricing().clone();
         self.rules.fees = if options == FleetOptions::default() {
@@ -202,7 +202,7 @@ impl FleetPlan {
         };
     }
 
-    /// What the reserve of one token in a pool with all liquidity is worth, thousandths of an ether, if the plan says.
+    /// The value of one token's reserve in a pool that holds all liquidity, thousandths of an ether, if the plan sets it.
     pub fn worth_milli_eth(&self) -> Option<u64> {
         self.options().worth_milli_eth.or_else(|| self.market.as_ref()?.worth_milli_eth)
     }
@@ -227,112 +227,112 @@ impl FleetPlan {
     }
 }
 
-/// Which transaction goes first.
+/// The transaction ordering policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum OrderPlan {
-    /// As they arrive at the sequencer.
+    /// In order of arrival at the sequencer.
     FirstCome,
-    /// By tip on gas.
+    /// By tip per gas.
     PriorityFee,
-    /// As they arrive, all but an express lane's `delay_ns` later.
+    /// In order of arrival, with transactions outside the express lane delayed by `delay_ns`.
     Timeboost {
-        /// Delay of everybody else, ns.
+        /// Delay outside the express lane, ns.
         delay_ns: u64,
         /// Share of the transactions that are in the express lane, parts per million.
         express_ppm: u64,
     },
 }
 
-/// Who orders a rollup's transactions.
+/// The sequencing model of a rollup.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SequencingPlan {
-    /// A node of its own, or one it shares with others of the fleet.
+    /// A sequencer node, either dedicated or also serving other rollups of the fleet.
     #[default]
     Own,
-    /// Whoever proposes the L1's next block.
+    /// The proposer of the L1's next block.
     Based {
         /// How long before its slot a proposer builds, ns.
         lead_ns: u64,
     },
     /// One node for all rollups of the fleet, on one clock.
     Shared {
-        /// What it promises of transactions for several rollups that are sent together.
+        /// Its atomicity guarantee for cross-rollup bundles.
         atomic: Atomic,
     },
 }
 
-/// What a shared sequencer promises of transactions for several rollups that are sent together.
+/// A shared sequencer's atomicity guarantee for bundles of transactions on several rollups.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Atomic {
-    /// All of them are in blocks of the same tick, or none.
+    /// Either all transactions are included in blocks of the same tick, or none is.
     Inclusion,
-    /// And none if one of them would revert.
+    /// As `Inclusion`, and none is included if one would revert.
     Execution,
 }
 
-/// How a rollup posts.
+/// How a rollup posts its batches.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct BatcherPlan {
     /// A channel is due this long after its first transaction, ns.
     pub max_delay_ns: u64,
-    /// It is due earlier once it is likely to fill so many blobs.
+    /// A channel is due earlier once it is expected to fill this many blobs.
     pub target_blobs: u32,
-    /// Most blobs in one batch.
+    /// Maximum number of blobs per batch.
     pub max_blobs: u32,
     /// Brotli quality, 0 to 11.
     pub brotli_quality: u8,
-    /// Where batches go.
+    /// The data availability mode.
     pub data: DataPlan,
-    /// Most a rollup pays per blob gas: median over rollups (log-normal), wei.
+    /// A rollup's maximum fee per blob gas: median over rollups (log-normal), wei.
     pub max_blob_fee_median_wei: u64,
-    /// 90th percentile of that over the median, parts per million.
+    /// Ratio of that fee's p90 to its median, parts per million.
     pub max_blob_fee_p90_ppm: u64,
-    /// Tip per gas at first: median over rollups (log-normal, 90th percentile twice the median), wei.
+    /// Initial tip per gas: median over rollups (log-normal, with p90 twice the median), wei.
     pub tip_wei: u64,
-    /// The tip doubles every so long until the batch is posted, ns.
+    /// Interval at which the tip doubles until the batch is posted, ns.
     pub tip_doubles_ns: u64,
-    /// Limits what sequencers put into blocks when posting is behind.
+    /// Limits the size of the sequencers' blocks when posting falls behind.
     pub throttle: Option<ThrottlePlan>,
     /// Batches of several rollups of one sequencer node share blobs.
     pub sharing: bool,
 }
 
-/// Where batches go.
+/// The data availability mode of batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DataPlan {
-    /// Into blobs.
+    /// Batches are posted in blobs.
     Blobs,
-    /// Into calldata, at most so many bytes a batch.
+    /// Batches are posted as calldata.
     Calldata {
-        /// Bytes.
+        /// Maximum bytes per batch.
         max_bytes: u32,
     },
-    /// Into blobs, or into calldata when that is cheaper for the batch at the prices the batcher sees.
+    /// Batches are posted in blobs, or as calldata if that is cheaper at the prices that the batcher sees.
     Cheaper {
-        /// Most bytes of calldata in a batch.
+        /// Maximum bytes of calldata per batch.
         max_bytes: u32,
     },
 }
 
-/// Throttling by what is not posted yet.
+/// Throttling based on the backlog of unposted data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ThrottlePlan {
-    /// Above so many bytes executed and not posted ...
+    /// Executed but unposted bytes above which throttling starts.
     pub backlog_bytes: u64,
-    /// ... a block holds at most so many bytes of transactions.
+    /// Maximum bytes of transactions per block while throttled.
     pub block_bytes: u64,
 }
 
-/// How a batch comes to count as proven.
+/// How a batch is proven.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProofPlan {
-    /// From the batch's L1 block, executed at the prover's node, until the proof or assertion is ready, ns.
+    /// Time from the prover's execution of the batch's L1 block until the proof or assertion is ready, ns.
     pub latency_ns: u64,
-    /// Gas of the transaction with it.
+    /// Gas of the transaction that posts the proof or assertion.
     pub gas: u64,
     /// Size of that transaction, bytes.
     pub bytes: u64,
-    /// From that transaction's finality until it takes effect (dispute window, execution delay), ns. Added by
-    /// rule, not simulated.
+    /// Time from that transaction's finality until it takes effect (dispute window, execution delay), ns. It is added as a
+    /// constant, not simulated.
     pub window_ns: u64,
 }

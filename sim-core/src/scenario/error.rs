@@ -1,29 +1,28 @@
-//! The one error of this module, and warnings: where, what was found, what is allowed, what to do.
+//! Scenario errors and warnings, with their location, the problem, the allowed values and advice.
 
 use super::tree::{Sources, Span};
 use std::fmt;
 
-/// Why a scenario was refused.
+/// Why a scenario was rejected.
 ///
-/// It prints as `file:line:column: field.path: what is wrong`, followed by what is allowed, a suggestion
-/// and the line in question.
+/// It prints as `file:line:column: field.path: what is wrong`, followed by the allowed values, a suggestion and the offending line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScenarioError(Box<Details>);
 
 /// The parts of a [`ScenarioError`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Details {
-    /// Where in which source.
+    /// The error's location.
     pub place: Place,
     /// The field's path, such as `network.gossip.mesh`; empty for the file as a whole.
     pub path: String,
-    /// What was found and why that is wrong, one sentence without a full stop.
+    /// The problem, as one sentence without a full stop.
     pub problem: String,
-    /// What may stand there instead; empty when a list would not help.
+    /// The allowed values; empty if a list would not help.
     pub allowed: Vec<String>,
     /// The allowed name closest to the one found.
     pub suggestion: Option<String>,
-    /// What to do about it, when that is not obvious.
+    /// How to fix it, if that is not obvious.
     pub help: Option<String>,
 }
 
@@ -41,7 +40,7 @@ pub struct Place {
 }
 
 impl Place {
-    /// A source without lines.
+    /// A location that names a whole source, without a line.
     pub fn whole(source: impl Into<String>) -> Self {
         Self { source: source.into(), ..Self::default() }
     }
@@ -57,7 +56,7 @@ impl fmt::Display for Place {
     }
 }
 
-/// What chains call a protocol, and what it is called here.
+/// Protocol names used by real chains, with their equivalents here.
 const ELSEWHERE: [(&str, &str); 7] = [
     ("Rotor", "Coded"),
     ("Turbine", "Coded"),
@@ -79,7 +78,7 @@ impl ScenarioError {
         Self::new(sources.place(span), path, problem)
     }
 
-    /// Adds the list of what may stand there, and from it a suggestion for what was found.
+    /// Adds the allowed values, and suggests the one closest to `found`.
     #[must_use]
     pub fn allowed<S: AsRef<str>>(mut self, found: &str, allowed: impl IntoIterator<Item = S>) -> Self {
         self.0.allowed = allowed.into_iter().map(|s| s.as_ref().to_owned()).collect();
@@ -89,21 +88,21 @@ impl ScenarioError {
         self
     }
 
-    /// Adds what was probably meant, without a list of all that is allowed.
+    /// Adds a suggestion without listing the allowed values.
     #[must_use]
     pub fn suggest(mut self, meant: Option<String>) -> Self {
         self.0.suggestion = meant;
         self
     }
 
-    /// Adds what to do about it.
+    /// Adds advice on fixing the error.
     #[must_use]
     pub fn help(mut self, help: impl Into<String>) -> Self {
         self.0.help = Some(help.into());
         self
     }
 
-    /// The parts.
+    /// The error's details.
     pub fn details(&self) -> &Details {
         &self.0
     }
@@ -146,7 +145,7 @@ fn write_excerpt(f: &mut fmt::Formatter<'_>, place: &Place) -> fmt::Result {
     write!(f, "\n  {:>4} | {}\n       | {}^", place.line, shown.trim_end(), " ".repeat(column - skip))
 }
 
-/// The allowed name most like `found`, if any is close enough to be a slip of the pen.
+/// The allowed name closest to `found`, if `found` could be a typo of it.
 pub fn closest(found: &str, allowed: &[String]) -> Option<String> {
     let wanted = found.to_lowercase();
     let likeness = |name: &String| strsim::jaro_winkler(&wanted, &name.to_lowercase());
@@ -158,14 +157,14 @@ pub fn closest(found: &str, allowed: &[String]) -> Option<String> {
         .map(|(_, name)| name.clone())
 }
 
-/// Something to check before trusting a result: a parameter without effect, an arm that changes nothing.
+/// A warning to check before trusting a result, such as a parameter without effect or an arm that changes nothing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Warning {
-    /// Where it was written.
+    /// The warning's location.
     pub place: Place,
     /// The field's path.
     pub path: String,
-    /// What is odd about it.
+    /// The warning's text.
     pub message: String,
 }
 

@@ -1,8 +1,7 @@
 //! Interventions: timestamped changes of a running simulation, as plain data.
 //!
-//! An intervention takes effect before everything else of its instant. What it means for what is under way is
-//! said in [`Change`]; a list of them in a plan, and the same made one by one in a live run, give the same
-//! digest.
+//! An intervention takes effect before all other events of its instant. [`Change`] documents its effect on work in progress. A
+//! list of interventions gives the same digest whether it is in the plan or applied one by one in a live run.
 
 use super::limits;
 use super::plan::{Algorithm, ConsensusPlan, Pipeline, Plan, SlotsPlan, WorkloadPlan};
@@ -17,26 +16,24 @@ use thiserror::Error;
 /// A change and when it takes effect.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Intervention {
-    /// When, ns of simulated time.
+    /// Simulated time, ns.
     pub at_ns: u64,
-    /// What.
+    /// The change.
     pub change: Change,
 }
 
-/// What an intervention changes. Factors are relative to the scenario's own value, not to the last change, so
-/// that 1,000,000 ppm undoes one.
+/// The change that an intervention makes. Factors are relative to the scenario's value, not to the last change, so 1,000,000
+/// ppm undoes one.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Change {
-    /// Rates of access links, up and down. What is in service sends its rest at the new rate, what waits
-    /// follows in its order.
+    /// Scales uplink and downlink rates. Transfers in progress continue at the new rate, and queued messages keep their order.
     Bandwidth {
-        /// Whose.
+        /// The affected nodes.
         of: Scope,
         /// Factor, parts per million.
         factor_ppm: u64,
     },
-    /// All base latencies, for messages whose last bit leaves the sender from then on; those in the air keep
-    /// theirs.
+    /// Scales all base latencies for messages whose last bit is sent from then on. Messages in flight keep theirs.
     Latency {
         /// Factor, parts per million.
         factor_ppm: u64,
@@ -53,48 +50,48 @@ pub enum Change {
     },
     /// Scheduling algorithm on every chain, for blocks whose execution begins from then on.
     Algorithm(Algorithm),
-    /// Gas limit of every chain, for blocks built from then on. At once, not by 1/1024 a block.
+    /// Gas limit of every chain, for blocks built from then on. It changes at once, not by 1/1024 per block.
     GasLimit {
         /// Gas.
         gas: u64,
     },
-    /// When blocks are executed, on every chain, for blocks that nodes take from then on.
+    /// The execution pipeline of every chain, for blocks that nodes accept from then on.
     Pipeline(Pipeline),
-    /// When votes are due, on every chain with slots, from the slot after the next on.
+    /// The vote deadline of every chain with slots, starting with the slot after the next.
     VotesBy {
         /// After the slot's start, ns.
         ns: u64,
     },
-    /// When payloads are due, on every chain where they follow their blocks, from the slot after the next on.
+    /// The payload deadline of every chain with separate payloads, starting with the slot after the next.
     PayloadDue {
         /// After the slot's start, ns.
         ns: u64,
     },
-    /// Rate at which users send, on every chain, for arrivals from then on.
+    /// Scales the users' transaction rate on every chain, for arrivals from then on.
     Load {
         /// Factor, parts per million.
         factor_ppm: u64,
     },
-    /// Nodes go down: they neither send nor receive, execute, vote nor propose; a message of which any bit reaches
-    /// them while they are down is lost and counted. They keep what they have.
+    /// Takes nodes down. They keep their state, but do not send, receive, execute, vote or propose. A message is counted as
+    /// lost if any of its bits arrives while they are down.
     Kill {
-        /// Which.
+        /// The affected nodes.
         of: Scope,
     },
-    /// Nodes that are down come back with what they had, and fetch the blocks they missed.
+    /// Restarts nodes that are down. They keep their state and fetch the blocks that they missed.
     Restore {
-        /// Which.
+        /// The affected nodes.
         of: Scope,
     },
 }
 
-/// A change that cannot be made in a plan's run.
+/// Why a change is invalid for a plan.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ChangeError {
     /// There is no such region.
     #[error("there is no region {region}: the latency table has {regions}, from 0")]
     Region {
-        /// Index asked for.
+        /// Requested index.
         region: usize,
         /// Number of regions.
         regions: usize,
@@ -102,32 +99,32 @@ pub enum ChangeError {
     /// There is no such node.
     #[error("there is no node {node}: there are {count}, from 0")]
     Node {
-        /// Number asked for.
+        /// Requested node number.
         node: u32,
         /// Number of nodes.
         count: u32,
     },
-    /// A value out of its bounds.
+    /// A value is out of bounds.
     #[error("{found} is {}; allowed: {low} to {high}", if *.little { "too little" } else { "too much" })]
     Bounds {
         /// The value, with its unit.
         found: String,
-        /// Below the least.
+        /// Whether it is below the minimum.
         little: bool,
-        /// Least allowed.
+        /// The minimum.
         low: String,
-        /// Greatest allowed.
+        /// The maximum.
         high: String,
     },
-    /// The scenario has something else that rules it out.
+    /// The change conflicts with another setting of the scenario.
     #[error("{0}")]
     Contradiction(&'static str),
-    /// A factor that makes something else leave its bounds.
+    /// A factor takes another value out of bounds.
     #[error("{factor} {problem}")]
     Factor {
         /// The factor.
         factor: String,
-        /// What comes of it and what is allowed.
+        /// The resulting value and its allowed range.
         problem: String,
     },
 }
@@ -144,7 +141,7 @@ fn times(value: u64, factor_ppm: u64) -> u64 {
     u64::try_from(u128::from(value) * u128::from(factor_ppm) / 1_000_000).unwrap_or(u64::MAX)
 }
 
-/// The chains of a plan whose nodes agree by slots.
+/// The parameters of a plan's `Slots` chains.
 fn slots(plan: &Plan) -> impl Iterator<Item = &SlotsPlan> {
     plan.chains.iter().filter_map(|chain| match &chain.consensus {
         ConsensusPlan::Slots(slots) => Some(slots),
@@ -152,7 +149,7 @@ fn slots(plan: &Plan) -> impl Iterator<Item = &SlotsPlan> {
     })
 }
 
-/// A plan with the deadlines that hold after some interventions.
+/// The plan with the deadlines that apply after the `earlier` interventions.
 pub fn in_force(plan: &Plan, earlier: &[Intervention]) -> Plan {
     let mut plan = plan.clone();
     for chain in &mut plan.chains {
@@ -169,15 +166,15 @@ pub fn in_force(plan: &Plan, earlier: &[Intervention]) -> Plan {
 }
 
 impl Change {
-    /// Whether it is about a deadline, which others bound.
+    /// Whether it changes a deadline, whose bounds depend on other deadlines.
     pub fn is_deadline(&self) -> bool {
         matches!(self, Self::VotesBy { .. } | Self::PayloadDue { .. })
     }
 
-    /// Whether the change can be made in a run of `plan`.
+    /// Checks that the change is valid in a run of `plan`.
     ///
     /// # Errors
-    /// [`ChangeError`]: a region or node that does not exist, a value out of its bounds.
+    /// [`ChangeError`] if a region or node does not exist, or a value is out of bounds.
     pub fn check(&self, plan: &Plan) -> Result<(), ChangeError> {
         if let Some(of) = self.scope() {
             check_scope(of, plan)?;
@@ -258,7 +255,7 @@ impl Change {
         }
     }
 
-    /// The nodes it is about, if not all.
+    /// The affected nodes, if the change has a scope.
     pub fn scope(&self) -> Option<Scope> {
         match self {
             Self::Bandwidth { of, .. } | Self::Kill { of } | Self::Restore { of } => Some(*of),
@@ -266,14 +263,12 @@ impl Change {
         }
     }
 
-    /// It changes which blocks there are or what they hold, so that a run with it and one without cannot share
-    /// block contents.
+    /// Whether it changes the set of blocks or their contents, so that runs with and without it cannot share block contents.
     pub fn affects_contents(&self) -> bool {
         matches!(self, Self::GasLimit { .. } | Self::Load { .. } | Self::Kill { .. } | Self::Restore { .. })
     }
 
-    /// Why the change does nothing in a run of `plan`, whatever was changed before; `None` if it may do
-    /// something.
+    /// The reason why the change has no effect in a run of `plan`, regardless of earlier changes; `None` if it may have one.
     pub fn without_effect(&self, plan: &Plan) -> Option<&'static str> {
         let chains = || plan.chains.iter();
         let blocks = || chains().filter(|c| c.consensus.executes());
@@ -307,7 +302,7 @@ impl Change {
         }
     }
 
-    /// The change as a scenario file has it.
+    /// The change in scenario syntax.
     pub fn to_ron(&self, plan: &Plan) -> String {
         let scope = |of: Scope| super::sections::interventions::written_scope(of, plan).to_ron();
         let factor = |ppm: u64| format!("\"{}\"", Factor(ppm));
@@ -353,8 +348,8 @@ fn check_scope(of: Scope, plan: &Plan) -> Result<(), ChangeError> {
 }
 
 impl Plan {
-    /// By node: whether a scope selects it in a run of this plan. `nodes` are the region, hardware class and stake of
-    /// every node, as the run's placement or record has them.
+    /// For each node, whether a scope selects it in a run of this plan. `nodes` gives every node's region, hardware class and
+    /// stake, from the run's placement or record.
     pub fn select(&self, of: Scope, nodes: impl Iterator<Item = (usize, usize, u64)>) -> Vec<bool> {
         selection::select(of, self.seed, &self.class_labels(), nodes)
     }
@@ -369,8 +364,8 @@ impl Plan {
         labels.collect()
     }
 
-    /// Warnings about interventions whose scope selects no node, or misses its share by more than a percentage point.
-    /// Only a run can tell, because it draws the `nodes` (as in [`Plan::select`]).
+    /// Warnings about interventions whose scope selects no node, or misses its share by more than a percentage point. They need
+    /// a run, because it draws the `nodes` (as in [`Plan::select`]).
     pub(crate) fn selection_warnings(&self, nodes: &[(usize, usize, u64)]) -> Vec<String> {
         let warning = |of: Scope| {
             let wanted_ppm = match of {
@@ -399,14 +394,13 @@ impl Plan {
 }
 
 impl Intervention {
-    /// The intervention as a scenario file has it.
+    /// The intervention in scenario syntax.
     pub fn to_ron(&self, plan: &Plan) -> String {
         format!("(at: \"{}\", change: {})", Duration(self.at_ns), self.change.to_ron(plan))
     }
 }
 
-/// A plan's interventions as the value of `interventions` in a scenario file: with it, the file gives the
-/// same run.
+/// A plan's interventions as the value of `interventions` in a scenario file, which then reproduces the run.
 pub fn to_ron(plan: &Plan) -> String {
     struct Entries<'a>(&'a Plan);
     impl fmt::Display for Entries<'_> {

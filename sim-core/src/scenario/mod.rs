@@ -1,24 +1,26 @@
-//! Scenario files: spec (as written) -> plan (as meant).
+//! Scenario files, and their resolution from a parsed spec into a plan.
 //!
 //! ```text
 //! text --reader--> tree --merge (preset < file < --set < arm)--> tree --de--> Spec --resolve--> Plan
 //! ```
 //!
-//! * [`plan`]: the contract with the simulation: one run, fully described.
-//! * [`spec`]: what may be written. Each section is defined in one file of `sections`, or in [`consensus`].
-//! * [`units`]: quantities with units, read exactly into integers.
-//! * [`reader`], [`tree`], [`de`]: text to tree to types; every value remembers its line.
-//! * [`text_file`]: a file's bytes to text. [`template`]: a file over its preset, ready to be changed by path. [`merge`]: presets, overrides and arms. [`intervention`]: changes while it runs.
+//! * [`plan`]: the complete description of one run, which is the simulation's input.
+//! * [`spec`]: the file format. Each section is defined in one file of `sections`, or in [`consensus`].
+//! * [`units`]: quantities with units, parsed exactly into integers.
+//! * [`reader`], [`tree`], [`de`]: text to tree to types; every value keeps its line number.
+//! * [`text_file`]: text decoding. [`template`]: a file merged over its preset, for overrides by path.
+//! * [`merge`]: presets, overrides and arms. [`intervention`]: changes during a run.
 //! * [`resolve`], [`library`], [`limits`]: defaults, names, files, bounds.
-//! * [`shipped`]: what comes with the program, and what a path or name stands for.
-//! * [`answer`]: the number it is about. [`notes`]: the question and notes of a file. [`save`]: interventions written back into a file. [`tokens`]: a text cut into its smallest parts.
-//! * [`describe`]: a plan in words. [`written`]: a plan as a file says it. [`settings`]: which of its values two plans differ in
-//!   ([`inputs`]: the same by fields of the plan).
-//! * [`estimate`]: what it will cost. [`explain`]: what a field means. [`warnings`]: what has no effect. `contradictions`: what cannot work.
+//! * [`shipped`]: built-in files, and the lookup of paths and names.
+//! * [`answer`]: the main metric. [`notes`]: a file's question and notes.
+//! * [`save`]: writes interventions back into a file. [`tokens`]: the tokeniser.
+//! * [`describe`]: a plan as prose. [`written`]: a plan in scenario syntax.
+//! * [`settings`], [`inputs`]: differences between two plans, by scenario key and by plan field.
+//! * [`estimate`]: a run's cost. [`explain`]: help on keys.
+//! * [`warnings`]: settings without effect. `contradictions`: incompatible settings.
 //!
-//! Imports `net::data` (tables), `execution` (cost profiles) and plain data. What must never be true here: a
-//! plan that depends on something not in it; reading a file or a variable while parsing; a panic on any
-//! input, however malformed.
+//! Imports `net::data` (tables), `execution` (cost profiles) and plain data. Invariants: a plan is self-contained, parsing
+//! reads no file or environment variable, and no input causes a panic.
 
 pub mod answer;
 pub mod consensus;
@@ -63,16 +65,15 @@ use plan::Plan;
 use std::path::{Path, PathBuf};
 use tree::Sources;
 
-/// A scenario, resolved: the base run and the arms it is compared with.
+/// A resolved scenario: the base run and the arms it is compared with.
 ///
-/// Every arm is the base with its overrides and nothing else changed, same seed included, so that arms run
-/// paired: they draw the same random numbers and, where the overrides leave the workload alone, the same
-/// transactions.
+/// Each arm differs from the base only by its overrides and has the same seed. Arms are therefore paired: they draw the same
+/// random numbers and, unless the overrides change the workload, the same transactions.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Scenario {
-    /// Where it was read from.
+    /// Path of the file.
     pub path: PathBuf,
-    /// The comment at the head of the file: the question it asks, line by line.
+    /// Lines of the file's header comment, which states its question.
     pub comment: Vec<String>,
     /// Name of the preset it starts from.
     pub preset: String,
@@ -80,15 +81,15 @@ pub struct Scenario {
     pub base: Plan,
     /// The other arms, in the order of `compare`, then of `--vs`.
     pub arms: Vec<Plan>,
-    /// Things to check before trusting a result.
+    /// Warnings to check before trusting a result.
     pub warnings: Vec<Warning>,
-    /// Name of the metric that it is about, if it names one.
+    /// Name of its main metric, if it sets one.
     pub answer: Option<&'static str>,
     /// The number of seeds with which `lightcone run` repeats every arm.
     pub replications: u32,
 }
 
-/// What is changed from outside when a scenario is loaded.
+/// Overrides applied when a scenario is loaded.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Changes {
     /// `path=value` applied to the base, and so to every arm (`--set`); `compare=[..]` replaces the arms.
@@ -100,18 +101,18 @@ pub struct Changes {
 }
 
 impl Scenario {
-    /// Reads and resolves a scenario file, RON or JSON; or one that comes with the program, by its name (see [`shipped`]).
+    /// Reads and resolves a RON or JSON scenario file, or a built-in scenario by name (see [`shipped`]).
     ///
     /// # Errors
-    /// Anything wrong with the file or with what it names, with its place; see [`ScenarioError`].
+    /// A [`ScenarioError`] with the location of any problem in the file or in a file that it names.
     pub fn load(path: impl AsRef<Path>) -> Result<Self, ScenarioError> {
         Self::load_with(path, &Changes::default())
     }
 
-    /// Reads and resolves a scenario file with changes from outside.
+    /// Reads and resolves a scenario file with overrides.
     ///
     /// # Errors
-    /// As [`Scenario::load`]; the place of an error may be a change.
+    /// As [`Scenario::load`]; the error may be located in an override.
     pub fn load_with(path: impl AsRef<Path>, changes: &Changes) -> Result<Self, ScenarioError> {
         let found = shipped::find(shipped::Kind::Scenario, path.as_ref())?;
         Self::parse(&found.text, &found.path, &Library::of(&found.path), changes)
@@ -175,13 +176,13 @@ impl Scenario {
         std::iter::once(&self.base).chain(&self.arms)
     }
 
-    /// The line of the head comment that starts with `Question:`, without that word.
+    /// The header comment's line that starts with `Question:`, without that prefix.
     pub fn question(&self) -> Option<&str> {
         question_of(&self.comment)
     }
 }
 
-/// The question among the lines of a head comment.
+/// Extracts the question from the lines of a header comment.
 pub fn question_of(comment: &[String]) -> Option<&str> {
     comment.iter().find_map(|line| line.strip_prefix("Question:")).map(str::trim)
 }

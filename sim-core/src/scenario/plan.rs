@@ -1,10 +1,10 @@
-//! A scenario as *meant*: every default filled in, every preset and data file resolved.
+//! A resolved scenario, with all defaults, presets and data files filled in.
 //!
 //! The plan is plain data. Nothing in it refers to a file, an environment variable or a default, so the
 //! same plan always describes the same run; it is written into the run's manifest. Units are the last
 //! word of every field's name.
 //!
-//! Invariant: `simulation` reads a plan and nothing else. What is not in the plan cannot change a run.
+//! Invariant: `simulation` reads only the plan, so nothing outside it can change a run.
 
 pub use super::intervention::{Change, Intervention};
 use super::units::Size;
@@ -45,23 +45,23 @@ pub struct Plan {
     pub name: String,
     /// Root seed of every random draw.
     pub seed: u64,
-    /// How long to run and what to leave out of the statistics.
+    /// The run's length and warm-up.
     pub run: RunPlan,
     /// The machines.
     pub nodes: NodesPlan,
-    /// How bits move between them.
+    /// The network between them.
     pub network: NetworkPlan,
-    /// The chains the machines carry, in the order of their ids. Never empty.
+    /// The chains, in the order of their ids. Never empty.
     pub chains: Vec<ChainPlan>,
     /// Rollups on them; fleet i has chain number `chains.len() + i`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub rollups: Vec<FleetPlan>,
-    /// What changes while it runs, in the order of times; at equal times, in this order.
+    /// Changes during the run, sorted by time; simultaneous ones apply in list order.
     #[serde(default)]
     pub interventions: Vec<Intervention>,
 }
 
-/// How long to run.
+/// The length of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunPlan {
     /// Blocks (slots) measured after the warm-up.
@@ -72,7 +72,7 @@ pub struct RunPlan {
     pub partitions: u32,
 }
 
-/// The machines: how many, where, how strong, with how much stake.
+/// The nodes' number, location, hardware and stake.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodesPlan {
     /// Number of nodes.
@@ -81,32 +81,32 @@ pub struct NodesPlan {
     pub region_weights: Vec<(usize, u64)>,
     /// Hardware classes and their relative weights.
     pub hardware: Vec<(HardwareClass, u64)>,
-    /// How stake is spread over the nodes.
+    /// Distribution of stake over the nodes.
     pub stake: StakePlan,
-    /// Relative weights of the hardware classes in some regions (index into [`LatencyTable::regions`]); elsewhere
-    /// those of `hardware` hold.
+    /// Relative weights of the hardware classes in some regions (index into [`LatencyTable::regions`]). Other regions use those
+    /// of `hardware`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub hardware_by_region: Vec<(usize, Vec<u64>)>,
-    /// Nodes that a table places.
+    /// Node placement read from a table.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub placed: Option<PlacedPlan>,
-    /// Execution clients with their relative weights; none: all nodes run the same. Then `hardware` has an entry for every
-    /// machine with every client, in this order.
+    /// Execution clients with their relative weights; empty if all nodes run the same one. With clients, `hardware` has one
+    /// entry per machine and client, ordered by machine and then by client.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub clients: Vec<(ClientPlan, u64)>,
-    /// By entry of `hardware`: its client.
+    /// The client of each entry of `hardware`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub client_of: Vec<u16>,
 }
 
 impl NodesPlan {
-    /// What blocks cost on these machines.
+    /// The execution cost model for these machines.
     pub(crate) fn pricing(&self, execution: &ExecutionPlan) -> Result<Pricing, ProfileError> {
         let hardware = self.hardware.iter().map(|(class, _)| class);
         Pricing::new(execution, hardware, &self.clients, &self.client_of)
     }
 
-    /// The client of a hardware class's nodes; `None` where all run the same.
+    /// The client of a hardware class's nodes; `None` if all nodes run the same one.
     pub fn client(&self, class: usize) -> Option<&str> {
         let client = usize::from(*self.client_of.get(class)?);
         self.clients.get(client).map(|(client, _)| client.name.as_str())
@@ -117,7 +117,7 @@ impl NodesPlan {
         self.hardware.iter().position(|(class, _)| class.name == name)
     }
 
-    /// Lists a class that only machines of rollups have. Its share of the nodes is zero.
+    /// Adds a class that only rollup machines use. Its share of the nodes is zero.
     pub(crate) fn add_class(&mut self, class: &HardwareClass) {
         if self.class_named(&class.name).is_some() {
             return;
@@ -139,7 +139,7 @@ impl NodesPlan {
             .map(|(_, (class, _))| class)
     }
 
-    /// The machines alone, whatever they run.
+    /// This plan without its clients.
     pub fn machines(&self) -> Self {
         let Some((_, first)) = self.clients.first().filter(|_| !self.client_of.is_empty()) else {
             return self.clone();
@@ -162,7 +162,7 @@ impl NodesPlan {
     }
 }
 
-/// Where a table puts nodes, and what it makes them.
+/// Node regions and hardware classes read from a table.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PlacedPlan {
     /// Name of the file it was read from.
@@ -171,7 +171,7 @@ pub struct PlacedPlan {
     pub regions: Vec<u16>,
     /// Hardware class by node, an index into [`NodesPlan::hardware`]; empty where they are drawn.
     pub classes: Vec<u16>,
-    /// Machines of the scenario, for columns that the table does not have.
+    /// The scenario's hardware classes, which supply the columns that the table lacks.
     pub others: Vec<(HardwareClass, u64)>,
 }
 
@@ -191,7 +191,7 @@ pub enum StakePlan {
     ByHardware(Vec<(String, u64)>),
 }
 
-/// How bits move.
+/// The network model.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NetworkPlan {
     /// One-way base latencies between regions.
@@ -204,17 +204,17 @@ pub struct NetworkPlan {
     pub bandwidth_scale_ppm: u64,
     /// How messages share the access links.
     pub links: LinkDiscipline,
-    /// What connections add to lines and latencies.
+    /// Connection overheads on top of bandwidth and latency.
     #[serde(default, skip_serializing_if = "ConnectionsPlan::is_plain")]
     pub connections: ConnectionsPlan,
-    /// Who is connected to whom.
+    /// The peer graph.
     pub topology: TopologyPlan,
-    /// How items spread.
+    /// The default dissemination protocol.
     pub gossip: GossipPlan,
-    /// Topics that spread in another way.
+    /// Topics with a different dissemination protocol.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub protocols: Vec<(Topic, GossipPlan)>,
-    /// What a node does with an item before it passes it on.
+    /// The processing that precedes forwarding an item.
     pub forward: ForwardRule,
 }
 
@@ -223,32 +223,32 @@ pub struct NetworkPlan {
 pub struct ChainPlan {
     /// Name shown in reports.
     pub name: String,
-    /// How blocks are made and agreed on.
+    /// The consensus protocol.
     pub consensus: ConsensusPlan,
     /// Gas limit of a block.
     pub gas_limit: u64,
     /// Base fee of the first block, wei per gas.
     pub initial_base_fee_wei: u64,
-    /// How space in blocks is priced, and its limits other than gas ([`FeeMarketPlan::with_limits`]).
+    /// The fee market, and the block limits other than gas ([`FeeMarketPlan::with_limits`]).
     #[serde(default)]
     pub fee_market: FeeMarketPlan,
-    /// Blobs, and transactions of others than users, if it takes any.
+    /// Blobs and third-party transactions, if the chain accepts them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub blobs: Option<BlobPlan>,
     /// How blocks are executed.
     pub execution: ExecutionPlan,
-    /// What goes into the blocks.
+    /// The source of the blocks' transactions.
     pub workload: WorkloadPlan,
 }
 
 impl ChainPlan {
-    /// What its blocks may hold, apart from gas.
+    /// The limits of its blocks other than gas.
     pub fn block_limits(&self) -> BlockLimits {
         let limits = self.fee_market.limits();
         if let WorkloadPlan::Fill(fill) = self.workload { fill.limits(limits) } else { limits }
     }
 
-    /// The scenario key that sets one of these limits, and its value as it is written there.
+    /// The scenario key that sets one of these limits, and its value in scenario syntax.
     pub(crate) fn limit_setting(&self, kind: LimitKind) -> (&'static str, String) {
         let limits = self.block_limits();
         let size = Size(limits.size_bytes).to_string();
@@ -259,7 +259,7 @@ impl ChainPlan {
         }
     }
 
-    /// Whether its blocks carry access lists.
+    /// Whether its blocks carry block-level access lists.
     pub fn has_access_lists(&self) -> bool {
         let payload = self.consensus.clock().payload;
         self.execution.algorithm == Algorithm::AccessList
@@ -268,12 +268,12 @@ impl ChainPlan {
 }
 
 impl NetworkPlan {
-    /// How a topic spreads.
+    /// The dissemination protocol of a topic.
     pub fn gossip_of(&self, topic: Topic) -> &GossipPlan {
         self.protocols.iter().find(|(own, _)| *own == topic).map_or(&self.gossip, |(_, plan)| plan)
     }
 
-    /// How what is in blocks spreads: with them, or in payloads that follow.
+    /// The dissemination protocol of block contents, whether in blocks or in separate payloads.
     pub fn gossip_of_contents(&self, consensus: &ConsensusPlan) -> &GossipPlan {
         let follows = matches!(consensus, ConsensusPlan::Slots(SlotsPlan { payload: Some(_), .. }));
         self.gossip_of(if follows { Topic::Payload } else { Topic::Block })
@@ -281,7 +281,7 @@ impl NetworkPlan {
 }
 
 impl NetworkPlan {
-    /// The columns that nodes keep of blocks or payloads, if these travel so.
+    /// The column parameters, if blocks or payloads propagate as columns.
     pub fn columns(&self) -> Option<&ColumnsPlan> {
         let all = std::iter::once(&self.gossip).chain(self.protocols.iter().map(|(_, plan)| plan));
         all.into_iter().find_map(|plan| if let GossipPlan::Columns(own) = plan { Some(own) } else { None })
@@ -289,7 +289,7 @@ impl NetworkPlan {
 }
 
 impl Plan {
-    /// The key of a chain's parameter; those of the first chain stand at the top of a scenario.
+    /// The key of a chain's parameter; the first chain's keys are at the top level.
     pub(crate) fn chain_key(chain: usize, name: &str) -> String {
         chain.checked_sub(1).map_or_else(|| name.to_owned(), |further| format!("chains.{further}.{name}"))
     }
@@ -307,8 +307,8 @@ impl Plan {
         (before(first), before(first + u64::from(self.run.blocks)) - before(first))
     }
 
-    /// Whether the nodes of a fleet's sequencers give up their stake. They keep it if the scenario says so, or if all
-    /// sequencers together are more than three quarters of the nodes.
+    /// Whether a fleet's sequencer nodes give up their stake. They keep it if the scenario specifies this, or if all sequencers
+    /// together are more than 75 % of the nodes.
     pub(crate) fn unstakes(&self, fleet: &FleetPlan) -> bool {
         let is_wanted = |fleet: &FleetPlan| !fleet.is_based() && !fleet.options().sequencers_have_stake;
         let all: u64 =

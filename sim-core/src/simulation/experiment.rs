@@ -1,8 +1,7 @@
-//! A comparison: a base run and its arms, paired.
+//! Paired comparison of a base run and its arms.
 //!
-//! Arms share the base's seeds, so that latencies, proposers and users draw the same numbers, and, where the
-//! workload is the same, the base's block contents: every arm then executes the same blocks, and each distinct
-//! block is executed once for all of them.
+//! Arms share the base's seeds, so latencies, proposers and users use common random numbers. Arms with the same workload also
+//! reuse the base's block contents, and each distinct block is then executed once for all of them.
 
 use super::{Resources, RunError, SetupError, Simulation};
 use crate::kernel::time::SimTime;
@@ -21,23 +20,23 @@ pub enum ExperimentError {
     Setup {
         /// Name of the arm.
         arm: String,
-        /// Why not.
+        /// The cause.
         error: Box<SetupError>,
     },
-    /// A run stopped.
+    /// A run failed.
     #[error("arm `{arm}`: {error}")]
     Run {
         /// Name of the arm.
         arm: String,
-        /// Why.
+        /// The cause.
         error: RunError,
     },
-    /// It was told to stop.
+    /// The experiment was cancelled.
     #[error("cancelled")]
     Cancelled,
 }
 
-/// How far a run is. Read it from another thread.
+/// The progress of a run, readable from another thread.
 #[derive(Debug, Default)]
 pub struct Progress {
     /// Simulated time reached, ns.
@@ -46,27 +45,27 @@ pub struct Progress {
     pub end_ns: AtomicU64,
     /// Events handled.
     pub events: AtomicU64,
-    /// The run is over.
+    /// Whether the run has finished.
     pub done: AtomicBool,
 }
 
-/// An experiment's progress, and the switch that stops it.
+/// An experiment's progress and cancellation flag.
 #[derive(Debug)]
 pub struct Monitor {
-    /// By arm, the base first.
+    /// Progress by arm, the base first.
     pub runs: Vec<Progress>,
-    /// Set to stop.
+    /// Set this to cancel.
     pub cancel: AtomicBool,
 }
 
 impl Monitor {
-    /// For an experiment of `runs` runs.
+    /// Creates a monitor for `runs` runs.
     pub fn new(runs: usize) -> Self {
         Self { runs: (0..runs).map(|_| Progress::default()).collect(), cancel: AtomicBool::new(false) }
     }
 }
 
-/// Simulated time between two looks at the monitor, ns.
+/// Interval at which the monitor is polled, simulated ns.
 const SLICE_NS: u64 = 200_000_000;
 
 /// Whether two plans produce the same transactions, so that the contents of blocks can be shared.
@@ -96,14 +95,14 @@ pub fn same_contents(a: &Plan, b: &Plan) -> bool {
         && (!matches!(a.nodes.stake, StakePlan::ByHardware(_)) || has_same_classes(&a.nodes, &b.nodes))
 }
 
-/// Slots start at the same times under both. Views start when the network allows, so an arm that repeated the base's
-/// blocks would leave its own users waiting.
+/// Whether slots start at the same times under both protocols. View start times depend on the network, so an arm that repeated
+/// the base's blocks would delay its own users.
 fn same_slot_times(a: &ConsensusPlan, b: &ConsensusPlan) -> bool {
     let is_known = |plan: &ConsensusPlan| plan.keeps_time() || plan.confirmations().is_some();
     is_known(a) && is_known(b) && a.interval_ns() == b.interval_ns()
 }
 
-/// The same nodes are sequencers in both, so the same ones have stake and propose.
+/// Whether both plans have the same sequencer nodes, and hence the same stakers and proposers.
 fn has_same_sequencers(a: &Plan, b: &Plan) -> bool {
     let roles = |plan: &Plan| {
         let role =
@@ -115,7 +114,7 @@ fn has_same_sequencers(a: &Plan, b: &Plan) -> bool {
     roles(a) == roles(b) && (roles(a).is_none() || has_same_classes(&a.nodes, &b.nodes))
 }
 
-/// Every node is of a class of the same name in both.
+/// Whether every node has the same hardware class name in both plans.
 fn has_same_classes(a: &NodesPlan, b: &NodesPlan) -> bool {
     let mix = |nodes: &NodesPlan| {
         let classes = nodes.hardware.iter().map(|(class, share)| (class.name.clone(), *share));
@@ -125,7 +124,7 @@ fn has_same_classes(a: &NodesPlan, b: &NodesPlan) -> bool {
     mix(a) == mix(b) && a.hardware_by_region == b.hardware_by_region && placed(a) == placed(b)
 }
 
-/// Runs the base, then its arms on up to `threads` threads; records in the order of the plans.
+/// Runs the base, then its arms on up to `threads` threads. Returns the records in plan order.
 ///
 /// # Errors
 /// The first failure, in the order of the plans.
@@ -160,7 +159,7 @@ impl Base {
         Self::watched(plan, threads, &monitor.runs[0], &monitor.cancel)
     }
 
-    /// The same without reporting progress.
+    /// Like [`Base::run`], without reporting progress.
     ///
     /// # Errors
     /// As [`Base::run`].
@@ -200,7 +199,7 @@ impl Base {
         })
     }
 
-    /// Runs further arms without reporting progress, and keeps only what `keep` makes of each record.
+    /// Runs further arms without reporting progress, and maps each record with `keep`.
     ///
     /// # Errors
     /// As [`Base::arms`].

@@ -1,12 +1,11 @@
-//! Runs side by side on one clock: a base and the arms it is compared with, always at about the same simulated
-//! time, so that they can be looked at, stopped and taken back together.
+//! Runs a base and its arms on one clock. They stay at about the same simulated time, so they can be inspected, paused and
+//! rewound together.
 //!
-//! **Pairing.** As in [`super::experiment`], an arm with the base's workload repeats the base's block contents.
-//! What goes into the block of a slot is decided at the slot's start; so the base goes first, an arm never
-//! overtakes it, and what the base has decided is handed to the arms before they get there. An arm therefore has
-//! the digest that [`super::experiment::run_paired`] gives it, although the base is not over (tested).
+//! **Pairing.** As in [`super::experiment`], an arm with the base's workload repeats the base's block contents. These are
+//! decided at the slot's start, so the base runs first and passes them to the arms before they reach that slot. An arm
+//! therefore has the digest that [`super::experiment::run_paired`] gives it, although the base has not finished (tested).
 //!
-//! Must never be true: that an arm is past a moment that its base has not reached.
+//! Invariant: no arm is ever ahead of its base.
 
 use super::experiment::same_contents;
 use super::{Checkpoint, Resources, SetupError, Simulation};
@@ -17,7 +16,7 @@ use crate::scenario::plan::{Plan, WorkloadPlan};
 use crate::workload::users::Pinned;
 use std::sync::Arc;
 
-/// The base is ahead of its arms by no more than this, ns.
+/// Maximum lead of the base over its arms, ns.
 const STRIDE_NS: u64 = 20_000_000;
 
 /// A base and its arms.
@@ -25,34 +24,34 @@ pub struct Lockstep {
     runs: Vec<Simulation>,
     /// Whether a run repeats the base's contents; never the base itself.
     paired: Vec<bool>,
-    /// What the base has put into its blocks, as far as it has ever got.
+    /// The base's block contents, up to the latest time that it has ever reached.
     contents: Arc<Vec<Arc<Pinned>>>,
-    /// Slots of all the base's chains that have begun so far; new contents come with a slot.
+    /// Number of slots begun on all the base's chains; each slot brings new contents.
     begun: u64,
-    /// Slot of every chain of the base, ns.
+    /// Slot duration of each of the base's chains, ns.
     slots_ns: Vec<u64>,
 }
 
 /// Saved states of all runs at one time.
 pub struct SavedRuns(Vec<Checkpoint>);
 
-/// The first moment at which two runs do something different.
+/// The first divergence between two runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Parting {
-    /// When, ns: equal before, different after what happens at this nanosecond.
+    /// Its time, ns. The runs are equal before the events of this nanosecond and differ after them.
     pub at_ns: u64,
     /// Nodes whose histories differ then, ascending.
     pub nodes: Vec<u32>,
 }
 
 impl Lockstep {
-    /// All at time 0; the first plan is the base.
+    /// Creates all runs at time 0; the first plan is the base.
     ///
     /// # Errors
-    /// As [`Simulation::new`]; the position of the plan comes with it.
+    /// As [`Simulation::new`], with the index of the plan.
     ///
     /// # Panics
-    /// Without a plan.
+    /// If `plans` is empty.
     pub fn new(plans: Vec<Plan>, resources: &Resources) -> Result<Self, (usize, SetupError)> {
         let base = plans.first().expect("a base");
         let users = base.chains.iter().any(|c| matches!(c.workload, WorkloadPlan::Users(_)));
@@ -69,10 +68,10 @@ impl Lockstep {
         Ok(Self { runs, paired, contents, begun: 0, slots_ns })
     }
 
-    /// Runs that share nothing: none repeats another's contents. All at the same time, the first is the base.
+    /// Combines runs that share no block contents. All must be at the same time; the first is the base.
     ///
     /// # Panics
-    /// Without a run.
+    /// If `runs` is empty.
     pub fn apart(runs: Vec<Simulation>) -> Self {
         let base = runs.first().expect("a base").plan();
         let contents: Arc<Vec<Arc<Pinned>>> = Arc::new(vec![Arc::default(); base.chains.len()]);
@@ -85,19 +84,19 @@ impl Lockstep {
         &self.runs
     }
 
-    /// Takes the runs apart, the base first.
+    /// Returns the owned runs, the base first.
     pub fn into_runs(self) -> impl Iterator<Item = Simulation> {
         self.runs.into_iter()
     }
 
-    /// Simulations of their own that are where the runs are, the base first: to be finished or run on elsewhere. What
-    /// happens to one does not touch the other. Cheap, as a checkpoint.
+    /// Independent copies of the runs in their current state, the base first, to finish or continue elsewhere. They are as
+    /// cheap as a checkpoint.
     pub fn copies(&self) -> Vec<Simulation> {
         let copy = |run: &Simulation| Simulation { world: run.world.clone_box(), plan: run.plan.clone() };
         self.runs.iter().map(copy).collect()
     }
 
-    /// The only run, to change it; `None` where there are arms: what they are compared with stays.
+    /// Mutable access to the only run; `None` if there are arms, because their base must not change.
     pub fn alone_mut(&mut self) -> Option<&mut Simulation> {
         if let [run] = &mut self.runs[..] { Some(run) } else { None }
     }
@@ -118,17 +117,17 @@ impl Lockstep {
         self.runs.iter().map(Simulation::end).max().unwrap_or_default()
     }
 
-    /// All are over.
+    /// Whether all runs have finished.
     pub fn is_finished(&self) -> bool {
         self.runs.iter().all(Simulation::is_finished)
     }
 
-    /// Events handled so far, by all.
+    /// Total events handled so far.
     pub fn events(&self) -> u64 {
         self.runs.iter().map(Simulation::events).sum()
     }
 
-    /// Digest of all nodes' histories so far: of one run its own, of several a hash of theirs, in order.
+    /// Digest of all nodes' histories so far. With several runs, it is a hash of their digests in order.
     pub fn digest(&self) -> Digest {
         if let [run] = &self.runs[..] {
             return run.digest();
@@ -141,11 +140,11 @@ impl Lockstep {
         fold.finish()
     }
 
-    /// Runs all until `until` or their end, or until about `budget` events were handled in one of them; true
-    /// when they got there.
+    /// Advances all runs to `until` or their end, handling at most about `budget` events in total. Returns whether that time
+    /// was reached.
     ///
     /// # Errors
-    /// [`RunError`]: one of the runs cannot go on; its position comes with it.
+    /// [`RunError`] with the index of the run that cannot continue.
     pub fn run_until(&mut self, until: SimTime, budget: u64) -> Result<bool, (usize, RunError)> {
         let mut left = budget;
         loop {
@@ -183,7 +182,7 @@ impl Lockstep {
         Ok(())
     }
 
-    /// Handles the next event of the base, and what the arms do until then.
+    /// Handles the base's next event and advances the arms to that time.
     ///
     /// # Errors
     /// As [`Lockstep::run_until`].
@@ -197,7 +196,7 @@ impl Lockstep {
         Ok(())
     }
 
-    /// Hands on what the base has put into its blocks since the last time.
+    /// Passes the base's new block contents to the arms.
     fn share(&mut self) {
         // The start of a slot has been handled once the base is past it.
         let past_ns = self.runs[0].now().0.saturating_sub(1);
@@ -217,18 +216,17 @@ impl Lockstep {
         }
     }
 
-    /// Saves the state of all.
+    /// Saves the state of all runs.
     pub fn checkpoint(&self) -> SavedRuns {
         SavedRuns(self.runs.iter().map(Simulation::checkpoint).collect())
     }
 
-    /// About how many bytes a checkpoint taken now holds for itself alone.
+    /// The approximate unshared size of a checkpoint taken now, bytes.
     pub fn checkpoint_bytes(&self) -> usize {
         self.runs.iter().map(Simulation::checkpoint_bytes).sum()
     }
 
-    /// Goes back (or forward) to a saved state. What the base decided later is still known: it will decide the
-    /// same again.
+    /// Restores an earlier or later checkpoint. The base's later block contents are kept, because it will produce them again.
     pub fn restore(&mut self, saved: &SavedRuns) {
         for (run, saved) in self.runs.iter_mut().zip(&saved.0) {
             run.restore(saved);
@@ -236,8 +234,7 @@ impl Lockstep {
         self.pin();
     }
 
-    /// The first recorded second, and the group of nodes, in which a run differs from the base, as far as both
-    /// have got.
+    /// The first recorded second and node group in which a run differs from the base, within the time that both have reached.
     pub fn divergence(&self, run: usize) -> Option<Divergence> {
         let (a, b) = (self.runs[0].trail(), self.runs[run].trail());
         let both = a.seconds().len().min(b.seconds().len());
@@ -252,7 +249,7 @@ impl Lockstep {
         self.runs[0].digest() != self.runs[run].digest()
     }
 
-    /// Nodes whose histories differ between the base and a run, ascending; all where their numbers differ.
+    /// Nodes whose histories differ between the base and a run, ascending; all if the node counts differ.
     pub fn different_nodes(&self, run: usize) -> Vec<u32> {
         let (a, b) = (self.runs[0].node_digests(), self.runs[run].node_digests());
         if a.len() != b.len() {
@@ -261,10 +258,10 @@ impl Lockstep {
         (0..a.len()).filter(|n| a[*n] != b[*n]).map(|n| n as u32).collect()
     }
 
-    /// The first moment from here to `until` at which a run parts from the base; `None` if they stay equal, or
-    /// when `go_on` says no. The two are moved, the others are not: [`Lockstep::restore`] puts all together.
+    /// Finds the first divergence of a run from the base between now and `until`. Returns `None` if they stay equal or `go_on`
+    /// returns false. Only these two runs advance; [`Lockstep::restore`] resynchronises all runs.
     ///
-    /// Differences never die out, so that ever shorter strides close in on the nanosecond.
+    /// Differences persist, so ever shorter strides locate the exact nanosecond.
     ///
     /// # Errors
     /// As [`Lockstep::run_until`].
@@ -304,7 +301,7 @@ impl Lockstep {
     }
 }
 
-/// Slot of every chain, ns.
+/// Slot duration of every chain, ns.
 fn slots_ns(plan: &Plan) -> Vec<u64> {
     plan.chains.iter().map(|c| c.consensus.slot_ns().unwrap_or(u64::MAX)).collect()
 }

@@ -1,10 +1,9 @@
-//! What a running simulation looks like at one instant: plain data for a window to draw.
+//! The state of a running simulation at one instant, as plain data for a GUI.
 //!
-//! A snapshot is taken by an [`Observer`](super::Observer), between events. Taking one changes nothing: the
-//! digest of a run that is watched is that of the run that is not.
+//! An [`Observer`](super::Observer) takes snapshots between events. Taking one does not change the run or its digest.
 //!
-//! **Leaves out** messages under way (only their number, and the first copies that have arrived) except those of
-//! the node and the link asked for, transactions one by one, other chains than the one asked for. All times are nanoseconds of simulated time.
+//! **Leaves out** individual transactions, chains other than the requested one, and messages in flight outside the requested
+//! node and link (it has only their count and the first copies that have arrived). All times are simulated nanoseconds.
 
 use crate::kernel::digest::Digest;
 pub use crate::net::fabric::Leg;
@@ -14,12 +13,12 @@ pub use crate::rollup::look::{FleetView, Followed};
 pub use crate::rollup::record::BlobBlockRecord;
 use std::sync::Arc;
 
-/// What to look at closely.
+/// Selects the details that a snapshot includes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
     /// Chain.
     pub chain: u32,
-    /// Block whose way is shown; `None`: the newest.
+    /// Block whose propagation is shown; `None` selects the newest.
     pub block: Option<BlockKey>,
     /// Node described in full.
     pub node: Option<u32>,
@@ -29,7 +28,7 @@ pub struct Request {
     pub group: Option<Arc<[u32]>>,
     /// Fleet of rollups described.
     pub fleet: Option<FleetRequest>,
-    /// Up to so many nodes are listed one by one; above, every k-th.
+    /// Maximum number of nodes listed; in larger networks, every k-th is listed.
     pub states_max: u32,
 }
 
@@ -39,34 +38,34 @@ impl Default for Request {
     }
 }
 
-/// What to look at of rollups.
+/// Selects the rollup details that a snapshot includes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FleetRequest {
-    /// Which of the fleets, counted from 0.
+    /// Index of the fleet, from 0.
     pub index: u32,
-    /// Transaction or journey that is followed.
+    /// Transaction or cross-rollup operation to trace.
     pub follow: Option<Followed>,
 }
 
-/// Names a block of a chain.
+/// Identifies a block of a chain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct BlockKey {
     /// Slot (or running number, from 1).
     pub slot: u32,
-    /// Node that made it.
+    /// Proposing node.
     pub proposer: u32,
 }
 
 /// A simulation at one instant.
 #[derive(Clone, Debug, Default)]
 pub struct Snapshot {
-    /// Simulated time: everything before it has happened.
+    /// Current simulated time; all earlier events have been handled.
     pub now_ns: u64,
     /// When the run ends.
     pub end_ns: u64,
     /// Events handled.
     pub events: u64,
-    /// Events waiting.
+    /// Pending events.
     pub pending_events: u64,
     /// Bytes held by nodes, items and queues.
     pub heap_bytes: u64,
@@ -76,31 +75,31 @@ pub struct Snapshot {
     pub chain: u32,
     /// Number of nodes.
     pub nodes: u32,
-    /// The block whose way is shown; an index into `blocks`.
+    /// Index into `blocks` of the block whose propagation is shown.
     pub focus: Option<usize>,
     /// That block at every `states_every`-th node, from node 0.
     pub states: Vec<NodeState>,
     /// Every k-th node is listed; 1: all.
     pub states_every: u32,
-    /// Copies of that block under way, or of its parts.
+    /// Copies of that block or its chunks in flight.
     pub copies_under_way: u32,
-    /// Parts in which that block travels while it is open; 0: as a whole.
+    /// Number of chunks of that block while it is open; 0 if it is sent whole.
     pub parts: u32,
     /// That block by region, counted over the listed nodes.
     pub regions: Vec<Progress>,
     /// All blocks so far, in the order of building, without the genesis.
     pub blocks: Vec<Arc<BlockSummary>>,
-    /// Votes by slot, from slot 1 on, as far as their deadline has passed; empty without votes.
+    /// Votes by slot, from slot 1 to the last whose deadline has passed; empty without votes.
     pub votes: Arc<Vec<SlotVotes>>,
-    /// How long users waited.
+    /// Users' confirmation latencies.
     pub confirmation: Arc<Confirmation>,
-    /// The node asked for.
+    /// The requested node.
     pub node: Option<Box<NodeDetail>>,
-    /// The link asked for.
+    /// The requested link.
     pub link: Option<Box<LinkDetail>>,
-    /// The group asked for, and the rest.
+    /// The requested group, and all other nodes.
     pub groups: Option<Box<[GroupDetail; 2]>>,
-    /// The fleet asked for, and the latest blocks of its L1.
+    /// The requested fleet, and the latest blocks of its L1.
     pub fleet: Option<Box<FleetDetail>>,
 }
 
@@ -109,37 +108,37 @@ pub struct Snapshot {
 pub struct FleetDetail {
     /// The fleet.
     pub view: FleetView,
-    /// Blobs of the L1's latest [`BLOB_BLOCKS_MAX`] blocks, by slot and proposer; whether they win is not told.
+    /// Blobs of the L1's latest [`BLOB_BLOCKS_MAX`] blocks, canonical or not, by slot and proposer.
     pub blobs: Vec<BlobBlockRecord>,
 }
 
-/// Most blocks of an L1 whose blobs are listed.
+/// Maximum number of L1 blocks whose blobs are listed.
 pub const BLOB_BLOCKS_MAX: usize = 400;
 
-/// One block at one node. 0: not yet (or not known).
+/// The state of one block at one node. A time of 0 means not yet, or unknown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct NodeState {
-    /// The first bit of the first copy left its sender; known while the block is open.
+    /// When the first bit of the first copy left its sender; known while the block is open.
     pub sent_ns: u64,
-    /// The first copy was complete.
+    /// When the first copy was complete.
     pub arrived_ns: u64,
-    /// The node had executed it.
+    /// When the node finished executing it.
     pub executed_ns: u64,
-    /// The node voted for it.
+    /// When the node voted for it.
     pub voted_ns: u64,
-    /// It was final at the node.
+    /// When it became final at the node.
     pub final_ns: u64,
-    /// Sender of the first copy; [`NO_SENDER`] where none came and at the proposer.
+    /// Sender of the first copy; [`NO_SENDER`] at the proposer or if none arrived.
     pub sender: u32,
     /// Overlay hops from the proposer; known once the block is closed.
     pub hops: u16,
     /// The node is down now.
     pub down: bool,
-    /// Of what the node needs of a block that travels in parts, so many per cent are there; 0 once it has the whole.
+    /// Percentage of the required chunks that the node has received; 0 once it has the whole block.
     pub parts_percent: u8,
 }
 
-/// Nobody sent it.
+/// Marks a block that has no sender.
 pub const NO_SENDER: u32 = u32::MAX;
 
 /// The votes of one slot.
@@ -151,15 +150,15 @@ pub struct SlotVotes {
     pub timely: u32,
 }
 
-/// Whether a block is on the chain that wins, as far as that is decided.
+/// Whether a block is canonical, stale or undecided.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Standing {
     /// It builds on the chain's head and may become part of the chain.
     #[default]
     Open,
-    /// It is on the chain: at the end of the run, what the run's record calls canonical.
+    /// It is canonical. At the end of the run, this agrees with the run's record.
     Canonical,
-    /// Another block has taken its place.
+    /// A competing block is canonical.
     Stale,
 }
 
@@ -168,30 +167,30 @@ pub enum Standing {
 pub struct Progress {
     /// Nodes counted.
     pub nodes: u32,
-    /// Have the block.
+    /// Nodes that have received the block.
     pub arrived: u32,
-    /// Have executed it.
+    /// Nodes that have executed it.
     pub executed: u32,
-    /// Have voted for it.
+    /// Nodes that have voted for it.
     pub voted: u32,
-    /// Hold it final.
+    /// Nodes at which it is final.
     pub finalised: u32,
 }
 
-/// One block's numbers. Percentiles are over the nodes that are up.
+/// Statistics of one block. Percentiles are over the nodes that are up.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct BlockSummary {
-    /// Name.
+    /// The block's key.
     pub key: BlockKey,
     /// Distance from the genesis.
     pub height: u32,
-    /// Name of the parent; `None` for the genesis.
+    /// The parent's key; `None` for the genesis.
     pub parent: Option<BlockKey>,
     /// Start of its slot.
     pub slot_start_ns: u64,
-    /// The proposer began to build.
+    /// When the proposer began to build.
     pub build_start_ns: u64,
-    /// Handed to the network; 0: not yet.
+    /// When it was published; 0 if not yet.
     pub published_ns: u64,
     /// Size on the wire, bytes.
     pub size_bytes: u64,
@@ -203,27 +202,27 @@ pub struct BlockSummary {
     pub gas_limit: u64,
     /// Base fee, wei per gas.
     pub base_fee_wei: u64,
-    /// Execution at the median node: with its cores, speed and the chosen algorithm.
+    /// Execution time at the median node, with its cores, speed and the chosen algorithm.
     pub execution_ns: u64,
-    /// Execution on the reference core, one transaction after the other.
+    /// Serial execution time on the reference core.
     pub serial_ns: u64,
-    /// Execution with the chosen algorithm on a node of speed 1.
+    /// Execution time with the chosen algorithm on a node of speed 1.
     pub scheduled_ns: u64,
-    /// Cores of that.
+    /// Cores used for `scheduled_ns`.
     pub cores: u32,
     /// Aborted executions.
     pub aborts: u32,
     /// From publication until 50 %, 90 %, 95 % and 100 % of the nodes have it.
     pub network_ns: [Option<u64>; 4],
-    /// From the slot's start until 50 %, 90 %, 95 % and 100 % could vote for it, where that is not when they have executed it.
+    /// From the slot's start until 50 %, 90 %, 95 % and 100 % could vote for it, if that differs from `executed_ns`.
     pub accepted_ns: [Option<u64>; 4],
-    /// When its payload was revealed after the slot's start; `None`: not yet, or never, or it came whole.
+    /// From the slot's start until its payload was revealed; `None` if it is unrevealed or not separate.
     pub payload_ns: Option<u64>,
     /// From the slot's start until 50 %, 90 %, 95 % and 100 % have executed it.
     pub executed_ns: [Option<u64>; 4],
     /// From the slot's start until it is final at 50 %, 90 %, 95 % and 100 %.
     pub final_ns: [Option<u64>; 4],
-    /// How far it is.
+    /// Node counts by stage.
     pub progress: Progress,
     /// Stake of the published votes.
     pub votes_stake: u64,
@@ -231,22 +230,22 @@ pub struct BlockSummary {
     pub total_stake: u64,
     /// The node whose execution (arrival, where nothing is executed) completed two thirds of the stake.
     pub closing_node: Option<u32>,
-    /// Where that node's time since the slot's start went.
+    /// Breakdown of that node's time since the slot's start.
     pub spent: Option<Breakdown>,
     /// Outside the warm-up.
     pub measured: bool,
-    /// Nothing more can happen to it.
+    /// Its state can no longer change.
     pub closed: bool,
-    /// Whether it is on the chain that wins, seen from the node that decides it at the end.
+    /// Whether it is canonical, as seen by the node that decides this at the end.
     pub standing: Standing,
     /// It is canonical, but the next block does not build on its payload, so its gas and transactions do not count.
     pub missed_payload: bool,
 }
 
-/// How long users waited from handing in a transaction, over the blocks that are closed and final.
+/// Users' latencies from submitting a transaction, over closed and final blocks.
 #[derive(Clone, Debug, Default)]
 pub struct Confirmation {
-    /// Until their RPC node had executed the block with it, by region of the user.
+    /// Until their RPC node had executed the including block, by user region.
     pub included: Vec<Histogram>,
     /// Until that block was final there, by region of the user.
     pub finalised: Vec<Histogram>,
@@ -255,7 +254,7 @@ pub struct Confirmation {
 /// One node, described in full.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeDetail {
-    /// Number.
+    /// Node number.
     pub node: u32,
     /// Region.
     pub region: u32,
@@ -267,21 +266,21 @@ pub struct NodeDetail {
     pub up_bps: u64,
     /// Downlink rate, bit/s.
     pub down_bps: u64,
-    /// The uplink's queue is empty after this, ns.
+    /// Time until the uplink's queue is empty, ns.
     pub uplink_queue_ns: u64,
-    /// The downlink's queue is empty after this, ns.
+    /// Time until the downlink's queue is empty, ns.
     pub downlink_queue_ns: u64,
-    /// The cores are free after this, ns.
+    /// Time until the cores are free, ns.
     pub cpu_queue_ns: u64,
     /// Time the uplink has been busy so far, ns.
     pub uplink_busy_ns: u64,
-    /// Time the cores were busy, work accepted included, ns.
+    /// Busy time of the cores, including queued work, ns.
     pub cpu_busy_ns: u64,
     /// Bytes sent by kind of message.
     pub sent_bytes: [u64; MessageKind::COUNT],
     /// Bytes received by kind of message.
     pub received_bytes: [u64; MessageKind::COUNT],
-    /// Copies of items received beyond the first.
+    /// Duplicate copies received.
     pub duplicates: u64,
     /// Items received for the first time.
     pub first_arrivals: u64,
@@ -289,67 +288,67 @@ pub struct NodeDetail {
     pub votes_due: u64,
     /// Votes for the slot's own block, cast in time.
     pub votes_timely: u64,
-    /// The block that is shown at this node.
+    /// The state of the shown block at this node.
     pub state: NodeState,
-    /// How that block came here: the chain of causes from the slot's start, without gaps.
+    /// The gapless causal chain from the slot's start that brought the block here.
     pub way: Vec<Step>,
-    /// What waits at its links, by kind of message.
+    /// Queues at its links, by kind of message.
     pub queues: Queues,
-    /// What it has waiting and under way with its peers, by peer; those without anything are left out.
+    /// Queued and in-flight messages by peer; idle peers are omitted.
     pub links: Vec<LinkLoad>,
-    /// Neighbours to which its dissemination protocol pushes at once, if it chooses among them.
+    /// Neighbours to which its dissemination protocol pushes eagerly, if it selects a subset.
     pub mesh: Vec<u32>,
-    /// Parts of the shown block by other nodes, while it is open and travels in parts.
+    /// Chunks of the shown block exchanged with each peer, while the block is open.
     pub parts: Vec<PartsWith>,
 }
 
-/// Parts of a block that a node shares with another.
+/// Chunks of a block that a node exchanged with one peer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PartsWith {
-    /// The other.
+    /// The peer.
     pub peer: u32,
-    /// Parts that came from it first.
+    /// Chunks first received from the peer.
     pub came: u32,
-    /// Parts that it had from this node first.
+    /// Chunks that the peer first received from this node.
     pub went: u32,
 }
 
-/// Messages counted.
+/// A count of messages and bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Load {
-    /// How many.
+    /// Number of messages.
     pub messages: u32,
-    /// Their bytes.
+    /// Total size, bytes.
     pub bytes: u64,
 }
 
 impl Load {
-    /// Counts one more.
+    /// Counts one message.
     pub fn add(&mut self, bytes: u64) {
         self.messages += 1;
         self.bytes += bytes;
     }
 }
 
-/// What waits at a node's links, what is just being sent or received included, by kind of message.
+/// Messages queued or being transferred at a node's links, by kind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Queues {
-    /// At the uplink: what the dissemination protocol holds back for it included.
+    /// At the uplink, including messages that the dissemination protocol holds back.
     pub uplink: [Load; MessageKind::COUNT],
     /// At the downlink.
     pub downlink: [Load; MessageKind::COUNT],
 }
 
-/// What a node has with one peer.
+/// A node's traffic with one peer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkLoad {
     /// The peer.
     pub peer: u32,
-    /// Waiting at this node's uplink for it.
+    /// Queued for the peer at this node's uplink.
     pub waiting: Load,
-    /// Left this node, not yet complete there.
+    /// In flight to the peer.
     pub going: Load,
-    /// Left the peer, not yet complete here.
+    /// In flight from the peer.
     pub coming: Load,
 }
 
@@ -360,7 +359,7 @@ pub struct LinkDetail {
     pub ends: [u32; 2],
     /// They are neighbours in the network's graph.
     pub neighbours: bool,
-    /// The sender of each direction pushes to the other at once.
+    /// By direction, whether the sender pushes eagerly to the receiver.
     pub in_mesh: [bool; 2],
     /// One-way latency of each direction without jitter, ns.
     pub latency_ns: [u64; 2],
@@ -368,15 +367,15 @@ pub struct LinkDetail {
     pub up_bps: [u64; 2],
     /// Rate of the receiver's downlink in each direction, bit/s.
     pub down_bps: [u64; 2],
-    /// All that waits at each end's links, whomever it is for.
+    /// Each end's queues, for all of its peers.
     pub queues: [Queues; 2],
-    /// Waiting at the sender's uplink or under way on this link, by direction and kind.
+    /// Queued at the sender's uplink or in flight on this link, by direction and kind.
     pub load: [[Load; MessageKind::COUNT]; 2],
-    /// The same one by one, the first to come first; at most [`MESSAGES_MAX`].
+    /// The individual messages, earliest first; at most [`MESSAGES_MAX`].
     pub messages: Vec<Message>,
 }
 
-/// Most messages that a link lists.
+/// Maximum number of messages listed per link.
 pub const MESSAGES_MAX: usize = 200;
 
 /// A message on a link.
@@ -384,47 +383,47 @@ pub const MESSAGES_MAX: usize = 200;
 pub struct Message {
     /// 0: from the link's first end to its second; 1: back.
     pub direction: u8,
-    /// What it carries.
+    /// Its kind.
     pub kind: MessageKind,
     /// Its size, bytes.
     pub bytes: u64,
     /// It is a copy of the block that is shown.
     pub shown_block: bool,
-    /// Where it is.
+    /// Its current stage.
     pub leg: Leg,
-    /// When that ends, ns; `None` while the dissemination protocol holds it back.
+    /// When that stage ends, ns; `None` while the dissemination protocol holds it back.
     pub until_ns: Option<u64>,
 }
 
-/// Some nodes and how the shown block fared at them.
+/// Statistics of the shown block over a group of nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GroupDetail {
-    /// How many; of a closed block: those that are on record.
+    /// Number of nodes; for a closed block, only the recorded ones.
     pub nodes: u32,
-    /// How far they are.
+    /// Node counts by stage.
     pub progress: Progress,
     /// From the slot's start until 50 %, 90 %, 95 % and 100 % of them have it.
     pub arrived_ns: [Option<u64>; 4],
-    /// The same until they have executed it.
+    /// Like `arrived_ns`, until they have executed it.
     pub executed_ns: [Option<u64>; 4],
     /// First copies that came from a node of the same group.
     pub from_inside: u32,
-    /// Sum of where their time until execution (arrival, where nothing is executed) went, ns.
+    /// Summed breakdown of their time until execution (arrival, if nothing is executed), ns.
     pub spent: Breakdown,
     /// Nodes in that sum.
     pub spent_nodes: u32,
 }
 
-/// A piece of a chain of causes.
+/// One step of a causal chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Step {
-    /// Where it happened; for propagation: where the copy went.
+    /// Its node; for propagation, the receiver.
     pub node: u32,
-    /// What it was.
+    /// Its cause.
     pub part: Part,
-    /// From.
+    /// Start time.
     pub start_ns: u64,
-    /// To.
+    /// End time.
     pub end_ns: u64,
 }
 
@@ -446,7 +445,7 @@ impl Histogram {
         self.total += 1;
     }
 
-    /// Adds another's counts.
+    /// Adds the counts of another histogram.
     pub fn merge(&mut self, other: &Self) {
         if self.counts.len() < other.counts.len() {
             self.counts.resize(other.counts.len(), 0);
@@ -473,7 +472,7 @@ impl Histogram {
         self.counts.iter().position(reached).map(bin_end)
     }
 
-    /// Ends of the bins that hold something, with the share of all durations up to there.
+    /// Upper bounds of the non-empty bins, each with its cumulative share.
     pub fn cumulative(&self) -> impl Iterator<Item = (u64, f64)> + '_ {
         let mut below = 0;
         self.counts.iter().enumerate().filter(|(_, count)| **count > 0).map(move |(bin, count)| {

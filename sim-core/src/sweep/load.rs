@@ -1,5 +1,5 @@
-//! A sweep file read, checked, and laid out into points. Every point's plan has been resolved once when this
-//! succeeds, so nothing about the input can go wrong later.
+//! Reads a sweep file, validates it and expands it into points. Loading resolves every point's plan once, so input errors
+//! cannot occur later.
 
 mod reading;
 
@@ -21,17 +21,17 @@ use reading::{Reading, Row};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// Most points of a design.
+/// Maximum number of points in a design.
 pub const POINTS_MAX: u64 = 1_000_000;
-/// Most axes.
+/// Maximum number of axes.
 const AXES_MAX: usize = 64;
-/// Most replications of a point.
+/// Maximum number of replications per point.
 pub(crate) const REPLICATIONS_MAX: u32 = crate::scenario::limits::REPLICATIONS_MAX as u32;
 /// Seeds are drawn for this purpose, outside any run.
 const SEEDS: Purpose = Purpose::STATISTICS;
-/// What the report draws if the file does not say.
+/// The metrics that the report plots by default.
 const DRAWN: [&str; 3] = ["verified_p95_ms", "gas_per_second", "bound_by_execution_share"];
-/// The same for a scenario with rollups.
+/// The default plotted metrics for a scenario with rollups.
 const DRAWN_OF_ROLLUPS: [&str; 3] = ["soft_p95_ms", "rollup_tx_per_second", "rollup_served_share"];
 
 /// Which combinations are run.
@@ -39,7 +39,7 @@ const DRAWN_OF_ROLLUPS: [&str; 3] = ["soft_p95_ms", "rollup_tx_per_second", "rol
 pub enum Design {
     /// Every combination.
     Grid,
-    /// Those given.
+    /// The listed combinations.
     List,
     /// Independent uniform draws.
     Random,
@@ -47,18 +47,18 @@ pub enum Design {
     LatinHypercube,
     /// A Sobol sequence.
     Sobol,
-    /// One axis changed at a time; the first point is the scenario as it is.
+    /// One axis changed at a time; the first point is the unchanged scenario.
     OneAtATime,
-    /// For Sobol indices, with so many rows in each base matrix.
+    /// For Sobol indices, with this many rows in each base matrix.
     SobolIndices(u64),
 }
 
 /// A combination of values.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Point {
-    /// Identity by content: equal for the same values in any design.
+    /// Content hash, which is equal for the same values in any design.
     pub id: u64,
-    /// A value for each axis; `None` leaves the scenario's own.
+    /// A value for each axis; `None` keeps the scenario's value.
     pub values: Vec<Option<AxisValue>>,
 }
 
@@ -75,12 +75,12 @@ impl Point {
         Self { id: fold.finish().0 as u64, values }
     }
 
-    /// What it changes in the scenario.
+    /// The overrides that it applies to the scenario.
     pub fn changes(&self) -> Vec<Override> {
         self.values.iter().flatten().flat_map(|value| value.changes.iter().cloned()).collect()
     }
 
-    /// In words: `network.bandwidth 2x, execution.cores 8`.
+    /// A description such as `network.bandwidth 2x, execution.cores 8`.
     pub fn describe(&self, axes: &[Axis]) -> String {
         let parts: Vec<String> = axes
             .iter()
@@ -91,28 +91,28 @@ impl Point {
     }
 }
 
-/// When a point has been run often enough, as meant.
+/// The stop rule for a point's replications.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Replications {
-    /// After so many.
+    /// A fixed number of replications.
     Fixed(u32),
-    /// When half the interval's width is at most `relative` times the mean.
+    /// Stops when the confidence interval's half-width is at most `relative` times the mean.
     UntilWidth {
         /// Position of the metric.
         metric: usize,
-        /// Half width over mean.
+        /// Target ratio of half-width to mean.
         relative: f64,
-        /// Confidence, below 1.
+        /// Confidence level, below 1.
         confidence: f64,
-        /// Fewest.
+        /// Minimum number of replications.
         min: u32,
-        /// Most.
+        /// Maximum number of replications.
         max: u32,
     },
 }
 
 impl Replications {
-    /// Fewest and most.
+    /// The minimum and maximum number of replications.
     pub fn bounds(&self) -> (u32, u32) {
         match *self {
             Self::Fixed(n) => (n, n),
@@ -124,7 +124,7 @@ impl Replications {
 /// A sweep, ready to run.
 #[derive(Clone, Debug)]
 pub struct Sweep {
-    /// Where it was read from.
+    /// Path of the file.
     pub path: PathBuf,
     /// Name: the file's stem.
     pub name: String,
@@ -132,45 +132,45 @@ pub struct Sweep {
     pub text: String,
     /// The scenario it starts from.
     pub scenario: PathBuf,
-    /// Comment at the head of the file, line by line.
+    /// Lines of the file's header comment.
     pub comment: Vec<String>,
-    /// Changes from outside.
+    /// Overrides given when loading.
     pub changes: SweepChanges,
-    /// What is varied.
+    /// The varied parameters.
     pub axes: Vec<Axis>,
     /// The design.
     pub design: Design,
     /// The distinct points, in the order of the design.
     pub points: Vec<Point>,
-    /// The design's rows as positions in `points`; a design may come by a point more than once.
+    /// The design's rows as indices into `points`; a point may occur more than once.
     pub rows: Vec<usize>,
     /// Rows left out by constraints.
     pub left_out: usize,
-    /// How often each point is run.
+    /// The replications per point.
     pub replications: Replications,
     /// Root of all seeds.
     pub seed: u64,
-    /// Whether points share their random numbers.
+    /// Whether points use common random numbers.
     pub random_numbers: RandomNumbers,
     /// Whether points repeat block contents.
     pub pin_contents: bool,
-    /// Wall time of one call, ns.
+    /// Wall-time budget of one call, ns.
     pub time_ns: Option<u64>,
-    /// Positions of the metrics that are drawn.
+    /// Indices of the plotted metrics.
     pub drawn: Vec<usize>,
-    /// Things to check before trusting a result.
+    /// Warnings to check before trusting a result.
     pub warnings: Vec<Warning>,
-    /// What one run of each point will cost.
+    /// The estimated cost of one run of each point.
     pub estimates: Vec<Estimate>,
     scenario_text: String,
     template: Template,
-    /// File or folder say which random numbers are used.
+    /// Whether the file or folder specifies `random_numbers`.
     pub(super) numbers_settled: bool,
-    /// What all its runs have in common; see [`asked`].
+    /// The inputs common to all its runs; see [`asked`].
     pub(super) common: String,
 }
 
-/// What is changed from outside when a sweep is loaded.
+/// Overrides applied when a sweep is loaded.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SweepChanges {
     /// `path=value` applied to every point, before the axes.
@@ -179,31 +179,31 @@ pub struct SweepChanges {
     pub replications: Option<u32>,
 }
 
-/// Where the text of the scenario comes from.
+/// The source of the scenario's text.
 enum Start<'t> {
     /// From the path or name in the sweep file.
     File,
-    /// From the program, as the sweep does.
+    /// Built in, like the sweep.
     Shipped,
-    /// From a folder that keeps it.
+    /// Stored in a sweep folder.
     Text(&'t str),
 }
 
 impl Sweep {
-    /// Reads a sweep file and its scenario, and resolves every point. Both may be names of what comes with the program.
+    /// Reads a sweep file and its scenario, and resolves every point. Both may be names of built-in files.
     ///
     /// # Errors
-    /// Anything wrong with either, with its place.
+    /// Any problem in either file, with its location.
     pub fn load(path: &Path, changes: &SweepChanges) -> Result<Self, ScenarioError> {
         let found = shipped::find(Kind::Sweep, path)?;
         let scenario = if found.is_shipped { Start::Shipped } else { Start::File };
         Self::read(found.text, &found.path, scenario, changes)
     }
 
-    /// The sweep that a folder says it holds, from the texts kept there: whatever has become of the files.
+    /// Rebuilds a folder's sweep from the texts stored in its manifest, regardless of the original files.
     ///
     /// # Errors
-    /// As [`Sweep::load`]: the folder was made by a version that read other files.
+    /// As [`Sweep::load`], if the folder was made by a version that accepted different files.
     pub fn of_manifest(manifest: &SweepManifest) -> Result<Self, ScenarioError> {
         let changes = SweepChanges { set: manifest.set.clone(), replications: manifest.replications };
         let sweep =
@@ -364,7 +364,7 @@ impl Sweep {
         Ok(sweep)
     }
 
-    /// Text of the scenario it starts from, as it was when this was read.
+    /// The text of its scenario at load time.
     pub fn scenario_text(&self) -> &str {
         &self.scenario_text
     }
@@ -380,14 +380,14 @@ impl Sweep {
         Ok(plan)
     }
 
-    /// The scenario with some of a point's changes only.
+    /// The scenario's plan with a subset of a point's overrides.
     pub(super) fn plan_with(&self, changes: &[Override], seed: u64) -> Result<Plan, ScenarioError> {
         let mut plan = self.template.resolve("base", changes)?.0;
         plan.seed = seed;
         Ok(plan)
     }
 
-    /// The seed of a run; with common random numbers the point does not enter.
+    /// The seed of a run; with common random numbers, it does not depend on the point.
     pub fn seed_of(&self, point: &Point, replication: u32) -> u64 {
         let entity = match self.random_numbers {
             RandomNumbers::Independent => point.id,
@@ -396,14 +396,13 @@ impl Sweep {
         replication_seed(self.seed, entity, replication)
     }
 
-    /// The line of the head comment that starts with `Question:`, without that word.
+    /// The header comment's line that starts with `Question:`, without that prefix.
     pub fn question(&self) -> Option<&str> {
         crate::scenario::question_of(&self.comment)
     }
 }
 
-/// The seed of a replication: 48 random bits from (root, point, replication), so that it reads the same in every
-/// language.
+/// The seed of a replication, derived from (root, point, replication). It has 48 bits, so every language can read it exactly.
 pub fn replication_seed(root: u64, point: u64, replication: u32) -> u64 {
     draw(root, SEEDS, point, (1 << 40) | u64::from(replication)) >> 16
 }

@@ -1,7 +1,7 @@
-//! All runs of a sweep, from one folder or many, in the order of the design.
+//! Collects a sweep's runs from one or more folders, in design order.
 //!
-//! Which replications count is decided here, by the stop rule over replications in their order: what else lies in
-//! a folder, and who put it there, does not matter.
+//! The stop rule, applied to the replications in order, decides which of them count. Other runs in a folder, and which process
+//! wrote them, do not matter.
 
 use super::contents::Recipe;
 use super::engines::{Maker, Others, Whose};
@@ -28,23 +28,23 @@ impl PointRuns {
         self.paired(metric).into_iter().flatten().collect()
     }
 
-    /// A metric by replication; `None` where the run has no such number.
+    /// A metric by replication; `None` if the run has no value.
     pub fn paired(&self, metric: usize) -> Vec<Option<f64>> {
         self.runs.iter().map(|run| Number::of(run, metric).value()).collect()
     }
 
-    /// Runs that went through and have no such number: a percentile that was not reached, a mean of nothing.
+    /// The number of successful runs without a value, such as an unreached percentile or the mean of no samples.
     pub fn without(&self, metric: usize) -> usize {
         self.runs.iter().filter(|run| Number::of(run, metric) == Number::Absent).count()
     }
 
-    /// Every run that went through has the metric, and there is one. Without that it has no mean: what some runs never
-    /// reached would make it look better.
+    /// Whether there is a successful run and all such runs have the metric. Otherwise no mean is reported, because omitting
+    /// unreached values would bias it favourably.
     pub fn has(&self, metric: usize) -> bool {
         self.without(metric) == 0 && self.runs.iter().any(|run| Number::of(run, metric).value().is_some())
     }
 
-    /// Mean of a metric with its interval; `None` where the point does not have it.
+    /// The mean of a metric with its confidence interval; `None` if the point lacks the metric.
     pub fn interval(&self, metric: usize, intervals: &mut Intervals) -> Option<Interval> {
         self.has(metric).then(|| intervals.of(&self.values(metric))).flatten()
     }
@@ -54,7 +54,7 @@ impl PointRuns {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Number {
     Is(f64),
-    /// The run went through and has none.
+    /// The run succeeded but has no value.
     Absent,
     /// The run failed.
     Failed,
@@ -80,18 +80,18 @@ impl Number {
 pub struct Merged {
     /// Every point, in the order of the design.
     pub points: Vec<PointRuns>,
-    /// Runs that are wanted and not there: point, replication.
+    /// Required runs that are missing: point, replication.
     pub missing: Vec<(usize, u32)>,
-    /// Files that are there and damaged.
+    /// Damaged run files.
     pub damaged: Vec<PathBuf>,
     /// Runs found in more than one folder, with the same result.
     pub repeated: usize,
-    /// The engine that made them, where it is another than this one.
+    /// The engine that produced them, if it is not this one.
     pub maker: Option<Maker>,
 }
 
 impl Merged {
-    /// Nothing is missing.
+    /// Whether no run is missing.
     pub fn is_complete(&self) -> bool {
         self.missing.is_empty()
     }
@@ -101,12 +101,12 @@ impl Merged {
         self.maker.clone().unwrap_or_else(Maker::this)
     }
 
-    /// Some point has been run more than once: without that there are no intervals.
+    /// Whether any point has more than one run, which confidence intervals require.
     pub fn is_replicated(&self) -> bool {
         self.points.iter().any(|point| point.runs.len() > 1)
     }
 
-    /// Runs that are there.
+    /// The number of runs present.
     pub fn runs(&self) -> usize {
         self.points.iter().map(|point| point.runs.len()).sum()
     }
@@ -125,32 +125,32 @@ impl Merged {
     }
 }
 
-/// Runs cannot be brought together.
+/// Runs cannot be merged.
 #[derive(Debug, thiserror::Error)]
 pub enum MergeError {
-    /// A point's plan cannot be made.
+    /// A point's plan cannot be resolved.
     #[error(transparent)]
     Scenario(#[from] ScenarioError),
     /// A folder cannot be read.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// Two folders say different things of one run.
+    /// Two folders hold different results for one run.
     #[error(
         "{} and {} are the same run of the same engine with different results: one of them was changed, or the \
          engine is not deterministic on one of the machines; nothing was merged", .first.display(), .second.display()
     )]
     Conflict {
-        /// A file.
+        /// The first file.
         first: PathBuf,
-        /// Another.
+        /// The second file.
         second: PathBuf,
     },
-    /// No engine of that name has made runs.
+    /// There are no runs of the requested engine.
     #[error("there are no runs of an engine {wanted}{}", known(.makers))]
     NoMaker {
-        /// What was asked for.
+        /// The requested engine.
         wanted: String,
-        /// Engines that have.
+        /// The engines that have runs.
         makers: Vec<Maker>,
     },
 }
@@ -160,9 +160,9 @@ fn known(makers: &[Maker]) -> String {
     if names.is_empty() { String::new() } else { format!("; there are runs of {}", names.join(", ")) }
 }
 
-/// Where the run of a point is looked for.
+/// Looks up the runs of a point.
 pub(super) trait Finder {
-    /// The run, if it is there; what else was noticed goes into `merged`.
+    /// Returns the run if it exists, and records other findings in `merged`.
     fn find(
         &mut self,
         point: usize,
@@ -171,19 +171,19 @@ pub(super) trait Finder {
     ) -> Result<Option<RunFile>, MergeError>;
 }
 
-/// Brings the runs that this engine has made of a sweep together from `stores`.
+/// Merges this engine's runs of a sweep from `stores`.
 ///
 /// # Errors
-/// [`MergeError`]; missing and damaged runs are no error but told.
+/// [`MergeError`]. Missing and damaged runs are reported in the result, not as errors.
 pub fn merge(sweep: &Sweep, stores: &[Store]) -> Result<Merged, MergeError> {
     let begun = stores.first().map_or(Cow::Borrowed(sweep), |store| store.begun(sweep));
     gather(&begun, &mut Own { sweep: &begun, stores, recipe: None })
 }
 
-/// Brings the runs of one engine together from `stores`: runs of different engines are never mixed.
+/// Merges one engine's runs from `stores`. Runs of different engines are never mixed.
 ///
 /// # Errors
-/// As [`merge`]; no engine of the name that was asked for has made any.
+/// As [`merge`], or if the requested engine has no runs.
 pub fn merge_of(sweep: &Sweep, stores: &[Store], whose: &Whose) -> Result<Merged, MergeError> {
     let begun = stores.first().map_or(Cow::Borrowed(sweep), |store| store.begun(sweep));
     let mut makers: Vec<Maker> = Vec::new();
@@ -291,10 +291,10 @@ fn find(stores: &[Store], key: &str, merged: &mut Merged) -> Result<Option<RunFi
 }
 
 impl Store {
-    /// Copies the runs of this engine that only `other` has, or that failed only here; returns how many.
+    /// Copies this engine's runs that only `other` has, or that failed only here. Returns their number.
     ///
     /// # Errors
-    /// A folder cannot be used, or the two hold different numbers for one run.
+    /// A folder cannot be used, or the two hold different results for one run.
     pub fn copy_runs_from(&self, other: &Self) -> Result<usize, MergeError> {
         self.create_runs()?;
         let is_done = |run: &RunFile| matches!(run.outcome, Outcome::Done { .. });
@@ -334,8 +334,8 @@ pub(super) fn enough(rule: &Replications, so_far: &[Number]) -> bool {
     }
 }
 
-/// Whether more replications have nothing to add: the interval is narrow enough, or every run failed, as the next would. A
-/// run without the metric says that it can be beyond any number: then no interval is narrow.
+/// Whether further replications are useless: the confidence interval is narrow enough, or every run failed. If a run lacks the
+/// metric, its value is unbounded, so no interval is narrow enough.
 pub(super) fn is_settled(rule: &Replications, so_far: &[Number]) -> bool {
     let Replications::UntilWidth { relative, confidence, .. } = *rule else { return true };
     if so_far.contains(&Number::Absent) {

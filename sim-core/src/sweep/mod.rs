@@ -1,22 +1,22 @@
-//! Sweeps: many runs of one scenario with some of its values varied, and what they say together.
+//! Parameter sweeps: many runs of one scenario with varied values, and their joint analysis.
 //!
 //! ```text
 //! sweep file --load--> Sweep (axes, points) --run--> run files --merge--> tables, effects, report
 //! ```
 //!
-//! * [`spec`]: what may be written. [`load`]: read, checked, laid out into points.
-//! * [`axis`], [`design`]: what is varied, and which combinations are run. [`changed`]: whether two files ask for the same.
-//! * [`metrics`]: what is kept of a run. [`store`]: the folder. [`run`]: which runs a sweep needs.
-//! * `runner`: from plans to stored runs. `workers`: its threads. `claims`: who makes which run.
-//! * [`replicated`]: a scenario over several seeds, with the probes of its bottleneck.
-//! * [`engines`], `asked`: runs that another engine made. `pairing`: shared random numbers.
-//! * [`find`]: the greatest or least value of a field under some conditions. [`sensitivity`]: what moves a number, and how sure it is.
-//! * [`merge`](mod@merge): which runs count. [`alike`]: which of them may be compared. [`stats`], [`effects`], [`grid`], [`tables`], [`figures`], [`report`]: what they say.
+//! * [`spec`]: the file format. [`load`]: parsing, validation and expansion into points.
+//! * [`axis`], [`design`]: the varied parameters and their combinations. [`changed`]: whether two files specify the same runs.
+//! * [`metrics`]: the values stored per run. [`store`]: the folder. [`run`]: selects a sweep's runs.
+//! * `runner`: turns plans into stored runs. `workers`: its threads. `claims`: assigns runs to calls.
+//! * [`replicated`]: a scenario over several seeds, with its bottleneck probes.
+//! * [`engines`], `asked`: runs of other engine versions. `pairing`: common random numbers.
+//! * [`find`]: a parameter's maximum or minimum under conditions. [`sensitivity`]: a metric's sensitivity and uncertainty.
+//! * [`merge`](mod@merge): selects the runs that count. [`alike`]: selects comparable runs.
+//! * [`stats`], [`effects`], [`grid`], [`tables`], [`figures`], [`report`]: analysis and output.
 //!
-//! May import everything below; nothing imports it but programs. What must never be true here: a result that
-//! depends on the order of runs, on the number of processes or threads, on what else lies in the folder, or
-//! on host time; a run file that is overwritten by another result; a file that is partly written under its
-//! final name.
+//! May import all lower modules; only programs import it. Invariants: no result depends on the order of runs, the number of
+//! processes or threads, other files in the folder, or host time; a run file is never overwritten by another result; no partly
+//! written file has its final name.
 
 pub mod alike;
 mod asked;

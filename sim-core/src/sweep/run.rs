@@ -1,4 +1,4 @@
-//! Which runs a sweep needs: the first replications of every point of a shard, then those that its stop rule asks for.
+//! Selects a sweep's runs: the initial replications of each point in a shard, then those that the stop rule requires.
 
 pub use super::runner::run_key;
 
@@ -14,24 +14,23 @@ use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
-/// A part of a sweep: the points whose position leaves the remainder `index` - 1 by `of`. Replications of a point
-/// stay together.
+/// A part of a sweep: the points whose index modulo `of` is `index` - 1. A point's replications stay together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shard {
-    /// Which part, from 1.
+    /// The shard's number, from 1.
     pub index: usize,
-    /// How many parts there are.
+    /// The number of shards.
     pub of: usize,
 }
 
 impl Shard {
-    /// The whole.
+    /// The whole sweep.
     pub const ALL: Self = Self { index: 1, of: 1 };
 
-    /// Reads `i/n`.
+    /// Parses `i/n`.
     ///
     /// # Errors
-    /// What is wrong, in words.
+    /// A message that describes the problem.
     pub fn parse(text: &str) -> Result<Self, String> {
         let form = || format!("`{text}` is not a shard; write i/n with i from 1 to n, such as 2/8");
         let (index, of) = text.split_once('/').ok_or_else(form)?;
@@ -45,16 +44,16 @@ impl Shard {
     }
 }
 
-/// How the runs of a sweep, of `find` or of `sensitivity` are made. Changes no result.
+/// Options for running a sweep, `find` or `sensitivity`. They change no result.
 #[derive(Clone, Copy)]
 pub struct RunOptions<'a> {
-    /// Runs at a time.
+    /// Number of concurrent runs.
     pub jobs: NonZeroUsize,
-    /// The part to run.
+    /// The shard to run.
     pub shard: Shard,
-    /// Runs again what failed.
+    /// Whether to rerun failed runs.
     pub retry_failed: bool,
-    /// Writes a result folder for every run that has none; makes it once more for that where it is there already.
+    /// Whether to write a result folder for every run that has none, repeating stored runs if necessary.
     pub reports: bool,
     /// A clock, s; for wall times and the time budget.
     pub clock_s: &'a (dyn Fn() -> f64 + Sync),
@@ -67,51 +66,51 @@ impl<'a> RunOptions<'a> {
     }
 }
 
-/// How far a call is. Read it from another thread.
+/// The progress of a call, readable from another thread.
 #[derive(Debug, Default)]
 pub struct SweepProgress {
-    /// Runs known to be wanted; grows where a stop rule asks for more.
+    /// Runs required so far; grows when a stop rule requires more.
     pub wanted: AtomicUsize,
     /// Of these, found in the folder.
     pub skipped: AtomicUsize,
-    /// Made now.
+    /// Runs performed by this call.
     pub made: AtomicUsize,
-    /// Of those skipped or made, failed.
+    /// Failed runs, whether skipped or performed.
     pub failed: AtomicUsize,
     /// Files found damaged.
     pub damaged: AtomicUsize,
-    /// Set to stop: no run is started after it.
+    /// Set this to start no further runs.
     pub cancel: AtomicBool,
 }
 
-/// What a call did.
+/// The outcome of a call.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RunSummary {
-    /// Found in the folder.
+    /// Runs found in the folder.
     pub skipped: usize,
-    /// Made.
+    /// Runs performed.
     pub made: usize,
-    /// Failed runs, found or made: point, replication, error.
+    /// Failed runs, stored or new: point, replication, error.
     pub failed: Vec<(usize, u32, String)>,
-    /// Files found damaged, and made again.
+    /// Damaged files whose runs were repeated.
     pub damaged: usize,
-    /// Runs not started because time was up or it was told to stop.
+    /// Runs not started because of the time budget or cancellation.
     pub left: usize,
-    /// Of those found, made meanwhile by another call on the folder.
+    /// Of the runs found, those performed by a concurrent call on the folder.
     pub shared: usize,
-    /// Points whose last replication allowed left the interval of the stop rule too wide: point, and how many of its runs
-    /// do not have the rule's metric.
+    /// Points whose confidence interval was still too wide at the maximum number of replications: the point, and the number of
+    /// its runs that lack the stop rule's metric.
     pub wide: Vec<(usize, usize)>,
     /// Blocks that had to be executed.
     pub executed: u64,
-    /// Block executions found in memory or on disk instead of being done.
+    /// Block executions served from the memory or disk cache.
     pub executions_saved: u64,
 }
 
-/// A sweep could not go on.
+/// A sweep could not continue.
 #[derive(Debug, thiserror::Error)]
 pub enum SweepError {
-    /// A point's plan cannot be made any more: a file it names has changed.
+    /// A point's plan can no longer be resolved, because a file that it names has changed.
     #[error(transparent)]
     Scenario(#[from] ScenarioError),
     /// The folder cannot be used.
@@ -126,19 +125,19 @@ struct Job {
     replication: u32,
 }
 
-/// What has come of a call's runs so far.
+/// A call's results so far.
 struct Tally<'a> {
     rule: &'a Replications,
     progress: &'a SweepProgress,
-    /// The replications of unfinished points, in their order from 0; `None` until they are there.
+    /// The replications of unfinished points, in order from 0; `None` while pending.
     done: BTreeMap<usize, Vec<Option<RunFile>>>,
     summary: RunSummary,
 }
 
-/// Runs what is missing of a shard.
+/// Performs the missing runs of a shard.
 ///
 /// # Errors
-/// The folder cannot be used. What was made until then is kept.
+/// The folder cannot be used. Completed runs are kept.
 pub fn run(
     sweep: &Sweep,
     store: &Store,
@@ -212,7 +211,7 @@ impl Tally<'_> {
         }
     }
 
-    /// The next replication of a run's point, if the stop rule wants one.
+    /// The next replication of a run's point, if the stop rule requires one.
     fn next(&mut self, Job { point, replication }: Job, run: RunFile) -> Option<Job> {
         let done = self.done.entry(point).or_default();
         done[replication as usize] = Some(run);

@@ -1,4 +1,4 @@
-//! The folder of a sweep: one file a run, named by content, complete or absent.
+//! The folder of a sweep, with one atomically written, content-addressed file per run.
 //!
 //! ```text
 //! DIR/sweep.json            what is being swept, by which engine: all that is needed to repeat it
@@ -9,8 +9,8 @@
 //! DIR/claims/ENGINE/        who is making what, while calls are at work
 //! ```
 //!
-//! A file is written under a temporary name and renamed. Its first line holds a hash of the rest, so that a
-//! damaged file (a full disk, a lost power supply) is found and counts as absent.
+//! A file is written under a temporary name and renamed. Its first line holds a hash of the rest, so a file damaged by a full
+//! disk or a power failure is detected and counts as absent.
 
 use super::changed::differences;
 use super::load::Sweep;
@@ -30,16 +30,16 @@ use std::sync::Arc;
 
 /// Hash over the sources of this engine, 16 hex digits.
 pub const ENGINE: &str = env!("LIGHTCONE_ENGINE");
-/// Executed blocks kept in memory; all of them are in the folder as well. A block with its state takes up to some
-/// megabytes, so this bounds what a sweep holds.
+/// Number of executed blocks cached in memory; all are also stored in the folder. A block with its state takes up to a few
+/// megabytes, so this bounds a sweep's memory.
 const CACHED_BLOCKS: usize = 128;
-/// Marks `sweep.json`.
+/// The format tag of `sweep.json`.
 const SWEEP_FORMAT: &str = "lightcone-sweep/1";
 
 /// The sweep's folder cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// Something that is not a sweep's folder is there.
+    /// The path exists but is not a sweep folder.
     #[error("{} exists and is not the folder of a sweep: it is left untouched, choose another", path.display())]
     Foreign {
         /// The folder.
@@ -50,12 +50,12 @@ pub enum StoreError {
     OtherSweep {
         /// The folder.
         path: PathBuf,
-        /// The sweep that is there.
+        /// The sweep in the folder.
         found: String,
-        /// The sweep that was asked for.
+        /// The requested sweep.
         wanted: String,
     },
-    /// The folder's sweep has the same name and asks for other runs.
+    /// The folder's sweep has the same name but specifies different runs.
     #[error(
         "{} holds another version of the sweep `{name}`: {}; nothing was changed there. Give another folder, such \
          as --out {}, or the values that it was run with (runs are named by what they depend on: those that both \
@@ -67,25 +67,25 @@ pub enum StoreError {
         path: PathBuf,
         /// The sweep.
         name: String,
-        /// What differs.
+        /// The differences.
         differences: Vec<String>,
-        /// A folder that does not exist.
+        /// An unused folder name to suggest.
         free: PathBuf,
     },
-    /// There is none.
+    /// The path holds no sweep.
     #[error("there is no sweep in {}: `lightcone sweep run` makes one", path.display())]
     Absent {
         /// The folder.
         path: PathBuf,
     },
-    /// The operating system refused.
+    /// An I/O operation failed.
     #[error("cannot {action} {}: {source}", path.display())]
     Io {
-        /// What was tried, as a verb.
+        /// The operation, as a verb.
         action: &'static str,
-        /// Where.
+        /// Its path.
         path: PathBuf,
-        /// Why not.
+        /// The cause.
         #[source]
         source: io::Error,
     },
@@ -101,22 +101,22 @@ pub(crate) fn io_error<'a>(
 /// A finished run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunFile {
-    /// Its name: a hash of the resolved plan and of what was pinned.
+    /// Its name: a hash of the resolved plan and the pinned contents.
     pub key: String,
     /// The engine that ran it.
     pub engine: String,
     /// Seed of the run.
     pub seed: u64,
-    /// It repeated block contents.
+    /// Whether it used pinned block contents.
     pub pinned: bool,
-    /// What came out.
+    /// Its result.
     pub outcome: Outcome,
-    /// Wall time, s. A fact about the host; enters no table.
+    /// Wall time, s. It depends on the host and appears in no table.
     pub wall_seconds: f64,
 }
 
 impl RunFile {
-    /// Equal but for facts about the host.
+    /// Whether the runs are equal apart from their wall time.
     pub fn same_result(&self, other: &Self) -> bool {
         (&self.key, &self.engine, self.seed, self.pinned, &self.outcome)
             == (&other.key, &other.engine, other.seed, other.pinned, &other.outcome)
@@ -126,44 +126,44 @@ impl RunFile {
 /// How a run ended.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Outcome {
-    /// With numbers.
+    /// The run succeeded.
     Done {
         /// Digest of the run.
         digest: String,
-        /// Numbers in the order of [`super::metrics::all`].
+        /// Values in the order of [`super::metrics::all`].
         metrics: Vec<Option<f64>>,
-        /// Things to check before trusting them.
+        /// Warnings to check before trusting them.
         warnings: Vec<String>,
     },
-    /// Without: the plan makes no simulation, or the run broke.
+    /// The plan could not be simulated, or the run failed.
     Failed {
-        /// Why.
+        /// The error message.
         error: String,
     },
 }
 
-/// What became of a run file.
+/// The result of looking up a run file.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Found {
-    /// There is none.
+    /// It does not exist.
     Absent,
     /// It is damaged, and counts as absent.
     Damaged,
-    /// It is fine.
+    /// It is intact.
     Run(Box<RunFile>),
 }
 
 /// A sweep's folder.
 #[derive(Clone, Debug)]
 pub struct Store {
-    /// Where it is.
+    /// Its path.
     pub dir: PathBuf,
 }
 
-/// What `sweep.json` says.
+/// The contents of `sweep.json`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SweepManifest {
-    /// Marks the file.
+    /// The format tag.
     pub format: String,
     /// The sweep's name.
     pub name: String,
@@ -171,11 +171,11 @@ pub struct SweepManifest {
     pub version: String,
     /// Hash over the engine's sources.
     pub engine: String,
-    /// Where the sweep file was.
+    /// The original path of the sweep file.
     pub file: PathBuf,
-    /// Changes from outside.
+    /// Overrides given when loading.
     pub set: Vec<String>,
-    /// Replications from outside, in place of the file's.
+    /// Override of the file's replications.
     #[serde(default)]
     pub replications: Option<u32>,
     /// Text of the sweep file.
@@ -188,16 +188,16 @@ pub struct SweepManifest {
     pub points: usize,
     /// Root of all seeds.
     pub seed: u64,
-    /// Whether points share their random numbers; not said by the first release.
+    /// Whether points use common random numbers; the first release did not store this.
     #[serde(default)]
     pub random_numbers: Option<RandomNumbers>,
-    /// Versions of Lightcone by engine: all that have run it.
+    /// The Lightcone version of each engine that has run the sweep.
     #[serde(default)]
     pub engines: BTreeMap<String, String>,
 }
 
 impl Store {
-    /// The folder of a sweep to be run: made if absent, refused if it holds something else.
+    /// Opens the folder for running a sweep, and creates it if absent. Fails if it holds something else.
     ///
     /// # Errors
     /// [`StoreError`]; nothing is overwritten.
@@ -258,7 +258,7 @@ impl Store {
         Ok(store)
     }
 
-    /// Refuses a folder whose sweep is another one, or asks for other runs.
+    /// Rejects a folder that holds another sweep or specifies different runs.
     fn check_same(&self, found: &SweepManifest, sweep: &Sweep) -> Result<(), StoreError> {
         let path = self.dir.clone();
         if found.name != sweep.name {
@@ -284,29 +284,29 @@ impl Store {
         Err(StoreError::Changed { path, name: sweep.name.clone(), differences, free })
     }
 
-    /// The folder of this sweep, which has been run.
+    /// Opens the existing folder of this sweep.
     ///
     /// # Errors
-    /// There is none, or it holds something else.
+    /// The folder does not exist, or holds something else.
     pub fn open_for(dir: &Path, sweep: &Sweep) -> Result<Self, StoreError> {
         let store = Self { dir: dir.to_owned() };
         store.check_same(&store.manifest()?, &store.begun(sweep))?;
         Ok(store)
     }
 
-    /// The folder of a sweep that has been run.
+    /// Opens the existing folder of any sweep.
     ///
     /// # Errors
-    /// There is none, or it holds something else.
+    /// The folder does not exist, or holds something else.
     pub fn open(dir: &Path) -> Result<Self, StoreError> {
         let store = Self { dir: dir.to_owned() };
         store.manifest().map(|_| store)
     }
 
-    /// What `sweep.json` says.
+    /// Reads `sweep.json`.
     ///
     /// # Errors
-    /// There is none, or it is not ours.
+    /// The file does not exist, or is not a sweep manifest.
     pub fn manifest(&self) -> Result<SweepManifest, StoreError> {
         let path = self.dir.join("sweep.json");
         let text = match fs::read_to_string(&path) {
@@ -322,7 +322,7 @@ impl Store {
             .ok_or_else(|| StoreError::Foreign { path: self.dir.clone() })
     }
 
-    /// The sweep as it was begun here: what its file leaves open is as in the runs that are there.
+    /// The sweep, with settings that its file leaves open taken from the existing runs.
     pub(super) fn begun<'s>(&self, sweep: &'s Sweep) -> Cow<'s, Sweep> {
         let other =
             |found: &SweepManifest| pairing::of_folder(found).is_some_and(|n| n != sweep.random_numbers);
@@ -340,18 +340,18 @@ impl Store {
         fs::create_dir_all(self.runs()).map_err(io_error("create", &self.runs()))
     }
 
-    /// Where the runs of an engine are.
+    /// The folder of an engine's runs.
     #[doc(hidden)]
     pub fn runs_of(&self, engine: &str) -> PathBuf {
         self.dir.join("runs").join(engine)
     }
 
-    /// Who is making what.
+    /// The folder of claims on runs in progress.
     pub(super) fn claims(&self) -> PathBuf {
         self.dir.join("claims").join(ENGINE)
     }
 
-    /// Where a run's file is, or will be.
+    /// The path of a run's file, which need not exist.
     pub fn run_path(&self, key: &str) -> PathBuf {
         self.runs().join(format!("{key}.ron"))
     }
@@ -361,25 +361,25 @@ impl Store {
         Arc::new(ExecutionCache::with_folder(CACHED_BLOCKS, self.dir.join("executions").join(ENGINE)))
     }
 
-    /// Where a run's own report is, or would be.
+    /// The path of a run's report, which need not exist.
     pub fn report_path(&self, key: &str) -> PathBuf {
         self.dir.join("reports").join(key)
     }
 
-    /// A run's own report is there.
+    /// Whether a run's report exists.
     pub fn has_report(&self, key: &str) -> bool {
         self.report_path(key).join("manifest.json").is_file()
     }
 
-    /// Looks for a run.
+    /// Looks up a run.
     ///
     /// # Errors
-    /// The file is there and cannot be read.
+    /// The file exists but cannot be read.
     pub fn find(&self, key: &str) -> Result<Found, StoreError> {
         Ok(self.find_stored(key)?.map_or_else(|unusable| unusable, |stored| Found::Run(Box::new(stored.run))))
     }
 
-    /// All that a run's file holds, or else [`Found::Absent`] or [`Found::Damaged`].
+    /// The full contents of a run's file, or else [`Found::Absent`] or [`Found::Damaged`].
     pub(super) fn find_stored(&self, key: &str) -> Result<Result<run_file::StoredRun, Found>, StoreError> {
         let path = self.run_path(key);
         let bytes = match fs::read(&path) {
@@ -394,7 +394,7 @@ impl Store {
         Ok(stored.ok_or(Found::Damaged))
     }
 
-    /// Keeps a run.
+    /// Stores a run.
     ///
     /// # Errors
     /// Writing failed; nothing partial is left under the run's name.
@@ -402,7 +402,7 @@ impl Store {
         self.keep_as(run, None)
     }
 
-    /// Keeps a run, and what was asked for.
+    /// Stores a run with the request that produced it.
     ///
     /// # Errors
     /// As [`Store::keep`].
@@ -422,7 +422,7 @@ impl Store {
         write_whole(&path, &bytes)
     }
 
-    /// Run files of other engines in this folder: (engine, how many).
+    /// The other engines with runs in this folder, each with its number of run files.
     pub fn other_engines(&self) -> Vec<(String, usize)> {
         let mut found = Vec::new();
         for entry in fs::read_dir(self.dir.join("runs")).into_iter().flatten().flatten() {
@@ -447,14 +447,14 @@ impl Store {
     }
 }
 
-/// A text with a first line that vouches for it.
+/// Prefixes `body` with a line that holds the format and a checksum.
 pub(super) fn sealed(format: &str, body: &[u8]) -> Vec<u8> {
     let mut bytes = format!("{format} {}\n", hash(body)).into_bytes();
     bytes.extend_from_slice(body);
     bytes
 }
 
-/// What follows the first line, if that vouches for it.
+/// The body after the first line, if the format and checksum match.
 pub(super) fn unsealed<'b>(format: &str, bytes: &'b [u8]) -> Option<&'b [u8]> {
     let end = bytes.iter().position(|b| *b == b'\n')?;
     let (head, body) = (std::str::from_utf8(&bytes[..end]).ok()?, &bytes[end + 1..]);
@@ -466,8 +466,7 @@ pub(super) fn hash(bytes: &[u8]) -> String {
     keccak256(bytes).iter().take(16).map(|b| format!("{b:02x}")).collect()
 }
 
-/// Writes a file under a temporary name beside it and renames it. A process killed on the way leaves the
-/// temporary file, which nothing reads.
+/// Writes a temporary sibling file and renames it. A killed process may leave the temporary file, which is never read.
 pub(crate) fn write_whole(path: &Path, bytes: &[u8]) -> Result<(), StoreError> {
     write_atomically(path, bytes, Durability::Unsynced).map_err(io_error("write", path))
 }

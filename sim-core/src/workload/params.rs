@@ -5,25 +5,25 @@ use crate::kernel::math;
 use parallel_evm::Precompile;
 use serde::{Deserialize, Serialize};
 
-/// What goes into the blocks.
+/// The source of the blocks' transactions.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum WorkloadPlan {
-    /// People sending transactions, executed on our contracts.
+    /// Users who send transactions to the built-in contracts.
     Users(UsersPlan),
     /// Recorded blocks (`evm-block/1`), proposed in turn, each on its own pre-state.
     Blocks(BlocksPlan),
-    /// Nothing: empty blocks, or a `Broadcast` payload.
+    /// No transactions: empty blocks, or a `Broadcast` payload.
     Empty,
     /// Full blocks of one kind of transaction.
     Fill(FillPlan),
-    /// Full blocks, put together from the transactions of recorded ones.
+    /// Full blocks assembled from the transactions of recorded blocks.
     Fused(BlocksPlan),
     /// A workload from outside the crate.
     External(crate::kernel::ExtensionPlan),
 }
 
 impl WorkloadPlan {
-    /// Recorded blocks that it is made from.
+    /// The recorded blocks that it uses, if any.
     pub fn recorded(&self) -> Option<&BlocksPlan> {
         match self {
             Self::Blocks(blocks) | Self::Fused(blocks) => Some(blocks),
@@ -32,40 +32,40 @@ impl WorkloadPlan {
     }
 }
 
-/// What full blocks are full of.
+/// The kind of transaction that fills the blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FillPlan {
-    /// Transfers of ether, each between two accounts of its own.
+    /// Ether transfers, each between a distinct pair of accounts.
     Transfers,
-    /// Data that does not compress, for the least that it may cost.
+    /// Incompressible calldata at the minimum gas cost.
     Calldata,
-    /// Reads of slots that nobody has read before.
+    /// Reads of previously unread storage slots.
     Storage,
     /// Hashes of single words.
     Hashes,
-    /// The same as `Calldata` under other rules.
+    /// `Calldata` with a different gas cost and size limit.
     CalldataAt {
-        /// Least gas for a byte that is not zero.
+        /// Minimum gas per non-zero byte.
         byte_gas: u64,
-        /// Greatest size of a block, bytes.
+        /// Maximum block size, bytes.
         block_bytes: u64,
     },
-    /// Writes to slots that nobody has written before.
+    /// Writes to previously unwritten storage slots.
     Writes,
     /// Signatures recovered by the precompile `ecrecover`.
     Signatures,
-    /// Powers of numbers of 32 bytes by the precompile `modexp`.
+    /// Exponentiations of 32-byte numbers by the precompile `modexp`.
     Modexp,
     /// Pairings of single points by the precompile of BN254.
     Pairings,
-    /// What people usually do.
+    /// A typical mix of user transactions.
     Calls,
     /// Calls of one precompile.
     Precompile(Precompile),
 }
 
 impl FillPlan {
-    /// All that need no more to be said.
+    /// All variants without parameters.
     pub const ALL: [Self; 9] = [
         Self::Transfers,
         Self::Calldata,
@@ -78,7 +78,7 @@ impl FillPlan {
         Self::Calls,
     ];
 
-    /// The limits of its blocks on a chain with these: `CalldataAt` has its own size limit.
+    /// Its block limits, given the chain's. `CalldataAt` has its own size limit.
     pub(crate) fn limits(self, chain: BlockLimits) -> BlockLimits {
         match self {
             Self::CalldataAt { block_bytes, .. } => BlockLimits { size_bytes: block_bytes, ..chain },
@@ -86,7 +86,7 @@ impl FillPlan {
         }
     }
 
-    /// As tables have it.
+    /// Its name in tables.
     pub fn name(self) -> &'static str {
         match self {
             Self::Transfers => "transfers",
@@ -106,12 +106,11 @@ impl FillPlan {
 /// Parameters of the `Users` workload.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct UsersPlan {
-    /// Transactions a second over all regions, thousandths.
+    /// Transactions per second over all regions, in thousandths.
     pub rate_milli_tps: u64,
     /// Number of accounts.
     pub accounts: u32,
-    /// Zipf exponent of which contract instance, counterparty or pool is used, parts per million (0 =
-    /// uniform).
+    /// Zipf exponent for choosing a contract instance, counterparty or pool, parts per million; 0 is uniform.
     pub zipf_ppm: u64,
     /// Number of instances of each contract kind (tokens, pools, collections, compute contracts).
     pub instances: u32,
@@ -121,59 +120,60 @@ pub struct UsersPlan {
     pub compute_iterations: u64,
     /// Median of what a sender is willing to pay per gas, wei (log-normal).
     pub max_fee_median_wei: u64,
-    /// 90th percentile over the median, parts per million.
+    /// Ratio of that fee's p90 to its median, parts per million.
     pub max_fee_p90_ppm: u64,
     /// How transactions get from RPC nodes to proposers.
     pub delivery: Delivery,
     /// RPC nodes collect transactions for this long before they send them as one bundle, ns.
     pub bundle_ns: u64,
-    /// RPC nodes a region (users talk to one in their own region).
+    /// RPC nodes per region; users submit to one in their own region.
     pub rpc_nodes_per_region: u32,
-    /// An application is in demand for a while.
+    /// A temporary demand burst for one application.
     #[serde(default)]
     pub burst: Option<BurstPlan>,
-    /// Sizes of swaps; `None`: about a millionth of a pool each.
+    /// Swap sizes; with `None`, each is about a millionth of a pool.
     #[serde(default)]
     pub trade: Option<TradePlan>,
-    /// Kinds whose contracts are programs in WASM.
+    /// Kinds whose contracts are WASM programs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub wasm: Vec<TxKind>,
 }
 
-/// Sizes of swaps (log-normal), over the reserve of a pool that holds all liquidity there is.
+/// Swap sizes (log-normal), relative to the reserve of a pool that holds all liquidity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TradePlan {
     /// Median, parts per million.
     pub median_ppm: u64,
-    /// 90th percentile over the median, parts per million.
+    /// Ratio of p90 to the median, parts per million.
     pub p90_ppm: u64,
-    /// Arbitrageurs with an inventory of every token, beside the accounts of people.
+    /// Number of arbitrageurs, each with an inventory of every token, in addition to the users' accounts.
     pub arbitrageurs: u32,
-    /// Searchers with a contract each that probes the ring of pools, after the arbitrageurs.
+    /// Number of searchers, each with a contract that probes the ring of pools. Their accounts follow the arbitrageurs'.
     #[serde(default)]
     pub searchers: u32,
-    /// Providers of all liquidity in equal parts, who can leave, after the searchers; 0: nobody can.
+    /// Number of liquidity providers, who hold equal shares and can withdraw; with 0, liquidity is fixed. Their accounts follow
+    /// the searchers'.
     #[serde(default)]
     pub providers: u32,
-    /// What kind of market pools are.
+    /// The pools' market design.
     #[serde(default, skip_serializing_if = "PoolsPlan::is_constant")]
     pub pools: PoolsPlan,
 }
 
-/// What kind of market pools are.
+/// The market design of pools.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PoolsPlan {
     /// Constant product: liquidity at all prices.
     #[default]
     Constant,
-    /// All liquidity in one range around the first price; one edge is a factor of 1.006 in price.
+    /// All liquidity lies in one range around the initial price; one edge is a factor of 1.006 in price.
     Concentrated {
         /// Edges to either side, 1 to 1,000.
         edges: u32,
     },
 }
 
-/// Price of an edge over that of the one below.
+/// Price ratio of adjacent edges.
 const EDGE: f64 = 1.006;
 
 impl PoolsPlan {
@@ -182,7 +182,7 @@ impl PoolsPlan {
         *self == Self::Constant
     }
 
-    /// The range that reaches nearest to a price of `1 + part`, at least one edge.
+    /// The range whose upper end is nearest to a price of `1 + part`, with at least one edge.
     pub fn concentrated(part: f64) -> Self {
         let edges = math::ln(1.0 + part) / math::ln(EDGE);
         Self::Concentrated { edges: (edges.round() as u32).max(1) }
@@ -196,27 +196,27 @@ impl PoolsPlan {
         }
     }
 
-    /// How many times as deep a pool is at the first price as a constant-product one of the same capital:
-    /// `1 / (1 - 1 / sqrt(P))`, with the price P at the upper end of the range.
+    /// A pool's depth at the initial price, relative to a constant-product pool with the same capital: `1 / (1 - 1 / sqrt(P))`,
+    /// where P is the price at the upper end of the range.
     pub fn depth(&self) -> f64 {
         self.log_end().map_or(1.0, |end| 1.0 / (1.0 - math::exp(-end / 2.0)))
     }
 }
 
-/// One application's demand is a multiple of its usual for a while. Those who come for it have accounts of their own.
+/// A temporary multiplication of one application's demand. The additional users have separate accounts.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct BurstPlan {
     /// Kind of the application's contract: one of the mix.
     pub kind: TxKind,
-    /// Which instance.
+    /// Index of the contract instance.
     pub instance: u32,
-    /// From when, ns.
+    /// Start time, ns.
     pub from_ns: u64,
-    /// Until when, ns.
+    /// End time, ns.
     pub until_ns: u64,
-    /// Demand over the usual, parts per million, above 1,000,000.
+    /// Demand relative to its usual level, parts per million, above 1,000,000.
     pub factor_ppm: u64,
-    /// Accounts of those who come for it.
+    /// Number of accounts of the additional users.
     pub accounts: u32,
 }
 
@@ -225,8 +225,8 @@ pub struct BurstPlan {
 pub enum Delivery {
     /// Every bundle is gossiped to every node.
     Gossip,
-    /// Every bundle goes straight to the proposers of the next slots, and what they leave over is sent again
-    /// to the ones after.
+    /// Every bundle goes directly to the proposers of the next slots. Transactions that they do not include are resent to later
+    /// proposers.
     Leaders {
         /// Number of slots ahead, at least 1.
         ahead: u32,

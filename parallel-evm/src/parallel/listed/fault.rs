@@ -1,22 +1,22 @@
-//! What can be wrong with a block's access list.
+//! Errors in a block-level access list.
 
 use revm::primitives::{Address, U256};
 use std::fmt;
 use thiserror::Error;
 
-/// A part of an access list.
+/// An entry of an access list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ListEntry {
     /// The account.
     pub address: Address,
-    /// What of it.
+    /// The part of the account.
     pub part: ListPart,
 }
 
-/// What of an account.
+/// The part of an account that an entry refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ListPart {
-    /// That it was touched at all.
+    /// The account itself, as accessed.
     Account,
     /// Its balance.
     Balance,
@@ -41,40 +41,40 @@ impl fmt::Display for ListEntry {
     }
 }
 
-/// What a list says of an entry, and what is true.
+/// An entry's listed and actual values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ListValues {
-    /// As the list has it; of a code its hash.
+    /// The listed value; for code, its hash.
     pub listed: U256,
-    /// As it is.
+    /// The actual value.
     pub found: U256,
 }
 
-/// What is wrong with an access list.
+/// An error in an access list.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum ListFault {
-    /// It was read or changed, and the list does not say so.
+    /// The entry was read or changed, but is not listed.
     #[error("{0} is missing")]
     Missing(ListEntry),
-    /// The list says that it was read or changed, and it was not.
+    /// The entry is listed, but was not read or changed.
     #[error("{0} is listed, and nothing happened to it")]
     Surplus(ListEntry),
-    /// It became something else than the list says.
+    /// The entry's actual value differs from the listed one.
     #[error("{entry} is listed as {:#x}, and became {:#x}", .values.listed, .values.found)]
     Wrong {
-        /// What.
+        /// The entry.
         entry: ListEntry,
-        /// What it is and should be.
+        /// Its listed and actual values.
         values: Box<ListValues>,
     },
-    /// The order of the EIP is not kept there.
+    /// The entry violates the EIP's ordering.
     #[error("{0} is out of order, or listed twice")]
     Order(ListEntry),
-    /// It changes before the first transaction, or after the last one.
+    /// The entry changes before the first transaction or after the last.
     #[error("{0} changes outside of the transactions, which is not part of an execution")]
     Outside(ListEntry),
-    /// It is no access list.
+    /// The encoding is invalid.
     #[error("not an access list: {0}")]
     Encoding(String),
 }

@@ -1,4 +1,4 @@
-//! An access list, indexed.
+//! An indexed block-level access list.
 
 use super::fault::{ListEntry, ListFault, ListPart};
 use super::rlp::{index, items, one, word};
@@ -14,7 +14,7 @@ const MOST: u32 = 1 << 24;
 /// A change: the number of the transaction that makes it, counted from one, and what it leaves.
 pub(super) type After<T> = (u32, T);
 
-/// What the transactions of a block touch and leave behind (EIP-7928), ready to [execute the block] with it.
+/// A decoded block-level access list (EIP-7928), ready to [execute the block] with.
 ///
 /// [execute the block]: crate::Executor::execute_listed
 #[derive(Clone, Debug)]
@@ -92,10 +92,10 @@ pub(super) fn by<T>(changes: &[After<T>], index: u32) -> Option<&T> {
 }
 
 impl BlockAccessList {
-    /// Reads a list as the EIP encodes it.
+    /// Decodes a list in the EIP's encoding.
     ///
     /// # Errors
-    /// It is none, or its order is not that of the EIP.
+    /// The encoding is invalid, or the entries are not in the EIP's order.
     pub fn decode(encoded: &[u8]) -> Result<Self, ListFault> {
         let mut rest = encoded;
         let mut accounts = items(&mut rest)?;

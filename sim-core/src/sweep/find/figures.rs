@@ -1,4 +1,4 @@
-//! Limits as a table and a picture: a map where there are two axes, lines along one, a list of arms without any.
+//! Tables and figures of limits: a map for two axes, a line chart for one, and a list of arms for none.
 
 use super::question::{Push, Question};
 use super::{Answer, Limit, Open, Reading, Tried};
@@ -16,7 +16,7 @@ use crate::sweep::metrics;
 
 /// Height of a row of a map or a list.
 const ROW: f64 = 44.0;
-/// Room for the names of rows.
+/// Width reserved for row labels.
 const NAMES: f64 = 150.0;
 
 /// The kind of the bottleneck, in a word.
@@ -25,7 +25,7 @@ pub fn binding(limit: &Limit) -> &'static str {
     limit.binds().map_or(other, Push::name)
 }
 
-/// What moves a limit and what its bottleneck is, as one clause.
+/// One clause that names a limit's bottleneck and its sensitivity to each resource.
 pub fn bottleneck_in_words(limit: &Limit) -> String {
     match limit.of_rollups {
         Some(own) => format!("bottleneck: {}", own.name()),
@@ -44,7 +44,7 @@ fn colour(limit: &Limit) -> &'static str {
     }
 }
 
-/// Why there is no limit.
+/// Describes why no limit was found.
 pub fn open_in_words(question: &Question, open: &Open) -> String {
     let written = |value: &u64| question.written(*value as f64);
     let among = |holds: &str, tried: &Tried| {
@@ -70,21 +70,21 @@ pub fn open_in_words(question: &Question, open: &Open) -> String {
     }
 }
 
-/// Columns of the table that hold words, beside arms and axes.
+/// The table's text columns, apart from arms and axes.
 pub const WORDS: [&str; 3] = ["binds", "ends", "open"];
-/// A further column of words.
+/// A further text column.
 pub(super) const NOTES: &str = "notes";
 /// The last column, which names the bottleneck in full.
 pub(super) const BOTTLENECK: &str = "bottleneck";
 
-/// The ending of a column that holds values of the field, and how many smallest units make one of its numbers.
+/// The unit suffix of columns with the parameter's values, and that unit's size in smallest units.
 pub(super) fn column_unit(question: &Question) -> (String, f64) {
     let unit = question.smallest_unit();
     let ending = if unit.is_empty() { String::new() } else { format!("_{}", unit.replace('/', "_per_")) };
     (ending, question.smallest_unit_scale())
 }
 
-/// All answers, a row each. Sizes are in the smallest unit, which the columns' names tell.
+/// A table with one row per answer. Values are in the smallest unit, which the column names state.
 pub fn table(question: &Question, answers: &[Answer]) -> DataTable {
     let (unit, scale) = column_unit(question);
     let mut columns = vec!["arm".to_owned()];
@@ -134,7 +134,7 @@ pub fn asked(question: &Question) -> String {
     format!("{} that {verb} {name}{conditions}", question.path)
 }
 
-/// The picture of the answers.
+/// The figure of the answers.
 pub fn figure(question: &Question, answers: &[Answer]) -> Figure {
     let title = match answers.iter().find_map(|answer| answer.limit.as_ref().ok()) {
         Some(Limit { is_greatest: true, .. }) => format!("Maximum {}", asked(question)),
@@ -186,7 +186,7 @@ fn with_unit(name: &str, unit: &str) -> String {
     if unit.is_empty() { name.to_owned() } else { format!("{name} ({unit})") }
 }
 
-/// An arm below the other.
+/// Draws one row per arm.
 fn list(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
     let limits = || answers.iter().filter_map(|answer| answer.limit.as_ref().ok());
     let ends = limits().flat_map(|limit| {
@@ -276,7 +276,7 @@ fn lines(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
     }
 }
 
-/// A map for each arm: the first axis goes up, the second to the right.
+/// Draws a map for each arm, with the first axis vertical and the second horizontal.
 fn maps(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
     let [up, right] = [&question.along[0], &question.along[1]];
     let (rows, columns) = (up.values.len(), right.values.len());
@@ -341,7 +341,7 @@ fn maps(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
     }
 }
 
-/// What was found in a cell, without its notes.
+/// Describes a cell's result, without its notes.
 pub fn answer_in_words(question: &Question, answer: &Answer) -> String {
     match &answer.limit {
         Ok(limit) if limit.of_rollups == Some(RollupBottleneck::Nothing) => "1 is enough".to_owned(),
@@ -357,7 +357,7 @@ pub fn answer_in_words(question: &Question, answer: &Answer) -> String {
     }
 }
 
-/// A limit in words: `171 Mgas (163 to 179 Mgas)`.
+/// Formats a limit, such as `171 Mgas (163 to 179 Mgas)`.
 pub fn in_words(question: &Question, limit: &Limit) -> String {
     let (value, low, high) = limit.ends();
     let value_in_words = question.written(value);
@@ -372,7 +372,7 @@ pub fn in_words(question: &Question, limit: &Limit) -> String {
     }
 }
 
-/// What a tenth more of everything buys, most first.
+/// Lists the gain from a 10 % improvement of each resource, largest first.
 pub fn gains_in_words(limit: &Limit) -> String {
     let mut gains: Vec<(f64, Push)> =
         Push::ALL.into_iter().zip(limit.gains).filter_map(|(push, gain)| Some((gain?, push))).collect();

@@ -1,20 +1,21 @@
-//! The greatest or least value of a field under some conditions, and what stops it there.
+//! Finds a parameter's maximum or minimum under given conditions, and the bottleneck there.
 //!
 //! ```text
 //! question --cells--> rows of cells --border, for each seed--> limits --probes--> bottleneck
 //! ```
 //!
-//! **Captures.** The border between the values with which all conditions hold, on average over several seeds, and those with which
-//! one does not. All values share their seeds. Between two neighbouring values the border lies where the condition's metric would cross
-//! its limit on a straight line, if a run confirms that the conditions hold there; its interval is a jackknife over the seeds. The bottleneck is measured just beyond the border by
-//! [`bottleneck`], as for a single run; in addition, each resource is improved by 10 % to see how far the border moves. **Leaves out** borders that come and go between the values asked; the field's effect on what the scenario does not
-//! tie to it. **Parameters** [`Asked`]. **Checked against** closed forms (`tests/it/find.rs`).
+//! **Captures** the border between values at which all conditions hold, on average over several seeds, and values at which one
+//! fails. All values share their seeds. The border is interpolated linearly between neighbouring values, if a run confirms that
+//! the conditions hold there; its confidence interval is a jackknife over the seeds. [`bottleneck`] measures the bottleneck
+//! just beyond the border, as for a single run. Each resource is also improved by 10 % to see how far the border moves.
+//! **Leaves out** pairs of borders between tested values, and the parameter's effect on settings that the scenario does not tie
+//! to it. **Parameters** [`Asked`]. **Checked against** closed forms (`tests/it/find.rs`).
 //!
-//! * [`question`]: what is asked. [`condition`]: what has to hold. [`border`]: the search.
-//! * [`optimum`]: the value with the least or greatest of a metric, instead of a limit.
-//! * [`figures`], [`page`]: what is shown. [`kept`]: answers to be shown again.
+//! * [`question`]: the query. [`condition`]: the conditions. [`border`]: the search.
+//! * [`optimum`]: minimises or maximises a metric, instead of finding a limit.
+//! * [`figures`], [`page`]: the output. [`kept`]: stored answers.
 //!
-//! Must never be true: that an answer depends on the number of threads, or on what else lies in the folder.
+//! Invariant: no answer depends on the number of threads or on other files in the folder.
 
 pub mod border;
 pub mod condition;
@@ -52,82 +53,81 @@ use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// A question has no answer.
+/// A question could not be answered.
 #[derive(Debug, thiserror::Error)]
 pub enum FindError {
-    /// The scenario cannot have a value that was asked for.
+    /// A requested value is invalid for the scenario.
     #[error(transparent)]
     Scenario(#[from] ScenarioError),
     /// The folder cannot be used.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// A run broke.
+    /// A run failed.
     #[error("a run failed: {0}")]
     Run(String),
-    /// No run has the number that a condition is about.
+    /// No run has a value for a condition's metric.
     #[error("`{0}`: no run of this scenario has a value for this metric")]
     NoNumber(String),
-    /// The scenario as it is has no value of the metric: its name, and why.
+    /// The unchanged scenario has no value for the metric: its name and the reason.
     #[error("`{0}` {reason} in some runs of the unchanged scenario; `lightcone run` shows why", reason = missing_in_words(*.1))]
     Missing(String, Missing),
 }
 
-/// How a limit was left open.
+/// Why no limit was found.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Open {
     /// The conditions hold with every value that was tried.
     Everywhere(Tried),
-    /// They hold with none.
+    /// The conditions hold with no value that was tried.
     Nowhere(Tried),
-    /// They begin or end to hold more than once: the values tried, and whether they held.
+    /// The outcome changes more than once: the values tried, and whether the conditions held.
     Several(Vec<(u64, bool)>),
-    /// The question makes no sense here: why.
+    /// The question is invalid for this cell, for the given reason.
     Refused(String),
 }
 
-/// Values between which there is no border, in smallest units.
+/// A searched range that contains no border, in smallest units.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Tried {
-    /// The least.
+    /// The minimum.
     pub least: u64,
-    /// The greatest.
+    /// The maximum.
     pub greatest: u64,
-    /// How many there were.
+    /// The number of values tried.
     pub count: usize,
-    /// Why the scenario refuses values beyond, where it does.
+    /// Why the scenario rejects values outside the range, if it does.
     pub beyond: Vec<String>,
 }
 
 /// A limit.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Limit {
-    /// Whether it is the greatest value with which the conditions hold; otherwise it is the least.
+    /// Whether it is the maximum value at which the conditions hold, rather than the minimum.
     pub is_greatest: bool,
-    /// Natural logarithm of the value in smallest units, with its interval over the seeds.
+    /// Natural logarithm of the value in smallest units, with its confidence interval over the seeds.
     pub log: Interval,
-    /// The condition that ends to hold there.
+    /// Index of the condition that fails beyond it.
     pub condition: usize,
-    /// What a tenth more of each thing moves the limit by, as a share of it, away from the values that hold; in the order of
-    /// [`Push::ALL`]. `None`: it was not asked, or there is no limit any more.
+    /// The relative outward shift of the limit from a 10 % improvement of each resource, in the order of [`Push::ALL`]. `None`
+    /// if it was not measured or the limit disappears.
     pub gains: [Option<f64>; 3],
     /// Why that condition's metric has no value just beyond the limit, if it has none.
     pub missing_beyond: Option<Missing>,
     /// The question's other metrics at the limit.
     pub shown: Vec<Reading>,
-    /// The bottleneck just beyond a limit of rollups that is a whole number. It takes the place of `gains`, because a change of
-    /// 10 % seldom moves such a limit.
+    /// The bottleneck just beyond an integer limit of rollups. It replaces `gains`, because a 10 % change seldom moves such a limit.
     pub of_rollups: Option<RollupBottleneck>,
     /// For all other limits, the bottleneck of the condition's metric just beyond the limit.
     pub bottleneck: Option<Bottleneck>,
 }
 
 impl Limit {
-    /// The value, in smallest units, and the ends of its interval.
+    /// The value and the bounds of its confidence interval, in smallest units.
     pub fn ends(&self) -> (f64, Option<f64>, Option<f64>) {
         (math::exp(self.log.mean).round(), self.log.low().map(math::exp), self.log.high().map(math::exp))
     }
 
-    /// What happens beyond the limit to its condition, which is one of `until`.
+    /// Describes how its condition, one of `until`, fails beyond the limit.
     pub fn beyond(&self, until: &[Condition]) -> String {
         let condition = &until[self.condition];
         match self.missing_beyond {
@@ -136,7 +136,7 @@ impl Limit {
         }
     }
 
-    /// The bottleneck, if it is hardware. `None`: it is a limit of the protocol, or there is none.
+    /// The bottleneck, if it is hardware; `None` if it is a protocol limit or there is none.
     pub fn binds(&self) -> Option<Push> {
         match self.of_rollups.map(RollupBottleneck::resource).or_else(|| self.bottleneck.as_ref()?.kind())? {
             Resource::Execution => Some(Push::Execution),
@@ -155,27 +155,27 @@ impl Limit {
     }
 }
 
-/// What was found in a cell.
+/// The result for one cell.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Answer {
-    /// Where.
+    /// The cell.
     pub cell: Cell,
-    /// The limit, or how it was left open.
+    /// The limit, or why none was found.
     pub limit: Result<Limit, Open>,
-    /// What a reader must know before quoting it, a sentence each.
+    /// Caveats to read before quoting it, one sentence each.
     pub notes: Vec<String>,
     /// The values that the search tried, in smallest units and in rising order, each with the metric of every condition.
     pub tried: Vec<(u64, Vec<Reading>)>,
 }
 
-/// How far a call is. Read it from another thread.
+/// The progress of a call, readable from another thread.
 #[derive(Debug, Default)]
 pub struct Progress {
     /// Limits to be found.
     pub wanted: AtomicUsize,
     /// Limits found.
     pub done: AtomicUsize,
-    /// Runs made.
+    /// Runs performed.
     pub made: AtomicUsize,
     /// Runs found in the folder.
     pub found: AtomicUsize,
@@ -194,10 +194,10 @@ impl Progress {
     }
 }
 
-/// Answers a question with up to `jobs` runs at a time. What is in the folder is not run again.
+/// Answers a question with up to `jobs` concurrent runs. Runs stored in the folder are reused.
 ///
 /// # Errors
-/// A run broke, or the folder cannot be used: the first in the order of cells.
+/// A run failed, or the folder cannot be used. The first error in cell order is returned.
 pub fn answer(
     question: &Question,
     store: &Store,
@@ -210,7 +210,7 @@ pub fn answer(
 
 /// As [`answer`], for the cells of a shard.
 ///
-/// Each cell of a row begins where the one before it ended, so shards consist of whole rows. If there are more shards than
+/// Each cell's search starts from the previous cell's result, so shards consist of whole rows. If there are more shards than
 /// rows, several have the same row and share its runs.
 ///
 /// # Errors
@@ -224,7 +224,7 @@ pub fn answer_with(
     search_rows(question, store, options, progress, |search, cells| search.row(cells))
 }
 
-/// What `of_row` finds in the rows of cells that belong to a shard.
+/// Applies `of_row` to the rows of cells that belong to a shard.
 fn search_rows<T: Send>(
     question: &Question,
     store: &Store,
@@ -358,8 +358,8 @@ impl Search<'_> {
         Ok(Ok(Limit { is_greatest, log, condition, gains, missing_beyond, shown, of_rollups, bottleneck }))
     }
 
-    /// The bottleneck of a metric at a value whose `runs` fail the conditions. Of two resources that help equally, the one with
-    /// the larger of the `gains` comes first.
+    /// The bottleneck of a metric at a value whose `runs` fail the conditions. If two resources help equally, the one with the
+    /// larger of the `gains` comes first.
     fn bottleneck(
         &self,
         cell: &Cell,
@@ -439,8 +439,8 @@ impl Search<'_> {
             .collect())
     }
 
-    /// A value near the interpolated one, `log`, with which the conditions hold, and its runs. Interpolation alone can
-    /// land on the wrong side of a step in the metric, or between two whole numbers.
+    /// A value near the interpolated one, `log`, at which the conditions hold, and its runs. Interpolation alone can land on
+    /// the wrong side of a step in the metric, or between two integers.
     fn confirmed(
         &self,
         cell: &Cell,
@@ -487,7 +487,7 @@ impl Search<'_> {
 /// By seed, the values of all metrics.
 pub(in crate::sweep) type Runset = Vec<Vec<Value>>;
 
-/// The mean of a metric over the seeds but one; `None` if a run has no value.
+/// The mean of a metric over all seeds except `without`; `None` if a run has no value.
 fn mean(runs: &Runset, metric: usize, without: Option<usize>) -> Option<f64> {
     let seeds = runs.iter().enumerate().filter(|(seed, _)| Some(*seed) != without);
     stats::mean(&seeds.map(|(_, values)| values[metric].number()).collect::<Option<Vec<f64>>>()?)
@@ -498,7 +498,7 @@ pub(in crate::sweep) fn missing(runs: &[Vec<Value>], metric: usize) -> Option<Mi
     runs.iter().filter_map(|values| values[metric].missing()).max()
 }
 
-/// What follows a metric's name where it has no value.
+/// The text that follows the name of a metric without a value.
 pub(in crate::sweep) fn missing_in_words(reason: Missing) -> &'static str {
     match reason {
         Missing::NotApplicable => "has no value",
@@ -520,7 +520,7 @@ fn overrun(plan: &Plan, runs: &Runset) -> Option<String> {
     ))
 }
 
-/// Users of rollups stop before the run does, so a censored time of theirs is at least as long as the rest of the run.
+/// Rollup users stop before the run ends, so their censored latencies are at least as long as the rest of the run.
 fn exceeds_if_censored(condition: &Condition, plan: &Plan) -> bool {
     let drain_ms = plan.chains.first().map_or(0, |l1| l1.consensus.drain_ns()) as f64 / 1e6;
     let is_time =
@@ -528,14 +528,14 @@ fn exceeds_if_censored(condition: &Condition, plan: &Plan) -> bool {
     is_time && condition.is_most && condition.limit < drain_ms
 }
 
-/// Values that have a number for none of this many steps never have one.
+/// A metric that has no value at this many steps is assumed never to have one.
 const WITHOUT: usize = 3;
 
-/// The conditions' metrics at all steps that were asked for.
+/// The conditions' metrics at all evaluated steps.
 struct Curve<'a> {
     question: &'a Question,
     ground: &'a Ground,
-    /// By step and seed, all numbers of the run.
+    /// All metrics, by step and seed.
     steps: BTreeMap<i32, Runset>,
 }
 
@@ -544,7 +544,7 @@ impl<'a> Curve<'a> {
         Self { question, ground, steps: BTreeMap::new() }
     }
 
-    /// Refuses a condition on what no run has.
+    /// Rejects a condition on a metric that no run has.
     fn check_numbers(&self) -> Result<(), FindError> {
         let never = |condition: &&Condition| {
             let mut runs = self.steps.values().flatten();
@@ -593,7 +593,7 @@ impl<'a> Curve<'a> {
         self.question.until.iter().all(holds)
     }
 
-    /// Logarithm of the value at a border, and the condition that ends to hold there first.
+    /// The logarithm of the value at a border, and the first condition that fails there.
     fn crossing(&self, border: Border, without: Option<usize>) -> (f64, usize) {
         let share = |(n, condition): (usize, &Condition)| {
             let [from, to] = [border.holds, border.fails].map(|step| self.mean(step, condition, without));
@@ -614,7 +614,7 @@ impl<'a> Curve<'a> {
         (holds + (fails - holds) * share, condition)
     }
 
-    /// The interval of a border at `log`: how far it moves when a seed is left out (jackknife).
+    /// The jackknife confidence interval of a border at `log`, over the seeds.
     fn interval(&self, border: Border, log: f64) -> Interval {
         let n = self.question.replications as usize;
         let others: Vec<f64> = (0..n).map(|seed| self.without(seed, border)).collect();
@@ -639,7 +639,7 @@ impl<'a> Curve<'a> {
         })
     }
 
-    /// Where the border would be without a seed, as far as the steps tell: the one nearest to the border of all.
+    /// The border with one seed left out, estimated from the evaluated steps. Of several, the one nearest to `border` is taken.
     fn without(&self, seed: usize, border: Border) -> f64 {
         let steps: Vec<i32> = self.steps.keys().copied().collect();
         let up = border.holds < border.fails;
@@ -659,7 +659,7 @@ impl<'a> Curve<'a> {
         math::ln(self.question.value(self.ground, end.copied().unwrap_or(border.holds)) as f64)
     }
 
-    /// The limit of a number of rollups if all that were tried hold: one is enough.
+    /// The limit of a rollup count if the conditions hold for every count tried: one rollup is enough.
     fn one_rollup(&self) -> Limit {
         let (question, first) = (self.question, self.ground.first);
         let runs = &self.steps[&first];

@@ -1,4 +1,4 @@
-//! What is asked: which value, in which scenario, under which conditions, along what.
+//! A query of `find`: the parameter, the scenario, the conditions and the axes.
 
 use super::condition::Condition;
 use crate::kernel::math;
@@ -17,47 +17,47 @@ use crate::sweep::metrics;
 use crate::sweep::spec::AxisSpec;
 use std::path::Path;
 
-/// Neighbouring steps differ by so much, unless it is said.
+/// The default relative distance between neighbouring steps.
 pub const PRECISION_PPM: u64 = 50_000;
-/// How far from the scenario's own value is looked where there is no range, as a factor.
+/// The factor around the scenario's value that is searched if no range is given.
 const REACH: f64 = 100.0;
-/// Significant digits of values, as people would write them.
+/// Significant digits of the values tried.
 const DIGITS: u32 = 3;
-/// Warnings about the field itself after which its value says nothing.
+/// Warnings about the parameter that make its value meaningless.
 const REFUSALS: [&str; 2] = ["no effect", "they are not full"];
-/// Fields that are numbers and no quantities of the model.
+/// Numeric fields that are not quantities of the model.
 const NAMES: [&str; 2] = ["seed", "version"];
-/// Values that an axis takes from a range, unless it is said.
+/// The default number of values on an axis with a range.
 const STEPS: &str = "5";
-/// Most axes: two are a map.
+/// Maximum number of axes; two are drawn as a map.
 const ALONG_MAX: usize = 2;
 
-/// A question as it is typed.
+/// An unparsed question, as given on the command line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Asked {
-    /// The field, alone or with its range: `chain.gas_limit=30 Mgas..300 Mgas`.
+    /// The parameter, optionally with a range: `chain.gas_limit=30 Mgas..300 Mgas`.
     pub field: String,
-    /// What has to hold: `missed_votes <= 1 %`.
+    /// The conditions, such as `missed_votes <= 1 %`.
     pub until: Vec<String>,
-    /// Fields with ranges or lists: `network.bandwidth=0.5x..8x`.
+    /// Further axes, as ranges or lists: `network.bandwidth=0.5x..8x`.
     pub along: Vec<String>,
-    /// What is changed in the scenario.
+    /// Overrides of the scenario.
     pub changes: Changes,
-    /// Runs of every value, with seeds of their own.
+    /// Runs per value, each with a different seed.
     pub replications: u32,
-    /// How far apart two values are that tell where the border is, parts per million.
+    /// Relative distance between the two values that bracket the border, parts per million.
     pub precision_ppm: u64,
 }
 
-/// What is asked beside [`Asked`].
+/// Options in addition to [`Asked`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Extras {
     /// Metrics to report at the value that is found.
     pub show: Vec<String>,
-    /// Look for the value with the least of this metric, instead of a limit: see [`super::optimum`].
+    /// A metric to minimise instead of finding a limit; see [`super::optimum`].
     pub minimize: Option<String>,
-    /// The same for the greatest.
+    /// A metric to maximise instead of finding a limit.
     pub maximize: Option<String>,
 }
 
@@ -67,34 +67,34 @@ pub struct Extras {
 pub struct Goal {
     /// Position of the metric.
     pub metric: usize,
-    /// Less is wanted.
+    /// Whether to minimise it.
     pub is_minimum: bool,
 }
 
-/// What is reported at a limit of rollups, as far as it applies, unless the question names other metrics.
+/// The metrics reported by default at a limit of rollups, where they apply.
 const SHOWN_OF_ROLLUPS: [&str; 4] =
     ["rollup_tx_per_second", "sequencer_utilisation", "blob_utilisation", "action_cost_gwei"];
 
-/// A question that can be answered.
+/// A parsed and validated question.
 #[derive(Clone, Debug)]
 pub struct Question {
-    /// The field's path.
+    /// The parameter's path.
     pub path: String,
-    /// What has to hold.
+    /// The conditions.
     pub until: Vec<Condition>,
-    /// What the limit is looked for along.
+    /// The axes along which the limit is searched.
     pub along: Vec<Axis>,
-    /// The scenario as it is, and its arms.
+    /// The base scenario and its arms.
     pub arms: Vec<Arm>,
-    /// Runs of every value.
+    /// Runs per value.
     pub replications: u32,
-    /// The question in the comment of the scenario.
+    /// The scenario's header comment.
     pub comment: Vec<String>,
     /// Root of all seeds.
     pub seed: u64,
     /// Positions of the metrics to report at the value that is found.
     pub shown: Vec<usize>,
-    /// What to optimise; `None`: a limit is looked for.
+    /// The metric to optimise; `None` searches for a limit.
     pub goal: Option<Goal>,
     kind: NumberKind,
     template: Template,
@@ -103,7 +103,7 @@ pub struct Question {
     span: Span,
 }
 
-/// A place that has a limit of its own: an arm, with a value on every axis.
+/// An arm with a value on every axis. Each cell has its own limit.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Cell {
     /// Position of the arm.
@@ -113,15 +113,15 @@ pub struct Cell {
 }
 
 impl Question {
-    /// Reads a question about a scenario file, or about a scenario that comes with the program.
+    /// Parses a question about a scenario file or a built-in scenario.
     ///
     /// # Errors
-    /// Anything wrong with either, with its place.
+    /// Any problem in the question or the scenario, with its location.
     pub fn read(scenario: &Path, asked: &Asked) -> Result<Self, ScenarioError> {
         Self::read_with(scenario, asked, &Extras::default())
     }
 
-    /// The same with further metrics to report, or one to optimise.
+    /// Like [`Question::read`], with further metrics to report or one to optimise.
     ///
     /// # Errors
     /// As [`Question::read`].
@@ -240,7 +240,7 @@ impl Question {
         is_count && self.deciding().any(metrics::describes_rollups)
     }
 
-    /// Refuses metrics that no cell can give, and chooses those to show if the question names none.
+    /// Rejects metrics that no cell can produce, and chooses those to show if the question names none.
     fn check_metrics(&mut self) -> Result<(), ScenarioError> {
         let is_about_rollups =
             self.deciding().chain(self.shown.iter().copied()).any(metrics::describes_rollups);
@@ -264,7 +264,7 @@ impl Question {
         Ok(())
     }
 
-    /// What a user should know before the runs are made: conditions on shares of blocks that so few blocks cannot resolve.
+    /// Warnings to show before running, about conditions on block shares that the run has too few blocks to resolve.
     pub fn warnings(&self) -> Vec<String> {
         let plan = |cell: &Cell| Some(self.template.resolve("", &self.changes(cell)).ok()?.0);
         let is_of_blocks = |condition: &&Condition| {
@@ -285,14 +285,14 @@ impl Question {
         self.until.iter().filter(is_of_blocks).filter_map(warning).collect()
     }
 
-    /// A cell in words: the arm, and the values along the axes.
+    /// Describes a cell by its arm and axis values.
     pub fn place(&self, cell: &Cell) -> String {
         let along =
             self.along.iter().zip(&cell.values).map(|(axis, value)| format!("{} {}", axis.name, value.label));
         [self.arms[cell.arm].name.clone()].into_iter().chain(along).collect::<Vec<_>>().join(", ")
     }
 
-    /// All places with a limit of their own, arm by arm; the last axis varies fastest.
+    /// All cells, arm by arm; the last axis varies fastest.
     pub fn cells(&self) -> Vec<Cell> {
         let mut combinations: Vec<Vec<AxisValue>> = vec![Vec::new()];
         for axis in &self.along {
@@ -306,29 +306,29 @@ impl Question {
         (0..self.arms.len()).flat_map(of_arm).collect()
     }
 
-    /// Cells of which each begins where the one before it has ended.
+    /// The number of cells per row. Within a row, each search starts from the previous result.
     pub fn row_length(&self) -> usize {
         self.along.last().map_or(1, |axis| axis.values.len())
     }
 
-    /// What a cell changes in the scenario.
+    /// The overrides that a cell applies to the scenario.
     fn changes(&self, cell: &Cell) -> Vec<Override> {
         let along = cell.values.iter().flat_map(|value| value.changes.iter().cloned());
         self.arms[cell.arm].changes.iter().cloned().chain(along).collect()
     }
 
-    /// A number of the scenario as a cell has it, in smallest units.
+    /// The value of a numeric parameter in a cell, in smallest units.
     fn number(&self, path: &str, changes: &[Override]) -> Result<Option<u64>, ScenarioError> {
         let Some(kind) = explain::number_kind(path) else { return Ok(None) };
         let node = self.template.value(path, changes)?;
         Ok(node.and_then(|node| kind.parse(&node).ok()))
     }
 
-    /// Where the limit of a cell is looked for: from the scenario's own value as far as the scenario allows, or in the range that
-    /// was given; and why it allows no more.
+    /// The search range of a cell, and the reasons why the scenario allows no wider one. It is the given range, or else extends
+    /// from the scenario's value as far as the scenario allows.
     ///
     /// # Errors
-    /// The scenario refuses an end of the range, or has no such value and there is no range.
+    /// The scenario rejects an end of the range, or there is neither a range nor a value in the scenario.
     pub fn ground(&self, cell: &Cell) -> Result<(Ground, Vec<String>), ScenarioError> {
         if let Some((first, last)) = self.range {
             let steps = (math::ln(last as f64 / first as f64) / math::ln(self.ratio)).ceil() as i32;
@@ -372,12 +372,12 @@ impl Question {
         Ok((ground, beyond))
     }
 
-    /// The path under which the field's number stands.
+    /// The path of the parameter's numeric value.
     fn number_path(&self) -> &str {
         if self.path == "network.latency" { "network.latency_scale" } else { self.path.as_str() }
     }
 
-    /// The step whose value is nearest to one of another cell.
+    /// The step nearest to a value from another cell.
     pub fn nearest(&self, ground: &Ground, value: u64) -> i32 {
         let (mut low, mut high) = (ground.first, ground.last);
         while low < high {
@@ -387,18 +387,18 @@ impl Question {
         low
     }
 
-    /// What a factor is where nobody has written it.
+    /// The default value if the parameter is a factor.
     fn usual(&self) -> Option<u64> {
         matches!(self.kind, NumberKind::Quantity(dimension) if dimension.step == "0.000001")
             .then_some(1_000_000)
     }
 
-    /// Steps in a doubling.
+    /// Steps per doubling.
     pub fn octave(&self) -> i32 {
         ((math::ln(2.0) / math::ln(self.ratio)).round() as i32).max(1)
     }
 
-    /// The value at a step, in smallest units, rounded to what people would write.
+    /// The value at a step, in smallest units, rounded to a few significant digits.
     pub fn value(&self, ground: &Ground, step: i32) -> u64 {
         if let Some((first, last)) = ground.ends
             && (step <= ground.first || step >= ground.last)
@@ -414,7 +414,7 @@ impl Question {
         if self.ratio < 1.01 { DIGITS + 1 } else { DIGITS }
     }
 
-    /// `exact` rounded to what people would write, in the direction of `towards`.
+    /// `exact` rounded to a few significant digits, in the direction of `towards`.
     pub(super) fn rounded_towards(&self, exact: f64, towards: u64) -> u64 {
         let nearest = rounded(exact, self.kind, self.digits());
         // Logarithms blur a value that is exactly on the limit.
@@ -429,12 +429,12 @@ impl Question {
         }
     }
 
-    /// A value with its unit.
+    /// Formats a value with its unit.
     pub fn written(&self, value: f64) -> String {
         self.kind.format(rounded(value, self.kind, self.digits()))
     }
 
-    /// The smallest unit, in which tables tell all values; empty for plain numbers.
+    /// The smallest unit, which tables use for all values; empty for plain numbers.
     pub fn smallest_unit(&self) -> &'static str {
         match self.kind {
             NumberKind::Quantity(dimension) => dimension.units.first().map_or("", |(name, _)| name),
@@ -442,12 +442,12 @@ impl Question {
         }
     }
 
-    /// What [`Question::smallest_unit`] is as a stored value: 1 ns is 1, but rates and factors are stored more finely.
+    /// The stored value of one [`Question::smallest_unit`]: 1 ns is 1, but rates and factors are stored more finely.
     pub(super) fn smallest_unit_scale(&self) -> f64 {
         self.kind.scale(self.smallest_unit()) as f64
     }
 
-    /// What tells this question from others about a scenario of the same name.
+    /// A key that distinguishes this question from others about a scenario of the same name.
     pub fn identity(&self) -> String {
         let plans = self.cells().into_iter().map(|cell| {
             let plan = self.template.resolve("", &self.changes(&cell)).map(|(plan, _)| plan);
@@ -457,18 +457,18 @@ impl Question {
         plans.chain(has_extras.then(|| format!("{:?} {:?}", self.shown, self.goal))).collect()
     }
 
-    /// The unit that values around this one are told in, and how many smallest units it is worth.
+    /// The display unit for values of this magnitude, and its size in smallest units.
     pub fn unit_for(&self, least: f64) -> (String, f64) {
         let unit = self.kind.unit_for(least);
         let scale = self.kind.scale(&unit);
         (unit, scale as f64)
     }
 
-    /// The plan of a run: a cell with a value, and with a tenth more of something. What goes with the value keeps its proportion
-    /// to it: people send as many transactions for the gas there is, every rollup has a sequencer node, and deadlines stay at the same part of a slot.
+    /// The plan of one run: a cell with a value, and optionally a resource improved by 10 %. Dependent settings scale with the
+    /// value: the users' rate with the gas limit, sequencer nodes with the rollup count, and deadlines with the slot.
     ///
     /// # Errors
-    /// The scenario cannot have the value, or it has no effect there.
+    /// The value is invalid for the scenario, or has no effect in it.
     pub fn plan(
         &self,
         cell: &Cell,
@@ -479,7 +479,7 @@ impl Question {
         self.plan_with(cell, value, more.map(|push| (push, Push::FACTOR)), replication)
     }
 
-    /// The same with something improved by a given factor.
+    /// Like [`Question::plan`], with a resource improved by a given factor.
     pub(super) fn plan_with(
         &self,
         cell: &Cell,
@@ -541,7 +541,7 @@ impl Question {
         crate::sweep::load::replication_seed(self.seed, 0, replication)
     }
 
-    /// The run of a cell at its limit.
+    /// The plan of a cell at its limit.
     ///
     /// # Errors
     /// As [`Question::plan`].
@@ -550,25 +550,25 @@ impl Question {
         Ok(Plan { name: "base".to_owned(), ..plan })
     }
 
-    /// Name of the metric that the scenario is about, if it names one.
+    /// Name of the scenario's main metric, if it sets one.
     ///
     /// # Errors
-    /// It is no metric.
+    /// The name is not a metric.
     pub fn answer(&self) -> Result<Option<&'static str>, ScenarioError> {
         self.template.answer()
     }
 
-    /// Where the scenario's relative paths start.
+    /// The base folder of the scenario's relative paths.
     pub(super) fn folder(&self) -> &Path {
         &self.template.library.folder
     }
 
-    /// Names of the fields that the limit is looked for along.
+    /// Names of the axes.
     pub fn along_names(&self) -> Vec<String> {
         self.along.iter().map(|axis| axis.name.clone()).collect()
     }
 
-    /// Fields that keep their proportion to the one that is asked about.
+    /// Parameters that scale in proportion to the searched one.
     fn companions(&self, changes: &[Override]) -> Result<Vec<String>, ScenarioError> {
         match self.path.as_str() {
             "chain.gas_limit" => Ok(vec!["workload.rate".to_owned()]),
@@ -589,7 +589,7 @@ impl Question {
     }
 }
 
-/// Refuses a number of replications that gives no confidence interval, or that no machine could run.
+/// Rejects a number of replications that gives no confidence interval or is impractically large.
 pub(in crate::sweep) fn check_replications(replications: u32) -> Result<(), ScenarioError> {
     let problem = match replications {
         2..=REPLICATIONS_MAX => return Ok(()),
@@ -601,7 +601,7 @@ pub(in crate::sweep) fn check_replications(replications: u32) -> Result<(), Scen
     Err(ScenarioError::new(Place::whole(format!("--replications {replications}")), "", problem))
 }
 
-/// The paths of everything that stands in a group.
+/// Collects the paths of all leaf values in a group.
 fn fields(node: &Node, path: &str, found: &mut Vec<String>) {
     match &node.value {
         Value::Variant(_, Some(inner)) => fields(inner, path, found),
@@ -612,37 +612,37 @@ fn fields(node: &Node, path: &str, found: &mut Vec<String>) {
     }
 }
 
-/// Where a limit is looked for.
+/// The range in which a limit is searched.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ground {
     /// The value at step 0.
     pub from: u64,
     /// The first step.
     pub first: i32,
-    /// The last one.
+    /// The last step.
     pub last: i32,
     /// Both ends of a range that was given.
     pub ends: Option<(u64, u64)>,
 }
 
-/// A tenth more of something, to see what it would buy.
+/// A resource to improve by 10 %, to measure the effect on a limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Push {
-    /// Faster processors.
+    /// Faster execution.
     Execution,
-    /// Faster lines.
+    /// More bandwidth.
     Bandwidth,
-    /// Shorter ways.
+    /// Lower latency.
     Latency,
 }
 
 impl Push {
-    /// All of them.
+    /// All resources.
     pub const ALL: [Self; 3] = [Self::Execution, Self::Bandwidth, Self::Latency];
-    /// How much more.
+    /// The improvement factor.
     pub const FACTOR: f64 = 1.1;
 
-    /// In tables.
+    /// Its name in tables.
     pub fn name(self) -> &'static str {
         match self {
             Self::Execution => "execution",
@@ -651,7 +651,7 @@ impl Push {
         }
     }
 
-    /// The field that gives more of it.
+    /// The scenario key that controls it.
     pub fn path(self) -> &'static str {
         match self {
             Self::Execution => "execution.speed",

@@ -1,14 +1,14 @@
-//! What moves a number of a scenario, and how sure it is.
+//! Sensitivity and uncertainty analysis of a scenario's metric.
 //!
 //! ```text
 //! scenario --variations--> plans --runs, seeds shared--> differences from the base --figures--> page
 //! ```
 //!
-//! **Captures** what a tenth more of everything that people could change does to a metric, alone and for the physical ones in pairs;
-//! how far the metric moves when what the model does not know for certain is varied within the range of its sources; and whether the
-//! bottleneck is another one then. Differences are means over runs with shared seeds, with Student's intervals. **Leaves out** more than
-//! two things at once, and doubts about what the scenario itself assumes. **Parameters** [`Asked`], and the ranges in [`variations`].
-//! **Checked against** closed forms (`tests/it/sensitivity.rs`).
+//! **Captures** the effect on a metric of a 10 % change in each controllable parameter, alone and, for physical ones, in pairs;
+//! the effect of varying each uncertain parameter within the range of its sources; and whether the bottleneck then changes.
+//! Differences are means over runs with shared seeds, with Student's t confidence intervals. **Leaves out** interactions of
+//! more than two parameters, and uncertainty in the scenario's own assumptions. **Parameters** [`Asked`], and the ranges in
+//! [`variations`]. **Checked against** closed forms (`tests/it/sensitivity.rs`).
 
 pub mod page;
 pub mod variations;
@@ -37,40 +37,40 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 use variations::{Kind, LEVERS, Variation, Variations};
 
-/// What is asked, as it is typed.
+/// An unparsed question, as given on the command line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Asked {
-    /// The metric, such as `p95_final`; `None`: the scenario's own.
+    /// The metric, such as `p95_final`; `None` selects the scenario's main metric.
     pub metric: Option<String>,
-    /// What is changed in the scenario.
+    /// Overrides of the scenario.
     pub changes: Changes,
-    /// Runs of everything, with seeds of their own.
+    /// Runs per variation, each with a different seed.
     pub replications: u32,
 }
 
-/// A question that can be answered.
+/// A parsed and validated question.
 #[derive(Clone, Debug)]
 pub struct Question {
     /// Position of the metric.
     pub metric: usize,
-    /// Runs of everything.
+    /// Runs per variation.
     pub replications: u32,
-    /// The question in the comment of the scenario.
+    /// The scenario's header comment.
     pub comment: Vec<String>,
     /// Root of all seeds.
     pub seed: u64,
-    /// What is varied.
+    /// The variations to run.
     pub variations: Vec<Variation>,
-    /// What the scenario does not allow to be varied, and why.
+    /// Variations that the scenario does not allow, with the reasons.
     pub untried: Vec<(String, String)>,
     base: Plan,
 }
 
 impl Question {
-    /// Reads a question about the base of a scenario file, or of a scenario that comes with the program.
+    /// Parses a question about the base of a scenario file or a built-in scenario.
     ///
     /// # Errors
-    /// Anything wrong with either, with its place.
+    /// Any problem in the question or the scenario, with its location.
     pub fn read(scenario: &Path, asked: &Asked) -> Result<Self, ScenarioError> {
         let refuse =
             |option: String, problem: String| Err(ScenarioError::new(Place::whole(option), "", problem));
@@ -100,69 +100,69 @@ impl Question {
     }
 }
 
-/// What a variation does.
+/// The effect of a variation.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Effect {
     /// Position of the variation.
     pub variation: usize,
-    /// By how much the metric differs from the base's; `None` where a run never had a value.
+    /// The metric's difference from the base; `None` if a run had no value.
     pub change: Option<Interval>,
     /// Why it had none.
     pub missing: Option<Missing>,
-    /// What binds most blocks then: another resource than the base's only where it clearly binds more than that.
+    /// The resource that dominates the delay of most blocks. It differs from the base's only if its lead is significant.
     pub binds: Option<Resource>,
 }
 
-/// Two levers at once.
+/// The joint effect of two controllable parameters.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Pair {
     /// Positions among [`LEVERS`].
     pub levers: [usize; 2],
-    /// What both do.
+    /// Their combined effect.
     pub change: Interval,
-    /// What they do beyond what each does alone.
+    /// Their interaction: the combined effect minus the separate effects.
     pub beyond: Interval,
 }
 
 impl Pair {
-    /// Names of the two.
+    /// The names of the two parameters.
     pub fn names(&self) -> [&'static str; 2] {
         self.levers.map(|lever| LEVERS[lever].0)
     }
 
-    /// Whether they do clearly more, or less, together.
+    /// Whether their interaction is significant and not negligible.
     pub fn matters(&self) -> bool {
-        /// A smaller part of what they do says little.
+        /// An interaction below this share of the combined effect is negligible.
         const LITTLE: f64 = 0.1;
         is_clear(&self.beyond) && self.beyond.mean.abs() > LITTLE * self.change.mean.abs()
     }
 }
 
-/// The interval leaves zero out.
+/// Whether the confidence interval excludes zero.
 pub fn is_clear(interval: &Interval) -> bool {
     matches!((interval.low(), interval.high()), (Some(low), Some(high)) if low > 0.0 || high < 0.0)
 }
 
-/// What was found.
+/// The result of a sensitivity analysis.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Sensitivity {
-    /// The metric of the scenario as it is.
+    /// The metric in the unchanged scenario.
     pub base: Interval,
     /// The bottleneck of the metric, by the probes of `lightcone run`.
     pub bottleneck: Bottleneck,
     /// The resource that is the largest part of the delay in most of its blocks.
     pub binds: Option<Resource>,
-    /// What could bind as many of them with other seeds.
+    /// The runner-up to `binds`, if the difference between them is not significant.
     pub close: Option<Resource>,
-    /// What each variation does, in their order.
+    /// The effect of each variation, in order.
     pub effects: Vec<Effect>,
-    /// Pairs of levers.
+    /// The joint effects of pairs of controllable parameters.
     pub pairs: Vec<Pair>,
 }
 
 impl Sensitivity {
-    /// How far the metric may lie below and above, if all doubts are independent: the chance of the seeds, and of every subject what moves
-    /// it most either way.
+    /// The metric's plausible range, assuming independent uncertainties. It combines the seed noise with each uncertain
+    /// parameter's largest effect in each direction.
     pub fn range(&self, question: &Question) -> (f64, f64) {
         let seeds = self.base.half.unwrap_or(0.0);
         let mut squares = [seeds * seeds; 2];
@@ -180,7 +180,7 @@ impl Sensitivity {
         (self.base.mean - math::sqrt(squares[0]), self.base.mean + math::sqrt(squares[1]))
     }
 
-    /// A run never had a value with one of the doubts.
+    /// Whether a run had no value when an uncertain parameter was varied.
     pub fn is_open(&self, question: &Question) -> bool {
         self.doubts(question).any(|(_, effect)| effect.change.is_none())
     }
@@ -190,17 +190,17 @@ impl Sensitivity {
         all.filter(|(variation, _)| variation.kind == Kind::Doubt)
     }
 
-    /// Doubts under which another resource binds.
+    /// The variations of uncertain parameters under which another resource dominates the delay.
     pub fn flips<'a>(&'a self, question: &'a Question) -> impl Iterator<Item = (&'a Variation, Resource)> {
         let others = self.doubts(question).filter(|(_, effect)| effect.binds != self.binds);
         others.filter_map(|(variation, effect)| Some((variation, effect.binds?)))
     }
 }
 
-/// Answers a question with up to `jobs` runs at a time. What is in the folder is not run again.
+/// Answers a question with up to `jobs` concurrent runs. Runs stored in the folder are reused.
 ///
 /// # Errors
-/// A run broke, the folder cannot be used, or no run has such a number.
+/// A run failed, the folder cannot be used, or no run has the metric.
 pub fn answer(
     question: &Question,
     store: &Store,
@@ -212,7 +212,7 @@ pub fn answer(
     Ok(found.expect("all runs were asked for"))
 }
 
-/// As [`answer`]. A shard other than [`Shard::ALL`] only makes its share of the runs, and returns `None`.
+/// As [`answer`]. A shard other than [`Shard::ALL`] only performs its share of the runs, and returns `None`.
 ///
 /// # Errors
 /// As [`answer`].
@@ -324,13 +324,13 @@ fn evaluate(
     Ok(Sensitivity { base, bottleneck: Bottleneck::default(), binds: first, close, effects, pairs: together })
 }
 
-/// The share of blocks that a resource binds, run by run.
+/// For each run, the share of blocks whose delay a resource dominates.
 fn shares(runs: &[Vec<Value>], resource: Resource) -> Option<Vec<f64>> {
     let metric = metrics::position(&format!("bound_by_{}_share", resource.name()))?;
     runs.iter().map(|run| run[metric].number()).collect()
 }
 
-/// Whether one resource clearly binds more blocks than another.
+/// Whether one resource dominates significantly more blocks than another.
 fn leads(runs: &[Vec<Value>], one: Resource, other: Resource) -> bool {
     let difference = shares(runs, other)
         .zip(shares(runs, one))
@@ -338,12 +338,12 @@ fn leads(runs: &[Vec<Value>], one: Resource, other: Resource) -> bool {
     difference.is_some_and(|difference| difference.interval.low().is_some_and(|low| low > 0.0))
 }
 
-/// What binds most blocks of some runs.
+/// The resource that dominates the most blocks of these runs.
 fn binds(runs: &[Vec<Value>]) -> Option<Resource> {
     binds_but(runs, None)
 }
 
-/// What binds most blocks of some runs, but for one resource.
+/// The resource that dominates the most blocks of these runs, excluding `but`.
 fn binds_but(runs: &[Vec<Value>], but: Option<Resource>) -> Option<Resource> {
     let share = |resource: Resource| mean(&shares(runs, resource)?).filter(|share| *share > 0.0);
     let others = Resource::ALL.into_iter().rev().filter(|resource| Some(*resource) != but);
