@@ -19,6 +19,7 @@ pub mod nets;
 pub mod page;
 pub mod plots;
 pub mod pools;
+pub mod reference;
 pub mod registry;
 pub mod run;
 pub mod stats;

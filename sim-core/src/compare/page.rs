@@ -239,7 +239,7 @@ fn relative(found: &Replicated) -> Option<Figure> {
         svg: canvas.finish(8.0, &title),
         title,
         see: if found.pairs.len() > 1 {
-            "Coloured: the interval leaves zero out. Grey: the pairs do not tell the two apart.".into()
+            "Coloured differences are significant: their confidence interval excludes zero. Grey ones are not.".into()
         } else {
             "One pair does not say whether a difference is more than chance.".into()
         },

@@ -5,7 +5,7 @@
 
 use crate::kernel::time::SimTime;
 use crate::observe::record::{Ending, MessageKind, RunRecord};
-use crate::scenario::plan::{LinkDiscipline, Plan};
+use crate::scenario::plan::Plan;
 use crate::scenario::{Changes, Library, Scenario};
 use crate::simulation::Simulation;
 use std::error::Error;
@@ -145,7 +145,7 @@ fn repeatable_run(mut plan: Plan) -> Checked<RunRecord> {
     simulation.run()?;
     simulation.restore(&saved);
     ensure(finish(simulation)?.digest == record.digest, "a run from a checkpoint has another digest")?;
-    for partitions in (2..=3).filter(|_| record.plan.network.links != LinkDiscipline::MaxMin) {
+    for partitions in (2..=3).filter(|_| !record.plan.network.links.shares_both_ends()) {
         plan.run.partitions = partitions;
         let split = finish(Simulation::new(plan.clone())?)?;
         let is_same = (&split.digest, &split.nodes, &split.node_blocks)

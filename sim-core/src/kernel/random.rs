@@ -54,6 +54,8 @@ impl Purpose {
     pub const STATISTICS: Self = Self(14);
     /// Members of subnets, and their peers there.
     pub const SUBNET: Self = Self(15);
+    /// Losses that shrink a connection's congestion window.
+    pub const WINDOW_LOSS: Self = Self(16);
     /// The first number free for purposes defined outside this crate.
     pub const FIRST_CUSTOM: u32 = 1 << 16;
 }

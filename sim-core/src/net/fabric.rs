@@ -5,9 +5,10 @@
 //! equal lines count once. What others get of a line meanwhile is the discipline's:
 //! * [`LinkDiscipline::Fifo`]: one message after another at the full rate;
 //! * [`LinkDiscipline::FairShare`]: all busy connections share the uplink equally ([`fair_share`]);
-//! * [`LinkDiscipline::MaxMin`]: streams share the lines at both ends ([`max_min`]).
+//! * [`LinkDiscipline::MaxMin`]: streams share the links at both ends ([`max_min`]);
+//! * [`LinkDiscipline::Controlled`]: the same under congestion control ([`super::transport`]).
 //!
-//! Under the last two, messages of a packet or less pass between the packets of streams. What a connection adds to the
+//! Under all but the first, messages of a packet or less pass between the packets of streams. What a connection adds to the
 //! lines (windows, slow start, loss, headers): [`super::connections`]. Messages on a connection stay in order. Bytes
 //! are conserved and accounted by kind.
 //!
@@ -34,6 +35,7 @@ mod parts;
 mod receive;
 mod send;
 mod under_way;
+mod windows;
 
 pub use changes::Legs;
 pub(in crate::net) use outgoing::NEXT;
@@ -142,6 +144,9 @@ pub struct Fabric {
     sharing: Option<Sharing>,
     /// What connections add, if anything.
     connections: Option<Box<Connections>>,
+    /// With congestion control, by item, sender and receiver: the time that a copy's windows took and what loss added, ns. It is
+    /// kept for the decomposition of time, and only for copies that may be the receiver's first.
+    held_back: Option<BTreeMap<u32, DelaysByEnds>>,
     /// Who carries what only some carry.
     subnets: Option<Arc<Subnets>>,
     /// Control messages' times on the lines of each link class, ns.
@@ -161,6 +166,8 @@ pub struct Fabric {
     /// By hardware class; empty: every class is a machine of its own, without a client.
     labels: Arc<[ClassLabel]>,
 }
+
+type DelaysByEnds = BTreeMap<(u32, u32), [u64; 2]>;
 
 /// Streams that share lines.
 #[derive(Clone)]
@@ -209,6 +216,7 @@ impl Fabric {
             node_count,
             sharing: None,
             connections: None,
+            held_back: None,
             subnets: None,
             ended: Vec::new(),
             targets: Vec::new(),
@@ -266,17 +274,20 @@ impl Fabric {
     /// The same network with another discipline of its links, and connections that do something. Before anything
     /// is sent.
     pub fn with_links(mut self, links: LinkDiscipline, connections: ConnectionsPlan) -> Self {
-        self.connections =
-            (!connections.is_plain()).then(|| Box::new(Connections::new(connections, self.nodes.len())));
+        self.held_back = links.transport().map(|_| BTreeMap::new());
+        self.connections = (!connections.is_plain() || self.held_back.is_some())
+            .then(|| Box::new(Connections::new(connections, self.nodes.len())));
         self.sharing = match links {
             LinkDiscipline::Fifo => None,
             LinkDiscipline::FairShare => Some(Sharing::Uplinks(Box::new(FairShare::new(self.nodes.len())))),
-            LinkDiscipline::MaxMin => {
+            LinkDiscipline::MaxMin | LinkDiscipline::Controlled(_) => {
                 // Streams feel each other across the whole network at once: there is no lookahead.
                 self.scheduler = Scheduler::new(self.node_count, 1, self.latency.least_ns());
                 let rates = self.nodes.iter().map(|node| self.rates[node.class as usize]);
                 let rates = rates.map(|own| [own.up_bps, own.down_bps]);
-                Some(Sharing::Ends(Box::new(MaxMin::new(rates))))
+                let windows =
+                    |plan| windows::Windows::new(plan, self.seed, connections.loss_ppm, self.nodes.len());
+                Some(Sharing::Ends(Box::new(MaxMin::new(rates).with_windows(links.transport().map(windows)))))
             }
         };
         self
@@ -493,6 +504,7 @@ impl Fabric {
                 inline |= 1 << slot.0;
             }
             self.forget_part(slot);
+            self.held_back.iter_mut().for_each(|all| drop(all.remove(&slot.0)));
             self.items.retire(slot);
         }
         if inline != 0 {

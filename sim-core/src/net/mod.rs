@@ -30,6 +30,7 @@ pub mod scheduler;
 pub(crate) mod selection;
 pub mod separated;
 pub mod subnets;
+pub mod transport;
 
 pub use latency::LatencyModel;
 pub use topology::Topology;

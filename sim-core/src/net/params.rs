@@ -1,5 +1,6 @@
 //! Parameters of the network: plain data, as a resolved plan carries them.
 
+use super::transport::TransportPlan;
 use serde::{Deserialize, Serialize};
 
 /// Which nodes something is about.
@@ -85,6 +86,20 @@ pub enum LinkDiscipline {
     FairShare,
     /// Streams share the lines at both ends, as equal connections do.
     MaxMin,
+    /// The same with a congestion window per connection, which caps a stream's rate and weights its share.
+    Controlled(TransportPlan),
+}
+
+impl LinkDiscipline {
+    /// Whether streams share the links at both ends, which needs a single partition.
+    pub fn shares_both_ends(self) -> bool {
+        matches!(self, Self::MaxMin | Self::Controlled(_))
+    }
+
+    /// Congestion control, if there is any.
+    pub fn transport(self) -> Option<TransportPlan> {
+        if let Self::Controlled(transport) = self { Some(transport) } else { None }
+    }
 }
 
 /// Who is connected to whom.

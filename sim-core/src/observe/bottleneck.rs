@@ -285,7 +285,7 @@ impl Bottleneck {
             return "It was not measured; `--probes` does that with further runs.".to_owned();
         };
         if self.effects.is_empty() {
-            return format!("There is nothing to improve in {}.", metric.name);
+            return format!("The base has nothing to improve in {}; other arms are not probed.", metric.name);
         }
         let decisive =
             self.effects.iter().filter(|own| own.helps() && own.resources.contains(&self.resource));

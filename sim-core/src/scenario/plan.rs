@@ -26,6 +26,7 @@ pub use crate::net::message::Topic;
 pub use crate::net::params::{
     HardwareClass, JitterPlan, LatencyTable, LinkDiscipline, Region, Scope, TopologyPlan,
 };
+pub use crate::net::transport::{Stack, TransportPlan};
 pub use crate::rollup::bridge::params::{BridgeKind, BridgePlan, PolicyPlan, TravellersPlan};
 pub use crate::rollup::options::{ChoicePlan, FleetOptions, MachinesPlan};
 pub use crate::rollup::params::{

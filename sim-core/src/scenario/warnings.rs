@@ -3,7 +3,7 @@
 use super::contradictions;
 use super::error::Warning;
 use super::overrides::Arm;
-use super::plan::{ChainPlan, LinkDiscipline, Plan, WorkloadPlan};
+use super::plan::{ChainPlan, Plan, WorkloadPlan};
 use super::resolve::Context;
 use super::sections::{chain, gossip, network, nodes, rollups, workload};
 use super::tree::Sources;
@@ -36,7 +36,7 @@ fn run(context: &Context<'_>, plan: &Plan) {
     if plan.run.partitions > plan.nodes.count {
         context.warn("run.partitions", "there are more partitions than nodes");
     }
-    if plan.run.partitions > 1 && plan.network.links == LinkDiscipline::MaxMin {
+    if plan.run.partitions > 1 && plan.network.links.shares_both_ends() {
         let why = "`network.links: MaxMin` always runs in one partition; use `FairShare` or `Fifo`";
         if_written(context, "run.partitions", why);
     }

@@ -31,6 +31,7 @@ mod net_in_flight;
 mod net_links;
 mod net_streams;
 mod net_topology;
+mod net_transport;
 mod observe_answers;
 mod observe_figures;
 mod observe_reader;

@@ -116,7 +116,7 @@ fn what_cannot_work_is_refused_with_its_reason() {
     let wide = refused("gossip: Coded(fan_out: 200)", MEGABYTE);
     assert!(wide.contains("200 others in a network of 100"), "{wide}");
     let blind = refused("gossip: Columns(custody: 8)", "Slots(committees: 1)");
-    assert!(blind.contains("do not tell what is in them") && blind.contains("custody: 64"), "{blind}");
+    assert!(blind.contains("are too few to reconstruct one") && blind.contains("custody: 64"), "{blind}");
     let votes = refused("protocols: { \"Votes\": Columns() }", MEGABYTE);
     assert!(votes.contains("columns are for blocks and payloads"), "{votes}");
     let over = refused("gossip: Chunks(over: Coded())", MEGABYTE);

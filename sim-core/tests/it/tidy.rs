@@ -665,6 +665,38 @@ fn a_type_in_too_many_files_is_found() {
 // ---------------------------------------------------------------------------------------------------------
 // The front door.
 
+/// Paraphrases that are never right, each with the standard term.
+const PARAPHRASES: [(&str, &str); 7] = [
+    ("nine of ten", "p90"),
+    ("a tenth more", "+10 %"),
+    ("in vain", "duplicate, or aborted"),
+    ("under way", "in flight"),
+    ("home line", "residential connection"),
+    ("processor time", "CPU time"),
+    ("main net ", "mainnet"),
+];
+
+fn paraphrases(path: &str, text: &str) -> Vec<String> {
+    let text = text.to_lowercase();
+    let found = |(phrase, term): &(&str, &str)| {
+        Some(format!(
+            "{path}:{}: write \"{term}\" instead of \"{phrase}\"",
+            line_of(&text, text.find(phrase)?)
+        ))
+    };
+    PARAPHRASES.iter().filter_map(found).collect()
+}
+
+#[test]
+fn the_manual_uses_standard_terms() {
+    assert_eq!(
+        paraphrases("a.md", "Blocks\nNine of ten").join(""),
+        "a.md:2: write \"p90\" instead of \"nine of ten\""
+    );
+    let pages = [files("docs", "md"), files("scenarios", "ron"), vec!["README.md".to_owned()]].concat();
+    tidy(pages.iter().flat_map(|path| paraphrases(path, &read(path))).collect());
+}
+
 #[test]
 fn the_root_documents_agree() {
     let mut missing = String::new();

@@ -15,6 +15,7 @@ mod how_many_rollups;
 mod limits;
 mod pages;
 mod sweeps;
+mod transport;
 
 use anyhow::{Context, Result, anyhow};
 use sim_core::scenario::plan::Plan;
@@ -86,7 +87,9 @@ pub trait Study {
 /// `studies.ron` cannot be read.
 pub fn all(lab: &Lab) -> Result<Vec<Box<dyn Study>>> {
     let described = pages::read(lab)?.into_iter().map(|page| Box::new(page) as Box<dyn Study>);
-    Ok(described.chain([Box::new(how_many_rollups::HowManyRollups) as Box<dyn Study>]).collect())
+    let coded: [Box<dyn Study>; 2] =
+        [Box::new(how_many_rollups::HowManyRollups), Box::new(transport::Transport)];
+    Ok(described.chain(coded).collect())
 }
 
 /// Runs a study, and rewrites its page and figures.

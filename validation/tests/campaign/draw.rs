@@ -6,7 +6,7 @@ use std::fs;
 use std::path::Path;
 
 /// The names of choices are unique over all dimensions. New dimensions go last, so that earlier draws stay the same.
-const DIMENSIONS: [&[&str]; 13] = [
+const DIMENSIONS: [&[&str]; 14] = [
     &["slots", "boost", "later payload", "inclusion lists", "hotstuff", "monad", "nakamoto", "broadcast"],
     &["flood", "gossipsub", "announce", "direct", "coded", "chunks", "columns"],
     &["fifo", "fair share", "max-min"],
@@ -20,6 +20,7 @@ const DIMENSIONS: [&[&str]; 13] = [
     &["built in", "simplex", "minimmit", "push and pull", "hot account"],
     &["one batch", "pipelined batches"],
     &["plain fleet", "own machines", "verified interop", "choice and local fees"],
+    &["no transport", "quic", "quic-go", "tcp"],
 ];
 
 /// Each extension of the example crate takes the place of one of these choices.
@@ -54,6 +55,9 @@ fn excludes(a: &str, b: &str) -> bool {
         let always_clashes =
             replaced.iter().all(|own| excludes(own, a)) || (a, b) == ("broadcast", "hot account");
         return rivals.contains(&a) && !replaced.contains(&a) || always_clashes;
+    }
+    if DIMENSIONS[13][1..].contains(&b) {
+        return ["fifo", "fair share"].contains(&a);
     }
     if DIMENSIONS[12][1..].contains(&b) {
         return a != "pipelined batches" && excludes(a, "pipelined batches");
@@ -192,6 +196,7 @@ impl Case {
             extension,
             _,
             options,
+            transport,
         ] = &self.choices[..]
         else {
             unreachable!("a choice in every dimension")
@@ -242,8 +247,16 @@ impl Case {
             "fair share" => "FairShare",
             _ => "MaxMin",
         };
-        let connections =
-            if connections == "plain connections" { "()" } else { r#"(window: "64 kB", loss: 0.001)"# };
+        let transport = match transport {
+            // A relation may have replaced the link model.
+            _ if links != "MaxMin" => "",
+            "quic" => "transport: Quic",
+            "quic-go" => r#"transport: QuicGo, buffer: "20 ms""#,
+            "tcp" => "transport: Tcp",
+            _ => "",
+        };
+        let fixed = if connections == "plain connections" { "" } else { r#"window: "64 kB", loss: 0.001, "# };
+        let connections = format!("({fixed}{transport})");
         let pipeline = match pipeline {
             "before voting" => "BeforeVoting",
             "after voting" => "AfterVoting",

@@ -16,7 +16,7 @@ use std::sync::Mutex;
 /// Scenarios that the test draws unless it is told otherwise.
 const DEFAULT_CASES: u64 = 1_000;
 /// Later cases with a pair of features that none of those has.
-const RARE: [u64; 1] = [1_563];
+const RARE: [u64; 3] = [1_415, 1_563, 1_779];
 /// Later cases that have found a fault. They run along with the first ones.
 const ONCE_FAILED: &[u64] =
     &[609, 1341, 1474, 1553, 1815, 2091, 2379, 3606, 3806, 3813, 3834, 4038, 5559, 8332, 8363, 8834, 9985];
@@ -43,9 +43,9 @@ fn relations_hold_in_all_combinations() {
     let folder = tempfile::tempdir().expect("a folder");
     draw::write_tables(folder.path());
     example_extensions::register().expect("no other test registers them");
-    let once_failed = ONCE_FAILED
-        .iter()
-        .map(|number| Case::draw(*number).with("built in").with("one batch").with("plain fleet"));
+    let once_failed = ONCE_FAILED.iter().map(|number| {
+        Case::draw(*number).with("built in").with("one batch").with("plain fleet").with("no transport")
+    });
     let (numbers, failures, checked) = (
         Mutex::new(
             numbers()

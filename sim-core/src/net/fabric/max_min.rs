@@ -14,19 +14,28 @@
 //! Datagrams and single packets go ahead on an uplink, whose streams stand still meanwhile. On a downlink, streams stand
 //! still for datagrams by as much as the link has no room for both.
 //!
-//! **Leaves out.** Who began earlier, or is nearer, and gets more in reality; what single packets take from the streams
+//! With congestion control ([`Windows`]), a stream advances in stages. Each has a rate cap and a weight, and a link's level is a rate
+//! per unit of weight. Without it, all weights are 1.
+//!
+//! **Leaves out.** What single packets take from the streams
 //! on a downlink. A stream takes both lines from its first bit on, as if there were no way between them. One that stands still
 //! at one end leaves its share at the other unused.
 //!
 //! **Checked against.** Progressive filling, which is exact (below).
 
 use super::outgoing::Outgoing;
+use super::windows::{Progress, Windows};
+use crate::net::transport::is_small;
 use std::collections::VecDeque;
 
 /// Relative change of a level that others do not hear of.
 const TOLERANCE: f64 = 0.01;
 /// Most links looked at when a stream comes or goes, apart from overloaded ones.
 const LINES_MAX: usize = 512;
+/// Relative change of a stream's weight that its links ignore.
+const WEIGHT_TOLERANCE: f64 = 0.2;
+/// The largest rate cap, as a multiple of the stream's slower link. It leaves room for interventions that raise the bandwidth.
+const RATE_MAX: f64 = 1e3;
 
 /// All streams and lines. A line is a node's uplink, or its downlink: those come behind the uplinks. What is looked up
 /// by line stands apart from what is looked up by stream: both are touched far more often than they are read whole.
@@ -52,18 +61,39 @@ pub(super) struct MaxMin {
     /// Lines to look at, and by line whether it is among them.
     work: Vec<u32>,
     is_queued: Vec<bool>,
-    limits: Vec<f64>,
+    /// Scratch: the level from which each stream of a link is held back elsewhere, and its weight.
+    limits: Vec<(f64, f64)>,
     /// Streams that began since [`MaxMin::settle`].
     begun: Vec<u32>,
     /// Streams whose rate changed since [`MaxMin::expect`].
     changed: Vec<u32>,
+    /// Congestion control, and by stream its progress.
+    control: Option<Box<(Windows, Vec<Progress>)>>,
+}
+
+/// What a message's connection allows.
+#[derive(Clone, Copy)]
+pub(super) struct Route {
+    /// What a fixed window lets through, bits per ns.
+    pub most: f64,
+    pub round_trip_ns: u64,
+}
+
+/// A message whose last bit has left.
+#[derive(Clone, Copy)]
+pub(super) struct Ended {
+    pub message: Outgoing,
+    /// Its first bit, ns.
+    pub start_ns: u64,
+    /// With congestion control: the time that it would have taken alone on its uplink, ns, and its last window, bytes.
+    pub controlled: Option<[u64; 2]>,
 }
 
 /// Messages to one receiver that wait for one before them, each with what its window lets through.
 #[derive(Clone)]
 struct Lane {
     to: u32,
-    messages: VecDeque<(Outgoing, f64)>,
+    messages: VecDeque<(Outgoing, Route)>,
 }
 
 /// A stream as one of its lines knows it.
@@ -72,8 +102,9 @@ struct Over {
     stream: u32,
     /// The line at its other end.
     other: u32,
-    /// What its window lets through, bits per ns.
+    /// The level from which its window holds it back.
     most: f64,
+    weight: f64,
 }
 
 #[derive(Clone)]
@@ -87,6 +118,9 @@ struct Stream {
     due_ns: u64,
     lines: [u32; 2],
     most: f64,
+    weight: f64,
+    /// What a fixed window lets through, bits per ns.
+    fixed: f64,
     start_ns: u64,
     is_live: bool,
     message: Outgoing,
@@ -130,7 +164,36 @@ impl MaxMin {
             limits: Vec::new(),
             begun: Vec::new(),
             changed: Vec::new(),
+            control: None,
         }
+    }
+
+    /// The same with congestion control, if there is any.
+    pub fn with_windows(self, windows: Option<Windows>) -> Self {
+        Self { control: windows.map(|windows| Box::new((windows, Vec::new()))), ..self }
+    }
+
+    /// The time for which a small message waits in the buffers that streams fill, ns. A large one competes with them instead.
+    pub fn queueing_ns(&self, message: &Outgoing) -> u64 {
+        let Some((windows, progress)) = self.control.as_deref() else { return 0 };
+        if !is_small(message.bytes) {
+            return 0;
+        }
+        let of_link = |line: u32| {
+            let level = self.levels[line as usize];
+            let streams = self.over[line as usize].iter();
+            let held = streams.filter(|own| level < own.most && level <= self.levels[own.other as usize]);
+            let queued = |own: &Over| {
+                progress[own.stream as usize].queued_bits(self.streams[own.stream as usize].rate)
+            };
+            ((held.map(queued).sum::<f64>() / self.bits_per_ns[line as usize]) as u64)
+                .min(windows.plan.buffer_ns)
+        };
+        [message.from.0, message.to.0 + self.nodes]
+            .into_iter()
+            .filter(|line| self.is_full(*line))
+            .map(of_link)
+            .sum()
     }
 
     /// The node is sending something to `to`.
@@ -138,17 +201,17 @@ impl MaxMin {
         self.over[node].iter().any(|own| own.other == to + self.nodes)
     }
 
-    /// A message joins; [`MaxMin::settle`] must follow. `most`: what its window lets through, bits per ns.
-    pub fn add(&mut self, now_ns: u64, message: Outgoing, most: f64) {
+    /// A message joins; [`MaxMin::settle`] must follow.
+    pub fn add(&mut self, now_ns: u64, message: Outgoing, route: Route) {
         let (from, to) = (message.from.index(), message.to.0);
         if self.is_busy(from, to) {
             let lanes = &mut self.behind[from];
             match lanes.iter_mut().find(|lane| lane.to == to) {
-                Some(lane) => lane.messages.push_back((message, most)),
-                None => lanes.push(Lane { to, messages: VecDeque::from([(message, most)]) }),
+                Some(lane) => lane.messages.push_back((message, route)),
+                None => lanes.push(Lane { to, messages: VecDeque::from([(message, route)]) }),
             }
         } else {
-            self.begin(now_ns, message, most);
+            self.begin(now_ns, message, route);
         }
     }
 
@@ -177,7 +240,7 @@ impl MaxMin {
         }
     }
 
-    fn begin(&mut self, now_ns: u64, message: Outgoing, most: f64) {
+    fn begin(&mut self, now_ns: u64, message: Outgoing, route: Route) {
         // Behind the datagrams that are there already.
         let start_ns = now_ns.max(self.datagrams_ns[message.from.index()]);
         let lines = [message.from.0, message.to.0 + self.nodes];
@@ -188,7 +251,9 @@ impl MaxMin {
             at_ns: start_ns,
             due_ns: 0,
             lines,
-            most,
+            most: route.most,
+            weight: 1.0,
+            fixed: route.most,
             start_ns,
             is_live: true,
             message,
@@ -203,9 +268,49 @@ impl MaxMin {
                 (self.streams.len() - 1) as u32
             }
         };
-        self.over[lines[0] as usize].push(Over { stream: index, other: lines[1], most });
-        self.over[lines[1] as usize].push(Over { stream: index, other: lines[0], most });
+        if let Some((windows, all)) = self.control.as_deref_mut() {
+            let stream = &mut self.streams[index as usize];
+            let slower = self.bits_per_ns[lines[0] as usize].min(self.bits_per_ns[lines[1] as usize]);
+            let progress = windows.begin(&message, start_ns, route.round_trip_ns, [stream.left_bits, slower]);
+            stream.left_bits = progress.bits();
+            // Above both links' rates a cap has no effect, and an infinite one would spoil their loads.
+            (stream.most, stream.weight) =
+                (progress.most().min(route.most).min(RATE_MAX * slower), progress.weight());
+            all.resize(all.len().max(index as usize + 1), progress);
+            all[index as usize] = progress;
+        }
+        let Stream { most, weight, .. } = self.streams[index as usize];
+        let most = most / weight;
+        self.over[lines[0] as usize].push(Over { stream: index, other: lines[1], most, weight });
+        self.over[lines[1] as usize].push(Over { stream: index, other: lines[0], most, weight });
         self.begun.push(index);
+    }
+
+    /// A stream has finished a stage. Returns whether it continues with another.
+    fn next_stage(&mut self, index: u32, now_ns: u64) -> bool {
+        let Some((windows, all)) = self.control.as_deref_mut() else { return false };
+        let (stream, progress) = (&mut self.streams[index as usize], &mut all[index as usize]);
+        let [up, down] = stream.lines.map(|line| self.bits_per_ns[line as usize]);
+        if !windows.advance(&stream.message, progress, now_ns, up) {
+            return false;
+        }
+        (stream.left_bits, stream.at_ns, stream.due_ns) = (progress.bits(), now_ns, 0);
+        self.changed.push(index);
+        let (most, weight) =
+            (progress.most().min(stream.fixed).min(RATE_MAX * up.min(down)), progress.weight());
+        // A stream that a link holds back keeps its share until its window has changed noticeably.
+        let is_held = stream.rate < stream.most && stream.rate < most;
+        if is_held && (weight / stream.weight - 1.0).abs() < WEIGHT_TOLERANCE {
+            return true;
+        }
+        (stream.most, stream.weight) = (most, weight);
+        for line in stream.lines {
+            let own = self.over[line as usize].iter_mut().find(|own| own.stream == index);
+            let own = own.expect("both links know the stream");
+            (own.most, own.weight) = (most / weight, weight);
+        }
+        self.begun.push(index);
+        true
     }
 
     fn remove(&mut self, index: u32) -> (Outgoing, u64) {
@@ -240,16 +345,18 @@ impl MaxMin {
         let own = &self.over[line as usize];
         self.limits.clear();
         for stream in own {
-            self.limits.push(self.levels[stream.other as usize].min(stream.most));
+            self.limits.push((self.levels[stream.other as usize].min(stream.most), stream.weight));
         }
-        self.limits.sort_unstable_by(f64::total_cmp);
+        self.limits.sort_unstable_by(|a, b| a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1)));
         let mut left = self.bits_per_ns[line as usize];
-        for (place, limit) in self.limits.iter().enumerate() {
-            let share = left / (self.limits.len() - place) as f64;
+        let mut weights: f64 = own.iter().map(|stream| stream.weight).sum();
+        for (limit, weight) in &self.limits {
+            let share = left / weights.max(*weight);
             if *limit >= share {
                 return share;
             }
-            left -= limit;
+            left -= limit * weight;
+            weights -= weight;
         }
         // Everybody is held back elsewhere.
         self.bits_per_ns[line as usize]
@@ -301,7 +408,8 @@ impl MaxMin {
     fn set_rate(&mut self, index: u32, now_ns: u64) -> bool {
         let stream = &mut self.streams[index as usize];
         let [up, down] = stream.lines;
-        let rate = self.levels[up as usize].min(self.levels[down as usize]).min(stream.most);
+        let rate =
+            (self.levels[up as usize].min(self.levels[down as usize]) * stream.weight).min(stream.most);
         if rate == stream.rate {
             return false;
         }
@@ -327,8 +435,8 @@ impl MaxMin {
         }
     }
 
-    /// A stream's event: its message and first bit, if the last goes now.
-    pub fn end(&mut self, index: u32, now_ns: u64) -> Option<(Outgoing, u64)> {
+    /// A stream's event: its message, if the last bit goes now. [`MaxMin::settle`] must follow.
+    pub fn end(&mut self, index: u32, now_ns: u64) -> Option<Ended> {
         let stream = &mut self.streams[index as usize];
         if !stream.is_live || stream.due_ns != now_ns {
             return None;
@@ -338,6 +446,11 @@ impl MaxMin {
             self.changed.push(index);
             return None;
         }
+        if self.next_stage(index, now_ns) {
+            return None;
+        }
+        let progress = self.progress(index);
+        let controlled = progress.map(|own| [own.alone_ns as u64, own.window_bytes() as u64]);
         let ended = self.remove(index);
         let lanes = &mut self.behind[ended.0.from.index()];
         if !lanes.is_empty() {
@@ -349,11 +462,20 @@ impl MaxMin {
                 }
                 next
             });
-            if let Some((message, most)) = next {
-                self.begin(now_ns, message, most);
+            if let Some((message, route)) = next {
+                self.begin(now_ns, message, route);
             }
         }
-        Some(ended)
+        Some(Ended { message: ended.0, start_ns: ended.1, controlled })
+    }
+
+    fn progress(&self, index: u32) -> Option<&Progress> {
+        self.control.as_deref().map(|(_, all)| &all[index as usize])
+    }
+
+    /// The bits of a stream that follow its stage.
+    fn rest_bits(&self, index: u32) -> f64 {
+        self.progress(index).map_or(0.0, Progress::rest_bits)
     }
 
     /// When a node's uplink would have sent all that it has, had it nothing else to wait for, ns; 0: it has nothing.
@@ -365,8 +487,10 @@ impl MaxMin {
 
     /// Shows a node's messages, each with the time that its rest takes at the uplink's full rate, ns.
     pub fn unsent(&self, node: usize, now_ns: u64, mut f: impl FnMut(&Outgoing, u64)) {
-        for stream in self.over[node].iter().map(|over| &self.streams[over.stream as usize]) {
-            f(&stream.message, (stream.left_bits_at(now_ns) / self.bits_per_ns[node]).round() as u64);
+        for over in &self.over[node] {
+            let stream = &self.streams[over.stream as usize];
+            let left_bits = stream.left_bits_at(now_ns) + self.rest_bits(over.stream);
+            f(&stream.message, (left_bits / self.bits_per_ns[node]).round() as u64);
         }
         let behind = self.behind[node].iter().flat_map(|lane| &lane.messages);
         behind.for_each(|(message, _)| f(message, message.line_ns));
@@ -426,6 +550,7 @@ impl MaxMin {
         while let Some(own) = self.over[node].first().copied() {
             lost.push(self.remove(own.stream).0);
         }
+        self.control.iter_mut().for_each(|control| control.0.forget(node));
         // In the order of the lanes, whichever was there first.
         let mut behind = std::mem::take(&mut self.behind[node]);
         behind.sort_by_key(|lane| lane.to);
@@ -436,8 +561,9 @@ impl MaxMin {
 
     /// Shows what is being sent: see [`super::fair_share::FairShare::visit`].
     pub fn visit(&self, mut f: impl FnMut(&Outgoing, u64, u64)) {
-        for stream in self.streams.iter().filter(|stream| stream.is_live) {
-            f(&stream.message, stream.start_ns, stream.ends_ns());
+        for (index, stream) in (0..).zip(&self.streams).filter(|(_, stream)| stream.is_live) {
+            let rest_ns = (self.rest_bits(index) / stream.rate) as u64;
+            f(&stream.message, stream.start_ns, stream.ends_ns().saturating_add(rest_ns));
         }
         let behind = self.behind.iter().flatten().flat_map(|lane| &lane.messages);
         behind.for_each(|(message, _)| f(message, 0, u64::MAX));
@@ -448,6 +574,10 @@ impl MaxMin {
         lists
             + self.levels.len() * (size_of::<Vec<Over>>() + 33)
             + self.streams.capacity() * size_of::<Stream>()
+            + self
+                .control
+                .as_deref()
+                .map_or(0, |(windows, all)| windows.heap_bytes() + all.capacity() * size_of::<Progress>())
     }
 }
 
@@ -482,6 +612,8 @@ mod tests {
         rates
     }
 
+    const FREE: Route = Route { most: f64::INFINITY, round_trip_ns: 1 };
+
     fn message([from, to]: [u32; 2], line_ns: u64) -> Outgoing {
         let (from, to) = (NodeId(from), NodeId(to));
         Outgoing { from, to, aux: 0, payload: 0, bytes: 0, line_ns, starts_slowly: false, is_datagram: false }
@@ -491,7 +623,7 @@ mod tests {
     fn streams_stand_still_while_datagrams_pass() {
         // 0 and 1 send to 2, whose line is as fast as both together.
         let mut net = MaxMin::new([8_000_000, 8_000_000, 16_000_000].into_iter().map(|bps| [bps; 2]));
-        net.add(0, message([0, 2], 100_000_000), f64::INFINITY);
+        net.add(0, message([0, 2], 100_000_000), FREE);
         net.settle(0);
         let ends_ms = |net: &MaxMin| net.streams.iter().map(|s| s.ends_ns() / 1_000_000).collect::<Vec<_>>();
         // On a full line as long as they take, on one that is half full half as long.
@@ -501,7 +633,7 @@ mod tests {
         assert_eq!(ends_ms(&net), [135]);
         // Who comes while they leave goes behind them.
         net.send_ahead(1, 60_000_000, 40_000_000, 100_000_000);
-        net.add(70_000_000, message([1, 2], 50_000_000), f64::INFINITY);
+        net.add(70_000_000, message([1, 2], 50_000_000), FREE);
         net.settle(70_000_000);
         assert_eq!(ends_ms(&net), [135, 150]);
         net.receive_datagram(2, 110_000_000, 10_000_000);
@@ -509,7 +641,7 @@ mod tests {
         // Faster lines let datagrams go sooner, and with a node that fails they are gone.
         net.send_ahead(0, 110_000_000, 100_000_000, 210_000_000);
         assert_eq!(ends_ms(&net), [245, 160]);
-        net.add(120_000_000, message([0, 1], 50_000_000), f64::INFINITY);
+        net.add(120_000_000, message([0, 1], 50_000_000), FREE);
         net.settle(120_000_000);
         assert_eq!(net.streams[2].start_ns, 210_000_000);
         net.change(0, 130_000_000, [80_000_000; 2]);
@@ -534,7 +666,7 @@ mod tests {
                 let line_ns = 5_000_000 + random(4, step) % 200_000_000;
                 let most =
                     if step % 4 == 0 { 0.02 * unit_f64(random(5, step)) + 0.001 } else { f64::INFINITY };
-                net.add(now, message([from, to], line_ns), most);
+                net.add(now, message([from, to], line_ns), Route { most, ..FREE });
                 net.settle(now);
             }
             // What ends until the next step.

@@ -1,6 +1,7 @@
 //! Messages on their way out: onto the uplink, and off it.
 
 use super::history::window_bps;
+use super::max_min::Route;
 use super::outgoing::{NEXT, Outgoing, shared_ns, spread};
 use super::{
     CONTROL_BYTES, Direct, Fabric, List, MessageKind, NodeId, Sharing, Slot, class, transfer_ns, wire,
@@ -112,7 +113,11 @@ impl Fabric {
                 };
                 let (here, there) = (self.regions[from], self.regions[message.to.index()]);
                 let round_trip_ns = 2 * self.latency.base_ns(here.into(), there.into()).max(1);
-                return lines.add(now_ns, message, window_bits / round_trip_ns as f64);
+                return lines.add(
+                    now_ns,
+                    message,
+                    Route { most: window_bits / round_trip_ns as f64, round_trip_ns },
+                );
             }
             Some(Sharing::Uplinks(uplinks)) => uplinks.interrupt(from, now_ns, message.line_ns),
             Some(Sharing::Ends(_)) | None => {}
@@ -123,7 +128,7 @@ impl Fabric {
             lines.send_ahead(from, now_ns, message.line_ns, finish_ns);
         }
         self.nodes[from].up_free_ns = finish_ns;
-        self.leave(&message, start_ns, finish_ns);
+        self.leave(&message, [start_ns, finish_ns], None);
     }
 
     /// Schedules what a node's streams need.
@@ -159,15 +164,20 @@ impl Fabric {
         {
             return self.leave_together(wave, now_ns);
         }
-        let mut ended = std::mem::take(&mut self.ended);
+        let (mut ended, mut controlled) = (std::mem::take(&mut self.ended), None);
         match &mut self.sharing {
             None => {}
             Some(Sharing::Uplinks(uplinks)) => uplinks.end(node.index(), now_ns, &mut ended),
-            Some(Sharing::Ends(lines)) => ended.extend(lines.end(event.payload, now_ns)),
+            Some(Sharing::Ends(lines)) => {
+                if let Some(own) = lines.end(event.payload, now_ns) {
+                    ended.push((own.message, own.start_ns));
+                    controlled = own.controlled;
+                }
+            }
         }
         self.expect(node, now_ns);
         for (message, start_ns) in &ended {
-            self.leave(message, *start_ns, now_ns);
+            self.leave(message, [*start_ns, now_ns], controlled);
         }
         ended.clear();
         self.ended = ended;
@@ -205,6 +215,31 @@ impl Fabric {
 
     /// The least time that a message's windows take, and what loss adds, ns.
     pub(super) fn connection_ns(&self, message: &Outgoing) -> [u64; 2] {
+        match &self.held_back {
+            Some(all) if message.aux < wire::DIRECT && message.bytes > PACKET_BYTES => {
+                let ends = (message.from.0, message.to.0);
+                all.get(&message.payload).and_then(|copies| copies.get(&ends)).copied().unwrap_or_default()
+            }
+            _ => self.fixed_connection_ns(message, message.bytes),
+        }
+    }
+
+    /// The same for a stream that has ended under congestion control, after `alone_ns` and with a window of `window_bytes`.
+    fn controlled_ns(&mut self, message: &Outgoing, [alone_ns, window_bytes]: [u64; 2]) -> [u64; 2] {
+        // Losses before the last window were repaired while the rest was sent.
+        let [least_ns, lost_ns] = self.fixed_connection_ns(message, message.bytes.min(window_bytes));
+        let delays = [least_ns.max(alone_ns), lost_ns];
+        // Rounding may add a nanosecond to the time on the link.
+        let matters = lost_ns > 0 || delays[0] > message.line_ns + 1;
+        if matters && message.aux < wire::DIRECT && !self.has(message.to, Slot(message.payload)) {
+            let copies = self.held_back.get_or_insert_default().entry(message.payload).or_default();
+            copies.insert((message.from.0, message.to.0), delays);
+        }
+        delays
+    }
+
+    /// What the fixed window takes of a message, and what a loss among `exposed_bytes` of it adds, ns.
+    fn fixed_connection_ns(&self, message: &Outgoing, exposed_bytes: u64) -> [u64; 2] {
         let Some(connections) = self.connections.as_ref().filter(|_| !message.is_datagram) else {
             return [0; 2];
         };
@@ -218,7 +253,7 @@ impl Fabric {
         }
         [
             plan.least_ns(message.bytes, round_trip_ns, message.starts_slowly),
-            plan.lost_ns(message.bytes, round_trip_ns, random),
+            plan.lost_ns(exposed_bytes, round_trip_ns, random),
         ]
     }
 
@@ -238,15 +273,23 @@ impl Fabric {
             .unwrap_or(least_ns)
     }
 
-    /// The line lets a message's last bit go at `finish_ns`; its first went at `start_ns`.
-    fn leave(&mut self, message: &Outgoing, start_ns: u64, finish_ns: u64) {
+    /// The line lets a message's last bit go at `finish_ns`; its first went at `start_ns`. `controlled`: see
+    /// [`Ended`](super::max_min::Ended).
+    fn leave(&mut self, message: &Outgoing, [start_ns, finish_ns]: [u64; 2], controlled: Option<[u64; 2]>) {
         let Outgoing { from, to, aux, payload, .. } = *message;
         let line_ns = self.alone_ns(message, start_ns);
         let mut finish_ns = finish_ns;
         let mut shared = finish_ns - start_ns - line_ns.min(finish_ns - start_ns);
         if self.connections.is_some() && !message.is_datagram {
-            let delays = self.connection_ns(message);
-            let held = [self.windows_ns(message, start_ns, delays[0]), delays[1]];
+            let delays = match controlled {
+                Some(controlled) => self.controlled_ns(message, controlled),
+                None => self.connection_ns(message),
+            };
+            let queueing_ns = match &self.sharing {
+                Some(Sharing::Ends(lines)) => lines.queueing_ns(message),
+                _ => 0,
+            };
+            let held = [self.windows_ns(message, start_ns, delays[0]), delays[1] + queueing_ns];
             if let Some(connections) = &mut self.connections {
                 finish_ns = connections.leave((from.0, to.0), [start_ns, finish_ns], held);
             }

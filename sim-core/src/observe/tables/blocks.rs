@@ -95,7 +95,7 @@ pub fn block_columns<'a>() -> Vec<Column<BlockRow<'a>>> {
         column(
             "turned_away",
             "-",
-            "transactions executed in vain, because of what they turned out to touch",
+            "transactions that the proposer executed and then left out, because of the state that they accessed",
             Get::U64(|r| r.block.fees.turned_away.into()),
         ),
         column(

@@ -147,7 +147,7 @@ pub fn crossing_columns<'a>() -> Vec<Column<Row<'a, CrossingRecord>>> {
         column(
             "waited",
             "-",
-            "its relayer had too little when it came",
+            "its relayer had too little inventory when it arrived",
             Get::OptBool(|r| Some(r.record.waited)),
         ),
         column(

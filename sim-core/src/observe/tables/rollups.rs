@@ -108,7 +108,7 @@ pub fn fleet_columns<'a>() -> Vec<Column<Row<'a, FleetRecord>>> {
         column(
             "liquidity_idle",
             "-",
-            "liquidity that providers had taken out, on average over the run, over all there was; null: nobody can",
+            "mean share of the liquidity that providers had withdrawn; null: there are no providers",
             Get::OptF64(|r| Some(provision::summarise(r.run, r.record)?.idle)),
         ),
         column(
@@ -166,7 +166,7 @@ pub fn fleet_columns<'a>() -> Vec<Column<Row<'a, FleetRecord>>> {
         column(
             "liquidity_parts",
             "-",
-            "as many equal parts are as concentrated as the liquidity; null: it is not spread",
+            "effective number of pools: the inverse Herfindahl index of the liquidity; null: it is not distributed",
             Get::OptF64(|r| Some(r.record.liquidity_parts_milli? as f64 / 1e3)),
         ),
         column(

@@ -258,7 +258,7 @@ pub(in crate::scenario) fn check(context: &Context<'_>, plan: &Plan) -> Result<(
         let GossipPlan::Columns(own) = own else { continue };
         if executes && own.custody < own.columns.div_ceil(2) {
             let problem = format!(
-                "nodes execute blocks, and {} of {} columns do not tell what is in them",
+                "nodes execute blocks, and {} of {} columns are too few to reconstruct one",
                 own.custody, own.columns
             );
             let help = format!(

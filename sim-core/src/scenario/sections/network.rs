@@ -8,7 +8,7 @@ use crate::scenario::library::{Latencies, duration};
 use crate::scenario::limits;
 use crate::scenario::plan::{
     ConnectionsPlan, ForwardRule, JitterPlan, LatencyTable, LinkDiscipline, NetworkPlan, NodesPlan, Plan,
-    TopologyPlan,
+    Stack, TopologyPlan, TransportPlan,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
@@ -38,7 +38,7 @@ pub struct NetworkSpec {
     pub bandwidth: Option<Factor>,
     /// How messages share the access links.
     pub links: Option<LinksSpec>,
-    /// Transport effects on top of bandwidth and latency: flow-control windows, slow start, packet loss and header
+    /// Transport effects on top of bandwidth and latency: congestion control or a fixed window, packet loss and header
     /// overhead. Default: none.
     pub connections: Option<ConnectionsSpec>,
     /// The peer-to-peer topology.
@@ -171,7 +171,30 @@ pub struct ConnectionsSpec {
     /// Background traffic on every link, in both directions, that is not simulated as messages, such as "1.4 Mbit/s".
     /// Allowed: less than the bandwidth of the slowest link. Default: none.
     pub background: Option<BitRate>,
+    /// Congestion control: every connection has a congestion window that follows this stack's rules. It replaces a preset's
+    /// `window`, and needs `network.links: MaxMin`. Default: none.
+    pub transport: Option<TransportSpec>,
+    /// The time for which an access link's buffer holds packets before it drops them. It needs `transport`. Allowed: 1 ms to
+    /// 10 s. Default: "100 ms".
+    pub buffer: Option<Duration>,
 }
+
+/// A transport stack.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum TransportSpec {
+    /// QUIC as in rust-libp2p (quinn): Cubic. This one is validated against the real stack.
+    Quic,
+    /// QUIC as in go-libp2p (quic-go): Reno, a larger initial window, and flow control that grows from 512 KiB.
+    QuicGo,
+    /// yamux over Linux TCP: Cubic, slow start after idle time, and flow control that grows from 256 KiB.
+    Tcp,
+}
+
+/// The largest loss in the study `transport`.
+const VALIDATED_LOSS_PPM: u64 = 5_000;
+/// The buffer unless a scenario sets it, and its bounds, ns.
+const BUFFER_NS: u64 = 100_000_000;
+const BUFFER_RANGE_NS: (u64, u64) = (1_000_000, 10_000_000_000);
 
 /// The peer-to-peer topology.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -248,17 +271,42 @@ pub(in crate::scenario) fn resolve(
         latency_scale_ppm: scale("network.latency_scale", spec.latency_scale)?,
         jitter: jitter(context, spec.jitter.as_ref())?,
         bandwidth_scale_ppm: bandwidth(context, spec.bandwidth, nodes)?,
-        links: match context.given("network.links", spec.links)? {
-            LinksSpec::Fifo => LinkDiscipline::Fifo,
-            LinksSpec::FairShare => LinkDiscipline::FairShare,
-            LinksSpec::MaxMin => LinkDiscipline::MaxMin,
-        },
+        links: links(context, spec)?,
         connections: connections(context, spec, nodes)?,
         topology: topology(context, spec.topology.as_ref(), nodes)?,
         protocols: gossip::protocols(context, &main, spec.protocols.as_ref(), count)?,
         gossip: main,
         forward: forward(context, spec.forward.as_ref())?,
     })
+}
+
+fn links(context: &Context<'_>, network: &NetworkSpec) -> Result<LinkDiscipline, ScenarioError> {
+    let path = |field: &str| format!("network.connections.{field}");
+    let links = context.given("network.links", network.links)?;
+    let spec = network.connections.clone().unwrap_or_default();
+    let stack = match (spec.transport, links) {
+        (None, _) if spec.buffer.is_some() => {
+            let error = context.error(&path("buffer"), "a buffer has no effect without congestion control");
+            return Err(error.help("add `transport: Quic`, or remove `buffer`"));
+        }
+        (None, LinksSpec::Fifo) => return Ok(LinkDiscipline::Fifo),
+        (None, LinksSpec::FairShare) => return Ok(LinkDiscipline::FairShare),
+        (None, LinksSpec::MaxMin) => return Ok(LinkDiscipline::MaxMin),
+        (Some(_), LinksSpec::Fifo | LinksSpec::FairShare) => {
+            let problem = format!("congestion control does not work with `network.links: {links:?}`");
+            return Err(context.error(&path("transport"), problem).help("set `network.links` to `MaxMin`"));
+        }
+        (Some(_), _) if spec.slow_start.is_some() => {
+            let error = context.error(&path("slow_start"), "`transport` has its own slow start");
+            return Err(error.help("remove `slow_start`; `transport: Tcp` restarts after idle time"));
+        }
+        (Some(TransportSpec::Quic), _) => Stack::Quic,
+        (Some(TransportSpec::QuicGo), _) => Stack::QuicGo,
+        (Some(TransportSpec::Tcp), _) => Stack::Tcp,
+    };
+    let buffer_ns = spec.buffer.map_or(BUFFER_NS, |buffer| buffer.0);
+    let buffer_ns = context.between(&path("buffer"), buffer_ns, BUFFER_RANGE_NS, duration)?;
+    Ok(LinkDiscipline::Controlled(TransportPlan::new(stack, buffer_ns)))
 }
 
 fn connections(
@@ -276,8 +324,10 @@ fn connections(
     let idle = |idle: Duration| {
         context.between(&path("slow_start"), idle.0, (1_000_000, 3_600_000_000_000), duration)
     };
+    // A preset's window stands in for congestion control.
+    let is_kept = |_: &Size| spec.transport.is_none() || context.written(&path("window"));
     Ok(ConnectionsPlan {
-        window_bytes: spec.window.map(window).transpose()?.unwrap_or(0),
+        window_bytes: spec.window.filter(is_kept).map(window).transpose()?.unwrap_or(0),
         slow_start_ns: spec.slow_start.map(idle).transpose()?.unwrap_or(0),
         loss_ppm: share("loss", spec.loss, 200_000)?,
         headers_ppm: share("headers", spec.headers, 1_000_000)?,
@@ -459,7 +509,7 @@ pub(in crate::scenario) fn written(plan: &NetworkPlan) -> Node {
     let links = match plan.links {
         LinkDiscipline::Fifo => "Fifo",
         LinkDiscipline::FairShare => "FairShare",
-        LinkDiscipline::MaxMin => "MaxMin",
+        LinkDiscipline::MaxMin | LinkDiscipline::Controlled(_) => "MaxMin",
     };
     let topology = match &plan.topology {
         TopologyPlan::RandomRegular { degree } => {
@@ -483,7 +533,7 @@ pub(in crate::scenario) fn written(plan: &NetworkPlan) -> Node {
         .with("jitter", written_jitter(&plan.jitter))
         .with("bandwidth", quantity(Factor(plan.bandwidth_scale_ppm)))
         .with("links", choice(links))
-        .with("connections", written_connections(&plan.connections))
+        .with("connections", written_connections(&plan.connections, plan.links.transport()))
         .with("topology", topology)
         .with("gossip", gossip::written(&plan.gossip))
         .maybe("protocols", (!plan.protocols.is_empty()).then(|| gossip::written_protocols(&plan.protocols)))
@@ -491,7 +541,7 @@ pub(in crate::scenario) fn written(plan: &NetworkPlan) -> Node {
         .node()
 }
 
-fn written_connections(plan: &ConnectionsPlan) -> Node {
+fn written_connections(plan: &ConnectionsPlan, transport: Option<TransportPlan>) -> Node {
     let given = |value: u64, node: Node| (value > 0).then_some(node);
     Group::default()
         .maybe("window", given(plan.window_bytes, quantity(Size(plan.window_bytes))))
@@ -499,7 +549,17 @@ fn written_connections(plan: &ConnectionsPlan) -> Node {
         .maybe("loss", given(plan.loss_ppm, real(plan.loss_ppm)))
         .maybe("headers", given(plan.headers_ppm, real(plan.headers_ppm)))
         .maybe("background", given(plan.background_bps, quantity(BitRate(plan.background_bps))))
+        .maybe("transport", transport.map(|own| choice(stack_name(own.stack))))
+        .maybe("buffer", transport.map(|own| quantity(Duration(own.buffer_ns))))
         .node()
+}
+
+fn stack_name(stack: Stack) -> &'static str {
+    match stack {
+        Stack::Quic => "Quic",
+        Stack::QuicGo => "QuicGo",
+        Stack::Tcp => "Tcp",
+    }
 }
 
 fn written_jitter(plan: &JitterPlan) -> Node {
@@ -538,8 +598,11 @@ pub(in crate::scenario) fn described(plan: &Plan) -> String {
         }
         ForwardRule::AfterExecution => "forwarded after execution".to_owned(),
     };
+    let transport = network.links.transport().map_or(String::new(), |own| {
+        format!("; congestion control of {}, buffers of {}", stack_name(own.stack), Duration(own.buffer_ns))
+    });
     format!(
-        "latencies {} at {}, jitter p90 {}; bandwidth {}; {topology}; {gossip}; {forward}",
+        "latencies {} at {}, jitter p90 {}; bandwidth {}{transport}; {topology}; {gossip}; {forward}",
         network.latency.name,
         Factor(network.latency_scale_ppm),
         Factor(network.jitter.p90_ppm),
@@ -548,6 +611,13 @@ pub(in crate::scenario) fn described(plan: &Plan) -> String {
 }
 
 pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
+    if let Some(transport) = plan.network.links.transport()
+        && (transport.stack != Stack::Quic || plan.network.connections.loss_ppm > VALIDATED_LOSS_PPM)
+    {
+        let message =
+            "congestion control is validated against a real stack only for `Quic` with up to 0.5 % loss";
+        context.warn("network.connections.transport", message);
+    }
     let broadcasts = plan.chains.iter().any(broadcasts);
     if broadcasts && plan.network.forward == ForwardRule::AfterExecution {
         let message = "a Broadcast payload is not executed: it is forwarded immediately, without validation";

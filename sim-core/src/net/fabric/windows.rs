@@ -1,0 +1,159 @@
+//! The congestion windows of all connections in use, and the stages in which they let streams advance.
+
+use super::outgoing::Outgoing;
+use crate::kernel::math;
+use crate::kernel::random::{Purpose, draw, unit_f64};
+use crate::net::connections::PACKET_BYTES;
+use crate::net::transport::{Path, Stage, TransportPlan, Window, is_small};
+
+/// The number of streams among which a warm connection has shared its slower link. Fitted, see `docs/transport.md`.
+const SHARERS: f64 = 4.0;
+
+/// A message's progress through its connection's window.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Progress {
+    path: Path,
+    /// The connection's place among its sender's; `None` for a message that needs no window.
+    place: Option<u32>,
+    stage: Stage,
+    /// When the stage began, ns.
+    since_ns: u64,
+    /// What follows the stage.
+    rest_bytes: f64,
+    /// Bits on the link per byte of the message.
+    bits_per_byte: f64,
+    /// The time that the finished stages would have taken had the uplink carried nothing else, ns.
+    pub alone_ns: f64,
+}
+
+impl Progress {
+    /// The stage's bits on the link.
+    pub fn bits(&self) -> f64 {
+        self.stage.bytes * self.bits_per_byte
+    }
+
+    /// The bits that follow the stage.
+    pub fn rest_bits(&self) -> f64 {
+        self.rest_bytes * self.bits_per_byte
+    }
+
+    /// The fastest rate of the stage, bits per ns.
+    pub fn most(&self) -> f64 {
+        self.stage.rate * self.bits_per_byte
+    }
+
+    pub fn weight(&self) -> f64 {
+        self.path.weight(self.stage.window_bytes)
+    }
+
+    pub fn window_bytes(&self) -> f64 {
+        self.stage.window_bytes
+    }
+
+    /// What the stream keeps in the buffer of its bottleneck at `rate` bits per ns, bits.
+    pub fn queued_bits(&self, rate: f64) -> f64 {
+        let in_flight_bytes = self.stage.window_bytes.min(self.stage.bytes + self.rest_bytes);
+        (in_flight_bytes * self.bits_per_byte - rate * self.path.round_trip_ns).max(0.0)
+    }
+}
+
+#[derive(Clone)]
+struct Connection {
+    to: u32,
+    /// Random losses so far.
+    losses: u32,
+    window: Window,
+}
+
+/// All windows.
+#[derive(Clone)]
+pub(super) struct Windows {
+    pub plan: TransportPlan,
+    seed: u64,
+    loss: f64,
+    /// By sender: the connections that have carried a large message.
+    of: Vec<Vec<Connection>>,
+}
+
+/// The bytes from a connection's `nth` random loss to its next.
+fn until_loss_bytes(seed: u64, loss: f64, [from, to, nth]: [u32; 3]) -> f64 {
+    if loss == 0.0 {
+        return f64::INFINITY;
+    }
+    let random = draw(seed, Purpose::WINDOW_LOSS, u64::from(from) << 32 | u64::from(to), nth.into());
+    -math::ln(1.0 - unit_f64(random)) * PACKET_BYTES as f64 / loss
+}
+
+impl Windows {
+    pub fn new(plan: TransportPlan, seed: u64, loss_ppm: u64, nodes: usize) -> Self {
+        Self { plan, seed, loss: loss_ppm as f64 / 1e6, of: vec![Vec::new(); nodes] }
+    }
+
+    /// A message of `bits` on the link begins. `slower` is the rate of the slower of its two links, bits per ns.
+    pub fn begin(
+        &mut self,
+        message: &Outgoing,
+        now_ns: u64,
+        round_trip_ns: u64,
+        [bits, slower]: [f64; 2],
+    ) -> Progress {
+        let path = Path { plan: self.plan, round_trip_ns: round_trip_ns as f64, loss: self.loss };
+        let (bytes, from, to) = (message.bytes.max(1) as f64, message.from.0, message.to.0);
+        let (bits_per_byte, own) = (bits / bytes, &mut self.of[from as usize]);
+        let mut place = own.iter().position(|connection| connection.to == to);
+        if place.is_none() && !is_small(message.bytes) {
+            let until_loss_bytes = until_loss_bytes(self.seed, self.loss, [from, to, 0]);
+            let window = Window::warm(&path, bytes, slower / bits_per_byte / SHARERS, until_loss_bytes);
+            place = Some(own.len());
+            own.push(Connection { to, losses: 0, window });
+        }
+        let stage = match place {
+            Some(place) => own[place].window.stage(&path, now_ns as f64, bytes),
+            None => {
+                Stage { bytes, rate: f64::INFINITY, window_bytes: 10.0 * PACKET_BYTES as f64, is_last: true }
+            }
+        };
+        let place = place.map(|place| place as u32);
+        Progress {
+            path,
+            place,
+            stage,
+            since_ns: now_ns,
+            rest_bytes: bytes - stage.bytes,
+            bits_per_byte,
+            alone_ns: 0.0,
+        }
+    }
+
+    /// The stage of a message ends, on an uplink of `up` bits per ns. Returns whether another follows.
+    pub fn advance(&mut self, message: &Outgoing, progress: &mut Progress, now_ns: u64, up: f64) -> bool {
+        progress.alone_ns += progress.bits() / progress.most().min(up);
+        let Some(place) = progress.place else { return false };
+        let Connection { to, losses, window } = &mut self.of[message.from.index()][place as usize];
+        let draw = || {
+            *losses += 1;
+            until_loss_bytes(self.seed, self.loss, [message.from.0, *to, *losses])
+        };
+        let took_ns = now_ns.saturating_sub(progress.since_ns).max(1);
+        window.sent(&progress.path, &progress.stage, [now_ns as f64, took_ns as f64], draw);
+        if progress.rest_bytes <= 0.0 {
+            return false;
+        }
+        progress.stage = window.stage(&progress.path, now_ns as f64, progress.rest_bytes);
+        progress.rest_bytes -= progress.stage.bytes;
+        progress.since_ns = now_ns;
+        true
+    }
+
+    /// A node has failed, and sends nothing any more.
+    pub fn forget(&mut self, node: usize) {
+        self.of[node].clear();
+    }
+
+    pub fn heap_bytes(&self) -> usize {
+        self.of
+            .iter()
+            .map(|own| size_of::<Vec<Connection>>() + own.capacity() * size_of::<Connection>())
+            .sum()
+    }
+}

@@ -1,0 +1,271 @@
+//! Congestion control and flow control of one direction of a connection, round trip by round trip.
+//!
+//! **Captures.** A sender has at most one window in flight, and paces it at 1.25 windows per round trip after a short burst. The window
+//! persists between messages. It grows only while it limits the sender: by slow start until the first loss, and then by Cubic or
+//! Reno. It shrinks to 0.7 when a packet is lost at random or a link's buffer overflows. A stack may restart it after idle time. The
+//! receiver's flow-control window doubles when it is the limit. A connection's first large message finds it warm, as if it had
+//! carried such messages before.
+//!
+//! **Leaves out.** Single packets and acknowledgements, the bandwidth of retransmissions, timeouts, HyStart, ECN and BBR.
+//!
+//! **Parameters.** [`TransportPlan`]. **Sources.** RFC 9002 (pacing), RFC 9438 (Cubic), RFC 5681 (slow start, restart), RFC 6928; each
+//! [`Stack`] names its own. **Checked against.** Closed forms (below), and quinn-proto on the same network (`docs/transport.md`).
+
+use super::connections::PACKET_BYTES;
+use crate::kernel::math;
+use serde::{Deserialize, Serialize};
+
+const PACKET: f64 = PACKET_BYTES as f64;
+/// The share of the window that remains after a loss.
+const BETA: f64 = 0.7;
+/// Cubic's scale, packets per s³.
+const CUBIC: f64 = 0.4;
+/// Windows per round trip at which a sender paces.
+const PACING: f64 = 1.25;
+/// The pacer's burst is what the window allows in this time, ns, but 10 to 256 packets.
+const BURST_NS: f64 = 2e6;
+/// The shortest retransmission timeout of Linux, ns.
+const TIMEOUT_NS: f64 = 2e8;
+/// Round trips are taken together while the window grows by less than this share over all of them, up to [`ROUNDS_MAX`].
+const STEP: f64 = 0.45;
+const ROUNDS_MAX: f64 = 32.0;
+
+/// A transport stack.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Stack {
+    /// quinn as rust-libp2p configures it: Cubic, and a stream window of 10 MB.
+    Quic,
+    /// quic-go as go-libp2p configures it: Reno, 32 initial packets, and a stream window that grows from 512 KiB to 10 MiB.
+    QuicGo,
+    /// yamux over Linux TCP: Cubic, a restart after idle time, and a stream window that grows from 256 KiB to 16 MiB.
+    Tcp,
+}
+
+impl Stack {
+    fn initial_bytes(self) -> f64 {
+        PACKET * if self == Self::QuicGo { 32.0 } else { 10.0 }
+    }
+
+    /// The first and the largest flow-control window, bytes.
+    fn receive_bytes(self) -> [f64; 2] {
+        match self {
+            Self::Quic => [10e6; 2],
+            Self::QuicGo => [524_288.0, 10_485_760.0],
+            Self::Tcp => [262_144.0, 16_777_216.0],
+        }
+    }
+}
+
+/// Congestion control on all connections.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TransportPlan {
+    /// Whose rules the windows follow.
+    pub stack: Stack,
+    /// The time for which a link's buffer holds packets, ns.
+    pub buffer_ns: u64,
+}
+
+impl TransportPlan {
+    /// A stack over links with this buffer.
+    pub fn new(stack: Stack, buffer_ns: u64) -> Self {
+        Self { stack, buffer_ns }
+    }
+}
+
+/// Whether a message fits the initial window of every stack, so that its connection needs no state for it.
+pub(super) fn is_small(bytes: u64) -> bool {
+    bytes <= 10 * PACKET_BYTES
+}
+
+/// What a window depends on.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Path {
+    pub plan: TransportPlan,
+    /// Without queueing, ns.
+    pub round_trip_ns: f64,
+    /// The share of packets that is lost at random.
+    pub loss: f64,
+}
+
+impl Path {
+    /// The round trip when the bottleneck's buffer is full, ns.
+    fn longest_ns(&self) -> f64 {
+        self.round_trip_ns + self.plan.buffer_ns as f64
+    }
+
+    /// The share of a saturated link that a connection with this window gets, relative to others. It is at least 1.
+    pub fn weight(&self, window_bytes: f64) -> f64 {
+        (window_bytes * 1e9 / (self.round_trip_ns + 0.5 * self.plan.buffer_ns as f64)).max(1.0)
+    }
+}
+
+/// A part of a message during which the window counts as constant.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Stage {
+    pub bytes: f64,
+    /// The fastest that they can be sent, bytes per ns.
+    pub rate: f64,
+    /// Bytes per round trip.
+    pub window_bytes: f64,
+    /// Whether the connection has nothing more to send.
+    pub is_last: bool,
+}
+
+/// The sending state of a connection.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Window {
+    bytes: f64,
+    /// Slow start ends here.
+    threshold_bytes: f64,
+    /// The window at the last loss, and when that was.
+    peak_bytes: f64,
+    lost_ns: f64,
+    receive_bytes: f64,
+    /// What is sent before the next random loss.
+    until_loss_bytes: f64,
+    /// The rest of the current step: one or several round trips at `step_window_bytes` each.
+    step_bytes: f64,
+    step_window_bytes: f64,
+    /// The window's growth per byte sent in this step. It is zero until the sender has to wait for acknowledgements.
+    growth: f64,
+    /// The queue that this step has built, ns.
+    queued_ns: f64,
+    /// When it last sent, ns.
+    used_ns: f64,
+}
+
+impl Window {
+    /// A connection that has carried messages of this size at up to `rate` bytes per ns for a long time. `until_loss_bytes`: see
+    /// [`Window::sent`].
+    pub fn warm(path: &Path, message_bytes: f64, rate: f64, until_loss_bytes: f64) -> Self {
+        let stack = path.plan.stack;
+        // A window regrows quickly after idle time, so it reaches about what is sent between two losses.
+        let limit = (PACKET / path.loss).min(rate * path.longest_ns());
+        let bytes = message_bytes.min(limit).max(stack.initial_bytes().min(limit)).max(2.0 * PACKET);
+        let [first, most] = stack.receive_bytes();
+        Self {
+            bytes,
+            threshold_bytes: limit,
+            peak_bytes: bytes,
+            lost_ns: -1e10,
+            receive_bytes: bytes.clamp(first, most),
+            until_loss_bytes,
+            step_bytes: 0.0,
+            step_window_bytes: bytes,
+            growth: 0.0,
+            queued_ns: 0.0,
+            used_ns: -1e10,
+        }
+    }
+
+    fn usable_bytes(&self) -> f64 {
+        self.bytes.min(self.receive_bytes)
+    }
+
+    /// The next stage of a message of which `left_bytes` remain.
+    pub fn stage(&mut self, path: &Path, now_ns: f64, left_bytes: f64) -> Stage {
+        let (round_trip_ns, idle_ns) = (path.round_trip_ns, now_ns - self.used_ns);
+        let mut burst_bytes = 0.0;
+        if idle_ns > 0.0 {
+            self.rest(path, idle_ns);
+            let most = (self.bytes * BURST_NS / round_trip_ns).clamp(10.0 * PACKET, 256.0 * PACKET);
+            burst_bytes = most.min(PACING * self.bytes * idle_ns / round_trip_ns);
+        }
+        if self.step_bytes < 1.0 {
+            self.next_step(path, now_ns);
+        }
+        let (window_bytes, bytes) = (self.step_window_bytes, left_bytes.min(self.step_bytes));
+        let mut rate = window_bytes / round_trip_ns;
+        if self.growth == 0.0 && left_bytes <= self.step_bytes.min(window_bytes) {
+            // No acknowledgement is needed, so only the pacer holds it back.
+            rate *= PACING * bytes / (bytes - burst_bytes).max(0.0);
+        }
+        Stage { bytes, rate, window_bytes, is_last: bytes == left_bytes }
+    }
+
+    /// Acknowledgements free the window while the sender is idle.
+    fn rest(&mut self, path: &Path, idle_ns: f64) {
+        if path.plan.stack == Stack::Tcp {
+            let timeouts = (idle_ns / (TIMEOUT_NS + path.round_trip_ns)).min(60.0) as u32;
+            if timeouts > 0 {
+                self.threshold_bytes = self.threshold_bytes.max(0.75 * self.bytes);
+                let least = path.plan.stack.initial_bytes().min(self.bytes);
+                self.bytes = (self.bytes / (1_u64 << timeouts) as f64).max(least);
+            }
+            // Linux stops Cubic's clock meanwhile.
+            self.lost_ns += idle_ns;
+        }
+        let window_bytes = self.usable_bytes();
+        let unused_bytes = if self.growth == 0.0 { self.step_bytes } else { 0.0 };
+        self.step_bytes = window_bytes.min(unused_bytes + window_bytes * idle_ns / path.round_trip_ns);
+        (self.step_window_bytes, self.growth) = (window_bytes, 0.0);
+        self.queued_ns = (self.queued_ns - idle_ns).max(0.0);
+    }
+
+    /// The sender has used up its window, and continues as acknowledgements arrive.
+    fn next_step(&mut self, path: &Path, now_ns: f64) {
+        if self.receive_bytes < self.bytes {
+            self.receive_bytes = (2.0 * self.receive_bytes).min(path.plan.stack.receive_bytes()[1]);
+        }
+        let window_bytes = self.usable_bytes();
+        let round_trip_ns = path.round_trip_ns + self.queued_ns;
+        let target_bytes = if self.bytes < self.threshold_bytes {
+            self.threshold_bytes.max(self.bytes + PACKET)
+        } else if path.plan.stack == Stack::QuicGo {
+            self.bytes + PACKET
+        } else {
+            let since_ns = now_ns - self.lost_ns + round_trip_ns;
+            let return_s = math::cbrt(self.peak_bytes / PACKET * (1.0 - BETA) / CUBIC);
+            let past_s = since_ns / 1e9 - return_s;
+            let cubic = self.peak_bytes + CUBIC * PACKET * past_s * past_s * past_s;
+            let per_round = 3.0 * (1.0 - BETA) / (1.0 + BETA) * PACKET;
+            cubic.max(self.bytes + per_round)
+        };
+        let most_bytes = self.receive_bytes.max(self.bytes + 1.0) * 1.01;
+        let gain = (target_bytes.min(most_bytes) / self.bytes - 1.0).clamp(1e-6, 1.0);
+        let rounds =
+            (STEP / gain).min(ROUNDS_MAX).min(self.until_loss_bytes / window_bytes + 1.5).max(1.0).floor();
+        // The mean window of these round trips.
+        self.step_window_bytes = (window_bytes * (1.0 + gain * (rounds + 1.0) / 2.0)).min(self.receive_bytes);
+        self.step_bytes = self.step_window_bytes * rounds;
+        (self.growth, self.queued_ns) = (gain * window_bytes / self.step_window_bytes, 0.0);
+    }
+
+    /// A stage has taken `took_ns`. `draw` gives the bytes from one random loss to the next.
+    pub fn sent(
+        &mut self,
+        path: &Path,
+        stage: &Stage,
+        [now_ns, took_ns]: [f64; 2],
+        mut draw: impl FnMut() -> f64,
+    ) {
+        self.used_ns = now_ns;
+        self.step_bytes -= stage.bytes;
+        self.bytes += self.growth * stage.bytes;
+        // What the link did not carry as fast as the window sent it has waited in its buffer.
+        let rounds = ((self.step_bytes + stage.bytes) / stage.window_bytes).max(1.0);
+        self.queued_ns += (took_ns - stage.bytes / stage.rate).max(0.0) / rounds;
+        self.until_loss_bytes -= stage.bytes;
+        // A loss is noticed one window later, which is rounded to a stage's end, or when the sender has finished.
+        let is_lost = self.until_loss_bytes <= if stage.is_last { 0.0 } else { -0.5 * stage.window_bytes };
+        if is_lost {
+            self.until_loss_bytes = draw();
+        }
+        let overflows = self.queued_ns > path.plan.buffer_ns as f64;
+        if overflows {
+            // The sender backs off once per round trip until its window fits.
+            let fitting_bytes = stage.bytes / took_ns * path.longest_ns();
+            for _ in 1..((took_ns / rounds / path.longest_ns()) as u32).min(16) {
+                self.bytes = (self.bytes * BETA).max(fitting_bytes.min(self.bytes));
+            }
+            self.queued_ns = path.plan.buffer_ns as f64 * BETA;
+        }
+        if is_lost || overflows {
+            (self.peak_bytes, self.lost_ns) = (self.bytes, now_ns);
+            self.bytes = (self.bytes * BETA).max(2.0 * PACKET);
+            (self.threshold_bytes, self.step_bytes) = (self.bytes, 0.0);
+        }
+    }
+}

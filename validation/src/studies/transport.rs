@@ -1,0 +1,139 @@
+//! The study `transport`: arrival times under congestion control, compared with those over a real QUIC stack.
+
+use super::{Lab, Results, Study, table};
+use crate::reference::packets::{Load, Network};
+use crate::reference::{Case, Links, reference_ms, simulate, simulated_ms};
+use anyhow::Result;
+use sim_core::scenario::plan::Plan;
+use std::fs;
+
+/// The largest errors of the median and the p95 that count as agreement.
+const BANDS: [f64; 2] = [0.2, 0.35];
+/// The model that presets use.
+const FIXED_WINDOW: [&str; 3] = ["transport=None", "buffer=None", r#"window="256 kB""#];
+
+/// Every case has a seed, and so a graph, of its own.
+fn grid() -> Vec<Case> {
+    let flood = |links, kilobytes, loss| Case::flood(links, kilobytes, loss, 0);
+    let mut cases = Vec::new();
+    for kilobytes in [10, 100, 500, 2_000] {
+        for links in [Links::Fast, Links::Even, Links::Mixed] {
+            cases.extend([0.0, 0.005].map(|loss| flood(links, kilobytes, loss)));
+        }
+    }
+    cases.extend([
+        flood(Links::Slow, 100, 0.001),
+        flood(Links::Slow, 1_000, 0.001),
+        Case { messages: 2, ..flood(Links::Mixed, 8_000, 0.001) },
+        Case { buffer_ms: 30, ..flood(Links::Mixed, 200, 0.001) },
+        Case { buffer_ms: 300, ..flood(Links::Mixed, 200, 0.001) },
+        Case { chunks: 16, ..flood(Links::Fast, 1_000, 0.0) },
+        Case { chunks: 16, ..flood(Links::Mixed, 1_000, 0.001) },
+        Case { idontwant: true, graph: (40, 8), ..flood(Links::Even, 100, 0.0) },
+        Case { idontwant: true, graph: (30, 8), ..flood(Links::Mixed, 1_000, 0.001) },
+        // Bursts: the copies that a node forwards fill 80 % of its uplink.
+        Case { interval_ms: 80, messages: 24, graph: (30, 4), ..flood(Links::Even, 128, 0.0) },
+        Case { interval_ms: 270, messages: 24, graph: (30, 4), ..flood(Links::Mixed, 128, 0.001) },
+    ]);
+    cases.into_iter().zip(101..).map(|(case, seed)| Case { seed, ..case }).collect()
+}
+
+fn name(case: &Case) -> String {
+    let links = format!("{:?}", case.links).to_lowercase();
+    let details = [
+        (case.buffer_ms != 100).then(|| format!(", {} ms buffers", case.buffer_ms)),
+        (case.chunks > 1).then(|| format!(", {} chunks", case.chunks)),
+        case.idontwant.then(|| ", IDONTWANT".to_owned()),
+        (case.interval_ms < 1_000).then(|| format!(", every {} ms", case.interval_ms)),
+    ];
+    let details: String = details.into_iter().flatten().collect();
+    format!("{} kB, {links} links, {} % loss{details}", case.kilobytes, case.loss * 100.0)
+}
+
+/// The reference's times. They are stored, because they take most of the time and do not depend on the model.
+fn stored_ms(lab: &Lab, network: &Network, load: &Load, seed: u64) -> Result<[f64; 2]> {
+    let source = include_str!("../reference/packets.rs");
+    let key = alloy_primitives::keccak256(format!("{network:?}{load:?}{seed}{source}"));
+    let path = lab.runs.join(format!("quic-{}.json", alloy_primitives::hex::encode(&key[..16])));
+    if let Some(times) = fs::read(&path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()) {
+        return Ok(times);
+    }
+    let times = reference_ms(network, load, seed)?;
+    fs::create_dir_all(&lab.runs)?;
+    fs::write(path, serde_json::to_vec(&times)?)?;
+    Ok(times)
+}
+
+fn ratios(times: [f64; 2], reference: [f64; 2]) -> [f64; 2] {
+    [times[0] / reference[0], times[1] / reference[1]]
+}
+
+fn agrees(ratios: &[f64; 2]) -> bool {
+    ratios.iter().zip(BANDS).all(|(ratio, band)| (ratio - 1.0).abs() <= band)
+}
+
+fn written(ratios: &[f64; 2]) -> String {
+    let text = format!("{:.2} / {:.2}", ratios[0], ratios[1]);
+    if agrees(ratios) { text } else { format!("**{text}**") }
+}
+
+/// How far the reference itself moves with its assumptions.
+fn variations(lab: &Lab) -> Result<String> {
+    let mut rows = Vec::new();
+    for case in [Case::flood(Links::Mixed, 100, 0.001, 201), Case::flood(Links::Mixed, 1_000, 0.001, 202)] {
+        let record = simulate(&case.plan(&[])?)?;
+        let times = |buffer_ms: u64, reno: bool, seed: u64| {
+            let (network, load) = Case { buffer_ms, ..case }.packets(&record)?;
+            stored_ms(lab, &Network { reno, ..network }, &load, seed)
+        };
+        let base = times(100, false, 1)?;
+        let varied =
+            [times(30, false, 1)?, times(300, false, 1)?, times(100, true, 1)?, times(100, false, 2)?];
+        rows.push([name(&case)].into_iter().chain(varied.map(|own| written(&ratios(own, base)))).collect());
+    }
+    Ok(table(&["case", "30 ms buffers", "300 ms buffers", "NewReno", "other random losses"], rows))
+}
+
+pub(super) struct Transport;
+
+impl Study for Transport {
+    fn name(&self) -> &'static str {
+        "transport"
+    }
+
+    fn samples(&self, _: &Lab) -> Result<Vec<Plan>> {
+        grid().iter().map(|case| case.plan(&[])).collect()
+    }
+
+    fn run(&self, lab: &Lab) -> Result<Results> {
+        let (mut rows, mut all) = (Vec::new(), [Vec::new(), Vec::new()]);
+        for case in grid() {
+            let (record, fixed) = (simulate(&case.plan(&[])?)?, simulate(&case.plan(&FIXED_WINDOW)?)?);
+            let (network, load) = case.packets(&record)?;
+            let reference = stored_ms(lab, &network, &load, case.seed)?;
+            let mut row = vec![name(&case), format!("{:.0} / {:.0}", reference[0], reference[1])];
+            for (all, record) in all.iter_mut().zip([record, fixed]) {
+                let own = ratios(simulated_ms(&record)?, reference);
+                row.push(written(&own));
+                all.push(own);
+            }
+            rows.push(row);
+        }
+        let summary =
+            ["`transport: Quic`", "`window: \"256 kB\"`"].into_iter().zip(&all).map(|(model, all)| {
+                let worst = all.iter().flatten().map(|ratio| ratio.max(1.0 / ratio)).fold(1.0, f64::max);
+                let within = all.iter().filter(|own| agrees(own)).count();
+                vec![model.to_owned(), format!("{within} of {}", all.len()), format!("{worst:.2}")]
+            });
+        let parts = [
+            ("summary", table(&["model", "cases within both bands", "largest error, as a factor"], summary)),
+            ("grid", table(&["case", "reference, ms", "`transport: Quic`", "`window: \"256 kB\"`"], rows)),
+            ("variations", variations(lab)?),
+        ];
+        Ok(Results {
+            parts: parts.map(|(marker, text)| (marker.to_owned(), text)).into(),
+            seeds: "Each case is one seed with a graph of its own, so the spread over the cases is the measure of the error.".to_owned(),
+            ..Results::default()
+        })
+    }
+}
