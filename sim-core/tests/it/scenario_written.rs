@@ -86,7 +86,7 @@ const CHAINS: [&str; 19] = [
      consensus: Broadcast(interval: \"3 s\", poisson: true, payload: \"10 kB\")",
 ];
 
-const NETWORKS: [&str; 7] = [
+const NETWORKS: [&str; 8] = [
     "run: (blocks: 20, warm_up: 3, partitions: 2), nodes: (count: 100, regions: { \"eu-central-1\": 2, \"us-east-1\": 3 }, \
      hardware: { \"attester\": 3, \"mine\": (share: 2, up: \"25 Mbit/s\", down: \"50 Mbit/s\", cores: 8, speed: 1.5) }, \
      stake: Zipf(1)), network: (latency: \"aws-2026\", latency_scale: 0.5, jitter: LogNormal(p90: 1.2, floor: 0.8, cap: 5), \
@@ -100,6 +100,7 @@ const NETWORKS: [&str; 7] = [
      network: (links: Fifo, connections: ())",
     "nodes: (count: 100, clients: { \"geth\": 2, \"reth\": 1 }), network: (gossip: Coded(redundancy: 2.5, by_stake: true, set: 32, \
      part: \"1 kB\", fan_out: 20, repair: \"200 ms\", decode: \"1 ms\"), protocols: { \"Votes\": Flood })",
+    "nodes: (count: 100), network: (connections: (transport: Quic, buffer: \"50 ms\"))",
     "nodes: (count: 100), network: (gossip: Chunks(chunks: 64, needed: 32, over: Flood))",
     "nodes: (count: 100), network: (gossip: Columns(columns: 64, custody: 32, over: Flood))",
     "nodes: (count: 100), network: (gossip: Announce(push: Chosen(3), timeout: \"10 s\", compact: true, sketch: 0.1, lacking: 0.2, missing: \
