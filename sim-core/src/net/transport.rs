@@ -109,7 +109,7 @@ pub(super) struct Stage {
     pub rate: f64,
     /// Bytes per round trip.
     pub window_bytes: f64,
-    /// Whether the connection has nothing more to send.
+    /// Whether it ends its message.
     pub is_last: bool,
 }
 

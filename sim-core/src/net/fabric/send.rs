@@ -273,7 +273,7 @@ impl Fabric {
             .unwrap_or(least_ns)
     }
 
-    /// The line lets a message's last bit go at `finish_ns`; its first went at `start_ns`. `controlled`: see
+    /// A message's last bit leaves the uplink at `finish_ns`; its first left at `start_ns`. `controlled`: see
     /// [`Ended`](super::max_min::Ended).
     fn leave(&mut self, message: &Outgoing, [start_ns, finish_ns]: [u64; 2], controlled: Option<[u64; 2]>) {
         let Outgoing { from, to, aux, payload, .. } = *message;
