@@ -1,9 +1,9 @@
 //! The ordered end of every execution: outcomes go in by index, the block's output comes out.
 //!
-//! Both engines end here, so errors, cumulative gas and receipts cannot differ between them.
+//! All engines end here, so errors, cumulative gas and receipts cannot differ between them.
 
 use crate::{
-    Block, BlockOutput, Diagnostics, ExecuteError, InvalidReason, Receipt, StateDelta, TxReport,
+    Block, BlockGas, BlockOutput, Diagnostics, ExecuteError, InvalidReason, Receipt, StateDelta, TxReport,
     evm::{Executed, Outcome},
 };
 use revm::{context::TxEnv, primitives::hardfork::SpecId};
@@ -12,7 +12,8 @@ use revm::{context::TxEnv, primitives::hardfork::SpecId};
 pub(crate) struct Ledger {
     spec: SpecId,
     gas_limit: u64,
-    gas_used: u64,
+    block_gas: BlockGas,
+    cumulative_gas_used: u64,
     receipts: Vec<Receipt>,
     reports: Vec<TxReport>,
 }
@@ -22,7 +23,8 @@ impl Ledger {
         Self {
             spec: block.spec,
             gas_limit: block.env.gas_limit,
-            gas_used: 0,
+            block_gas: BlockGas::default(),
+            cumulative_gas_used: 0,
             receipts: Vec::with_capacity(block.transactions.len()),
             reports: Vec::new(),
         }
@@ -30,10 +32,9 @@ impl Ledger {
 
     /// Whether the next transaction's gas limit fits into what is left of the block's.
     pub(crate) fn check_gas_limit(&self, tx: &TxEnv) -> Result<(), ExecuteError> {
-        let remaining = self.gas_limit.saturating_sub(self.gas_used);
-        if tx.gas_limit <= remaining {
+        let Some(remaining) = self.block_gas.exceeded(self.spec, self.gas_limit, tx) else {
             return Ok(());
-        }
+        };
         let reason = InvalidReason::BlockGasLimit { gas_limit: tx.gas_limit, remaining };
         Err(ExecuteError::InvalidTransaction { index: self.receipts.len(), reason })
     }
@@ -59,8 +60,9 @@ impl Ledger {
 
     /// Enters the receipt of the next transaction, and its report if there is one.
     pub(crate) fn push_receipt(&mut self, mut receipt: Receipt, report: Option<TxReport>) {
-        self.gas_used = self.gas_used.saturating_add(receipt.gas_used);
-        receipt.cumulative_gas_used = self.gas_used;
+        self.block_gas += receipt.block_gas;
+        self.cumulative_gas_used = self.cumulative_gas_used.saturating_add(receipt.gas_used);
+        receipt.cumulative_gas_used = self.cumulative_gas_used;
         self.receipts.push(receipt);
         self.reports.extend(report);
     }
@@ -69,7 +71,7 @@ impl Ledger {
         BlockOutput {
             spec: self.spec,
             receipts: self.receipts,
-            gas_used: self.gas_used,
+            gas_used: self.block_gas.used(),
             state,
             transactions: self.reports,
             diagnostics,

@@ -37,7 +37,7 @@ pub enum InvalidReason {
     BlockGasLimit {
         /// The transaction's gas limit.
         gas_limit: u64,
-        /// The block's gas limit less the gas used by earlier transactions.
+        /// The block's gas limit less the gas used by earlier transactions, in the dimension that is exceeded.
         remaining: u64,
     },
     /// No fork up to Osaka defines this transaction type.

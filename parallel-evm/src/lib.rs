@@ -3,6 +3,7 @@
 mod access_list;
 mod account;
 mod block;
+mod block_gas;
 mod commit;
 mod conflicts;
 pub mod contracts;
@@ -28,6 +29,7 @@ mod work;
 pub use access_list::access_list;
 pub use alloy_primitives::Bloom;
 pub use block::Block;
+pub use block_gas::BlockGas;
 pub use conflicts::{Conflicts, Dependencies, NotLower};
 pub use delta::{AccountChange, AccountDelta, AccountFields, StateDelta};
 pub use error::{ExecuteError, InvalidReason, StateError};

@@ -12,7 +12,8 @@ pub struct BlockOutput {
     pub spec: SpecId,
     /// One receipt per transaction.
     pub receipts: Vec<Receipt>,
-    /// Gas used by all transactions.
+    /// The header's `gas_used`: [`BlockGas::used`](crate::BlockGas::used) of the sum of the receipts' `block_gas`. Before
+    /// `AMSTERDAM` it equals the last receipt's `cumulative_gas_used`.
     pub gas_used: u64,
     /// The block's state changes.
     pub state: StateDelta,

@@ -1,5 +1,6 @@
 //! Receipts, their bloom filter and their trie root.
 
+use crate::BlockGas;
 use alloy_primitives::Bloom;
 use alloy_rlp::{BufMut, Encodable, Header};
 use revm::primitives::{Address, B256, Bytes, Log};
@@ -11,10 +12,12 @@ pub struct Receipt {
     pub tx_type: u8,
     /// Whether the transaction ended without revert or halt.
     pub success: bool,
-    /// Gas used by this and all earlier transactions of the block.
+    /// The sum of `gas_used` over this and all earlier transactions of the block.
     pub cumulative_gas_used: u64,
-    /// Gas used by this transaction, after refunds.
+    /// Gas that the sender pays for: after refunds, and including state gas.
     pub gas_used: u64,
+    /// What the transaction counts towards the block's gas limit. It is not part of the consensus encoding.
+    pub block_gas: BlockGas,
     /// Logs in the order of emission; none unless `success`.
     pub logs: Vec<Log>,
     /// The contract created by a creating transaction that succeeded.

@@ -12,7 +12,9 @@ use super::{
     transfer::Transfers,
     view::{AccessLog, Noting, TxDb, View},
 };
-use crate::{Block, InvalidReason, Receipt, StateError, TxReport, WorkClass, WorkVector, executor::Options};
+use crate::{
+    Block, BlockGas, InvalidReason, Receipt, StateError, TxReport, WorkClass, WorkVector, executor::Options,
+};
 use revm::{
     Context,
     context::{
@@ -162,7 +164,7 @@ impl<'v> Runner<'v> {
             }
         };
         let db = &mut self.evm.ctx.journaled_state.database;
-        executed.receipt = receipt(tx, result);
+        executed.receipt = receipt(self.block.spec, tx, result);
         if noting.observations {
             conclude(&mut db.log, tx, self.block.spec);
         }
@@ -281,8 +283,9 @@ fn work_upfront(tx: &TxEnv) -> WorkVector {
     work
 }
 
-fn receipt(tx: &TxEnv, result: ExecutionResult) -> Receipt {
+fn receipt(spec: SpecId, tx: &TxEnv, result: ExecutionResult) -> Receipt {
     let gas_used = result.tx_gas_used();
+    let block_gas = BlockGas::of(spec, result.gas());
     let success = result.is_success();
     let (logs, contract_address, output) = match result {
         ExecutionResult::Success { logs, output, .. } => match output {
@@ -292,5 +295,14 @@ fn receipt(tx: &TxEnv, result: ExecutionResult) -> Receipt {
         ExecutionResult::Revert { logs, output, .. } => (logs, None, output),
         ExecutionResult::Halt { logs, .. } => (logs, None, Default::default()),
     };
-    Receipt { tx_type: tx.tx_type, success, cumulative_gas_used: 0, gas_used, logs, contract_address, output }
+    Receipt {
+        tx_type: tx.tx_type,
+        success,
+        cumulative_gas_used: 0,
+        gas_used,
+        block_gas,
+        logs,
+        contract_address,
+        output,
+    }
 }

@@ -10,7 +10,7 @@ use super::{
     view::TxDb,
 };
 use crate::{
-    Block, Receipt, StateError,
+    Block, BlockGas, Receipt, StateError,
     account::{AccountRead, Change, Shift},
 };
 use revm::{
@@ -103,7 +103,14 @@ impl Transfers {
         let nonce = Some(tx.nonce + 1);
         effects.accounts.push(effect(tx.caller, place, given, given.balance - paid, nonce));
         effects.accounts.push(effect(plain.to, payee_place, payee, payee.balance + got, None));
-        Ok(Some(Receipt { tx_type: tx.tx_type, success: true, gas_used: GAS, ..Receipt::default() }))
+        let block_gas = BlockGas { execution: GAS, state: 0 };
+        Ok(Some(Receipt {
+            tx_type: tx.tx_type,
+            success: true,
+            gas_used: GAS,
+            block_gas,
+            ..Receipt::default()
+        }))
     }
 
     /// Whom a transaction pays if its form is that of an ordinary transfer.

@@ -2,6 +2,7 @@
 
 mod access_list;
 mod block_files;
+mod block_gas;
 mod blocks;
 mod chain_tests;
 mod contracts;

@@ -11,8 +11,8 @@ use super::trace::{BlockTrace, TxTrace};
 use crate::kernel::{Durability, write_atomically};
 use alloy_primitives::{LogData, keccak256};
 use parallel_evm::{
-    AccountChange, AccountDelta, AccountFields, Address, B256, BlockOutput, Bytecode, Bytes, Diagnostics,
-    Log, Precompile, Receipt, SpecId, StateDelta, U256, WasmWork, WorkClass, WorkVector,
+    AccountChange, AccountDelta, AccountFields, Address, B256, BlockGas, BlockOutput, Bytecode, Bytes,
+    Diagnostics, Log, Precompile, Receipt, SpecId, StateDelta, U256, WasmWork, WorkClass, WorkVector,
 };
 use std::fs;
 use std::path::PathBuf;
@@ -114,6 +114,8 @@ impl Writer {
         self.u64(u64::from(receipt.success));
         self.u64(receipt.cumulative_gas_used);
         self.u64(receipt.gas_used);
+        self.u64(receipt.block_gas.execution);
+        self.u64(receipt.block_gas.state);
         self.u64(receipt.logs.len() as u64);
         for log in &receipt.logs {
             self.fixed(log.address.as_slice());
@@ -266,6 +268,7 @@ impl<'b> Reader<'b> {
             success: self.flag()?,
             cumulative_gas_used: self.u64()?,
             gas_used: self.u64()?,
+            block_gas: BlockGas { execution: self.u64()?, state: self.u64()? },
             logs: self.list(|r| {
                 let address = r.address()?;
                 let topics = r.list(Self::hash)?;
