@@ -41,6 +41,8 @@ pub(crate) struct Options {
     pub(crate) programs: bool,
     #[cfg(feature = "wasm")]
     pub(crate) compiled: bool,
+    #[cfg(feature = "wasm")]
+    pub(crate) cached: bool,
 }
 
 impl Executor {
@@ -55,6 +57,8 @@ impl Executor {
             programs: false,
             #[cfg(feature = "wasm")]
             compiled: true,
+            #[cfg(feature = "wasm")]
+            cached: true,
         };
         Self { engine, options }
     }
@@ -96,6 +100,15 @@ impl Executor {
     #[must_use]
     pub const fn with_programs(mut self, programs: bool) -> Self {
         self.options.programs = programs;
+        self
+    }
+
+    /// Sets whether WASM programs count as cached by the chain (default: true). If not, a call costs at least 8,832 gas more,
+    /// unless the program is among the last 32 that the same transaction called.
+    #[cfg(feature = "wasm")]
+    #[must_use]
+    pub const fn with_cached_programs(mut self, cached: bool) -> Self {
+        self.options.cached = cached;
         self
     }
 

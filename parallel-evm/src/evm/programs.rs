@@ -4,13 +4,16 @@
 //! state is executed as an opcode on the frame's own interpreter. A call suspends the program until revm has run the
 //! callee's frame.
 
+mod loading;
 mod running;
 
 use super::{Ctx, PlainEvm};
 use crate::{
     StateError,
-    wasm::{Host, PREFIX, Pages, Request, Scene, Step, parts, program, unpacked},
+    executor::Options,
+    wasm::{Host, PREFIX, Pages, Request, Scene, Step, is_program, return_data_gas},
 };
+use loading::Recent;
 use revm::{
     context::{Block as _, Cfg, ContextError, FrameStack, Transaction},
     handler::{
@@ -20,7 +23,7 @@ use revm::{
     interpreter::{
         InstructionResult, InterpreterAction, interpreter::EthInterpreter, interpreter_action::FrameInit,
     },
-    primitives::{Address, Bytes, U256, hardfork::SpecId, keccak256},
+    primitives::{Address, Bytes, U256, hardfork::SpecId},
 };
 use running::{Answer, Bench, End, Running, Served};
 use std::ops::{Deref, DerefMut};
@@ -34,6 +37,8 @@ pub(super) struct ProgramEvm<'v> {
     enabled: bool,
     /// Programs run as machine code if they can.
     compiled: bool,
+    /// `None`: all programs count as cached.
+    recent: Option<Recent>,
     /// Programs that wait for calls, outermost first.
     waiting: Vec<Waiting>,
     /// Memory of the transaction's programs.
@@ -66,15 +71,23 @@ impl DerefMut for ProgramEvm<'_> {
 }
 
 impl<'v> ProgramEvm<'v> {
-    pub(super) fn new(plain: PlainEvm<'v>, enabled: bool, compiled: bool) -> Self {
-        Self { plain, enabled, compiled, waiting: Vec::new(), pages: Pages::default(), places: Vec::new() }
+    pub(super) fn new(plain: PlainEvm<'v>, options: Options) -> Self {
+        Self {
+            plain,
+            enabled: options.programs,
+            compiled: options.compiled,
+            recent: (!options.cached).then(Recent::default),
+            waiting: Vec::new(),
+            pages: Pages::default(),
+            places: Vec::new(),
+        }
     }
 
     /// The code of the top frame is a program's. Init code never is.
     fn is_program(&mut self) -> bool {
         let frame = self.plain.frame_stack.get();
         matches!(frame.data, FrameData::Call(_))
-            && frame.interpreter.bytecode.original_byte_slice().starts_with(&PREFIX)
+            && is_program(frame.interpreter.bytecode.original_byte_slice())
     }
 
     /// Notes where the top frame is; those below it have been here before.
@@ -88,7 +101,7 @@ impl<'v> ProgramEvm<'v> {
 
     /// Runs the program of the top frame until it ends or calls.
     fn run_program(&mut self) -> InterpreterAction {
-        let Self { plain, compiled, waiting, pages, places, .. } = self;
+        let Self { plain, compiled, recent, waiting, pages, places, .. } = self;
         let frame = plain.frame_stack.get();
         let depth = frame.depth;
         let known = waiting.last().filter(|program| program.depth == depth);
@@ -99,7 +112,7 @@ impl<'v> ProgramEvm<'v> {
             instructions: &plain.instruction,
             compiled: *compiled,
         };
-        let action = match run(&mut bench, (depth, before), waiting, pages, places) {
+        let action = match run(&mut bench, (depth, before), waiting, pages, places, recent.as_mut()) {
             Ok(action) | Err(End::Action(action)) => action,
             Err(End::Halt(result)) => {
                 bench.interpreter.halt(result);
@@ -121,16 +134,10 @@ impl<'v> ProgramEvm<'v> {
         let rules = self.plain.ctx.cfg.spec.is_enabled_in(SpecId::LONDON);
         if is_new
             && result.output.first() == Some(&PREFIX[0])
-            && (rules || result.output.starts_with(&PREFIX))
+            && (rules || is_program(&result.output))
+            && let Err(failure) = loading::activate(&result.output, &mut result.gas, &mut self.plain.ctx)
         {
-            let parts = unpacked(&result.output).and_then(|module| parts(&module));
-            // Before the work is done.
-            let paid = parts.map(|parts| result.gas.record_regular_cost(parts.activation_gas()));
-            result.result = match paid {
-                Ok(true) if program(keccak256(&result.output), &result.output).is_some() => result.result,
-                Ok(false) => InstructionResult::OutOfGas,
-                _ => InstructionResult::CreateContractStartingWithEF,
-            };
+            result.result = failure;
         }
         InterpreterAction::Return(result)
     }
@@ -142,6 +149,7 @@ fn run(
     waiting: &mut Vec<Waiting>,
     pages: &mut Pages,
     places: &[Option<Address>],
+    recent: Option<&mut Recent>,
 ) -> Result<InterpreterAction, End> {
     let (mut running, mut step) = match waiting.pop_if(|program| program.depth == depth) {
         Some(Waiting { mut running, answer, .. }) => {
@@ -151,7 +159,7 @@ fn run(
             let step = running.machine.resume(value);
             (running, step)
         }
-        None => begin(bench, pages, places)?,
+        None => begin(bench, pages, places, recent)?,
     };
     let status = loop {
         // Before anything else: what was asked for comes after it.
@@ -182,6 +190,11 @@ fn run(
     if running.ink > 0 && !bench.interpreter.gas.record_regular_cost(1) {
         return Err(InstructionResult::OutOfGas.into());
     }
+    let gas = &mut bench.interpreter.gas;
+    let shortfall = return_data_gas(output.len()).saturating_sub(gas.limit().saturating_sub(gas.remaining()));
+    if !gas.record_regular_cost(shortfall) {
+        return Err(InstructionResult::OutOfGas.into());
+    }
     let result = if status == 0 { InstructionResult::Return } else { InstructionResult::Revert };
     Ok(InterpreterAction::new_return(result, output, bench.interpreter.gas))
 }
@@ -191,16 +204,18 @@ fn begin(
     bench: &mut Bench<'_, '_>,
     pages: &mut Pages,
     places: &[Option<Address>],
+    recent: Option<&mut Recent>,
 ) -> Result<(Running, Step), End> {
     let hash = bench.interpreter.bytecode.get_or_calculate_hash();
-    let program = program(hash, bench.interpreter.bytecode.original_byte_slice());
-    let program = program.ok_or(InstructionResult::InvalidFEOpcode)?;
+    let program = loading::load(hash, bench.interpreter.bytecode.original_byte_slice(), bench.ctx)?;
+    let is_cached = recent.is_none_or(|recent| recent.touch(hash));
+    let start_gas = program.parts.call_gas() + if is_cached { 0 } else { program.parts.uncached_gas() };
     let memory_gas = pages.take(program.parts.pages).ok_or(InstructionResult::MemoryLimitOOG)?;
     let db = &mut bench.ctx.journaled_state.database;
     if db.noting.counts {
         db.work.add_wasm(0, 1);
     }
-    if !bench.interpreter.gas.record_regular_cost(program.parts.call_gas() + memory_gas) {
+    if !bench.interpreter.gas.record_regular_cost(start_gas + memory_gas) {
         return Err(InstructionResult::OutOfGas.into());
     }
     let (ctx, input) = (&*bench.ctx, &bench.interpreter.input);
@@ -252,6 +267,9 @@ impl<'v> EvmTr for ProgramEvm<'v> {
             // An error may have ended the last transaction in the middle of a call.
             self.waiting.clear();
             self.pages = Pages::default();
+            if let Some(recent) = &mut self.recent {
+                recent.clear();
+            }
         }
         self.plain.frame_init(init)
     }

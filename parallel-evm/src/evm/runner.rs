@@ -266,7 +266,7 @@ fn build<'v>(block: &Block, view: &'v dyn View, options: Options, speculates: bo
         frame_stack: stack,
     };
     #[cfg(feature = "wasm")]
-    let evm = TxEvm::new(evm, options.programs, options.compiled);
+    let evm = TxEvm::new(evm, options);
     evm
 }
 

@@ -1,11 +1,12 @@
 //! Has a program count its own ink and the depth of its calls, so that both are the same whatever runs it.
 //!
 //! The scheme is that of Stylus (OffchainLabs/nitro, `crates/prover/src/programs/{meter,dynamic,depth}.rs`, read in 2026): every
-//! basic block pays for all its steps before it begins, and copying or filling memory by the byte. Where there, a function's
-//! frame counts from its first step on, here it counts while the function waits for another.
+//! basic block pays for all its steps before it begins, and copying or filling memory by the byte. A function checks on entry that
+//! its frame fits; the frame is only subtracted while it waits for another function, which gives the same limit.
 
 use super::{
     ModuleError,
+    depth::{FrameSize, STACK_WORDS},
     interpreted::MEMORY,
     prices::{BULK_INK, METER_INK, step_ink},
 };
@@ -22,11 +23,6 @@ use wasmparser::{
 
 /// The global with the ink that is left; below zero once there was too little.
 pub(super) const INK_LEFT: &str = "stylus_ink_left";
-
-/// Words that the frames of functions may take: Stylus' `initialStackDepth`.
-const STACK_WORDS: i32 = 4 * 65_536;
-/// Words that a frame takes beside its variables and operands.
-const FRAME_WORDS: u32 = 4;
 
 /// What programs may be made of.
 const FEATURES: WasmFeatures = WasmFeatures::WASM1
@@ -110,21 +106,27 @@ impl Meter {
             }
             let ValidPayload::Func(function, body) = validator.payload(&payload)? else { continue };
             let mut function = function.into_validator(buffers);
+            let parameters = function.len_locals();
             function.read_locals(&mut body.get_binary_reader())?;
             let mut steps = body.get_operators_reader()?;
-            let mut operands = 0;
+            let mut frame = FrameSize::default();
+            let mut begins_block = true;
             while !steps.eof() {
                 let (step, at) = steps.read_with_offset()?;
+                let arity = step.operator_arity(&function.visitor(at));
                 function.op(at, &step)?;
+                if std::mem::replace(&mut begins_block, ends_block(&step)) {
+                    frame.begin_basic_block();
+                }
+                frame.step(&step, arity.unwrap_or_default());
                 if step_ink(&step, &new.parameters).is_none() {
                     let step = format!("{step:?}");
                     new.unpriced = step.split(' ').next().map(str::to_owned);
                 }
-                operands = operands.max(function.operand_stack_height());
             }
             function.finish(steps.original_position())?;
             let variables = function.len_locals();
-            new.frames.push(Frame { variables, words: variables + operands + FRAME_WORDS });
+            new.frames.push(Frame { variables, words: frame.words(variables - parameters) });
             buffers = function.into_allocations();
         }
         Ok(new)
@@ -213,6 +215,17 @@ impl Reencode for Meter {
         let (ink, stack) = (self.ink, self.ink + 1);
 
         let mut function = Function::new(kinds);
+        let has_room = [
+            Instruction::GlobalGet(stack),
+            Instruction::I32Const(words as i32),
+            Instruction::I32LeS,
+            Instruction::If(BlockType::Empty),
+            Instruction::Unreachable,
+            Instruction::End,
+        ];
+        for step in &has_room {
+            function.instruction(step);
+        }
         let (mut block, mut cost) = (Vec::new(), METER_INK);
         for step in body.get_operators_reader()? {
             let step = step?;
@@ -223,8 +236,12 @@ impl Reencode for Meter {
                 _ => false,
             };
             if calls {
-                let amount = [Instruction::I32Const(words as i32)];
-                take!(block, stack, amount, narrow, I32Sub, Instruction::I32Const(0), I32LtS);
+                block.extend([
+                    Instruction::GlobalGet(stack),
+                    Instruction::I32Const(words as i32),
+                    Instruction::I32Sub,
+                    Instruction::GlobalSet(stack),
+                ]);
             }
             if matches!(step, Operator::MemoryCopy { .. } | Operator::MemoryFill { .. }) {
                 block.push(Instruction::LocalSet(narrow));

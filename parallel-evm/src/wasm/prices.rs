@@ -4,6 +4,7 @@
 //! `crates/prover/src/programs/{mod,binary,config}.rs`, `arbos/programs/{memory,params}.go`, read in 2026. Steps and host
 //! functions cost what they cost there, and so does counting them ([`super::meter`]).
 
+use super::host::Request;
 use wasmparser::Operator;
 
 /// Ink to a unit of gas.
@@ -20,6 +21,16 @@ pub(crate) const DIVIDE_INK: u64 = 20_000;
 pub(crate) const ADD_MOD_INK: u64 = 21_000;
 /// 256-bit multiplication with a modulus.
 pub(crate) const MUL_MOD_INK: u64 = 24_100;
+
+/// Reading an account's code or its size, in addition to the access.
+pub(crate) const CODE_READ_GAS: u64 = 700;
+/// Gas that a program must have left to change storage: the stipend of EIP-2200.
+pub(crate) const STORE_RESERVE_GAS: u64 = 2_300;
+/// Every activation, whatever the program.
+pub(crate) const ACTIVATION_BASE_GAS: u64 = 1_659_168;
+const COLD_ACCOUNT_GAS: u64 = 2_600;
+const WARM_ACCOUNT_GAS: u64 = 100;
+const COLD_SLOT_GAS: u64 = 2_100;
 
 /// Most pages of 64 KiB that the programs of a transaction may hold at once.
 pub(crate) const PAGES_MAX: u16 = 128;
@@ -68,6 +79,31 @@ pub(crate) const fn cached_write_gas(writes: u32) -> u64 {
         9..=64 => 7,
         _ => 10,
     }
+}
+
+/// Gas that must be left when a request is served, even if it then costs less.
+pub(crate) const fn reserve_gas(request: &Request) -> u64 {
+    match request {
+        Request::Load { .. } => COLD_SLOT_GAS + cached_read_gas(u32::MAX) + EVM_INK / INK_PER_GAS,
+        Request::Store { .. } => STORE_RESERVE_GAS + cached_write_gas(u32::MAX),
+        Request::Flush { .. } => STORE_RESERVE_GAS,
+        Request::Balance { .. }
+        | Request::Code { .. }
+        | Request::CodeSize { .. }
+        | Request::CodeHash { .. } => COLD_ACCOUNT_GAS,
+        _ => 0,
+    }
+}
+
+/// The minimum cost of a call that returns this many bytes: that of as much EVM memory.
+pub(crate) const fn return_data_gas(bytes: usize) -> u64 {
+    let words = bytes.div_ceil(32) as u64;
+    3 * words + words * words / 512
+}
+
+/// Reading a fragment during activation: the access, and copying the code.
+pub(crate) const fn fragment_read_gas(is_cold: bool, bytes: usize) -> u64 {
+    3 * bytes.div_ceil(32) as u64 + if is_cold { COLD_ACCOUNT_GAS } else { WARM_ACCOUNT_GAS }
 }
 
 /// Memory of the programs of a transaction, pages.
@@ -120,7 +156,7 @@ pub(crate) struct Parts {
 }
 
 impl Parts {
-    /// Calling the program, its memory not counted, gas. Programs count as cached on the nodes.
+    /// Calling the program, its memory not counted, gas.
     pub(crate) const fn call_gas(&self) -> u64 {
         let Self { bytes, functions, types, globals, data_bytes, elements, pages, .. } = *self;
         11 * 32
@@ -132,7 +168,12 @@ impl Parts {
             + pages as u64 * 5
     }
 
-    /// Checking and compiling the program, once, gas.
+    /// What a call costs in addition if the program is not cached, gas.
+    pub(crate) const fn uncached_gas(&self) -> u64 {
+        69 * 128 + self.functions * 8_252 / 1_000 + self.types * 1_059 / 1_000 + self.bytes * 1_286 / 10_000
+    }
+
+    /// Checking and compiling the program, in addition to [`ACTIVATION_BASE_GAS`].
     pub(crate) const fn activation_gas(&self) -> u64 {
         const GAS_PER_US: u64 = 28;
         let Self { bytes, functions, data_bytes, elements, operators, pages, .. } = *self;

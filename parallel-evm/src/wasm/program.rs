@@ -14,6 +14,7 @@ use super::{
 };
 use revm::primitives::{B256, Bytes, HashMap};
 use std::{
+    borrow::Cow,
     io::Read,
     sync::{Arc, LazyLock, PoisonError, RwLock},
 };
@@ -23,8 +24,10 @@ use wasmparser::{Parser, Payload};
 
 /// First bytes of code that is a WASM program.
 pub const PREFIX: [u8; 3] = [0xef, 0xf0, 0x00];
-/// Most bytes of a module, unpacked.
-pub const MODULE_MAX_BYTES: usize = 128 * 1024;
+/// Maximum size of a module, unpacked: the limit of ArbOS 60.
+pub const MODULE_MAX_BYTES: usize = 256 * 1024;
+/// A larger module always loses its custom sections, which are then mostly debug information.
+const VERBATIM_MAX_BYTES: usize = 128 * 1024;
 /// The function that a call begins with.
 pub(crate) const ENTRY: &str = "user_entrypoint";
 
@@ -88,16 +91,19 @@ impl Program {
     }
 }
 
-/// Programs by the hash of their code; `None`: the code is none.
+/// Programs by a hash that identifies their module; `None`: the code is none.
 type Programs = HashMap<B256, Option<Arc<Program>>>;
 
 static PROGRAMS: LazyLock<RwLock<Programs>> = LazyLock::new(RwLock::default);
 
-/// The program with this code; `None` if it is none. The hash is that of the code.
-pub(crate) fn program(hash: B256, code: &[u8]) -> Option<Arc<Program>> {
+/// The program that `hash` identifies; `None` if it is invalid. `module` is only called if it has not been compiled yet.
+pub(crate) fn program(
+    hash: B256,
+    module: impl FnOnce() -> Result<Vec<u8>, ModuleError>,
+) -> Option<Arc<Program>> {
     let known = PROGRAMS.read().unwrap_or_else(PoisonError::into_inner).get(&hash).cloned();
     known.unwrap_or_else(|| {
-        let program = unpacked(code).and_then(|module| compiled(&module)).ok().map(Arc::new);
+        let program = module().and_then(|module| compiled(&module)).ok().map(Arc::new);
         let mut programs = PROGRAMS.write().unwrap_or_else(PoisonError::into_inner);
         if programs.len() >= KEPT_MAX {
             programs.clear();
@@ -126,20 +132,37 @@ pub fn check(module: &[u8]) -> Result<(), ModuleError> {
     compiled(module).map(|_| ())
 }
 
+/// The module as [`code`] and [`deployment`](super::deployment) store it, checked but not yet compressed.
+///
+/// Compilers pad the indices of tables and types, which no chain accepts. Such a module, and any above 128 KiB, is re-encoded
+/// without padding and custom sections, as the tools for Stylus do. So this is the check for a compiler's output.
+///
+/// # Errors
+/// [`ModuleError`]: the first reason why the module cannot be activated.
+pub fn prepared(module: &[u8]) -> Result<Cow<'_, [u8]>, ModuleError> {
+    let verdict = check(module);
+    if verdict.is_ok() && module.len() <= VERBATIM_MAX_BYTES {
+        return Ok(Cow::Borrowed(module));
+    }
+    match reencoded(module) {
+        Some(written) => check(&written).map(|()| Cow::Owned(written)),
+        None => verdict.map(|()| Cow::Borrowed(module)),
+    }
+}
+
 /// The code of an account that is the program `module`: what init code returns to create it.
 ///
-/// A module from a compiler that leaves room in it for other tables and types is written anew without, as the tools for
-/// Stylus do: no chain would take it as it is.
+/// The module is [`prepared`] first. The code may exceed the size limit of a creation; [`deployment`](super::deployment)
+/// splits such a program into fragments.
 ///
 /// # Errors
 /// [`ModuleError`]: it is none.
 pub fn code(module: &[u8]) -> Result<Bytes, ModuleError> {
-    let written = match check(module) {
-        Ok(()) => None,
-        Err(reason) => Some(reencoded(module).ok_or(reason)?),
-    };
-    written.as_deref().map_or(Ok(()), check)?;
-    let module = written.as_deref().unwrap_or(module);
+    code_of(&prepared(module)?)
+}
+
+/// The prefix, the number of no dictionary, and the compressed module.
+pub(super) fn code_of(module: &[u8]) -> Result<Bytes, ModuleError> {
     let mut code = PREFIX.to_vec();
     code.push(0);
     let parameters = brotli::enc::BrotliEncoderParams { quality: 11, ..Default::default() };
@@ -176,6 +199,11 @@ pub fn unpacked(code: &[u8]) -> Result<Vec<u8>, ModuleError> {
     if *dictionary != 0 {
         return Err(ModuleError::Dictionary(*dictionary));
     }
+    decompressed(packed)
+}
+
+/// Stops one byte beyond [`MODULE_MAX_BYTES`].
+pub(super) fn decompressed(packed: &[u8]) -> Result<Vec<u8>, ModuleError> {
     let mut module = Vec::new();
     let limit = MODULE_MAX_BYTES as u64 + 1;
     let unpacked = brotli::Decompressor::new(packed, 4_096).take(limit).read_to_end(&mut module);

@@ -4,7 +4,8 @@ use super::super::{Ctx, PlainEvm};
 use crate::{
     WorkClass,
     wasm::{
-        CallKind, EVM_INK, INK_PER_GAS, Machine, Request, cached_read_gas, cached_write_gas, part, read_ink,
+        CODE_READ_GAS, CallKind, EVM_INK, INK_PER_GAS, Machine, Request, STORE_RESERVE_GAS, cached_read_gas,
+        cached_write_gas, part, reserve_gas, write_ink,
     },
 };
 use revm::{
@@ -36,6 +37,8 @@ pub(super) struct Running {
     slots: BTreeMap<U256, Word>,
     reads: u32,
     writes: u32,
+    /// The code that it read last, if not empty: reading that again costs no gas.
+    last_code: Option<(Address, Bytes)>,
 }
 
 /// Where the outcome of a call goes.
@@ -104,6 +107,32 @@ impl Bench<'_, '_> {
         self.interpreter.stack.pop().map_err(|_| InstructionResult::StackUnderflow.into())
     }
 
+    /// Writes a slot. Stylus checks the reserve of EIP-2200 once per flush, so the opcode's own check is met with a loan.
+    fn store(&mut self, key: U256, value: U256) -> Result<(), End> {
+        let remaining = self.interpreter.gas.remaining();
+        let loan = (STORE_RESERVE_GAS + 1).saturating_sub(remaining);
+        self.interpreter.gas.set_remaining(remaining + loan);
+        let stored = self.opcode(opcode::SSTORE, &[key, value]);
+        let left = self.interpreter.gas.remaining().checked_sub(loan);
+        self.interpreter.gas.set_remaining(left.unwrap_or(0));
+        stored?;
+        left.map(drop).ok_or_else(|| InstructionResult::OutOfGas.into())
+    }
+
+    /// The code hash as the state has it: unlike with `EXTCODEHASH`, it is zero only if the account does not exist.
+    fn code_hash(&mut self, of: Address) -> Result<B256, End> {
+        let hash = B256::from(self.asked(opcode::EXTCODEHASH, &[word(of)])?);
+        if !hash.is_zero() {
+            return Ok(hash);
+        }
+        let journal = &mut self.ctx.journaled_state;
+        if let Some(loaded) = journal.database.log.loaded(of) {
+            loaded.existence = true;
+        }
+        let exists = journal.inner.state.get(&of).is_some_and(|account| !account.is_loaded_as_not_existing());
+        Ok(if exists { KECCAK_EMPTY } else { B256::ZERO })
+    }
+
     /// Lays bytes where opcodes find them, at the start of the frame's memory. The program has paid for copying them.
     fn lay(&mut self, bytes: &[u8]) {
         self.room(bytes.len());
@@ -127,7 +156,7 @@ fn word(address: Address) -> U256 {
 
 impl Running {
     pub(super) fn new(machine: Box<dyn Machine>) -> Self {
-        Self { machine, granted: 0, ink: 0, slots: BTreeMap::new(), reads: 0, writes: 0 }
+        Self { machine, granted: 0, ink: 0, slots: BTreeMap::new(), reads: 0, writes: 0, last_code: None }
     }
 
     /// Lets the program spend as much as there is gas.
@@ -189,7 +218,7 @@ impl Running {
     fn flush(&mut self, clear: bool, bench: &mut Bench<'_, '_>) -> Result<(), End> {
         for (key, slot) in &mut self.slots {
             if slot.known != Some(slot.value) {
-                bench.opcode(opcode::SSTORE, &[*key, slot.value])?;
+                bench.store(*key, slot.value)?;
                 slot.known = Some(slot.value);
             }
         }
@@ -199,8 +228,28 @@ impl Running {
         Ok(())
     }
 
+    /// Reads an account's code, and pays for that.
+    fn code(&mut self, of: Address, bench: &mut Bench<'_, '_>) -> Result<Bytes, End> {
+        if let Some((_, code)) = self.last_code.as_ref().filter(|(address, _)| *address == of) {
+            return Ok(code.clone());
+        }
+        self.pay(CODE_READ_GAS * INK_PER_GAS, bench)?;
+        bench.asked(opcode::EXTCODESIZE, &[word(of)])?;
+        let account = bench.ctx.journaled_state.inner.state.get(&of);
+        let code = account.and_then(|account| account.info.code.as_ref());
+        let code = code.map_or_else(Bytes::new, revm::state::Bytecode::original_bytes);
+        if !code.is_empty() {
+            self.last_code = Some((of, code.clone()));
+        }
+        Ok(code)
+    }
+
     #[allow(clippy::too_many_lines, reason = "a table")]
     pub(super) fn serve(&mut self, request: Request, bench: &mut Bench<'_, '_>) -> Result<Served, End> {
+        // Whole units only: a begun one is not left.
+        if bench.interpreter.gas.remaining().saturating_sub(u64::from(self.ink > 0)) < reserve_gas(&request) {
+            return Err(InstructionResult::OutOfGas.into());
+        }
         let zero = U256::ZERO;
         let mut result = None;
         match request {
@@ -264,24 +313,15 @@ impl Running {
                 let balance = bench.asked(opcode::BALANCE, &[word(of)])?;
                 self.write_word(into, balance)?;
             }
-            Request::CodeSize { of } => {
-                let size = bench.asked(opcode::EXTCODESIZE, &[word(of)])?;
-                result = Some(size.saturating_to::<u32>() as i32);
-            }
+            Request::CodeSize { of } => result = Some(self.code(of, bench)?.len() as i32),
             Request::Code { of, part: wanted, into } => {
-                bench.asked(opcode::EXTCODESIZE, &[word(of)])?;
-                let account = bench.ctx.journaled_state.inner.state.get(&of);
-                let code = account.and_then(|account| account.info.code.as_ref());
-                let code = code.map_or_else(Bytes::new, revm::state::Bytecode::original_bytes);
-                self.pay(read_ink(code.len() as u32), bench)?;
+                let code = self.code(of, bench)?;
+                self.pay(write_ink(code.len() as u32), bench)?;
                 let copied = part(&code, wanted);
                 self.write(into, copied)?;
                 result = Some(copied.len() as i32);
             }
-            Request::CodeHash { of, into } => {
-                let hash = B256::from(bench.asked(opcode::EXTCODEHASH, &[word(of)])?);
-                self.write(into, if hash.is_zero() { KECCAK_EMPTY.as_slice() } else { hash.as_slice() })?;
-            }
+            Request::CodeHash { of, into } => self.write(into, bench.code_hash(of)?.as_slice())?,
             Request::OutOfInk => return Err(InstructionResult::OutOfGas.into()),
             Request::Exit { .. } | Request::Fault => return Err(InstructionResult::InvalidOperandOOG.into()),
         }

@@ -15,13 +15,13 @@ const TOKEN: Address = Address::repeat_byte(0x71);
 const COMPUTER: Address = Address::repeat_byte(0x72);
 
 /// Host functions by name and type, `$name` in the program.
-fn imports(functions: &[(&str, &str)]) -> String {
+pub fn imports(functions: &[(&str, &str)]) -> String {
     let one = |(name, kind): &(&str, &str)| format!("(import \"vm_hooks\" \"{name}\" (func ${name} {kind}))");
     functions.iter().map(one).collect()
 }
 
 /// Bytes in a program's memory.
-fn data(at: u32, bytes: &[u8]) -> String {
+pub fn data(at: u32, bytes: &[u8]) -> String {
     let bytes: String = bytes.iter().map(|byte| format!("\\{byte:02x}")).collect();
     format!("(data (i32.const {at}) \"{bytes}\")")
 }

@@ -5,6 +5,8 @@
 use crate::equivalence::random;
 
 mod broken;
+mod costs;
+mod fragments;
 mod host;
 mod modules;
 mod sdk;
