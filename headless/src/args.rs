@@ -7,7 +7,9 @@ mod sensitivity;
 mod sweep;
 
 use crate::shell::quoted;
-use crate::task::{CalibrateTask, CheckTask, ExecTask, ImportTask, RunTask, Task, VirtualCoresTask};
+use crate::task::{
+    CalibrateTask, CheckTask, ExecTask, ImportTask, ListForm, RunTask, Task, VirtualCoresTask,
+};
 use crate::terminal;
 use clap::builder::PossibleValuesParser;
 use clap::error::{ContextKind, ContextValue};
@@ -80,6 +82,8 @@ enum Command {
     ///
     /// Gas used, logs bloom and receipts root are verified if the header has them. Its number, timestamp, miner and base fee
     /// must match the execution environment. The state root, transactions root and block hash are not verified.
+    /// The `BAL` columns show execution with a block-level access list (EIP-7928): the file's, which must match the header's
+    /// `blockAccessListHash`, or else one built from the transactions.
     /// Exit codes: 0 all agree, 1 a block differs or cannot be executed, 2 a file cannot be read.
     Exec {
         /// Block files (evm-block/1), .json or .json.gz
@@ -88,6 +92,12 @@ enum Command {
         /// Threads of the parallel engine [default: all cores]
         #[arg(long, value_name = "N")]
         threads: Option<NonZeroUsize>,
+        /// Execute code that begins with EF F0 as a Stylus program (WASM); access lists are then not used
+        #[arg(long, conflicts_with = "virtual_cores")]
+        stylus: bool,
+        /// Also print each block's access list (EIP-7928), on one line after the table
+        #[arg(long, value_name = "FORM", num_args = 0..=1, require_equals = true, default_missing_value = "json")]
+        access_list: Option<ListForm>,
         /// Also predict execution times for these numbers of cores, and report the error against the measurements
         #[arg(long, value_name = "1,2,4,..,64")]
         virtual_cores: Vec<Cores>,
@@ -318,12 +328,12 @@ impl Command {
             Self::Sweep(command) => command.meant(),
             Self::Diff(args) => args.meant(),
             Self::Compare(args) => args.meant(),
-            Self::Exec { files, threads, virtual_cores, profile, plot } => {
+            Self::Exec { files, threads, stylus, access_list, virtual_cores, profile, plot } => {
                 let mut cores: Vec<u32> = virtual_cores.into_iter().flat_map(|cores| cores.0).collect();
                 cores.sort_unstable();
                 cores.dedup();
                 let virtual_cores = (!cores.is_empty()).then_some(VirtualCoresTask { cores, profile, plot });
-                Task::Exec(ExecTask { files, threads, virtual_cores })
+                Task::Exec(ExecTask { files, threads, virtual_cores, stylus, access_list })
             }
             Self::Calibrate { files, out, base, threads } => {
                 Task::Calibrate(CalibrateTask { files, out, base, threads })

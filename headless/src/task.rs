@@ -193,6 +193,19 @@ pub struct ExecTask {
     pub threads: Option<NonZeroUsize>,
     /// What the virtual cores make of them, if that was asked.
     pub virtual_cores: Option<VirtualCoresTask>,
+    /// Whether contracts may be Stylus programs.
+    pub stylus: bool,
+    /// The form in which to print each block's access list, if that was asked.
+    pub access_list: Option<ListForm>,
+}
+
+/// A way to write a block-level access list.
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+pub enum ListForm {
+    /// As `eth_getBlockAccessList` returns it
+    Json,
+    /// In hexadecimal, as in the Engine API
+    Rlp,
 }
 
 /// Put blocks on virtual cores.

@@ -170,6 +170,10 @@ impl Executor {
     /// Executes a block with its [access list](crate::access_list()) on the engine's threads, and verifies the list. No
     /// transaction waits for another.
     ///
+    /// The list may cover the whole block, as a node's does. Transactions see its
+    /// [pre-execution writes](BlockAccessList::pre_execution_writes). The entries of system calls and withdrawals are not
+    /// verified, and their changes are not part of the output.
+    ///
     /// # Errors
     /// As [`Executor::execute`], or the first wrong entry of the list.
     pub fn execute_listed<P: PreState + ?Sized>(
@@ -187,8 +191,10 @@ impl Executor {
         if let Some(output) = parallel::listed::execute(block, list, borrowed, self.options, threads) {
             return output;
         }
+        let pre = &parallel::listed::AfterSystemCalls { list, pre: borrowed };
         let output = self.execute(block, pre)?;
-        match parallel::listed::difference(list, &crate::access_list(block, borrowed)?) {
+        let transactions = block.transactions.len() as u32;
+        match parallel::listed::difference(list, &crate::access_list(block, pre)?, transactions) {
             Some(fault) => Err(ExecuteError::AccessList { index: None, fault: fault.into() }),
             None => Ok(output),
         }

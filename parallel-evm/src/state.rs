@@ -110,6 +110,11 @@ impl MemoryState {
         self.accounts.len()
     }
 
+    /// Whether any stored code begins with these bytes.
+    pub fn has_code_with_prefix(&self, prefix: &[u8]) -> bool {
+        self.codes.values().any(|code| code.original_byte_slice().starts_with(prefix))
+    }
+
     /// Applies a block's state changes.
     pub fn apply(&mut self, delta: &StateDelta) {
         for (hash, code) in &delta.codes {

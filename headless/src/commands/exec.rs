@@ -1,10 +1,13 @@
-//! `exec`: executes block files, serially and in parallel, compares with what is known of them, tells what was gained.
+//! `exec`: executes block files, serially, speculatively and with an access list, verifies the results and reports speed-ups.
 //! The bound is the zero-overhead optimistic replay with the measured time of every transaction.
 
+mod listed;
 mod virtual_cores;
 
 use crate::failure::Failure;
 use crate::task::ExecTask;
+use crate::terminal;
+use listed::Listed;
 use parallel_evm::evm_block::{self, LoadedBlock};
 use parallel_evm::{BlockOutput, ExecuteError, Executor};
 use std::io::Write;
@@ -14,6 +17,8 @@ use virtual_cores::VirtualCores;
 
 /// Repetitions of each measurement; the median counts.
 const REPETITIONS: usize = 5;
+/// How the code of a Stylus program begins, and that of its parts.
+const STYLUS_PREFIX: [u8; 2] = [0xef, 0xf0];
 
 /// How it ended with a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +64,8 @@ struct Row {
     /// `None` of a block that was not executed or holds nothing.
     speed_up: Option<f64>,
     end: End,
+    /// What `--access-list` prints.
+    access_list: Option<String>,
 }
 
 pub fn exec(task: &ExecTask, out: &mut dyn Write) -> Result<(), Failure> {
@@ -66,16 +73,31 @@ pub fn exec(task: &ExecTask, out: &mut dyn Write) -> Result<(), Failure> {
     let threads = task.threads.unwrap_or(available);
     let mut virtual_cores =
         task.virtual_cores.as_ref().map(|task| VirtualCores::new(task, threads)).transpose()?;
+    if task.stylus {
+        let note = "access lists do not support Stylus programs, so with --stylus none is executed, verified or printed";
+        writeln!(terminal::stderr(), "note: {note}")?;
+    }
     writeln!(
         out,
-        "{:<26} {:>6} {:>12} {:>10} {:>10} {:>8} {:>7} {:>9} {:>9} {:>7}  result",
-        "block", "txs", "gas", "serial ms", "ms", "speed-up", "aborts", "chain", "crit. ms", "bound"
+        "{:<26} {:>6} {:>12} {:>10} {:>10} {:>8} {:>7} {:>9} {:>9} {:>7} {}  result",
+        "block",
+        "txs",
+        "gas",
+        "serial ms",
+        "ms",
+        "speed-up",
+        "aborts",
+        "chain",
+        "crit. ms",
+        "bound",
+        listed::columns("BAL", "BAL ms", "BAL speed-up"),
     )?;
     let (mut rows, mut unread) = (Vec::new(), Vec::new());
     for file in &task.files {
         match evm_block::read(file) {
             Ok(loaded) => {
-                let row = block(&loaded, threads, out)?;
+                warn(&loaded, task)?;
+                let row = block(&loaded, task, threads, out)?;
                 if let Some(virtual_cores) = virtual_cores.as_mut().filter(|_| row.end != End::Failed) {
                     virtual_cores.add(loaded)?;
                 }
@@ -114,6 +136,9 @@ pub fn exec(task: &ExecTask, out: &mut dyn Write) -> Result<(), Failure> {
     if let Some(virtual_cores) = virtual_cores {
         virtual_cores.finish(out)?;
     }
+    for list in rows.iter().filter_map(|row| row.access_list.as_ref()) {
+        writeln!(out, "\n{list}")?;
+    }
     match (count(End::Differs), count(End::Failed)) {
         (0, 0) if unread.is_empty() => Ok(()),
         (0, 0) => Err(Failure::BadInput(unread.join("\n"))),
@@ -128,13 +153,39 @@ pub fn exec(task: &ExecTask, out: &mut dyn Write) -> Result<(), Failure> {
     }
 }
 
-fn block(loaded: &LoadedBlock, threads: NonZeroUsize, out: &mut dyn Write) -> Result<Row, Failure> {
+/// Warns of what a file holds that this run does not execute or verify.
+fn warn(loaded: &LoadedBlock, task: &ExecTask) -> Result<(), Failure> {
+    let name = &loaded.name;
+    if !task.stylus && loaded.pre_state.has_code_with_prefix(&STYLUS_PREFIX) {
+        writeln!(
+            terminal::stderr(),
+            "warning: {name}: the state has a Stylus program (code that begins with EF F0). As EVM code, every call of it \
+             fails and uses all its gas. Add --stylus to execute it."
+        )?;
+    }
+    if loaded.expected.block_access_list_hash.is_some() && loaded.block_access_list.is_none() {
+        writeln!(
+            terminal::stderr(),
+            "warning: {name}: header.blockAccessListHash is not verified, because the file has no block_access_list"
+        )?;
+    }
+    Ok(())
+}
+
+fn block(
+    loaded: &LoadedBlock,
+    task: &ExecTask,
+    threads: NonZeroUsize,
+    out: &mut dyn Write,
+) -> Result<Row, Failure> {
     let (block, state) = (&loaded.block, &loaded.pre_state);
-    let serial = Executor::serial().with_reports(false).with_timing(true);
-    let parallel = Executor::parallel(threads).with_reports(false);
+    let reporting = Executor::serial().with_programs(task.stylus);
+    let serial = reporting.with_reports(false).with_timing(true);
+    let parallel = Executor::parallel(threads).with_programs(task.stylus).with_reports(false);
     let run = || -> Result<_, ExecuteError> {
-        let reported = Executor::serial().execute(block, state)?;
-        // In turn, so that what else the machine does hits both alike.
+        let reported = reporting.execute(block, state)?;
+        let mut listed = (!task.stylus).then(|| Listed::new(loaded)).transpose()?;
+        // In turn, so that what else the machine does hits all alike.
         let mut measured = Vec::new();
         for _ in 0..REPETITIONS {
             let started = Instant::now();
@@ -142,24 +193,25 @@ fn block(loaded: &LoadedBlock, threads: NonZeroUsize, out: &mut dyn Write) -> Re
             let (one_took, started) = (started.elapsed(), Instant::now());
             let many = parallel.execute(block, state)?;
             measured.push((one_took, started.elapsed(), one, many));
+            if let Some(listed) = &mut listed {
+                listed.measure(&parallel, &reported);
+            }
         }
-        Ok((reported, measured))
+        Ok((reported, measured, listed))
     };
-    let (reported, measured) = match run() {
+    let (reported, measured, listed) = match run() {
         Ok(done) => done,
         Err(error) => {
             writeln!(out, "{:<26} cannot be executed: {error}", loaded.name)?;
-            return Ok(Row { speed_up: None, end: End::Failed });
+            return Ok(Row { speed_up: None, end: End::Failed, access_list: None });
         }
     };
-    let differs = |output: &BlockOutput| -> Option<String> {
-        let same = output.receipts == reported.receipts && output.state == reported.state;
-        (!same).then(|| "the engines differ".to_owned())
-    };
+    let differs = |output: &BlockOutput| difference(output, &reported);
     let wrong = match evm_block::verify(loaded, &reported) {
         Err(mismatch) => Some(mismatch.to_string()),
         Ok(()) => measured.iter().find_map(|(_, _, one, many)| differs(one).or_else(|| differs(many))),
     };
+    let wrong = wrong.or_else(|| listed.as_ref()?.wrong.clone());
     let end = if wrong.is_some() { End::Differs } else { End::of_sound(loaded) };
     let conflicts = reported
         .conflicts(block, state)
@@ -176,7 +228,7 @@ fn block(loaded: &LoadedBlock, threads: NonZeroUsize, out: &mut dyn Write) -> Re
     let aborts = if diagnostics.parallel { diagnostics.aborts.to_string() } else { "serial".to_owned() };
     writeln!(
         out,
-        "{:<26} {:>6} {:>12} {:>10.3} {:>10.3} {speed_up:>8.2} {aborts:>7} {:>9} {:>9.3} {bound:>7.2}  {}",
+        "{:<26} {:>6} {:>12} {:>10.3} {:>10.3} {speed_up:>8.2} {aborts:>7} {:>9} {:>9.3} {bound:>7.2} {}  {}",
         loaded.name,
         block.transactions.len(),
         reported.gas_used,
@@ -184,14 +236,20 @@ fn block(loaded: &LoadedBlock, threads: NonZeroUsize, out: &mut dyn Write) -> Re
         many_took.as_secs_f64() * 1e3,
         conflicts.fine.longest_chain(),
         critical as f64 / 1e6,
+        listed.as_ref().map_or_else(|| listed::columns("-", "-", "-"), |listed| listed.columns(one_took)),
         wrong.as_deref().unwrap_or(end.in_words()),
     )?;
-    Ok(Row { speed_up: (!block.transactions.is_empty()).then_some(speed_up), end })
+    let access_list = listed.zip(task.access_list).map(|(listed, form)| listed.printed(form));
+    Ok(Row { speed_up: (!block.transactions.is_empty()).then_some(speed_up), end, access_list })
 }
 
-type Measured = (Duration, Duration, BlockOutput, BlockOutput);
+/// The result to show if an engine's output is not the serial one.
+fn difference(output: &BlockOutput, serial: &BlockOutput) -> Option<String> {
+    let same = output.receipts == serial.receipts && output.state == serial.state;
+    (!same).then(|| "the engines differ".to_owned())
+}
 
-fn median(measured: &[Measured], of: impl Fn(&Measured) -> Duration) -> Duration {
+fn median<M>(measured: &[M], of: impl Fn(&M) -> Duration) -> Duration {
     let mut times: Vec<Duration> = measured.iter().map(of).collect();
     times.sort_unstable();
     times[times.len() / 2]

@@ -3,6 +3,7 @@
 mod check;
 mod columns;
 mod compare;
+mod exec;
 mod import;
 mod limits;
 mod manual;

@@ -2,8 +2,8 @@
 
 use super::number::Number;
 use super::other::recognise;
-use super::{BlockFileError, BlockHeader, Expected, LoadedBlock, block_name};
-use crate::{Block, MemoryState, text};
+use super::{BlockFileError, BlockHeader, Expected, LoadedBlock, block_name, list};
+use crate::{Block, BlockAccessList, MemoryState, PreState, text};
 use alloy_primitives::Bloom;
 use revm::{
     context::{BlockEnv, TxEnv},
@@ -48,6 +48,8 @@ struct File {
     pre_state: BTreeMap<Address, Account>,
     codes: BTreeMap<B256, Bytes>,
     expected: ExpectedFields,
+    #[serde(alias = "blockAccessList")]
+    block_access_list: Option<serde_json::Value>,
 }
 
 #[derive(Deserialize)]
@@ -75,6 +77,10 @@ struct Header {
     base_fee_per_gas: Option<Number<U256>>,
     #[serde(alias = "excessBlobGas")]
     excess_blob_gas: Option<Number<U256>>,
+    #[serde(alias = "slotNumber")]
+    slot_number: Option<Number<U256>>,
+    #[serde(alias = "blockAccessListHash")]
+    block_access_list_hash: Option<B256>,
 }
 
 #[derive(Deserialize)]
@@ -220,7 +226,14 @@ fn convert(name: String, file: File) -> Result<LoadedBlock, String> {
     }
     let known = expected(&file, spec, tx_count)?;
     let env = env(&file.env, spec)?;
-    let pre_state = pre_state(spec, file.pre_state, file.codes, file.block_hashes)?;
+    let block_access_list = file.block_access_list.map(|list| access_list(&list, &known)).transpose()?;
+    let mut pre_state = pre_state(spec, file.pre_state, file.codes, file.block_hashes)?;
+    for (address, slot, value) in block_access_list.iter().flat_map(BlockAccessList::pre_execution_writes) {
+        // A file need not have a system contract that no transaction calls.
+        if matches!(pre_state.account(address), Ok(Some(_))) {
+            pre_state.insert_storage(address, slot, value);
+        }
+    }
     let transaction_sizes_bytes =
         file.transactions.iter().map(|tx| given(tx.encoded_len).unwrap_or(0)).collect();
     let transactions = file.transactions.into_iter().enumerate();
@@ -242,7 +255,16 @@ fn convert(name: String, file: File) -> Result<LoadedBlock, String> {
             receipts_root: header.receipts_root,
         }),
         expected: known,
+        block_access_list,
     })
+}
+
+/// The file's block-level access list, which must be the one that the header commits to.
+fn access_list(given: &serde_json::Value, expected: &Expected) -> Result<BlockAccessList, String> {
+    let list = list::read(given).map_err(|what| format!("block_access_list: {what}"))?;
+    let hash = expected.block_access_list_hash;
+    same("the hash of block_access_list", "header.blockAccessListHash", Some(list.hash()), hash)?;
+    Ok(list)
 }
 
 /// What an execution must yield: what the header says, which what else is in the file must not contradict.
@@ -251,7 +273,7 @@ fn expected(file: &File, spec: SpecId, tx_count: usize) -> Result<Expected, Stri
     let gas_used = given(recorded.gas_used);
     let Some(header) = &file.header else {
         let (receipts_root, logs_bloom) = (recorded.receipts_root, recorded.logs_bloom);
-        return Ok(Expected { gas_used, receipts_root, logs_bloom, tx_count });
+        return Ok(Expected { gas_used, receipts_root, logs_bloom, tx_count, block_access_list_hash: None });
     };
     let quantity = |name: &str, value: Option<Number<U256>>| {
         let number = |v: U256| u64::try_from(v).map_err(|_| format!("header.{name} is no 64-bit number"));
@@ -271,6 +293,8 @@ fn expected(file: &File, spec: SpecId, tx_count: usize) -> Result<Expected, Stri
     same("env.base_fee_per_gas", "header.baseFeePerGas", Some(env.base_fee_per_gas.0), base_fee)?;
     let excess = quantity("excessBlobGas", header.excess_blob_gas)?;
     same("env.excess_blob_gas", "header.excessBlobGas", given(env.excess_blob_gas), excess)?;
+    let slot = quantity("slotNumber", header.slot_number)?;
+    same("env.slot_number", "header.slotNumber", given(env.slot_number), slot)?;
     let gas = quantity("gasUsed", header.gas_used)?;
     // Before Byzantium receipts hold state roots, which no file has.
     let root = spec.is_enabled_in(SpecId::BYZANTIUM).then_some(header.receipts_root);
@@ -279,6 +303,7 @@ fn expected(file: &File, spec: SpecId, tx_count: usize) -> Result<Expected, Stri
         receipts_root: same("expected.receipts_root", "header.receiptsRoot", recorded.receipts_root, root)?,
         logs_bloom: same("expected.logs_bloom", "header.logsBloom", recorded.logs_bloom, header.logs_bloom)?,
         tx_count,
+        block_access_list_hash: header.block_access_list_hash,
     })
 }
 

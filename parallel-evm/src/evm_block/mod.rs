@@ -1,15 +1,16 @@
 //! Real and synthetic blocks from `evm-block/1` files: input, pre-state and what the execution must yield.
 //!
-//! Reading checks what can be checked without executing (schema, code hashes, counts); [`verify`] compares an
+//! Reading checks what can be checked without executing (schema, hashes, counts); [`verify`] compares an
 //! execution with what the chain recorded. Not part of a file's expectations: block rewards, withdrawals,
 //! system calls and the post-state root.
 
 mod file;
+mod list;
 mod number;
 mod other;
 
 use crate::text::{GZIP, NotText};
-use crate::{Block, BlockOutput, MemoryState};
+use crate::{Block, BlockAccessList, BlockOutput, MemoryState};
 use alloy_primitives::Bloom;
 use revm::primitives::B256;
 use std::{
@@ -35,7 +36,7 @@ pub struct LoadedBlock {
     pub source: String,
     /// The block.
     pub block: Block,
-    /// All state the block touches.
+    /// All state the block touches, including the pre-execution writes of `block_access_list`.
     pub pre_state: MemoryState,
     /// Each transaction's size in its EIP-2718 encoding; 0 where the file does not state it.
     pub transaction_sizes_bytes: Vec<u32>,
@@ -45,6 +46,8 @@ pub struct LoadedBlock {
     pub header: Option<BlockHeader>,
     /// What an execution must yield.
     pub expected: Expected,
+    /// The block-level access list (EIP-7928), if the file has one. It has the hash that the header states.
+    pub block_access_list: Option<BlockAccessList>,
 }
 
 /// The parts of a chain's block header that identify it and its contents.
@@ -74,6 +77,8 @@ pub struct Expected {
     pub logs_bloom: Option<Bloom>,
     /// How many transactions the block has.
     pub tx_count: usize,
+    /// The header's `blockAccessListHash`. It covers system calls and withdrawals, so only a list in the file can have it.
+    pub block_access_list_hash: Option<B256>,
 }
 
 /// Why a block file cannot be used. Every message names the file.

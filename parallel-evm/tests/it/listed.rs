@@ -200,7 +200,8 @@ fn what_no_list_may_hold_is_refused() {
         list.insert(0, again);
     });
     assert!(matches!(twice, (None, ListFault::Order(_))), "{twice:?}");
-    for index in [0, 9] {
+    // Index 9 is that of withdrawals.
+    for index in [0, 10] {
         let outside = fault(|list| {
             let changes = &mut of(list, user(1)).balance_changes;
             changes.push(BalanceChange::new(BlockAccessIndex::new(index), U256::ONE));

@@ -13,6 +13,7 @@ mod precompiles;
 mod programs;
 mod ranges;
 mod state_tests;
+mod system_entries;
 #[path = "support/data.rs"]
 mod data;
 mod traps;

@@ -71,10 +71,18 @@ pub enum ListFault {
     /// The entry violates the EIP's ordering.
     #[error("{0} is out of order, or listed twice")]
     Order(ListEntry),
-    /// The entry changes before the first transaction or after the last.
-    #[error("{0} changes outside of the transactions, which is not part of an execution")]
+    /// The entry changes before the first transaction or after the last, in a way that no system call or withdrawal can.
+    #[error("{0} changes outside of the transactions, where no system call or withdrawal can change it")]
     Outside(ListEntry),
     /// The encoding is invalid.
     #[error("not an access list: {0}")]
     Encoding(String),
+    /// The list has more items than the block's gas limit allows since `AMSTERDAM`.
+    #[error("it has {items} addresses and storage keys, but the block's gas limit allows {limit}")]
+    TooLarge {
+        /// The number of addresses and storage keys.
+        items: u64,
+        /// The gas limit divided by 2,000.
+        limit: u64,
+    },
 }

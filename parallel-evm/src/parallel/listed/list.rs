@@ -3,7 +3,7 @@
 use super::fault::{ListEntry, ListFault, ListPart};
 use super::rlp::{index, items, one, word};
 use revm::{
-    primitives::{Address, B256, Bytes, HashMap, U256},
+    primitives::{Address, B256, Bytes, HashMap, U256, keccak256},
     state::Bytecode,
 };
 use std::{ops::Range, sync::OnceLock};
@@ -11,7 +11,7 @@ use std::{ops::Range, sync::OnceLock};
 /// No block has so many transactions.
 const MOST: u32 = 1 << 24;
 
-/// A change: the number of the transaction that makes it, counted from one, and what it leaves.
+/// A change: its block access index, which counts transactions from one, and what it leaves.
 pub(super) type After<T> = (u32, T);
 
 /// A decoded block-level access list (EIP-7928), ready to [execute the block] with.
@@ -57,7 +57,7 @@ pub(super) struct ListedSlot {
 /// A new code. It is hashed and analysed by the first thread that needs it, not while all wait for the list.
 #[derive(Clone, Debug)]
 pub(super) struct ListedCode {
-    bytes: Bytes,
+    pub(super) bytes: Bytes,
     analysed: OnceLock<(B256, Bytecode)>,
 }
 
@@ -69,6 +69,11 @@ impl ListedCode {
             (code.hash_slow(), code)
         })
     }
+}
+
+/// The changes up to and including a block access index.
+pub(super) fn until<T>(changes: &[After<T>], last: u32) -> &[After<T>] {
+    &changes[..changes.partition_point(|(by, _)| *by <= last)]
 }
 
 /// The changes in a range.
@@ -122,6 +127,16 @@ impl BlockAccessList {
         let numbers = (0..).zip(&list.accounts).map(|(number, account)| (account.address, number));
         list.by_address = numbers.collect();
         Ok(list)
+    }
+
+    /// The list in the EIP's encoding.
+    pub fn encoded(&self) -> &Bytes {
+        &self.encoded
+    }
+
+    /// The hash that a header commits to as `blockAccessListHash`.
+    pub fn hash(&self) -> B256 {
+        keccak256(&self.encoded)
     }
 
     fn add(&mut self, mut account: &[u8]) -> Result<(), ListFault> {
@@ -204,31 +219,21 @@ impl BlockAccessList {
         self.made.get(index as usize + 1).copied().unwrap_or(0)
     }
 
-    /// Something that changes outside of so many transactions.
-    pub(super) fn outside(&self, transactions: u32) -> Option<ListEntry> {
-        let is_inside = |by: u32| (1..=transactions).contains(&by);
-        let is_plain =
-            self.made.first().is_none_or(|made| *made == 0) && self.made.len() <= transactions as usize + 1;
-        if is_plain {
-            return None;
-        }
-        let is_read = |entry: &ListEntry| match entry.part {
-            ListPart::Account => true,
-            ListPart::Slot(key) => {
-                let at = self.account(&entry.address).and_then(|account| self.slot(account, key));
-                at.is_some_and(|at| self.slots[at as usize].values.is_empty())
-            }
-            _ => false,
-        };
-        let mut all = self.everything().map(|(entry, _)| entry);
-        all.find(|(entry, by)| !is_inside(*by) && !is_read(entry)).map(|(entry, _)| entry)
+    /// Whether all changes are made by one of this many transactions.
+    pub(super) fn is_within(&self, transactions: u32) -> bool {
+        self.made.first().is_none_or(|made| *made == 0) && self.made.len() <= transactions as usize + 1
+    }
+
+    /// The slots of an account, written or read, in the order of their keys.
+    pub(super) fn slots_of(&self, account: &Listed) -> &[ListedSlot] {
+        &self.slots[account.slots.start as usize..account.slots.end as usize]
     }
 
     /// All that is listed: changes with the transaction that makes them and what they leave; what was only touched with 0.
     pub(super) fn everything(&self) -> impl Iterator<Item = ((ListEntry, u32), U256)> + '_ {
         self.accounts.iter().flat_map(move |account| {
             let address = account.address;
-            let slots = &self.slots[account.slots.start as usize..account.slots.end as usize];
+            let slots = self.slots_of(account);
             let balances = of(&self.balances, &account.balances).iter();
             let balances = balances.map(|(by, value)| (ListPart::Balance, *by, *value));
             let nonces = of(&self.nonces, &account.nonces).iter();

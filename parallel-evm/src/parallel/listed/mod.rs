@@ -2,7 +2,8 @@
 //!
 //! Every transaction sees what the list says that it will see, so that none waits for another and none is executed in vain.
 //! That the list is right follows by induction: each transaction, on what those before it are said to leave, must leave
-//! exactly what it is said to, and nothing may be listed that nobody touched.
+//! exactly what it is said to, and nothing may be listed that nobody touched. Entries of system calls and withdrawals are
+//! the exception: see `system`.
 //!
 //! Old rules allow what no list tells: an empty account that comes or goes by a touch, a contract that is destroyed and created
 //! again, or created where storage lies. A block in which that happens is executed without its list, which is then made anew and
@@ -10,13 +11,16 @@
 
 mod confirm;
 mod fault;
+mod json;
 mod list;
 mod order;
 mod rlp;
+mod system;
 mod told;
 
 pub use fault::{ListEntry, ListFault, ListPart, ListValues};
 pub use list::BlockAccessList;
+pub(crate) use system::AfterSystemCalls;
 
 use super::{driver::Line, pool::POOL, sync::lock};
 use crate::{
@@ -47,9 +51,8 @@ pub(crate) fn execute(
     threads: usize,
 ) -> Option<Result<BlockOutput, ExecuteError>> {
     let started = Instant::now();
-    let count = block.transactions.len();
-    if let Some(entry) = list.outside(count as u32) {
-        return Some(Err(ExecuteError::AccessList { index: None, fault: ListFault::Outside(entry).into() }));
+    if let Err(fault) = list.check_bounds(block) {
+        return Some(Err(ExecuteError::AccessList { index: None, fault: fault.into() }));
     }
     if list.has_rebirth {
         return None;
@@ -187,7 +190,7 @@ impl Run<'_> {
     fn make_delta(&self) {
         let count = self.block.transactions.len();
         let index = count.saturating_sub(1);
-        match catch_unwind(AssertUnwindSafe(|| self.told.delta())) {
+        match catch_unwind(AssertUnwindSafe(|| self.told.delta(count as u32))) {
             Ok(Ok(delta)) => *lock(&self.delta) = Some(delta),
             Ok(Err(error)) => self.fail(count, ExecuteError::State { index, error }),
             Err(_) => self.fail(count, ExecuteError::WorkerPanicked { index }),
@@ -230,7 +233,7 @@ impl Run<'_> {
             return Err(error);
         }
         let touched = touched.into_iter().reduce(Touched::union).expect("the caller has worked");
-        if let Some(entry) = touched.lacks(self.told.list) {
+        if let Some(entry) = touched.lacks(self.told.list, count as u32) {
             return Err(ExecuteError::AccessList { index: None, fault: ListFault::Surplus(entry).into() });
         }
         let diagnostics = Diagnostics {
@@ -247,8 +250,9 @@ impl Run<'_> {
     }
 }
 
-/// The first difference between a list and what it should be.
-pub(crate) fn difference(list: &BlockAccessList, right: &[u8]) -> Option<ListFault> {
+/// The first difference between a list and the right one for a block of this many transactions, which lacks system calls and
+/// withdrawals.
+pub(crate) fn difference(list: &BlockAccessList, right: &[u8], transactions: u32) -> Option<ListFault> {
     if list.encoded[..] == *right {
         return None;
     }
@@ -258,17 +262,26 @@ pub(crate) fn difference(list: &BlockAccessList, right: &[u8]) -> Option<ListFau
     };
     let all = |list: &BlockAccessList| -> BTreeMap<(ListEntry, u32), U256> { list.everything().collect() };
     let (listed, found) = (all(list), all(&right));
-    let surplus =
-        listed.keys().find(|key| !found.contains_key(key)).map(|(entry, _)| ListFault::Surplus(*entry));
-    let missing =
-        || found.keys().find(|key| !listed.contains_key(key)).map(|(entry, _)| ListFault::Missing(*entry));
+    let is_of_system = |(entry, by): &(ListEntry, u32)| match (entry.part, *by) {
+        (ListPart::Account, _) => list
+            .account(&entry.address)
+            .is_some_and(|number| list.may_be_unaccessed(&list.accounts[number as usize], transactions)),
+        (_, 0) => system::is_system_contract(&entry.address),
+        (_, by) => by > transactions,
+    };
+    let surplus = listed.keys().find(|key| !found.contains_key(key) && !is_of_system(key));
+    // A slot that transactions only read is listed as written if a system call after them writes it.
+    let is_listed = |key: &(ListEntry, u32)| {
+        listed.contains_key(key) || key.1 == 0 && listed.contains_key(&(key.0, transactions + 1))
+    };
+    let missing = || found.keys().find(|key| !is_listed(key)).map(|(entry, _)| ListFault::Missing(*entry));
     let wrong = || {
-        let pairs = listed.iter().map(|(key, value)| (key.0, *value, found[key]));
-        let mut pairs = pairs.filter(|(_, listed, found)| listed != found);
-        pairs.next().map(|(entry, listed, found)| ListFault::Wrong {
+        let changes = found.iter().filter(|((_, by), _)| *by > 0);
+        let mut pairs = changes.map(|(key, found)| (key.0, listed[key], *found));
+        pairs.find(|(_, listed, found)| listed != found).map(|(entry, listed, found)| ListFault::Wrong {
             entry,
             values: ListValues { listed, found }.into(),
         })
     };
-    surplus.or_else(missing).or_else(wrong)
+    surplus.map(|(entry, _)| ListFault::Surplus(*entry)).or_else(missing).or_else(wrong)
 }

@@ -2,7 +2,8 @@
 
 use super::{
     fault::{ListEntry, ListFault, ListPart},
-    list::{BlockAccessList, ListedCode, ListedSlot, before, of},
+    list::{BlockAccessList, ListedCode, ListedSlot, before, of, until},
+    system::is_system_contract,
 };
 use crate::{
     PreState, StateDelta, StateError,
@@ -41,11 +42,14 @@ impl Touched {
         self
     }
 
-    /// Something that the list has and that nobody touched.
-    pub(super) fn lacks(&self, list: &BlockAccessList) -> Option<ListEntry> {
+    /// An entry that none of this many transactions accessed, and that no system call or withdrawal explains.
+    pub(super) fn lacks(&self, list: &BlockAccessList, transactions: u32) -> Option<ListEntry> {
         for (account, is_touched) in list.accounts.iter().zip(&self.accounts) {
             let address = account.address;
-            if !is_touched.get() {
+            if is_system_contract(&address) {
+                continue;
+            }
+            if !is_touched.get() && !list.may_be_unaccessed(account, transactions) {
                 return Some(ListEntry { address, part: ListPart::Account });
             }
             let mut slots = account.slots.start as usize..account.slots.end as usize;
@@ -91,22 +95,24 @@ impl Told<'_> {
         code.map(|(_, code)| code)
     }
 
-    /// What the block changes, if the list is right. Whose storage was cleared the list does not tell.
-    pub(super) fn delta(&self) -> Result<StateDelta, StateError> {
+    /// What this many transactions change, if the list is right. Whose storage was cleared the list does not tell.
+    pub(super) fn delta(&self, transactions: u32) -> Result<StateDelta, StateError> {
         let list = self.list;
         let mut accounts = Vec::with_capacity(list.accounts.len());
         for (number, account) in (0..).zip(&list.accounts) {
-            let has_fields =
-                !(account.balances.is_empty() && account.nonces.is_empty() && account.codes.is_empty());
-            let slots = &list.slots[account.slots.start as usize..account.slots.end as usize];
-            let last = |slot: &ListedSlot| of(&list.values, &slot.values).last().copied();
+            let balances = until(of(&list.balances, &account.balances), transactions);
+            let has_fields = !(balances.is_empty() && account.nonces.is_empty() && account.codes.is_empty());
+            let slots = list.slots_of(account);
+            let last =
+                |slot: &ListedSlot| until(of(&list.values, &slot.values), transactions).last().copied();
+            // This also leaves out index 0.
             let lasting = |(by, _): &(u32, U256)| *by > account.destroyed;
             let storage = slots.iter().filter_map(|slot| Some((slot.key, last(slot).filter(lasting)?.1)));
             let storage: BTreeMap<U256, U256> = storage.collect();
             if !has_fields && storage.is_empty() {
                 continue;
             }
-            let read = if has_fields { self.account(number, u32::MAX)? } else { AccountRead::ABSENT };
+            let read = if has_fields { self.account(number, transactions)? } else { AccountRead::ABSENT };
             let state = AccountState { info_written: has_fields, ..AccountState::new(read, None) };
             accounts.extend(state.delta(storage).map(|delta| (account.address, delta)));
         }
