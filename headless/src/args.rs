@@ -83,7 +83,7 @@ enum Command {
     /// Gas used, logs bloom and receipts root are verified if the header has them. Its number, timestamp, miner and base fee
     /// must match the execution environment. The state root, transactions root and block hash are not verified.
     /// The `BAL` columns show execution with a block-level access list (EIP-7928): the file's, which must match the header's
-    /// `blockAccessListHash`, or else one built from the transactions.
+    /// `blockAccessListHash`, or else one built from the transactions. Entries of system calls and withdrawals are not verified.
     /// Exit codes: 0 all agree, 1 a block differs or cannot be executed, 2 a file cannot be read.
     Exec {
         /// Block files (evm-block/1), .json or .json.gz
