@@ -3,20 +3,19 @@
 mod compare;
 mod cores;
 mod find;
+mod import;
 mod sensitivity;
 mod sweep;
 
 use crate::shell::quoted;
-use crate::task::{
-    CalibrateTask, CheckTask, ExecTask, ImportTask, ListForm, RunTask, Task, VirtualCoresTask,
-};
+use crate::task::{CalibrateTask, CheckTask, ExecTask, ListForm, RunTask, Task, VirtualCoresTask};
 use crate::terminal;
-use clap::builder::PossibleValuesParser;
 use clap::error::{ContextKind, ContextValue};
 use clap::{Args, CommandFactory, Parser, Subcommand, ValueEnum};
 use compare::{CompareArgs, DiffArgs};
 use cores::Cores;
 use find::FindArgs;
+use import::ImportArgs;
 use sensitivity::SensitivityArgs;
 use sim_core::scenario::describe::Notation;
 use sim_core::scenario::limits::REPLICATIONS_MAX;
@@ -26,7 +25,6 @@ use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::Duration;
 use sweep::SweepCommand;
 
 /// Lightcone: what limits a blockchain, its network or its execution?
@@ -125,36 +123,8 @@ enum Command {
         #[arg(long, value_name = "N")]
         threads: Option<NonZeroUsize>,
     },
-    /// Import blocks from a node through standard JSON-RPC methods, verifying each against its header
-    ImportBlock {
-        /// URL of a node that has the pre-state of the blocks
-        #[arg(long, value_name = "URL")]
-        rpc: String,
-        /// Block numbers
-        #[arg(required = true)]
-        numbers: Vec<u64>,
-        /// Fork whose rules apply; required for chains other than Ethereum mainnet
-        #[arg(long, value_parser = PossibleValuesParser::new(parallel_evm::evm_block::FORKS))]
-        fork: Option<String>,
-        /// Blob base fee update fraction, if it differs from the fork's default (EIP-7892)
-        #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
-        blob_fee_fraction: Option<u64>,
-        /// Folder for the files
-        #[arg(long, default_value = ".")]
-        dir: PathBuf,
-        /// Timeout per request, in seconds
-        #[arg(long, value_name = "SECONDS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(1..=3600))]
-        timeout: u64,
-        /// Timeout for the whole import, in seconds; unfinished blocks are skipped
-        #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=604_800))]
-        total_timeout: Option<u64>,
-        /// Number of retries for an unanswered request
-        #[arg(long, value_name = "N", default_value_t = 3, value_parser = clap::value_parser!(u32).range(0..=10))]
-        retries: u32,
-        /// Do not show progress
-        #[arg(long)]
-        quiet: bool,
-    },
+    /// Import blocks from a node or from witness files, verifying each against its header
+    ImportBlock(ImportArgs),
     /// Print completions for a shell
     Completions {
         /// The shell
@@ -338,27 +308,7 @@ impl Command {
             Self::Calibrate { files, out, base, threads } => {
                 Task::Calibrate(CalibrateTask { files, out, base, threads })
             }
-            Self::ImportBlock {
-                rpc,
-                numbers,
-                fork,
-                blob_fee_fraction,
-                dir,
-                timeout,
-                total_timeout,
-                retries,
-                quiet,
-            } => Task::ImportBlock(ImportTask {
-                rpc,
-                numbers,
-                fork,
-                blob_fee_fraction,
-                dir,
-                timeout: Duration::from_secs(timeout),
-                total_timeout: total_timeout.map(Duration::from_secs),
-                retries,
-                quiet,
-            }),
+            Self::ImportBlock(args) => Task::ImportBlock(args.into_task()),
             Self::Completions { shell } => Task::Completions { shell, name: name.to_owned() },
         }
     }

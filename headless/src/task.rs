@@ -235,10 +235,16 @@ pub struct CalibrateTask {
 /// Make block files from what a node tells.
 #[derive(Debug)]
 pub struct ImportTask {
-    /// Address of the node.
-    pub rpc: String,
-    /// The blocks' numbers.
-    pub numbers: Vec<u64>,
+    /// Address of the node, if there is one.
+    pub rpc: Option<String>,
+    /// The first and last block of each range; none stands for the newest block.
+    pub ranges: Vec<[Option<u64>; 2]>,
+    /// Files with a witness each.
+    pub witnesses: Vec<PathBuf>,
+    /// Write a block even if its proofs fail.
+    pub allow_unproven: bool,
+    /// The most calls in one request.
+    pub batch_size: usize,
     /// The rules, if it was said.
     pub fork: Option<String>,
     /// The update fraction of the blob base fee, if it was said.

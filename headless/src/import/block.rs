@@ -16,7 +16,6 @@ pub struct RpcBlock {
     pub timestamp: u64,
     pub gas_used: u64,
     pub header: Header,
-    chain_id: u64,
     transactions: Vec<Transaction>,
     body: Body,
 }
@@ -25,10 +24,11 @@ pub struct RpcBlock {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Transaction {
-    pub hash: B256,
+    /// Files may leave out the hash and the sender; `check` then computes them.
+    pub hash: Option<B256>,
     #[serde(rename = "type")]
     pub tx_type: Option<U256>,
-    pub from: Address,
+    pub from: Option<Address>,
     pub to: Option<Address>,
     pub nonce: U256,
     pub gas: U256,
@@ -42,6 +42,8 @@ pub struct Transaction {
     pub max_fee_per_blob_gas: Option<U256>,
     pub blob_versioned_hashes: Option<Vec<B256>>,
     pub authorization_list: Option<Vec<Authorization>>,
+    /// Optional in typed transactions, which have `yParity`.
+    #[serde(default)]
     pub v: U256,
     pub r: U256,
     pub s: U256,
@@ -78,28 +80,39 @@ fn narrow<T: TryFrom<U256>>(name: &str, value: U256) -> Result<T, ImportError> {
 }
 
 impl RpcBlock {
-    /// Fetches a block and checks what can be checked of it without its state.
-    pub fn fetch(client: &Client<'_>, number: u64, chain_id: u64) -> Result<Self, ImportError> {
-        if number == 0 {
-            return Err(ImportError::Usage("block 0 has no parent: there is nothing to execute".to_owned()));
-        }
-        let method = "eth_getBlockByNumber";
-        let raw: Value = client.get(method, &json!([format!("{number:#x}"), true]))?;
-        let malformed = |error: serde_json::Error| super::RpcError::Malformed {
-            method: method.to_owned(),
-            what: super::client::legible(format!("block {number}: {error}")),
+    /// Fetches a block and checks all that does not need its state.
+    pub fn fetch(client: &Client<'_>, number: u64) -> Result<Self, ImportError> {
+        refuse_genesis(number)?;
+        let raw = client.get("eth_getBlockByNumber", &json!([format!("{number:#x}"), true]))?;
+        Self::parse(client, &raw, number)
+    }
+
+    /// Reads a result of `eth_getBlockByNumber` and checks all that does not need its state.
+    pub fn parse(client: &Client<'_>, raw: &Value, number: u64) -> Result<Self, ImportError> {
+        refuse_genesis(number)?;
+        refuse_rollups(raw, number)?;
+        let malformed = |part: &str, error: serde_json::Error| {
+            ImportError::Malformed(format!("{part}: {}", client.legible(error)))
         };
-        let header: Header = serde_json::from_value(raw.clone()).map_err(malformed)?;
-        let transactions: Vec<Transaction> =
-            serde_json::from_value(raw["transactions"].clone()).map_err(malformed)?;
+        let header = Header::deserialize(raw).map_err(|error| malformed("header", error))?;
+        let Some(listed) = raw["transactions"].as_array().filter(|list| !list.iter().any(Value::is_string))
+        else {
+            let what =
+                "it lacks the full transactions, for which eth_getBlockByNumber needs the parameter `true`";
+            return Err(ImportError::Malformed(what.to_owned()));
+        };
+        let transaction = |(index, tx): (usize, &Value)| {
+            Transaction::deserialize(tx).map_err(|error| malformed(&format!("transaction {index}"), error))
+        };
+        let mut transactions = listed.iter().enumerate().map(transaction).collect::<Result<Vec<_>, _>>()?;
         if header.number != U256::from(number) {
             return Err(inconsistent(format!(
                 "asked for block {number}, but received block {}",
                 header.number
             )));
         }
-        header.check().map_err(inconsistent)?;
-        for (index, tx) in transactions.iter().enumerate() {
+        let header = header.checked().map_err(inconsistent)?;
+        for (index, tx) in transactions.iter_mut().enumerate() {
             check(tx).map_err(|what| inconsistent(format!("transaction {index} {what}")))?;
         }
         let root = encode::transactions_root(&transactions);
@@ -109,13 +122,12 @@ impl RpcBlock {
                 header.transactions_root
             )));
         }
-        let body = Body::prove(client, &raw, &header, &transactions)?;
+        let body = Body::prove(client, raw, &header, &transactions)?;
         Ok(Self {
             number,
             timestamp: narrow("timestamp", header.timestamp)?,
             gas_used: narrow("gasUsed", header.gas_used)?,
             header,
-            chain_id,
             transactions,
             body,
         })
@@ -123,7 +135,12 @@ impl RpcBlock {
 
     /// The hash of the first transaction that carries blobs.
     pub fn first_with_blobs(&self) -> Option<B256> {
-        self.transactions.iter().find(|tx| tx.tx_type() == 3).map(|tx| tx.hash)
+        self.transactions.iter().find(|tx| tx.tx_type() == 3).and_then(|tx| tx.hash)
+    }
+
+    /// The chain for which the transactions are signed, if one of them names it.
+    pub fn signed_chain_id(&self) -> Option<u64> {
+        self.transactions.iter().find_map(encode::chain_id).and_then(|id| id.try_into().ok())
     }
 
     pub fn number_hex(&self) -> String {
@@ -131,13 +148,13 @@ impl RpcBlock {
     }
 
     /// The block file, still without state.
-    pub fn to_file(&self, rules: &Rules, node: &str) -> Result<Value, ImportError> {
+    pub fn to_file(&self, chain_id: u64, rules: &Rules, origin: &str) -> Result<Value, ImportError> {
         let head = &self.header;
         let transactions = self.transactions.iter().map(transaction).collect::<Result<Vec<_>, _>>()?;
         let mut file = json!({
             "schema": "evm-block/1",
-            "chain_id": self.chain_id,
-            "source": format!("block {} of chain {}, from the node at {node}", self.number, self.chain_id),
+            "chain_id": chain_id,
+            "source": format!("block {} of chain {chain_id}, from {origin}", self.number),
             "spec": rules.spec,
             "header": head,
             "env": {
@@ -163,6 +180,9 @@ impl RpcBlock {
                 "tx_count": self.transactions.len(),
             },
         });
+        if let Some(slot) = head.slot_number {
+            file["env"]["slot_number"] = json!(narrow::<u64>("slotNumber", slot)?);
+        }
         if let Some(uncles) = &self.body.uncles {
             file["uncles"] = json!(uncles);
         }
@@ -173,16 +193,47 @@ impl RpcBlock {
     }
 }
 
-/// Whether a transaction hashes to what the node says, and was signed by whom the node says.
-fn check(tx: &Transaction) -> Result<(), String> {
+fn refuse_genesis(number: u64) -> Result<(), ImportError> {
+    match number {
+        0 => Err(ImportError::Usage("block 0 has no parent: there is nothing to execute".to_owned())),
+        _ => Ok(()),
+    }
+}
+
+/// Refuses the unsigned transaction types of rollups by name, before their missing fields cause a vaguer message.
+fn refuse_rollups(raw: &Value, number: u64) -> Result<(), ImportError> {
+    for (index, tx) in raw["transactions"].as_array().into_iter().flatten().enumerate() {
+        let tx_type: u8 = U256::deserialize(&tx["type"]).unwrap_or_default().saturating_to();
+        let (name, chains) = match tx_type {
+            0x7e => ("an OP-stack deposit", "OP-stack"),
+            0x64 => ("an Arbitrum deposit", "Arbitrum"),
+            0x65 => ("an Arbitrum unsigned transaction", "Arbitrum"),
+            0x66 => ("an Arbitrum contract transaction", "Arbitrum"),
+            0x68 => ("an Arbitrum retry", "Arbitrum"),
+            0x69 => ("an Arbitrum retryable submission", "Arbitrum"),
+            0x6a => ("an Arbitrum internal transaction", "Arbitrum"),
+            0x78 => ("an Arbitrum legacy transaction", "Arbitrum"),
+            _ => continue,
+        };
+        return Err(ImportError::Usage(format!(
+            "block {number}: transaction {index} is {name} (type {tx_type:#x}); {chains} chains are not supported, \
+             because their execution rules differ from Ethereum's"
+        )));
+    }
+    Ok(())
+}
+
+/// Computes a transaction's hash and sender, and compares them with those that it states.
+fn check(tx: &mut Transaction) -> Result<(), String> {
     let encoded = encode::transaction(tx).map_err(|what| format!("cannot be encoded: {what}"))?;
     let hash = alloy_primitives::keccak256(&encoded);
-    if hash != tx.hash {
-        return Err(format!("hashes to {hash}, not to {}", tx.hash));
+    if let Some(stated) = tx.hash.replace(hash).filter(|stated| *stated != hash) {
+        return Err(format!("hashes to {hash}, not to {stated}"));
     }
-    match encode::signer(tx)? {
-        signer if signer == tx.from => Ok(()),
-        signer => Err(format!("is signed by {signer}, not by {}", tx.from)),
+    let signer = encode::signer(tx)?;
+    match tx.from.replace(signer) {
+        Some(stated) if stated != signer => Err(format!("is signed by {signer}, not by {stated}")),
+        _ => Ok(()),
     }
 }
 

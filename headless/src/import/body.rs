@@ -4,7 +4,7 @@
 use super::block::Transaction;
 use super::client::Client;
 use super::header::Header;
-use super::{ImportError, RpcError, encode, inconsistent};
+use super::{ImportError, encode, inconsistent};
 use alloy_rlp::{BufMut, Encodable, Header as RlpHeader};
 use parallel_evm::{Address, B256, U256};
 use serde::{Deserialize, Serialize};
@@ -54,8 +54,8 @@ impl Body {
         header: &Header,
         transactions: &[Transaction],
     ) -> Result<Self, ImportError> {
-        let withdrawals = withdrawals(told(raw, "withdrawals")?, header)?;
-        let uncles = uncles(client, told(raw, "uncles")?, header)?;
+        let withdrawals = withdrawals(told(client, raw, "withdrawals")?, header)?;
+        let uncles = uncles(client, told(client, raw, "uncles")?, header)?;
         let size_bytes = match (&withdrawals, &uncles) {
             (Some(withdrawals), Some((_, uncles))) => {
                 let mut payload = header.encode();
@@ -81,13 +81,13 @@ impl Body {
     }
 }
 
-fn told<T: serde::de::DeserializeOwned>(raw: &Value, name: &str) -> Result<Option<Vec<T>>, ImportError> {
-    let list = raw.get(name).cloned().unwrap_or(Value::Null);
-    serde_json::from_value(list).map_err(|error| {
-        let (method, what) =
-            ("eth_getBlockByNumber".to_owned(), super::client::legible(format!("{name}: {error}")));
-        RpcError::Malformed { method, what }.into()
-    })
+fn told<T: serde::de::DeserializeOwned>(
+    client: &Client<'_>,
+    raw: &Value,
+    name: &str,
+) -> Result<Option<Vec<T>>, ImportError> {
+    Option::deserialize(&raw[name])
+        .map_err(|error| ImportError::Malformed(format!("{name}: {}", client.legible(error))))
 }
 
 fn withdrawals(
@@ -134,7 +134,7 @@ fn uncles(
         let params = json!([format!("{:#x}", header.number), format!("{index:#x}")]);
         let uncle = client.offered::<Header>("eth_getUncleByBlockNumberAndIndex", &params)?;
         let Some(uncle) = uncle else { return Ok(None) };
-        uncle.check().map_err(inconsistent)?;
+        let uncle = uncle.checked().map_err(inconsistent)?;
         if uncle.hash != *hash {
             return Err(inconsistent(format!("uncle {index} has hash {}, not {hash}", uncle.hash)));
         }

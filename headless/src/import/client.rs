@@ -1,238 +1,288 @@
-//! JSON-RPC over HTTP: one request, one answer, and a clear error for everything else.
+//! JSON-RPC over HTTP: single calls, with retries. Batches are in `batch`.
 
+use super::batch::BatchSize;
+use super::rpc_error::{Cause, RpcError, is_rate_limit};
+use super::secrets::{self, Secrets};
+use super::{ImportError, retry_after};
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// More than any block or trace; an answer beyond is not read to its end.
-const MAX_ANSWER_BYTES: u64 = 256 << 20;
-/// The pause before a request is repeated for the first time; doubled every time.
+/// More than any block, trace or witness; a longer answer is not read to its end.
+pub const MAX_ANSWER_BYTES: u64 = 256 << 20;
+/// The most that is read of the body of an HTTP error.
+const MAX_REASON_BYTES: u64 = 64 << 10;
+/// The pause before the first retry; it doubles with each further one.
 const FIRST_PAUSE: Duration = Duration::from_millis(200);
-
-/// Why a node's answer cannot be used.
-#[derive(Debug, thiserror::Error)]
-pub enum RpcError {
-    /// No answer: no connection, no such host, timeout, broken off.
-    #[error("{method}: no answer from the node: {what}{}", repeated(*.tries))]
-    NoAnswer { method: String, what: String, tries: u32 },
-    /// An HTTP status other than success.
-    #[error("{method}: the node answers with HTTP status {status}{}", repeated(*.tries))]
-    Status { method: String, status: u16, tries: u32 },
-    /// Not JSON, or not JSON-RPC.
-    #[error("{method}: the node's answer is not JSON-RPC: {what}")]
-    NotRpc { method: String, what: String },
-    /// There is no time left to ask.
-    #[error("{method}: the total timeout has expired")]
-    OutOfTime { method: String },
-    /// The node refuses.
-    #[error("{method}: the node refuses: {message} (code {code})")]
-    Refused { method: String, code: i64, message: String },
-    /// The answer lacks or mistypes something.
-    #[error("{method}: {what}")]
-    Malformed { method: String, what: String },
-}
-
-/// Longer words of a node are cut.
-const LEGIBLE_CHARS: usize = 200;
-
-/// What a node says, as far as it belongs on a screen: on one line, without control characters, not too long.
-pub fn legible(text: impl AsRef<str>) -> String {
-    let (mut out, mut blank) = (String::new(), false);
-    for (count, c) in text.as_ref().chars().enumerate() {
-        if count == LEGIBLE_CHARS {
-            out.push_str("...");
-            break;
-        }
-        // Unicode's formatting characters can reorder and hide what stands around them.
-        let hidden = matches!(c, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}');
-        if c.is_control() || c.is_whitespace() || hidden {
-            blank = true;
-            continue;
-        }
-        if std::mem::take(&mut blank) && !out.is_empty() {
-            out.push(' ');
-        }
-        out.push(c);
-    }
-    out
-}
-
-fn repeated(times: u32) -> String {
-    if times > 1 { format!(", tried {times} times") } else { String::new() }
-}
-
-impl RpcError {
-    /// Whether the same request may fare better a little later.
-    fn may_pass(&self) -> bool {
-        match self {
-            Self::NoAnswer { .. } => true,
-            Self::Status { status, .. } => *status == 429 || *status >= 500 && *status != 501,
-            _ => false,
-        }
-    }
-
-    fn tried(mut self, times: u32) -> Self {
-        if let Self::NoAnswer { tries, .. } | Self::Status { tries, .. } = &mut self {
-            *tries = times;
-        }
-        self
-    }
-}
+/// The same after a rate limit, because most limits count requests per second.
+const FIRST_RATE_LIMIT_PAUSE: Duration = Duration::from_secs(1);
+/// The longest `Retry-After` that is waited for.
+const MAX_WAIT: Duration = Duration::from_secs(600);
 
 /// How patient to be with a node.
 #[derive(Clone, Copy, Debug)]
 pub struct Patience {
     /// For a whole request, from connecting to the last byte.
     pub timeout: Duration,
-    /// How often a request is repeated that was not answered, or with a status that says: not now.
+    /// How often a request is repeated after no answer, a server error or a rate limit.
     pub retries: u32,
     /// Nothing is asked after this.
     pub until: Option<Instant>,
 }
 
 impl Patience {
-    /// How long the next request may take; none if it is too late for any.
-    fn next(&self) -> Option<Duration> {
-        let left = self.until.map_or(Duration::MAX, |until| until.saturating_duration_since(Instant::now()));
-        (!left.is_zero()).then(|| left.min(self.timeout))
+    fn time_left(&self) -> Duration {
+        self.until.map_or(Duration::MAX, |until| until.saturating_duration_since(Instant::now()))
     }
+}
+
+/// What the client is doing, for a progress display.
+#[derive(Clone, Copy, Debug)]
+pub enum Activity {
+    /// It sends the HTTP request with this number.
+    Request(u64),
+    /// It pauses before a retry.
+    Waiting(Duration),
+}
+
+/// The outcome of one HTTP request.
+pub struct Response {
+    pub body: Result<Value, Cause>,
+    pub retry_after: Option<Duration>,
 }
 
 pub struct Client<'w> {
     agent: ureq::Agent,
-    url: String,
-    patience: Patience,
+    /// Without one, every call is refused.
+    url: Option<String>,
+    secrets: Secrets,
+    pub(super) patience: Patience,
+    pub(super) batch_size: Mutex<BatchSize>,
+    /// Optional methods that are not worth asking for again.
+    unavailable: Mutex<BTreeSet<&'static str>>,
     requests: AtomicU64,
-    /// Hears how many requests were made, at each.
-    watch: &'w (dyn Fn(u64) + Sync),
+    watch: &'w (dyn Fn(Activity) + Sync),
 }
 
 impl<'w> Client<'w> {
     pub fn new(
-        url: &str,
+        url: Option<&str>,
         patience: Patience,
-        watch: &'w (dyn Fn(u64) + Sync),
-    ) -> Result<Self, super::ImportError> {
-        if !url.starts_with("http://") && !url.starts_with("https://") {
-            let what = format!("--rpc {url}: not a node URL; it must begin with http:// or https://");
-            return Err(super::ImportError::Usage(what));
+        batch_size: usize,
+        watch: &'w (dyn Fn(Activity) + Sync),
+    ) -> Result<Self, ImportError> {
+        // These messages do not repeat the URL, which may hold a key.
+        if let Some(url) = url {
+            if !url.starts_with("http://") && !url.starts_with("https://") {
+                let what = "--rpc: not a node URL; it must begin with http:// or https://";
+                return Err(ImportError::Usage(what.to_owned()));
+            }
+            if let Err(error) = url.parse::<ureq::http::Uri>() {
+                return Err(ImportError::Usage(format!("--rpc: not a valid URL: {error}")));
+            }
         }
-        let config = ureq::Agent::config_builder().http_status_as_error(false).build();
-        Ok(Self { agent: config.into(), url: url.to_owned(), patience, requests: AtomicU64::new(0), watch })
+        Ok(Self {
+            agent: ureq::Agent::config_builder().http_status_as_error(false).build().into(),
+            url: url.map(str::to_owned),
+            secrets: url.map(Secrets::of).unwrap_or_default(),
+            patience,
+            batch_size: Mutex::new(BatchSize::new(batch_size)),
+            unavailable: Mutex::default(),
+            requests: AtomicU64::new(0),
+            watch,
+        })
     }
 
-    /// How many requests were made.
+    /// The node's host and port, if there is a node.
+    pub fn host(&self) -> Option<&str> {
+        self.url.as_deref().map(secrets::host)
+    }
+
+    /// The number of HTTP requests so far.
     pub fn requests(&self) -> u64 {
         self.requests.load(Ordering::Relaxed)
     }
 
-    /// The result of a call, which may be null. Repeats what may yet pass, up to a limit.
+    /// Makes a text that may quote the node fit for a message.
+    pub fn legible(&self, text: impl ToString) -> String {
+        self.secrets.legible(&text.to_string())
+    }
+
+    /// The result of a call, which may be null. Transient failures are retried.
     pub fn call(&self, method: &str, params: &Value) -> Result<Value, RpcError> {
-        let (mut tries, mut pause) = (1, FIRST_PAUSE);
+        let mut tries = 1;
         loop {
-            match self.once(method, params) {
-                Err(error) if error.may_pass() && tries <= self.patience.retries => {
-                    std::thread::sleep(self.patience.next().map_or(Duration::ZERO, |left| left.min(pause)));
-                    (tries, pause) = (tries + 1, pause * 2);
-                }
-                Err(error) => return Err(error.tried(tries)),
+            let id = self.requests() + 1;
+            let Response { body, retry_after } = self.post(&request(id, method, params));
+            let cause = match body.and_then(|answer| self.result(answer, id)) {
                 Ok(result) => return Ok(result),
-            }
+                Err(cause) => cause,
+            };
+            let paused = match cause.is_transient() && tries <= self.patience.retries {
+                true => self.pause(&cause, retry_after, tries),
+                false => Err(cause),
+            };
+            paused.map_err(|cause| RpcError { method: method.to_owned(), cause, tries })?;
+            tries += 1;
         }
     }
 
-    fn once(&self, method: &str, params: &Value) -> Result<Value, RpcError> {
-        let Some(timeout) = self.patience.next() else {
-            return Err(RpcError::OutOfTime { method: method.to_owned() });
-        };
-        let id = self.requests.fetch_add(1, Ordering::Relaxed) + 1;
-        (self.watch)(id);
-        let request = json!({ "jsonrpc": "2.0", "id": id, "method": method, "params": params });
-        let not_rpc = |what: String| RpcError::NotRpc { method: method.to_owned(), what: legible(what) };
-        let no_answer = |error: ureq::Error| match error {
-            ureq::Error::BodyExceedsLimit(_) => {
-                not_rpc(format!("it is longer than {MAX_ANSWER_BYTES} bytes"))
-            }
-            other => {
-                RpcError::NoAnswer { method: method.to_owned(), what: legible(other.to_string()), tries: 1 }
-            }
-        };
-        let post = self.agent.post(&self.url).header("content-type", "application/json");
-        let post = post.config().timeout_global(Some(timeout)).build();
-        let mut answer = post.send(request.to_string()).map_err(no_answer)?;
-        let status = answer.status().as_u16();
-        if !(200..300).contains(&status) {
-            return Err(RpcError::Status { method: method.to_owned(), status, tries: 1 });
+    /// Waits before a retry: as long as the node asks for, and longer with each try.
+    pub(super) fn pause(&self, cause: &Cause, asked: Option<Duration>, tries: u32) -> Result<(), Cause> {
+        if let Some(wait) = asked.filter(|wait| *wait > MAX_WAIT) {
+            let reason = match cause {
+                Cause::RateLimit(reason) | Cause::Status { reason, .. } => reason.clone(),
+                _ => String::new(),
+            };
+            return Err(Cause::LongWait { wait, reason });
         }
-        let body =
-            answer.body_mut().with_config().limit(MAX_ANSWER_BYTES).read_to_vec().map_err(no_answer)?;
-        let mut answer: Value = serde_json::from_slice(&body).map_err(|error| not_rpc(error.to_string()))?;
+        let is_unspecified_limit = matches!(cause, Cause::RateLimit(_)) && asked.is_none();
+        let first = if is_unspecified_limit { FIRST_RATE_LIMIT_PAUSE } else { FIRST_PAUSE };
+        let wait = asked.unwrap_or_default().max(first * 2_u32.pow(tries - 1));
+        (self.watch)(Activity::Waiting(wait));
+        std::thread::sleep(wait.min(self.patience.time_left()));
+        Ok(())
+    }
+
+    /// Sends one HTTP request.
+    pub(super) fn post(&self, request: &Value) -> Response {
+        let mut retry_after = None;
+        let body = self.send(request).and_then(|mut response| {
+            let header = |name: &str| response.headers().get(name).and_then(|value| value.to_str().ok());
+            retry_after = header("retry-after").and_then(|value| retry_after::wait(value, header("date")));
+            let status = response.status().as_u16();
+            let body = response.body_mut().with_config();
+            if !(200..300).contains(&status) {
+                return Err(
+                    self.http_error(status, &body.limit(MAX_REASON_BYTES).read_to_vec().unwrap_or_default())
+                );
+            }
+            let body = body.limit(MAX_ANSWER_BYTES).read_to_vec().map_err(|error| self.no_answer(&error))?;
+            serde_json::from_slice(&body).map_err(|error| Cause::NotRpc(self.legible(error)))
+        });
+        Response { body, retry_after }
+    }
+
+    fn send(&self, request: &Value) -> Result<ureq::http::Response<ureq::Body>, Cause> {
+        let url = self.url.as_ref().ok_or(Cause::NoNode)?;
+        let timeout = self.patience.time_left().min(self.patience.timeout);
+        if timeout.is_zero() {
+            return Err(Cause::OutOfTime);
+        }
+        (self.watch)(Activity::Request(self.requests.fetch_add(1, Ordering::Relaxed) + 1));
+        let post = self.agent.post(url).header("content-type", "application/json");
+        let post = post.config().timeout_global(Some(timeout)).build();
+        post.send(request.to_string()).map_err(|error| self.no_answer(&error))
+    }
+
+    fn no_answer(&self, error: &ureq::Error) -> Cause {
+        match error {
+            ureq::Error::BodyExceedsLimit(_) => {
+                Cause::NotRpc(format!("it is longer than {MAX_ANSWER_BYTES} bytes"))
+            }
+            other => Cause::NoAnswer(self.legible(other)),
+        }
+    }
+
+    fn http_error(&self, status: u16, body: &[u8]) -> Cause {
+        let text = String::from_utf8_lossy(body);
+        let json: Value = serde_json::from_slice(body).unwrap_or_default();
+        let json = json.get(0).unwrap_or(&json);
+        let places = [&json["error"]["message"], &json["error"], &json["message"]];
+        let message = places.into_iter().find_map(Value::as_str).unwrap_or(&text);
+        let reason = self.legible(message);
+        if status == 429 || is_rate_limit(json["error"]["code"].as_i64().unwrap_or(0), message) {
+            let reason = if reason.is_empty() { "no reason given" } else { &reason };
+            return Cause::RateLimit(format!("{reason} (HTTP status {status})"));
+        }
+        Cause::Status { status, reason }
+    }
+
+    /// The result in the answer to the call `id`.
+    pub(super) fn result(&self, mut answer: Value, id: u64) -> Result<Value, Cause> {
         if let Some(error) = answer.get("error").filter(|error| !error.is_null()) {
-            let message = legible(error["message"].as_str().unwrap_or("no reason given"));
-            let code = error["code"].as_i64().unwrap_or(0);
-            return Err(RpcError::Refused { method: method.to_owned(), code, message });
+            let text = error["message"].as_str().or(error.as_str()).unwrap_or("no reason given");
+            let (code, message) = (error["code"].as_i64().unwrap_or(0), self.legible(text));
+            return Err(match is_rate_limit(code, text) {
+                true => Cause::RateLimit(format!("{message} (code {code})")),
+                false => Cause::Refused { code, message },
+            });
         }
         if answer["id"] != id {
-            return Err(not_rpc(format!("it is for request {}, not {id}", answer["id"])));
+            return Err(Cause::NotRpc(format!(
+                "it is for request {}, not {id}",
+                self.legible(&answer["id"])
+            )));
         }
-        match answer.get_mut("result") {
-            Some(result) => Ok(result.take()),
-            None => Err(not_rpc("it has neither result nor error".to_owned())),
-        }
+        let result = answer.get_mut("result").map(Value::take);
+        result.ok_or_else(|| Cause::NotRpc("it has neither result nor error".to_owned()))
     }
 
-    /// The result of a call that yields one value of a type.
-    pub fn get<T: serde::de::DeserializeOwned>(&self, method: &str, params: &Value) -> Result<T, RpcError> {
-        let result = self.call(method, params)?;
-        let malformed = |what: String| RpcError::Malformed { method: method.to_owned(), what: legible(what) };
-        if result.is_null() {
-            return Err(malformed(format!("the node has nothing for {params}")));
-        }
-        serde_json::from_value(result).map_err(|error| malformed(format!("for {params}: {error}")))
+    /// Converts the result of a call to a type.
+    pub fn typed<T: DeserializeOwned>(
+        &self,
+        method: &str,
+        params: &Value,
+        result: Value,
+    ) -> Result<T, RpcError> {
+        let params = || Secrets::default().legible(&params.to_string());
+        let what = match result {
+            Value::Null => format!("the node has nothing for {}", params()),
+            result => match serde_json::from_value(result) {
+                Ok(value) => return Ok(value),
+                Err(error) => format!("for {}: {}", params(), self.legible(error)),
+            },
+        };
+        Err(RpcError::new(method, Cause::Malformed(what)))
+    }
+
+    /// The result of a call that must yield a value.
+    pub fn get<T: DeserializeOwned>(&self, method: &str, params: &Value) -> Result<T, RpcError> {
+        self.typed(method, params, self.call(method, params)?)
     }
 
     /// The result of a call that a node need not offer: none if it refuses, or has nothing.
     ///
     /// # Errors
     /// The node gives no proper answer at all.
-    pub fn offered<T: serde::de::DeserializeOwned>(
-        &self,
-        method: &str,
-        params: &Value,
-    ) -> Result<Option<T>, RpcError> {
+    pub fn offered<T: DeserializeOwned>(&self, method: &str, params: &Value) -> Result<Option<T>, RpcError> {
         match self.call(method, params) {
-            Ok(Value::Null) | Err(RpcError::Refused { .. }) => Ok(None),
-            // Some say so by status: bad request, forbidden, not found, not allowed, ...
-            Err(RpcError::Status { status: 400..=428 | 430..=499 | 501, .. }) => Ok(None),
-            Ok(result) => {
-                let malformed = |error| {
-                    let what = legible(format!("for {params}: {error}"));
-                    RpcError::Malformed { method: method.to_owned(), what }
-                };
-                serde_json::from_value(result).map(Some).map_err(malformed)
-            }
-            Err(other) => Err(other),
+            Ok(Value::Null) => Ok(None),
+            Ok(result) => self.typed(method, params, result).map(Some),
+            Err(error) if error.cause.is_refusal() => Ok(None),
+            Err(error) => Err(error),
         }
     }
 
-    /// The result of a call that yields a number of at most 64 bits.
-    pub fn quantity(&self, method: &str, params: &Value) -> Result<u64, RpcError> {
-        let value: parallel_evm::U256 = self.get(method, params)?;
-        u64::try_from(value).map_err(|_| {
-            let what = format!("{value} is more than 64 bits");
-            RpcError::Malformed { method: method.to_owned(), what }
-        })
+    /// The result of a call that only saves other calls, so that no failure matters. A method that the node does
+    /// not know or does not answer is not tried for later blocks.
+    pub fn shortcut(&self, method: &'static str, params: &Value) -> Result<Option<Value>, RpcError> {
+        let unavailable = || self.unavailable.lock().unwrap_or_else(PoisonError::into_inner);
+        if unavailable().contains(method) {
+            return Ok(None);
+        }
+        match self.call(method, params) {
+            Ok(result) => Ok(Some(result).filter(|result| !result.is_null())),
+            // Any other request would ignore the node's wish.
+            Err(error) if matches!(error.cause, Cause::LongWait { .. }) => Err(error),
+            Err(RpcError { cause, .. }) => {
+                if cause.is_unknown_method() || matches!(cause, Cause::NoAnswer(_)) {
+                    unavailable().insert(method);
+                }
+                Ok(None)
+            }
+        }
+    }
+
+    /// The result of a call without parameters that yields a number of at most 64 bits.
+    pub fn quantity(&self, method: &str) -> Result<u64, RpcError> {
+        self.get::<alloy_primitives::U64>(method, &json!([])).map(|number| number.to())
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::legible;
-
-    #[test]
-    fn what_a_node_says_cannot_take_over_the_screen() {
-        assert_eq!(legible("no such\n\tmethod"), "no such method");
-        assert_eq!(legible("\u{1b}[31mred\u{202e}\u{7}"), "[31mred");
-        assert_eq!(legible("x".repeat(1_000)), format!("{}...", "x".repeat(200)));
-    }
+pub fn request(id: u64, method: &str, params: &Value) -> Value {
+    json!({ "jsonrpc": "2.0", "id": id, "method": method, "params": params })
 }

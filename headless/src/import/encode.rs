@@ -57,6 +57,9 @@ pub fn signer(tx: &Transaction) -> Result<Address, String> {
 fn fields(tx: &Transaction) -> Result<Vec<u8>, String> {
     let lacks = |name: &str| format!("{name} is missing");
     let tx_type = tx.tx_type();
+    if tx_type > 4 {
+        return Err(format!("type {tx_type} is unknown; the supported types are 0 to 4"));
+    }
     let mut fields = Vec::new();
     if tx_type > 0 {
         tx.chain_id.ok_or_else(|| lacks("chainId"))?.encode(&mut fields);
@@ -64,11 +67,10 @@ fn fields(tx: &Transaction) -> Result<Vec<u8>, String> {
     tx.nonce.encode(&mut fields);
     match tx_type {
         0 | 1 => tx.gas_price.ok_or_else(|| lacks("gasPrice"))?.encode(&mut fields),
-        2..=4 => {
+        _ => {
             tx.max_priority_fee_per_gas.ok_or_else(|| lacks("maxPriorityFeePerGas"))?.encode(&mut fields);
             tx.max_fee_per_gas.ok_or_else(|| lacks("maxFeePerGas"))?.encode(&mut fields);
         }
-        other => return Err(format!("type {other} is unknown; the supported types are 0 to 4")),
     }
     tx.gas.encode(&mut fields);
     match tx.to {

@@ -26,6 +26,9 @@ const BY_TIME: [(u64, &str); 4] = [
 /// blob base fee from then on (EIP-8134, EIP-8135). Before, the fork's own holds.
 const BLOB_FEES_BY_TIME: [(u64, u64); 2] = [(1_765_290_071, 8_346_193), (1_767_747_671, 11_684_671)];
 
+/// The fork after Osaka. It has no time on mainnet here; its blocks are recognised by their headers.
+pub const AMSTERDAM: &str = "AMSTERDAM";
+
 /// The block at which the DAO's ether was moved, by no transaction.
 pub const DAO_BLOCK: u64 = 1_920_000;
 
@@ -42,7 +45,7 @@ pub struct Rules {
 pub fn main_net(chain_id: u64, number: u64, timestamp: u64) -> Result<Rules, String> {
     if chain_id != 1 {
         return Err(format!(
-            "the node serves chain {chain_id}, whose fork schedule is unknown: specify the fork with --fork, \
+            "the fork schedule of chain {chain_id} is unknown: specify the fork with --fork, \
              such as --fork OSAKA"
         ));
     }

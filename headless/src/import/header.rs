@@ -8,6 +8,8 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Header {
+    /// Files may leave it out; `checked` then computes it.
+    #[serde(default)]
     pub hash: B256,
     pub parent_hash: B256,
     pub sha3_uncles: B256,
@@ -36,17 +38,21 @@ pub struct Header {
     pub parent_beacon_block_root: Option<B256>,
     #[serde(skip_serializing_if = "Option::is_none")]
     requests_hash: Option<B256>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub block_access_list_hash: Option<B256>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub slot_number: Option<U256>,
 }
 
 impl Header {
-    /// Whether the header hashes to what the node says it does.
+    /// The header, if it has the hash that it states.
     ///
     /// # Errors
     /// What it does hash to, in words.
-    pub fn check(&self) -> Result<(), String> {
+    pub fn checked(self) -> Result<Self, String> {
         let found = alloy_primitives::keccak256(self.encode());
-        if found == self.hash {
-            return Ok(());
+        if found == self.hash || self.hash.is_zero() {
+            return Ok(Self { hash: found, ..self });
         }
         Err(format!(
             "the header of block {} hashes to {found}, not to {} (or has unknown fields)",
@@ -71,13 +77,15 @@ impl Header {
         self.extra_data.encode(out);
         self.mix_hash.encode(out);
         self.nonce.encode(out);
-        // London, Shanghai, Cancun, Prague.
+        // London, Shanghai, Cancun, Prague, Amsterdam.
         self.base_fee_per_gas.iter().for_each(|fee| fee.encode(out));
         self.withdrawals_root.iter().for_each(|root| root.encode(out));
         self.blob_gas_used.iter().for_each(|gas| gas.encode(out));
         self.excess_blob_gas.iter().for_each(|gas| gas.encode(out));
         self.parent_beacon_block_root.iter().for_each(|root| root.encode(out));
         self.requests_hash.iter().for_each(|hash| hash.encode(out));
+        self.block_access_list_hash.iter().for_each(|hash| hash.encode(out));
+        self.slot_number.iter().for_each(|slot| slot.encode(out));
         let mut encoded = Vec::new();
         RlpHeader { list: true, payload_length: fields.len() }.encode(&mut encoded);
         encoded.extend_from_slice(&fields);

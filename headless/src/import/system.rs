@@ -1,6 +1,7 @@
 //! What the system calls at the start of a block write: not part of the state after the parent, yet there when
 //! the first transaction begins.
 
+use super::forks::AMSTERDAM;
 use super::header::Header;
 use alloy_primitives::address;
 use parallel_evm::{Address, B256, U256};
@@ -21,7 +22,7 @@ pub fn writes(header: &Header, number: u64, timestamp: u64, spec: &str) -> BTree
         writes.insert((BEACON_ROOTS, U256::from(at)), U256::from(timestamp));
         writes.insert((BEACON_ROOTS, U256::from(at + KEPT)), word(root));
     }
-    if spec == "PRAGUE" || spec == "OSAKA" {
+    if ["PRAGUE", "OSAKA", AMSTERDAM].contains(&spec) {
         writes.insert((HISTORY, U256::from((number - 1) % KEPT)), word(header.parent_hash));
     }
     writes

@@ -8,13 +8,13 @@ use alloy_rlp::{BufMut, Encodable};
 use alloy_trie::{HashBuilder, Nibbles, proof::ProofRetainer};
 use parallel_evm::{Address, B256, Bytes, Executor, evm_block};
 use serde_json::{Map, Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Is paid, and nobody looks at its balance. (Digits only: no two ways to write them.)
 pub const PAYEE: &str = "0x0000000000000000000000000000000000002200";
 /// Exists although it is empty.
 pub const EMPTY: &str = "0x0000000000000000000000000000000000003300";
-const CONTRACT: &str = "0x0000000000000000000000000000000000004400";
+pub const CONTRACT: &str = "0x0000000000000000000000000000000000004400";
 const BEACON_ROOTS: &str = "0x000f3df6d732807ef1319fb7b8bb8522d0beac02";
 
 #[derive(Clone)]
@@ -45,6 +45,30 @@ impl Chain {
             "eth_getProof" => Answer::Result(chain.proof(params)),
             _ => answer_from(&chain.file, &chain.block, method, params),
         }
+    }
+
+    /// The whole state as a result of `debug_executionWitness`, with headers in RLP as reth returns them.
+    pub fn witness(&self) -> Value {
+        let accounts = self.file["pre_state"].as_object().unwrap().values();
+        let tries = accounts.map(storage_leaves).chain([account_leaves(&self.file)]);
+        let nodes = |leaves: BTreeMap<B256, Vec<u8>>| -> Vec<Bytes> {
+            leaves.keys().flat_map(|key| trie(&leaves, Some(*key)).1).collect()
+        };
+        json!({
+            "state": tries.flat_map(nodes).collect::<BTreeSet<_>>(),
+            "codes": self.file["codes"].as_object().unwrap().values().collect::<Vec<_>>(),
+            "keys": [],
+            "headers": self.headers.values().map(|header| Bytes::from(encoded(header))).collect::<Vec<_>>(),
+        })
+    }
+
+    /// The same with headers as geth returns them: objects, with null for the fields of later forks.
+    pub fn geth_witness(&self) -> Value {
+        let mut witness = self.witness();
+        let mut headers: Vec<Value> = self.headers.values().cloned().collect();
+        headers.iter_mut().for_each(|header| header["slotNumber"] = Value::Null);
+        (witness["headers"], witness["keys"]) = (json!(headers), Value::Null);
+        witness
     }
 
     fn proof(&self, params: &Value) -> Value {
@@ -163,6 +187,89 @@ pub fn homestead() -> Chain {
     finish(file, headers, &output, json!({ "sha3Uncles": sha3_uncles }))
 }
 
+/// The block file of a single call of `CONTRACT`, which has this code.
+fn calling(spec: &str, number: u64, code: &str) -> Value {
+    let env = json!({
+        "number": number, "timestamp": 1_800_000_000 + number, "coinbase": "0x0000000000000000000000000000000000001100",
+        "gas_limit": 30_000_000, "base_fee_per_gas": 7, "difficulty": "0x0", "prev_randao": B256::repeat_byte(9),
+        "excess_blob_gas": 0, "slot_number": 77,
+    });
+    let call = json!({ "to": CONTRACT, "value": "0x0", "gas_limit": 5_000_000 });
+    file(spec, env, &[(2, call)], &[(CONTRACT, code.replace(' ', ""))])
+}
+
+/// The fields that a header has gained up to Prague.
+fn prague_fields() -> Value {
+    json!({
+        "baseFeePerGas": "0x7", "withdrawalsRoot": root_of(Vec::new()), "blobGasUsed": "0x0", "excessBlobGas": "0x0",
+        "parentBeaconBlockRoot": B256::ZERO, "requestsHash": B256::repeat_byte(2),
+    })
+}
+
+/// An Osaka block that reads the slots 1 to 1,100 of one contract.
+pub fn many_slots() -> Chain {
+    let mut file = calling("OSAKA", 9, "0x61044c 5b 80 54 50 6001 90 03 80 6003 57 00");
+    file["pre_state"][CONTRACT]["storage"] = json!({ "0x1": "0x2a", "0x44c": "0x2b" });
+    let (headers, output) = (ancestors(9, trie(&account_leaves(&file), None).0), execute(&file));
+    finish(file, headers, &output, prague_fields())
+}
+
+/// A development chain of two Osaka blocks, which read the balance of `PAYEE`, a contract. As in anvil, the genesis
+/// header names the empty state root.
+pub fn development() -> [Chain; 2] {
+    let mut parent = header(0, B256::ZERO, root_of(Vec::new()), &json!({}));
+    [1, 2].map(|number| {
+        let mut file = calling("OSAKA", number, "0x612200 31 00");
+        let hash = keccak256([0xfe]);
+        file["codes"][hash.to_string()] = json!("0xfe");
+        file["pre_state"][PAYEE] = json!({ "balance": "0x64", "nonce": 1, "code_hash": hash, "storage": {} });
+        let (mut fields, output) = (prague_fields(), execute(&file));
+        fields["stateRoot"] = json!(trie(&account_leaves(&file), None).0);
+        let chain = finish(file, [(number - 1, parent.clone())].into(), &output, fields);
+        parent = chain.file["header"].clone();
+        chain
+    })
+}
+
+/// An Amsterdam block that logs its slot number and the parent's hash from the history contract, with an access list
+/// in RLP and in JSON. The list has an entry of each kind; the importer checks only its hash.
+pub fn amsterdam() -> (Chain, Bytes, Value) {
+    const HISTORY: &str = "0x0000f90827f1c53a10cb7a02335b175320002935";
+    let logs = format!("0x4b600052 6020602060006000 73{} 5a fa 50 60406000a0 00", &HISTORY[2..]);
+    let mut file = calling("AMSTERDAM", 9, &logs);
+    let reads_slot_8 = json!("0x60085460005260206000f3");
+    let hash = keccak256(bytes(&reads_slot_8));
+    file["codes"][hash.to_string()] = reads_slot_8;
+    file["pre_state"][HISTORY] = json!({ "balance": "0x0", "nonce": 1, "code_hash": hash, "storage": {} });
+    let headers = ancestors(9, trie(&account_leaves(&file), None).0);
+    let mut executed = file.clone();
+    executed["pre_state"][HISTORY]["storage"]["0x8"] = headers[&8]["hash"].clone();
+    let output = execute(&executed);
+    let logged = [&B256::with_last_byte(77)[..], &bytes(&headers[&8]["hash"])[..]].concat();
+    assert_eq!(output.receipts[0].logs[0].data.data, logged);
+    let json = json!([{
+        "address": PAYEE,
+        "storageChanges": [{ "key": B256::with_last_byte(3), "changes": [{ "index": "0x1", "value": B256::with_last_byte(4) }] }],
+        "storageReads": [B256::with_last_byte(5)],
+        "balanceChanges": [{ "index": "0x1", "value": "0x6" }],
+        "nonceChanges": [{ "index": "0x1", "value": "0x7" }],
+        "codeChanges": [{ "index": "0x1", "code": "0x6000" }],
+    }]);
+    let at_1 = |value: Vec<u8>| list(&[list(&[rlp(1_u8), value])]);
+    let account = [
+        string(&json!(PAYEE)),
+        list(&[list(&[rlp(3_u8), at_1(rlp(4_u8))])]),
+        list(&[rlp(5_u8)]),
+        at_1(rlp(6_u8)),
+        at_1(rlp(7_u8)),
+        at_1(string(&json!("0x6000"))),
+    ];
+    let encoded = Bytes::from(list(&[list(&account)]));
+    let mut fields = prague_fields();
+    (fields["blockAccessListHash"], fields["slotNumber"]) = (json!(keccak256(&encoded)), json!("0x4d"));
+    (finish(file, headers, &output, fields), encoded, json)
+}
+
 /// A header that is none of the chain's.
 pub fn other_header(number: u64) -> Value {
     header(number, B256::repeat_byte(0x77), B256::ZERO, &json!({}))
@@ -216,7 +323,8 @@ fn file(spec: &str, env: Value, wanted: &[(u8, Value)], contracts: &[(&str, Stri
 fn signed(tx_type: u8, wanted: &Value, replay_protected: bool) -> Value {
     let mut tx = wanted.clone();
     tx["type"] = json!(tx_type);
-    (tx["nonce"], tx["gas_limit"], tx["input"]) = (json!(0), json!(300_000), json!("0x"));
+    let gas_limit = wanted["gas_limit"].as_u64().unwrap_or(300_000);
+    (tx["nonce"], tx["gas_limit"], tx["input"]) = (json!(0), json!(gas_limit), json!("0x"));
     if tx_type > 0 || replay_protected {
         tx["chain_id"] = json!(1);
     }
@@ -232,7 +340,7 @@ fn signed(tx_type: u8, wanted: &Value, replay_protected: bool) -> Value {
         (tx["max_priority_fee_per_gas"], tx["max_fee_per_gas"]) = (json!(2), json!(9));
         fields.extend([rlp(2_u64), rlp(9_u64)]);
     }
-    fields.extend([rlp(300_000_u64), string(&tx["to"]), rlp(number(&tx["value"])), rlp(Bytes::new())]);
+    fields.extend([rlp(gas_limit), string(&tx["to"]), rlp(number(&tx["value"])), rlp(Bytes::new())]);
     if tx_type > 0 {
         let entries = tx["access_list"].as_array().cloned().unwrap_or_default();
         let entry = |entry: &Value| {
@@ -342,7 +450,7 @@ fn encoded(header: &Value) -> Vec<u8> {
     let mut fields: Vec<_> = strings.iter().map(|name| string(&header[*name])).collect();
     fields.extend(numbers.iter().map(|name| rlp(self::number(&header[*name]))));
     fields.extend(["extraData", "mixHash", "nonce"].iter().map(|name| string(&header[*name])));
-    // Added by London, Shanghai, Cancun, Prague.
+    // Added by London, Shanghai, Cancun, Prague, Amsterdam.
     let later = [
         "baseFeePerGas",
         "withdrawalsRoot",
@@ -350,9 +458,11 @@ fn encoded(header: &Value) -> Vec<u8> {
         "excessBlobGas",
         "parentBeaconBlockRoot",
         "requestsHash",
+        "blockAccessListHash",
+        "slotNumber",
     ];
     for name in later.iter().filter(|name| header.get(**name).is_some()) {
-        let is_number = ["baseFeePerGas", "blobGasUsed", "excessBlobGas"].contains(name);
+        let is_number = ["baseFeePerGas", "blobGasUsed", "excessBlobGas", "slotNumber"].contains(name);
         fields.push(if is_number { rlp(self::number(&header[*name])) } else { string(&header[*name]) });
     }
     list(&fields)

@@ -2,7 +2,10 @@
 
 mod chain;
 mod node;
+mod providers;
+mod ranges;
 mod recorded;
+mod witness;
 
 use node::{Answer, Node};
 use recorded::{answer_from, recorded, rpc_block, traces};
@@ -31,6 +34,57 @@ fn import(node: &Node, number: &str, folder: &Path, more: &[&str]) -> Output {
     lightcone(&args)
 }
 
+/// How an import ended.
+struct Outcome {
+    code: i32,
+    stdout: String,
+    stderr: String,
+    /// The files, in the order of their names.
+    files: Vec<Value>,
+}
+
+impl Outcome {
+    /// Runs `import-block` with these arguments into an empty folder.
+    fn of(args: &[&str]) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let output = lightcone(&[&["import-block", "--dir", folder.path().to_str().unwrap()], args].concat());
+        let mut paths: Vec<_> =
+            std::fs::read_dir(&folder).unwrap().map(|entry| entry.unwrap().path()).collect();
+        paths.sort();
+        let read =
+            |path| serde_json::from_reader(flate2::read::GzDecoder::new(std::fs::File::open(path).unwrap()));
+        let files = paths.iter().map(|path| read(path).unwrap()).collect();
+        let (stdout, stderr) = (text(&output.stdout), text(&output.stderr));
+        Self { code: output.status.code().unwrap(), stdout, stderr, files }
+    }
+
+    fn from(node: &Node, args: &[&str]) -> Self {
+        Self::of(&[&["--rpc", &node.url], args].concat())
+    }
+
+    /// The only file, proven without any warning, and without its `source`, which names the node.
+    #[track_caller]
+    fn proven(&self) -> Value {
+        assert!(self.code == 0 && self.stderr.is_empty(), "{}", self.stderr);
+        assert!(self.stdout.ends_with("state proven\n"), "{}", self.stdout);
+        let mut file = self.files[0].clone();
+        file["source"].take();
+        file
+    }
+
+    #[track_caller]
+    fn says(&self, code: i32, message: &str) -> &Self {
+        assert!(self.code == code && self.stderr.contains(message), "{}: {}", self.code, self.stderr);
+        self
+    }
+}
+
+/// The number of requests in the line about an imported block.
+fn requests(said: &str) -> u32 {
+    let (before, _) = said.split_once(" requests").unwrap();
+    before.rsplit_once(' ').unwrap().1.parse().unwrap()
+}
+
 /// Imports a block that is fine; what the program said and the file.
 fn imported(node: &Node, number: &str) -> (String, Value) {
     let folder = tempfile::tempdir().unwrap();
@@ -45,8 +99,6 @@ fn imported(node: &Node, number: &str) -> (String, Value) {
     assert!(table.lines().nth(1).unwrap().ends_with("verified"), "{table}");
     let summary = table.lines().last().unwrap();
     assert!(summary.starts_with("1 blocks, 1 verified, geometric-mean speed-up "), "{summary}");
-    // A second import does not overwrite.
-    assert_eq!(import(node, number, folder.path(), &[]).status.code(), Some(2));
     let file = std::fs::File::open(path).unwrap();
     let file: Value = serde_json::from_reader(flate2::read::GzDecoder::new(file)).unwrap();
     // A header that says otherwise is not overlooked; the other files are executed all the same.
@@ -100,27 +152,17 @@ fn recorded_blocks_are_imported_with_and_without_a_tracer() {
             _ => answer_from(&file, &block, method, params),
         });
         let (said_tracing, with) = imported(&tracing, name);
-        let requests = |said: &str| {
-            let (before, _) = said.split_once(" requests").unwrap();
-            before.rsplit_once(' ').unwrap().1.parse::<u32>().unwrap()
-        };
-        let transactions = with["transactions"].as_array().unwrap().len();
-        assert!(transactions < 2 || requests(&said_tracing) * 4 < requests(&said), "{said}{said_tracing}");
+        // Without batches, each account takes three requests.
+        let accounts = with["pre_state"].as_object().unwrap().len() as u32;
+        assert!(accounts < 50 || requests(&said) < accounts, "{said}");
+        assert!(accounts < 50 || requests(&said_tracing) < requests(&said), "{said}{said_tracing}");
         assert_eq!(with["transactions"], without["transactions"]);
         // Measured here; recorded from the node.
         assert_eq!(with["block_size_bytes"], recorded_size, "{name}");
         assert_eq!((&with["uncles"], &with["withdrawals"]), (&uncles, &withdrawals), "{name}");
         assert_eq!(with["block_hashes"], without["block_hashes"]);
-        // The tracer lists more than is read; of what both know, they say the same.
-        for (address, account) in without["pre_state"].as_object().unwrap() {
-            let traced = &with["pre_state"][address];
-            assert_eq!(traced["balance"], account["balance"], "{name}: {address}");
-            assert_eq!(traced["nonce"], account["nonce"], "{name}: {address}");
-            assert_eq!(traced["code_hash"], account["code_hash"], "{name}: {address}");
-            for (slot, value) in account["storage"].as_object().unwrap() {
-                assert_eq!(&traced["storage"][slot], value, "{name}: {address}, {slot}");
-            }
-        }
+        // The tracer lists more than is read, and guesses fetch more; neither gets into the file.
+        assert!(with["pre_state"] == without["pre_state"] && with["codes"] == without["codes"], "{name}");
     }
 }
 
@@ -157,7 +199,7 @@ fn a_node_that_lies_is_found_out() {
         ("the header of block", |_, block| block["excessBlobGas"] = json!("0x20000")),
         ("asked for block", |_, block| block["number"] = json!("0x5")),
         // Every balance is nothing: the first sender cannot pay.
-        ("cannot be executed over the node's state", |file, _| {
+        ("cannot be executed over its pre-state", |file, _| {
             for (_, account) in file["pre_state"].as_object_mut().unwrap() {
                 account["balance"] = json!("0x0");
             }
@@ -232,7 +274,7 @@ fn a_request_is_repeated_while_the_node_is_busy_but_not_forever() {
     for (busy, fine) in [(1, true), (2, false)] {
         let (file, block) = (file.clone(), block.clone());
         let requests = AtomicU32::new(0);
-        let node = Node::start(move |method, params| match method {
+        let node = Node::without_batches(move |method, params| match method {
             "eth_getBalance" if requests.fetch_add(1, Ordering::SeqCst) < busy => Answer::Raw(503, "busy"),
             _ => answer_from(&file, &block, method, params),
         });
@@ -240,7 +282,7 @@ fn a_request_is_repeated_while_the_node_is_busy_but_not_forever() {
             imported(&node, "46147");
         } else {
             let message = refused(&node, "46147", 1);
-            assert!(message.contains("HTTP status 503, tried 2 times"), "{message}");
+            assert!(message.contains("HTTP status 503 (busy), tried 2 times"), "{message}");
         }
     }
 }
@@ -255,7 +297,7 @@ fn a_node_that_fails_in_the_middle_leaves_nothing_behind() {
                 as [fn() -> Answer; 4]
         {
             let (file, block) = (file.clone(), block.clone());
-            let node = Node::start(move |method, params| match method {
+            let node = Node::without_batches(move |method, params| match method {
                 method if method == method_that_fails => answer(),
                 _ => answer_from(&file, &block, method, params),
             });

@@ -1,0 +1,94 @@
+//! The ways in which a call to a node fails, and which of them are worth a retry.
+
+use std::time::Duration;
+
+/// JSON-RPC error codes with which providers report a rate limit.
+const RATE_LIMIT_CODES: [i64; 4] = [-32005, -32007, -32016, 429];
+/// JSON-RPC's code for an unknown method.
+const METHOD_NOT_FOUND: i64 = -32601;
+
+/// A failed call.
+#[derive(Debug, thiserror::Error)]
+#[error("{method}: {cause}{}", if *.tries > 1 { format!(", tried {} times", .tries) } else { String::new() })]
+pub struct RpcError {
+    pub method: String,
+    pub cause: Cause,
+    pub tries: u32,
+}
+
+impl RpcError {
+    pub fn new(method: &str, cause: Cause) -> Self {
+        Self { method: method.to_owned(), cause, tries: 1 }
+    }
+}
+
+/// Why a node's answer cannot be used. Its texts have passed `Secrets::legible`.
+#[derive(Debug, thiserror::Error)]
+pub enum Cause {
+    /// No connection, no such host, a timeout, or an answer that breaks off.
+    #[error("no answer from the node: {0}")]
+    NoAnswer(String),
+    /// An HTTP status other than success, with the reason from the body.
+    #[error("the node answers with HTTP status {status}{}", in_brackets(.reason))]
+    Status { status: u16, reason: String },
+    /// A rate limit, reported by status or in the body.
+    #[error("the node limits the request rate: {0}")]
+    RateLimit(String),
+    /// A `Retry-After` that is too long to wait for.
+    #[error("the node asks to wait {} s{}; run the command again then to resume", .wait.as_secs(), in_brackets(.reason))]
+    LongWait { wait: Duration, reason: String },
+    /// Not JSON, or not JSON-RPC.
+    #[error("the node's answer is not JSON-RPC: {0}")]
+    NotRpc(String),
+    /// There is no time left to ask.
+    #[error("the total timeout has expired")]
+    OutOfTime,
+    /// A JSON-RPC error.
+    #[error("the node refuses: {message} (code {code})")]
+    Refused { code: i64, message: String },
+    /// The answer lacks or mistypes something.
+    #[error("{0}")]
+    Malformed(String),
+    /// The import has only files.
+    #[error("there is no node to ask; name one with --rpc")]
+    NoNode,
+}
+
+fn in_brackets(text: &str) -> String {
+    if text.is_empty() { String::new() } else { format!(" ({text})") }
+}
+
+impl Cause {
+    /// Whether the same request may succeed a little later.
+    pub const fn is_transient(&self) -> bool {
+        matches!(self, Self::NoAnswer(_) | Self::RateLimit(_) | Self::Status { status: 500 | 502.., .. })
+    }
+
+    /// Whether the node does not serve this call, although it may serve others.
+    pub const fn is_refusal(&self) -> bool {
+        matches!(self, Self::Refused { .. } | Self::NoNode | Self::Status { status: 400..=499 | 501, .. })
+    }
+
+    /// Whether the node does not serve the method for any block.
+    pub const fn is_unknown_method(&self) -> bool {
+        matches!(
+            self,
+            Self::Refused { code: METHOD_NOT_FOUND, .. } | Self::Status { status: 401..=405 | 501, .. }
+        )
+    }
+
+    /// Whether further requests would fail too.
+    pub const fn ends_import(&self) -> bool {
+        matches!(self, Self::NoAnswer(_) | Self::RateLimit(_) | Self::LongWait { .. } | Self::OutOfTime)
+    }
+}
+
+/// Whether a JSON-RPC error reports a rate limit. The code alone does not decide: jsonrpsee, the server of reth, uses
+/// -32005 for "batches are not supported" and -32007 for "the request is too big", where waiting does not help.
+pub fn is_rate_limit(code: i64, message: &str) -> bool {
+    let message = message.to_lowercase();
+    let mentions = |words: &[&str]| words.iter().any(|word| message.contains(word));
+    let concerns_size = mentions(&["batch", "too big", "too large", "storage keys"]);
+    mentions(&["rate limit", "rate-limit", "per second"])
+        || !concerns_size && (RATE_LIMIT_CODES.contains(&code) || mentions(&["too many requests"]))
+}
