@@ -45,7 +45,7 @@ impl WitnessFile {
         let quantity = |name: &str, value: &Value| {
             U64::deserialize(value)
                 .map(|number| number.to::<u64>())
-                .map_err(|error| format!("{name}: {error}"))
+                .map_err(|_| format!("{name} is {value}; expected an integer or a 0x hexadecimal string"))
         };
         let number = match &block {
             Some(block) => quantity("the block's number", &block["number"])?,
