@@ -12,7 +12,7 @@
 //! one that met an estimate runs to its end and then waits for the highest transaction it met an estimate of;
 //! one that is expected to read what a lower one is about to write is put off until that is executed; nobody
 //! runs further ahead than a window; if nearly everything is executed twice, the next stretch is executed in
-//! order, by one thread at a time.
+//! order, by one thread at a time. A few long transactions may be claimed ahead of their turn, even beyond the window.
 
 use super::sync::{
     AtomicBool, AtomicU8, AtomicUsize, Condvar, Mutex, SPINS, SeqCst, WINDOW, lock, spin, try_lock, wait,
@@ -114,8 +114,12 @@ const IN_ORDER_MAX: usize = 512;
 pub(super) struct Driver {
     transactions: Box<[Transaction]>,
     window: usize,
-    /// Nobody has claimed anything from here on.
+    /// Where claiming in block order goes on. It skips transactions that were claimed in another way.
     next: Line<AtomicUsize>,
+    /// Transactions to claim ahead of their turn, once `early_from` are committed, and how many of them were tried.
+    early: Vec<usize>,
+    early_from: usize,
+    early_tried: Line<AtomicUsize>,
     committed: Line<AtomicUsize>,
     committing: Line<Mutex<()>>,
     /// Transactions to execute that were claimed before, and how many.
@@ -190,6 +194,9 @@ impl Driver {
             transactions: (0..count).map(transaction).collect(),
             window: WINDOW.saturating_mul(threads),
             next: Line(AtomicUsize::new(0)),
+            early: Vec::new(),
+            early_from: 0,
+            early_tried: Line(AtomicUsize::new(0)),
             committed: Line(AtomicUsize::new(0)),
             committing: Line(Mutex::new(())),
             redo: Line(Mutex::new(BTreeSet::new())),
@@ -205,6 +212,11 @@ impl Driver {
             checks: AtomicUsize::new(0),
             fallbacks: AtomicUsize::new(0),
         }
+    }
+
+    /// Starts these transactions ahead of their turn, in the given order, once `early_from` are committed.
+    pub(super) fn with_early(self, early: Vec<usize>, early_from: usize) -> Self {
+        Self { early, early_from, ..self }
     }
 
     /// Works until everything is committed or somebody halts.
@@ -274,7 +286,7 @@ impl Driver {
         frontier < self.flags.0.in_order_until.load(SeqCst)
     }
 
-    /// Claims the lowest transaction there is to execute.
+    /// Claims a transaction that became ready again, or else an early one, or else the next in block order.
     fn claim<X, W: Work<X>>(&self, work: &W, worker: &X) -> Option<usize> {
         let frontier = self.committed();
         if self.is_in_order(frontier) {
@@ -293,6 +305,9 @@ impl Driver {
                 None => break,
             }
         }
+        if let Some(index) = self.claim_early(frontier) {
+            return Some(index);
+        }
         while self.next.0.load(SeqCst) < self.len().min(frontier + self.window) {
             let index = self.next.0.fetch_add(1, SeqCst);
             if index >= self.len() {
@@ -305,6 +320,20 @@ impl Driver {
                     return Some(index);
                 }
             } else if self.moves(index, READY, EXECUTING) {
+                return Some(index);
+            }
+        }
+        None
+    }
+
+    /// An unclaimed transaction at the frontier goes first: it needs no validation, and its writes keep early ones from aborting.
+    fn claim_early(&self, frontier: usize) -> Option<usize> {
+        while frontier >= self.early_from
+            && self.early_tried.0.load(SeqCst) < self.early.len()
+            && self.next.0.load(SeqCst) > frontier
+        {
+            let index = *self.early.get(self.early_tried.0.fetch_add(1, SeqCst))?;
+            if self.moves(index, READY, EXECUTING) {
                 return Some(index);
             }
         }

@@ -1,14 +1,15 @@
 //! The optimistic engine: run transactions ahead of order, check what they read, run again what read stale
 //! values, commit in order.
 //!
-//! `driver` decides who does what and when, `hints` guesses what it had better put off, `memory` and `cells` hold what
-//! everybody wrote, `marks` know what nobody wrote, `view` shows it to a running transaction, `pool` keeps the threads.
-//! Here they meet revm. What the threads did shows in [`Diagnostics`] and nowhere else. `docs/algorithm.md` says why the
-//! results cannot differ from serial ones.
+//! `driver` decides who does what and when, `hints` guesses what to put off and `heavy` what to start early, `memory` and `cells`
+//! hold what everybody wrote, `marks` know what nobody wrote, `view` shows it to a running transaction, `pool` keeps the
+//! threads. Here they meet revm. What the threads did shows in [`Diagnostics`] and nowhere else. `docs/algorithm.md` says why
+//! the results cannot differ from serial ones.
 
 mod cells;
 mod changes;
 mod driver;
+mod heavy;
 mod hints;
 pub(crate) mod listed;
 mod marks;
@@ -72,7 +73,8 @@ pub(crate) fn execute(
         at_work_nanos: AtomicU64::new(0),
         waking_nanos: AtomicU64::new(u64::MAX),
     };
-    let driver = Driver::new(count, threads);
+    let driver =
+        Driver::new(count, threads).with_early(heavy::transactions(block, threads), heavy::AFTER_COMMITS);
     let ready = Instant::now();
     let caller = thread::current().id();
     let crashed = POOL.run(helpers, &|| {

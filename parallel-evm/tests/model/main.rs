@@ -109,7 +109,8 @@ mod sync {
 
 /// Runs a program on so many threads and compares with serial execution.
 fn run(program: &Program, threads: usize) -> (Arc<Driver>, Arc<Toy>) {
-    let driver = Arc::new(Driver::new(program.len(), threads));
+    let (early, early_from) = program.early.clone();
+    let driver = Arc::new(Driver::new(program.len(), threads).with_early(early, early_from));
     let toy = Arc::new(Toy::new(program.clone()));
     let helpers: Vec<_> = (1..threads)
         .map(|_| {
@@ -220,6 +221,32 @@ fn transactions_that_are_left_to_the_frontier_commit_in_order() {
     random(Program::chain(40).with_brief_ones(1), 2, 40);
     let program = Program::chain(2).with_brief_ones(0);
     shuttle::check_dfs(move || drop(run(&program, 2)), Some(iterations(4_000)));
+}
+
+#[test]
+fn transactions_that_start_early_commit_in_order() {
+    for seed in 0..4 {
+        let mixed = Program::mixed(seed, 7, 3).with_early(&[6, 3, 0, 5], seed as usize % 2);
+        random(mixed.clone().failing_at(4), 3, 50);
+        random(mixed.clone().with_expectations(seed).with_brief_ones(seed), 2, 100);
+        let alarmed = mixed.with_expectations(seed).with_false_alarms();
+        shuttle::check_pct(move || drop(run(&alarmed, 3)), iterations(100), 3);
+    }
+    // Long enough for the fallback to in-order execution.
+    random(Program::chain(40).with_early(&[39, 17, 30], 2), 3, 10);
+}
+
+#[test]
+fn an_early_transaction_starts_beyond_the_window_but_not_before_enough_commits() {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+    static EARLIEST: AtomicUsize = AtomicUsize::new(usize::MAX);
+    let program = Program::independent(10).with_early(&[9], 2);
+    let one = move || {
+        let (_, toy) = run(&program, 2);
+        EARLIEST.fetch_min(toy.first_began_at(9), Ordering::SeqCst);
+    };
+    shuttle::check_random(one, iterations(300));
+    assert_eq!(EARLIEST.load(Ordering::SeqCst), 2);
 }
 
 #[test]

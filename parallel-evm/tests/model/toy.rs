@@ -16,13 +16,22 @@ pub struct Program {
     expectations: Option<u64>,
     /// Which ones are left to the frontier.
     brief: Option<u64>,
+    /// Which ones start ahead of their turn, and after how many commits.
+    pub early: (Vec<usize>, usize),
 }
 
 const CELLS: usize = 4;
 
 impl Program {
     fn new(transactions: Vec<(Vec<usize>, Vec<usize>)>) -> Self {
-        Self { transactions, fails_at: None, false_alarms: false, expectations: None, brief: None }
+        Self {
+            transactions,
+            fails_at: None,
+            false_alarms: false,
+            expectations: None,
+            brief: None,
+            early: (Vec::new(), 0),
+        }
     }
 
     pub fn chain(count: usize) -> Self {
@@ -70,6 +79,11 @@ impl Program {
         self
     }
 
+    pub fn with_early(mut self, early: &[usize], early_from: usize) -> Self {
+        self.early = (early.to_vec(), early_from);
+        self
+    }
+
     pub fn len(&self) -> usize {
         self.transactions.len()
     }
@@ -100,6 +114,8 @@ struct Cell {
 #[derive(Default)]
 struct Attempt {
     incarnation: usize,
+    /// How many transactions were committed when the first execution began.
+    first_began_at: Option<usize>,
     read: Vec<u64>,
     writes: Vec<(usize, u64)>,
 }
@@ -121,6 +137,11 @@ impl Toy {
     /// How often a transaction was executed.
     pub fn executions(&self, index: usize) -> usize {
         lock(&self.attempts[index]).incarnation
+    }
+
+    /// How many transactions were committed when this one was first executed.
+    pub fn first_began_at(&self, index: usize) -> usize {
+        lock(&self.attempts[index]).first_began_at.expect("it was executed")
     }
 
     pub fn compare_with_serial(&self, committed: usize) {
@@ -187,7 +208,8 @@ impl Toy {
 
 impl Work<()> for Toy {
     fn execute(&self, (): &mut (), index: usize, definite: bool, arrived: &dyn Fn() -> bool) -> Finished {
-        assert!(lock(&self.committed).len() <= index, "{index} is committed");
+        let committed_then = lock(&self.committed).len();
+        assert!(committed_then <= index, "{index} is committed");
         let (read, blocker) = self.read(index);
         let writes = self.program.outcome(index, &read);
         if definite && self.program.fails_at == Some(index) {
@@ -195,6 +217,7 @@ impl Work<()> for Toy {
         }
         let mut attempt = lock(&self.attempts[index]);
         attempt.incarnation += 1;
+        attempt.first_began_at.get_or_insert(committed_then);
         if definite || arrived() {
             let alarm = !definite && self.false_alarm(index, &attempt);
             let fails = self.program.fails_at == Some(index);
