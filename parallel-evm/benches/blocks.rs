@@ -10,17 +10,14 @@ use parallel_evm::{
     evm_block,
 };
 use revm::{Context, ExecuteCommitEvm, MainBuilder, MainContext, context::CfgEnv, database::CacheDB};
+#[path = "support/gigagas.rs"]
+mod gigagas;
 #[path = "../tests/it/support/plain.rs"]
 mod plain;
 
+use gigagas::Case;
 use plain::Pre;
 use std::{hint::black_box, num::NonZeroUsize, path::PathBuf, time::Duration};
-
-struct Case {
-    name: String,
-    block: Block,
-    state: MemoryState,
-}
 
 fn real_cases() -> Vec<Case> {
     let Ok(folder) = std::env::var("LIGHTCONE_DATA") else {
@@ -120,7 +117,7 @@ fn blocks(criterion: &mut Criterion) {
         ("parallel 2", threads(2).with_reports(false)),
         ("parallel 2, reports", threads(2)),
     ];
-    for case in real_cases().into_iter().chain(synthetic_cases()) {
+    for case in real_cases().into_iter().chain(synthetic_cases()).chain(gigagas::cases()) {
         let gas = plain_revm(&case);
         let mut group = criterion.benchmark_group(&case.name);
         group.throughput(Throughput::Elements(gas));

@@ -12,11 +12,15 @@
 //! "Listed" is the speed-up over the serial engine on the most threads when the block's access list is known, decoding it
 //! included.
 //! `--forced` executes nothing serially by rule: what the parallel engine costs on one thread, and on small blocks.
+//! `--gigagas` adds three synthetic blocks of 1 Ggas: transfers, ERC-20 transfers and swaps. Files are then optional.
 //! `--details` prints what the threads did to standard error.
 
+#[path = "../benches/support/gigagas.rs"]
+mod gigagas;
 #[path = "../tests/it/support/plain.rs"]
 mod plain;
 
+use gigagas::Case;
 use parallel_evm::{BlockAccessList, Dependencies, Executor, MemoryState, access_list, evm_block, is_small};
 use plain::Pre;
 use revm::{Context, ExecuteCommitEvm, MainBuilder, MainContext, context::CfgEnv, database::CacheDB};
@@ -35,7 +39,7 @@ fn main() {
     let mut arguments = std::env::args().skip(1);
     let (mut files, mut repeat, mut threads, mut reports) = (Vec::new(), 15, vec![1, 2], false);
     let (mut least, mut details, mut forced) = (false, false, false);
-    let mut passes = 1;
+    let (mut passes, mut with_gigagas) = (1, false);
     while let Some(argument) = arguments.next() {
         let mut number = || arguments.next().expect("a value after the option");
         match argument.as_str() {
@@ -48,6 +52,7 @@ fn main() {
             "--least" => least = true,
             "--details" => details = true,
             "--forced" => forced = true,
+            "--gigagas" => with_gigagas = true,
             _ => files.push(argument),
         }
     }
@@ -71,7 +76,10 @@ fn main() {
     let options = Options { repeat, threads: &threads, reports, least, details, forced };
     let read = files.iter().map(|file| evm_block::read(file).unwrap_or_else(|error| panic!("{error}")));
     let blocks = read.filter(|loaded| !loaded.block.transactions.is_empty());
-    let mut blocks: Vec<_> = blocks.map(|loaded| Measured::new(loaded, threads.len())).collect();
+    let recorded =
+        blocks.map(|loaded| Case { name: loaded.name, block: loaded.block, state: loaded.pre_state });
+    let cases = recorded.chain(with_gigagas.then(gigagas::cases).into_iter().flatten());
+    let mut blocks: Vec<_> = cases.map(|case| Measured::new(case, threads.len())).collect();
     for _ in 0..passes {
         blocks.iter_mut().for_each(|measured| measure(measured, &options));
     }
@@ -181,7 +189,7 @@ impl Options<'_> {
 
 /// A block and all times that it took.
 struct Measured {
-    loaded: evm_block::LoadedBlock,
+    case: Case,
     /// Its access list.
     encoded: Vec<u8>,
     /// By variant: plain revm, serial, each number of threads, at once, listed.
@@ -193,21 +201,21 @@ struct Measured {
 }
 
 impl Measured {
-    fn new(loaded: evm_block::LoadedBlock, thread_counts: usize) -> Self {
+    fn new(case: Case, thread_counts: usize) -> Self {
         Self {
-            encoded: access_list(&loaded.block, &loaded.pre_state).expect("a valid block"),
+            encoded: access_list(&case.block, &case.state).expect("a valid block"),
             times: vec![Vec::new(); 4 + thread_counts],
-            durations: vec![Vec::new(); loaded.block.transactions.len()],
+            durations: vec![Vec::new(); case.block.transactions.len()],
             aborts: vec![0; thread_counts],
-            loaded,
+            case,
         }
     }
 }
 
 fn measure(measured: &mut Measured, options: &Options<'_>) {
     let Options { repeat, threads, reports, .. } = *options;
-    let Measured { loaded, encoded, times, durations, aborts } = measured;
-    let (block, state) = (&loaded.block, &loaded.pre_state);
+    let Measured { case, encoded, times, durations, aborts } = measured;
+    let (block, state) = (&case.block, &case.state);
     let serial = Executor::serial().with_reports(reports);
     let parallel: Vec<_> = threads
         .iter()
@@ -226,7 +234,7 @@ fn measure(measured: &mut Measured, options: &Options<'_>) {
             let output = black_box(executor.execute(block, state).expect("a valid block"));
             took.push(started.elapsed());
             if at > 0 && options.details && round == repeat {
-                eprintln!("{}: {:?}", loaded.name, output.diagnostics);
+                eprintln!("{}: {:?}", case.name, output.diagnostics);
             }
             if at > 0 && round > 0 {
                 aborts[at - 1] += output.diagnostics.aborts;
@@ -240,7 +248,7 @@ fn measure(measured: &mut Measured, options: &Options<'_>) {
         let output = listed.execute_listed(block, state, &list).expect("a right list");
         took.push(started.elapsed());
         if options.details && round == repeat {
-            eprintln!("{} listed, decoded in {decoded:?}: {:?}", loaded.name, output.diagnostics);
+            eprintln!("{} listed, decoded in {decoded:?}: {:?}", case.name, output.diagnostics);
         }
         black_box(output);
         let timed = serial.with_timing(true).execute(block, state).expect("a valid block");
@@ -254,8 +262,8 @@ fn measure(measured: &mut Measured, options: &Options<'_>) {
 
 /// Prints a block's row and adds it to the sums.
 fn report(measured: Measured, options: &Options<'_>, sums: &mut Sums) {
-    let Measured { loaded, times, durations, aborts, .. } = measured;
-    let (block, state) = (&loaded.block, &loaded.pre_state);
+    let Measured { case, times, durations, aborts, .. } = measured;
+    let (block, state) = (&case.block, &case.state);
     let (threads, rounds) = (options.threads, times[0].len());
     let output = Executor::serial().execute(block, state).expect("a valid block");
     let conflicts = output.conflicts(block, state).expect("a state that answers");
@@ -264,7 +272,7 @@ fn report(measured: Measured, options: &Options<'_>, sums: &mut Sums) {
     let at_once = 2.0 * times[1] / times[2 + threads.len()];
     let mut row = format!(
         "| {} | {} | {:.2} | {:.3} | {:.3} | {:.3} | {at_once:.2} |",
-        loaded.name,
+        case.name,
         block.transactions.len(),
         output.gas_used as f64 / 1e6,
         times[0],
@@ -301,7 +309,7 @@ fn report(measured: Measured, options: &Options<'_>, sums: &mut Sums) {
         format!(" {dependent} | {} | {:.2} | {:.2} |", of.longest_chain(), share(&costs), share(&gas))
     };
     let (coarse, fine) = (cells(&conflicts.coarse), cells(&conflicts.fine));
-    sums.dependencies.push(format!("| {} |{coarse}{fine}", loaded.name));
+    sums.dependencies.push(format!("| {} |{coarse}{fine}", case.name));
 }
 
 /// The time in which two threads execute the block serially, each by itself.
