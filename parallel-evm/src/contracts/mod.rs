@@ -16,6 +16,7 @@ pub mod nft;
 pub mod openamm;
 #[cfg(feature = "wasm")]
 pub mod programs;
+pub mod protocol;
 pub mod ranges;
 pub mod signatures;
 

@@ -275,6 +275,8 @@ fn work_upfront(tx: &TxEnv) -> WorkVector {
     let mut work = WorkVector::ZERO;
     let input_len = tx.data.len() as u64;
     work.add(WorkClass::Transaction, 1);
+    // Each authorisation's signer is recovered (EIP-7702).
+    work.add_wide(WorkClass::Ecrecover, tx.authorization_list.len() as u64);
     work.add_wide(WorkClass::CalldataByte, input_len);
     if tx.kind == TxKind::Create {
         work.add(WorkClass::Create, 1);

@@ -102,6 +102,7 @@ fn selectors_are_the_hashes_of_their_signatures() {
         (bridge::ARRIVE, "arrive(address,address,uint256,uint256,uint256)"),
         (bridge::FILL, "fill(address,address,uint256,uint256,uint256)"),
         (openamm::REMOVE_LIQUIDITY, "removeLiquidity(uint256)"),
+        (parallel_evm::contracts::protocol::ROUTE, "route(uint256[],bytes)"),
         (nft::MINT, "mint()"),
         (compute::KECCAK_LOOP, "keccakLoop(uint256,bytes32)"),
         (compute::MULMOD_LOOP, "mulmodLoop(uint256,uint256)"),
