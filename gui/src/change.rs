@@ -123,7 +123,7 @@ impl Levels {
     pub fn of(plan: &Plan) -> Self {
         let chain = plan.chains.first();
         let rate = chain.map_or(0, |c| match &c.workload {
-            WorkloadPlan::Users(users) => users.rate_milli_tps,
+            WorkloadPlan::Users(users) | WorkloadPlan::Application(users, _) => users.rate_milli_tps,
             _ => 0,
         });
         let slots = chain.and_then(|c| match &c.consensus {

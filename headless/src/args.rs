@@ -93,6 +93,9 @@ enum Command {
         /// Execute code that begins with EF F0 as a Stylus program (WASM); access lists are then not used
         #[arg(long, conflicts_with = "virtual_cores")]
         stylus: bool,
+        /// With --stylus: charge calls as for programs that are not in Arbitrum's cache
+        #[arg(long, requires = "stylus")]
+        uncached: bool,
         /// Also print each block's access list (EIP-7928), on one line after the table
         #[arg(long, value_name = "FORM", num_args = 0..=1, require_equals = true, default_missing_value = "json")]
         access_list: Option<ListForm>,
@@ -298,12 +301,12 @@ impl Command {
             Self::Sweep(command) => command.meant(),
             Self::Diff(args) => args.meant(),
             Self::Compare(args) => args.meant(),
-            Self::Exec { files, threads, stylus, access_list, virtual_cores, profile, plot } => {
+            Self::Exec { files, threads, stylus, uncached, access_list, virtual_cores, profile, plot } => {
                 let mut cores: Vec<u32> = virtual_cores.into_iter().flat_map(|cores| cores.0).collect();
                 cores.sort_unstable();
                 cores.dedup();
                 let virtual_cores = (!cores.is_empty()).then_some(VirtualCoresTask { cores, profile, plot });
-                Task::Exec(ExecTask { files, threads, virtual_cores, stylus, access_list })
+                Task::Exec(ExecTask { files, threads, virtual_cores, stylus, uncached, access_list })
             }
             Self::Calibrate { files, out, base, threads } => {
                 Task::Calibrate(CalibrateTask { files, out, base, threads })

@@ -195,6 +195,8 @@ pub struct ExecTask {
     pub virtual_cores: Option<VirtualCoresTask>,
     /// Whether contracts may be Stylus programs.
     pub stylus: bool,
+    /// Whether their calls are charged as uncached.
+    pub uncached: bool,
     /// The form in which to print each block's access list, if that was asked.
     pub access_list: Option<ListForm>,
 }

@@ -26,6 +26,7 @@ mod observer;
 pub mod snapshot;
 mod timeline;
 mod world;
+mod worst;
 
 pub use observer::Observer;
 

@@ -3,8 +3,8 @@
 
 use crate::check::Check;
 use crate::checks::{
-    amm, bitcoin, bounds, bridges, columns, concentrated, duplicates, fees, forks, hops, libp2p, liquidity,
-    markets, praos, queue, reality, rollups, rotor, rumour, schedules, searchers,
+    amm, bitcoin, bounds, bridges, clients, columns, concentrated, duplicates, fees, forks, hops, libp2p,
+    liquidity, markets, mix, praos, queue, reality, rollups, rotor, rumour, schedules, searchers,
 };
 
 /// All checks.
@@ -43,6 +43,8 @@ pub fn all() -> Vec<Check> {
         schedules::BOUNDS,
         schedules::GRAHAM,
         schedules::REAL,
+        mix::MAINNET,
+        clients::NEW_PAYLOAD,
         libp2p::STREAM,
         libp2p::SEGMENTS,
         libp2p::BURSTS,

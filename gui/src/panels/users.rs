@@ -14,7 +14,7 @@ use sim_core::observe::plot::scale::Scale;
 use sim_core::observe::plot::table::{Cell, DataTable};
 use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Series};
 use sim_core::observe::record::Resource;
-use sim_core::scenario::plan::{ChainPlan, WorkloadPlan};
+use sim_core::scenario::plan::ChainPlan;
 use sim_core::simulation::snapshot::{BlockSummary, Histogram};
 use std::collections::BTreeSet;
 
@@ -96,7 +96,7 @@ pub fn figure(ui: &mut Ui, tokens: &Tokens, label: &str, value: &str) {
 fn waits(ui: &mut Ui, tokens: &Tokens, session: &Session) {
     let curves = curves(session);
     let Some(all) = curves.first() else {
-        let has_users = |chain: &ChainPlan| matches!(chain.workload, WorkloadPlan::Users(_));
+        let has_users = |chain: &ChainPlan| chain.workload.users().is_some();
         let text = if session.plan().is_none_or(|plan| plan.chains.iter().any(has_users)) {
             "Appears with the first final block that has transactions"
         } else {

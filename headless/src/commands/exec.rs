@@ -179,9 +179,12 @@ fn block(
     out: &mut dyn Write,
 ) -> Result<Row, Failure> {
     let (block, state) = (&loaded.block, &loaded.pre_state);
-    let reporting = Executor::serial().with_programs(task.stylus);
+    let reporting = Executor::serial().with_programs(task.stylus).with_cached_programs(!task.uncached);
     let serial = reporting.with_reports(false).with_timing(true);
-    let parallel = Executor::parallel(threads).with_programs(task.stylus).with_reports(false);
+    let parallel = Executor::parallel(threads)
+        .with_programs(task.stylus)
+        .with_cached_programs(!task.uncached)
+        .with_reports(false);
     let run = || -> Result<_, ExecuteError> {
         let reported = reporting.execute(block, state)?;
         let mut listed = (!task.stylus).then(|| Listed::new(loaded)).transpose()?;

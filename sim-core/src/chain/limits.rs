@@ -5,6 +5,7 @@
 //! `proposal_byte_limit` of monad-bft, which counts the transactions alone and so allows [`ENVELOPE_BYTES`] more.
 //! **Checked against** counts by hand in `tests/it/block_limits.rs`.
 
+use super::fork::Fork;
 use super::transaction::string_len;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -15,7 +16,7 @@ pub(crate) const WARNING_MARK: &str = "before the gas limit";
 /// Upper bound on the RLP length of a block without its transactions, bytes.
 pub(crate) const ENVELOPE_BYTES: u64 = 700;
 
-/// What a valid block may hold, apart from gas.
+/// What a valid block may hold, apart from its gas limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct BlockLimits {
@@ -23,6 +24,9 @@ pub struct BlockLimits {
     pub size_bytes: u64,
     /// Maximum number of transactions; `None`: any number.
     pub transactions: Option<u32>,
+    /// The fork by whose rules gas is charged and counted.
+    #[serde(default, skip_serializing_if = "Fork::is_default")]
+    pub fork: Fork,
 }
 
 impl BlockLimits {
@@ -31,7 +35,7 @@ impl BlockLimits {
 
     /// Limits on the size and, optionally, on the number of transactions.
     pub const fn new(size_bytes: u64, transactions: Option<u32>) -> Self {
-        Self { size_bytes, transactions }
+        Self { size_bytes, transactions, fork: Fork::Osaka }
     }
 
     /// The room in an empty block.

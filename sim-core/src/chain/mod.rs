@@ -16,6 +16,7 @@ pub mod account;
 pub mod blob;
 pub mod block;
 pub mod fee_market;
+pub mod fork;
 pub(crate) mod limits;
 pub mod mempool;
 pub(crate) mod nonces;

@@ -3,7 +3,7 @@
 
 use super::side::Side;
 use crate::kernel::math::sqrt;
-use crate::scenario::plan::{Plan, WorkloadPlan};
+use crate::scenario::plan::Plan;
 use crate::simulation::SetupError;
 use crate::simulation::experiment::{ExperimentError, Monitor, run_paired, same_contents};
 use crate::sweep::load::replication_seed;
@@ -119,7 +119,7 @@ pub fn replicate_in(
     // Errors name the side.
     let plan =
         |side: usize, seed| Plan { name: sides[side].label.clone(), seed, ..sides[side].plan().clone() };
-    let has_users = sides[0].plan().chains.iter().any(|c| matches!(c.workload, WorkloadPlan::Users(_)));
+    let has_users = sides[0].plan().chains.iter().any(|c| c.workload.users().is_some());
     let pinned = has_users && same_contents(&plan(0, root), &plan(1, root));
     let request = |&(replication, side): &(u32, usize)| {
         let source = (pinned && side == 1).then(|| plan(0, seed(replication)));

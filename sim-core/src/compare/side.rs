@@ -1,6 +1,6 @@
 //! One of the two things that are compared.
 
-use crate::scenario::plan::{Plan, WorkloadPlan};
+use crate::scenario::plan::Plan;
 use crate::simulation::experiment::same_contents;
 use crate::simulation::{Resources, SetupError, Simulation};
 use std::sync::Arc;
@@ -85,7 +85,7 @@ impl Side {
     /// # Errors
     /// [`SideError`]: it cannot be set up, or its base cannot be run.
     pub fn simulation(&self, resources: &Resources) -> Result<Simulation, SideError> {
-        let users = self.base.chains.iter().any(|c| matches!(c.workload, WorkloadPlan::Users(_)));
+        let users = self.base.chains.iter().any(|c| c.workload.users().is_some());
         let make = |plan: &Plan, resources: &Resources| {
             Simulation::with_resources(plan.clone(), resources)
                 .map_err(|e| SideError::Setup { label: self.label.clone(), source: Box::new(e) })

@@ -3,12 +3,13 @@
 //! **Captures** three stages in this order: recovering the senders' keys on all cores in use, the transactions
 //! under the chosen algorithm (ordered commit included), the state root over touched keys on one core, with `AccessList` on all. All scale
 //! with the machine's speed. `Serial` uses one core in all of them, so the number of cores changes nothing there.
-//! **Leaves out** overlap between stages: a client may recover senders while the block arrives, or hash while it
-//! executes. go-ethereum, whose EVM is serial, does both on further cores, so that senders cost it next to nothing:
-//! for a client like that, give a profile with `sender_recovery_ps: 0` (at 42 us a sender, `Serial` spends 8 ms more
-//! on a block of 200 transactions). With `prefetch`, reads begin with the block, so many at once, and the transactions find their state
-//! at hand; they end no sooner than the reads, and no later than without. Knowing what to read (from an access list, or by executing ahead)
-//! costs nothing. With `root_batch`, the state root waits for the trie's nodes of so many keys together. Storage that does not speed up with the cores is left out, too.
+//! With `prefetch`, reads begin with the block, that many at once, and the transactions find their state cached; they end no sooner
+//! than the reads, and no later than without. With `root_batch`, the state root waits for the trie nodes of that many keys together.
+//!
+//! A [client](profile::is_client) with several cores overlaps the stages instead. It recovers senders and reads trie nodes while it
+//! executes, and hashes afterwards; with `AccessList`, the whole root begins at once. Its costs of state were measured with its own
+//! threads, so further cores do not divide them. A fixed cost per block stays serial.
+//! **Leaves out** recovering senders while the block arrives, and the cost of knowing what to prefetch.
 //! **Parameters** the execution plan: algorithm, cores, speed, [profile](super::profile). **Source** the order
 //! of stages in an execution client's `engine_newPayload`. **Checked against** hand-computed sums and measured
 //! serial times of recorded blocks (`tests/it/execution_blocks.rs`).
@@ -19,7 +20,7 @@
 
 use super::profile::{self, ProfileError, Rates};
 use super::trace::{BlockTrace, TxTrace};
-use super::virtual_cores::{self, BlockWork, PPM, Schedule, bounds, stretch};
+use super::virtual_cores::{self, BlockWork, Costs, PPM, Schedule, bounds, listed, stretch};
 use crate::execution::params::{Algorithm, ExecutionPlan};
 use crate::execution::record::ExecutionRecord;
 use crate::net::params::HardwareClass;
@@ -54,6 +55,18 @@ pub struct BlockTimer {
     algorithm: Algorithm,
     ahead: Option<Ahead>,
     batch: Option<Batch>,
+    client: Option<Client>,
+}
+
+/// What a client adds to the cost model.
+#[derive(Clone, Debug)]
+struct Client {
+    /// Its fixed cost per block, ps.
+    block_ps: u64,
+    /// The part of a key's cost that is spent waiting for trie nodes, ps.
+    trie_wait_ps: u64,
+    /// Its reads: one at a time at their measured cost, unless the plan prefetches.
+    reads: Ahead,
 }
 
 /// Keys whose part of the trie is read at once.
@@ -105,6 +118,21 @@ fn cores_used(algorithm: Algorithm, cores: u32) -> u32 {
     }
 }
 
+/// The schedule of a block. With an access list, the transactions that use the most gas start first.
+fn replay(
+    trace: &BlockTrace,
+    work: &BlockWork,
+    (algorithm, cores): (Algorithm, u32),
+    costs: &Costs,
+) -> Schedule {
+    if algorithm != Algorithm::AccessList {
+        return virtual_cores::replay(work, algorithm, cores, costs);
+    }
+    let mut order: Vec<usize> = (0..work.transactions.len()).collect();
+    order.sort_by_key(|tx| std::cmp::Reverse(trace.transactions[*tx].gas_used));
+    listed::replay_in_order(work, order, cores, costs)
+}
+
 impl Ahead {
     /// How long all reads of a block take.
     fn reading_ps(&self, trace: &BlockTrace) -> u64 {
@@ -123,15 +151,21 @@ impl BlockTimer {
     pub fn new(plan: &ExecutionPlan) -> Result<Self, ProfileError> {
         let rates = Rates::new(&plan.profile)?.with_cached(&plan.profile, plan.cached_ppm);
         let rates = rates.with_evm(plan.evm_ppm).with_wasm(plan.wasm_ppm);
-        let ahead = plan.prefetch.map(|reads| {
+        let reading = |reads: u32| {
             let mut rates = rates.clone();
             Ahead { at_once: reads.max(1), waits: rates.take_waits(&plan.profile), rates }
-        });
+        };
+        let ahead = plan.prefetch.map(reading);
         let known = plan.profile.cached_root_key_ps > 0;
         let wait_ps =
             rates.state_root_key_ps.saturating_sub(plan.profile.cached_root_key_ps) * u64::from(known);
         let batch = plan.root_batch.map(|keys| Batch { keys: keys.max(1), wait_ps });
-        Ok(Self { rates, algorithm: plan.algorithm, ahead, batch })
+        let client = plan.profile.unit_ps.get(profile::CLIENT_BLOCK).map(|block_ps| Client {
+            block_ps: *block_ps,
+            trie_wait_ps: wait_ps,
+            reads: reading(plan.prefetch.unwrap_or(1)),
+        });
+        Ok(Self { rates, algorithm: plan.algorithm, ahead, batch, client })
     }
 
     /// Prices in use.
@@ -150,14 +184,61 @@ impl BlockTimer {
     }
 
     fn time_of(&self, trace: &BlockTrace, work: &BlockWork, algorithm: Algorithm, cores: u32) -> BlockTime {
+        let Some(client) = &self.client else { return self.in_stages(trace, work, algorithm, cores) };
+        let mut time = match cores {
+            0 | 1 => self.in_stages(trace, work, algorithm, cores),
+            _ => self.overlapped(client, trace, work, algorithm, cores),
+        };
+        time.state_root_ps += client.block_ps;
+        time
+    }
+
+    /// A client on several cores. Each stage gets the time by which it delays the block.
+    fn overlapped(
+        &self,
+        client: &Client,
+        trace: &BlockTrace,
+        work: &BlockWork,
+        algorithm: Algorithm,
+        cores: u32,
+    ) -> BlockTime {
+        let (costs, Ahead { rates, .. }) = (&self.rates.costs, &client.reads);
+        let is_serial = algorithm == Algorithm::Serial;
+        let mut schedule = match is_serial && self.ahead.is_none() {
+            true => virtual_cores::serial(work, costs),
+            false => replay(trace, &trace.work(rates), (algorithm, cores), costs),
+        };
+        let helpers = u64::from(cores - u32::from(is_serial));
+        let recovery_ps = self.rates.sender_recovery_ps * (trace.transactions.len() as u64).div_ceil(helpers);
+        let recovery_ps = stretch(recovery_ps, costs.efficiency_ppm(cores as usize));
+        // Parallel execution leaves no core idle for the senders.
+        let evm_ps =
+            if is_serial { schedule.total_ps.max(recovery_ps) } else { schedule.total_ps + recovery_ps };
+        schedule.total_ps = schedule.total_ps.max(client.reads.reading_ps(trace));
+        let executed_ps = evm_ps.max(schedule.total_ps);
+        let keys = trace.touched_keys;
+        let waits_ps = client.trie_wait_ps * keys.div_ceil(self.batch.map_or(1, |batch| batch.keys.into()));
+        let hashing_ps = (self.rates.state_root_key_ps - client.trie_wait_ps) * keys;
+        let end_ps = match algorithm {
+            Algorithm::AccessList => executed_ps.max(waits_ps + hashing_ps),
+            Algorithm::Serial | Algorithm::BlockStm => executed_ps.max(waits_ps) + hashing_ps,
+        };
+        BlockTime {
+            recovery_ps: executed_ps - schedule.total_ps,
+            schedule,
+            state_root_ps: end_ps - executed_ps,
+        }
+    }
+
+    fn in_stages(&self, trace: &BlockTrace, work: &BlockWork, algorithm: Algorithm, cores: u32) -> BlockTime {
         let cores = cores_used(algorithm, cores);
         let senders = trace.transactions.len() as u64;
         let busy = senders.min(u64::from(cores)).max(1);
         let recovery_ps = self.rates.sender_recovery_ps * senders.div_ceil(busy);
-        let mut schedule = virtual_cores::replay(work, algorithm, cores, &self.rates.costs);
+        let mut schedule = replay(trace, work, (algorithm, cores), &self.rates.costs);
         if let Some(ahead) = &self.ahead {
             let work = trace.work(&ahead.rates);
-            let mut sooner = virtual_cores::replay(&work, algorithm, cores, &ahead.rates.costs);
+            let mut sooner = replay(trace, &work, (algorithm, cores), &ahead.rates.costs);
             sooner.total_ps = sooner.total_ps.max(ahead.reading_ps(trace));
             if sooner.total_ps < schedule.total_ps {
                 schedule = sooner;
@@ -188,13 +269,15 @@ impl BlockTimer {
 
     /// The block's line in the run's record, for a machine; all times are at its speed.
     ///
-    /// `serial_ns` is what the block takes under `Serial`, all stages on one core. `critical_path_ns` is the chain
+    /// `serial_ns` is what the block takes under `Serial` on the same machine. `critical_path_ns` is the chain
     /// no schedule of this kind beats: of a dependent transaction it counts what follows the read
     /// ([`bounds::pipelined_critical_path_ps`]). Utilisation is that of the transactions' stage.
     pub fn record(&self, trace: &BlockTrace, machine: Machine) -> ExecutionRecord {
         let work = trace.work(&self.rates);
         // What nothing beats leaves the waiting out.
-        let least = self.ahead.as_ref().map(|ahead| trace.work(&ahead.rates));
+        let reads =
+            self.client.as_ref().map(|client| &client.reads).filter(|_| self.algorithm != Algorithm::Serial);
+        let least = self.ahead.as_ref().or(reads).map(|ahead| trace.work(&ahead.rates));
         let least = least.as_ref().unwrap_or(&work);
         let scheduled = self.time_of(trace, &work, self.algorithm, machine.cores);
         let serial = self.time_of(trace, &work, Algorithm::Serial, machine.cores);

@@ -11,11 +11,12 @@ use super::identity::content_key;
 use super::state::WorldState;
 use super::trace::BlockTrace;
 use crate::chain::fee_market::resources;
+use crate::chain::fork::Fork;
 use crate::chain::wire;
 use parallel_evm::evm_block::{self, LoadedBlock};
 use parallel_evm::{
-    AccountChange, Address, B256, Block, BlockEnv, BlockOutput, ExecuteError, Executor, PreState, SpecId,
-    StateDelta, TxEnv, TxReport, U256,
+    AccountChange, Address, B256, Block, BlockEnv, BlockGas, BlockOutput, ExecuteError, Executor, PreState,
+    Receipt, SpecId, StateDelta, TxEnv, TxReport, U256, WorkVector,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
@@ -188,8 +189,26 @@ impl ExecutionCache {
 pub(super) struct Piece {
     /// The state after it.
     pub(super) state: WorldState,
-    /// By transaction: gas used, and the same by resource.
-    pub(super) used: Vec<(u64, [u64; resources::RESOURCES])>,
+    /// By transaction.
+    pub(super) used: Vec<GasUse>,
+}
+
+/// The gas of one transaction.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct GasUse {
+    /// What its sender pays for.
+    pub(super) paid: u64,
+    /// The same by resource.
+    pub(super) by_resource: [u64; resources::RESOURCES],
+    /// What counts towards the block's limit.
+    pub(super) counted: BlockGas,
+}
+
+impl GasUse {
+    pub(super) fn new(receipt: &Receipt, work: &WorkVector) -> Self {
+        let paid = receipt.gas_used;
+        Self { paid, by_resource: resources::split(work, paid), counted: receipt.block_gas }
+    }
 }
 
 /// A builder asks the pool so often for a block, usually.
@@ -215,12 +234,48 @@ pub struct BlockExecutor {
     cache: Arc<ExecutionCache>,
     access_lists: bool,
     builds_alike: bool,
+    fork: Fork,
+    /// Gas limits can be far above the gas used.
+    has_loose_limits: bool,
 }
 
 impl BlockExecutor {
     /// An executor that shares a cache.
     pub fn new(executor: Executor, cache: Arc<ExecutionCache>) -> Self {
-        Self { executor, cache, access_lists: false, builds_alike: false }
+        Self {
+            executor,
+            cache,
+            access_lists: false,
+            builds_alike: false,
+            fork: Fork::Osaka,
+            has_loose_limits: false,
+        }
+    }
+
+    /// The same for a chain that follows this fork.
+    #[must_use]
+    pub fn with_fork(self, fork: Fork) -> Self {
+        Self { fork, ..self }
+    }
+
+    /// The fork of the chain that it works for.
+    pub fn fork(&self) -> Fork {
+        self.fork
+    }
+
+    /// The rules of that chain.
+    pub(crate) fn rules(&self) -> Rules {
+        Rules { spec: self.fork.spec(), chain_id: 1 }
+    }
+
+    /// The same for transactions whose gas limits can be far above the gas that they use.
+    pub(crate) fn with_loose_limits(self, has_loose_limits: bool) -> Self {
+        Self { has_loose_limits, ..self }
+    }
+
+    /// Whether filling a block takes many rounds. Under Amsterdam, a gas limit covers state gas too.
+    pub(super) fn needs_many_rounds(&self) -> bool {
+        self.has_loose_limits || self.fork != Fork::Osaka
     }
 
     /// The same for a run that builds many blocks as others do, which share its cache: an arm of a comparison.

@@ -12,7 +12,8 @@ use crate::kernel::{Durability, write_atomically};
 use alloy_primitives::{LogData, keccak256};
 use parallel_evm::{
     AccountChange, AccountDelta, AccountFields, Address, B256, BlockGas, BlockOutput, Bytecode, Bytes,
-    Diagnostics, Log, Precompile, Receipt, SpecId, StateDelta, U256, WasmWork, WorkClass, WorkVector,
+    Diagnostics, Location, Log, Precompile, Receipt, SpecId, StateDelta, U256, WasmWork, WorkClass,
+    WorkVector,
 };
 use std::fs;
 use std::path::PathBuf;
@@ -173,6 +174,19 @@ impl Writer {
             self.u64(u64::from(tx.private_reads));
             self.u64(u64::from(tx.private_writes));
         }
+        self.u64(trace.shared.len() as u64);
+        for location in &trace.shared {
+            self.fixed(location.address().as_slice());
+            match location {
+                Location::Nonce(_) => self.0.push(0),
+                Location::Balance(_) => self.0.push(1),
+                Location::Code(_) => self.0.push(2),
+                Location::Slot(_, slot) => {
+                    self.0.push(3);
+                    self.word(*slot);
+                }
+            }
+        }
     }
 }
 
@@ -313,6 +327,15 @@ impl<'b> Reader<'b> {
                 private_writes: r.small()?,
             })
         })?;
-        Some(BlockTrace { transactions, locations, touched_keys })
+        let shared = self.list(|r| {
+            let address = Address::from_slice(r.take(20)?);
+            Some(match r.take(1)?[0] {
+                0 => Location::Nonce(address),
+                1 => Location::Balance(address),
+                2 => Location::Code(address),
+                _ => Location::Slot(address, r.word()?),
+            })
+        })?;
+        Some(BlockTrace { transactions, locations, touched_keys, shared })
     }
 }

@@ -9,16 +9,16 @@
 //! **Source** go-ethereum's `miner` (fill by tip, drop what turns out invalid). **Checked against** serial
 //! execution of the finished list; conservation of ether under every market (`tests/it/fee_markets.rs`).
 
-use super::builder::{BlockExecutor, ExecutedBlock, Piece, Rules};
+use super::builder::{BlockExecutor, ExecutedBlock, GasUse, Piece, Rules};
 use super::identity::content_key;
 use super::state::WorldState;
-use crate::chain::fee_market::{Ask, BlockUse, FeeMarket, KeyedBy, MarketState, Quote, resources};
+use crate::chain::fee_market::{Ask, BlockUse, FeeMarket, KeyedBy, MarketState, Quote};
 use crate::chain::limits::Room;
 use crate::chain::mempool::{Mempool, Pending, TransactionLog, TxIx};
 use crate::chain::nonces::Nonces;
 use parallel_evm::{
-    Address, B256, Block, BlockEnv, BlockOutput, ExecuteError, InvalidReason, InvalidTransaction, TxEnv,
-    TxReport,
+    Address, B256, Block, BlockEnv, BlockGas, BlockOutput, ExecuteError, InvalidReason, InvalidTransaction,
+    TxEnv, TxReport,
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -160,7 +160,7 @@ impl BlockExecutor {
         let senders = source.pool.senders(least_wei, source.visible);
         draft.is_shared = self.builds_alike() && draft.keyed_by != Some(KeyedBy::WriteSet);
         let mut rounds = 0;
-        while rounds < if draft.metered { METERED_ROUNDS } else { BUILD_ROUNDS } {
+        while rounds < if draft.metered || self.needs_many_rounds() { METERED_ROUNDS } else { BUILD_ROUNDS } {
             let offered = draft.ask(source, &senders);
             if offered.is_empty() {
                 break;
@@ -194,15 +194,12 @@ impl BlockExecutor {
         }
         let (envs, surcharges) = (draft.envs(&offers), surcharges(&offers));
         let executed = self.execute_charged(rules, env, parent, envs, &surcharges).ok()?;
-        let used = executed.trace.transactions.iter();
-        let used = used.map(|trace| (trace.gas_used, resources::split(&trace.work, trace.gas_used)));
+        let used = executed.output.receipts.iter().zip(&executed.trace.transactions);
+        let used = used.map(|(receipt, trace)| GasUse::new(receipt, &trace.work));
         draft.accept_all(&offers, used);
         Some(draft.built(executed, 0))
     }
 }
-
-/// Gas by resource.
-type Split = [u64; resources::RESOURCES];
 
 /// A transaction about to be executed, and the surcharge it is executed at, wei per gas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -231,6 +228,8 @@ struct Draft<'a> {
     room: Room,
     paid: Vec<Paid>,
     used: BlockUse,
+    /// What the accepted transactions count towards the gas limit.
+    counted: BlockGas,
     /// The market meters less than the gas used.
     metered: bool,
     dropped: Vec<Dropped>,
@@ -245,13 +244,22 @@ struct Draft<'a> {
     is_shared: bool,
 }
 
+fn gas_uses(output: &BlockOutput) -> impl Iterator<Item = GasUse> {
+    output
+        .receipts
+        .iter()
+        .zip(&output.transactions)
+        .map(|(receipt, report)| GasUse::new(receipt, &report.work))
+}
+
 /// What two pieces come to when the second follows the first.
 fn joined(mut first: BlockOutput, mut second: BlockOutput) -> BlockOutput {
+    let before = first.receipts.last().map_or(0, |receipt| receipt.cumulative_gas_used);
     for receipt in &mut second.receipts {
-        receipt.cumulative_gas_used += first.gas_used;
+        receipt.cumulative_gas_used += before;
     }
-    first.gas_used += second.gas_used;
     first.receipts.append(&mut second.receipts);
+    first.gas_used = first.receipts.iter().map(|receipt| receipt.block_gas).sum::<BlockGas>().used();
     first.transactions.append(&mut second.transactions);
     first.state.append(&second.state);
     first
@@ -278,6 +286,7 @@ impl<'a> Draft<'a> {
             room: Room::UNLIMITED,
             paid: Vec::new(),
             used: BlockUse::new(env.gas_limit),
+            counted: BlockGas::default(),
             metered: false,
             dropped: Vec::new(),
             turned_away: 0,
@@ -387,15 +396,10 @@ impl<'a> Draft<'a> {
             Err(turn) => Some(turn),
         };
         self.stop_following(engine, parent)?;
-        let before = self.accepted.len();
         self.add(engine, offered)?;
         // Nothing was left out.
         if self.state.id() == key {
-            let report = |(paid, report): (&Paid, &TxReport)| {
-                (paid.gas_used, resources::split(&report.work, report.gas_used))
-            };
-            let reports = self.pieces.last().map_or(&[][..], |piece| &piece.transactions);
-            let used = self.paid[before..].iter().zip(reports).map(report).collect();
+            let used = self.pieces.last().into_iter().flat_map(gas_uses).collect();
             engine.keep_piece(key, Piece { state: self.state.clone(), used });
         }
         Ok(())
@@ -485,9 +489,9 @@ impl<'a> Draft<'a> {
     }
 
     fn accept_piece(&mut self, offers: &[Offer], output: BlockOutput) {
-        for (offer, report) in offers.iter().zip(&output.transactions) {
+        for ((offer, report), used) in offers.iter().zip(&output.transactions).zip(gas_uses(&output)) {
             let keys = self.keys_after(offer.ix, report);
-            self.accept(*offer, &keys, report.gas_used, resources::split(&report.work, report.gas_used));
+            self.accept(*offer, &keys, used);
         }
         let key = if self.is_shared { self.piece_key(offers) } else { B256::ZERO };
         self.state = self.state.apply(&output.state, key);
@@ -495,16 +499,20 @@ impl<'a> Draft<'a> {
     }
 
     /// Accepts transactions whose keys the market knows beforehand, by the gas that each uses, in all and by resource.
-    fn accept_all(&mut self, offers: &[Offer], used: impl Iterator<Item = (u64, Split)>) {
-        for (offer, (gas_used, by_resource)) in offers.iter().zip(used) {
+    fn accept_all(&mut self, offers: &[Offer], used: impl Iterator<Item = GasUse>) {
+        for (offer, used) in offers.iter().zip(used) {
             let keys = self.keys_before(offer.ix);
-            self.accept(*offer, &keys, gas_used, by_resource);
+            self.accept(*offer, &keys, used);
         }
     }
 
-    fn accept(&mut self, offer: Offer, keys: &[Address], gas_used: u64, by_resource: Split) {
+    fn accept(&mut self, offer: Offer, keys: &[Address], used: GasUse) {
+        let gas_used = used.paid;
         let tip_wei = self.tip_wei(offer).unwrap_or(0);
-        self.used.add(&Ask { gas: gas_used, keys, blob_gas: 0 }, by_resource);
+        self.used.add(&Ask { gas: gas_used, keys, blob_gas: 0 }, used.by_resource);
+        // The base fee follows the header's gas, which under Amsterdam is not what senders pay for.
+        self.counted += used.counted;
+        self.used.gas = self.counted.used();
         self.paid.push(Paid { gas_used, surcharge_wei: offer.surcharge_wei, tip_wei });
         self.accepted.push(offer);
         self.room = self.room.after(1, self.log.get(offer.ix).wire_size_bytes());

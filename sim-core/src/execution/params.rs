@@ -32,9 +32,10 @@ pub struct ExecutionPlan {
     pub root_batch: Option<u32>,
 }
 
-/// The default cache hit rate. With it, reth takes its reported mean time for recorded 30 Mgas blocks on EIP-7870 machines; see
-/// `docs/validation.md`.
+/// The cache hit rate of plans that do not state one, and the default of profiles that are not a client's.
 pub const CACHED_PPM: u64 = 750_000;
+/// The default cache hit rate of clients. It is fitted to what reth gains from access lists; see `docs/validation.md`.
+pub const CLIENT_CACHED_PPM: u64 = 950_000;
 
 fn one() -> u64 {
     1_000_000

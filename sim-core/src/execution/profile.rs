@@ -19,7 +19,7 @@ use std::sync::OnceLock;
 use thiserror::Error;
 
 /// The profiles that come with the simulator, by name.
-const BUILT_IN: [(&str, &str); 8] = [
+const BUILT_IN: [(&str, &str); 9] = [
     ("besu-2026", include_str!("../../data/profiles/besu-2026.ron")),
     ("disk-2026", include_str!("../../data/profiles/disk-2026.ron")),
     ("erigon-2026", include_str!("../../data/profiles/erigon-2026.ron")),
@@ -27,6 +27,7 @@ const BUILT_IN: [(&str, &str); 8] = [
     ("geth-2026", include_str!("../../data/profiles/geth-2026.ron")),
     ("nethermind-2026", include_str!("../../data/profiles/nethermind-2026.ron")),
     ("reth-2026", include_str!("../../data/profiles/reth-2026.ron")),
+    ("revm43-blocks-2026", include_str!("../../data/profiles/revm43-blocks-2026.ron")),
     ("revm43-memory-2026", include_str!("../../data/profiles/revm43-memory-2026.ron")),
 ];
 
@@ -155,6 +156,15 @@ pub fn write(profile: &CostProfile) -> String {
     ron::ser::to_string_pretty(profile, pretty).expect("names and numbers can always be written") + "\n"
 }
 
+/// The entry of `unit_ps` with a client's fixed cost per block. Only profiles of clients have it, and it marks their state costs
+/// as wall-clock times that include the client's own threads. It sorts after all classes of work.
+pub const CLIENT_BLOCK: &str = "validation_block";
+
+/// Whether a profile describes a client that runs the stages of a block concurrently.
+pub fn is_client(profile: &CostProfile) -> bool {
+    profile.unit_ps.contains_key(CLIENT_BLOCK)
+}
+
 /// Ink to a unit of gas.
 const INK_PER_GAS: u128 = 10_000;
 
@@ -187,7 +197,9 @@ impl Rates {
     /// What is wrong with the profile.
     pub fn new(profile: &CostProfile) -> Result<Self, ProfileError> {
         let name = || profile.name.clone();
-        for class in profile.unit_ps.keys().chain(profile.cached_ps.keys()) {
+        for class in
+            profile.unit_ps.keys().filter(|class| *class != CLIENT_BLOCK).chain(profile.cached_ps.keys())
+        {
             if !WorkClass::names().contains(&class.as_str()) {
                 return Err(ProfileError::UnknownClass { profile: name(), class: class.clone() });
             }

@@ -37,6 +37,8 @@ pub struct BlockTrace {
     pub locations: u32,
     /// Changed accounts and slots: what a state root has to visit.
     pub touched_keys: u64,
+    /// The shared locations, by number.
+    pub shared: Vec<Location>,
 }
 
 impl BlockTrace {
@@ -81,7 +83,8 @@ impl BlockTrace {
                 writes,
             }
         });
-        Self { transactions: transactions.collect(), locations: uses.len() as u32, touched_keys }
+        let transactions = transactions.collect();
+        Self { transactions, locations: uses.len() as u32, touched_keys, shared: uses.into_keys().collect() }
     }
 
     /// Prices the trace.

@@ -15,7 +15,7 @@
 use super::measure::counts;
 use super::record::{Group, RunRecord, TransactionRecord};
 use super::stats::{Sample, ratio};
-use crate::scenario::plan::{BurstPlan, WorkloadPlan};
+use crate::scenario::plan::BurstPlan;
 use serde::Serialize;
 
 /// Slots within which a transaction must be included to count.
@@ -78,7 +78,7 @@ impl BurstSummary {
 /// The burst of the first chain's plan, its slot time and last slot.
 pub(super) fn burst_of(record: &RunRecord) -> Option<(&BurstPlan, u64, u64)> {
     let chain = record.plan.chains.first()?;
-    let WorkloadPlan::Users(users) = &chain.workload else { return None };
+    let users = chain.workload.users()?;
     let last_slot = u64::from(record.measurement(0).last_slot);
     Some((users.burst.as_ref()?, chain.consensus.slot_ns()?, last_slot))
 }
@@ -154,7 +154,8 @@ pub fn summarise(record: &RunRecord) -> Option<BurstSummary> {
         utilisation,
         hot_gas_share: ratio(
             blocks(phases[1]).map(|b| b.fees.hot_gas).sum(),
-            blocks(phases[1]).map(|b| b.gas_used).sum(),
+            // Under Amsterdam, senders pay for more gas than the header counts.
+            blocks(phases[1]).map(|b| b.gas_used.max(b.fees.by_resource.iter().sum())).sum(),
         ),
         turned_away: blocks(phases[1]).map(|b| u64::from(b.fees.turned_away)).sum(),
         burnt_eth: burnt_wei as f64 / 1e18,

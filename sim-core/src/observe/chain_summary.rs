@@ -87,7 +87,7 @@ pub(super) fn warnings(record: &RunRecord, chains: &[ChainSummary]) -> Vec<Strin
                 duration(plan.consensus.interval_ns())
             ));
         }
-        let has_users = matches!(plan.workload, crate::scenario::plan::WorkloadPlan::Users(_));
+        let has_users = plan.workload.users().is_some();
         let spare_ns = chain.measurement.duration_ns() / 2;
         let later = chains.iter().find(|other| other.measurement.to_ns > chain.measurement.to_ns + spare_ns);
         if let Some(other) = later.filter(|_| has_users) {

@@ -45,6 +45,8 @@ struct ManifestArm<'a> {
     events: u64,
     end_ns: u64,
     measurements: &'a [Measurement],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    applications: &'a [super::record::ApplicationRecord],
     cost_profiles: Vec<&'a str>,
     topology: &'a TopologyStats,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -85,6 +87,7 @@ pub fn manifest(records: &[RunRecord], meta: &ReportMeta) -> serde_json::Result<
         events: record.events,
         end_ns: record.end_ns,
         measurements: &record.measurements,
+        applications: &record.applications,
         cost_profiles: record.plan.chains.iter().map(|c| c.execution.profile.name.as_str()).collect(),
         topology: &record.topology,
         mesh: record.mesh,

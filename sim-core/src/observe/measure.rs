@@ -12,7 +12,6 @@ use super::record::{BlockRecord, Breakdown, MessageKind, NodeBlockRecord, Part, 
 use super::rollup_summary::Fleet;
 use super::stats::{Distribution, Sample, ratio};
 use super::verdict::Verdict;
-use crate::scenario::plan::WorkloadPlan;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -97,6 +96,9 @@ pub struct ArmSummary {
     pub mean_breakdown_ns: BTreeMap<&'static str, f64>,
     /// Outcomes for each user group during a demand burst; `None` without a burst.
     pub burst: Option<BurstSummary>,
+    /// The calls of the scenario's own contracts, by chain or fleet that has any.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub applications: Vec<super::record::ApplicationRecord>,
     /// The largest part of the blocks' delay.
     pub verdict: Verdict,
     /// Block latency relative to its physical lower bound; `None` if there is no bound.
@@ -261,6 +263,7 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
             .collect(),
         mean_breakdown_ns: parts.iter().map(|&part| (part.name(), mean[part as usize])).collect(),
         burst: super::burst::summarise(record),
+        applications: record.applications.clone(),
         verdict: super::verdict::verdict(record),
         physics: super::physics::physics(record),
         chains,
@@ -324,7 +327,7 @@ fn check(record: &RunRecord, summary: &ArmSummary) -> Vec<String> {
     if broken > 0 {
         warnings.push(format!("The parts of {broken} node-blocks do not add up to their total."));
     }
-    let has_users = record.plan.chains.iter().any(|c| matches!(c.workload, WorkloadPlan::Users(_)));
+    let has_users = record.plan.chains.iter().any(|c| c.workload.users().is_some());
     if has_users && summary.user_included.samples == 0 {
         warnings.push("The plan has users, but no user transaction was measured.".to_owned());
     }

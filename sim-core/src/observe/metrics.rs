@@ -13,7 +13,7 @@ use super::burst::GroupFaring;
 use super::format::{duration, percent, prefixed, three_digits};
 use super::measure::ArmSummary;
 use super::physics::Physics;
-use super::record::{Ending, Group, Part, Resource};
+use super::record::{ApplicationRecord, Ending, Group, Part, Resource};
 use super::rollup_summary::RollupSummary;
 use super::stats::Distribution;
 use crate::kernel::math::nearest_rank;
@@ -322,6 +322,18 @@ fn bound_by(summary: &ArmSummary, resource: Resource) -> Value {
 
 fn mean_part(summary: &ArmSummary, part: Part) -> Value {
     summary.mean_breakdown_ns.get(part.name()).map_or_else(|| without_blocks(summary), |ns| (ns / 1e6).into())
+}
+
+/// A figure of the first application on a chain, or on rollups. It has none if no call was included.
+fn of_application(
+    summary: &ArmSummary,
+    is_fleet: bool,
+    read: fn(&ApplicationRecord) -> Option<f64>,
+) -> Value {
+    match summary.applications.iter().find(|own| own.is_fleet == is_fleet) {
+        Some(application) => read(application).map_or_else(|| without_blocks(summary), Value::from),
+        None => Value::Missing(Missing::NotApplicable),
+    }
 }
 
 fn of_rollups(summary: &ArmSummary, read: fn(&RollupSummary) -> Value) -> Value {

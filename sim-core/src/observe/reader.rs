@@ -14,7 +14,7 @@ use super::record::{
 };
 use super::tables::reader::{Group, TableError, read};
 use super::tables::{snake, transactions::kind_name};
-use crate::scenario::plan::{HardwareClass, Plan, WorkloadPlan};
+use crate::scenario::plan::{HardwareClass, Plan};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::fs;
@@ -105,6 +105,9 @@ pub struct ManifestArm {
     /// The measured period of each chain. Earlier releases did not store it.
     #[serde(default)]
     pub measurements: Vec<super::record::Measurement>,
+    /// The calls of the scenario's own contracts.
+    #[serde(default)]
+    pub applications: Vec<super::record::ApplicationRecord>,
     /// Statistics of the graph.
     pub topology: TopologyStats,
     /// Statistics of the mesh, if there was one.
@@ -177,6 +180,7 @@ pub fn read_results(dir: &Path) -> Result<ResultFolder, ReadError> {
         digest: arm.digest.clone(),
         end_ns: arm.end_ns,
         measurements: arm.measurements.clone(),
+        applications: arm.applications.clone(),
         events: arm.events,
         topology: arm.topology.clone(),
         mesh: arm.mesh,
@@ -468,8 +472,8 @@ fn transactions(group: &Group, runs: &mut Runs<'_>) -> Result<(), TableError> {
         let unknown = |what: &str| group.value(row, format!("its {what} is not in the plan"));
         let region = region(record, regions[row].as_deref()).ok_or_else(|| unknown("region"))?;
         let chain = narrow(group, row, chain[row])?;
-        let kind = match record.plan.chains.get(chain as usize).map(|c| &c.workload) {
-            Some(WorkloadPlan::Users(users)) => {
+        let kind = match record.plan.chains.get(chain as usize).and_then(|c| c.workload.users()) {
+            Some(users) => {
                 let name = kinds[row].as_deref();
                 users.mix.iter().position(|(kind, _)| Some(kind_name(*kind)) == name)
             }

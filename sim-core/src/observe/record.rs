@@ -18,6 +18,7 @@ pub use crate::rollup::record::{
     Party, RollupTxRecord, RollupsRecord,
 };
 use crate::scenario::plan::Plan;
+pub use crate::workload::application::{ApplicationRecord, CallRecord, ConflictRecord};
 pub use crate::workload::users::Group;
 use serde::{Deserialize, Serialize};
 
@@ -48,6 +49,8 @@ pub struct RunRecord {
     pub transactions: Vec<TransactionRecord>,
     /// The records of rollups, if there are any.
     pub rollups: RollupsRecord,
+    /// The calls of the scenario's own contracts, by chain or fleet that has any.
+    pub applications: Vec<ApplicationRecord>,
     /// Bytes lost in transit to or from nodes that were down, by kind of message.
     pub lost_bytes: [u64; MessageKind::COUNT],
     /// Nodes observed in `node_blocks`: every k-th; 1 means all.

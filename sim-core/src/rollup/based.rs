@@ -269,6 +269,7 @@ impl Based {
         let paid = |(tx, receipt): (&u32, _)| Paid::of(&core.transaction(*tx), parent.base_fee_wei, receipt);
         let paid = chosen.iter().zip(&executed.output.receipts).map(paid).collect();
         let burnt_wei = core.auditor.check_block(&core.config, &parent, &executed)?;
+        core.note_usage(&chosen, &executed);
         let durations = core.pricing.durations_ns(&executed.trace);
         let work = cx.run(node, &durations);
         let state = executed.state.clone().expect("a block on a state leads to a state");

@@ -21,6 +21,7 @@ use crate::execution::state::WorldState;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw};
 use crate::workload::Pricing;
+use crate::workload::application::Usage;
 use crate::workload::economy::{Economy, RESERVE};
 use parallel_evm::{Address, BlockEnv, ExecuteError, Receipt, SpecId, TxEnv, U256};
 use std::collections::BTreeMap;
@@ -241,6 +242,8 @@ pub(super) struct Core {
     executor: BlockExecutor,
     pub pricing: Pricing,
     pub auditor: Auditor,
+    /// What the application's calls used in all executed blocks.
+    pub usage: Usage,
 }
 
 impl Core {
@@ -258,6 +261,7 @@ impl Core {
             cpus: BTreeMap::new(),
             executor,
             pricing,
+            usage: Usage::default(),
         }
     }
 
@@ -333,6 +337,15 @@ impl Core {
                 Ok(Verdict::Invalid(of_sender.map(|i| txs[i]).collect()))
             }
             result => result.map(Verdict::Executed),
+        }
+    }
+
+    /// Counts the application's calls in a block that was executed.
+    pub fn note_usage(&mut self, txs: &[u32], executed: &ExecutedBlock) {
+        if let Some(application) = self.config.economy.application() {
+            let bodies = txs.iter().map(|tx| self.transaction(*tx));
+            let usage = Usage::of(application, bodies, executed, self.pricing.timer.rates());
+            self.usage.add(&usage);
         }
     }
 

@@ -1,6 +1,7 @@
 //! Settings of a fleet that [`FleetPlan`](super::params::FleetPlan) has no fields for.
 
 use crate::net::params::HardwareClass;
+use crate::workload::application::ApplicationPlan;
 use serde::{Deserialize, Serialize};
 
 /// Batches of a rollup that may be pending on the L1, unless the options say otherwise (Nitro's `MaxMempoolTransactions`).
@@ -30,6 +31,9 @@ pub struct FleetOptions {
     pub sustain_ppm: Option<u64>,
     /// How users choose their rollup; `None`: they are drawn by the fleet's shares.
     pub choice: Option<ChoicePlan>,
+    /// The scenario's own contracts, which every rollup of the fleet has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub application: Option<ApplicationPlan>,
 }
 
 /// What and where the machines of one role are.

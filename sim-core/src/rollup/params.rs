@@ -207,6 +207,12 @@ impl FleetPlan {
         self.options().worth_milli_eth.or_else(|| self.market.as_ref()?.worth_milli_eth)
     }
 
+    /// Whether some of its contracts are WASM programs.
+    pub(crate) fn has_programs(&self) -> bool {
+        !self.demand.wasm.is_empty()
+            || self.options().application.as_ref().is_some_and(|own| own.has_programs())
+    }
+
     /// Whether the L1's proposers sequence it.
     pub fn is_based(&self) -> bool {
         matches!(self.rules.sequencing, SequencingPlan::Based { .. })

@@ -406,6 +406,7 @@ impl Sequencers {
         let (core, place) = (&mut *cx.core, new.place);
         let parent = parent(core, place);
         let burnt_wei = core.auditor.check_block(&core.config, &parent, &new.executed)?;
+        core.note_usage(&new.txs, &new.executed);
         for (tx, receipt) in new.receipts() {
             let mut body = core.transaction(tx);
             // The sequencer keeps the surcharge, so it counts as part of the tip.

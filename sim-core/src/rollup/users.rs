@@ -226,7 +226,13 @@ impl Gateway {
         let instance = config.samplers.instances.sample(self.random(field::INSTANCE, sequence));
         let other = config.samplers.people.sample(self.random(field::OTHER, sequence)) as u32;
         let kind = config.plan.demand.mix[usize::from(kind)].0;
-        config.economy.call(kind, instance, other, self.random(field::CALL, sequence))
+        config.economy.call_by(
+            self.sender(sequence),
+            kind,
+            instance,
+            other,
+            self.random(field::CALL, sequence),
+        )
     }
 
     /// The account that sends the transaction with this sequence number.

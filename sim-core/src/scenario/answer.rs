@@ -2,7 +2,7 @@
 
 use super::error::{ScenarioError, closest};
 use super::metric_table::metric_table;
-use super::plan::{Algorithm, ChainPlan, FleetPlan, Plan, WorkloadPlan};
+use super::plan::{Algorithm, ChainPlan, FleetPlan, Plan};
 use super::tree::{Node, Sources, Value};
 
 macro_rules! name {
@@ -45,11 +45,15 @@ pub(crate) fn check_applies<'a>(name: &str, plans: impl IntoIterator<Item = &'a 
 fn lacking_in_chains(name: &str, plans: &[&Plan]) -> Option<&'static str> {
     let (has, lacks): (fn(&ChainPlan) -> bool, _) = match name {
         _ if name.starts_with("user_") => {
-            (|chain| matches!(chain.workload, WorkloadPlan::Users(_)), "users; set `workload: Users()`")
+            (|chain| chain.workload.users().is_some(), "users; set `workload: Users()`")
         }
         _ if name.starts_with("burst_") => (
-            |chain| matches!(&chain.workload, WorkloadPlan::Users(users) if users.burst.is_some()),
+            |chain| chain.workload.users().is_some_and(|users| users.burst.is_some()),
             "burst; see `workload.burst`",
+        ),
+        _ if name.starts_with("call_") => (
+            |chain| chain.workload.application().is_some(),
+            "contracts of its own; see `workload.application`",
         ),
         "missed_votes_share" => (
             |chain| chain.consensus.executes() && chain.consensus.confirmations().is_none(),
@@ -69,6 +73,10 @@ fn lacking_in_rollups(name: &str, plans: &[&Plan]) -> Option<&'static str> {
         _ if name.starts_with("follower") => {
             (&|fleet| fleet.followers > 0, "followers; see `rollups.followers`")
         }
+        _ if name.starts_with("rollup_call_") => (
+            &|fleet| fleet.options().application.is_some(),
+            "contracts of its own on rollups; see `rollups.demand.application`",
+        ),
         "sequencer_contention_share" => (
             &|fleet| fleet.execution.algorithm != Algorithm::Serial,
             "parallel execution; see `rollups.execution.algorithm`",

@@ -5,14 +5,14 @@
 //! message says what becomes of it, with the numbers, and then the way out.
 
 use super::plan::{
-    BridgeKind, ChainPlan, ConsensusPlan, FeeMarketPlan, FeesPlan, FillPlan, FleetPlan, ForwardRule,
+    BridgeKind, ChainPlan, ConsensusPlan, FeeMarketPlan, FeesPlan, FillPlan, FleetPlan, Fork, ForwardRule,
     OrderPlan, Plan, PolicyPlan, PoolsPlan, SequencingPlan, TradePlan, TxKind, UsersPlan, WorkloadPlan,
 };
 use super::resolve::{Context, thousands};
 use super::sections::workload::KINDS;
 use super::units::{Duration, GasAmount, Price, Size, TxRate};
 use crate::kernel::math;
-use crate::workload::economy::Economy;
+use crate::workload::economy::{Economy, EconomyPlan};
 use crate::workload::fill::Layout;
 
 /// Most gas a transaction may ask for since Osaka (EIP-7825).
@@ -41,11 +41,11 @@ pub(super) fn look_over(context: &Context<'_>, plan: &Plan) {
             }
             if let WorkloadPlan::Fill(with) = main.workload {
                 full(context, main, with);
-                if let FillPlan::Precompile(precompile) = with {
+                if let FillPlan::Precompile(precompile) = with.work() {
                     unpriced(context, plan, main, precompile.name());
                 }
             }
-            if let WorkloadPlan::Users(users) = &main.workload {
+            if let Some(users) = main.workload.users() {
                 people(context, plan, main, users);
             }
         }
@@ -138,18 +138,23 @@ fn uplinks(context: &Context<'_>, plan: &Plan, payload_bytes: u64, interval_ns: 
 
 /// Blocks that are to be full and cannot be.
 fn full(context: &Context<'_>, chain: &ChainPlan, with: FillPlan) {
-    let layout = Layout::new(with, chain.gas_limit, chain.block_limits().room(), chain.initial_base_fee_wei);
+    let layout = Layout::new(
+        (with, chain.fork()),
+        chain.gas_limit,
+        chain.block_limits().room(),
+        chain.initial_base_fee_wei,
+    );
     let (cause, remedy) = match layout.reached.map(|kind| chain.limit_setting(kind)) {
         Some((key, value)) => (format!("`{key}` is {value}"), "lower it, or raise that limit"),
-        None if with != FillPlan::Calls && layout.gas() < chain.gas_limit / 10 * 9 => {
+        None if !with.is_mix() && layout.gas() < chain.gas_limit / 10 * 9 => {
             ("no transaction is as small as the rest".to_owned(), "raise it")
         }
         None => return,
     };
-    let about = if with == FillPlan::Calls { "about " } else { "" };
+    let about = if with.is_mix() { "about " } else { "" };
     let message = format!(
         "blocks of {} hold {about}{} gas at most, because {cause}: they are not full; {remedy}",
-        with.name(),
+        with.contents(),
         thousands(layout.gas()),
     );
     context.warn("chain.gas_limit", message);
@@ -188,7 +193,7 @@ fn unpriced(context: &Context<'_>, plan: &Plan, chain: &ChainPlan, precompile: &
 
 /// People of a chain itself.
 fn people(context: &Context<'_>, plan: &Plan, chain: &ChainPlan, users: &UsersPlan) {
-    room(context, users, ("workload", "chain.gas_limit"), chain.gas_limit);
+    room(context, users, ("workload", "chain.gas_limit"), (chain.gas_limit, chain.fork()));
     anybody(context, users, "workload", span_ns(plan));
     let blocks = f64::from(plan.last_slot_of(chain));
     let (first, last, at) = match chain.fee_market.pricing() {
@@ -233,14 +238,21 @@ fn anybody(context: &Context<'_>, users: &UsersPlan, section: &str, span_ns: u64
 }
 
 /// Calls that no block has room for, or that no block may hold.
-fn room(context: &Context<'_>, users: &UsersPlan, (section, field): (&str, &str), gas_limit: u64) {
+fn room(
+    context: &Context<'_>,
+    users: &UsersPlan,
+    (section, field): (&str, &str),
+    (gas_limit, fork): (u64, Fork),
+) {
     let loops = users.mix.iter().any(|(kind, _)| *kind == TxKind::Compute);
     let edges = match users.trade.map(|trade| trade.pools) {
         Some(PoolsPlan::Concentrated { edges }) => u64::from(edges),
         _ => 0,
     };
     let turns = if loops { users.compute_iterations } else { 0 };
-    let most = PLAIN_CALL_GAS + turns.saturating_mul(TURN_GAS) + edges * EDGE_GAS;
+    let has_mainnet = users.mix.iter().any(|(kind, _)| *kind == TxKind::Mainnet);
+    let plain = if has_mainnet { crate::workload::mainnet::GAS_MAX } else { PLAIN_CALL_GAS };
+    let most = plain + turns.saturating_mul(TURN_GAS) + edges * EDGE_GAS;
     // Trying the calls out takes milliseconds: only where one might not fit.
     if most <= gas_limit.min(TRANSACTION_GAS_MAX) {
         return;
@@ -248,9 +260,9 @@ fn room(context: &Context<'_>, users: &UsersPlan, (section, field): (&str, &str)
     let trade = users.trade.map(|trade| TradePlan { arbitrageurs: 0, searchers: 0, ..trade });
     let few =
         UsersPlan { accounts: 2, instances: users.instances.min(2), burst: None, trade, ..users.clone() };
-    let Ok((economy, _)) = Economy::new(&few) else { return };
+    let Ok((economy, _)) = Economy::of(&EconomyPlan { users: few, fork, application: None }) else { return };
     for (kind, _) in &users.mix {
-        let needs = economy.gas_limit(*kind);
+        let needs = economy.most_gas(*kind);
         let name = KINDS.iter().find(|(_, known)| known == kind).map_or("", |(name, _)| name);
         let mix = format!("{section}.mix");
         if needs > TRANSACTION_GAS_MAX {
@@ -262,8 +274,14 @@ fn room(context: &Context<'_>, users: &UsersPlan, (section, field): (&str, &str)
             let own = format!("{section}.compute_iterations");
             context.warn(if *kind == TxKind::Compute { &own } else { &mix }, message);
         } else if needs > gas_limit {
+            let (some, outcome) = match kind {
+                TxKind::Mainnet => {
+                    ("up to ", "the largest are never executed, nor their senders' later ones")
+                }
+                _ => ("", "none is ever executed"),
+            };
             let message = format!(
-                "a block has {}, and `{name}` asks for {} gas: none is ever executed; raise it, or leave `{name}` out \
+                "a block has {}, and `{name}` asks for {some}{} gas: {outcome}; raise it, or leave `{name}` out \
                  of `{mix}`",
                 GasAmount(gas_limit),
                 thousands(needs)
@@ -294,7 +312,7 @@ impl One<'_> {
     fn blocks(&self) {
         let FleetPlan { rules, demand, .. } = self.fleet;
         let section = self.path("demand");
-        room(self.context, demand, (&section, &self.path("gas_limit")), rules.gas_limit);
+        room(self.context, demand, (&section, &self.path("gas_limit")), (rules.gas_limit, Fork::Osaka));
         anybody(self.context, demand, &section, self.span_ns);
         let timeout = Duration(rules.timeout_ns);
         if matches!(rules.sequencing, SequencingPlan::Based { .. }) {

@@ -133,7 +133,8 @@ fn journeys(fleet: &FleetPlan, simulated_ns: u128) -> u128 {
 /// Entries of the genesis state: an account, and a balance and two allowances for every instance.
 pub(crate) fn entries(users: &UsersPlan) -> f64 {
     let comers = users.burst.as_ref().map_or(0, |burst| burst.accounts);
-    (f64::from(users.accounts) + f64::from(comers)) * (1.0 + 3.0 * f64::from(users.instances))
+    let instances = if crate::workload::economy::holds_tokens(users) { users.instances } else { 0 };
+    (f64::from(users.accounts) + f64::from(comers)) * (1.0 + 3.0 * f64::from(instances))
 }
 
 /// Mean of what interventions make of people's demand.
@@ -193,7 +194,7 @@ pub fn estimate(plan: &Plan) -> Estimate {
         if let Some(blobs) = chain.blobs.as_ref().filter(|blobs| blobs.others > 0) {
             events += blocks * spread * blobs.messages_a_node(blobs.others).ceil() as u128;
         }
-        if let WorkloadPlan::Users(users) = &chain.workload {
+        if let Some(users) = chain.workload.users() {
             let sent = span_ns * u128::from(users.rate_milli_tps) / 1_000_000_000_000;
             let sent =
                 loaded(sent + users.burst.as_ref().map_or(0, |burst| burst_transactions(users, burst)));

@@ -221,7 +221,7 @@ impl Change {
             Self::Load { factor_ppm } => {
                 factor(factor_ppm)?;
                 for chain in &plan.chains {
-                    let WorkloadPlan::Users(users) = &chain.workload else { continue };
+                    let Some(users) = chain.workload.users() else { continue };
                     let rate = times(users.rate_milli_tps, factor_ppm);
                     if rate > limits::TX_RATE_MAX_MILLI {
                         let most = TxRate(limits::TX_RATE_MAX_MILLI);
@@ -272,7 +272,7 @@ impl Change {
     pub fn without_effect(&self, plan: &Plan) -> Option<&'static str> {
         let chains = || plan.chains.iter();
         let blocks = || chains().filter(|c| c.consensus.executes());
-        let users = || blocks().any(|c| matches!(c.workload, WorkloadPlan::Users(_)));
+        let users = || blocks().any(|c| c.workload.users().is_some());
         let rollups = || !plan.rollups.is_empty();
         let executed = || rollups() || blocks().any(|c| !matches!(c.workload, WorkloadPlan::Empty));
         let empty = |of: Scope| match of {

@@ -3,6 +3,7 @@
 //! A name with the ending of a file stands for a file; every other one for something built in. Files of people go
 //! through [`super::text_file`], tables among them through [`sheet`].
 
+mod artifacts;
 mod block_files;
 mod cloudping;
 mod columns;
@@ -17,11 +18,14 @@ mod node_table;
 mod one_way;
 mod regions;
 mod sheet;
+mod state_dump;
 mod weights;
 
+pub(super) use artifacts::Artifact;
 pub use latencies::Latencies;
 pub use node_table::{Machine, NodeTable};
 pub(super) use one_way::measured_round_trips;
+pub(super) use state_dump::state_dump;
 pub(super) use weights::integer_weights;
 
 use super::text_file;

@@ -10,6 +10,7 @@ pub use super::intervention::{Change, Intervention};
 use super::units::Size;
 pub use crate::chain::blob::{BlobPlan, Sampling};
 pub use crate::chain::fee_market::{FeeMarketPlan, KeyedBy};
+pub use crate::chain::fork::Fork;
 pub use crate::chain::limits::BlockLimits;
 use crate::chain::limits::LimitKind;
 pub use crate::consensus::params::{
@@ -35,8 +36,10 @@ pub use crate::rollup::params::{
     RulesPlan, SearchersPlan, SequencingPlan, SharesPlan, ThrottlePlan,
 };
 use crate::workload::Pricing;
+pub use crate::workload::application::ApplicationPlan;
 pub use crate::workload::params::{
-    BlocksPlan, BurstPlan, Delivery, FillPlan, PoolsPlan, TradePlan, TxKind, UsersPlan, WorkloadPlan,
+    BlocksPlan, BurstPlan, Delivery, FillPlan, FillWork, PoolsPlan, TradePlan, TxKind, UsersPlan,
+    WorkloadPlan,
 };
 use serde::{Deserialize, Serialize};
 
@@ -112,6 +115,15 @@ impl NodesPlan {
     pub fn client(&self, class: usize) -> Option<&str> {
         let client = usize::from(*self.client_of.get(class)?);
         self.clients.get(client).map(|(client, _)| client.name.as_str())
+    }
+
+    /// Whether some of them run a client that overlaps the stages of a block, if this is the profile of their chain.
+    pub(crate) fn run_clients(&self, profile: &CostProfile) -> bool {
+        let is_client = crate::execution::profile::is_client;
+        match self.clients.as_slice() {
+            [] => is_client(profile),
+            clients => clients.iter().any(|(client, _)| is_client(&client.profile)),
+        }
     }
 
     /// The position of the hardware class with this name.
@@ -248,6 +260,11 @@ impl ChainPlan {
     pub fn block_limits(&self) -> BlockLimits {
         let limits = self.fee_market.limits();
         if let WorkloadPlan::Fill(fill) = self.workload { fill.limits(limits) } else { limits }
+    }
+
+    /// The fork by whose rules it executes transactions.
+    pub fn fork(&self) -> Fork {
+        self.fee_market.limits().fork
     }
 
     /// The scenario key that sets one of these limits, and its value in scenario syntax.

@@ -30,6 +30,7 @@ macro_rules! text_or {
     };
 }
 
+pub(super) mod application;
 pub(super) mod blobs;
 pub(super) mod bridges;
 pub(super) mod chain;

@@ -71,7 +71,8 @@ pub(super) fn read_decompressed(path: &Path, most_bytes: u64) -> Result<String, 
     Ok(text::from_bytes(decompressed)?)
 }
 
-fn bytes(path: &Path, most_bytes: u64) -> Result<Vec<u8>, TextFileError> {
+/// The contents of a file of at most `most_bytes`.
+pub(super) fn bytes(path: &Path, most_bytes: u64) -> Result<Vec<u8>, TextFileError> {
     // Asked before it is opened: opening a pipe would wait for a writer.
     let about = fs::metadata(path)?;
     if !about.is_file() {

@@ -12,10 +12,15 @@ pub(in crate::scenario) mod group;
 pub use file::file;
 pub(crate) use file::file_without;
 
-use super::plan::{FleetPlan, Plan};
-use super::sections::{chain, interventions, network, nodes, rollups};
+use super::plan::{FillPlan, FleetPlan, Plan, WorkloadPlan};
+use super::sections::{chain, interventions, network, nodes, rollups, workload};
 use super::tree::Node;
 use group::{Group, text, whole};
+
+/// A `Fill` workload as a file has it.
+pub(crate) fn fill(kind: FillPlan) -> String {
+    workload::written(&WorkloadPlan::Fill(kind)).to_ron()
+}
 
 /// Every value of a plan by its key, in the order of [`super::spec`]. The name of an arm is not among them.
 pub fn written(plan: &Plan) -> Node {

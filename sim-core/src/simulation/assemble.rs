@@ -30,13 +30,15 @@ use crate::net::fabric::{Fabric, LinkRates};
 use crate::net::geography::{assign, place_nodes};
 use crate::net::links::LatencyModel;
 use crate::net::params::HardwareClass;
-use crate::scenario::plan::{ChainPlan, NetworkPlan, Plan, StakePlan};
+use crate::scenario::plan::{ApplicationPlan, ChainPlan, Fork, NetworkPlan, Plan, StakePlan};
 use crate::scenario::registry;
 use crate::scenario::resolve::thousands;
 use crate::workload::Source;
+use crate::workload::application::Deployed;
+use crate::workload::economy::EconomyPlan;
 use crate::workload::external::External;
 use crate::workload::fill::Fill;
-use crate::workload::params::{UsersPlan, WorkloadPlan};
+use crate::workload::params::{FillPlan, TxKind, UsersPlan, WorkloadPlan};
 use crate::workload::recorded::Recorded;
 use crate::workload::users::{Users, UsersSetup};
 use parallel_evm::{Engine, Executor};
@@ -287,10 +289,9 @@ impl Builder<'_> {
         let pricing = self.plan.nodes.pricing(&chain.execution)?;
         let threads = self.resources.execution_threads;
         let engine = if threads.get() > 1 { Engine::Parallel { threads } } else { Engine::Serial };
-        let has_programs = matches!(&chain.workload, WorkloadPlan::Users(users) if !users.wasm.is_empty());
-        let engine = Executor::new(engine).with_programs(has_programs);
+        let engine = Executor::new(engine).with_programs(chain.workload.has_programs());
         let executor = BlockExecutor::new(engine, Arc::clone(&self.resources.executions));
-        let executor = executor.with_access_lists(chain.has_access_lists());
+        let executor = executor.with_access_lists(chain.has_access_lists()).with_fork(chain.fork());
         match &chain.workload {
             WorkloadPlan::Empty => Ok(Source::Empty(Box::new(pricing))),
             WorkloadPlan::External(own) => {
@@ -300,7 +301,13 @@ impl Builder<'_> {
                 Ok(Source::External(Box::new(source)))
             }
             WorkloadPlan::Fill(fill) => {
-                let fill = Fill::new(*fill, chain.initial_base_fee_wei, executor, pricing);
+                let kind = match fill {
+                    FillPlan::Worst => {
+                        super::worst::search((self.plan, chain), self.resources, &executor, &pricing)?
+                    }
+                    kind => *kind,
+                };
+                let fill = Fill::new(kind, chain.initial_base_fee_wei, executor, pricing);
                 Ok(Source::Fill(Box::new(fill.sharing(&self.resources.recorded))))
             }
             WorkloadPlan::Blocks(blocks) | WorkloadPlan::Fused(blocks) if blocks.files.is_empty() => {
@@ -329,8 +336,11 @@ impl Builder<'_> {
                 }
                 Ok(Source::Recorded(Box::new(recorded)))
             }
-            WorkloadPlan::Users(users) => {
-                let (economy, genesis) = self.resources.economies.get(users)?;
+            WorkloadPlan::Users(users) | WorkloadPlan::Application(users, _) => {
+                let whole = economy_plan(users, chain.fork(), chain.workload.application())?;
+                let (economy, genesis) = self.resources.economies.get_for(&whole)?;
+                let executor =
+                    executor.with_loose_limits(!users.mix.iter().all(|(kind, _)| TxKind::ALL.contains(kind)));
                 let pinned = self.resources.pinned.as_ref().and_then(|p| p.get(index as usize)).cloned();
                 let setup = UsersSetup {
                     plan: users.clone(),
@@ -348,11 +358,27 @@ impl Builder<'_> {
                     base_fee_wei: chain.initial_base_fee_wei,
                     pinned,
                 };
-                let precedent = self.resources.economies.precedent(users, setup.seed);
+                let precedent = self.resources.economies.precedent(&whole, setup.seed);
                 Ok(Source::Users(Box::new(Users::new(setup).with_precedent(precedent))))
             }
         }
     }
+}
+
+/// Deploys the users' application, if they have one.
+fn economy_plan(
+    users: &UsersPlan,
+    fork: Fork,
+    application: Option<&ApplicationPlan>,
+) -> Result<EconomyPlan, SetupError> {
+    if application.is_none() && users.mix.iter().any(|(kind, _)| *kind == TxKind::Application) {
+        return Err(SetupError::Plan(
+            "the mix has calls of an application, and the plan has none".to_owned(),
+        ));
+    }
+    let application = application.map(|own| Deployed::of(own, users, fork)).transpose();
+    let application = application.map_err(|error| SetupError::Plan(error.to_string()))?;
+    Ok(EconomyPlan { users: users.clone(), fork, application })
 }
 
 /// RPC nodes of every region, with the region and the relative number of users each serves.

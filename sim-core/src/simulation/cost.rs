@@ -231,7 +231,9 @@ fn run_cost(plan: &Plan, shared: bool, pieces: &mut Pieces<'_>) -> Result<RunCos
         memory.add_running(full.memory_bytes);
         full_blocks_ns += full.proposing_ns + if shared { 0.0 } else { full.making_ns };
         match &chain.workload {
-            WorkloadPlan::Users(users) if chain.consensus.executes() => {
+            WorkloadPlan::Users(users) | WorkloadPlan::Application(users, _)
+                if chain.consensus.executes() =>
+            {
                 let load = people::Load::new(plan, chain, users, load_factor(plan));
                 events += load.events(nodes, &rhythm);
                 transactions += load.submitted;

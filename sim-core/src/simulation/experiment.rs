@@ -6,7 +6,7 @@
 use super::{Resources, RunError, SetupError, Simulation};
 use crate::kernel::time::SimTime;
 use crate::observe::record::RunRecord;
-use crate::scenario::plan::{ConsensusPlan, FleetPlan, NodesPlan, Plan, StakePlan, WorkloadPlan};
+use crate::scenario::plan::{ConsensusPlan, FleetPlan, NodesPlan, Plan, StakePlan};
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -77,8 +77,7 @@ pub fn same_contents(a: &Plan, b: &Plan) -> bool {
                 && x.fee_market == y.fee_market
                 && x.initial_base_fee_wei == y.initial_base_fee_wei
                 && x.consensus.slot_ns() == y.consensus.slot_ns()
-                && (!matches!(x.workload, WorkloadPlan::Users(_))
-                    || same_slot_times(&x.consensus, &y.consensus))
+                && (x.workload.users().is_none() || same_slot_times(&x.consensus, &y.consensus))
         });
     let contents = |plan: &Plan| {
         let changes = plan.interventions.iter().filter(|i| i.change.affects_contents());
@@ -179,7 +178,7 @@ impl Base {
     ) -> Result<(RunRecord, Self), ExperimentError> {
         let resources = Resources { execution_threads: threads, ..Resources::default() };
         let (record, contents) = run_one(plan, &resources, progress, cancel)?;
-        let has_users = plan.chains.iter().any(|c| matches!(c.workload, WorkloadPlan::Users(_)));
+        let has_users = plan.chains.iter().any(|c| c.workload.users().is_some());
         let resources = Resources { execution_threads: NonZeroUsize::MIN, ..resources };
         Ok((record, Self { plan: plan.clone(), contents: has_users.then(|| Arc::new(contents)), resources }))
     }

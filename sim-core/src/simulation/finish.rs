@@ -11,10 +11,14 @@ use crate::kernel::digest::{Digest, DigestFold, DigestTrail, NodeDigest};
 use crate::kernel::ids::NodeId;
 use crate::kernel::time::SimTime;
 use crate::net::topology::stats::stats;
-use crate::observe::record::{BlockRecord, NodeBlockRecord, NodeRecord, RunRecord, TransactionRecord};
+use crate::observe::format::percent;
+use crate::observe::record::{
+    ApplicationRecord, BlockRecord, NodeBlockRecord, NodeRecord, RunRecord, TransactionRecord,
+};
 use crate::rollup::labels;
 use crate::rollup::record::RollupsRecord;
-use crate::scenario::plan::Plan;
+use crate::scenario::plan::{FillPlan, Plan, WorkloadPlan};
+use crate::scenario::written::fill;
 use crate::workload::Source;
 use crate::workload::users::Pinned;
 use std::collections::{BTreeMap, BTreeSet};
@@ -135,6 +139,7 @@ impl<D: Dissemination> Run for World<D> {
             node_blocks: Vec::new(),
             transactions: Vec::new(),
             rollups: RollupsRecord::default(),
+            applications: Vec::new(),
             lost_bytes: self.fabric.lost_bytes(),
             observed_every: self.archive.observed_every,
             warnings: Vec::new(),
@@ -143,10 +148,13 @@ impl<D: Dissemination> Run for World<D> {
         blocks(&mut self, &canonical, &mut record);
         transactions(&mut self, &canonical, &mut record);
         rollups(&mut self, &canonical, &mut record);
+        record.applications = applications(&self, &canonical, &record);
         record.digest = outcome_digest(&self, &record).to_string();
         votes(&self, &mut record);
         record.warnings = warnings(&record);
         record.warnings.extend(lost_demand(&self));
+        record.warnings.extend(record.applications.iter().filter_map(reverts));
+        record.warnings.extend(self.chains.iter().filter_map(|chain| worst_block(chain, &record.plan)));
         record.warnings.extend(super::block_limits::warnings(&self.chains, &record));
         record
     }
@@ -318,6 +326,82 @@ fn transactions<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx
             }
         }));
     }
+}
+
+/// What the calls of the scenario's own contracts used, by chain.
+fn applications<D: Dissemination>(
+    world: &World<D>,
+    canonical: &[Vec<BlockIx>],
+    record: &RunRecord,
+) -> Vec<ApplicationRecord> {
+    let of = |(chain, winning): (&ChainState, &Vec<BlockIx>)| match chain {
+        ChainState::Blocks(slots) => {
+            let Source::Users(users) = &slots.source else { return None };
+            let counted = record
+                .blocks
+                .iter()
+                .filter(|b| b.chain == slots.chain && b.measured && b.canonical && !b.empty);
+            let counted: BTreeSet<u32> = counted.map(|block| block.slot).collect();
+            let own = users.application(
+                winning.iter().copied().filter(|ix| counted.contains(&slots.ledger.id(*ix).slot)),
+            )?;
+            Some(ApplicationRecord {
+                chain: slots.chain,
+                name: record.plan.chains[slots.chain as usize].name.clone(),
+                ..own
+            })
+        }
+        ChainState::Fleet(fleet) => fleet.application(),
+        ChainState::Broadcast(_) => None,
+    };
+    world.chains.iter().zip(canonical).filter_map(of).collect()
+}
+
+/// A warning if calls of an application ran out of gas, or if most of them reverted unintentionally.
+fn reverts(application: &ApplicationRecord) -> Option<String> {
+    let place = &application.name;
+    if let Some(call) = application.calls.iter().find(|call| call.out_of_gas > 0) {
+        let (share, name) = (percent(call.out_of_gas as f64 / call.count as f64), &call.name);
+        return Some(format!(
+            "On `{place}`, {share} of the calls of `{name}` ran out of gas. Set or raise the call's `gas`."
+        ));
+    }
+    let unintended = || application.calls.iter().filter(|call| !call.may_revert);
+    let all: u64 = application.calls.iter().map(|call| call.count).sum();
+    let is_most = 2 * unintended().map(|call| call.reverted).sum::<u64>() > all;
+    let call = unintended().max_by_key(|call| call.reverted).filter(|_| is_most)?;
+    Some(format!(
+        "On `{place}`, {} of the application's calls reverted, among them `{}` ({}). Reverted calls count as throughput.",
+        percent(application.revert_share()?),
+        call.name,
+        call.reason.as_deref()?
+    ))
+}
+
+/// What `Fill(Worst)` chose.
+fn worst_block(chain: &ChainState, plan: &Plan) -> Option<String> {
+    let ChainState::Blocks(slots) = chain else { return None };
+    let Source::Fill(source) = &slots.source else { return None };
+    let own = Some(&plan.chains[slots.chain as usize])
+        .filter(|own| own.workload == WorkloadPlan::Fill(FillPlan::Worst))?;
+    let is_average = match source.plan().work() {
+        FillPlan::Precompile(precompile) => {
+            let clients = plan.nodes.clients.iter().map(|(client, _)| &client.profile);
+            let mut profiles = clients.chain(plan.nodes.clients.is_empty().then_some(&own.execution.profile));
+            profiles.any(|profile| !profile.precompile_ps.contains_key(precompile.name()))
+        }
+        _ => false,
+    };
+    let caveat = if is_average {
+        " Its cost is the average for precompiles of its kind; see `precompile_ps`."
+    } else {
+        ""
+    };
+    Some(format!(
+        "On `{}`, `Fill(Worst)` chose `{}` as the slowest block.{caveat}",
+        own.name,
+        fill(source.plan())
+    ))
 }
 
 /// What became of the rollups.

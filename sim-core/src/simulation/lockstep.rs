@@ -12,7 +12,7 @@ use super::{Checkpoint, Resources, SetupError, Simulation};
 use crate::consensus::RunError;
 use crate::kernel::digest::{Digest, DigestFold, Divergence, first_divergence};
 use crate::kernel::time::SimTime;
-use crate::scenario::plan::{Plan, WorkloadPlan};
+use crate::scenario::plan::Plan;
 use crate::workload::users::Pinned;
 use std::sync::Arc;
 
@@ -54,7 +54,7 @@ impl Lockstep {
     /// If `plans` is empty.
     pub fn new(plans: Vec<Plan>, resources: &Resources) -> Result<Self, (usize, SetupError)> {
         let base = plans.first().expect("a base");
-        let users = base.chains.iter().any(|c| matches!(c.workload, WorkloadPlan::Users(_)));
+        let users = base.chains.iter().any(|c| c.workload.users().is_some());
         let slots_ns = slots_ns(base);
         let mut paired = vec![false];
         paired.extend(plans[1..].iter().map(|arm| users && same_contents(base, arm)));

@@ -12,7 +12,7 @@ use super::workers::{self, lock};
 use crate::chain::transaction::TxId;
 use crate::scenario::ScenarioError;
 use crate::scenario::overrides::Override;
-use crate::scenario::plan::{Plan, WorkloadPlan};
+use crate::scenario::plan::Plan;
 use crate::simulation::Resources;
 use crate::simulation::experiment::same_contents;
 use crate::workload::users::Pinned;
@@ -151,7 +151,7 @@ pub fn repeated(sweep: &Sweep) -> Result<Vec<Option<usize>>, ScenarioError> {
 
 /// The run whose contents a run of a sweep repeats; `None` if it makes its own.
 fn source_of(sweep: &Sweep, point: usize, plan: &Plan) -> Result<Option<Plan>, ScenarioError> {
-    let users = plan.chains.iter().any(|c| matches!(c.workload, WorkloadPlan::Users(_)));
+    let users = plan.chains.iter().any(|c| c.workload.users().is_some());
     if !sweep.pin_contents || !users {
         return Ok(None);
     }

@@ -10,7 +10,7 @@ use crate::observe::outcome::{Arm, Outcome, Values, metric_of, values_of};
 use crate::observe::record::RunRecord;
 use crate::scenario::Scenario;
 use crate::scenario::estimate::estimate;
-use crate::scenario::plan::{Plan, WorkloadPlan};
+use crate::scenario::plan::Plan;
 use crate::simulation::experiment::{Base, ExperimentError, Monitor};
 use std::num::NonZeroUsize;
 
@@ -31,8 +31,8 @@ pub enum Probing {
 
 /// Whether the probes of a base are cheap over this many seeds. It depends on the plan alone, not on the machine.
 pub fn is_cheap(base: &Plan, seeds: u32) -> bool {
-    let shares_blocks = base.rollups.is_empty()
-        && base.chains.iter().all(|chain| matches!(chain.workload, WorkloadPlan::Users(_)));
+    let shares_blocks =
+        base.rollups.is_empty() && base.chains.iter().all(|chain| chain.workload.users().is_some());
     let run_s = if shares_blocks { estimate(base).repeated_s() } else { estimate(base).run_s() };
     run_s * bottleneck::first_probes(base).len() as f64 * f64::from(seeds) <= CHEAP_S
 }

@@ -2,17 +2,21 @@
 //!
 //! **Captures.** `instances` of each kind of contract of ours (ERC-20 tokens, constant-product pools between
 //! neighbouring tokens, NFT collections, compute contracts), placed at genesis; every person holds every token
-//! and has approved every pool. Searchers' contracts likewise. **Leaves out.** Deployments, approvals, other contracts.
+//! and has approved every pool. Searchers' contracts likewise, and those of the mainnet-like mix and of the scenario's
+//! application. **Leaves out.** Deployments and approvals during a run.
 //!
 //! The bytecode is the real thing: see `parallel-evm/contracts`.
 
+use super::application::Deployed;
+use super::mainnet::{self, Mainnet};
 use super::params::{PoolsPlan, TradePlan, TxKind, UsersPlan};
 use super::users::SharedPrecedent;
 use crate::chain::account::{AccountKind, address};
+use crate::chain::fork::Fork;
 use crate::execution::builder::Rules;
 use crate::execution::state::{Genesis, WorldState};
 use crate::kernel::math;
-use crate::kernel::random::log_normal;
+use crate::kernel::random::{log_normal, uniform_below};
 use alloy_primitives::keccak256;
 use parallel_evm::contracts::ranges::{self, Around};
 use parallel_evm::contracts::{amm, compute, cycle, erc20, nft, openamm, programs};
@@ -22,11 +26,11 @@ use parallel_evm::{
 };
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Rules of the chains people use.
+/// The rules of chains whose `chain.fork` is Osaka.
 pub const RULES: Rules = Rules { spec: SpecId::OSAKA, chain_id: 1 };
 
 /// Wei every person starts with: 1,000 ether.
-const BALANCE_WEI: u128 = 1_000 * 1_000_000_000_000_000_000;
+pub(super) const BALANCE_WEI: u128 = 1_000 * 1_000_000_000_000_000_000;
 /// Units of every token every person starts with.
 const TOKENS: u128 = 1_000_000_000_000_000_000_000;
 /// Units of every token every person starts with where the sizes of swaps are given: ten whole pools.
@@ -34,7 +38,7 @@ const TRADERS_TOKENS: u128 = 10 * RESERVE;
 /// Units of both tokens in every pool, or in all pools of a kind together where liquidity is spread over chains.
 pub const RESERVE: u128 = 1_000_000_000_000_000_000_000_000;
 /// Wallets add this to the estimate, percent.
-const GAS_MARGIN_PERCENT: u64 = 15;
+pub(super) const GAS_MARGIN_PERCENT: u64 = 15;
 
 /// The contracts and what calls to them need.
 #[derive(Clone, Debug)]
@@ -61,19 +65,42 @@ pub struct Economy {
     gas_limits: [u64; TxKind::ALL.len()],
     /// Gas limit of a swap that crosses no edge of a range.
     usual_swap_gas: u64,
+    fork: Fork,
+    holds_tokens: bool,
+    mainnet: Option<Mainnet>,
+    application: Option<Arc<Deployed>>,
+}
+
+/// What an economy is made from.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct EconomyPlan {
+    pub users: UsersPlan,
+    pub fork: Fork,
+    pub application: Option<Arc<Deployed>>,
+}
+
+impl EconomyPlan {
+    fn plain(users: &UsersPlan) -> Self {
+        Self { users: users.clone(), fork: Fork::Osaka, application: None }
+    }
+}
+
+/// Whether users get the built-in tokens, which take most of a genesis state.
+pub(crate) fn holds_tokens(plan: &UsersPlan) -> bool {
+    plan.mix.iter().any(|(kind, _)| TxKind::ALL.contains(kind))
 }
 
 /// Economies already built: arms of a comparison mostly share one.
 #[derive(Debug, Default)]
 pub struct Economies(
-    Mutex<Vec<(UsersPlan, Arc<Economy>, WorldState)>>,
+    Mutex<Vec<(EconomyPlan, Arc<Economy>, WorldState)>>,
     /// Of the last plan and seed only: it holds all transactions of a run.
-    Mutex<Option<(UsersPlan, u64, SharedPrecedent)>>,
+    Mutex<Option<(EconomyPlan, u64, SharedPrecedent)>>,
 );
 
 impl Economies {
     /// Where runs with these people and this seed share their transactions.
-    pub(crate) fn precedent(&self, plan: &UsersPlan, seed: u64) -> SharedPrecedent {
+    pub(crate) fn precedent(&self, plan: &EconomyPlan, seed: u64) -> SharedPrecedent {
         let mut last = self.1.lock().unwrap_or_else(PoisonError::into_inner);
         last.take_if(|(last_plan, last_seed, _)| (&*last_plan, *last_seed) != (plan, seed));
         Arc::clone(&last.get_or_insert_with(|| (plan.clone(), seed, Arc::default())).2)
@@ -84,12 +111,16 @@ impl Economies {
     /// # Errors
     /// As [`Economy::new`].
     pub fn get(&self, plan: &UsersPlan) -> Result<(Arc<Economy>, WorldState), ExecuteError> {
+        self.get_for(&EconomyPlan::plain(plan))
+    }
+
+    pub(crate) fn get_for(&self, plan: &EconomyPlan) -> Result<(Arc<Economy>, WorldState), ExecuteError> {
         // A panic elsewhere cannot leave a half-written entry: pushing is the last step.
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((_, economy, genesis)) = known.iter().find(|(p, _, _)| p == plan) {
             return Ok((Arc::clone(economy), genesis.clone()));
         }
-        let (economy, genesis) = Economy::new(plan)?;
+        let (economy, genesis) = Economy::of(plan)?;
         let economy = Arc::new(economy);
         known.push((plan.clone(), Arc::clone(&economy), genesis.clone()));
         Ok((economy, genesis))
@@ -117,6 +148,11 @@ impl Economy {
     /// # Errors
     /// When a sample call of some kind cannot be executed, which means that the bytecode is broken.
     pub fn new(plan: &UsersPlan) -> Result<(Self, WorldState), ExecuteError> {
+        Self::of(&EconomyPlan::plain(plan))
+    }
+
+    pub(crate) fn of(whole: &EconomyPlan) -> Result<(Self, WorldState), ExecuteError> {
+        let EconomyPlan { users: plan, fork, application } = whole;
         let instances = u64::from(plan.instances.max(1));
         let contracts =
             |kind: u64| (0..instances).map(move |i| address(AccountKind::Contract, kind * (1 << 32) + i));
@@ -143,9 +179,17 @@ impl Economy {
             probe_gas: [0; 2],
             gas_limits: [0; TxKind::ALL.len()],
             usual_swap_gas: 0,
+            fork: *fork,
+            holds_tokens: holds_tokens(plan),
+            mainnet: plan.mix.iter().any(|(kind, _)| *kind == TxKind::Mainnet).then(|| Mainnet::new(*fork)),
+            application: application.clone(),
         };
         let genesis = economy.genesis();
         economy.estimate_gas(&genesis)?;
+        if let Some(mut mainnet) = economy.mainnet.take() {
+            mainnet.estimate_gas(|call| economy.sample(&genesis, call))?;
+            economy.mainnet = Some(mainnet);
+        }
         if searchers > 0 {
             economy.estimate_probes(&genesis)?;
         }
@@ -202,9 +246,26 @@ impl Economy {
         self.probe_gas[1]
     }
 
-    /// Gas limit people give a call of a kind.
+    /// The gas limit that users give a call of a kind; a mean for the kinds that are mixes.
     pub fn gas_limit(&self, kind: TxKind) -> u64 {
-        self.gas_limits[kind as usize]
+        match kind {
+            TxKind::Mainnet => mainnet::mean_gas(self.fork),
+            TxKind::Application => self.application.as_ref().map_or(0, |own| own.mean_gas_limit()),
+            _ => self.gas_limits[kind as usize],
+        }
+    }
+
+    /// The highest gas limit that a call of a built-in kind is likely to have.
+    pub(crate) fn most_gas(&self, kind: TxKind) -> u64 {
+        self.mainnet
+            .as_ref()
+            .filter(|_| kind == TxKind::Mainnet)
+            .map_or(self.gas_limit(kind), Mainnet::most_gas)
+    }
+
+    /// The scenario's own contracts.
+    pub(crate) fn application(&self) -> Option<&Deployed> {
+        self.application.as_deref()
     }
 
     /// What an ordinary swap may use: less than the limit, which leaves room for crossing a range from end to end.
@@ -246,7 +307,8 @@ impl Economy {
         let holders = self.people.len() + self.searchers.len();
         let supply = tokens * U256::from(holders) + U256::from(RESERVE) * U256::from(2);
         // Sorted once here, not once for every token.
-        let mut balances: Vec<U256> = self.people.iter().map(|person| erc20::balance_slot(*person)).collect();
+        let people = if self.holds_tokens { &self.people[..] } else { &[] };
+        let mut balances: Vec<U256> = people.iter().map(|person| erc20::balance_slot(*person)).collect();
         balances.sort_unstable();
         for token in &self.tokens {
             genesis.contract(*token, self.form(TxKind::Erc20, programs::erc20, erc20::runtime_code));
@@ -268,7 +330,7 @@ impl Economy {
                 genesis.storage(*pool, slot, value);
             }
             let mut allowances: Vec<U256> =
-                self.people.iter().map(|person| erc20::allowance_slot(*person, *pool)).collect();
+                people.iter().map(|person| erc20::allowance_slot(*person, *pool)).collect();
             allowances.sort_unstable();
             for token in self.pair(index) {
                 genesis.storage(token, erc20::balance_slot(*pool), U256::from(RESERVE));
@@ -291,6 +353,12 @@ impl Economy {
         }
         for computer in &self.computers {
             genesis.contract(*computer, self.form(TxKind::Compute, programs::compute, compute::runtime_code));
+        }
+        if let Some(mainnet) = &self.mainnet {
+            mainnet.place(&mut genesis);
+        }
+        if let Some(application) = &self.application {
+            genesis.append(application.state());
         }
         genesis.build()
     }
@@ -322,9 +390,31 @@ impl Economy {
     }
 
     /// What `kind` says: `instance` chooses the contract, `other` the counterparty, `random` the rest.
+    ///
+    /// # Panics
+    /// If `kind` is a mix that the economy's plan does not have.
     pub fn call(&self, kind: TxKind, instance: usize, other: u32, random: u64) -> Call {
+        self.call_by(0, kind, instance, other, random)
+    }
+
+    /// As [`Economy::call`], for the user `sender`.
+    pub(crate) fn call_by(
+        &self,
+        sender: u32,
+        kind: TxKind,
+        instance: usize,
+        other: u32,
+        random: u64,
+    ) -> Call {
         let amount = U256::from(1 + random % 1_000_000);
         let (to, value, input) = match kind {
+            TxKind::Mainnet => {
+                let payee = |bits| self.person(uniform_below(bits, self.people().into()) as u32);
+                return self.mainnet.as_ref().expect("the mix has this kind").call(random, payee);
+            }
+            TxKind::Application => {
+                return self.application().expect("the mix has this kind").call(sender, random);
+            }
             TxKind::Transfer => (self.person(other), amount, Bytes::new()),
             TxKind::Erc20 => (self.tokens[instance], U256::ZERO, erc20::transfer(self.person(other), amount)),
             TxKind::Swap => {
@@ -344,8 +434,8 @@ impl Economy {
         };
         let touches = match kind {
             TxKind::Transfer => Vec::new(),
-            TxKind::Erc20 | TxKind::Mint | TxKind::Compute => vec![to],
             TxKind::Swap => std::iter::once(to).chain(self.pair(instance)).collect(),
+            _ => vec![to],
         };
         Call { to, value, input, gas_limit: self.gas_limits[kind as usize], touches }
     }
@@ -479,10 +569,10 @@ impl Economy {
         };
         let env = BlockEnv { gas_limit, ..BlockEnv::default() };
         let block =
-            Block { spec: RULES.spec, chain_id: RULES.chain_id, env, transactions: vec![transaction] };
+            Block { spec: self.fork.spec(), chain_id: RULES.chain_id, env, transactions: vec![transaction] };
         let executor = Executor::serial().with_reports(false).with_programs(!self.wasm.is_empty());
         let output = executor.execute(&block, genesis)?;
-        Ok(output.gas_used)
+        Ok(output.receipts.iter().map(|receipt| receipt.block_gas.execution + receipt.block_gas.state).sum())
     }
 }
 

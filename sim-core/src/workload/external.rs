@@ -3,6 +3,7 @@
 use super::recorded::Entry;
 use super::{BuildRequest, Draft, Pricing, economy};
 use crate::chain::block::{BlockHeader, EPOCH_S};
+use crate::chain::fork::Fork;
 use crate::chain::limits::{BlockLimits, Limiter};
 use crate::execution::builder::BlockExecutor;
 use crate::execution::host::RunError;
@@ -31,6 +32,8 @@ pub struct BlockContext {
     pub base_fee_wei: u64,
     /// The chain id that transactions must have.
     pub chain_id: u64,
+    /// The fork under which it is executed.
+    pub fork: Fork,
     seed: u64,
     chain: u32,
 }
@@ -76,6 +79,7 @@ impl External {
             gas_limit,
             base_fee_wei,
             chain_id: economy::RULES.chain_id,
+            fork: self.executor.fork(),
             seed: self.seed,
             chain,
         };

@@ -1,14 +1,16 @@
 //! `Fill`: every block is full, of the one thing that is asked about.
 //!
-//! **Captures.** The worst blocks that the rules of gas allow, by what they strain: signatures and accounts
-//! ([`FillPlan::Transfers`]), wires ([`FillPlan::Calldata`]), state ([`FillPlan::Storage`], [`FillPlan::Writes`]), processors
-//! ([`FillPlan::Hashes`] and the precompiles); and a usual block ([`FillPlan::Calls`]). They are really executed, once for each gas limit, and really compressed. Transactions keep to the
-//! most gas one may have (EIP-7825), blocks to the chain's [`BlockLimits`].
+//! **Captures.** The worst blocks that the chain's fork allows, by what they stress: signatures and accounts
+//! ([`FillPlan::Transfers`], [`FillPlan::Payments`]), the network ([`FillPlan::Calldata`], [`FillPlan::CalldataWith`]), state
+//! ([`FillPlan::Storage`], [`FillPlan::Writes`], [`FillPlan::Overwrites`]) and the CPU ([`FillPlan::Hashes`] and the precompiles);
+//! and ordinary blocks ([`FillPlan::Mainnet`], [`FillPlan::Calls`]). They are executed and compressed, once for each gas limit.
+//! Transactions keep to the maximum gas (EIP-7825), and blocks to the chain's [`BlockLimits`].
 //!
-//! **Leaves out.** Who sends them and what they pay: the base fee stays as it is. The storage that is read is empty.
+//! **Leaves out.** Who sends them and what they pay: the base fee stays as it is. The storage that is read is empty. Loading
+//! large contracts, and opcodes other than `KECCAK256`.
 //!
-//! **Parameters.** [`FillPlan`] and the chain's gas limit. **Source.** EIP-7623: at least 40 gas for a byte of data that is
-//! not zero; EIP-2929: 2,100 gas for a slot that nobody has read in the transaction.
+//! **Parameters.** [`FillPlan`], the chain's gas limit and its [`Fork`]. **Source.** The fork's gas schedule; EIP-8279 describes
+//! calldata combined with reads.
 //!
 //! **Checked against** sizes and gas by hand, below.
 
@@ -20,30 +22,34 @@ mod precompiles;
 pub use codes::input;
 pub(crate) use layout::Layout;
 
-use super::params::FillPlan;
+use super::params::{FillPlan, FillWork};
 use super::recorded::{Entry, RecordedBlocks};
 use super::{BuildRequest, Draft, Pricing, economy};
 use crate::chain::account::{AccountKind, address};
 use crate::chain::block::BlockHeader;
+use crate::chain::fork::Fork;
 use crate::chain::limits::{BlockLimits, Limiter, Room};
 use crate::execution::builder::BlockExecutor;
 use crate::execution::host::RunError;
-use crate::kernel::random::{Purpose, draw};
+use crate::execution::trace::BlockTrace;
+use crate::kernel::random::{Purpose, draw, uniform_below};
+use alloy_primitives::keccak256;
 use parallel_evm::{Block, BlockEnv, Bytecode, ExecuteError, MemoryState, TxEnv, TxKind, U256};
 use std::sync::Arc;
 
 /// Most gas of a transaction (EIP-7825).
 const TRANSACTION_GAS_MAX: u64 = 1 << 24;
-/// Every transaction pays for itself, gas.
-const INTRINSIC_GAS: u64 = 21_000;
-/// A byte of data that is not zero, gas (EIP-7623).
-const BYTE_GAS: u64 = 40;
 /// Data in a transaction, bytes: more does not get through the nodes' pools (go-ethereum, `txMaxSize`).
 const DATA_BYTES_MAX: u64 = 120_000;
 /// A call of a loop, gas: many of them, so that they can run side by side.
 pub const CALL_GAS: u64 = 1_000_000;
 /// Less than this is not worth a call, gas.
 const CALL_GAS_MIN: u64 = 50_000;
+
+/// Gas of a sample: enough for the calldata of one transaction to dominate its fixed costs.
+const SAMPLE_GAS: u64 = 2_000_000;
+/// Larger blocks are extrapolated as if they had this much gas.
+const EXTRAPOLATED_GAS_MAX: u64 = 2_000_000_000;
 
 /// The workload of one chain.
 #[derive(Clone, Debug)]
@@ -60,10 +66,16 @@ pub struct Fill {
 }
 
 impl Fill {
-    /// Nothing is made yet.
+    /// Nothing is made yet. [`FillPlan::Worst`] needs a network to search on, so here it means the largest block.
     pub fn new(plan: FillPlan, base_fee_wei: u64, executor: BlockExecutor, pricing: Pricing) -> Self {
+        let plan = if plan == FillPlan::Worst { FillPlan::CalldataWith(FillWork::Storage) } else { plan };
         let limiter = Limiter::new(plan.limits(BlockLimits::ETHEREUM));
         Self { plan, base_fee_wei, executor, pricing, limiter, latest: None, shared: Arc::default() }
+    }
+
+    /// What its blocks are full of.
+    pub fn plan(&self) -> FillPlan {
+        self.plan
     }
 
     /// Shares the blocks with other runs.
@@ -91,7 +103,8 @@ impl Fill {
                     slot: request.slot,
                     reason: error.to_string(),
                 };
-                let name = format!("{:?} {space:?} {}", self.plan, self.base_fee_wei);
+                let name =
+                    format!("{:?} {space:?} {} {:?}", self.plan, self.base_fee_wei, self.executor.fork());
                 let made = self.shared.full(name, &self.executor, || self.make(request.gas_limit));
                 let entry = made.map_err(failed)?;
                 self.latest = Some((space, Arc::clone(&entry)));
@@ -107,6 +120,29 @@ impl Fill {
         self.make(gas_limit).map(drop)
     }
 
+    /// The size on the wire of a full block, bytes, and its execution time by hardware class, ns. Both are extrapolated from a
+    /// sample, by repeating its transactions.
+    pub(crate) fn extrapolate(&self, gas_limit: u64, room: Room) -> Result<(u64, Vec<u64>), ExecuteError> {
+        let sample = self.make(gas_limit.min(SAMPLE_GAS))?;
+        let layout = Layout::new(
+            (self.plan, self.executor.fork()),
+            gas_limit.min(EXTRAPOLATED_GAS_MAX),
+            room,
+            self.base_fee_wei,
+        );
+        let scaled =
+            |count: u64| (count as f64 * layout.gas() as f64 / sample.gas_used.max(1) as f64).round() as u64;
+        let transactions =
+            sample.trace.transactions.iter().cycle().take(scaled(sample.transactions.into()) as usize);
+        let trace = BlockTrace {
+            transactions: transactions.cloned().collect(),
+            touched_keys: scaled(sample.trace.touched_keys),
+            ..BlockTrace::clone(&sample.trace)
+        };
+        let size_bytes = scaled(sample.size_bytes).min(layout.bytes()) + scaled(sample.access_list_bytes);
+        Ok((size_bytes, self.pricing.durations_ns(&trace)))
+    }
+
     fn make(&self, gas_limit: u64) -> Result<Entry, ExecuteError> {
         let env = BlockEnv {
             number: U256::from(1),
@@ -115,25 +151,19 @@ impl Fill {
             basefee: self.base_fee_wei,
             ..BlockEnv::default()
         };
-        if self.plan == FillPlan::Calls {
-            return calls::make(self.plan.name(), env, self.limiter.room, &self.executor);
+        if self.plan.is_mix() {
+            return calls::make(self.plan, env, self.limiter.room, &self.executor);
         }
-        let layout = Layout::new(self.plan, gas_limit, self.limiter.room, self.base_fee_wei);
-        let transactions = transactions(self.plan, &layout, self.base_fee_wei);
-        let mut state = MemoryState::new();
-        for transaction in &transactions {
-            state.insert_balance(transaction.caller, U256::from(u128::MAX));
-        }
-        if let Some(code) = codes::code(self.plan) {
-            state.insert_contract(called(self.plan), Bytecode::new_raw(code.into()));
-        }
-        let rules = economy::RULES;
-        let block = Block { spec: rules.spec, chain_id: rules.chain_id, env, transactions };
+        let kind = (self.plan, fork_of(self.plan, self.executor.fork()));
+        let layout = Layout::new(kind, gas_limit, self.limiter.room, self.base_fee_wei);
+        let transactions = transactions(kind, &layout, self.base_fee_wei);
+        let state = pre_state(kind, &transactions);
+        let block = Block { spec: kind.1.spec(), chain_id: economy::RULES.chain_id, env, transactions };
         let executed = self.executor.execute_apart(&block, &state)?;
         let mut entry = Entry::made(self.plan.name(), &block, executed);
         entry.reached = layout.reached;
         if let FillPlan::CalldataAt { .. } = self.plan {
-            // It was executed under today's rules, which charge less.
+            // It was executed under Osaka's rules, which charge less.
             entry.gas_used = layout.gas();
         }
         Ok(entry)
@@ -142,13 +172,16 @@ impl Fill {
 
 /// About how large a full block is on the wire under Ethereum's limits, bytes.
 pub fn about_bytes(plan: FillPlan, gas_limit: u64) -> u64 {
-    wire_bytes(plan, &Layout::new(plan, gas_limit, plan.limits(BlockLimits::ETHEREUM).room(), 0))
+    wire_bytes(plan, &ethereum_layout(plan, gas_limit))
 }
 
 /// About how large a full block is on the wire, bytes.
 pub(crate) fn wire_bytes(plan: FillPlan, layout: &Layout) -> u64 {
     match plan {
-        FillPlan::Calldata | FillPlan::CalldataAt { .. } => layout.bytes(),
+        FillPlan::Calldata | FillPlan::CalldataAt { .. } | FillPlan::CalldataWith(_) | FillPlan::Worst => {
+            layout.bytes()
+        }
+        FillPlan::Mainnet => layout.transactions() * super::mainnet::MEAN_WIRE_BYTES,
         // Inputs repeat, so compression leaves little more than signatures and addresses.
         _ => layout.transactions() * 105,
     }
@@ -156,8 +189,17 @@ pub(crate) fn wire_bytes(plan: FillPlan, layout: &Layout) -> u64 {
 
 /// Most gas that transactions in a block ask for under Ethereum's limits.
 pub fn most_gas(plan: FillPlan, gas_limit: u64) -> u64 {
-    let layout = Layout::new(plan, gas_limit, plan.limits(BlockLimits::ETHEREUM).room(), 0);
-    if plan == FillPlan::Calls && layout.reached.is_none() { gas_limit } else { layout.gas() }
+    let layout = ethereum_layout(plan, gas_limit);
+    if plan.is_mix() && layout.reached.is_none() { gas_limit } else { layout.gas() }
+}
+
+fn ethereum_layout(plan: FillPlan, gas_limit: u64) -> Layout {
+    Layout::new((plan, Fork::Osaka), gas_limit, plan.limits(BlockLimits::ETHEREUM).room(), 0)
+}
+
+/// The fork under which a plan is executed. `CalldataAt` has a price of its own, which can be below Amsterdam's floor.
+fn fork_of(plan: FillPlan, chain: Fork) -> Fork {
+    if matches!(plan, FillPlan::CalldataAt { .. }) { Fork::Osaka } else { chain }
 }
 
 /// The contract that transactions call.
@@ -165,51 +207,88 @@ fn called(plan: FillPlan) -> parallel_evm::Address {
     address(AccountKind::Contract, 1 << 40 | u64::from(plan != FillPlan::Storage))
 }
 
+/// The first slot that the transaction at position `number` accesses. It is odd, so that multiples of it stay distinct.
+fn first_slot(number: u64) -> U256 {
+    U256::from_be_bytes(keccak256(number.to_be_bytes()).0) | U256::ONE
+}
+
+/// The accounts, contract and storage that a block needs.
+fn pre_state((plan, fork): (FillPlan, Fork), transactions: &[TxEnv]) -> MemoryState {
+    let mut state = MemoryState::new();
+    if let Some(code) = codes::code(plan, fork) {
+        state.insert_contract(called(plan), Bytecode::new_raw(code.into()));
+    }
+    for (number, transaction) in (0..).zip(transactions) {
+        if let Some(payee) = transaction.kind.to().filter(|_| !transaction.value.is_zero()) {
+            state.insert_balance(*payee, U256::from(u64::MAX));
+        }
+        state.insert_balance(transaction.caller, U256::from(u128::MAX));
+        if plan.work() == FillPlan::Overwrites {
+            let count = transaction.gas_limit / u64::from(codes::overwrite_gas(fork));
+            for slot in codes::slots(first_slot(number)).take(count as usize) {
+                state.insert_storage(called(plan), slot, U256::ONE);
+            }
+        }
+    }
+    state
+}
+
 /// The transactions of a layout.
-fn transactions(plan: FillPlan, layout: &Layout, base_fee_wei: u64) -> Vec<TxEnv> {
+fn transactions(kind: (FillPlan, Fork), layout: &Layout, base_fee_wei: u64) -> Vec<TxEnv> {
     let mut transactions = Vec::with_capacity(layout.transactions() as usize);
     for series in layout.series.iter().flat_map(|series| std::iter::repeat_n(series, series.count as usize)) {
         let number = transactions.len() as u64;
-        let data = match plan {
-            FillPlan::Calldata | FillPlan::CalldataAt { .. } => noise(number, series.data_bytes as usize),
-            FillPlan::Storage | FillPlan::Writes => {
-                let first_slot: U256 = U256::from(number) << 64;
-                first_slot.to_be_bytes::<32>().to_vec()
-            }
-            _ => codes::input(plan).to_vec(),
+        let mut data = match codes::takes_slot(kind.0) {
+            true => first_slot(number).to_be_bytes::<32>().to_vec(),
+            false => codes::input(kind.0).to_vec(),
         };
-        transactions.push(transaction(plan, number, series.gas, data, base_fee_wei));
+        data.extend(noise(number, series.noise_bytes, series.zero_bytes));
+        transactions.push(transaction(kind, number, series.gas, data, base_fee_wei));
     }
     transactions
 }
 
 /// The transaction at position `number` of a block.
-fn transaction(plan: FillPlan, number: u64, gas_limit: u64, data: Vec<u8>, base_fee_wei: u64) -> TxEnv {
-    let to = match plan {
-        FillPlan::Transfers | FillPlan::Calldata | FillPlan::CalldataAt { .. } => {
-            address(AccountKind::Person, 1 << 41 | number)
-        }
-        _ => called(plan),
+fn transaction(
+    (plan, fork): (FillPlan, Fork),
+    number: u64,
+    gas_limit: u64,
+    data: Vec<u8>,
+    base_fee_wei: u64,
+) -> TxEnv {
+    let caller = address(AccountKind::Person, 1 << 40 | number);
+    let other = || address(AccountKind::Person, 1 << 41 | number);
+    let (to, value) = match plan {
+        FillPlan::Transfers if fork == Fork::Amsterdam => (caller, 0),
+        FillPlan::Transfers | FillPlan::Payments => (other(), 1),
+        FillPlan::Calldata | FillPlan::CalldataAt { .. } => (other(), 0),
+        _ => (called(plan), 0),
     };
     TxEnv {
         tx_type: 2,
-        caller: address(AccountKind::Person, 1 << 40 | number),
+        caller,
         gas_limit,
         gas_price: u128::from(base_fee_wei) + 1_000_000_000,
         gas_priority_fee: Some(1_000_000_000),
         kind: TxKind::Call(to),
-        value: U256::ZERO,
+        value: U256::from(value),
         data: data.into(),
         chain_id: Some(economy::RULES.chain_id),
         ..TxEnv::default()
     }
 }
 
-/// Bytes that do not compress, none of them zero.
-fn noise(number: u64, len: usize) -> Vec<u8> {
-    let words = (0..len.div_ceil(8) as u64)
-        .flat_map(|word| draw(number, Purpose::CONTENT, 1 << 40, word).to_be_bytes());
-    words.take(len).map(|byte| byte.max(1)).collect()
+/// Bytes that do not compress, exactly `zeros` of them zero, at random positions.
+fn noise(number: u64, len: u64, mut zeros: u64) -> Vec<u8> {
+    let words =
+        (0..len.div_ceil(8)).flat_map(|word| draw(number, Purpose::CONTENT, 1 << 40, word).to_be_bytes());
+    let byte = |(at, byte): (u64, u8)| {
+        let is_zero =
+            zeros > 0 && uniform_below(draw(number, Purpose::CONTENT, 1 << 42, at), len - at) < zeros;
+        zeros -= u64::from(is_zero);
+        if is_zero { 0 } else { byte.max(1) }
+    };
+    (0..len).zip(words).map(byte).collect()
 }
 
 #[cfg(test)]
@@ -222,6 +301,10 @@ mod tests {
     use parallel_evm::{Engine, Executor, Precompile, WorkClass, WorkVector};
 
     fn made(plan: FillPlan, gas_limit: u64) -> Entry {
+        made_under(Fork::Osaka, plan, gas_limit)
+    }
+
+    fn made_under(fork: Fork, plan: FillPlan, gas_limit: u64) -> Entry {
         let execution = ExecutionPlan {
             algorithm: Algorithm::Serial,
             cores: None,
@@ -242,6 +325,7 @@ mod tests {
             client_of: Vec::new(),
         };
         let executor = BlockExecutor::new(Executor::new(Engine::Serial), Arc::new(ExecutionCache::new(0)));
+        let executor = executor.with_fork(fork).with_access_lists(fork == Fork::Amsterdam);
         Fill::new(plan, 7, executor, pricing).make(gas_limit).expect("it is executed")
     }
 
@@ -258,6 +342,58 @@ mod tests {
                 );
             }
         }
+    }
+
+    fn count(entry: &Entry, class: WorkClass) -> u64 {
+        entry.trace.transactions.iter().map(|tx| u64::from(tx.work.get(class))).sum()
+    }
+
+    #[test]
+    fn the_added_kinds_fill_blocks_under_both_forks() {
+        let padded = [FillWork::Storage, FillWork::Overwrites, FillWork::Hashes, FillWork::Signatures];
+        let plans = [FillPlan::Payments, FillPlan::Overwrites, FillPlan::Writes, FillPlan::Calls];
+        for fork in [Fork::Osaka, Fork::Amsterdam] {
+            for plan in plans.into_iter().chain(padded.map(FillPlan::CalldataWith)) {
+                let entry = made_under(fork, plan, 12_000_000);
+                // Each call of 1 Mgas can leave one iteration unused, which is 22,200 gas at most.
+                assert!(
+                    (11_650_000..=12_000_000).contains(&entry.gas_used),
+                    "{plan:?}, {fork:?}: {}",
+                    entry.gas_used
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn amsterdam_counts_as_its_eips_say() {
+        let made = |plan| made_under(Fork::Amsterdam, plan, 20_000_000);
+        assert_eq!(made(FillPlan::Transfers).transactions, 20_000_000 / 12_000);
+        let payments = made(FillPlan::Payments);
+        assert_eq!((payments.transactions, payments.trace.touched_keys), (952, 2 * 952 + 1));
+        // 204 slots have the state gas, but a transaction's whole gas limit must fit into what is left of it.
+        assert_eq!(count(&made(FillPlan::Writes), WorkClass::StorageWrite), 203);
+        // 12,100 gas each, less 2.5 % for the transactions and the loop.
+        assert!((1_610..=1_652).contains(&count(&made(FillPlan::Overwrites), WorkClass::StorageWrite)));
+    }
+
+    #[test]
+    fn the_calldata_floor_pays_for_work() {
+        let recoveries = made_under(Fork::Amsterdam, FillPlan::CalldataWith(FillWork::Signatures), 8_000_000);
+        // 48 of every 64 gas are left, and a call takes 3,000 and about 150 for its loop.
+        assert!((1_850..=1_920).contains(&count(&recoveries, WorkClass::Ecrecover)));
+        assert!(recoveries.size_bytes > 8_000_000 / 65);
+        // Under Osaka, zeros make the data cheaper: 31.4 gas per byte instead of 40.
+        let sparse = made(FillPlan::CalldataWith(FillWork::Hashes), 8_000_000).size_bytes;
+        assert!(sparse > made(FillPlan::Calldata, 8_000_000).size_bytes * 115 / 100, "{sparse}");
+    }
+
+    #[test]
+    fn the_size_limit_ends_the_calldata_and_not_the_work() {
+        let kind = (FillPlan::CalldataWith(FillWork::Storage), Fork::Amsterdam);
+        let layout = Layout::new(kind, 1_000_000_000, BlockLimits::ETHEREUM.room(), 7);
+        assert!(layout.gas() > 999_000_000 && layout.reached.is_none(), "{layout:?}");
+        assert!((8_200_000..8 << 20).contains(&layout.bytes()), "{layout:?}");
     }
 
     #[test]

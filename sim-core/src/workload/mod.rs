@@ -5,17 +5,20 @@
 //! * [`recorded`]: real blocks are proposed in turn, each on its own pre-state.
 //! * [`fused`]: full blocks, put together from the transactions of real ones.
 //! * [`fill`]: full blocks of one kind of transaction.
+//! * [`application`]: the scenario's own contracts, which users call.
 //! * Empty blocks.
 //!
 //! May import kernel, net, gossip, chain and execution. Must never be true: that a proposer includes a
 //! transaction its node has not received (except where contents are pinned, and then the plan says so).
 
+pub mod application;
 pub mod delivery;
 pub mod economy;
 pub(crate) mod external;
 pub mod fill;
 pub mod fused;
 pub mod load;
+pub(crate) mod mainnet;
 pub mod params;
 pub mod recorded;
 pub mod users;

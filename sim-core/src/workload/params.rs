@@ -1,5 +1,6 @@
 //! Parameters of workloads: plain data, as a resolved plan carries them.
 
+use super::application::ApplicationPlan;
 use crate::chain::limits::BlockLimits;
 use crate::kernel::math;
 use parallel_evm::Precompile;
@@ -20,14 +21,32 @@ pub enum WorkloadPlan {
     Fused(BlocksPlan),
     /// A workload from outside the crate.
     External(crate::kernel::ExtensionPlan),
+    /// `Users` whose mix includes calls of the scenario's own contracts.
+    Application(UsersPlan, Box<ApplicationPlan>),
 }
 
 impl WorkloadPlan {
+    /// Its users, if it has any.
+    pub fn users(&self) -> Option<&UsersPlan> {
+        if let Self::Users(users) | Self::Application(users, _) = self { Some(users) } else { None }
+    }
+
+    /// The scenario's own contracts, if its users call any.
+    pub fn application(&self) -> Option<&ApplicationPlan> {
+        if let Self::Application(_, application) = self { Some(application) } else { None }
+    }
+
+    /// Whether some of its contracts are WASM programs.
+    pub(crate) fn has_programs(&self) -> bool {
+        self.users().is_some_and(|users| !users.wasm.is_empty())
+            || self.application().is_some_and(ApplicationPlan::has_programs)
+    }
+
     /// The recorded blocks that it uses, if any.
     pub fn recorded(&self) -> Option<&BlocksPlan> {
         match self {
             Self::Blocks(blocks) | Self::Fused(blocks) => Some(blocks),
-            Self::Users(_) | Self::Empty | Self::Fill(_) | Self::External(_) => None,
+            _ => None,
         }
     }
 }
@@ -35,11 +54,11 @@ impl WorkloadPlan {
 /// The kind of transaction that fills the blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FillPlan {
-    /// Ether transfers, each between a distinct pair of accounts.
+    /// As many transfers as the fork allows: under Osaka as `Payments`, under Amsterdam to the senders themselves.
     Transfers,
     /// Incompressible calldata at the minimum gas cost.
     Calldata,
-    /// Reads of previously unread storage slots.
+    /// Reads of scattered, previously unread storage slots.
     Storage,
     /// Hashes of single words.
     Hashes,
@@ -58,14 +77,56 @@ pub enum FillPlan {
     Modexp,
     /// Pairings of single points by the precompile of BN254.
     Pairings,
-    /// A typical mix of user transactions.
+    /// The default mix of user transactions.
     Calls,
     /// Calls of one precompile.
     Precompile(Precompile),
+    /// Transactions like mainnet's.
+    Mainnet,
+    /// Ether transfers with a value, each between a distinct pair of existing accounts.
+    Payments,
+    /// Overwrites of scattered storage slots.
+    Overwrites,
+    /// Incompressible calldata, in transactions that spend the gas of the calldata floor on this work.
+    CalldataWith(FillWork),
+    /// Whichever of the others is slowest on the plan's network and machines.
+    Worst,
+}
+
+/// Work that a transaction repeats until its gas is used up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+#[non_exhaustive]
+pub enum FillWork {
+    /// Reads of scattered storage slots, whose keys enlarge the block-level access list.
+    Storage,
+    /// Overwrites of scattered storage slots.
+    Overwrites,
+    /// Hashes of single words.
+    Hashes,
+    /// Calls of the precompile `ecrecover`.
+    Signatures,
+    /// Calls of the precompile `modexp`.
+    Modexp,
+    /// Calls of one precompile, named as in `Fill(Precompile(..))`.
+    Precompile(#[schemars(with = "String")] Precompile),
+}
+
+impl FillWork {
+    /// Blocks of this work alone.
+    pub fn alone(self) -> FillPlan {
+        match self {
+            Self::Storage => FillPlan::Storage,
+            Self::Overwrites => FillPlan::Overwrites,
+            Self::Hashes => FillPlan::Hashes,
+            Self::Signatures => FillPlan::Signatures,
+            Self::Modexp => FillPlan::Modexp,
+            Self::Precompile(precompile) => FillPlan::Precompile(precompile),
+        }
+    }
 }
 
 impl FillPlan {
-    /// All variants without parameters.
+    /// The variants without parameters of release `283972c`.
     pub const ALL: [Self; 9] = [
         Self::Transfers,
         Self::Calldata,
@@ -86,6 +147,34 @@ impl FillPlan {
         }
     }
 
+    /// The same without the calldata of `CalldataWith`.
+    pub(crate) fn work(self) -> Self {
+        if let Self::CalldataWith(work) = self { work.alone() } else { self }
+    }
+
+    /// Whether it is a mix of users' transactions.
+    pub(crate) fn is_mix(self) -> bool {
+        matches!(self, Self::Calls | Self::Mainnet)
+    }
+
+    /// Whether it is made to access state that no cache holds.
+    pub(crate) fn is_cold(self) -> bool {
+        matches!(
+            self.work(),
+            Self::Storage | Self::Writes | Self::Overwrites | Self::Transfers | Self::Payments | Self::Worst
+        )
+    }
+
+    /// What the blocks are full of, for messages.
+    pub(crate) fn contents(self) -> String {
+        match self {
+            Self::CalldataWith(work) => format!("calldata with {}", work.alone().name()),
+            Self::Mainnet => "mainnet-like transactions".to_owned(),
+            Self::Worst => "the slowest transactions".to_owned(),
+            _ => self.name().to_owned(),
+        }
+    }
+
     /// Its name in tables.
     pub fn name(self) -> &'static str {
         match self {
@@ -99,6 +188,11 @@ impl FillPlan {
             Self::Pairings => "pairings",
             Self::Calls => "calls",
             Self::Precompile(precompile) => precompile.name(),
+            Self::Mainnet => "mainnet",
+            Self::Payments => "payments",
+            Self::Overwrites => "overwrites",
+            Self::CalldataWith(_) => "calldata with work",
+            Self::Worst => "worst",
         }
     }
 }
@@ -246,6 +340,10 @@ pub enum TxKind {
     Mint,
     /// A loop of keccak and mulmod.
     Compute,
+    /// A transaction drawn from the mainnet-like mix.
+    Mainnet,
+    /// A call of the scenario's own contracts.
+    Application,
 }
 
 /// Parameters of the `Blocks` and `Fused` workloads.
@@ -256,6 +354,6 @@ pub struct BlocksPlan {
 }
 
 impl TxKind {
-    /// All kinds, in the order of their discriminants.
+    /// The kinds that are one transaction each and not a mix, in the order of their discriminants.
     pub const ALL: [Self; 5] = [Self::Transfer, Self::Erc20, Self::Swap, Self::Mint, Self::Compute];
 }

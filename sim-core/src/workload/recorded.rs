@@ -231,7 +231,7 @@ impl Entry {
         state: &impl parallel_evm::PreState,
         executor: &BlockExecutor,
     ) -> Result<Self, ExecuteError> {
-        let (rules, gas_limit, mut transactions) = (super::economy::RULES, env.gas_limit, Vec::new());
+        let (rules, gas_limit, mut transactions) = (executor.rules(), env.gas_limit, Vec::new());
         let mut reached = candidates
             .into_iter()
             .try_for_each(|tx| room.take(signed_len(&tx)).map(|()| transactions.push(tx)))
@@ -240,7 +240,12 @@ impl Entry {
         let env = parallel_evm::BlockEnv { gas_limit: u64::MAX / 2, ..env };
         let mut block = parallel_evm::Block { spec: rules.spec, chain_id: rules.chain_id, env, transactions };
         let mut executed = executor.execute_apart(&block, state)?;
-        let fit = executed.output.receipts.iter().take_while(|r| r.cumulative_gas_used <= gas_limit).count();
+        let mut counted = parallel_evm::BlockGas::default();
+        let fits = |receipt: &&parallel_evm::Receipt| {
+            counted += receipt.block_gas;
+            counted.used() <= gas_limit
+        };
+        let fit = executed.output.receipts.iter().take_while(fits).count();
         if fit < block.transactions.len() {
             block.transactions.truncate(fit);
             (executed, reached) = (executor.execute_apart(&block, state)?, None);

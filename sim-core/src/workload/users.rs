@@ -24,6 +24,7 @@ mod precedent;
 pub use arrivals::{Fate, Group};
 pub(crate) use precedent::SharedPrecedent;
 
+use super::application::Usage;
 use super::delivery::Deliveries;
 use super::economy::Economy;
 use super::load::Load;
@@ -71,6 +72,8 @@ pub struct Users {
     samplers: Arc<Samplers>,
     rpcs: Vec<Rpc>,
     rpc_of_node: BTreeMap<NodeId, usize>,
+    /// By account: transactions sent. RPC nodes share accounts where there are few.
+    sent: Vec<u64>,
     log: TransactionLog,
     pool: Mempool,
     fates: Vec<Fate>,
@@ -86,6 +89,10 @@ pub struct Users {
     drafted: Nonces,
     /// By block: what its transactions paid, in their order.
     paid: BTreeMap<BlockIx, Arc<[Paid]>>,
+    /// By block: what the application's calls used.
+    usage: BTreeMap<BlockIx, Arc<Usage>>,
+    /// The same of the last draft.
+    drafted_usage: Option<Usage>,
     /// By block: when each RPC node had executed it and when it was final there.
     seen: BTreeMap<BlockIx, Vec<[u64; 2]>>,
     pinned: Option<Arc<Pinned>>,
@@ -164,6 +171,7 @@ impl Users {
         let left = Left { world: genesis, nonces: Nonces::default(), market };
         let declares = setup.market.market().keyed_by() == Some(KeyedBy::AccessList);
         Self {
+            sent: vec![0; economy.people() as usize],
             plan,
             seed,
             economy,
@@ -183,6 +191,8 @@ impl Users {
             states: BTreeMap::from([(BlockIx(0), left)]),
             drafted: Nonces::default(),
             paid: BTreeMap::new(),
+            usage: BTreeMap::new(),
+            drafted_usage: None,
             seen: BTreeMap::new(),
             pinned,
             chosen: Pinned::new(),

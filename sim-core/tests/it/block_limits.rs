@@ -78,8 +78,11 @@ fn monad_keeps_to_3750_transactions_and_1_5_mb_unless_they_are_lifted() {
 fn ethereum_presets_have_the_limit_of_eip_7934_and_a_plain_fee_market() {
     for preset in ["ethereum-2026", "glamsterdam"] {
         let chain = &scenario(preset, &[], "").base.chains[0];
-        assert_eq!(chain.block_limits(), BlockLimits::new(10_485_760 - 2_097_152, None));
-        assert!(matches!(chain.fee_market, FeeMarketPlan::Eip1559(_)));
+        let BlockLimits { size_bytes, transactions, .. } = chain.block_limits();
+        assert_eq!((size_bytes, transactions), (10_485_760 - 2_097_152, None));
+        // Only a fork other than Osaka needs the variant with limits.
+        let market = if preset == "glamsterdam" { chain.fee_market.pricing() } else { &chain.fee_market };
+        assert!(matches!(market, FeeMarketPlan::Eip1559(_)));
     }
 }
 

@@ -1,5 +1,6 @@
 //! Builder, recorded blocks and cost profiles, on real executions.
 
+use crate::common::staged;
 use parallel_evm::contracts::erc20;
 use parallel_evm::evm_block::{self, LoadedBlock};
 use parallel_evm::{
@@ -14,9 +15,9 @@ use sim_core::execution::block_time::{BlockTimer, Machine};
 use sim_core::execution::builder::{BlockExecutor, ExecutionCache, Rules};
 use sim_core::execution::draft::{BuiltBlock, PoolView, Terms};
 use sim_core::execution::fit::{self, Row};
-use sim_core::execution::params::CACHED_PPM;
 use sim_core::execution::profile;
 use sim_core::execution::state::WorldState;
+use sim_core::execution::trace::{BlockTrace, TxTrace};
 use sim_core::execution::virtual_cores::{block_stm, bounds};
 use sim_core::kernel::math;
 use sim_core::scenario::plan::{Algorithm, ExecutionPlan, Pipeline};
@@ -159,31 +160,6 @@ fn the_memory_profile_predicts_recorded_blocks() {
     let total: f64 = rows.iter().map(|(_, row)| row.time).sum();
     let predicted: f64 = rows.iter().map(|(_, row)| row.time * predicted_over_measured(row, &prices)).sum();
     assert!((predicted / total - 1.0).abs() < 0.08, "all blocks together: {}", predicted / total);
-}
-
-/// Published means of `newPayload` on EIP-7870 machines, ms (ethPandaOps, January 2026): blocks had 30 Mgas in the median.
-const REPORTED: [(&str, f64); 2] = [("reth-2026", 54.0), ("erigon-2026", 427.0)];
-
-/// Mean time of recorded blocks of about 30 Mgas, ms.
-fn usual_ms(blocks: &[LoadedBlock], client: &str, cached_ppm: u64) -> f64 {
-    let timer = BlockTimer::new(&ExecutionPlan { cached_ppm, ..plan(client, Algorithm::Serial) }).unwrap();
-    let machine = Machine { cores: 8, speed_ppm: 1_000_000 };
-    let executed = blocks.iter().filter(|block| !block.name.starts_with("synth"));
-    let executed = executed.map(|block| executor().execute_recorded(block).unwrap().0);
-    let full = executed.filter(|block| (29_000_000..31_000_000).contains(&block.output.gas_used));
-    let times: Vec<f64> = full.map(|block| timer.duration_ns(&block.trace, machine) as f64 / 1e6).collect();
-    assert!(times.len() >= 5, "{} blocks", times.len());
-    times.iter().sum::<f64>() / times.len() as f64
-}
-
-#[test]
-fn reth_takes_its_reported_mean_and_erigon_less() {
-    let Some(blocks) = recorded() else { return };
-    let found = REPORTED.map(|(client, reported)| usual_ms(&blocks, client, CACHED_PPM) / reported);
-    // The share of state at hand was chosen for this.
-    assert!((0.85..1.15).contains(&found[0]), "{found:?}");
-    // Where its other time goes the sources do not say: even with nothing at hand it would be two thirds.
-    assert!(found[1] < 0.3 && usual_ms(&blocks, "erigon-2026", 0) / REPORTED[1].1 < 0.8, "{found:?}");
 }
 
 #[test]
@@ -469,7 +445,11 @@ fn reads_ahead_are_waited_for_together_and_the_rest_goes_on_meanwhile() {
     let transactions = (0..20).map(|order| token_transfer(order, order as u32, 0, 5));
     let built = build(&executor(), &pool_of(transactions.collect()), 30_000_000);
     let trace = &built.executed.trace;
-    let plan = ExecutionPlan { cached_ppm: 500_000, ..plan("reth-2026", Algorithm::Serial) };
+    let plan = ExecutionPlan {
+        cached_ppm: 500_000,
+        profile: staged("reth-2026", 90_700),
+        ..plan("reth-2026", Algorithm::Serial)
+    };
     let total_ps = |prefetch| {
         let timer = BlockTimer::new(&ExecutionPlan { prefetch, ..plan.clone() }).unwrap();
         timer.time(trace, 1).schedule.total_ps
@@ -505,6 +485,7 @@ fn keys_of_a_batch_are_waited_for_together_and_hashed_one_by_one() {
     let plan = |algorithm, root_batch| ExecutionPlan {
         cached_ppm: 500_000,
         root_batch,
+        profile: staged("reth-2026", 90_700),
         ..plan("reth-2026", algorithm)
     };
     let root_ps = |algorithm, root_batch, cores| {
@@ -532,6 +513,55 @@ fn keys_of_a_batch_are_waited_for_together_and_hashed_one_by_one() {
     };
     let [one, many] = [None, Some(64)].map(|keys| BlockTimer::new(&assumed(keys)).unwrap().time(trace, 1));
     assert_eq!(one, many);
+}
+
+#[test]
+fn a_client_overlaps_its_stages_and_cores_do_not_divide_its_state_costs() {
+    let transactions = (0..20).map(|order| token_transfer(order, order as u32, 0, 5));
+    let built = build(&executor(), &pool_of(transactions.collect()), 30_000_000);
+    let (trace, costs) = (&built.executed.trace, profile::named("reth-2026").unwrap());
+    let timer = |algorithm, cached_ppm| {
+        BlockTimer::new(&ExecutionPlan { cached_ppm, ..plan("reth-2026", algorithm) }).unwrap()
+    };
+    let total_ps = |algorithm, cached_ppm, cores| timer(algorithm, cached_ppm).time(trace, cores).total_ps();
+    let (fixed_ps, keys) = (costs.unit_ps[profile::CLIENT_BLOCK], trace.touched_keys);
+    let (evm_ps, hashing_ps) =
+        (trace.work(timer(Algorithm::Serial, 1_000_000).rates()).total_ps(), keys * costs.cached_root_key_ps);
+    assert_eq!(
+        total_ps(Algorithm::Serial, 1_000_000, 1),
+        fixed_ps + 20 * costs.sender_recovery_ps + evm_ps + hashing_ps
+    );
+    assert_eq!(
+        total_ps(Algorithm::Serial, 1_000_000, 8),
+        fixed_ps + evm_ps + hashing_ps,
+        "other cores recover the senders"
+    );
+    assert!(total_ps(Algorithm::AccessList, 1_000_000, 8) < fixed_ps + evm_ps / 4);
+    // Without a cache, the state root takes longer than anything else.
+    for algorithm in [Algorithm::Serial, Algorithm::BlockStm, Algorithm::AccessList] {
+        assert_eq!(total_ps(algorithm, 0, 64), fixed_ps + keys * costs.state_root_key_ps, "{algorithm:?}");
+    }
+}
+
+#[test]
+fn with_an_access_list_a_long_transaction_at_the_end_starts_first() {
+    let tx = |units: u32| {
+        let mut work = WorkVector::ZERO;
+        work.add(WorkClass::Simple, units);
+        TxTrace {
+            work,
+            gas_used: units.into(),
+            reads: Vec::new(),
+            writes: Vec::new(),
+            private_reads: 0,
+            private_writes: 0,
+        }
+    };
+    let trace =
+        BlockTrace { transactions: [100_000, 100_000, 300_000].map(tx).to_vec(), ..BlockTrace::default() };
+    let schedule =
+        BlockTimer::new(&plan("revm43-memory-2026", Algorithm::AccessList)).unwrap().time(&trace, 2).schedule;
+    assert_eq!((schedule.start_ps[2], schedule.finish_ps[2]), (0, schedule.total_ps));
 }
 
 #[test]

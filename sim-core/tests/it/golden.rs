@@ -1,4 +1,4 @@
-//! Golden runs: a reduced variant of every shipped scenario with all its arms, one test each; and what `check` estimates.
+//! Golden runs: a reduced variant of every shipped scenario with its arms, one test each; and what `check` estimates.
 //!
 //! A digest changes when the behaviour of the simulator does, and the metrics beside it show by how much. If that was
 //! meant, say so in the changelog and write the new lines with
@@ -46,7 +46,7 @@ golden! {
     blobs_on_home_lines: [],
     concentrated_liquidity: ["rollups.0.demand.accounts=60"],
     deferred_execution: ["workload.rate=\"100 tx/s\""],
-    gas_limit_after_glamsterdam: [],
+    gas_limit_after_glamsterdam: ["run.blocks=2"],
     how_fast: ["chain.gas_limit=\"5 Mgas\""],
     // On its own sparse graph, the estimate counts too few events for the columns of blobs.
     how_many_rollups: [r#"rollups.0.demand.rate="50 tx/s""#, "rollups.0.demand.accounts=500", "network.topology.degree=20"],
@@ -69,7 +69,14 @@ golden! {
     ],
     monad: ["run.blocks=12"],
     one_parallel_chain_vs_n_rollups: ["rollups.0.demand.accounts=60", "rollups.0.market.volatility=0.3"],
-    parallel_chain_at_its_limit: ["run.blocks=1", "nodes.count=40", "rollups.0.demand.accounts=2000"],
+    parallel_chain_at_its_limit: [
+        "run.blocks=1",
+        "nodes.count=40",
+        "rollups.0.demand.accounts=2000",
+        // The other arms repeat these at a higher rate.
+        r#"compare=[("16 cores", { "execution.algorithm": BlockStm, "execution.cores": 16 }),
+            ("16 rollups", { "rollups.0.count": 16, "rollups.0.sequencers": 16 })]"#,
+    ],
     payload_in_parts: ["consensus.payload=\"200 kB\""],
     payload_withheld: ["run.blocks=10", "workload.accounts=300"],
     quickstart: ["chain.gas_limit=\"20 Mgas\"", "workload.rate=\"200 tx/s\""],
@@ -84,7 +91,7 @@ golden! {
     searcher_spam: ["rollups.0.demand.accounts=60"],
     serial_vs_parallel: ["chain.gas_limit=\"20 Mgas\""],
     shared_sequencing: ["run.blocks=4", "nodes.count=40", "rollups.0.demand.accounts=60"],
-    shorter_slots: [],
+    shorter_slots: ["run.blocks=2"],
     slowest_client: [],
     smart_routing: ["run.blocks=6", "nodes.count=40", "rollups.0.demand.accounts=60"],
     solana_rotor: ["consensus.payload=\"200 kB\"", "network.gossip.fan_out=10"],

@@ -2,6 +2,7 @@
 
 mod access_lists;
 mod announce;
+mod application;
 mod bft;
 mod block_limits;
 mod bottleneck;
@@ -81,3 +82,4 @@ mod sweep_figures;
 mod tidy;
 mod topics;
 mod user_files;
+mod worst_blocks;

@@ -51,7 +51,7 @@ fn a_plan_written_out_as_a_file_asks_for_the_same_run() {
 }
 
 /// What a chain may say, in two versions: those choices that exclude each other stand in different ones.
-const CHAINS: [&str; 19] = [
+const CHAINS: [&str; 22] = [
     "chain: (blobs: (schedule: \"osaka\", others: 2, supernodes: 0.4, pooled: 0.4, subnets: 32), \
      size_limit: \"2 MB\", transaction_limit: 500)",
     "chain: (slot: \"4 s\", attest_by: \"2 s\", gas_limit: \"30 Mgas\", base_fee: \"2 gwei\", blobs: (schedule: \"osaka\", \
@@ -71,6 +71,9 @@ const CHAINS: [&str; 19] = [
     "chain: (slot: \"4 s\"), workload: Fill(Pairings)",
     "chain: (slot: \"4 s\"), workload: Fill(Precompile(p256verify))",
     "chain: (slot: \"4 s\"), workload: Fill(Calls)",
+    "chain: (slot: \"4 s\", fork: Amsterdam), workload: Fill(Worst)",
+    "chain: (slot: \"4 s\"), workload: Fill(CalldataWith(Precompile(bls12_g1add)))",
+    "chain: (slot: \"4 s\"), workload: Fill(CalldataWith(Overwrites))",
     "chain: (slot: \"4 s\"), workload: Fill(CalldataAt(gas: 64, block: \"10 MiB\"))",
     "chain: (slot: \"1 s\"), consensus: Bft(timeout: \"4 s\", recovers: true, vote: \"240 B\"), workload: Empty",
     "chain: (slot: \"10 s\"), consensus: Nakamoto(confirmations: 6, uncles: 2), workload: Empty",
@@ -162,13 +165,15 @@ fn scenarios() -> Vec<String> {
 }
 
 /// Keys that no scenario can change, and why.
-const FIXED: [(&str, &str); 16] = [
+const FIXED: [(&str, &str); 18] = [
     ("run.replications", "makes further plans"),
     ("network.protocols", "is written as `network.gossip`, and tried there"),
     ("version", "says how the rest is read"),
     ("base", "is gone once the preset is filled in"),
     ("compare", "makes further plans"),
     ("answer", "is no part of a run"),
+    ("workload.application", "needs files, and is written back in `application.rs`"),
+    ("rollups.demand.application", "is written as `workload.application`"),
     ("nodes.from", "needs a file"),
     ("network.topology.file", "needs a file"),
     ("network.topology.first_node", "needs a file"),

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::Path;
 
 /// The names of choices are unique over all dimensions. New dimensions go last, so that earlier draws stay the same.
-const DIMENSIONS: [&[&str]; 15] = [
+const DIMENSIONS: [&[&str]; 17] = [
     &["slots", "boost", "later payload", "inclusion lists", "hotstuff", "monad", "nakamoto", "broadcast"],
     &["flood", "gossipsub", "announce", "direct", "coded", "chunks", "columns"],
     &["fifo", "fair share", "max-min"],
@@ -22,6 +22,8 @@ const DIMENSIONS: [&[&str]; 15] = [
     &["plain fleet", "own machines", "verified interop", "choice and local fees"],
     &["no transport", "quic", "quic-go", "tcp"],
     &["specification", "clients", "pulled chunks"],
+    &["osaka", "amsterdam"],
+    &["transfers", "mainnet mix", "own contracts"],
 ];
 
 /// Each extension of the example crate takes the place of one of these choices.
@@ -57,6 +59,9 @@ fn excludes(a: &str, b: &str) -> bool {
             replaced.iter().all(|own| excludes(own, a)) || (a, b) == ("broadcast", "hot account");
         return rivals.contains(&a) && !replaced.contains(&a) || always_clashes;
     }
+    if DIMENSIONS[16][1..].contains(&b) {
+        return ["broadcast", "empty", "hot account"].contains(&a);
+    }
     if DIMENSIONS[13][1..].contains(&b) {
         return ["fifo", "fair share"].contains(&a);
     }
@@ -89,9 +94,12 @@ pub fn possible_pairs() -> impl Iterator<Item = Pair> {
     pairs.filter(|[a, b]| !excludes(a, b))
 }
 
-/// Writes the latency table and the node tables that scenarios name.
+/// Writes the latency table, the state and the node tables that scenarios name.
 pub fn write_tables(folder: &Path) {
     fs::write(folder.join("latency.csv"), "from,to,ms\nA,A,10\n").expect("written");
+    // A counter.
+    let state = r#"{ "0x00000000000000000000000000000000000000c0": { "code": "0x5f546001015f55", "storage": { "0x0": "0x1" } } }"#;
+    fs::write(folder.join("state.json"), state).expect("written");
     for nodes in FEWEST_NODES..FEWEST_NODES + NODE_COUNTS {
         for (slow, slow_stake) in (0..nodes).flat_map(|slow| [(slow, 0), (slow, 1)]) {
             let row = |node: u32| match node == slow {
@@ -127,8 +135,10 @@ impl Case {
             let mut allowed: Vec<_> =
                 dimension.iter().filter(|b| !choices.iter().any(|a| excludes(a, b))).collect();
             // Faults hide what a healthy chain would show, so the healthy choices come more often.
-            let usual =
-                allowed.iter().filter(|name| ["no outage", "slack", "no rollups"].contains(name)).copied();
+            let usual = allowed
+                .iter()
+                .filter(|name| ["no outage", "slack", "no rollups", "transfers"].contains(name))
+                .copied();
             allowed.extend(usual.collect::<Vec<_>>());
             choices.push(allowed[(random(counter) % allowed.len() as u64) as usize]);
         }
@@ -199,6 +209,8 @@ impl Case {
             options,
             transport,
             clients,
+            fork,
+            mix,
         ] = &self.choices[..]
         else {
             unreachable!("a choice in every dimension")
@@ -270,10 +282,21 @@ impl Case {
             "after voting" => "AfterVoting",
             _ => "Deferred(blocks: 2)",
         };
-        let users = r#"rate: "2 tx/s", accounts: 50, mix: { "transfer": 1 }"#;
+        let sent = match mix {
+            "transfers" => r#"mix: { "transfer": 1 }"#,
+            "mainnet mix" => r#"mix: { "mainnet": 1 }"#,
+            _ => {
+                r#"application: (state: "state.json", calls: [(to: "0x00000000000000000000000000000000000000c0", call: "count()")])"#
+            }
+        };
+        let users = format!(r#"rate: "2 tx/s", accounts: 50, {sent}"#);
+        // The largest transactions of the mainnet-like mix need several Mgas.
+        let gas_limit = if mix == "mainnet mix" && workload != "full blocks" { "30 Mgas" } else { "1 Mgas" };
+        let fork = if fork == "osaka" { "Osaka" } else { "Amsterdam" };
         let workload = match workload {
             _ if extension == "hot account" => "HotAccount()".to_owned(),
             "empty" => "Empty".to_owned(),
+            "full blocks" if mix == "mainnet mix" => "Fill(Mainnet)".to_owned(),
             "full blocks" => "Fill(Transfers)".to_owned(),
             "users to leaders" => format!("Users({users})"),
             _ => format!("Users({users}, delivery: Gossip)"),
@@ -326,7 +349,7 @@ impl Case {
             r#"(version: 1, base: "hotstuff", seed: {number}, run: (blocks: {blocks}, warm_up: 1), nodes: ({nodes}),
   network: (latency: OneWay("latency.csv"), latency_scale: {latency_scale}, jitter: Off, links: {links},
     connections: {connections}, topology: {topology}, gossip: {gossip}),
-  chain: (slot: "{SLOT_MS} ms", {deadline} gas_limit: "1 Mgas"), consensus: {consensus},
+  chain: (slot: "{SLOT_MS} ms", {deadline} fork: {fork}, gas_limit: "{gas_limit}"), consensus: {consensus},
   execution: (pipeline: {pipeline}), workload: {workload},
   chains: [{second}], rollups: [{rollups}], interventions: [{interventions}])
 "#

@@ -50,6 +50,8 @@ fn relations_hold_in_all_combinations() {
             .with("plain fleet")
             .with("no transport")
             .with("specification")
+            .with("osaka")
+            .with("transfers")
     });
     let (numbers, failures, checked) = (
         Mutex::new(

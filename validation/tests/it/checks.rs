@@ -67,6 +67,8 @@ check_tests! {
     bitcoin_measured
     block_stm_bounds
     block_stm_bounds_recorded
+    workload_mainnet
+    clients_new_payload
     bridge_canonical
     bridge_conservation
     bridge_relayers

@@ -28,6 +28,39 @@ pub fn pipelined_critical_path_ps(work: &BlockWork) -> u64 {
     path(work, |finish_ps, duration_ps, prefix_ps| finish_ps + (duration_ps - prefix_ps))
 }
 
+/// The transactions of the chain that [`critical_path_ps`] measures, the last first.
+pub(crate) fn critical_path(work: &BlockWork) -> Vec<u32> {
+    let conflicts = Conflicts::new(work);
+    // By transaction: when it can finish, and the writer that it waits for longest.
+    let mut ends: Vec<(u64, Option<u32>)> = Vec::with_capacity(work.transactions.len());
+    for (tx, own) in (0..).zip(&work.transactions) {
+        let writers = conflicts.dependencies(tx).map(|(writer, _)| (ends[writer as usize].0, Some(writer)));
+        let (start_ps, writer) = writers.max().unwrap_or_default();
+        ends.push((start_ps + own.duration_ps, writer));
+    }
+    let last = (0..ends.len() as u32).max_by_key(|tx| ends[*tx as usize].0);
+    std::iter::successors(last, |tx| ends[*tx as usize].1).collect()
+}
+
+/// By location: [`critical_path_ps`] if there were no other conflict; 0 if no transaction reads another's write of it.
+pub(crate) fn chains_by_location_ps(work: &BlockWork) -> Vec<u64> {
+    let mut longest_ps = vec![0; work.locations as usize];
+    // When the latest writer can finish.
+    let mut written_ps: Vec<Option<u64>> = vec![None; work.locations as usize];
+    for own in &work.transactions {
+        let end =
+            |(location, _): &(u32, u64)| Some((*location, written_ps[*location as usize]? + own.duration_ps));
+        let ends: std::collections::BTreeMap<u32, u64> = own.reads.iter().filter_map(end).collect();
+        for (location, end_ps) in &ends {
+            longest_ps[*location as usize] = longest_ps[*location as usize].max(*end_ps);
+        }
+        for location in &own.writes {
+            written_ps[*location as usize] = Some(ends.get(location).copied().unwrap_or(own.duration_ps));
+        }
+    }
+    longest_ps
+}
+
 fn path(work: &BlockWork, after: impl Fn(u64, u64, u64) -> u64) -> u64 {
     let conflicts = Conflicts::new(work);
     let mut finish_ps: Vec<u64> = Vec::with_capacity(work.transactions.len());

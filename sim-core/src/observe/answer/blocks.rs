@@ -41,7 +41,7 @@ pub fn no_verdict(blocks: u64, gas_share: Option<f64>) -> Option<String> {
 
 /// Gas used over gas limit where people send transactions.
 fn gas_share(run: &Run<'_>) -> Option<f64> {
-    let users = run.record.plan.chains.iter().any(|chain| matches!(chain.workload, WorkloadPlan::Users(_)));
+    let users = run.record.plan.chains.iter().any(|chain| chain.workload.users().is_some());
     (users && run.summary.executes).then_some(run.summary.gas_utilisation)
 }
 

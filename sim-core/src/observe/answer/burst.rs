@@ -5,7 +5,7 @@ use super::{Run, Subject};
 use crate::observe::burst::{GroupFaring, INCLUSION_SLOTS};
 use crate::observe::format::three_digits;
 use crate::observe::record::Group;
-use crate::scenario::plan::{Plan, WorkloadPlan};
+use crate::scenario::plan::Plan;
 
 /// A burst of demand.
 pub struct Burst;
@@ -28,8 +28,8 @@ impl Subject for Burst {
     }
 
     fn asked(&self, plan: &Plan) -> bool {
-        let first = plan.chains.first().map(|chain| &chain.workload);
-        matches!(first, Some(WorkloadPlan::Users(users)) if users.burst.is_some())
+        let first = plan.chains.first().and_then(|chain| chain.workload.users());
+        first.is_some_and(|users| users.burst.is_some())
     }
 
     fn tell(&self, run: &Run<'_>) -> Vec<Statement> {

@@ -12,6 +12,7 @@
 pub mod blocks;
 pub mod bounds;
 pub mod burst;
+mod calls;
 mod chains;
 pub mod facts;
 pub mod health;
@@ -192,6 +193,9 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
     // The length of `SUBJECTS` is public.
     if runs.iter().any(|run| !chains::Chains.sentences(run, &[]).is_empty()) {
         told.push((&chains::Chains, vec![Vec::new(); runs.len()]));
+    }
+    if !base.record.applications.is_empty() {
+        told.insert(0, (&calls::Calls, vec![Vec::new(); runs.len()]));
     }
     let binding = limits::find(&runs);
     let asks_for_blocks = told.iter().any(|(subject, _)| subject.name() == blocks::Blocks.name());

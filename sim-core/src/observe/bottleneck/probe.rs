@@ -55,7 +55,7 @@ impl Lever {
     pub fn saturated(plan: &Plan, runs: &[Values]) -> Vec<Self> {
         let Some(chain) = plan.chains.first() else { return Vec::new() };
         let reaches = |name: &str, least: f64| mean_of(name, runs).is_some_and(|mean| mean >= least);
-        let has_users = matches!(chain.workload, WorkloadPlan::Users(_));
+        let has_users = chain.workload.users().is_some();
         let leaves_out = has_users && !reaches("user_included_share", INCLUDED);
         let has_load = !matches!(chain.workload, WorkloadPlan::Empty) && chain.consensus.executes();
         let caps = [

@@ -4,6 +4,7 @@
 //! about the host, so that the same records give the same page. In print everything is there that the screen shows on
 //! request: no table runs off, no plot is cut.
 
+mod calls;
 mod document;
 pub mod key_figures;
 pub mod section;
@@ -86,6 +87,7 @@ pub fn page(records: &[RunRecord], analysis: &Analysis, report: &Report, figures
         (warning_list(analysis, meta))
         h2 id="key-figures" { "Key figures" }
         (key_figures::markup(analysis))
+        (calls::markup(records))
         @if !notes.paragraphs.is_empty() {
             h2 id="notes" { "Notes in the scenario file" }
             @for paragraph in &notes.paragraphs { p.note { (paragraph) } }

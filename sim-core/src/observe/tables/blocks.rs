@@ -110,11 +110,16 @@ pub fn block_columns<'a>() -> Vec<Column<BlockRow<'a>>> {
             "recorded block: gas, bloom and receipts root match its header",
             Get::OptBool(|r| r.block.verified_header),
         ),
-        column("serial_ns", "ns", "execution one by one, speed 1", Get::U64(|r| r.block.execution.serial_ns)),
+        column(
+            "serial_ns",
+            "ns",
+            "execution under `Serial`, on the first hardware class and client",
+            Get::U64(|r| r.block.execution.serial_ns),
+        ),
         column(
             "scheduled_ns",
             "ns",
-            "execution with the chosen algorithm and cores, speed 1",
+            "the same with the chosen algorithm and cores",
             Get::U64(|r| r.block.execution.scheduled_ns),
         ),
         column(

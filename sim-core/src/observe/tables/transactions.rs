@@ -2,7 +2,7 @@
 
 use super::{Column, Get, column};
 use crate::observe::record::{RunRecord, TransactionRecord};
-use crate::scenario::plan::{TxKind, WorkloadPlan};
+use crate::scenario::plan::TxKind;
 
 /// A transaction and the run it belongs to.
 pub struct TransactionRow<'a> {
@@ -25,6 +25,8 @@ pub fn kind_name(kind: TxKind) -> &'static str {
         TxKind::Swap => "swap",
         TxKind::Mint => "mint",
         TxKind::Compute => "compute",
+        TxKind::Mainnet => "mainnet",
+        TxKind::Application => "application",
     }
 }
 
@@ -52,13 +54,8 @@ pub fn columns<'a>() -> Vec<Column<TransactionRow<'a>>> {
             "-",
             "kind of transaction",
             Get::OptText(|r| {
-                match r.run.plan.chains.get(r.transaction.chain as usize).map(|c| &c.workload) {
-                    Some(WorkloadPlan::Users(users)) => users
-                        .mix
-                        .get(r.transaction.kind as usize)
-                        .map(|&(kind, _)| kind_name(kind).to_owned()),
-                    _ => None,
-                }
+                let users = r.run.plan.chains.get(r.transaction.chain as usize)?.workload.users()?;
+                users.mix.get(r.transaction.kind as usize).map(|&(kind, _)| kind_name(kind).to_owned())
             }),
         ),
         column("submitted_ns", "ns", "submitted to the RPC node", Get::U64(|r| r.transaction.submitted_ns)),

@@ -9,6 +9,7 @@ use crate::rollup::labels::Inclusion;
 use crate::rollup::record::{
     BatchRecord, DROP_REASONS, Fate, FleetRecord, Party, RollupTxRecord, RollupsRecord,
 };
+use crate::workload::application::ApplicationRecord;
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Fleet {
@@ -68,6 +69,21 @@ impl Fleet {
         into.batches.extend(batches);
         into.conservation.push(core.auditor.record());
         self.bridges.record(&core.config, &slots, end_ns, measured, into);
+    }
+
+    /// What the application's calls used, if there is an application.
+    pub(crate) fn application(&self) -> Option<ApplicationRecord> {
+        let (config, usage) = (&self.core.config, &self.core.usage);
+        let class_ppm =
+            config.plan.options().sequencer.hardware.as_ref().map_or(1_000_000, |class| class.speed_ppm);
+        let record = usage
+            .record(config.economy.application()?, config.plan.execution.speed_ppm * class_ppm / 1_000_000);
+        Some(ApplicationRecord {
+            chain: self.chain,
+            name: config.plan.name.clone(),
+            is_fleet: true,
+            ..record
+        })
     }
 
     /// By post on the winning chain: its slot, and what it paid, wei.

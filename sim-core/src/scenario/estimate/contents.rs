@@ -43,18 +43,20 @@ pub(crate) fn largest_block(plan: &Plan, chain: &ChainPlan) -> Volume {
         WorkloadPlan::Empty => Volume::default(),
         WorkloadPlan::Blocks(_) => RECORDED.filling(30_000_000, room),
         WorkloadPlan::Fused(_) | WorkloadPlan::External(_) => RECORDED.filling(gas_limit, room),
-        WorkloadPlan::Users(users) => {
+        WorkloadPlan::Users(users) | WorkloadPlan::Application(users, _) => {
             let (sent, full) =
                 (sent(plan, users, chain.consensus.interval_ns()), USER.filling(gas_limit, room));
             if sent.transactions < full.transactions { sent } else { full }
         }
         WorkloadPlan::Fill(kind) => {
-            let layout = Layout::new(*kind, gas_limit, room, chain.initial_base_fee_wei);
+            let layout = Layout::new((*kind, chain.fork()), gas_limit, room, chain.initial_base_fee_wei);
             let (transactions, gas) = (layout.transactions() as f64, layout.gas() as f64);
-            let slots = match kind {
-                FillPlan::Storage => gas / 2_200.0,
+            let slots = match kind.work() {
+                FillPlan::Storage | FillPlan::Worst => gas / 2_200.0,
                 // Each is read and written.
                 FillPlan::Writes => 2.0 * gas / 22_600.0,
+                FillPlan::Overwrites => 2.0 * gas / chain.fork().pick(5_000.0, 12_100.0),
+                FillPlan::Mainnet => 20.0 * transactions,
                 FillPlan::Calls => 3.0 * transactions,
                 _ => 0.0,
             };

@@ -2,7 +2,7 @@
 
 use super::contents::{largest_block, sent};
 use crate::net::connections::PACKET_BYTES;
-use crate::scenario::plan::{ChainPlan, Delivery, GossipPlan, Plan, Sampling, Topic, WorkloadPlan};
+use crate::scenario::plan::{ChainPlan, Delivery, GossipPlan, Plan, Sampling, Topic};
 
 /// A block without transactions, bytes.
 const HEADER_BYTES: f64 = 600.0;
@@ -75,7 +75,7 @@ fn messages(plan: &Plan, chain: &ChainPlan) -> Vec<(Topic, f64, f64)> {
         let (count, bytes) = blobs.messages(blobs.others);
         all.push((Topic::Blobs, count.into(), bytes as f64));
     }
-    if let WorkloadPlan::Users(users) = &chain.workload
+    if let Some(users) = chain.workload.users()
         && users.delivery == Delivery::Gossip
     {
         let rpc_nodes = plan.nodes.region_weights.len() as f64 * f64::from(users.rpc_nodes_per_region);

@@ -7,7 +7,9 @@ use super::workload::WorkloadSpec;
 use super::{blobs, execution, fees, workload};
 use crate::scenario::consensus::ConsensusSpec;
 use crate::scenario::error::ScenarioError;
-use crate::scenario::plan::{BlockLimits, ChainPlan, FeeMarketPlan, NodesPlan, Plan, WorkloadPlan};
+use crate::scenario::plan::{
+    BlockLimits, ChainPlan, FeeMarketPlan, FillPlan, Fork, NodesPlan, Plan, WorkloadPlan,
+};
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, GasAmount, Price, Size};
@@ -31,6 +33,9 @@ pub struct ChainRulesSpec {
     pub build_ahead: Option<Duration>,
     /// Block gas limit. Allowed: 21000 gas to 1000 Ggas.
     pub gas_limit: Option<GasAmount>,
+    /// The hard fork whose gas schedule and block gas accounting apply. Recorded blocks keep their own, and rollups follow
+    /// Osaka. Default: Osaka; Amsterdam in the preset `glamsterdam`.
+    pub fork: Option<Fork>,
     /// Maximum size of a block: its RLP length before compression, without blobs and block-level access list. It holds for
     /// every workload. Allowed: 1 kB to 1 GB; `None` lifts it to 1 GB. Default: "8 MiB" (EIP-7934); "1.5 MB" in the preset
     /// `monad`.
@@ -76,7 +81,7 @@ pub(in crate::scenario) fn resolve(
     let fee_market = fees::market(context, rules.fee_market.as_ref(), base_fee_wei)?;
     let blobs = blobs::resolve(context, rules.blobs.as_ref(), base_fee_wei)?;
     let block_limits = block_limits(context, rules)?;
-    let workload = workload::resolve(context, spec.workload.as_ref(), block_limits.size_bytes)?;
+    let workload = workload::resolve(context, spec.workload.as_ref(), (gas_limit.0, block_limits))?;
     if blobs.is_some() && fee_market != FeeMarketPlan::default() {
         let problem =
             "a chain with blobs prices gas as Ethereum does, by EIP-1559 with elasticity 2 and denominator 8";
@@ -89,7 +94,7 @@ pub(in crate::scenario) fn resolve(
         initial_base_fee_wei: base_fee_wei,
         fee_market: fee_market.with_limits(block_limits),
         blobs,
-        execution: execution::resolve(context, &spec.execution, &workload)?,
+        execution: execution::resolve(context, &spec.execution, &workload, nodes)?,
         workload,
     })
 }
@@ -100,7 +105,8 @@ fn block_limits(context: &Context<'_>, rules: &ChainRulesSpec) -> Result<BlockLi
     let bytes = context.between("chain.size_limit", bytes, limits::BLOCK_BYTES, Size)?;
     let count =
         |most| context.count_u32("chain.transaction_limit", Some(most), 1, limits::BLOCK_TRANSACTIONS_MAX);
-    Ok(BlockLimits::new(bytes, rules.transaction_limit.map(count).transpose()?))
+    let transactions = rules.transaction_limit.map(count).transpose()?;
+    Ok(BlockLimits { size_bytes: bytes, transactions, fork: rules.fork.unwrap_or_default() })
 }
 
 /// Adds a chain's sections.
@@ -116,6 +122,7 @@ fn written_rules(plan: &ChainPlan) -> Node {
     let limits = plan.fee_market.limits();
     consensus::written_rules(&plan.consensus)
         .with("gas_limit", quantity(GasAmount(plan.gas_limit)))
+        .with("fork", choice(limits.fork.name()))
         .with("size_limit", quantity(Size(limits.size_bytes)))
         // Written even if there is none: a further chain would inherit the first one's.
         .with("transaction_limit", limits.transactions.map_or_else(|| choice("None"), whole))
@@ -135,12 +142,14 @@ pub(in crate::scenario) fn described(chain: &ChainPlan) -> String {
     let size = Size(limits.size_bytes);
     let count = limits.transactions.map(|most| format!(", {} transactions", thousands(most.into())));
     let count = count.unwrap_or_default();
-    format!("{protocol}; {limit}, {size}{count}, base fee from {base_fee}")
+    let fork = limits.fork.name();
+    format!("{protocol}; {limit} under {fork}, {size}{count}, base fee from {base_fee}")
 }
 
 pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
     if all(plan, broadcasts) {
-        let paths = ["chain.attest_by", "chain.gas_limit", "chain.base_fee", "chain.fee_market"];
+        let paths =
+            ["chain.attest_by", "chain.fork", "chain.gas_limit", "chain.base_fee", "chain.fee_market"];
         for path in paths.iter().chain(&execution::MAIN_KEYS) {
             if_written(context, path, "with Broadcast there are no blocks to execute or vote on");
         }
@@ -165,5 +174,24 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
     if all(plan, |chain| matches!(chain.workload, WorkloadPlan::Fill(_) | WorkloadPlan::Fused(_))) {
         if_written(context, "chain.fee_market", "blocks are filled regardless of fees");
     }
+    fork_warnings(context, plan);
     execution::warnings(context, plan);
+}
+
+fn fork_warnings(context: &Context<'_>, plan: &Plan) {
+    let has_own_rules = |chain: &ChainPlan| {
+        broadcasts(chain)
+            || chain.workload.recorded().is_some()
+            || matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Fill(FillPlan::CalldataAt { .. }))
+    };
+    if all(plan, has_own_rules) {
+        let why = "recorded blocks, `CalldataAt` and rollups have gas rules of their own, and empty blocks need none";
+        if_written(context, "chain.fork", why);
+    }
+    let main = &plan.chains[0];
+    if main.fork() != Fork::Osaka && matches!(main.fee_market.pricing(), FeeMarketPlan::Resources(_)) {
+        let message = "`Resources` splits gas by Osaka's schedule, so it counts what Amsterdam adds to any cost as writes; set \
+                       `chain.fork: Osaka`";
+        context.warn("chain.fee_market", message);
+    }
 }

@@ -1,10 +1,10 @@
 //! `execution`: the keys, and how they are resolved, written back, described and warned about.
 
-use crate::execution::params::CACHED_PPM;
+use crate::execution::params::{CACHED_PPM, CLIENT_CACHED_PPM};
 use crate::scenario::error::ScenarioError;
 use crate::scenario::limits;
 use crate::scenario::plan::{
-    Algorithm, ChainPlan, Change, ClientPlan, ConsensusPlan, CostProfile, ExecutionPlan, FillPlan, Pipeline,
+    Algorithm, ChainPlan, Change, ClientPlan, ConsensusPlan, CostProfile, ExecutionPlan, NodesPlan, Pipeline,
     Plan, RunPlan, SlotsPlan, WorkloadPlan,
 };
 use crate::scenario::resolve::Context;
@@ -21,7 +21,8 @@ use serde::{Deserialize, Serialize};
 pub struct ExecutionSpec {
     /// Scheduling algorithm replayed on the virtual cores.
     pub algorithm: Option<AlgorithmSpec>,
-    /// Cores used on every node; `Serial` uses one of them. Allowed: 1 to 1024. Default: as many as the node's hardware
+    /// Cores used on every node; `Serial` executes on one of them, and a client profile recovers senders and reads trie
+    /// nodes on the others. Allowed: 1 to 1024. Default: as many as the node's hardware
     /// class has.
     pub cores: Option<u64>,
     /// Multiplier for every node's execution speed. Allowed: 0.001 to 1000.
@@ -32,8 +33,8 @@ pub struct ExecutionSpec {
     /// a file such as "my-profile.ron" next to the scenario.
     pub profile: Option<String>,
     /// Cache hit rate: the share of the state accessed by blocks that is in memory or prefetched. Applies to client
-    /// profiles, which have costs for both hits and misses. Allowed: 0 to 1. Default: 0.75; 0 for blocks filled with
-    /// `Storage`, which reads only cold state.
+    /// profiles, which have costs for both hits and misses. Allowed: 0 to 1. Default: 0.95 (fitted) for the
+    /// built-in clients, otherwise 0.75; 0 for `Fill` of transfers, storage accesses or `Worst`.
     pub cached: Option<Real>,
     /// Multiplier for the speed of the EVM only, excluding disk reads and the state root computation. Allowed: 0.001
     /// to 1000. Default: 1.
@@ -79,11 +80,17 @@ pub(super) fn resolve(
     context: &Context<'_>,
     spec: &ExecutionSpec,
     workload: &WorkloadPlan,
+    nodes: &NodesPlan,
 ) -> Result<ExecutionPlan, ScenarioError> {
-    let is_new = matches!(workload, WorkloadPlan::Fill(FillPlan::Storage | FillPlan::Writes));
-    let usual_ppm = if is_new { 0 } else { CACHED_PPM };
+    let name = context.given("execution.profile", spec.profile.as_ref())?;
+    let profile =
+        context.library.cost_profile(name).map_err(|m| context.missing("execution.profile", name, m))?;
+    let usual_ppm = match workload {
+        WorkloadPlan::Fill(kind) if kind.is_cold() => 0,
+        _ if nodes.run_clients(&profile) => CLIENT_CACHED_PPM,
+        _ => CACHED_PPM,
+    };
     let cached_ppm = spec.cached.map_or(usual_ppm, |share| share.0);
-    let profile = context.given("execution.profile", spec.profile.as_ref())?;
     let speed = context.given("execution.speed", spec.speed)?;
     let cores = match spec.cores {
         Some(n) => Some(context.count_u32("execution.cores", Some(n), limits::CORES.0, limits::CORES.1)?),
@@ -102,10 +109,7 @@ pub(super) fn resolve(
             "execution.pipeline.blocks",
             context.given("execution.pipeline", spec.pipeline)?,
         )?,
-        profile: context
-            .library
-            .cost_profile(profile)
-            .map_err(|m| context.missing("execution.profile", profile, m))?,
+        profile,
         cached_ppm: context.between("execution.cached", cached_ppm, (0, 1_000_000), Real)?,
         evm_ppm: context.between(
             "execution.evm",
@@ -150,19 +154,20 @@ pub(in crate::scenario) fn check(
             let problem = "`AccessList` executes with the lists that blocks bring, and `consensus.payload.access_lists` is off";
             return Err(context.error(&path.replace("pipeline", "algorithm"), problem));
         }
-        if let WorkloadPlan::Users(users) = &chain.workload
-            && !users.wasm.is_empty()
-            && chain.has_access_lists()
-        {
+        if chain.workload.has_programs() && chain.has_access_lists() {
             let (setting, help) = match chain.execution.algorithm {
                 Algorithm::AccessList => ("execution.algorithm: AccessList", "choose another algorithm"),
                 _ => ("consensus.payload", "set `access_lists: false` there"),
             };
+            let (key, programs) = match chain.workload.application().filter(|own| own.has_programs()) {
+                Some(_) => ("workload.application", "the programs"),
+                None => ("workload.wasm", "`wasm`"),
+            };
             let problem = format!(
                 "blocks carry access lists by `{setting}`, and none can be worked out for programs in WASM: {help}, or leave \
-                 out `wasm`"
+                 out {programs}"
             );
-            return Err(context.error(&path.replace("execution.pipeline", "workload.wasm"), problem));
+            return Err(context.error(&path.replace("execution.pipeline", key), problem));
         }
         if let Pipeline::Deferred { blocks } = pipeline
             && blocks >= slots
@@ -290,14 +295,16 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
     if !idle && all(plan, |chain| !waits(chain, |profile| profile.cached_root_key_ps > 0)) {
         if_written(context, "execution.root_batch", why);
     }
-    let has_programs =
-        |chain: &ChainPlan| matches!(&chain.workload, WorkloadPlan::Users(users) if !users.wasm.is_empty());
-    let rollups = plan.rollups.iter().all(|fleet| fleet.demand.wasm.is_empty());
-    if all(plan, |chain| !has_programs(chain)) && rollups {
+    if all(plan, |chain| !chain.workload.has_programs())
+        && !plan.rollups.iter().any(|fleet| fleet.has_programs())
+    {
         if_written(context, "execution.wasm", "no contract is a program in WASM: see `workload.wasm`");
     }
     let later = plan.interventions.iter().any(|i| is_parallel(&i.change));
-    if all(plan, |chain| chain.execution.algorithm == Algorithm::Serial) && !later {
+    let uses_one_core = |chain: &ChainPlan| {
+        chain.execution.algorithm == Algorithm::Serial && !plan.nodes.run_clients(&chain.execution.profile)
+    };
+    if all(plan, uses_one_core) && !later {
         if_written(context, "execution.cores", "Serial uses one core");
     }
 }

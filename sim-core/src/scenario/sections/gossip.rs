@@ -6,7 +6,7 @@ use crate::scenario::library::duration;
 use crate::scenario::limits;
 use crate::scenario::plan::{
     AnnouncePlan, ChainPlan, ChunksPlan, CodedPlan, ColumnsPlan, CompactPlan, ConsensusPlan, Delivery,
-    GossipPlan, GossipsubPlan, Plan, Pushing, Sampling, Topic, TopologyPlan, Unasked, WorkloadPlan,
+    GossipPlan, GossipsubPlan, Plan, Pushing, Sampling, Topic, TopologyPlan, Unasked,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
@@ -665,7 +665,7 @@ fn without_items(plan: &Plan, topic: Topic) -> Option<&'static str> {
 }
 
 fn gossips(chain: &ChainPlan) -> bool {
-    matches!(&chain.workload, WorkloadPlan::Users(users) if users.delivery == Delivery::Gossip)
+    chain.workload.users().is_some_and(|users| users.delivery == Delivery::Gossip)
 }
 
 /// Compact blocks rest on transactions that everybody has.
@@ -673,7 +673,7 @@ fn compact(context: &Context<'_>, plan: &Plan) {
     for chain in &plan.chains {
         let contents = plan.network.gossip_of_contents(&chain.consensus);
         let is_compact = matches!(contents, GossipPlan::Announce(own) if own.compact.is_some());
-        if is_compact && matches!(&chain.workload, WorkloadPlan::Users(_)) && !gossips(chain) {
+        if is_compact && chain.workload.users().is_some() && !gossips(chain) {
             let message = "compact blocks are reconstructed from every node's mempool, but here only upcoming \
                            proposers receive transactions: blocks arrive too early; set `workload.delivery: Gossip`";
             return context.warn("network.gossip", message);

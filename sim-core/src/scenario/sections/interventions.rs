@@ -255,6 +255,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan, list: &[
     // Views and mining often take longer than planned, and the run says what it did not reach.
     let keeps_time = plan.chains.iter().all(|chain| chain.consensus.keeps_time());
     let end_ns = if keeps_time { plan.end_ns() } else { Some(plan.latest_end_ns()) };
+    let has_clients = plan.chains.iter().any(|chain| plan.nodes.run_clients(&chain.execution.profile));
     let serial = |c: &ChainPlan| c.execution.algorithm == Algorithm::Serial;
     let mut all_serial = plan.chains.iter().all(serial);
     let last_parallel = list.iter().rposition(|(_, i)| is_parallel(&i.change));
@@ -278,7 +279,9 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan, list: &[
         match change {
             Change::Algorithm(algorithm) => all_serial = *algorithm == Algorithm::Serial,
             // What is set now holds for a parallel algorithm that comes later.
-            Change::Cores { .. } if all_serial && last_parallel.is_none_or(|last| last < order) => {
+            Change::Cores { .. }
+                if all_serial && !has_clients && last_parallel.is_none_or(|last| last < order) =>
+            {
                 warn("change", "Serial uses one core");
             }
             Change::GasLimit { .. } if !filled => {

@@ -704,7 +704,7 @@ pub(in crate::scenario) fn written(plan: &FleetPlan, scenario: &Plan) -> Node {
         .with("count", whole(plan.count))
         .with("preset", text(&plan.preset))
         .with("shares", written_shares(&plan.shares))
-        .with("demand", workload::written_users(&plan.demand).node())
+        .with("demand", workload::written_users(&plan.demand, plan.options().application.as_ref()).node())
         .with("sequencers", whole(plan.sequencers))
         .maybe("liquidity", plan.liquidity.as_ref().map(written_shares))
         .maybe("pools", pools)

@@ -1,12 +1,13 @@
 //! `workload`: the keys, and how they are resolved, written back, described and warned about.
 
+use super::application::{self, ApplicationSpec};
 use crate::scenario::describe::kind_name;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::duration;
 use crate::scenario::limits;
 use crate::scenario::plan::{
-    BlocksPlan, BurstPlan, ChainPlan, Delivery, FeeMarketPlan, FillPlan, Plan, PoolsPlan, TradePlan, TxKind,
-    UsersPlan, WorkloadPlan,
+    ApplicationPlan, BlockLimits, BlocksPlan, BurstPlan, ChainPlan, Delivery, FeeMarketPlan, FillPlan,
+    FillWork, Plan, PoolsPlan, TradePlan, TxKind, UsersPlan, WorkloadPlan,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
@@ -41,15 +42,16 @@ pub enum WorkloadSpec {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum FillSpec {
-    /// Ether transfers; stresses signature recovery and account access.
+    /// As many ether transfers as the fork allows; under Amsterdam, senders pay themselves. Stresses signature recovery and
+    /// account access.
     Transfers,
-    /// Incompressible calldata at the minimum gas cost; stresses the network.
+    /// Incompressible calldata without zero bytes, at the floor price; stresses the network.
     Calldata,
-    /// Reads of storage slots that have never been read; stresses state access.
+    /// Reads of scattered storage slots; stresses state access and enlarges the block-level access list.
     Storage,
     /// Hashes of single words; stresses the CPU.
     Hashes,
-    /// Like `Calldata`, with a custom gas cost and block size: `Fill(CalldataAt(gas: 64, block: "10 MiB"))`.
+    /// Like `Calldata`, with a custom gas cost and block size, whatever the fork: `Fill(CalldataAt(gas: 64, block: "10 MiB"))`.
     CalldataAt {
         /// Minimum gas per non-zero byte of calldata. Allowed: 40 to 1000. Default: 64 (EIP-7976).
         #[serde(default)]
@@ -66,12 +68,23 @@ pub enum FillSpec {
     Modexp,
     /// Calls of the BN254 pairing precompile.
     Pairings,
-    /// A typical mix: transfers, token transfers, swaps and mints, on partly shared contracts.
+    /// The default mix of `Users`: transfers, token transfers, swaps and mints, on partly shared contracts.
     Calls,
     /// Calls of one precompile: `Fill(Precompile(bls12_g1add))`. Allowed: sha256, ripemd160, identity, blake2f, bn254_add,
     /// bn254_mul, bn254_pairing, point_evaluation, bls12_g1add, bls12_g1msm, bls12_g2add, bls12_g2msm, bls12_pairing,
     /// bls12_map_fp_to_g1, bls12_map_fp2_to_g2, p256verify.
     Precompile(#[schemars(with = "String")] Precompile),
+    /// Transactions with the gas, sizes, work and conflicts of mainnet's.
+    Mainnet,
+    /// Ether transfers with a value between distinct existing accounts; stresses the state root.
+    Payments,
+    /// Overwrites of scattered storage slots; stresses the state root.
+    Overwrites,
+    /// Incompressible calldata whose floor price also pays for work: Storage, Overwrites, Hashes, Signatures, Modexp or
+    /// Precompile(..). With access lists, `Fill(CalldataWith(Storage))` is the largest valid block.
+    CalldataWith(FillWork),
+    /// Searches these kinds and combinations for the block that nodes verify last on the scenario's network.
+    Worst,
 }
 
 /// One path or several.
@@ -93,8 +106,9 @@ pub struct UsersSpec {
     pub rate: Option<TxRate>,
     /// The popularity distribution of contracts, counterparties and pools. Default: Zipf(0.8).
     pub hot_spot: Option<HotSpotSpec>,
-    /// Relative shares of the kinds of transaction: transfer, erc20, swap, mint, compute. Default:
-    /// { "transfer": 40, "erc20": 40, "swap": 18, "mint": 2 }.
+    /// Relative shares of the kinds of transaction: transfer, erc20, swap, mint, compute; mainnet, which is a
+    /// mix like mainnet's; and application. Default: { "transfer": 40, "erc20": 40, "swap": 18, "mint": 2 }, or only application
+    /// if `application` is set.
     pub mix: Option<BTreeMap<String, u64>>,
     /// Number of accounts. Allowed: 2 to 100,000,000. Default: 20000.
     pub accounts: Option<u64>,
@@ -124,6 +138,8 @@ pub struct UsersSpec {
     pub trade: Option<TradeSpec>,
     /// Transaction kinds whose contracts are WASM programs, as in Arbitrum Stylus: erc20, swap, compute. Default: none.
     pub wasm: Option<Vec<String>>,
+    /// Your own contracts, and the calls that users make to them. Default: none.
+    pub application: Option<ApplicationSpec>,
 }
 
 /// Sizes of swaps.
@@ -170,7 +186,7 @@ text_or! { PathsSpec, "a path in quotes, or a list of paths",
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BurstSpec {
-    /// The application: a kind of the mix other than transfer and the number of an instance, such as "erc20/0".
+    /// The application: erc20, swap, mint or compute and the number of an instance, such as "erc20/0".
     pub app: String,
     /// When it begins, from the start of the run.
     pub from: Duration,
@@ -185,12 +201,14 @@ pub struct BurstSpec {
 }
 
 /// The kinds of transaction, as written and as meant.
-pub(in crate::scenario) const KINDS: [(&str, TxKind); 5] = [
+pub(in crate::scenario) const KINDS: [(&str, TxKind); 7] = [
     ("transfer", TxKind::Transfer),
     ("erc20", TxKind::Erc20),
     ("swap", TxKind::Swap),
     ("mint", TxKind::Mint),
     ("compute", TxKind::Compute),
+    ("mainnet", TxKind::Mainnet),
+    ("application", TxKind::Application),
 ];
 
 /// Sizes of swaps, where none are given.
@@ -206,14 +224,20 @@ pub(super) const TRADE: TradePlan = TradePlan {
 pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     spec: Option<&WorkloadSpec>,
-    size_limit_bytes: u64,
+    (gas_limit, block_limits): (u64, BlockLimits),
 ) -> Result<WorkloadPlan, ScenarioError> {
     if let Some(extension) = crate::scenario::extensions::resolve(context, "workload")? {
         return Ok(WorkloadPlan::External(extension));
     }
     match context.given("workload", spec)? {
         WorkloadSpec::Empty => Ok(WorkloadPlan::Empty),
-        WorkloadSpec::Users(spec) => users(context, "workload", spec).map(WorkloadPlan::Users),
+        WorkloadSpec::Users(spec) => {
+            let users = users(context, "workload", spec)?;
+            let Some(own) = &spec.application else { return Ok(WorkloadPlan::Users(users)) };
+            let own =
+                application::resolve(context, ("workload", own), &users, (gas_limit, block_limits.fork))?;
+            Ok(WorkloadPlan::Application(users, Box::new(own)))
+        }
         WorkloadSpec::Blocks(paths) => blocks(context, "Blocks", paths).map(WorkloadPlan::Blocks),
         WorkloadSpec::Fused(paths) => blocks(context, "Fused", paths).map(WorkloadPlan::Fused),
         WorkloadSpec::Fill(with) => Ok(WorkloadPlan::Fill(match with {
@@ -226,9 +250,14 @@ pub(in crate::scenario) fn resolve(
             FillSpec::Modexp => FillPlan::Modexp,
             FillSpec::Pairings => FillPlan::Pairings,
             FillSpec::Calls => FillPlan::Calls,
+            FillSpec::Mainnet => FillPlan::Mainnet,
+            FillSpec::Payments => FillPlan::Payments,
+            FillSpec::Overwrites => FillPlan::Overwrites,
+            FillSpec::CalldataWith(work) => FillPlan::CalldataWith(*work),
+            FillSpec::Worst => FillPlan::Worst,
             FillSpec::Precompile(precompile) => FillPlan::Precompile(*precompile),
             FillSpec::CalldataAt { gas, block } => {
-                let bytes = block.map_or(size_limit_bytes, |size| size.0);
+                let bytes = block.map_or(block_limits.size_bytes, |size| size.0);
                 let byte_gas = context.count_u32("workload.gas", Some(gas.unwrap_or(64)), 40, 1_000)?;
                 let block_bytes = context.between("workload.block", bytes, limits::BLOCK_BYTES, Size)?;
                 FillPlan::CalldataAt { byte_gas: byte_gas.into(), block_bytes }
@@ -369,6 +398,9 @@ fn programs(context: &Context<'_>, section: &str, spec: &UsersSpec) -> Result<Ve
 
 fn mix(context: &Context<'_>, section: &str, spec: &UsersSpec) -> Result<Vec<(TxKind, u64)>, ScenarioError> {
     let Some(shares) = &spec.mix else {
+        if spec.application.is_some() {
+            return Ok(vec![(TxKind::Application, 1)]);
+        }
         return Ok(vec![(TxKind::Transfer, 40), (TxKind::Erc20, 40), (TxKind::Swap, 18), (TxKind::Mint, 2)]);
     };
     let mut mix = Vec::new();
@@ -386,6 +418,17 @@ fn mix(context: &Context<'_>, section: &str, spec: &UsersSpec) -> Result<Vec<(Tx
     mix.sort_unstable();
     if mix.is_empty() {
         return Err(context.error(&format!("{section}.mix"), "the mix is empty: no kind has a share above 0"));
+    }
+    match (mix.iter().any(|(kind, _)| *kind == TxKind::Application), spec.application.is_some()) {
+        (true, false) => {
+            let problem = format!("there is no `{section}.application` to call");
+            return Err(context.error(&format!("{section}.mix.application"), problem));
+        }
+        (false, true) => {
+            let problem = r#"has no effect: the mix has no share for it, such as `"application": 1`"#;
+            context.warn(&format!("{section}.application"), problem);
+        }
+        _ => {}
     }
     Ok(mix)
 }
@@ -412,7 +455,7 @@ fn burst(
     let Some((name, number)) = spec.app.split_once('/') else {
         return Err(unknown(format!("`{}` is not an application", spec.app)));
     };
-    let callable = || KINDS.iter().filter(|(_, kind)| *kind != TxKind::Transfer);
+    let callable = || KINDS.iter().filter(|(_, kind)| TxKind::ALL[1..].contains(kind));
     let Some((_, kind)) = callable().find(|(known, _)| *known == name) else {
         return Err(unknown(format!("there is no kind of application `{name}`"))
             .allowed(name, callable().map(|(name, _)| *name)));
@@ -449,29 +492,37 @@ fn burst(
 pub(in crate::scenario) fn written(plan: &WorkloadPlan) -> Node {
     match plan {
         WorkloadPlan::Empty => choice("Empty"),
-        WorkloadPlan::Fill(with_what) => {
-            let what = match with_what {
-                FillPlan::Transfers => choice("Transfers"),
-                FillPlan::Calldata => choice("Calldata"),
-                FillPlan::Storage => choice("Storage"),
-                FillPlan::Hashes => choice("Hashes"),
-                FillPlan::Writes => choice("Writes"),
-                FillPlan::Signatures => choice("Signatures"),
-                FillPlan::Modexp => choice("Modexp"),
-                FillPlan::Pairings => choice("Pairings"),
-                FillPlan::Calls => choice("Calls"),
-                FillPlan::Precompile(precompile) => with("Precompile", choice(precompile.name())),
-                FillPlan::CalldataAt { byte_gas, block_bytes } => Group::default()
-                    .with("gas", whole(*byte_gas))
-                    .with("block", quantity(Size(*block_bytes)))
-                    .choice("CalldataAt"),
-            };
-            with("Fill", what)
+        WorkloadPlan::Fill(kind) => with("Fill", written_fill(*kind)),
+        WorkloadPlan::Users(own) | WorkloadPlan::Application(own, _) => {
+            written_users(own, plan.application()).choice("Users")
         }
-        WorkloadPlan::Users(own) => written_users(own).choice("Users"),
         WorkloadPlan::Blocks(own) => with("Blocks", written_files(own)),
         WorkloadPlan::External(own) => crate::scenario::extensions::written(own),
         WorkloadPlan::Fused(own) => with("Fused", written_files(own)),
+    }
+}
+
+fn written_fill(kind: FillPlan) -> Node {
+    match kind {
+        FillPlan::Transfers => choice("Transfers"),
+        FillPlan::Calldata => choice("Calldata"),
+        FillPlan::Storage => choice("Storage"),
+        FillPlan::Hashes => choice("Hashes"),
+        FillPlan::Writes => choice("Writes"),
+        FillPlan::Signatures => choice("Signatures"),
+        FillPlan::Modexp => choice("Modexp"),
+        FillPlan::Pairings => choice("Pairings"),
+        FillPlan::Calls => choice("Calls"),
+        FillPlan::Precompile(precompile) => with("Precompile", choice(precompile.name())),
+        FillPlan::CalldataAt { byte_gas, block_bytes } => Group::default()
+            .with("gas", whole(byte_gas))
+            .with("block", quantity(Size(block_bytes)))
+            .choice("CalldataAt"),
+        FillPlan::Mainnet => choice("Mainnet"),
+        FillPlan::Payments => choice("Payments"),
+        FillPlan::Overwrites => choice("Overwrites"),
+        FillPlan::CalldataWith(work) => with("CalldataWith", written_fill(work.alone())),
+        FillPlan::Worst => choice("Worst"),
     }
 }
 
@@ -483,7 +534,7 @@ fn written_files(own: &BlocksPlan) -> Node {
 }
 
 /// People who send transactions.
-pub(super) fn written_users(plan: &UsersPlan) -> Group {
+pub(super) fn written_users(plan: &UsersPlan, own: Option<&ApplicationPlan>) -> Group {
     let delivery = match plan.delivery {
         Delivery::Gossip => choice("Gossip"),
         Delivery::Leaders { ahead } => with("Leaders", whole(ahead)),
@@ -510,6 +561,7 @@ pub(super) fn written_users(plan: &UsersPlan) -> Group {
         .maybe("burst", plan.burst.as_ref().map(written_burst))
         .maybe("trade", trade)
         .with("wasm", list(plan.wasm.iter().map(|kind| text(kind_name(*kind))).collect()))
+        .maybe("application", own.map(application::written))
 }
 
 fn written_burst(plan: &BurstPlan) -> Node {
@@ -526,12 +578,12 @@ pub(in crate::scenario) fn described(chain: &ChainPlan) -> String {
     match &chain.workload {
         WorkloadPlan::Empty => "none".to_owned(),
         WorkloadPlan::External(own) => own.to_string(),
-        WorkloadPlan::Fill(with) => format!("blocks full of {}", with.name()),
+        WorkloadPlan::Fill(with) => format!("blocks full of {}", with.contents()),
         WorkloadPlan::Blocks(b) => format!("{} recorded blocks", thousands(b.files.len() as u64)),
         WorkloadPlan::Fused(b) => {
             format!("blocks full of the transactions of {} recorded ones", thousands(b.files.len() as u64))
         }
-        WorkloadPlan::Users(u) => {
+        WorkloadPlan::Users(u) | WorkloadPlan::Application(u, _) => {
             let total: u128 = u.mix.iter().map(|(_, w)| u128::from(*w)).sum();
             let share = |(kind, weight): &(TxKind, u64)| {
                 format!("{} % {}", u128::from(*weight) * 100 / total.max(1), kind_name(*kind))
@@ -567,20 +619,24 @@ pub(super) fn in_wasm(kinds: &[TxKind]) -> String {
 }
 
 pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
-    let peoples = plan.chains.iter().filter_map(|chain| match &chain.workload {
-        WorkloadPlan::Users(users) => Some(users),
-        _ => None,
-    });
+    let peoples = plan.chains.iter().filter_map(|chain| chain.workload.users());
     let peoples: Vec<&UsersPlan> = peoples.collect();
     // Further chains inherit what the top level says.
     let has =
         |kinds: &[TxKind]| peoples.iter().any(|users| users.mix.iter().any(|(kind, _)| kinds.contains(kind)));
-    let WorkloadPlan::Users(users) = &plan.chains[0].workload else { return };
+    let Some(users) = plan.chains[0].workload.users() else { return };
     if !has(&[TxKind::Compute]) {
         if_written(context, "workload.compute_iterations", "the mix has no compute calls");
     }
     if !has(&[TxKind::Erc20, TxKind::Swap, TxKind::Mint, TxKind::Compute]) {
-        if_written(context, "workload.instances", "the mix calls no contract");
+        if_written(
+            context,
+            "workload.instances",
+            "the mix calls no token, pool, collection or compute contract",
+        );
+    }
+    if peoples.iter().all(|users| users.mix.iter().all(|(kind, _)| *kind == TxKind::Mainnet)) {
+        if_written(context, "workload.hot_spot", "the mainnet-like mix has a fitted popularity of its own");
     }
     let is_called = |kind: &TxKind| has(&[*kind]) || *kind == TxKind::Erc20 && has(&[TxKind::Swap]);
     if !users.wasm.is_empty() && !users.wasm.iter().any(is_called) {
@@ -606,7 +662,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
         if_written(context, "chain.base_fee", "the first block costs the market's `floor`");
     }
     let one = peoples.iter().all(|users| users.instances == 1 && users.zipf_ppm > 0);
-    if one && !has(&[TxKind::Transfer, TxKind::Erc20]) {
+    if one && !has(&[TxKind::Transfer, TxKind::Erc20, TxKind::Application]) {
         if_written(context, "workload.hot_spot", "there is one instance of everything");
     }
 }

@@ -1,11 +1,11 @@
 //! Fleets of rollups: where their sequencers and gateways are.
 
-use super::{Builder, SetupError, rpc_nodes};
+use super::{Builder, SetupError, economy_plan, rpc_nodes};
 use crate::execution::builder::{BlockExecutor, ExecutionCache};
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw};
 use crate::rollup::fleet::{Fleet, FleetSetup};
-use crate::scenario::plan::{FleetPlan, NodesPlan};
+use crate::scenario::plan::{FleetPlan, Fork, NodesPlan};
 use crate::simulation::world::ChainState;
 use parallel_evm::{Engine, Executor};
 use std::sync::Arc;
@@ -38,10 +38,11 @@ impl Builder<'_> {
         };
         let last_slot = l1.last_slot;
         let slot_ns = l1.plan.slot_ns;
-        let (economy, genesis) = self.resources.economies.get(&plan.demand)?;
+        let whole = economy_plan(&plan.demand, Fork::Osaka, plan.options().application.as_ref())?;
+        let (economy, genesis) = self.resources.economies.get_for(&whole)?;
         // Blocks of rollups are not executed twice, so none is kept.
         let cache = Arc::new(ExecutionCache::new(0));
-        let engine = Executor::new(Engine::Serial).with_programs(!plan.demand.wasm.is_empty());
+        let engine = Executor::new(Engine::Serial).with_programs(plan.has_programs());
         let trade = plan.market.as_ref().and(plan.demand.trade);
         let [arbitrageurs, searchers, providers] =
             trade.map_or([0; 3], |t| [t.arbitrageurs, t.searchers, t.providers]);

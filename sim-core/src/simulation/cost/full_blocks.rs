@@ -17,6 +17,8 @@ const SAMPLE_FILES: usize = 3;
 const ACCESS_NS: f64 = 600.0;
 /// A transaction of `Fill(Calls)`, ns on the reference machine. A sample would mostly measure the making of accounts.
 const CALL_NS: f64 = 25_000.0;
+/// The same of `Fill(Mainnet)`.
+const MAINNET_NS: f64 = 90_000.0;
 /// A transaction of a proposed block on the virtual cores, ns on the reference machine.
 const SCHEDULED_NS: f64 = 500.0;
 
@@ -46,8 +48,9 @@ pub(super) fn cost(
     let gas_limit = peak_gas_limit(plan, chain);
     match &chain.workload {
         WorkloadPlan::Fill(FillPlan::Calls) => executing_ns = speed * block.transactions * CALL_NS,
+        WorkloadPlan::Fill(FillPlan::Mainnet) => executing_ns = speed * block.transactions * MAINNET_NS,
         WorkloadPlan::Fill(kind) => {
-            let executor = executor.with_access_lists(chain.has_access_lists());
+            let executor = executor.with_fork(chain.fork()).with_access_lists(chain.has_access_lists());
             let pricing = plan.nodes.pricing(&chain.execution)?;
             let fill = Fill::new(*kind, chain.initial_base_fee_wei, executor, pricing);
             // Some precompiles set up tables at their first call.

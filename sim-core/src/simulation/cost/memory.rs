@@ -115,7 +115,7 @@ pub(super) fn shared<'a>(plans: impl Iterator<Item = &'a Plan>) -> f64 {
 /// Everybody who has accounts in a plan.
 pub(super) fn people_of(plan: &Plan) -> impl Iterator<Item = &UsersPlan> {
     let chains = plan.chains.iter().filter_map(|chain| match &chain.workload {
-        WorkloadPlan::Users(users) => Some(users),
+        WorkloadPlan::Users(users) | WorkloadPlan::Application(users, _) => Some(users),
         _ => None,
     });
     chains.chain(plan.rollups.iter().map(|fleet| &fleet.demand))

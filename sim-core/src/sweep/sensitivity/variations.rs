@@ -171,7 +171,8 @@ fn executions(plan: &mut Plan) -> impl Iterator<Item = &mut ExecutionPlan> {
 }
 
 fn more_cores(plan: &mut Plan) -> Option<String> {
-    if executions(plan).all(|own| own.algorithm == Algorithm::Serial) {
+    let nodes = plan.nodes.clone();
+    if executions(plan).all(|own| own.algorithm == Algorithm::Serial && !nodes.run_clients(&own.profile)) {
         return None;
     }
     let more = |cores: u32| cores + (cores / 10).max(1);

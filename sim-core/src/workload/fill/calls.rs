@@ -1,11 +1,13 @@
-//! A block of what people usually do: transfers, tokens, swaps and mints on contracts that some of them share.
+//! A block of users' transactions: the default mix, or the mainnet-like one.
 
 use super::Entry;
+use crate::chain::fork::Fork;
 use crate::chain::limits::Room;
 use crate::execution::builder::BlockExecutor;
 use crate::kernel::random::{Purpose, Weighted, Zipf, draw};
-use crate::workload::economy::{Economies, RULES};
-use crate::workload::params::{Delivery, TxKind, UsersPlan};
+use crate::workload::economy::{Economies, EconomyPlan, RULES};
+use crate::workload::mainnet;
+use crate::workload::params::{Delivery, FillPlan, TxKind, UsersPlan};
 use parallel_evm::{BlockEnv, ExecuteError, TxEnv};
 use std::sync::LazyLock;
 
@@ -16,19 +18,23 @@ const ACCOUNTS: u32 = 4_000;
 /// How popular contracts and people are, the same.
 const ZIPF: f64 = 0.8;
 
-/// Gas that a transaction of the mix uses, and its length in bytes: means over a block of 8 MiB.
-pub(super) const MEAN_GAS: u64 = 36_400;
-pub(super) const MEAN_BYTES: u64 = 157;
+/// What a transaction of a mix counts towards the gas limit, and its length in bytes: means over a large block.
+pub(super) fn mean(plan: FillPlan, fork: Fork) -> (u64, u64) {
+    match plan {
+        FillPlan::Mainnet => (mainnet::mean_gas(fork), mainnet::MEAN_BYTES),
+        _ => (fork.pick(36_400, 48_000), 157),
+    }
+}
 
 static ECONOMIES: LazyLock<Economies> = LazyLock::new(Economies::default);
 
-fn plan() -> UsersPlan {
+fn users(mix: &[(TxKind, u64)]) -> UsersPlan {
     UsersPlan {
         rate_milli_tps: 1_000,
         accounts: ACCOUNTS,
         zipf_ppm: (ZIPF * 1e6) as u64,
         instances: 8,
-        mix: MIX.to_vec(),
+        mix: mix.to_vec(),
         compute_iterations: 1,
         max_fee_median_wei: 1,
         max_fee_p90_ppm: 1_000_000,
@@ -43,18 +49,20 @@ fn plan() -> UsersPlan {
 
 /// As many transactions as there is gas and room for.
 pub(super) fn make(
-    name: &str,
+    plan: FillPlan,
     env: BlockEnv,
     room: Room,
     executor: &BlockExecutor,
 ) -> Result<Entry, ExecuteError> {
-    let (economy, genesis) = ECONOMIES.get(&plan())?;
-    let kinds = Weighted::new(MIX.iter().map(|(_, weight)| *weight)).expect("there is weight");
+    let mix = if plan == FillPlan::Mainnet { &[(TxKind::Mainnet, 1)][..] } else { &MIX };
+    let (users, fork) = (users(mix), executor.fork());
+    let (economy, genesis) = ECONOMIES.get_for(&EconomyPlan { users, fork, application: None })?;
+    let kinds = Weighted::new(mix.iter().map(|(_, weight)| *weight)).expect("there is weight");
     let instances = Zipf::new(economy.instances(), ZIPF).expect("there are contracts");
     let people = Zipf::new(ACCOUNTS as usize, ZIPF).expect("there are people");
     let transaction = |number: u64| {
         let random = |field| draw(number, Purpose::CONTENT, 1 << 41, field);
-        let kind = MIX[kinds.sample(random(0))].0;
+        let kind = mix[kinds.sample(random(0))].0;
         let other = people.sample(random(2)) as u32;
         let call = economy.call(kind, instances.sample(random(1)), other, random(3));
         TxEnv {
@@ -71,9 +79,10 @@ pub(super) fn make(
             ..TxEnv::default()
         }
     };
-    let mut count = env.gas_limit / 30_000 + 1;
+    let mut count = env.gas_limit / (mean(plan, fork).0 * 5 / 6) + 1;
     loop {
-        let entry = Entry::fitting(name, env.clone(), room, (0..count).map(transaction), &genesis, executor)?;
+        let entry =
+            Entry::fitting(plan.name(), env.clone(), room, (0..count).map(transaction), &genesis, executor)?;
         if u64::from(entry.transactions) < count {
             return Ok(entry);
         }

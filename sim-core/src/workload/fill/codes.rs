@@ -1,28 +1,42 @@
 //! What the contracts do that full blocks call: the same thing again, as long as there is gas.
 
 use super::precompiles;
+use crate::chain::fork::Fork;
 use crate::workload::params::FillPlan;
-use alloy_primitives::hex;
+use alloy_primitives::{U256, hex};
 
-/// Reads one new slot after the other, from the one that it is called with.
-const READING: [u8; 18] = [
-    0x5f, 0x35, // the first slot
-    0x5b, 0x80, 0x54, 0x50, // read it
-    0x60, 0x01, 0x01, // the next
-    0x61, 0x0b, 0xb8, 0x5a, 0x11, // more than 3,000 gas are left
-    0x60, 0x02, 0x57, // once more
-    0x00,
-];
+/// Multiplying by this odd number leads from one slot to the next. The keys do not compress, and cost less than hashes.
+const SCATTER: [u8; 32] = hex!("9e3779b97f4a7c15f39cc0605cedc8341082276bf3a27251f86c6a11d0c18e95");
 
-/// Writes one new slot after the other, from the one that it is called with.
-const WRITING: [u8; 18] = [
-    0x5f, 0x35, // the first slot
-    0x5b, 0x30, 0x81, 0x55, // write the contract's address into it
-    0x60, 0x01, 0x01, // the next
-    0x61, 0x5f, 0xb4, 0x5a, 0x11, // more than 24,500 gas are left
-    0x60, 0x02, 0x57, // once more
-    0x00,
-];
+/// The slots that a contract accesses, from the one that it is called with.
+pub(super) fn slots(first: U256) -> impl Iterator<Item = U256> {
+    std::iter::successors(Some(first), |slot| Some(slot.wrapping_mul(U256::from_be_bytes(SCATTER))))
+}
+
+/// Reads the slot on the stack.
+const READ: [u8; 3] = [0x80, 0x54, 0x50];
+/// Writes the complement of the slot on the stack into it: a value that does not compress.
+const WRITE: [u8; 4] = [0x80, 0x19, 0x81, 0x55];
+
+/// Accesses one slot after the other, as long as more than `access_gas` is left.
+fn accessing(access: &[u8], access_gas: u32) -> Vec<u8> {
+    let [_, high, middle, low] = access_gas.to_be_bytes();
+    [
+        &[0x7f][..],
+        &SCATTER,
+        &[0x5f, 0x35, 0x5b], // the first slot
+        access,
+        &[0x81, 0x02],                          // the next
+        &[0x62, high, middle, low, 0x5a, 0x11], // enough gas is left
+        &[0x60, 0x23, 0x57, 0x00],              // once more
+    ]
+    .concat()
+}
+
+/// Gas of overwriting a slot that the transaction has not accessed (EIP-2929, EIP-8038).
+pub(super) fn overwrite_gas(fork: Fork) -> u32 {
+    fork.pick(5_000, 12_100)
+}
 
 /// Hashes a word again and again.
 const HASHING: [u8; 14] = [
@@ -32,21 +46,26 @@ const HASHING: [u8; 14] = [
     0x5f, 0x57,
 ];
 
-/// Calls a precompile with the input of the transaction, as long as there is more gas than a call takes, and uses up the rest.
-fn calling(number: u16, call_gas: u32) -> Vec<u8> {
+/// Calls a precompile with the input of the transaction, or with its first `len_bytes`, as long as there is more gas than a call
+/// takes, and uses up the rest.
+fn calling(number: u16, call_gas: u32, len_bytes: Option<u16>) -> Vec<u8> {
     let [_, high, middle, low] = (call_gas + 3_000).to_be_bytes();
-    let push = match number.to_be_bytes() {
+    let push = |value: u16| match value.to_be_bytes() {
         [0, low] => vec![0x60, low],
         [high, low] => vec![0x61, high, low],
     };
-    let end = 0x18 + push.len() as u8;
+    let (callee, size) = (push(number), len_bytes.map_or(vec![0x36], push));
+    let (start, end) = (3 + size.len() as u8, (0x16 + callee.len() + 2 * size.len()) as u8);
     [
-        &[0x36, 0x5f, 0x5f, 0x37][..], // the input into memory
+        &size[..],
+        &[0x5f, 0x5f, 0x37], // the input into memory
         &[0x5b, 0x62, high, middle, low, 0x5a, 0x10, 0x60, end, 0x57], // too little gas is left
-        &[0x5f, 0x5f, 0x36, 0x5f],
-        &push,
-        &[0x5a, 0xfa],             // the call
-        &[0x50, 0x60, 0x04, 0x56], // once more
+        &[0x5f, 0x5f],
+        &size,
+        &[0x5f],
+        &callee,
+        &[0x5a, 0xfa],              // the call
+        &[0x50, 0x60, start, 0x56], // once more
         &[0x5b, 0x60, 0xff, 0x5a, 0x11, 0x60, end, 0x57, 0x00],
     ]
     .concat()
@@ -68,22 +87,36 @@ pub(super) const PAIR: [u8; 192] = hex!(
 );
 
 /// The contract that a plan's transactions call; `None` if they call none.
-pub(super) fn code(plan: FillPlan) -> Option<Vec<u8>> {
-    match plan {
-        FillPlan::Transfers | FillPlan::Calldata | FillPlan::CalldataAt { .. } | FillPlan::Calls => None,
-        FillPlan::Storage => Some(READING.to_vec()),
-        FillPlan::Hashes => Some(HASHING.to_vec()),
-        FillPlan::Writes => Some(WRITING.to_vec()),
-        FillPlan::Signatures => Some(calling(1, 3_000)),
-        FillPlan::Modexp => Some(calling(5, 4_080)),
-        FillPlan::Pairings => Some(calling(8, 79_000)),
-        FillPlan::Precompile(precompile) => Some(calling(precompile.number(), precompiles::gas(precompile))),
-    }
+pub(super) fn code(plan: FillPlan, fork: Fork) -> Option<Vec<u8>> {
+    let len_bytes = (plan != plan.work()).then(|| input_len(plan) as u16);
+    Some(match plan.work() {
+        FillPlan::Storage => accessing(&READ, 2_200),
+        FillPlan::Overwrites => accessing(&WRITE, overwrite_gas(fork) + 100),
+        FillPlan::Writes => accessing(&WRITE, fork.pick(22_200, 110_100)),
+        FillPlan::Hashes => HASHING.to_vec(),
+        FillPlan::Signatures => calling(1, 3_000, len_bytes),
+        FillPlan::Modexp => calling(5, 4_080, len_bytes),
+        FillPlan::Pairings => calling(8, 79_000, len_bytes),
+        FillPlan::Precompile(precompile) => {
+            calling(precompile.number(), precompiles::gas(precompile), len_bytes)
+        }
+        _ => return None,
+    })
+}
+
+/// Whether its contract is called with a slot.
+pub(super) fn takes_slot(plan: FillPlan) -> bool {
+    matches!(plan.work(), FillPlan::Storage | FillPlan::Writes | FillPlan::Overwrites)
+}
+
+/// Length of what its contract is called with, bytes.
+pub(super) fn input_len(plan: FillPlan) -> u64 {
+    if takes_slot(plan) { 32 } else { input(plan).len() as u64 }
 }
 
 /// What precompiles are called with: valid input of its kind.
 pub fn input(plan: FillPlan) -> &'static [u8] {
-    match plan {
+    match plan.work() {
         FillPlan::Signatures => &SIGNED,
         FillPlan::Modexp => &POWER,
         FillPlan::Pairings => &PAIR,

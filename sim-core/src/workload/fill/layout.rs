@@ -1,24 +1,41 @@
 //! What a full block consists of, computed without making its transactions.
 
-use super::{BYTE_GAS, CALL_GAS, CALL_GAS_MIN, DATA_BYTES_MAX, INTRINSIC_GAS, TRANSACTION_GAS_MAX};
+use super::{CALL_GAS, CALL_GAS_MIN, DATA_BYTES_MAX, TRANSACTION_GAS_MAX};
 use super::{calls, codes, transaction};
+use crate::chain::fork::Fork;
 use crate::chain::limits::{LimitKind, Room};
 use crate::chain::transaction::signed_len;
-use crate::workload::params::FillPlan;
+use crate::workload::params::{FillPlan, FillWork};
 
 /// Upper bound on what a transaction takes in a block apart from its data, bytes.
 const OVERHEAD_BYTES: u64 = 130;
+/// A transfer with a value to another existing account, under every fork.
+const PAYMENT_GAS: u64 = 21_000;
+/// A transaction to its own sender under Amsterdam (EIP-2780).
+const SELF_TRANSFER_GAS: u64 = 12_000;
+/// The state gas of a new slot under Amsterdam (EIP-8037).
+const SLOT_STATE_GAS: u64 = 97_920;
+/// Upper bound on all gas of one iteration that writes such a slot, and on the gas of its transaction without any.
+const NEW_SLOT_GAS: [u64; 2] = [110_100, 20_000];
+/// With less gas, the calldata floor pays for too little work to be worth a transaction.
+const PADDED_GAS_MIN: u64 = 300_000;
 
 /// Consecutive transactions with the same gas and length.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Series {
     pub count: u64,
+    /// The gas limit of each.
     pub gas: u64,
-    pub data_bytes: u64,
+    /// What each counts towards the block's limit.
+    counted_gas: u64,
+    /// Incompressible data after the contract's input.
+    pub noise_bytes: u64,
+    /// Of that data.
+    pub zero_bytes: u64,
     len_bytes: u64,
 }
 
-/// The transactions of a full block. Exact, except for [`FillPlan::Calls`], where it uses the means of the mix.
+/// The transactions of a full block. Exact, except for mixes, where it uses their means.
 #[derive(Clone, Debug)]
 pub(crate) struct Layout {
     pub(super) series: Vec<Series>,
@@ -27,19 +44,27 @@ pub(crate) struct Layout {
 }
 
 impl Layout {
-    pub fn new(plan: FillPlan, mut gas_left: u64, mut room: Room, base_fee_wei: u64) -> Self {
+    /// `Worst` is laid out as the largest block.
+    pub fn new((plan, fork): (FillPlan, Fork), mut gas_left: u64, mut room: Room, base_fee_wei: u64) -> Self {
+        let plan = if plan == FillPlan::Worst { FillPlan::CalldataWith(FillWork::Storage) } else { plan };
+        let fork = super::fork_of(plan, fork);
         let mut series = Vec::new();
-        while let Some((gas, data_bytes)) = next(plan, gas_left, room) {
-            let len_bytes = match plan {
-                FillPlan::Calls => calls::MEAN_BYTES,
-                _ => signed_len(&transaction(plan, 0, gas, vec![0xff; data_bytes as usize], base_fee_wei)),
+        while let Some(own) = next(plan, fork, gas_left, room) {
+            let data = vec![0xff; (codes::input_len(plan) + own.noise_bytes) as usize];
+            let len_bytes = match plan.is_mix() {
+                true => calls::mean(plan, fork).1,
+                false => signed_len(&transaction((plan, fork), 0, own.gas, data, base_fee_wei)),
             };
             if let Some(kind) = room.obstacle(len_bytes) {
                 return Self { series, reached: Some(kind) };
             }
-            let count = room.capacity(len_bytes).min(gas_left / gas);
-            series.push(Series { count, gas, data_bytes, len_bytes });
-            (gas_left, room) = (gas_left - count * gas, room.after(count, len_bytes));
+            let mut count = room.capacity(len_bytes).min((gas_left - own.gas) / own.counted_gas + 1);
+            if matches!(plan, FillPlan::CalldataWith(_)) && own.noise_bytes > 0 {
+                count =
+                    count.min((room.bytes.saturating_sub(unpadded_bytes(plan, gas_left)) / len_bytes).max(1));
+            }
+            series.push(Series { count, len_bytes, ..own });
+            (gas_left, room) = (gas_left - count * own.counted_gas, room.after(count, len_bytes));
         }
         Self { series, reached: None }
     }
@@ -48,9 +73,9 @@ impl Layout {
         self.series.iter().map(|series| series.count).sum()
     }
 
-    /// Gas that the transactions ask for.
+    /// Gas that the transactions count towards the block's limit.
     pub fn gas(&self) -> u64 {
-        self.series.iter().map(|series| series.count * series.gas).sum()
+        self.series.iter().map(|series| series.count * series.counted_gas).sum()
     }
 
     /// Length of the transactions before compression, bytes.
@@ -59,21 +84,47 @@ impl Layout {
     }
 }
 
-/// Gas and bytes of data of the next transaction; `None` if too little gas is left for one.
-fn next(plan: FillPlan, gas_left: u64, room: Room) -> Option<(u64, u64)> {
+/// The room that transactions without noise need to spend this gas, bytes. It is kept free, so that the size limit ends the
+/// calldata and not the work.
+fn unpadded_bytes(plan: FillPlan, gas: u64) -> u64 {
+    (gas / CALL_GAS + 1) * (OVERHEAD_BYTES + codes::input_len(plan))
+}
+
+/// The next transaction; `None` if too little gas is left for one.
+fn next(plan: FillPlan, fork: Fork, gas_left: u64, room: Room) -> Option<Series> {
+    let plain = |gas| Series { gas, counted_gas: gas, ..Series::default() };
+    let [zero_gas, byte_gas] = fork.floor_gas();
+    let spare_gas = gas_left.min(TRANSACTION_GAS_MAX).saturating_sub(fork.call_gas());
     let data = |byte_gas: u64| {
-        let paid = gas_left.min(TRANSACTION_GAS_MAX).saturating_sub(INTRINSIC_GAS) / byte_gas;
-        let bytes = paid.min(room.bytes.saturating_sub(OVERHEAD_BYTES)).clamp(1, DATA_BYTES_MAX);
-        (INTRINSIC_GAS + bytes * byte_gas, bytes)
+        let bytes =
+            (spare_gas / byte_gas).min(room.bytes.saturating_sub(OVERHEAD_BYTES)).clamp(1, DATA_BYTES_MAX);
+        Series { noise_bytes: bytes, ..plain(fork.call_gas() + bytes * byte_gas) }
     };
-    let call_gas = gas_left.clamp(CALL_GAS_MIN, CALL_GAS);
-    let (gas, data_bytes) = match plan {
-        FillPlan::Transfers => (INTRINSIC_GAS, 0),
-        FillPlan::Calls => (calls::MEAN_GAS, 0),
-        FillPlan::Calldata => data(BYTE_GAS),
+    let call = plain(gas_left.clamp(CALL_GAS_MIN, CALL_GAS));
+    let own = match plan {
+        FillPlan::Transfers => plain(fork.pick(PAYMENT_GAS, SELF_TRANSFER_GAS)),
+        FillPlan::Payments => plain(PAYMENT_GAS),
+        FillPlan::Calls | FillPlan::Mainnet => plain(calls::mean(plan, fork).0),
+        FillPlan::Calldata => data(byte_gas),
         FillPlan::CalldataAt { byte_gas, .. } => data(byte_gas),
-        FillPlan::Storage | FillPlan::Writes => (call_gas, 32),
-        _ => (call_gas, codes::input(plan).len() as u64),
+        FillPlan::Writes if fork == Fork::Amsterdam => {
+            let slots = (call.gas.saturating_sub(NEW_SLOT_GAS[1]) / NEW_SLOT_GAS[0]).max(1);
+            Series { counted_gas: slots * SLOT_STATE_GAS, ..plain(NEW_SLOT_GAS[1] + slots * NEW_SLOT_GAS[0]) }
+        }
+        FillPlan::CalldataWith(_) => {
+            // Where zeros are cheaper, two bytes in seven are zero: snappy finds little to compress in so few.
+            let (input_bytes, zeros_in_seven) =
+                (codes::input_len(plan), if zero_gas < byte_gas { 2 } else { 0 });
+            let seven_gas = zeros_in_seven * zero_gas + (7 - zeros_in_seven) * byte_gas;
+            let free_bytes = room.bytes.saturating_sub(unpadded_bytes(plan, gas_left) + OVERHEAD_BYTES);
+            let paid = spare_gas.saturating_sub(input_bytes * byte_gas) / seven_gas;
+            let sevens = paid.min(free_bytes.min(DATA_BYTES_MAX).saturating_sub(input_bytes) / 7);
+            let gas = fork.call_gas() + input_bytes * byte_gas + sevens * seven_gas;
+            let padded =
+                Series { noise_bytes: 7 * sevens, zero_bytes: zeros_in_seven * sevens, ..plain(gas) };
+            if gas < PADDED_GAS_MIN { call } else { padded }
+        }
+        _ => call,
     };
-    (gas <= gas_left).then_some((gas, data_bytes))
+    (own.gas <= gas_left).then_some(own)
 }

@@ -19,8 +19,6 @@ const TIP_MEDIAN_WEI: f64 = 1e9;
 const Z90: f64 = 1.281_551_565_544_600_4;
 /// People beyond this rank are equally popular counterparties (keeps the popularity table small).
 const POPULAR_PEOPLE: usize = 10_000;
-/// Gas of an address on an access list (EIP-2930).
-const ACCESS_LIST_ADDRESS_GAS: u64 = 2_400;
 /// The burst's draws are those of a node's fields from here on.
 const BURST_FIELDS: u64 = 16;
 
@@ -104,13 +102,11 @@ pub(super) struct Stream {
     next_ns: u64,
     arrivals: u64,
     accounts: Range<u32>,
-    nonces: Vec<u64>,
 }
 
 impl Stream {
     fn new(fields: u64, mean_gap_ns: u64, (from_ns, until_ns): (u64, u64), accounts: Range<u32>) -> Self {
-        let nonces = vec![0; accounts.len()];
-        Self { fields, mean_gap_ns, from_ns, until_ns, next_ns: u64::MAX, arrivals: 0, accounts, nonces }
+        Self { fields, mean_gap_ns, from_ns, until_ns, next_ns: u64::MAX, arrivals: 0, accounts }
     }
 
     fn draw(&self, seed: u64, node: NodeId, field: u64) -> u64 {
@@ -246,8 +242,8 @@ impl Users {
         stream.schedule(&self.load, submitted_ns, gap_ns);
         let account = uniform_below(random(1), stream.accounts.len() as u64) as usize;
         let sender = stream.accounts.start + account as u32;
-        let nonce = stream.nonces[account];
-        stream.nonces[account] += 1;
+        let nonce = self.sent[sender as usize];
+        self.sent[sender as usize] += 1;
         let id = TxId { producer: node.0, sequence: transactions.len() as u64 };
         let app = self.hot.as_ref().filter(|_| hot);
         let kind = app.map_or_else(|| self.samplers.kinds.sample(random(2)), |app| app.mix_position);
@@ -277,7 +273,7 @@ impl Users {
         random: impl Fn(u64) -> u64,
     ) -> (Transaction, Option<Group>) {
         let other = self.samplers.people.sample(random(4)) as u32;
-        let call = self.economy.call(self.plan.mix[kind].0, instance, other, random(5));
+        let call = self.economy.call_by(sender, self.plan.mix[kind].0, instance, other, random(5));
         let max_fee = log_normal(random(6), self.plan.max_fee_median_wei as f64, self.samplers.fee_sigma);
         let max_fee = (max_fee as u64).max(1);
         let tip = log_normal(random(7), TIP_MEDIAN_WEI, 0.5) as u64;
@@ -290,7 +286,7 @@ impl Users {
             to: To::Call(call.to),
             value: call.value,
             input: call.input,
-            gas_limit: call.gas_limit + access_list.len() as u64 * ACCESS_LIST_ADDRESS_GAS,
+            gas_limit: call.gas_limit + access_list.len() as u64 * self.executor.fork().listed_address_gas(),
             max_fee_per_gas: max_fee,
             max_priority_fee_per_gas: tip.min(max_fee),
             chain_id: RULES.chain_id,

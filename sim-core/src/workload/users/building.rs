@@ -15,7 +15,7 @@ use crate::execution::host::RunError;
 use crate::execution::state::WorldState;
 use crate::kernel::ids::NodeId;
 use crate::net::fabric::Fabric;
-use crate::workload::economy::RULES;
+use crate::workload::application::{ApplicationRecord, Usage};
 use crate::workload::{After, BuildRequest, Draft, next_header};
 use parallel_evm::Address;
 use std::sync::Arc;
@@ -56,7 +56,7 @@ impl Users {
         let address = |sender: u32| economy.person(sender);
         let view = PoolView { log: &self.log, pool, visible: &visible, address: &address };
         let built = self.executor.build_with_nonces(
-            RULES,
+            self.executor.rules(),
             &header.to_env(),
             (&state, Some(&nonces)),
             view,
@@ -91,7 +91,7 @@ impl Users {
         let transactions: Vec<TxIx> = ids.iter().map(|id| self.find(id)).collect::<Option<_>>()?;
         let mut room = self.limiter.room;
         transactions.iter().try_for_each(|ix| room.take(self.log.get(*ix).wire_size_bytes())).ok()?;
-        self.executor.repeat(RULES, &header.to_env(), state, &self.log, transactions, terms)
+        self.executor.repeat(self.executor.rules(), &header.to_env(), state, &self.log, transactions, terms)
     }
 
     /// The limit that leaves no room for another transaction like the block's longest, although gas is left. It is read from
@@ -127,6 +127,10 @@ impl Users {
         let (durations_ns, execution) = self.pricing.price(&built.executed.trace);
         let ids = built.transactions.iter().map(|ix| self.log.get(*ix).id);
         self.chosen.insert(request.slot, ids.collect());
+        let (transactions, rates) =
+            (built.transactions.iter().map(|ix| self.log.get(*ix)), self.pricing.timer_of(0).rates());
+        self.drafted_usage =
+            self.economy.application().map(|own| Usage::of(own, transactions, &built.executed, rates));
         let fees = self.fees(&built, terms);
         let (prices, used, paid) = (terms.prices.clone(), built.used, built.paid.into());
         let after = built.executed.state.clone().map(|world| After { world, prices, used, paid });
@@ -210,6 +214,14 @@ impl Users {
         let (world, market) = (after.world, Arc::new(left));
         self.states.insert(ix, Left { world, nonces, market });
         self.paid.insert(ix, after.paid);
+        self.usage.extend(self.drafted_usage.take().map(|usage| (ix, Arc::new(usage))));
+    }
+
+    /// What the application's calls used in these blocks, if there is an application.
+    pub(crate) fn application(&self, blocks: impl Iterator<Item = BlockIx>) -> Option<ApplicationRecord> {
+        let (application, mut sum) = (self.economy.application()?, Usage::default());
+        blocks.filter_map(|ix| self.usage.get(&ix)).for_each(|usage| sum.add(usage));
+        Some(sum.record(application, self.pricing.machines[0].speed_ppm))
     }
 
     /// A block is closed: note what the RPC nodes saw, and forget what is final. Nobody waits for an `absent`

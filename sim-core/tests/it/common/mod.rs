@@ -86,7 +86,7 @@ pub fn chain(name: &str) -> ChainPlan {
             cores: Some(4),
             speed_ppm: 1_000_000,
             pipeline: Pipeline::BeforeVoting,
-            profile: profile::named(profile::names()[0]).unwrap(),
+            profile: staged("besu-2026", 822_000),
             cached_ppm: 750_000,
             evm_ppm: 1_000_000,
             wasm_ppm: 1_000_000,
@@ -141,4 +141,12 @@ pub fn draw(seed: u64) -> impl Fn(u64) -> u64 {
         z = (z ^ (z >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
         z ^ (z >> 31)
     }
+}
+
+/// A client's costs for a machine that runs the stages of a block in sequence, with this cost per transaction.
+pub fn staged(client: &str, transaction_ps: u64) -> sim_core::scenario::plan::CostProfile {
+    let mut costs = profile::named(client).unwrap();
+    costs.unit_ps.remove(profile::CLIENT_BLOCK);
+    costs.unit_ps.insert("transaction".to_owned(), transaction_ps);
+    costs
 }

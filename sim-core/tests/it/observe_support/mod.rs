@@ -104,6 +104,7 @@ pub fn run(shape: &Shape) -> RunRecord {
         node_blocks.extend(at_nodes);
     }
     RunRecord {
+        applications: Vec::new(),
         measurements: Vec::new(),
         plan: plan(shape),
         digest: format!("{:016x}", draw(shape.uplink, shape.execution, shape.latency)),

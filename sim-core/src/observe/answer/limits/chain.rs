@@ -8,7 +8,7 @@ use crate::observe::measure::counts;
 use crate::observe::record::{BlobBlockRecord, BlockRecord};
 use crate::observe::stats::ratio;
 use crate::observe::tables::series::waiting_by_block;
-use crate::scenario::plan::{Change, ConsensusPlan, Pipeline, UsersPlan, WorkloadPlan};
+use crate::scenario::plan::{Change, ConsensusPlan, Pipeline, UsersPlan};
 use crate::scenario::units::{Duration, GasAmount, Price};
 
 /// Blocks or people of which something is true, from which on it binds.
@@ -53,7 +53,7 @@ pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
     let limit = |(index, chain): (usize, &crate::scenario::plan::ChainPlan)| {
         let others = ["chain.size_limit", "chain.transaction_limit"].map(|name| key(index, name));
         let is_limited = super::block_limits::reached(run).iter().any(|limit| others.contains(&limit.key));
-        if is_limited || !matches!(chain.workload, WorkloadPlan::Users(_)) {
+        if is_limited || chain.workload.users().is_none() {
             return None;
         }
         let full = |(block, waiting): &(&BlockRecord, u64)| {
@@ -91,7 +91,7 @@ pub fn low_offers(chain: usize, users: &UsersPlan, share: f64) -> Limit {
 
 pub(super) fn fees(run: &Run<'_>) -> Vec<Limit> {
     let limit = |(index, chain): (usize, &crate::scenario::plan::ChainPlan)| {
-        let WorkloadPlan::Users(users) = &chain.workload else { return None };
+        let users = chain.workload.users()?;
         let shares: Vec<f64> = blocks(run, index).map(|(b, _)| priced_out(users, b.base_fee_wei)).collect();
         let share = shares.iter().sum::<f64>() / shares.len().max(1) as f64;
         (share >= MOST).then(|| low_offers(index, users, share))

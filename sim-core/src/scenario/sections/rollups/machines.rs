@@ -1,6 +1,8 @@
 //! The keys `sequencer`, `follower` and `execution` of a fleet: what its machines are, and how they execute.
 
 use super::Section;
+use crate::execution::params::{CACHED_PPM, CLIENT_CACHED_PPM};
+use crate::execution::profile::is_client;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::limits;
 use crate::scenario::plan::{Algorithm, ExecutionPlan, HardwareClass, LatencyTable, MachinesPlan, NodesPlan};
@@ -130,9 +132,6 @@ impl Section<'_> {
         }
         if let Some(cores) = spec.cores {
             plan.cores = Some(self.count("execution.cores", cores, limits::CORES.0, limits::CORES.1)?);
-            if plan.algorithm == Algorithm::Serial {
-                if_written(self.context, &self.path("execution.cores"), "Serial uses one core");
-            }
         }
         if let Some(speed) = spec.speed {
             plan.speed_ppm =
@@ -141,6 +140,13 @@ impl Section<'_> {
         if let Some(name) = &spec.profile {
             let missing = |missing| self.context.missing(&self.path("execution.profile"), name, missing);
             plan.profile = self.context.library.cost_profile(name).map_err(missing)?;
+        }
+        // The L1's default hit rate is that of its own workload and clients.
+        if !self.context.written("execution.cached") {
+            plan.cached_ppm = if is_client(&plan.profile) { CLIENT_CACHED_PPM } else { CACHED_PPM };
+        }
+        if plan.algorithm == Algorithm::Serial && !is_client(&plan.profile) {
+            if_written(self.context, &self.path("execution.cores"), "Serial uses one core");
         }
         Ok(plan)
     }

@@ -3,7 +3,8 @@
 use super::{FleetSpec, Section, machines};
 use crate::scenario::error::ScenarioError;
 use crate::scenario::limits;
-use crate::scenario::plan::{ChoicePlan, FleetOptions, FleetPlan, LatencyTable, NodesPlan, TxKind};
+use crate::scenario::plan::{ChoicePlan, FleetOptions, FleetPlan, Fork, LatencyTable, NodesPlan, TxKind};
+use crate::scenario::sections::application;
 use crate::scenario::units::{Price, Real};
 use crate::scenario::warnings::if_written;
 use crate::scenario::written::group::{Group, flag, quantity, real};
@@ -62,7 +63,12 @@ impl Section<'_> {
         if fleet.followers == 0 {
             if_written(context, &self.path("follower"), "the fleet has no followers");
         }
+        let (demand, blocks) = (self.path("demand"), (fleet.rules.gas_limit, Fork::Osaka));
+        let application = spec.demand.as_ref().and_then(|demand| demand.application.as_ref());
+        let application =
+            application.map(|own| application::resolve(context, (&demand, own), &fleet.demand, blocks));
         Ok(FleetOptions {
+            application: application.transpose()?,
             waiting_wei_per_s: context.between(&self.path("costs.waiting"), waiting, prices, Price)?,
             worth_milli_eth,
             in_flight: spec.batch.in_flight.map(in_flight).transpose()?,

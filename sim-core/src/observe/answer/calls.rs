@@ -1,0 +1,57 @@
+//! The scenario's own contracts: what their calls cost, how many revert, and what limits their parallel execution.
+
+use super::facts::Statement;
+use super::{Run, Subject};
+use crate::observe::format::{count, percent, three_digits};
+use crate::observe::record::ApplicationRecord;
+use crate::scenario::plan::Plan;
+
+/// The calls of an application.
+pub(super) struct Calls;
+
+fn sentence(application: &ApplicationRecord, is_alone: bool) -> Option<String> {
+    let place = if is_alone { String::new() } else { format!(" on `{}`", application.name) };
+    let (gas, reverted) =
+        (count(application.gas_per_call()?.round() as u64), percent(application.revert_share()?));
+    let speed_up = three_digits(application.parallelism()?);
+    // With no conflict that accounts for half of the path, single transactions or many small conflicts do.
+    let worst =
+        application.conflicts.first().filter(|worst| 2 * worst.chain_ns >= application.critical_path_ns);
+    let cause = worst.map_or_else(
+        || "no single slot dominates".to_owned(),
+        |worst| {
+            format!(
+                "the longest dependency chain is on `{}`, written by `{}`",
+                worst.name,
+                worst.written_by.join("`, `")
+            )
+        },
+    );
+    Some(format!(
+        "Calls{place} use {gas} gas on average, and {reverted} revert. Their conflicts leave a parallelism of \
+         {speed_up}x without access lists; {cause}."
+    ))
+}
+
+impl Subject for Calls {
+    fn name(&self) -> &'static str {
+        "calls"
+    }
+
+    fn asked(&self, _: &Plan) -> bool {
+        true
+    }
+
+    fn tell(&self, _: &Run<'_>) -> Vec<Statement> {
+        Vec::new()
+    }
+
+    fn sentences(&self, run: &Run<'_>, _: &[Statement]) -> Vec<String> {
+        let is_alone = run.record.plan.chains.len() + run.record.plan.rollups.len() == 1;
+        run.record.applications.iter().filter_map(|own| sentence(own, is_alone)).collect()
+    }
+
+    fn how(&self, _: &Run<'_>) -> Option<String> {
+        None
+    }
+}

@@ -1,0 +1,102 @@
+//! Compiled contracts: the JSON artifacts of Foundry, Hardhat, Truffle and solc, and WASM modules.
+
+use super::{Library, Missing, TABLE_MAX_BYTES};
+use crate::scenario::text_file;
+use alloy_json_abi::JsonAbi;
+use alloy_primitives::{Bytes, U256, hex};
+use serde::Deserialize;
+use serde_json::Value;
+
+/// The longest WASM file that is read.
+const MODULE_MAX_BYTES: u64 = 16 << 20;
+/// Characters of a placeholder for a library's address.
+const PLACEHOLDER_CHARS: usize = 40;
+
+/// The contents of an artifact.
+#[derive(Clone, Debug, Default)]
+pub(in crate::scenario) struct Artifact {
+    /// `None` for a WASM module.
+    pub abi: Option<JsonAbi>,
+    /// Creation code with zeros in place of libraries, or the module. Empty for an interface.
+    pub code: Bytes,
+    /// Offsets in the code and the names of the libraries whose addresses belong there.
+    pub libraries: Vec<(usize, String)>,
+    /// State variables with their slots.
+    pub variables: Vec<(U256, String)>,
+}
+
+/// A JSON file.
+pub(super) fn json(library: &Library, name: &str) -> Result<Value, Missing> {
+    serde_json::from_str(&library.text_up_to(name, TABLE_MAX_BYTES)?)
+        .map_err(|error| Missing::new(format!("`{name}` is not JSON: {error}")))
+}
+
+impl Artifact {
+    pub fn read(library: &Library, name: &str) -> Result<Self, Missing> {
+        let ending = name.rsplit('.').next().unwrap_or("").to_ascii_lowercase();
+        if ending == "wasm" {
+            let path = library.expand(name)?;
+            let module = text_file::bytes(&path, MODULE_MAX_BYTES)
+                .map_err(|error| Missing::new(format!("cannot read {}: {error}", path.display())))?;
+            return Ok(Artifact { code: module.into(), ..Artifact::default() });
+        }
+        if ["sol", "vy", "rs"].contains(&ending.as_str()) {
+            let help = "compile it, and name the JSON file in `out/` (Foundry) or `artifacts/` (Hardhat), or the `.wasm` file";
+            return Err(Missing::new(format!("`{name}` is source code")).help(help));
+        }
+        from_json(&json(library, name)?).map_err(|problem| Missing::new(format!("`{name}` {problem}")))
+    }
+}
+
+fn from_json(root: &Value) -> Result<Artifact, String> {
+    let abi = if root.is_array() { Some(root) } else { root.get("abi") };
+    let Some(abi) = abi else {
+        return Err(match root.get("buildInfo").or(root.get("contracts")).or(root.get("output")) {
+            Some(_) => "describes a whole build; name the artifact of one contract".to_owned(),
+            None => "is not a contract's artifact: it has no `abi`".to_owned(),
+        });
+    };
+    let abi = JsonAbi::deserialize(abi).map_err(|error| format!("has an invalid ABI: {error}"))?;
+    let first = |pointers: &[&str], is_wanted: fn(&&Value) -> bool| {
+        pointers.iter().filter_map(|pointer| root.pointer(pointer)).find(is_wanted)
+    };
+    let code =
+        first(&["/bytecode", "/bytecode/object", "/evm/bytecode/object", "/bin"], |value| value.is_string());
+    let code = code.and_then(Value::as_str).unwrap_or("").trim();
+    let mut digits = code.strip_prefix("0x").unwrap_or(code).as_bytes().to_vec();
+    let references =
+        first(&["/linkReferences", "/bytecode/linkReferences", "/evm/bytecode/linkReferences"], |value| {
+            value.is_object()
+        });
+    let mut libraries = Vec::new();
+    let files = references.and_then(Value::as_object).into_iter().flat_map(|files| files.values());
+    for (library, places) in files.filter_map(Value::as_object).flatten() {
+        for start in places.as_array().into_iter().flatten().filter_map(|place| place.get("start")?.as_u64())
+        {
+            let at = usize::try_from(start).unwrap_or(usize::MAX).saturating_mul(2);
+            let placeholder = digits.get_mut(at..at.saturating_add(PLACEHOLDER_CHARS));
+            placeholder
+                .ok_or_else(|| format!("places the library `{library}` outside its bytecode"))?
+                .fill(b'0');
+            libraries.push((at / 2, library.clone()));
+        }
+    }
+    if digits.contains(&b'_') {
+        return Err(
+            "has unlinked libraries and no `linkReferences` that name them; link them when compiling"
+                .to_owned(),
+        );
+    }
+    let code =
+        hex::decode(&digits).map_err(|error| format!("has bytecode that is not hexadecimal: {error}"))?;
+    let variable = |entry: &Value| {
+        Some((entry.get("slot")?.as_str()?.parse().ok()?, entry.get("label")?.as_str()?.to_owned()))
+    };
+    let layout = root.pointer("/storageLayout/storage").and_then(Value::as_array);
+    Ok(Artifact {
+        abi: Some(abi),
+        code: code.into(),
+        libraries,
+        variables: layout.into_iter().flatten().filter_map(variable).collect(),
+    })
+}

@@ -1,0 +1,65 @@
+//! Initial states: a genesis file, anvil's state dump, or the accounts alone, as forge's `vm.dumpState` writes them.
+
+use super::artifacts::json;
+use super::{Library, Missing, TABLE_MAX_BYTES};
+use crate::workload::application::AccountPlan;
+use alloy_primitives::{Address, U256, hex};
+use flate2::read::GzDecoder;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::io::Read;
+
+/// The accounts in a file.
+pub(in crate::scenario) fn state_dump(
+    library: &Library,
+    name: &str,
+) -> Result<BTreeMap<Address, AccountPlan>, Missing> {
+    accounts(&json(library, name)?).map_err(|problem| Missing::new(format!("`{name}` {problem}")))
+}
+
+fn accounts(root: &Value) -> Result<BTreeMap<Address, AccountPlan>, String> {
+    // `anvil_dumpState` returns gzip in hexadecimal.
+    let unpacked = root.get("result").unwrap_or(root).as_str().map(unpack).transpose()?;
+    let root = unpacked.as_ref().unwrap_or(root);
+    let listed = root.get("alloc").or(root.get("accounts")).unwrap_or(root).as_object();
+    let not_a_state = || "is not a genesis file or state dump: it has no `alloc` or `accounts`".to_owned();
+    let entry = |(key, value): (&String, &Value)| {
+        let address: Address = key.parse().map_err(|_| match listed == root.as_object() {
+            true => not_a_state(),
+            false => format!("has `{key}` in place of an address"),
+        })?;
+        Ok((
+            address,
+            account(value).map_err(|field| format!("has an invalid `{field}` in the account {address}"))?,
+        ))
+    };
+    listed.ok_or_else(not_a_state)?.iter().map(entry).collect()
+}
+
+fn unpack(text: &str) -> Result<Value, String> {
+    let damaged = || "holds a text that is not a compressed state dump of at most 64 MiB".to_owned();
+    let packed = hex::decode(text).map_err(|_| damaged())?;
+    serde_json::from_reader(GzDecoder::new(packed.as_slice()).take(TABLE_MAX_BYTES)).map_err(|_| damaged())
+}
+
+/// The error is the name of the invalid field.
+fn account(value: &Value) -> Result<AccountPlan, &'static str> {
+    let fields = value.as_object().ok_or("entry")?;
+    let given = |field: &str| fields.get(field).filter(|value| !value.is_null());
+    let number = |field: &'static str| match given(field) {
+        None => Ok(U256::ZERO),
+        Some(Value::String(text)) => text.parse().map_err(|_| field),
+        Some(other) => other.as_u64().map(U256::from).ok_or(field),
+    };
+    let word = |text: &str| U256::from_str_radix(text.strip_prefix("0x").unwrap_or(text), 16).ok();
+    let slot =
+        |(key, value): (&String, &Value)| word(key).zip(value.as_str().and_then(word)).ok_or("storage");
+    let storage = given("storage").map(|slots| slots.as_object().ok_or("storage")).transpose()?;
+    let code = given("code").map(|code| code.as_str().and_then(|text| hex::decode(text).ok()).ok_or("code"));
+    Ok(AccountPlan {
+        balance: number("balance")?,
+        nonce: number("nonce")?.try_into().map_err(|_| "nonce")?,
+        code: code.transpose()?.unwrap_or_default().into(),
+        storage: storage.into_iter().flatten().map(slot).collect::<Result<_, _>>()?,
+    })
+}

@@ -1,0 +1,418 @@
+//! `workload.application` and `rollups.demand.application`: the keys, and how they are resolved and written back.
+
+use crate::chain::fork::Fork;
+use crate::scenario::error::ScenarioError;
+use crate::scenario::library::{Artifact, state_dump};
+use crate::scenario::limits;
+use crate::scenario::plan::UsersPlan;
+use crate::scenario::resolve::{Context, thousands};
+use crate::scenario::tree::Node;
+use crate::scenario::units::GasAmount;
+use crate::scenario::written::group::{Group, flag, quantity, text, whole};
+use crate::workload::application::{ApplicationPlan, CallPlan, CodePlan, ContractPlan, Deployed, KEYWORDS};
+use alloy_dyn_abi::DynSolType;
+use alloy_json_abi::{Function, JsonAbi};
+use alloy_primitives::Address;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize, de};
+use std::collections::BTreeMap;
+
+/// The most users of an application, and the most entries of each of its lists.
+const ACCOUNTS_MAX: u64 = 1_000_000;
+const ENTRIES_MAX: usize = 1_000;
+
+/// The scenario's own contracts, and the calls that users make to them.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct ApplicationSpec {
+    /// A genesis file or an anvil state dump with accounts that exist from the start. Default: none.
+    pub state: Option<String>,
+    /// The contracts, which `deployer` deploys in this order.
+    pub contracts: Vec<ContractSpec>,
+    /// Calls before the first block, in order. One that mentions `user` or `index` is made once for every user.
+    pub setup: Vec<SetupSpec>,
+    /// The calls that users send.
+    pub calls: Vec<CallSpec>,
+}
+
+/// A contract.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ContractSpec {
+    /// Its name in calls, arguments and reports. A library needs the name that it has in Solidity.
+    pub name: String,
+    /// A JSON artifact of Foundry or Hardhat, or a Stylus module (`.wasm`). With `at`, it is optional and supplies the ABI.
+    #[serde(default)]
+    pub artifact: Option<String>,
+    /// Its address in `state`, if it is not to be deployed.
+    #[serde(default)]
+    pub at: Option<String>,
+    /// The constructor's arguments.
+    #[serde(default)]
+    pub args: Vec<ArgumentSpec>,
+    /// Ether sent to the constructor, such as "1 ether". Default: 0.
+    #[serde(default)]
+    pub value: Option<ArgumentSpec>,
+}
+
+/// A call before the first block. It costs no fee and must not revert.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SetupSpec {
+    /// The name or address of the contract.
+    pub to: String,
+    /// The function: "transfer(address,uint256)", or "transfer" if the ABI has one of that name.
+    pub call: String,
+    /// Its arguments.
+    #[serde(default)]
+    pub args: Vec<ArgumentSpec>,
+    /// Ether sent with it. Default: 0.
+    #[serde(default)]
+    pub value: Option<ArgumentSpec>,
+    /// The sender: "deployer", "user" or an address without code. Default: "deployer".
+    #[serde(default)]
+    pub from: Option<String>,
+    /// A name for the address that it returns, such as that of a pool from a factory.
+    #[serde(default)]
+    pub returns: Option<String>,
+}
+
+/// A call that users send.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CallSpec {
+    /// The name or address of the contract.
+    pub to: String,
+    /// The function: "transfer(address,uint256)", or "transfer" if the ABI has one of that name.
+    pub call: String,
+    /// Its arguments: literals, contract names, "sender", "user", "new", "deployer", "index", "random", "random(length)",
+    /// "uniform(low, high)", "zipf(count, exponent)", "log_normal(median, p90)", "one_of(a, b)", and lists of these.
+    #[serde(default)]
+    pub args: Vec<ArgumentSpec>,
+    /// Ether sent with it, written like an argument. Default: 0.
+    #[serde(default)]
+    pub value: Option<ArgumentSpec>,
+    /// Its relative frequency. Allowed: 0 to 1,000,000,000,000. Default: 1.
+    #[serde(default)]
+    pub weight: Option<u64>,
+    /// Its gas limit. Allowed: 21000 to 16777216 gas. Default: the most that 32 trials need, plus 15 %.
+    #[serde(default)]
+    pub gas: Option<GasAmount>,
+    /// Whether reverts are intended. Otherwise they give a warning, or an error if most calls revert. Default: false.
+    #[serde(default)]
+    pub may_revert: Option<bool>,
+}
+
+/// An argument: a text, a whole number, true or false, or a list of these.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(transparent)]
+pub struct ArgumentSpec(pub String);
+
+text_or! { ArgumentSpec, "a text in quotes, a whole number, true, false or a list",
+    fn visit_str<E: de::Error>(self, text: &str) -> Result<ArgumentSpec, E> {
+        Ok(ArgumentSpec(text.to_owned()))
+    }
+    fn visit_u64<E: de::Error>(self, number: u64) -> Result<ArgumentSpec, E> {
+        Ok(ArgumentSpec(number.to_string()))
+    }
+    fn visit_i64<E: de::Error>(self, number: i64) -> Result<ArgumentSpec, E> {
+        Ok(ArgumentSpec(number.to_string()))
+    }
+    fn visit_f64<E: de::Error>(self, _: f64) -> Result<ArgumentSpec, E> {
+        Err(E::custom("write large numbers and fractions in quotes, such as \"1e18\" or \"0.5 ether\""))
+    }
+    fn visit_bool<E: de::Error>(self, flag: bool) -> Result<ArgumentSpec, E> {
+        Ok(ArgumentSpec(flag.to_string()))
+    }
+    fn visit_seq<A: de::SeqAccess<'de>>(self, seq: A) -> Result<ArgumentSpec, A::Error> {
+        let items = Vec::<ArgumentSpec>::deserialize(de::value::SeqAccessDeserializer::new(seq))?;
+        // Only a string can be empty or have a comma outside brackets.
+        let is_string = |item: &str| item.is_empty() || item.contains(',') && !item.ends_with([']', ')']);
+        let item = |ArgumentSpec(item)| if is_string(&item) { format!("\"{item}\"") } else { item };
+        Ok(ArgumentSpec(format!("[{}]", items.into_iter().map(item).collect::<Vec<_>>().join(", "))))
+    }
+}
+
+fn texts(arguments: &[ArgumentSpec]) -> Vec<String> {
+    arguments.iter().map(|argument| argument.0.clone()).collect()
+}
+
+/// Resolves the entries of one application in order.
+struct Resolver<'a> {
+    context: &'a Context<'a>,
+    section: String,
+    /// The contracts named so far, with their ABI if it is known.
+    known: BTreeMap<String, Option<JsonAbi>>,
+}
+
+/// The application of the users in `section`. It is deployed once here, so that its errors have a place.
+pub(super) fn resolve(
+    context: &Context<'_>,
+    (section, spec): (&str, &ApplicationSpec),
+    users: &UsersPlan,
+    (gas_limit, fork): (u64, Fork),
+) -> Result<ApplicationPlan, ScenarioError> {
+    context.between(&format!("{section}.accounts"), users.accounts.into(), (2, ACCOUNTS_MAX), thousands)?;
+    let mut resolver =
+        Resolver { context, section: format!("{section}.application"), known: BTreeMap::new() };
+    for (key, length) in
+        [("contracts", spec.contracts.len()), ("setup", spec.setup.len()), ("calls", spec.calls.len())]
+    {
+        context.at_most(&resolver.path(key), length, ENTRIES_MAX, "entries")?;
+    }
+    if spec.calls.is_empty() {
+        return Err(resolver
+            .error("calls", "users have nothing to call")
+            .help(r#"add `calls: [(to: "...", call: "...")]`"#));
+    }
+    let mut plan = ApplicationPlan { state_file: spec.state.clone(), ..ApplicationPlan::default() };
+    if let Some(file) = &spec.state {
+        plan.state = state_dump(context.library, file)
+            .map_err(|m| context.missing(&resolver.path("state"), file, m))?;
+    }
+    for (number, contract) in spec.contracts.iter().enumerate() {
+        plan.contracts.push(resolver.contract(&format!("contracts.{number}"), contract)?);
+    }
+    for (number, own) in spec.setup.iter().enumerate() {
+        let key = format!("setup.{number}");
+        let call = resolver.call(&key, (&own.to, &own.call), &own.args, own.value.as_ref())?;
+        if let Some(name) = &own.returns {
+            resolver.declare(&format!("{key}.returns"), name, None)?;
+        }
+        plan.setup.push(CallPlan { from: own.from.clone(), returns: own.returns.clone(), ..call });
+    }
+    for (number, own) in spec.calls.iter().enumerate() {
+        let key = format!("calls.{number}");
+        let path = |field: &str| resolver.path(&format!("{key}.{field}"));
+        let gas = |gas: GasAmount| context.between(&path("gas"), gas.0, (21_000, 1 << 24), GasAmount);
+        plan.calls.push(CallPlan {
+            weight: context.between(
+                &path("weight"),
+                own.weight.unwrap_or(1),
+                (0, limits::SHARE_MAX),
+                thousands,
+            )?,
+            gas_limit: own.gas.map(gas).transpose()?,
+            may_revert: own.may_revert.unwrap_or(false),
+            ..resolver.call(&key, (&own.to, &own.call), &own.args, own.value.as_ref())?
+        });
+    }
+    let deployed =
+        Deployed::of(&plan, users, fork).map_err(|error| resolver.error(&error.path, error.problem))?;
+    deployed
+        .warnings
+        .iter()
+        .for_each(|warning| context.warn(&resolver.path(&warning.path), &warning.problem));
+    for (number, needs) in deployed.gas_limits().enumerate().filter(|(_, needs)| *needs > gas_limit) {
+        let message = format!(
+            "it asks for {} gas, and a block has {}: none is ever executed",
+            thousands(needs),
+            GasAmount(gas_limit)
+        );
+        context.warn(&resolver.path(&format!("calls.{number}")), message);
+    }
+    Ok(plan)
+}
+
+impl Resolver<'_> {
+    fn path(&self, key: &str) -> String {
+        format!("{}.{key}", self.section)
+    }
+
+    fn error(&self, key: &str, problem: impl Into<String>) -> ScenarioError {
+        self.context.error(&self.path(key), problem)
+    }
+
+    fn declare(&mut self, key: &str, name: &str, abi: Option<JsonAbi>) -> Result<(), ScenarioError> {
+        let is_word = name.starts_with(|c: char| !c.is_ascii_digit())
+            && name.chars().all(|c| c.is_alphanumeric() || "_-$".contains(c));
+        if !is_word || KEYWORDS.contains(&name) {
+            let help = format!("use letters, digits and `_`, and none of the words {}", KEYWORDS.join(", "));
+            return Err(self.error(key, format!("`{name}` cannot name a contract")).help(help));
+        }
+        match self.known.insert(name.to_owned(), abi) {
+            Some(_) => Err(self.error(key, format!("two contracts are called `{name}`"))),
+            None => Ok(()),
+        }
+    }
+
+    fn contract(&mut self, key: &str, spec: &ContractSpec) -> Result<ContractPlan, ScenarioError> {
+        let field = |name: &str| format!("{key}.{name}");
+        let read = |file: &String| {
+            Artifact::read(self.context.library, file)
+                .map_err(|m| self.context.missing(&self.path(&field("artifact")), file, m))
+        };
+        let artifact = spec.artifact.as_ref().map(read).transpose()?;
+        let code = match (&spec.at, &artifact) {
+            (Some(at), _) => CodePlan::At(
+                at.parse().map_err(|_| self.error(&field("at"), format!("`{at}` is not an address")))?,
+            ),
+            (None, Some(Artifact { abi: None, code, .. })) => CodePlan::Program(code.clone()),
+            (None, Some(artifact)) => self.init_code(key, spec, artifact)?,
+            (None, None) => {
+                return Err(self.error(
+                    key,
+                    "a contract needs an `artifact` to deploy, or the address `at` which `state` has it",
+                ));
+            }
+        };
+        if !matches!(code, CodePlan::Init { .. }) && (!spec.args.is_empty() || spec.value.is_some()) {
+            let problem = "no constructor is run for a Stylus module or a contract with `at`";
+            return Err(self.error(&field("args"), problem).help("initialise it with a call in `setup`"));
+        }
+        let Artifact { abi, variables, .. } = artifact.unwrap_or_default();
+        let errors = abi.iter().flat_map(JsonAbi::errors).map(alloy_json_abi::Error::signature).collect();
+        self.declare(&field("name"), &spec.name, abi)?;
+        Ok(ContractPlan { name: spec.name.clone(), artifact: spec.artifact.clone(), code, errors, variables })
+    }
+
+    fn init_code(
+        &self,
+        key: &str,
+        spec: &ContractSpec,
+        artifact: &Artifact,
+    ) -> Result<CodePlan, ScenarioError> {
+        let key = format!("{key}.artifact");
+        if artifact.code.is_empty() {
+            let problem =
+                "the artifact has no bytecode: it is an interface, an abstract contract or an ABI alone";
+            return Err(self.error(&key, problem).help("name the artifact of a contract that implements it"));
+        }
+        if let Some((_, library)) =
+            artifact.libraries.iter().find(|(_, library)| !self.known.contains_key(library))
+        {
+            let help = format!(r#"list `(name: "{library}", artifact: "...")` before this contract"#);
+            return Err(self.error(&key, format!("the library `{library}` is not linked")).help(help));
+        }
+        let inputs =
+            artifact.abi.iter().filter_map(JsonAbi::constructor).flat_map(|constructor| &constructor.inputs);
+        let types: Vec<_> = inputs.map(|input| input.selector_type()).collect();
+        let constructor = CallPlan {
+            signature: format!("constructor({})", types.join(",")),
+            arguments: texts(&spec.args),
+            value: spec.value.clone().map(|value| value.0),
+            ..CallPlan::default()
+        };
+        Ok(CodePlan::Init {
+            code: artifact.code.clone(),
+            libraries: artifact.libraries.clone(),
+            constructor: Box::new(constructor),
+        })
+    }
+
+    fn call(
+        &self,
+        key: &str,
+        (to, function): (&str, &str),
+        arguments: &[ArgumentSpec],
+        value: Option<&ArgumentSpec>,
+    ) -> Result<CallPlan, ScenarioError> {
+        let abi = match self.known.get(to) {
+            Some(abi) => abi.as_ref(),
+            None if to.parse::<Address>().is_ok() => None,
+            None => {
+                return Err(self
+                    .error(&format!("{key}.to"), format!("there is no contract `{to}`"))
+                    .allowed(to, self.known.keys()));
+            }
+        };
+        let signature = self.signature(&format!("{key}.call"), (to, function.trim()), abi)?;
+        let value = value.map(|value| value.0.clone());
+        Ok(CallPlan {
+            to: to.to_owned(),
+            signature,
+            arguments: texts(arguments),
+            value,
+            ..CallPlan::default()
+        })
+    }
+
+    /// The canonical signature of a function. A contract with a fallback, such as a proxy, may have any.
+    fn signature(
+        &self,
+        key: &str,
+        (to, written): (&str, &str),
+        abi: Option<&JsonAbi>,
+    ) -> Result<String, ScenarioError> {
+        let all: Vec<String> = abi.iter().flat_map(|abi| abi.functions()).map(Function::signature).collect();
+        let is_open = abi.is_none_or(|abi| abi.fallback.is_some());
+        let unknown = |found: &str| self.error(key, format!("`{to}` has no function `{found}`"));
+        if written.contains('(') {
+            // Spells out `uint` and refuses unknown types.
+            let canonical = |function: Function| {
+                let kind = |input: &alloy_json_abi::Param| {
+                    Some(input.selector_type().parse::<DynSolType>().ok()?.to_string().replace(",)", ")"))
+                };
+                Some(format!(
+                    "{}({})",
+                    function.name,
+                    function.inputs.iter().map(kind).collect::<Option<Vec<_>>>()?.join(",")
+                ))
+            };
+            let invalid = || {
+                self.error(key, format!("`{written}` is not a signature such as `transfer(address,uint256)`"))
+            };
+            let signature = Function::parse(written).ok().and_then(canonical).ok_or_else(invalid)?;
+            return if is_open || all.contains(&signature) {
+                Ok(signature)
+            } else {
+                Err(unknown(&signature).allowed(&signature, &all))
+            };
+        }
+        match abi.and_then(|abi| abi.function(written)).map_or(&[][..], Vec::as_slice) {
+            [one] => Ok(one.signature()),
+            [] if is_open => {
+                let problem = format!("the parameters of `{to}.{written}` are not known");
+                Err(self.error(key, problem).help("write its signature, such as `transfer(address,uint256)`"))
+            }
+            [] => Err(unknown(written).allowed(written, abi.iter().flat_map(|abi| abi.functions.keys()))),
+            several => {
+                let signatures: Vec<String> = several.iter().map(Function::signature).collect();
+                Err(self
+                    .error(key, format!("`{written}` is overloaded; write one of {}", signatures.join(", "))))
+            }
+        }
+    }
+}
+
+fn written_arguments(group: Group, call: &CallPlan) -> Group {
+    let arguments = call.arguments.iter().map(|argument| text(argument)).collect();
+    group.listed("args", arguments).maybe("value", call.value.as_deref().map(text))
+}
+
+pub(super) fn written(plan: &ApplicationPlan) -> Node {
+    let contract = |own: &ContractPlan| {
+        let group = Group::default()
+            .with("name", text(&own.name))
+            .maybe("artifact", own.artifact.as_deref().map(text));
+        match &own.code {
+            CodePlan::At(address) => group.with("at", quantity(address)),
+            CodePlan::Init { constructor, .. } => written_arguments(group, constructor),
+            CodePlan::Program(_) => group,
+        }
+        .node()
+    };
+    let call = |own: &CallPlan| {
+        written_arguments(Group::default().with("to", text(&own.to)).with("call", text(&own.signature)), own)
+    };
+    let setup = |own: &CallPlan| {
+        call(own)
+            .maybe("from", own.from.as_deref().map(text))
+            .maybe("returns", own.returns.as_deref().map(text))
+            .node()
+    };
+    let sent = |own: &CallPlan| {
+        let gas = own.gas_limit.map(|gas| quantity(GasAmount(gas)));
+        call(own)
+            .with("weight", whole(own.weight))
+            .maybe("gas", gas)
+            .with("may_revert", flag(own.may_revert))
+            .node()
+    };
+    Group::default()
+        .maybe("state", plan.state_file.as_deref().map(text))
+        .listed("contracts", plan.contracts.iter().map(contract).collect())
+        .listed("setup", plan.setup.iter().map(setup).collect())
+        .listed("calls", plan.calls.iter().map(sent).collect())
+        .node()
+}
