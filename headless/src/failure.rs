@@ -18,6 +18,9 @@ pub enum Failure {
     /// A sweep went through and some of its runs failed; exit code 3.
     #[error("{0}")]
     SomeRunsFailed(String),
+    /// The user pressed Ctrl+C; exit code 130, as shells report it.
+    #[error("{0}")]
+    Interrupted(String),
     /// Whoever read our output stopped, as `| head` does: not an error.
     #[error("the output pipe was closed")]
     ReaderGone,
@@ -31,6 +34,7 @@ impl Failure {
             Self::Failed(_) => 1,
             Self::BadInput(_) | Self::Scenario(_) => 2,
             Self::SomeRunsFailed(_) => 3,
+            Self::Interrupted(_) => 130,
         }
     }
 }

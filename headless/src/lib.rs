@@ -4,7 +4,7 @@
 //! that writes to the output it is given and returns a [`Failure`] with one readable message.
 //!
 //! Exit codes: 0 fine, 1 a run or writing its results failed, 2 bad input, 3 a sweep went through and some of its runs
-//! failed.
+//! failed, 130 a run was interrupted.
 //!
 //! The program is called `lightcone`, and `headless` by its old name: two binaries that do nothing but call [`main`].
 

@@ -18,6 +18,7 @@ pub mod jitter;
 pub mod math;
 pub mod prefetch;
 pub mod random;
+pub(crate) mod threads;
 pub mod time;
 pub mod wheel;
 

@@ -18,17 +18,20 @@ mod assemble;
 mod block_limits;
 pub mod cost;
 mod detail;
+mod event_counts;
 pub mod experiment;
 mod finish;
 pub mod graph;
 pub mod lockstep;
 mod observer;
 pub mod snapshot;
+mod streaming;
 mod timeline;
 mod world;
 mod worst;
 
 pub use observer::Observer;
+pub use streaming::is_long;
 
 use crate::consensus::RunError;
 use crate::execution::builder::ExecutionCache;
@@ -54,6 +57,7 @@ use crate::workload::recorded::{RecordedBlocks, RecordedError};
 use crate::workload::users::Pinned;
 use snapshot::{Request, Snapshot};
 use std::num::NonZeroUsize;
+use std::path::Path;
 use std::sync::Arc;
 use thiserror::Error;
 use timeline::Timeline;
@@ -157,6 +161,7 @@ trait Run: Send {
     fn now(&self) -> SimTime;
     fn end(&self) -> SimTime;
     fn events(&self) -> u64;
+    fn events_by_kind(&self) -> Vec<(&'static str, u64)>;
     fn run_until(&mut self, until: SimTime, budget: u64) -> Result<bool, RunError>;
     fn pending(&self) -> usize;
     fn next_free_moment(&self) -> SimTime;
@@ -169,6 +174,7 @@ trait Run: Send {
     fn state_digest(&self) -> Digest;
     fn contents(&self) -> Vec<Arc<Pinned>>;
     fn pin(&mut self, contents: &[Arc<Pinned>]);
+    fn stream_to(&mut self, folder: &Path, with_contents: bool);
     fn node_digests(&self) -> Vec<NodeDigest>;
     fn observe(&self, observer: &mut Observer, request: &Request, into: &mut Snapshot);
     fn placement(&self) -> Placement;
@@ -255,6 +261,15 @@ impl Simulation {
         Ok(Self { world: Box::new(world), plan })
     }
 
+    /// Keeps memory flat from now on: old votes are summed up, and included transactions move to a temporary file in `folder`.
+    /// The digest and all metrics stay the same. Read the transactions with [`RunRecord::all_transactions`].
+    ///
+    /// Such a run shares no executions with others, has no [`Simulation::trail`], and must not be asked for snapshots.
+    /// [`Simulation::contents`] stays empty unless it is run `with_contents`.
+    pub fn stream_to(&mut self, folder: &Path, with_contents: bool) {
+        self.world.stream_to(folder, with_contents);
+    }
+
     /// The plan, including the interventions applied so far.
     pub fn plan(&self) -> &Plan {
         &self.plan
@@ -278,6 +293,11 @@ impl Simulation {
     /// Events handled so far.
     pub fn events(&self) -> u64 {
         self.world.events()
+    }
+
+    /// The same by kind, the most frequent first. The names are for people, and may change.
+    pub fn events_by_kind(&self) -> Vec<(&'static str, u64)> {
+        self.world.events_by_kind()
     }
 
     /// Number of pending events.

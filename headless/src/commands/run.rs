@@ -5,6 +5,7 @@ use crate::failure::Failure;
 use crate::task::RunTask;
 use crate::terminal;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
+use signal_hook::consts::SIGINT;
 use sim_core::observe::report::warnings;
 use sim_core::observe::slots::{self, SlotFigure};
 use sim_core::observe::{
@@ -13,12 +14,13 @@ use sim_core::observe::{
 use sim_core::scenario::plan::Plan;
 use sim_core::scenario::warnings::is_note;
 use sim_core::scenario::{Library, Scenario};
-use sim_core::simulation::experiment::{ExperimentError, Monitor};
+use sim_core::simulation::experiment::{ExperimentError, Hosting, Monitor};
 use sim_core::sweep::replicated::{self, Probing, Replicated};
 use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::Ordering;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -55,10 +57,18 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     let threads = task.threads.or_else(|| thread::available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN);
     let monitor = Monitor::new(1 + scenario.arms.len());
     let started = Instant::now();
-    let watched =
-        Watched { scenario: &scenario, monitor: &monitor, probing: task.probing, quiet: task.quiet, started };
-    let (result, wall_seconds) = watched.run(threads);
-    let Replicated { records, analysis, runs, .. } = result.map_err(failure)?;
+    let mut hosting = Hosting::from(threads);
+    (hosting.spool, hosting.keeps_partial) = (Some(spool_folder(&destination)), true);
+    let (probing, quiet, interrupted) = (task.probing, task.quiet, on_interrupt()?);
+    let watched = Watched { scenario: &scenario, monitor: &monitor, probing, quiet, started, interrupted };
+    let (result, wall_seconds) = watched.run(&hosting);
+    let Replicated { records, analysis, runs, partial, .. } = result.map_err(failure)?;
+    // A partial result never takes the place of a whole one.
+    let (destination, earlier) = if partial.is_some() {
+        (partial_destination(&destination), Earlier::Keep)
+    } else {
+        (destination, earlier)
+    };
     let mut host = vec![("os".to_owned(), format!("{} {}", std::env::consts::OS, std::env::consts::ARCH))];
     let cores = thread::available_parallelism().map_or(0, NonZeroUsize::get);
     host.push(("cores".to_owned(), cores.to_string()));
@@ -72,7 +82,8 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
         wall_seconds,
         warnings: scenario.warnings.iter().map(ToString::to_string).collect(),
     };
-    let report = Report::from(meta).changed(&task.changes).plain_plots(task.plain_plots);
+    let mut report = Report::from(meta).changed(&task.changes).plain_plots(task.plain_plots);
+    (report.partial, report.threads) = (partial, Some(threads));
     let placed = place_results(&destination, &records, &analysis, &report, earlier)
         .map_err(|e| Failure::Failed(e.to_string()))?;
     let seconds = started.elapsed().as_secs_f64();
@@ -89,10 +100,31 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     for line in records.iter().filter(|_| task.details).flat_map(rollups::lines) {
         writeln!(out, "{line}")?;
     }
-    told(&destination, &placed, task.keep, out)?;
+    told(&destination, &placed, earlier == Earlier::Keep, out)?;
     writeln!(out, "digest {}", records[0].digest)?;
     writeln!(out, "report {}", placed.path.join("report.html").display())?;
-    Ok(answer(&analysis, &slots::figures(&records[0], &analysis.arms[0]), task.details, out)?)
+    answer(&analysis, &slots::figures(&records[0], &analysis.arms[0]), task.details, out)?;
+    report.partial.map_or(Ok(()), |partial| Err(Failure::Interrupted(format!("interrupted. {partial}"))))
+}
+
+/// A flag that the first Ctrl+C sets. The second one ends the process.
+fn on_interrupt() -> Result<Arc<AtomicBool>, Failure> {
+    let flag = Arc::new(AtomicBool::new(false));
+    signal_hook::flag::register_conditional_default(SIGINT, Arc::clone(&flag))
+        .and_then(|_| signal_hook::flag::register(SIGINT, Arc::clone(&flag)))
+        .map_err(|error| Failure::Failed(format!("cannot handle Ctrl+C: {error}")))?;
+    Ok(flag)
+}
+
+/// The nearest folder above the results that exists. The system's temporary folder may be in memory.
+fn spool_folder(destination: &Path) -> PathBuf {
+    destination.ancestors().skip(1).find(|folder| folder.is_dir()).unwrap_or(Path::new(".")).to_owned()
+}
+
+fn partial_destination(destination: &Path) -> PathBuf {
+    let mut name = destination.file_name().unwrap_or("results".as_ref()).to_owned();
+    name.push("-partial");
+    destination.with_file_name(name)
 }
 
 /// The answer, on one screen unless `details` are wanted.
@@ -206,7 +238,10 @@ pub(super) fn failure(error: ExperimentError) -> Failure {
     match error {
         // A plan that cannot be set up, or names files that cannot be read, is bad input.
         ExperimentError::Setup { .. } => Failure::BadInput(error.to_string()),
-        ExperimentError::Run { .. } | ExperimentError::Cancelled => Failure::Failed(error.to_string()),
+        ExperimentError::Run { .. } => Failure::Failed(error.to_string()),
+        ExperimentError::Cancelled => {
+            Failure::Interrupted("interrupted before a block was measured, so there is no result".to_owned())
+        }
     }
 }
 
@@ -216,25 +251,38 @@ struct Watched<'a> {
     probing: Probing,
     quiet: bool,
     started: Instant,
+    interrupted: Arc<AtomicBool>,
 }
 
 type Outcome = Result<Replicated, ExperimentError>;
 
 impl Watched<'_> {
     /// Runs the experiment beside its progress lines; also the wall time of each run, s.
-    fn run(&self, threads: NonZeroUsize) -> (Outcome, Vec<f64>) {
+    fn run(&self, hosting: &Hosting) -> (Outcome, Vec<f64>) {
         thread::scope(|scope| {
-            let worker = scope.spawn(|| replicated::run(self.scenario, self.probing, threads, self.monitor));
+            let worker =
+                scope.spawn(|| replicated::run_hosted(self.scenario, self.probing, hosting, self.monitor));
             let mut clocks = vec![Clock::default(); self.monitor.runs.len()];
             let bars = self.bars();
             while !worker.is_finished() {
+                if self.interrupted.load(Ordering::Relaxed)
+                    && !self.monitor.cancel.swap(true, Ordering::Relaxed)
+                {
+                    let _ = writeln!(
+                        terminal::stderr(),
+                        "\nWriting what was measured so far. Press Ctrl+C again to discard it."
+                    );
+                }
                 self.redraw(&bars, &mut clocks, true);
                 thread::sleep(REDRAW.min(Duration::from_millis(20)));
             }
             self.redraw(&bars, &mut clocks, false);
             bars.iter().for_each(ProgressBar::finish);
             let outcome = worker.join().expect("the experiment does not panic");
-            (outcome, clocks.iter().map(Clock::seconds).collect())
+            // Arms that were cancelled have no record.
+            let runs = self.monitor.runs.iter().zip(&clocks).enumerate();
+            let kept = runs.filter(|(index, (run, _))| *index == 0 || run.done.load(Ordering::Relaxed));
+            (outcome, kept.map(|(_, (_, clock))| clock.seconds()).collect())
         })
     }
 

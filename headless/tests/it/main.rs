@@ -5,6 +5,8 @@ mod columns;
 mod compare;
 mod exec;
 mod import;
+#[cfg(unix)]
+mod interrupted;
 mod limits;
 mod manual;
 mod measuring;

@@ -8,10 +8,10 @@
 //! **Source** EIP-1559 (effective tip); go-ethereum's `txpool` (10 % price bump on both fees).
 //! **Checked against** a naive selection on random pools (`tests/it/chain_properties.rs`).
 
+use super::log::Log;
 use super::transaction::{Transaction, TxId, effective_tip};
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, BinaryHeap};
-use std::sync::Arc;
 use thiserror::Error;
 
 /// A replacement must raise both the max fee and the max priority fee by this many percent.
@@ -37,15 +37,7 @@ impl TxIx {
 /// Every transaction ever handed to a chain, in the order of submission. Bodies are stored once: clones share
 /// all but the newest few thousand.
 #[derive(Clone, Debug, Default)]
-pub struct TransactionLog {
-    /// Goes on beyond `len` while the log follows another.
-    full: Vec<Arc<Vec<Transaction>>>,
-    newest: Vec<Transaction>,
-    len: usize,
-}
-
-/// Transactions in a piece that clones share.
-const PIECE: usize = 2_048;
+pub struct TransactionLog(Log<Transaction>);
 
 impl TransactionLog {
     /// An empty log.
@@ -55,46 +47,44 @@ impl TransactionLog {
 
     /// An empty log that is expected to get the transactions of another, and shares their bodies as long as it does.
     pub(crate) fn following(other: &Self) -> Self {
-        Self { full: other.full.clone(), ..Self::default() }
+        Self(Log::following(&other.0))
     }
 
     /// Whether all its transactions are those of the log that it follows, and more are expected.
     pub(crate) fn is_following(&self) -> bool {
-        self.len < self.full.len() * PIECE
+        self.0.is_following()
     }
 
     /// Appends the transaction that is expected next, if there is one and it `is_right`.
     pub(crate) fn follow(&mut self, is_right: impl FnOnce(&Transaction) -> bool) -> Option<TxIx> {
-        let ix = TxIx(self.len as u32);
-        let follows = self.is_following() && is_right(self.get(ix));
-        self.len += usize::from(follows);
-        follows.then_some(ix)
+        self.0.follow(is_right).map(|index| TxIx(index as u32))
     }
 
     /// Appends a transaction.
     pub fn push(&mut self, transaction: Transaction) -> TxIx {
         let ix = TxIx(u32::try_from(self.len()).expect("fewer than 2^32 transactions"));
-        if self.is_following() {
-            self.newest = self.full[self.len / PIECE][..self.len % PIECE].to_vec();
-            self.full.truncate(self.len / PIECE);
-        }
-        self.len += 1;
-        self.newest.push(transaction);
-        if self.newest.len() == PIECE {
-            self.full.push(Arc::new(std::mem::take(&mut self.newest)));
-        }
+        self.0.push(transaction);
         ix
     }
 
     /// A transaction.
     pub fn get(&self, ix: TxIx) -> &Transaction {
-        let (piece, place) = (ix.index() / PIECE, ix.index() % PIECE);
-        self.full.get(piece).map_or_else(|| &self.newest[place], |full| &full[place])
+        &self.0[ix.index()]
+    }
+
+    /// Frees a transaction that nobody will ask for again.
+    pub(crate) fn forget(&mut self, ix: TxIx) {
+        self.0.forget(ix.index());
+    }
+
+    /// Whether a transaction has not been freed.
+    pub(crate) fn has(&self, ix: TxIx) -> bool {
+        self.0.has(ix.index())
     }
 
     /// Number of transactions.
     pub fn len(&self) -> usize {
-        self.len
+        self.0.len()
     }
 
     /// Whether there is none.
@@ -104,8 +94,7 @@ impl TransactionLog {
 
     /// All transactions with their handles, in order.
     pub fn iter(&self) -> impl Iterator<Item = (TxIx, &Transaction)> {
-        let all = self.full.iter().flat_map(|piece| piece.iter()).chain(&self.newest);
-        all.take(self.len).enumerate().map(|(i, transaction)| (TxIx(i as u32), transaction))
+        self.0.iter().map(|(index, transaction)| (TxIx(index as u32), transaction))
     }
 }
 

@@ -18,6 +18,7 @@ pub mod block;
 pub mod fee_market;
 pub mod fork;
 pub(crate) mod limits;
+pub(crate) mod log;
 pub mod mempool;
 pub(crate) mod nonces;
 pub mod offer;

@@ -20,6 +20,7 @@ pub(crate) mod publication;
 pub(crate) use progress::Activity;
 
 use super::ledger::{GENESIS, Ledger, LedgerBlock, View};
+use super::old_votes::OldVotes;
 use super::params::SlotsPlan;
 use super::protocols::Protocol;
 use super::slots::attestations;
@@ -33,6 +34,7 @@ use crate::gossip::Dissemination;
 use crate::gossip::params::ForwardRule;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
+use crate::net::fabric::Fabric;
 use crate::net::items::{Item, Slot};
 use crate::net::message::{MessageKind, Topic};
 use crate::workload::{BuildRequest, Source, Standpoint};
@@ -59,8 +61,9 @@ pub struct Chain {
     pub ledger: Ledger,
     /// Where blocks' contents come from.
     pub source: Source,
-    /// All votes.
+    /// All votes; in a streaming run, the recent ones.
     pub votes: Vec<Vote>,
+    old_votes: OldVotes,
     /// All aggregates.
     pub aggregates: Vec<Aggregate>,
     /// Votes due and cast in time, by node, after the warm-up.
@@ -151,6 +154,7 @@ impl Chain {
             ledger,
             source,
             votes: Vec::new(),
+            old_votes: OldVotes::default(),
             aggregates: Vec::new(),
             duty: vec![Duty::default(); nodes as usize],
             forward,
@@ -610,6 +614,56 @@ impl Chain {
         self.votes.push(vote);
     }
 
+    /// The number of the next vote.
+    pub(super) fn next_vote(&self) -> u32 {
+        self.old_votes.count + self.votes.len() as u32
+    }
+
+    /// A vote by its number; `None` if it was dropped.
+    pub(crate) fn vote_of(&self, number: u32) -> Option<Vote> {
+        Some(self.votes[number.checked_sub(self.old_votes.count)? as usize])
+    }
+
+    /// Sums up and drops the votes of slots that ended before the block `open`. All earlier blocks are closed.
+    pub(crate) fn drop_votes_before(&mut self, open: BlockIx, fabric: &mut Fabric, now_ns: u64) {
+        let slots = self.ledger.handles().skip(open.index()).map(|ix| self.ledger.id(ix).slot);
+        let first_slot = slots.min().unwrap_or(0);
+        let is_old = |vote: &&Vote| vote.slot + 1 < first_slot && self.deadline_of_ns(vote.block) < now_ns;
+        let (old, recent) = self.votes.split_at(self.votes.iter().take_while(is_old).count());
+        // A node votes only for descendants of its latest final block.
+        let mut oldest: Vec<BlockIx> =
+            self.nodes.iter().map(|node| node.root.min(node.head).min(open)).collect();
+        recent
+            .iter()
+            .for_each(|vote| oldest[vote.voter.index()] = vote.block.min(oldest[vote.voter.index()]));
+        self.old_votes.timely.resize(self.nodes.len(), 0);
+        for (number, vote) in (self.old_votes.count..).zip(old) {
+            self.old_votes.timely[vote.voter.index()] +=
+                u64::from(self.is_due(vote.block, now_ns) && self.is_timely(vote));
+            // A message that was lost has given its record to another.
+            let is_kept = |index: &u32| {
+                let own = fabric.direct(*index);
+                (own.kind, own.chain, own.content) == (MessageKind::Vote, self.chain, number)
+                    && own.delivered_ns > 0
+            };
+            if let Some(index) = vote.message.filter(|_| self.keeps_messages()).filter(is_kept) {
+                fabric.free_direct(index);
+            }
+        }
+        self.old_votes.add(old, &oldest, &self.schedule);
+        self.votes.drain(..old.len());
+    }
+
+    fn deadline_of_ns(&self, ix: BlockIx) -> u64 {
+        self.ledger.get(ix).block.header.slot_start_ns + self.votes_by_ns(self.ledger.id(ix).slot)
+    }
+
+    /// Whether votes for a block count in a run that ends at `end_ns`.
+    fn is_due(&self, ix: BlockIx, end_ns: u64) -> bool {
+        self.is_measured(self.ledger.id(ix).slot)
+            && (self.ledger.get(ix).final_nodes > 0 || self.deadline_of_ns(ix) < end_ns)
+    }
+
     /// At the end, where views and not the clock say when to vote: a vote was due for every block of a measured view.
     pub fn settle_duty(&mut self) {
         self.settle_duty_at(u64::MAX);
@@ -618,16 +672,13 @@ impl Chain {
     /// The same for a run that ends at `end_ns`. Votes for a block that is neither final nor past its deadline are
     /// censored: they count neither as due nor as timely.
     pub(crate) fn settle_duty_at(&mut self, end_ns: u64) {
-        if !self.has_views() || self.votes.is_empty() {
+        if !self.has_views() || self.next_vote() == 0 {
             return;
         }
-        let is_due = |ix: BlockIx| {
-            let (block, slot) = (self.ledger.get(ix), self.ledger.id(ix).slot);
-            let deadline_ns = block.block.header.slot_start_ns + self.votes_by_ns(slot);
-            self.is_measured(slot) && (block.final_nodes > 0 || deadline_ns < end_ns)
-        };
+        let is_due = |ix: BlockIx| self.is_due(ix, end_ns);
         let due = self.ledger.handles().filter(|ix| is_due(*ix)).count() as u64;
         let mut duty = vec![Duty::default(); self.duty.len()];
+        duty.iter_mut().zip(&self.old_votes.timely).for_each(|(duty, timely)| duty.timely = *timely);
         self.voters().for_each(|node| duty[node.index()].due = due);
         for vote in self.votes.iter().filter(|vote| is_due(vote.block) && self.is_timely(vote)) {
             duty[vote.voter.index()].timely += 1;
@@ -643,15 +694,7 @@ impl Chain {
 
     /// By block: the stake of all who voted for it, in whichever slots; each counts once.
     pub fn voted_stake(&self) -> Vec<u64> {
-        let mut votes: Vec<(BlockIx, NodeId)> =
-            self.votes.iter().map(|vote| (vote.block, vote.voter)).collect();
-        votes.sort_unstable();
-        votes.dedup();
-        let mut stake = vec![0; self.ledger.len()];
-        for (block, voter) in votes {
-            stake[block.index()] += self.schedule.stake(voter);
-        }
-        stake
+        self.old_votes.stake_with(&self.votes, self.ledger.len(), &self.schedule)
     }
 
     /// Transactions reached a proposer.

@@ -17,6 +17,7 @@ pub mod l1;
 pub mod ledger;
 mod measurement;
 pub(crate) mod node;
+mod old_votes;
 pub mod params;
 pub mod protocols;
 mod slot_record;

@@ -317,7 +317,7 @@ impl Slots {
             self.nodes[node.index()].voted_slot = slot;
             return;
         }
-        let number = self.votes.len() as u32;
+        let (number, index) = (self.next_vote(), self.votes.len());
         self.note_vote(Vote { voter: node, slot, block, cast_ns: now.time.0, message: None });
         if self.epochs.is_some() {
             if self.ledger.id(block).slot == slot {
@@ -334,7 +334,7 @@ impl Slots {
             let round = u64::from(slot);
             let message =
                 host.fabric.send_direct(now, node, aggregator, kind, bytes, self.chain, number, round);
-            self.votes[number as usize].message = Some(message);
+            self.votes[index].message = Some(message);
         }
     }
 }

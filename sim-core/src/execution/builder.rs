@@ -258,6 +258,11 @@ impl BlockExecutor {
         Self { fork, ..self }
     }
 
+    /// The same with another cache.
+    pub(crate) fn with_cache(self, cache: Arc<ExecutionCache>) -> Self {
+        Self { cache, ..self }
+    }
+
     /// The fork of the chain that it works for.
     pub fn fork(&self) -> Fork {
         self.fork

@@ -193,4 +193,12 @@ pub enum RunError {
         /// What does not add up.
         reason: String,
     },
+    /// A long run could not move its records to disk.
+    #[error("cannot write a temporary file in {folder}: {reason}")]
+    Storage {
+        /// The folder of the file.
+        folder: String,
+        /// What the system said.
+        reason: String,
+    },
 }

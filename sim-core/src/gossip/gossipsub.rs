@@ -40,7 +40,7 @@ use super::Dissemination;
 use super::params::{GossipsubPlan, MeshRecord, Pushing};
 use crate::kernel::event::{Event, Kind, Moment};
 use crate::kernel::ids::NodeId;
-use crate::kernel::prefetch::prefetch;
+use crate::kernel::prefetch::{Step, prefetch, prefetch_all, prefetch_wide};
 use crate::kernel::random::{Purpose, draw};
 use crate::kernel::time::SimDuration;
 use crate::net::Topology;
@@ -360,6 +360,29 @@ impl Dissemination for Gossipsub {
     fn prefetch(&self, node: NodeId) {
         prefetch(&self.nodes, node.index());
         self.mesh.prefetch(node.0);
+    }
+
+    #[inline(always)]
+    fn prefetch_step(&self, node: NodeId, may_send: bool, step: Step) {
+        match step {
+            Step::First => {
+                prefetch(&self.nodes, node.index());
+                prefetch_wide(&self.waiting, node.index());
+                if may_send {
+                    self.mesh.prefetch(node.0);
+                }
+            }
+            Step::Second => {
+                let Waiting { held, unwanted, .. } = &self.waiting[node.index()];
+                prefetch_all(held);
+                prefetch_all(unwanted);
+                if may_send {
+                    let (older, newer) = self.nodes[node.index()].history.as_slices();
+                    prefetch_all(if newer.is_empty() { older } else { newer });
+                }
+            }
+            Step::Third | Step::Fourth => {}
+        }
     }
 
     fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {

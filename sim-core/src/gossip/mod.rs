@@ -23,6 +23,7 @@ pub mod protocols;
 
 use crate::kernel::event::{Event, Moment};
 use crate::kernel::ids::NodeId;
+use crate::kernel::prefetch::Step;
 use crate::net::fabric::Fabric;
 use crate::net::items::{Item, Slot};
 use params::MeshRecord;
@@ -37,6 +38,15 @@ pub trait Dissemination: Clone + Send + 'static {
     #[inline]
     fn prefetch(&self, node: NodeId) {
         let _ = node;
+    }
+
+    /// An event at `node` is due soon, at which it `may_send`. A large run calls this once for each step, instead of
+    /// [`Dissemination::prefetch`], and only for nodes of the overlay. Never base a result on it.
+    #[inline]
+    fn prefetch_step(&self, node: NodeId, may_send: bool, step: Step) {
+        if may_send && step == Step::First {
+            self.prefetch(node);
+        }
     }
 
     /// `node` made `slot` and begins to spread it.

@@ -11,6 +11,7 @@ use super::gossipsub::Gossipsub;
 use super::params::{ChunksPlan, GossipPlan, MeshRecord};
 use super::{Dissemination, Event, Fabric, Item, Moment, NodeId, Slot, chunks};
 use crate::kernel::ExtensionPlan;
+use crate::kernel::prefetch::Step;
 use crate::net::message::{Topic, wire};
 
 /// A protocol by which items spread.
@@ -168,6 +169,10 @@ impl Dissemination for ByTopic {
 
     fn prefetch(&self, node: NodeId) {
         of!(self.meshed(), own => own.prefetch(node));
+    }
+
+    fn prefetch_step(&self, node: NodeId, may_send: bool, step: Step) {
+        of!(self.meshed(), own => own.prefetch_step(node, may_send, step));
     }
 
     fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {

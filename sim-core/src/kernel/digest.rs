@@ -135,6 +135,8 @@ pub struct DigestTrail {
     seconds: Vec<u64>,
     /// One row a recorded second, one 64-bit fold a group.
     folds: Vec<u64>,
+    /// The shape of the trail, and the rows that were forgotten.
+    earlier: DigestFold,
 }
 
 /// Where two trails part.
@@ -161,7 +163,10 @@ impl DigestTrail {
     /// If `group_size` is zero.
     pub fn new(nodes: u32, group_size: u32) -> Self {
         assert!(group_size > 0, "a group holds at least one node");
-        Self { nodes, group_size, seconds: Vec::new(), folds: Vec::new() }
+        let mut earlier = DigestFold::new();
+        earlier.absorb(u64::from(nodes));
+        earlier.absorb(u64::from(group_size));
+        Self { nodes, group_size, seconds: Vec::new(), folds: Vec::new(), earlier }
     }
 
     /// Records the state at the end of a simulated second, nodes in order of their number.
@@ -194,14 +199,23 @@ impl DigestTrail {
 
     /// The digest of the whole trail.
     pub fn digest(&self) -> Digest {
-        let mut fold = DigestFold::new();
-        fold.absorb(u64::from(self.nodes));
-        fold.absorb(u64::from(self.group_size));
+        self.folded().finish()
+    }
+
+    /// Frees the rows so far. They still count in the digest, but no longer locate a divergence.
+    pub(crate) fn forget(&mut self) {
+        self.earlier = self.folded();
+        self.seconds.clear();
+        self.folds.clear();
+    }
+
+    fn folded(&self) -> DigestFold {
+        let mut fold = self.earlier;
         for (i, &second) in self.seconds.iter().enumerate() {
             fold.absorb(second);
             self.row(i).iter().for_each(|&group| fold.absorb(group));
         }
-        fold.finish()
+        fold
     }
 }
 

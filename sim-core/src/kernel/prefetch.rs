@@ -5,13 +5,58 @@
 /// On x86-64 this is one instruction; elsewhere it does nothing.
 #[inline(always)]
 pub fn prefetch<T>(slice: &[T], index: usize) {
-    #[cfg(target_arch = "x86_64")]
     if let Some(element) = slice.get(index) {
+        hint(std::ptr::from_ref(element).cast());
+    }
+}
+
+/// The most cache lines that [`prefetch_all`] asks for.
+const LINES_MAX: usize = 6;
+
+/// Asks for the first few cache lines of a slice.
+#[inline(always)]
+pub(crate) fn prefetch_all<T>(slice: &[T]) {
+    let per_line = (64 / size_of::<T>()).max(1);
+    (0..slice.len()).step_by(per_line).take(LINES_MAX).for_each(|index| prefetch(slice, index));
+    prefetch(slice, slice.len().wrapping_sub(1));
+}
+
+/// Asks for both cache lines of an element that fills two.
+#[inline(always)]
+pub(crate) fn prefetch_wide<T>(slice: &[T], index: usize) {
+    const { assert!(size_of::<T>() == 128 && align_of::<T>() >= 64) };
+    if let Some(element) = slice.get(index) {
+        let first = std::ptr::from_ref(element).cast::<u8>();
+        hint(first);
+        hint(first.wrapping_add(64));
+    }
+}
+
+#[inline(always)]
+fn hint(address: *const u8) {
+    #[cfg(target_arch = "x86_64")]
+    {
         use std::arch::x86_64::{_MM_HINT_T0, _mm_prefetch};
-        // SAFETY: the instruction is part of the x86-64 baseline, reads nothing and cannot fault; the
-        // address comes from a reference.
-        unsafe { _mm_prefetch::<_MM_HINT_T0>(std::ptr::from_ref(element).cast()) }
+        // SAFETY: the instruction is part of the x86-64 baseline, reads nothing and cannot fault.
+        unsafe { _mm_prefetch::<_MM_HINT_T0>(address.cast()) }
     }
     #[cfg(not(target_arch = "x86_64"))]
-    let _ = (slice, index);
+    let _ = address;
+}
+
+/// One of the passes over the next events. Each may read what the one before has prefetched.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// What is found by a node's number or an event's payload.
+    First,
+    /// What that points to.
+    Second,
+    /// And so on.
+    Third,
+    /// The last pass.
+    Fourth,
+}
+
+impl Step {
+    pub(crate) const ALL: [Self; 4] = [Self::First, Self::Second, Self::Third, Self::Fourth];
 }

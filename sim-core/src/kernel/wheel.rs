@@ -32,6 +32,8 @@ use tuning::Tuning;
 
 const LEVELS: usize = 8;
 const BUCKETS: usize = 256;
+/// The most events in a batch.
+const BATCH: usize = 32;
 
 /// What the wheel needs to know of an event. The default value fills unused memory and is never popped.
 pub trait Timed: Copy + Default {
@@ -67,6 +69,8 @@ pub struct Wheel<E: Timed = Event> {
     open: Vec<u64>,
     /// Events in the open bucket when it was opened.
     opened: usize,
+    /// The events of the open bucket that no batch has named.
+    unbatched: usize,
     /// Time of the last popped event.
     now: u64,
     /// Earliest tombstone, `u64::MAX` if there is none: what an ordinary pop compares with.
@@ -107,6 +111,7 @@ impl<E: Timed> Wheel<E> {
         Self {
             open: Vec::new(),
             opened: 0,
+            unbatched: 0,
             now: 0,
             first_tombstone: u64::MAX,
             tick: 0,
@@ -246,6 +251,22 @@ impl<E: Timed> Wheel<E> {
         let nearest = if left + 1 == self.opened { left } else { left.saturating_sub(k) };
         let coming = &self.open[left.saturating_sub(k + 1)..nearest];
         coming.iter().rev().map(|&key| self.pool.get(!key as u32))
+    }
+
+    /// Whether the events of the last batch are all popped and others are due. These are then the [`Wheel::batch`].
+    #[inline(always)]
+    pub(crate) fn starts_batch(&mut self) -> bool {
+        let starts = (1..=self.unbatched).contains(&self.open.len());
+        if starts {
+            self.unbatched = self.open.len().saturating_sub(BATCH);
+        }
+        starts
+    }
+
+    /// The next few events, apart from late pushes: a hint for prefetching. Never base a result on it.
+    #[inline(always)]
+    pub(crate) fn batch(&self) -> impl Iterator<Item = &E> {
+        self.open.iter().rev().take(BATCH).map(|&key| self.pool.get(!key as u32))
     }
 
     /// Shows every stored event, those cancelled but not yet due included, in no particular order.
@@ -392,6 +413,7 @@ impl<E: Timed> Wheel<E> {
                     self.pool.visit(self.open_chain, |_, event| hint(event));
                 }
                 let distinct = self.sort_open();
+                self.unbatched = self.open.len();
                 if let Some(shift) = self.tuning.after_opening(distinct, self.shift, self.stored) {
                     self.rebuild(shift);
                     if !self.late.is_empty() {

@@ -17,6 +17,7 @@
 
 use super::params::TransportPlan;
 use crate::kernel::math;
+use crate::kernel::prefetch::{Step, prefetch, prefetch_all};
 use crate::kernel::random::unit_f64;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -118,6 +119,16 @@ impl Connections {
         self.link_loss_ppm.resize(selected.len(), 0);
         let own = self.link_loss_ppm.iter_mut().zip(selected).filter(|(_, is_selected)| **is_selected);
         own.for_each(|(own, _)| *own = loss_ppm);
+    }
+
+    /// A node will send soon.
+    #[inline(always)]
+    pub(super) fn prefetch(&self, node: usize, step: Step) {
+        match step {
+            Step::First => prefetch(&self.held, node),
+            Step::Second => prefetch_all(&self.held[node]),
+            Step::Third | Step::Fourth => {}
+        }
     }
 
     /// Whether any packet can be lost.

@@ -28,6 +28,7 @@ mod changes;
 mod confined;
 mod fair_share;
 mod history;
+mod look_ahead;
 mod max_min;
 mod outages;
 mod outgoing;
@@ -61,15 +62,11 @@ use super::{LatencyModel, Topology};
 use crate::kernel::digest::NodeDigest;
 use crate::kernel::event::{Event, Kind, Moment};
 use crate::kernel::ids::{ItemId, NodeId};
-use crate::kernel::prefetch::prefetch;
 use crate::kernel::time::{SimDuration, SimTime};
 use fair_share::FairShare;
 use max_min::MaxMin;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-
-/// How many events ahead of time the memory of news is asked for.
-const AHEAD: usize = 8;
 
 /// What every message touches: one cache line a node.
 #[derive(Clone, Default)]
@@ -536,42 +533,6 @@ impl Fabric {
         if inline != 0 {
             for node in &mut self.nodes {
                 node.seen &= !inline;
-            }
-        }
-    }
-
-    /// The next event before `limit`. The hot lines that events will touch are asked for ahead of time.
-    #[inline(always)]
-    pub fn next_event(&mut self, limit: SimTime) -> Option<Event> {
-        let nodes = &self.nodes;
-        let uplinks = match &self.sharing {
-            Some(Sharing::Uplinks(uplinks)) => Some(uplinks),
-            _ => None,
-        };
-        let items = &self.items;
-        self.scheduler.pop_hinting(limit, |event| {
-            let node = event.destination().index();
-            prefetch(nodes, node);
-            if event.payload >= INLINE_SLOTS && event.aux() < wire::DIRECT {
-                items.prefetch_seen(node);
-            }
-            if let Some(uplinks) = uplinks.filter(|_| event.class() == class::STREAM) {
-                uplinks.prefetch(node);
-            }
-        })
-    }
-
-    /// Asks for what the next events will touch beside their nodes' hot lines: `expect` is told of nodes that will get
-    /// something new. To be called after each event.
-    #[inline(always)]
-    pub fn look_ahead(&self, expect: impl Fn(NodeId)) {
-        for event in self.scheduler.upcoming(AHEAD) {
-            let (to, slot) = (event.destination(), Slot(event.payload));
-            let is_body =
-                matches!(event.class(), class::ARRIVE | class::DELIVER) && event.aux() < wire::DIRECT;
-            if is_body && !self.has(to, slot) {
-                self.items.prefetch_arrival(slot, to.index());
-                expect(to);
             }
         }
     }

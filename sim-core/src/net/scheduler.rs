@@ -120,6 +120,18 @@ impl Scheduler {
         wheel.upcoming(k)
     }
 
+    /// See [`Wheel::starts_batch`]. Batches are those of the first partition.
+    #[inline(always)]
+    pub(super) fn starts_batch(&mut self) -> bool {
+        self.first.starts_batch()
+    }
+
+    /// See [`Wheel::batch`].
+    #[inline(always)]
+    pub(super) fn batch(&self) -> impl Iterator<Item = &Event> {
+        self.first.batch()
+    }
+
     /// The only queue, where there are no partitions: for pushing many events in a row.
     #[inline(always)]
     pub fn only_queue(&mut self) -> Option<&mut Wheel> {

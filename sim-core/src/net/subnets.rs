@@ -12,6 +12,7 @@
 //! **Checked against.** Degrees and connectedness, below.
 
 use super::Topology;
+use crate::kernel::prefetch::{Step, prefetch, prefetch_all};
 use crate::kernel::random::{Purpose, draw, uniform_below};
 use petgraph::unionfind::UnionFind;
 
@@ -84,6 +85,22 @@ impl Subnets {
     #[inline]
     pub fn has(&self, node: u32, subnet: u32) -> bool {
         self.joined[node as usize * self.words + subnet as usize / 64] >> (subnet % 64) & 1 == 1
+    }
+
+    /// A member's peers will be wanted soon.
+    #[inline(always)]
+    pub(super) fn prefetch(&self, node: u32, subnet: u32, step: Step) {
+        let place = subnet as usize * self.nodes as usize + node as usize;
+        match step {
+            Step::First => {
+                prefetch(&self.starts, place);
+                prefetch(&self.joined, node as usize * self.words);
+            }
+            Step::Second => {
+                prefetch_all(&self.peers[self.starts[place] as usize..self.starts[place + 1] as usize])
+            }
+            Step::Third | Step::Fourth => {}
+        }
     }
 
     /// To whom a node sends what is in a subnet.

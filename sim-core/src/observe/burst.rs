@@ -91,17 +91,17 @@ pub(super) fn price_wei(record: &RunRecord, transaction: &TransactionRecord) -> 
 
 fn faring(record: &RunRecord, group: Group, (from_ns, until_ns): (u64, u64), horizon_ns: u64) -> Faring {
     let chosen = || {
-        record.transactions.iter().filter(|t| {
+        record.all_transactions().filter(|t| {
             t.chain == 0 && t.group == Some(group) && (from_ns..until_ns).contains(&t.submitted_ns)
         })
     };
-    let in_time = |t: &&TransactionRecord| {
+    let in_time = |t: &TransactionRecord| {
         let block = t.block.and_then(|block| record.blocks.get(block as usize));
         block.is_some_and(|block| block.slot_start_ns <= t.submitted_ns.saturating_add(horizon_ns))
     };
     let submitted = chosen().count() as u64;
-    let prices: Sample = chosen().filter(in_time).map(|t| price_wei(record, t)).collect();
-    let delay = |t: &TransactionRecord| t.included_ns.map(|ns| ns.saturating_sub(t.submitted_ns));
+    let prices: Sample = chosen().filter(in_time).map(|t| price_wei(record, &t)).collect();
+    let delay = |t: TransactionRecord| t.included_ns.map(|ns| ns.saturating_sub(t.submitted_ns));
     let delays: Sample = chosen().filter(in_time).map(delay).collect();
     Faring {
         submitted,
@@ -141,7 +141,7 @@ pub fn summarise(record: &RunRecord) -> Option<BurstSummary> {
         ratio(metered, blocks(phase).map(|b| b.gas_limit).sum())
     });
     let (mut burnt_wei, mut tips_wei) = (0_u128, 0_u128);
-    for (transaction, paid) in record.transactions.iter().filter_map(|t| Some((t, t.paid?))) {
+    for (transaction, paid) in record.all_transactions().filter_map(|t| t.paid.map(|paid| (t, paid))) {
         let Some(block) = transaction.block.and_then(|block| record.blocks.get(block as usize)) else {
             continue;
         };

@@ -13,9 +13,13 @@ use super::record::RunRecord;
 use super::report::Report;
 use super::report::section::Section;
 use super::{figures, json, report, tables};
+use crate::kernel::threads::in_parallel;
 use std::fs;
 use std::io::{self, BufWriter, Write};
+use std::num::NonZeroUsize;
 use std::path::Path;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Information about a run that its records do not hold.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -139,24 +143,32 @@ fn fill(
     limit_bytes: Option<u64>,
 ) -> Result<(), OutputError> {
     let meta = &report.meta;
-    let mut left = limit_bytes.unwrap_or(u64::MAX);
-    for table in tables::all() {
+    let left = AtomicU64::new(limit_bytes.unwrap_or(u64::MAX));
+    let (tables, figures): (Vec<_>, _) = (tables::all().collect(), OnceLock::new());
+    // The first job draws the figures, and each of the others writes a table.
+    let job = |index: usize| {
+        let Some(table) = index.checked_sub(1).map(|index| &tables[index]) else {
+            figures.get_or_init(|| figures::all(records));
+            return Ok(());
+        };
         let path = dir.join(table.file);
-        let mut file = Output::create(&path, &mut left)?;
+        let mut file = Output::create(&path, &left)?;
         (table.write)(records, &mut file).map_err(|e| OutputError::table(path.clone(), e))?;
-        file.finish(&path)?;
-    }
-    let figures = figures::all(records);
+        file.finish(&path)
+    };
+    let threads = report.threads.unwrap_or(NonZeroUsize::MIN);
+    in_parallel(1 + tables.len(), threads, job).into_iter().collect::<Result<(), _>>()?;
+    let figures = figures.into_inner().unwrap_or_default();
     let plots = dir.join("plots");
     fs::create_dir(&plots).map_err(io_error("create", &plots))?;
     for (name, text) in figures.iter().flat_map(|figure| Section::from(figure).files(report.plain_plots)) {
-        write_file(&plots.join(name), &text, &mut left)?;
+        write_file(&plots.join(name), &text, &left)?;
     }
     let as_json = |name: &str, text: serde_json::Result<String>| {
         text.map_err(|source| OutputError::Json { path: dir.join(name), source })
     };
-    let summary = as_json("summary.json", json::summary(analysis, meta))?;
-    let manifest = as_json("manifest.json", json::manifest(records, meta))?;
+    let summary = as_json("summary.json", json::marked_summary(analysis, meta, report.partial.as_deref()))?;
+    let manifest = as_json("manifest.json", json::marked_manifest(records, meta, report.partial.as_deref()))?;
     let html = report::page(records, analysis, report, &figures);
     for (name, text) in [
         ("SCHEMA.md", &tables::schema_markdown()),
@@ -164,7 +176,7 @@ fn fill(
         ("summary.json", &summary),
         ("manifest.json", &manifest),
     ] {
-        write_file(&dir.join(name), text, &mut left)?;
+        write_file(&dir.join(name), text, &left)?;
     }
     sync_folder(&plots);
     sync_folder(dir);
@@ -174,11 +186,11 @@ fn fill(
 /// A buffered file that charges its bytes to the remaining budget.
 struct Output<'a> {
     file: BufWriter<fs::File>,
-    left: &'a mut u64,
+    left: &'a AtomicU64,
 }
 
 impl<'a> Output<'a> {
-    fn create(path: &Path, left: &'a mut u64) -> Result<Self, OutputError> {
+    fn create(path: &Path, left: &'a AtomicU64) -> Result<Self, OutputError> {
         let file = fs::File::create_new(path).map_err(io_error("create", path))?;
         Ok(Self { file: BufWriter::with_capacity(1 << 16, file), left })
     }
@@ -192,12 +204,10 @@ impl<'a> Output<'a> {
 
 impl Write for Output<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if bytes.len() as u64 > *self.left {
-            return Err(io::ErrorKind::StorageFull.into());
-        }
-        let written = self.file.write(bytes)?;
-        *self.left -= written as u64;
-        Ok(written)
+        self.left
+            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(bytes.len() as u64))
+            .map_err(|_| io::ErrorKind::StorageFull)?;
+        self.file.write_all(bytes).map(|()| bytes.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
@@ -205,7 +215,7 @@ impl Write for Output<'_> {
     }
 }
 
-fn write_file(path: &Path, text: &str, left: &mut u64) -> Result<(), OutputError> {
+fn write_file(path: &Path, text: &str, left: &AtomicU64) -> Result<(), OutputError> {
     let mut file = Output::create(path, left)?;
     file.write_all(text.as_bytes()).map_err(io_error("write", path))?;
     file.finish(path)

@@ -18,6 +18,8 @@ struct Summary<'a> {
     format: &'static str,
     scenario: &'a str,
     question: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    partial: Option<&'a str>,
     percentile_rule: &'static str,
     verdict_definition: &'static str,
     #[serde(flatten)]
@@ -29,6 +31,8 @@ struct Manifest<'a> {
     format: &'static str,
     scenario: &'a str,
     question: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    partial: Option<&'a str>,
     version: &'a str,
     command: &'a str,
     /// Of the base.
@@ -65,10 +69,20 @@ struct ManifestArm<'a> {
 /// # Errors
 /// When a value cannot be represented in JSON.
 pub fn summary(analysis: &Analysis, meta: &ReportMeta) -> serde_json::Result<String> {
+    marked_summary(analysis, meta, None)
+}
+
+/// The same, saying what is missing from a `partial` result.
+pub(super) fn marked_summary(
+    analysis: &Analysis,
+    meta: &ReportMeta,
+    partial: Option<&str>,
+) -> serde_json::Result<String> {
     pretty(&Summary {
         format: FORMAT,
         scenario: &meta.scenario_name,
         question: &meta.question,
+        partial,
         percentile_rule: "nearest rank; what never happened ranks last",
         verdict_definition: verdict::DEFINITION,
         analysis,
@@ -80,6 +94,15 @@ pub fn summary(analysis: &Analysis, meta: &ReportMeta) -> serde_json::Result<Str
 /// # Errors
 /// When a value cannot be represented in JSON.
 pub fn manifest(records: &[RunRecord], meta: &ReportMeta) -> serde_json::Result<String> {
+    marked_manifest(records, meta, None)
+}
+
+/// The same, saying what is missing from a `partial` result.
+pub(super) fn marked_manifest(
+    records: &[RunRecord],
+    meta: &ReportMeta,
+    partial: Option<&str>,
+) -> serde_json::Result<String> {
     let arms = records.iter().enumerate().map(|(n, record)| ManifestArm {
         name: &record.plan.name,
         seed: record.plan.seed,
@@ -101,6 +124,7 @@ pub fn manifest(records: &[RunRecord], meta: &ReportMeta) -> serde_json::Result<
         format: FORMAT,
         scenario: &meta.scenario_name,
         question: &meta.question,
+        partial,
         version: &meta.version,
         command: &meta.command_line,
         digest: records.first().map_or("", |r| &r.digest),

@@ -117,9 +117,8 @@ impl<'a> Latencies<'a> {
     /// From submission until `at_ns`. A transaction that no block has taken might be in a later one, unless the chain
     /// has stalled.
     pub fn users(self, at_ns: fn(&TransactionRecord) -> Option<u64>) -> Distribution {
-        let is_own =
-            |tx: &&TransactionRecord| tx.measured && self.chain.is_none_or(|chain| chain == tx.chain);
-        distribution(self.record.transactions.iter().filter(is_own).map(|tx| {
+        let is_own = |tx: &TransactionRecord| tx.measured && self.chain.is_none_or(|chain| chain == tx.chain);
+        distribution(self.record.all_transactions().filter(is_own).map(|tx| {
             let is_pending =
                 tx.block.and_then(|block| self.record.blocks.get(block as usize)).is_none_or(|b| !b.measured);
             let is_censored = match self.record.measurement(tx.chain as usize).ending {
@@ -128,7 +127,7 @@ impl<'a> Latencies<'a> {
                 }
                 ending => ending == Ending::CutOff,
             };
-            (at_ns(tx).map(|ns| ns.saturating_sub(tx.submitted_ns)), is_censored)
+            (at_ns(&tx).map(|ns| ns.saturating_sub(tx.submitted_ns)), is_censored)
         }))
     }
 }

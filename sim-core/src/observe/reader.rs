@@ -188,6 +188,7 @@ pub fn read_results(dir: &Path) -> Result<ResultFolder, ReadError> {
         blocks: Vec::new(),
         node_blocks: Vec::new(),
         transactions: Vec::new(),
+        streamed: Default::default(),
         slots: Vec::new(),
         rollups: RollupsRecord::default(),
         lost_bytes: arm.lost_bytes,

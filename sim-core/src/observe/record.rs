@@ -3,6 +3,7 @@
 //! Invariant: a record holds only simulated quantities; host time and host information are in the manifest. All times are
 //! simulated nanoseconds, and vectors are ordered by content.
 
+use super::spool::Spool;
 pub use crate::chain::fee_market::FeeRecord;
 pub use crate::consensus::{Ending, Measurement, SlotRecord};
 pub use crate::execution::draft::Paid;
@@ -45,8 +46,10 @@ pub struct RunRecord {
     pub blocks: Vec<BlockRecord>,
     /// One entry per (block, observed node): indices into `blocks` and `nodes`. By (block, node).
     pub node_blocks: Vec<NodeBlockRecord>,
-    /// One entry per user transaction, by (chain, submission order).
+    /// One entry per user transaction, by (chain, submission order), apart from those in `streamed`.
     pub transactions: Vec<TransactionRecord>,
+    /// The transactions that are on disk. There are none unless the run was asked to stream.
+    pub streamed: Spool,
     /// One entry per slot of each chain with a [`BeaconPlan`](crate::scenario::plan::BeaconPlan), by (chain, slot).
     pub slots: Vec<SlotRecord>,
     /// The records of rollups, if there are any.
@@ -62,6 +65,17 @@ pub struct RunRecord {
 }
 
 impl RunRecord {
+    /// All user transactions: those that were streamed, in the order of their blocks, and then the others.
+    pub fn all_transactions(&self) -> impl Iterator<Item = TransactionRecord> {
+        let chains = if self.streamed.is_empty() { 0 } else { self.plan.chains.len() };
+        let windows_ns: Vec<[u64; 2]> = (0..chains).map(|chain| self.submission_window_ns(chain)).collect();
+        let streamed = self.streamed.rows().map(move |row| {
+            let [from_ns, until_ns] = windows_ns[row.chain as usize];
+            TransactionRecord { measured: (from_ns..until_ns).contains(&row.submitted_ns), ..row }
+        });
+        streamed.chain(self.transactions.iter().cloned())
+    }
+
     /// The measured period of a chain. Earlier releases did not record it, and measured by the clock.
     pub fn measurement(&self, chain: usize) -> Measurement {
         self.measurements.get(chain).copied().unwrap_or_else(|| {

@@ -584,7 +584,7 @@ impl Finals<'_> {
                 );
             }
             Trigger::Quorum(vote) => {
-                let vote = slots.votes[vote as usize];
+                let vote = slots.vote_of(vote)?;
                 let voter = vote.voter.index();
                 base = self.story(vote.block).accepted(voter)?;
                 let accepted_ns = slots.ledger.accepted_ns(vote.block, vote.voter);

@@ -3,13 +3,15 @@
 //! Arms share the base's seeds, so latencies, proposers and users use common random numbers. Arms with the same workload also
 //! reuse the base's block contents, and each distinct block is then executed once for all of them.
 
-use super::{Resources, RunError, SetupError, Simulation};
+use super::{Resources, RunError, SetupError, Simulation, is_long};
+use crate::kernel::threads::in_parallel;
 use crate::kernel::time::SimTime;
 use crate::observe::record::RunRecord;
 use crate::scenario::plan::{ConsensusPlan, FleetPlan, NodesPlan, Plan, StakePlan};
 use std::num::NonZeroUsize;
+use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use thiserror::Error;
 
 /// An experiment failed.
@@ -62,6 +64,24 @@ impl Monitor {
     /// Creates a monitor for `runs` runs.
     pub fn new(runs: usize) -> Self {
         Self { runs: (0..runs).map(|_| Progress::default()).collect(), cancel: AtomicBool::new(false) }
+    }
+}
+
+/// How the runs of an experiment use the machine. It never changes the result of a run that finishes.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Hosting {
+    /// The threads that they may use.
+    pub threads: NonZeroUsize,
+    /// The folder to which runs [stream](Simulation::stream_to), unless they are short and share their executions.
+    pub spool: Option<PathBuf>,
+    /// Whether a cancelled experiment returns what it has measured so far.
+    pub keeps_partial: bool,
+}
+
+impl From<NonZeroUsize> for Hosting {
+    fn from(threads: NonZeroUsize) -> Self {
+        Self { threads, spool: None, keeps_partial: false }
     }
 }
 
@@ -154,6 +174,7 @@ pub struct Base {
     /// The contents of its blocks, if it has users.
     contents: Option<Arc<Vec<Arc<crate::workload::users::Pinned>>>>,
     resources: Resources,
+    spool: Option<PathBuf>,
 }
 
 impl Base {
@@ -166,7 +187,7 @@ impl Base {
         threads: NonZeroUsize,
         monitor: &Monitor,
     ) -> Result<(RunRecord, Self), ExperimentError> {
-        Self::watched(plan, threads, &monitor.runs[0], &monitor.cancel)
+        Self::hosted(plan, &threads.into(), true, &monitor.runs[0], &monitor.cancel)
     }
 
     /// Like [`Base::run`], without reporting progress.
@@ -178,20 +199,33 @@ impl Base {
         threads: NonZeroUsize,
         cancel: &AtomicBool,
     ) -> Result<(RunRecord, Self), ExperimentError> {
-        Self::watched(plan, threads, &Progress::default(), cancel)
+        Self::hosted(plan, &threads.into(), true, &Progress::default(), cancel)
     }
 
-    fn watched(
+    /// Runs a base. If it `is_repeated`, it keeps what its arms need. Where partial results are wanted, a cancelled run is cut short,
+    /// which leaves [`Progress::done`] unset.
+    pub(crate) fn hosted(
         plan: &Plan,
-        threads: NonZeroUsize,
+        hosting: &Hosting,
+        is_repeated: bool,
         progress: &Progress,
         cancel: &AtomicBool,
     ) -> Result<(RunRecord, Self), ExperimentError> {
-        let resources = Resources { execution_threads: threads, ..Resources::default() };
-        let (record, contents) = run_one(plan, &resources, progress, cancel)?;
+        let resources = Resources { execution_threads: hosting.threads, ..Resources::default() };
+        let mut simulation = set_up(plan, &resources)?;
+        if let Some(folder) = hosting.spool.as_ref().filter(|_| !is_repeated || is_long(plan)) {
+            simulation.stream_to(folder, is_repeated);
+        }
+        match advance(&mut simulation, progress, cancel) {
+            Err(ExperimentError::Cancelled) if hosting.keeps_partial => {}
+            other => other?,
+        }
         let has_users = plan.chains.iter().any(|c| c.workload.users().is_some());
+        let contents = has_users.then(|| Arc::new(simulation.contents()));
+        let record =
+            if simulation.is_finished() { simulation.finish() } else { simulation.finish().cut_short() };
         let resources = Resources { execution_threads: NonZeroUsize::MIN, ..resources };
-        Ok((record, Self { plan: plan.clone(), contents: has_users.then(|| Arc::new(contents)), resources }))
+        Ok((record, Self { plan: plan.clone(), contents, resources, spool: hosting.spool.clone() }))
     }
 
     /// Runs its arms, which follow the base in `monitor`, on up to `threads` threads.
@@ -204,6 +238,16 @@ impl Base {
         threads: NonZeroUsize,
         monitor: &Monitor,
     ) -> Result<Vec<RunRecord>, ExperimentError> {
+        self.each_arm(arms, threads, monitor).into_iter().collect()
+    }
+
+    /// Like [`Base::arms`], with the outcome of every arm.
+    pub(crate) fn each_arm(
+        &self,
+        arms: &[Plan],
+        threads: NonZeroUsize,
+        monitor: &Monitor,
+    ) -> Vec<Result<RunRecord, ExperimentError>> {
         in_parallel(arms.len(), threads, |index| {
             self.arm(&arms[index], &monitor.runs[index + 1], &monitor.cancel)
         })
@@ -220,9 +264,8 @@ impl Base {
         cancel: &AtomicBool,
         keep: impl Fn(RunRecord) -> T + Sync,
     ) -> Result<Vec<T>, ExperimentError> {
-        in_parallel(arms.len(), threads, |index| {
-            self.arm(&arms[index], &Progress::default(), cancel).map(&keep)
-        })
+        let job = |index: usize| self.arm(&arms[index], &Progress::default(), cancel).map(&keep);
+        in_parallel(arms.len(), threads, job).into_iter().collect()
     }
 
     fn arm(
@@ -233,8 +276,15 @@ impl Base {
     ) -> Result<RunRecord, ExperimentError> {
         let pinned = self.contents.clone().filter(|_| same_contents(&self.plan, arm));
         let has_other_blocks = self.contents.is_some() && pinned.is_none();
-        let (mut record, _) =
-            run_one(arm, &Resources { pinned, ..self.resources.clone() }, progress, cancel)?;
+        if cancel.load(Ordering::Relaxed) {
+            return Err(ExperimentError::Cancelled);
+        }
+        let mut simulation = set_up(arm, &Resources { pinned, ..self.resources.clone() })?;
+        if let Some(folder) = self.spool.as_ref().filter(|_| is_long(arm)) {
+            simulation.stream_to(folder, false);
+        }
+        advance(&mut simulation, progress, cancel)?;
+        let mut record = simulation.finish();
         if has_other_blocks {
             record
                 .warnings
@@ -244,48 +294,30 @@ impl Base {
     }
 }
 
-/// The results of `count` jobs in their order, or the first error.
-fn in_parallel<T: Send>(
-    count: usize,
-    threads: NonZeroUsize,
-    job: impl Fn(usize) -> Result<T, ExperimentError> + Sync,
-) -> Result<Vec<T>, ExperimentError> {
-    let next = AtomicUsize::new(0);
-    let worker = || {
-        let indices = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
-        indices.take_while(|index| *index < count).map(|index| (index, job(index))).collect::<Vec<_>>()
-    };
-    let mut results = std::thread::scope(|scope| {
-        let workers: Vec<_> = (0..threads.get().min(count)).map(|_| scope.spawn(worker)).collect();
-        workers.into_iter().flat_map(|w| w.join().expect("a worker does not panic")).collect::<Vec<_>>()
-    });
-    results.sort_by_key(|(index, _)| *index);
-    results.into_iter().map(|(_, result)| result).collect()
+fn set_up(plan: &Plan, resources: &Resources) -> Result<Simulation, ExperimentError> {
+    let failed = |error| ExperimentError::Setup { arm: plan.name.clone(), error: Box::new(error) };
+    Simulation::with_resources(plan.clone(), resources).map_err(failed)
 }
 
-type Outcome = (RunRecord, Vec<Arc<crate::workload::users::Pinned>>);
-
-fn run_one(
-    plan: &Plan,
-    resources: &Resources,
+/// Runs a simulation to its end, unless it is cancelled.
+fn advance(
+    simulation: &mut Simulation,
     progress: &Progress,
     cancel: &AtomicBool,
-) -> Result<Outcome, ExperimentError> {
-    let setup = |error| ExperimentError::Setup { arm: plan.name.clone(), error: Box::new(error) };
-    let mut simulation = Simulation::with_resources(plan.clone(), resources).map_err(setup)?;
+) -> Result<(), ExperimentError> {
     progress.end_ns.store(simulation.end().0, Ordering::Relaxed);
     while !simulation.is_finished() {
         if cancel.load(Ordering::Relaxed) {
             return Err(ExperimentError::Cancelled);
         }
         let until = SimTime(simulation.now().0 + SLICE_NS);
-        let run = |error| ExperimentError::Run { arm: plan.name.clone(), error };
-        simulation.run_until(until, u64::MAX).map_err(run)?;
+        if let Err(error) = simulation.run_until(until, u64::MAX) {
+            return Err(ExperimentError::Run { arm: simulation.plan().name.clone(), error });
+        }
         progress.end_ns.store(simulation.end().0, Ordering::Relaxed);
         progress.now_ns.store(simulation.now().0, Ordering::Relaxed);
         progress.events.store(simulation.events(), Ordering::Relaxed);
     }
     progress.done.store(true, Ordering::Relaxed);
-    let contents = simulation.contents();
-    Ok((simulation.finish(), contents))
+    Ok(())
 }

@@ -1,6 +1,7 @@
 //! From a finished world to its record.
 
 use super::snapshot::{Request, Snapshot};
+use super::streaming::Streaming;
 use super::timeline::Timeline;
 use super::world::{ChainState, World};
 use super::{Observer, Placement, Run};
@@ -15,6 +16,7 @@ use crate::observe::format::percent;
 use crate::observe::record::{
     ApplicationRecord, BlockRecord, NodeBlockRecord, NodeRecord, RunRecord, TransactionRecord,
 };
+use crate::observe::spool::Spool;
 use crate::rollup::labels;
 use crate::rollup::record::RollupsRecord;
 use crate::scenario::plan::{FillPlan, Plan, WorkloadPlan};
@@ -22,6 +24,7 @@ use crate::scenario::written::fill;
 use crate::workload::Source;
 use crate::workload::users::Pinned;
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 use std::sync::Arc;
 
 impl<D: Dissemination> Run for World<D> {
@@ -35,6 +38,10 @@ impl<D: Dissemination> Run for World<D> {
 
     fn events(&self) -> u64 {
         self.events
+    }
+
+    fn events_by_kind(&self) -> Vec<(&'static str, u64)> {
+        self.by_kind.named()
     }
 
     fn run_until(&mut self, until: SimTime, budget: u64) -> Result<bool, RunError> {
@@ -100,6 +107,17 @@ impl<D: Dissemination> Run for World<D> {
         }
     }
 
+    fn stream_to(&mut self, folder: &Path, with_contents: bool) {
+        self.streaming.get_or_insert_with(|| Streaming::new(folder));
+        for chain in &mut self.chains {
+            if let ChainState::Blocks(chain) = chain
+                && let Some(users) = chain.source.users_mut()
+            {
+                users.keep_little(with_contents);
+            }
+        }
+    }
+
     fn node_digests(&self) -> Vec<NodeDigest> {
         self.fabric.digests().collect()
     }
@@ -147,6 +165,7 @@ impl<D: Dissemination> Run for World<D> {
             blocks: Vec::new(),
             node_blocks: Vec::new(),
             transactions: Vec::new(),
+            streamed: Spool::default(),
             rollups: RollupsRecord::default(),
             applications: Vec::new(),
             slots: Vec::new(),
@@ -306,21 +325,32 @@ fn votes<D: Dissemination>(world: &World<D>, record: &mut RunRecord) {
 fn transactions<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx>], record: &mut RunRecord) {
     let position: BTreeMap<(u32, u32, u32), u32> =
         record.blocks.iter().enumerate().map(|(i, b)| ((b.chain, b.slot, b.proposer), i as u32)).collect();
+    if let Some(streaming) = world.streaming.take() {
+        let positions = world.chains.iter().map(|chain| {
+            let ChainState::Blocks(chain) = chain else { return Vec::new() };
+            let ids = chain.ledger.handles().map(|ix| chain.ledger.id(ix));
+            ids.map(|id| position.get(&(id.chain, id.slot, id.proposer)).copied().unwrap_or(u32::MAX))
+                .collect()
+        });
+        record.streamed = streaming.spool.with_positions(positions.collect());
+    }
     for (number, chain) in world.chains.iter_mut().enumerate() {
         let ChainState::Blocks(slots) = chain else { continue };
         let [first_measured_ns, last_measured_ns] = record.submission_window_ns(number);
         let Source::Users(users) = &slots.source else { continue };
         users.set_precedent();
-        record.transactions.reserve_exact(users.submitted());
-        let mut included = vec![None; users.submitted()];
+        record.transactions.reserve_exact(users.fates().count());
+        // By transaction: its block, or the genesis for none, and its place there. Zeros take no memory until they are written.
+        let mut included = vec![[0; 2]; users.submitted()];
         let counts = slots.with_contents(&canonical[number]);
         for (&ix, _) in canonical[number].iter().zip(counts).filter(|(_, counts)| *counts) {
             for (n, tx) in slots.ledger.get(ix).block.body.transactions().iter().enumerate() {
-                included[tx.index()] = Some((ix, n as u32));
+                included[tx.index()] = [ix.0, n as u32];
             }
         }
         record.transactions.extend(users.fates().map(|(tx, fate)| {
-            let included = included[tx.index()];
+            let [block, n] = included[tx.index()];
+            let included = (block > 0).then_some((BlockIx(block), n));
             let paid = included.and_then(|(ix, n)| users.paid(ix, n as usize));
             let [included_ns, final_ns] = included.map_or([None; 2], |(ix, _)| users.user_saw(ix, fate));
             let block = included.map(|(ix, _)| {

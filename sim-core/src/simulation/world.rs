@@ -22,9 +22,12 @@ mod interventions;
 pub use horizon::Horizon;
 pub use interventions::Levers;
 
+use super::event_counts::EventCounts;
+use super::streaming::Streaming;
 use super::timeline::Timeline;
 use crate::consensus::broadcast::Broadcast;
 use crate::consensus::chain::Chain;
+use crate::consensus::chain::payload::PAYLOAD;
 use crate::consensus::{Ending, Host, PassOn, RunError, Tasks, timers};
 use crate::execution::pipeline::CpuState;
 use crate::gossip::Dissemination;
@@ -68,8 +71,10 @@ pub struct World<D> {
     next_barrier: SimTime,
     horizon: Horizon,
     pub(super) events: u64,
+    pub(super) by_kind: EventCounts,
     pub(super) trail: DigestTrail,
     pub(super) archive: super::archive::Archive,
+    pub(super) streaming: Option<Streaming>,
     pub(super) stakes: std::sync::Arc<[u64]>,
     pub(super) timeline: Timeline,
     levers: Levers,
@@ -103,7 +108,9 @@ impl<D: Dissemination> World<D> {
             next_barrier: SimTime(BARRIER_NS),
             horizon,
             events: 0,
+            by_kind: EventCounts::default(),
             archive,
+            streaming: None,
             stakes,
             timeline,
             levers,
@@ -144,7 +151,7 @@ impl<D: Dissemination> World<D> {
             }
             self.now = limit;
             if limit == self.next_barrier {
-                self.barrier();
+                self.barrier()?;
             }
             if limit == self.horizon.next_review {
                 self.review();
@@ -158,11 +165,19 @@ impl<D: Dissemination> World<D> {
 
     /// Handles all events before `limit`; false if the budget ran out first.
     fn drain(&mut self, limit: SimTime, stop_at: u64) -> Result<bool, RunError> {
+        let wants_steps = self.fabric.wants_steps();
         while let Some(window) = self.fabric.scheduler.open_window(limit) {
             for partition in 0..self.fabric.scheduler.partitions() {
                 self.fabric.scheduler.select(partition);
                 while let Some(event) = self.fabric.next_event(window) {
-                    self.fabric.look_ahead(|node| self.gossip.prefetch(node));
+                    if wants_steps {
+                        self.fabric.step_ahead(|node, may_send, step| {
+                            self.gossip.prefetch_step(node, may_send, step)
+                        });
+                    } else {
+                        self.fabric.look_ahead(|node| self.gossip.prefetch(node));
+                    }
+                    self.by_kind.count(&event);
                     self.dispatch(event)?;
                     self.events += 1;
                     if self.events >= stop_at && self.fabric.scheduler.partitions() == 1 {
@@ -288,7 +303,7 @@ impl<D: Dissemination> World<D> {
         };
         let mut host = host!(self);
         let (now, node, content) = (event.moment(), event.destination(), message.content);
-        let vote = message.kind == MessageKind::Vote;
+        let vote = message.kind == MessageKind::Vote && content & PAYLOAD == 0;
         slots.on_message(&mut host, now, node, message.kind, (content, index));
         if !(vote && slots.keeps_messages()) {
             self.fabric.free_direct(index);
@@ -343,7 +358,7 @@ impl<D: Dissemination> World<D> {
     }
 
     /// Writes the trail and forgets what nobody needs.
-    fn barrier(&mut self) {
+    fn barrier(&mut self) -> Result<(), RunError> {
         let now_ns = self.now.0;
         if now_ns.is_multiple_of(1_000_000_000) {
             let digests: Vec<NodeDigest> = self.fabric.digests().collect();
@@ -356,6 +371,10 @@ impl<D: Dissemination> World<D> {
             }
             if let ChainState::Blocks(chain) = chain {
                 chain.tidy(now_ns);
+            }
+            if let Some(streaming) = &mut self.streaming {
+                streaming.sweep(chain, &mut self.fabric, now_ns)?;
+                self.trail.forget();
             }
         }
         let (gossip, chains) = (&self.gossip, &self.chains);
@@ -371,6 +390,7 @@ impl<D: Dissemination> World<D> {
         };
         self.fabric.retire(now_ns.saturating_sub(RETENTION_NS), keep);
         self.next_barrier = SimTime(self.next_barrier.0 + BARRIER_NS);
+        Ok(())
     }
 
     /// The run is over: take what is still open into the archive.

@@ -51,7 +51,9 @@ impl<'a> Contents<'a> {
             return Ok(known.clone());
         }
         let make = || {
-            let made = simulate(source, &self.resources, |simulation| Arc::new(simulation.contents()));
+            let made = simulate(source, &self.resources, Some(&self.store.dir), |simulation| {
+                Arc::new(simulation.contents())
+            });
             made.iter().try_for_each(|contents| self.write(&key, contents))?;
             Ok(made)
         };

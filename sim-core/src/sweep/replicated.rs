@@ -11,8 +11,10 @@ use crate::observe::record::RunRecord;
 use crate::scenario::Scenario;
 use crate::scenario::estimate::estimate;
 use crate::scenario::plan::Plan;
-use crate::simulation::experiment::{Base, ExperimentError, Monitor};
+use crate::scenario::units::Duration;
+use crate::simulation::experiment::{Base, ExperimentError, Hosting, Monitor, Progress};
 use std::num::NonZeroUsize;
+use std::sync::atomic::Ordering;
 
 /// The estimated CPU time up to which probes run unasked, s.
 const CHEAP_S: f64 = 60.0;
@@ -48,6 +50,8 @@ pub struct Replicated {
     pub arms: Vec<Arm>,
     /// The number of runs that were made, probes included.
     pub runs: usize,
+    /// A sentence on what is missing, if the runs were cancelled.
+    pub partial: Option<String>,
 }
 
 /// Runs a scenario with its `replications`. `monitor` has an entry for the base and each arm, and follows the first seed.
@@ -60,9 +64,37 @@ pub fn run(
     threads: NonZeroUsize,
     monitor: &Monitor,
 ) -> Result<Replicated, ExperimentError> {
-    let (record, base) = Base::run(&scenario.base, threads, monitor)?;
+    run_hosted(scenario, probing, &threads.into(), monitor)
+}
+
+/// Like [`run`], with a say in how the machine is used.
+///
+/// # Errors
+/// As [`run`]. Where partial results are wanted, it is cancelled only if no block has been measured yet.
+pub fn run_hosted(
+    scenario: &Scenario,
+    probing: Probing,
+    hosting: &Hosting,
+    monitor: &Monitor,
+) -> Result<Replicated, ExperimentError> {
+    let is_probed = probing == Probing::Always
+        || probing == Probing::IfCheap && is_cheap(&scenario.base, scenario.replications);
+    let (threads, is_repeated) = (hosting.threads, is_probed || !scenario.arms.is_empty());
+    let (record, base) =
+        Base::hosted(&scenario.base, hosting, is_repeated, &monitor.runs[0], &monitor.cancel)?;
+    let mut missing = Vec::new();
+    if !monitor.runs[0].done.load(Ordering::Relaxed) {
+        missing.push(measured_part(&record).ok_or(ExperimentError::Cancelled)?);
+    }
     let mut records = vec![record];
-    records.extend(base.arms(&scenario.arms, threads, monitor)?);
+    for (plan, outcome) in scenario.arms.iter().zip(base.each_arm(&scenario.arms, threads, monitor)) {
+        match outcome {
+            Err(ExperimentError::Cancelled) if hosting.keeps_partial => {
+                missing.push(format!("the arm `{}` is missing", plan.name));
+            }
+            outcome => records.push(outcome?),
+        }
+    }
     let mut analysis = analyse(&records);
     let mut arms: Vec<Arm> =
         analysis.arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])).collect();
@@ -81,24 +113,33 @@ pub fn run(
             plans.iter().filter_map(|plan| made(plan).or_else(|| new.next())).collect(),
         )
     };
-    let is_probed = probing == Probing::Always
-        || probing == Probing::IfCheap && is_cheap(&scenario.base, scenario.replications);
     // A probe that fails must not cost the user the runs that were asked for.
     let mut probes: Result<Vec<Probe>, ExperimentError> = Ok(Vec::new());
-    if is_probed {
+    if is_probed && !missing.is_empty() {
+        probes = Err(ExperimentError::Cancelled);
+    } else if is_probed {
         let known: Vec<_> = scenario.plans().zip(arms.iter().map(|(_, runs)| &runs[0])).collect();
         probes = bottleneck::probe(&scenario.base, metric, &arms[0].1, |plans| {
             Ok::<_, ExperimentError>(values(&base, plans, &known)?.into_iter().map(|own| vec![own]).collect())
         });
     }
     drop(base);
-    for replication in 1..scenario.replications {
+    let whole = Hosting { keeps_partial: false, ..hosting.clone() };
+    let further = if missing.is_empty() { 1..scenario.replications } else { 0..0 };
+    for replication in further {
         let seeded = |plan: &Plan| Plan { seed: seed_of(plan, replication), ..plan.clone() };
         let plans: Vec<Plan> = scenario.plans().map(seeded).collect();
-        let (record, base) = Base::run_unwatched(&plans[0], threads, &monitor.cancel)?;
-        let mut own = vec![values_of(&summarise(&record))];
-        drop(record);
-        own.extend(values(&base, &plans[1..], &[])?);
+        let made = Base::hosted(&plans[0], &whole, is_repeated, &Progress::default(), &monitor.cancel);
+        let made = made.and_then(|(record, base)| {
+            let mut own = vec![values_of(&summarise(&record))];
+            drop(record);
+            own.extend(values(&base, &plans[1..], &[])?);
+            Ok((base, own))
+        });
+        let (base, own) = match made {
+            Err(ExperimentError::Cancelled) if hosting.keeps_partial => break,
+            made => made?,
+        };
         probes = probes.and_then(|mut probes| {
             let probed: Vec<Plan> = probes.iter().map(|probe| seeded(&probe.plan)).collect();
             let probed = values(&base, &probed, &plans.iter().zip(&own).collect::<Vec<_>>())?;
@@ -107,19 +148,42 @@ pub fn run(
         });
         arms.iter_mut().zip(own).for_each(|((_, runs), values)| runs.push(values));
     }
+    let seeds: Vec<u64> = (0..arms[0].1.len() as u32).map(|n| seed_of(&scenario.base, n)).collect();
+    if seeds.len() < scenario.replications as usize {
+        missing.push(format!("the results have {} of {} seeds", seeds.len(), scenario.replications));
+    }
     let found = match probes {
-        Err(ExperimentError::Cancelled) => return Err(ExperimentError::Cancelled),
         Ok(probes) if is_probed => Bottleneck::measured(metric, &arms[0].1, &probes),
         unmeasured => {
-            let warning =
-                |error| format!("The bottleneck is only an estimate, because a probe failed: {error}");
-            analysis.arms[0].warnings.extend(unmeasured.err().map(warning));
+            match unmeasured {
+                Ok(_) => {}
+                Err(ExperimentError::Cancelled) if !hosting.keeps_partial => {
+                    return Err(ExperimentError::Cancelled);
+                }
+                Err(ExperimentError::Cancelled) => {
+                    missing.push("the bottleneck is only an estimate".to_owned())
+                }
+                Err(error) => analysis.arms[0]
+                    .warnings
+                    .push(format!("The bottleneck is only an estimate, because a probe failed: {error}")),
+            }
             Bottleneck::estimated(metric, &scenario.base, &analysis.arms[0])
         }
     };
-    let seeds: Vec<u64> = (0..scenario.replications).map(|n| seed_of(&scenario.base, n)).collect();
     analysis.conclude(Outcome::about(metric, &seeds, &arms), found);
-    Ok(Replicated { records, analysis, arms, runs: runs + seeds.len().saturating_sub(1) })
+    let partial = (!missing.is_empty()).then(|| format!("This result is partial: {}.", missing.join("; ")));
+    Ok(Replicated { records, analysis, arms, runs: runs + seeds.len().saturating_sub(1), partial })
+}
+
+/// How much of a run that was cut short is measured, in words; `None` if nothing is.
+fn measured_part(record: &RunRecord) -> Option<String> {
+    record.blocks.iter().find(|block| block.measured)?;
+    let (measured, planned) = (record.measurement(0), record.plan.slots_of(&record.plan.chains[0]).1);
+    Some(format!(
+        "the base was stopped after {}, and {} of its {planned} slots are measured",
+        Duration(record.end_ns),
+        measured.last_slot + 1 - measured.first_slot
+    ))
 }
 
 fn seed_of(plan: &Plan, replication: u32) -> u64 {

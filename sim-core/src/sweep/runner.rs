@@ -18,7 +18,7 @@ use crate::observe::metrics::Missing;
 use crate::observe::record::RunRecord;
 use crate::observe::{ReportMeta, WriteOptions, analyse, write_results};
 use crate::scenario::plan::Plan;
-use crate::simulation::{Resources, Simulation};
+use crate::simulation::{Resources, Simulation, is_long};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -193,7 +193,7 @@ impl Runner<'_> {
     }
 
     fn measure(&self, plan: &Plan, resources: &Resources, key: &str) -> Result<Measured, String> {
-        let record = simulate(plan, resources, |simulation| {
+        let record = simulate(plan, resources, Some(&self.call.store.dir), |simulation| {
             if self.call.pair_steps.is_some() && resources.pinned.is_none() {
                 self.contents.offer(key, simulation.contents());
             }
@@ -257,15 +257,19 @@ impl Drop for Slot<'_> {
     }
 }
 
-/// Runs a plan to its end and `read`s the simulation.
+/// Runs a plan to its end and `read`s the simulation. A long run streams to the folder `spool`.
 pub(super) fn simulate<T>(
     plan: &Plan,
     resources: &Resources,
+    spool: Option<&Path>,
     read: impl FnOnce(Simulation) -> T,
 ) -> Result<T, String> {
     guarded(|| {
         let mut simulation =
             Simulation::with_resources(plan.clone(), resources).map_err(|e| e.to_string())?;
+        if let Some(folder) = spool.filter(|_| is_long(plan)) {
+            simulation.stream_to(folder, resources.pinned.is_none());
+        }
         simulation.run().map_err(|e| e.to_string())?;
         Ok(read(simulation))
     })

@@ -16,7 +16,7 @@ use crate::chain::mempool::TxIx;
 use crate::kernel::ids::NodeId;
 use crate::net::fabric::Fabric;
 use crate::net::items::Slot;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 /// Transactions sent together.
 #[derive(Clone, Debug)]
@@ -30,11 +30,14 @@ enum Bundle {
 /// Bundles under way and what has reached whom.
 #[derive(Clone, Debug, Default)]
 pub struct Deliveries {
-    bundles: Vec<Bundle>,
+    bundles: VecDeque<Bundle>,
+    /// The numbers of the first bundle and of the first letter that are not forgotten.
+    first_bundle: u32,
+    first_letter: u32,
     /// Some of them were gossiped.
     gossips: bool,
     /// (slot, bundle) of every letter sent.
-    letters: Vec<(u32, u32)>,
+    letters: VecDeque<(u32, u32)>,
     /// By slot: bundles that have reached its proposer.
     inboxes: BTreeMap<u32, Vec<u32>>,
 }
@@ -42,31 +45,49 @@ pub struct Deliveries {
 impl Deliveries {
     /// The number the next bundle will have.
     pub fn next(&self) -> u32 {
-        self.bundles.len() as u32
+        self.first_bundle + self.bundles.len() as u32
     }
 
     /// Notes a gossiped bundle.
     pub fn gossiped(&mut self, slot: Slot, generation: u32) {
         self.gossips = true;
-        self.bundles.push(Bundle::Item { slot, generation });
+        self.bundles.push_back(Bundle::Item { slot, generation });
     }
 
     /// Notes a bundle for proposers.
     pub fn written(&mut self, transactions: Vec<TxIx>) -> u32 {
-        self.bundles.push(Bundle::Letter(transactions));
+        self.bundles.push_back(Bundle::Letter(transactions));
         self.next() - 1
     }
 
     /// A bundle is sent to the proposer of a slot: the letter's number.
     pub fn post(&mut self, slot: u32, bundle: u32) -> u32 {
-        self.letters.push((slot, bundle));
-        self.letters.len() as u32 - 1
+        self.letters.push_back((slot, bundle));
+        self.first_letter + self.letters.len() as u32 - 1
     }
 
     /// A letter has arrived.
     pub fn arrived(&mut self, letter: u32) {
-        let (slot, bundle) = self.letters[letter as usize];
-        self.inboxes.entry(slot).or_default().push(bundle);
+        if let Some(index) = letter.checked_sub(self.first_letter) {
+            let (slot, bundle) = self.letters[index as usize];
+            self.inboxes.entry(slot).or_default().push(bundle);
+        }
+    }
+
+    /// Forgets the letters for slots before `slot`, and the gossiped bundles that everybody has.
+    pub(super) fn forget_before(&mut self, slot: u32, fabric: &Fabric) {
+        self.inboxes = self.inboxes.split_off(&slot);
+        while self.letters.pop_front_if(|(own, _)| *own < slot).is_some() {
+            self.first_letter += 1;
+        }
+        let posted = self.letters.front().map_or(u32::MAX, |(_, bundle)| *bundle);
+        let is_old = |bundle: &mut Bundle| match *bundle {
+            Bundle::Letter(_) => true,
+            Bundle::Item { slot, generation } => !fabric.items().is_current(slot, generation),
+        };
+        while self.first_bundle < posted && self.bundles.pop_front_if(is_old).is_some() {
+            self.first_bundle += 1;
+        }
     }
 
     /// What the proposer of a slot can see: a test for a transaction and the bundle it first went out in.
@@ -94,15 +115,17 @@ impl Deliveries {
         let inbox = self.inboxes.remove(&slot).unwrap_or_default();
         let mut received = vec![false; count];
         for bundle in inbox {
-            if let Bundle::Letter(transactions) = &self.bundles[bundle as usize] {
+            if let Bundle::Letter(transactions) = &self.bundles[(bundle - self.first_bundle) as usize] {
                 transactions.iter().for_each(|ix| received[ix.index()] = true);
             }
         }
-        let (bundles, gossips) = (&self.bundles, self.gossips);
+        let (bundles, first, gossips) = (&self.bundles, self.first_bundle, self.gossips);
         move |ix, bundle| {
-            let is_known = |bundle: u32| match bundles[bundle as usize] {
-                Bundle::Letter(_) => false,
-                Bundle::Item { slot, generation } => {
+            let is_known = |bundle: u32| match bundle.checked_sub(first).map(|index| &bundles[index as usize])
+            {
+                None => true,
+                Some(Bundle::Letter(_)) => false,
+                Some(&Bundle::Item { slot, generation }) => {
                     !fabric.items().is_current(slot, generation) || fabric.has(proposer, slot)
                 }
             };

@@ -20,9 +20,11 @@
 mod arrivals;
 mod building;
 mod precedent;
+mod settling;
 
 pub use arrivals::{Fate, Group};
 pub(crate) use precedent::SharedPrecedent;
+pub(crate) use settling::Inclusion;
 
 use super::application::Usage;
 use super::delivery::Deliveries;
@@ -32,6 +34,7 @@ use super::params::{Delivery, UsersPlan};
 use super::{Pricing, Standpoint};
 use crate::chain::fee_market::{Ask, BlockUse, FeeMarketPlan, KeyedBy, MarketState, Quote};
 use crate::chain::limits::{Limiter, Room};
+use crate::chain::log::Log;
 use crate::chain::mempool::{Mempool, TransactionLog, TxIx};
 use crate::chain::nonces::Nonces;
 use crate::chain::schedule::Schedule;
@@ -49,7 +52,7 @@ use crate::kernel::random::Empirical;
 use crate::net::message::MessageKind;
 use arrivals::{Hot, Rpc, Samplers, Waiting};
 use precedent::BundleSizes;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Pending transactions a pool holds at most.
@@ -77,7 +80,7 @@ pub struct Users {
     sent: Vec<u64>,
     log: TransactionLog,
     pool: Mempool,
-    fates: Vec<Fate>,
+    fates: Log<Fate>,
     deliveries: Deliveries,
     schedule: Schedule,
     slot_ns: u64,
@@ -96,8 +99,14 @@ pub struct Users {
     drafted_usage: Option<Usage>,
     /// By block: when each RPC node had executed it and when it was final there.
     seen: BTreeMap<BlockIx, Vec<[u64; 2]>>,
+    /// Closed blocks whose transactions have left the pool.
+    confirmed: BTreeSet<BlockIx>,
     pinned: Option<Arc<Pinned>>,
     chosen: Pinned,
+    /// Whether `chosen` is filled.
+    keeps_contents: bool,
+    /// Old transactions are freed, so that this run is no precedent.
+    is_streaming: bool,
     gas_limit: u64,
     pub(super) limiter: Limiter,
     load: Load,
@@ -185,7 +194,7 @@ impl Users {
             rpcs,
             log: TransactionLog::new(),
             pool: Mempool::new(POOL_CAPACITY),
-            fates: Vec::new(),
+            fates: Log::default(),
             deliveries: Deliveries::default(),
             schedule: setup.schedule,
             slot_ns: setup.slot_ns,
@@ -198,7 +207,10 @@ impl Users {
             drafted_usage: None,
             seen: BTreeMap::new(),
             pinned,
+            confirmed: BTreeSet::new(),
             chosen: Pinned::new(),
+            keeps_contents: true,
+            is_streaming: false,
             gas_limit: setup.gas_limit,
             limiter: Limiter::new(setup.market.limits()),
             load: Load::default(),

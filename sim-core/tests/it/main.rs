@@ -82,6 +82,7 @@ mod sensitivity;
 mod shipped_sweeps;
 mod simulation;
 mod snapshot;
+mod streaming;
 mod sweep_engine;
 mod sweep_figures;
 mod tidy;

@@ -32,7 +32,7 @@ pub struct Trial<'a> {
 type Checked = Result<bool, String>;
 type Relation = fn(&Trial<'_>) -> Checked;
 
-pub const RELATIONS: [(&str, Relation); 15] = [
+pub const RELATIONS: [(&str, Relation); 16] = [
     ("numbers are in range", numbers_are_in_range),
     ("all chains cover the measured time", all_chains_cover_the_measured_time),
     ("a healthy chain loses nothing", a_healthy_chain_loses_nothing),
@@ -46,6 +46,7 @@ pub const RELATIONS: [(&str, Relation); 15] = [
     ("summary and snapshot agree", summary_and_snapshot_agree),
     ("summary and tables agree", summary_and_tables_agree),
     ("partitions change nothing", partitions_change_nothing),
+    ("streaming changes nothing", streaming_changes_nothing),
     ("a limit satisfies its condition", a_limit_satisfies_its_condition),
     ("probes can be run and change no record", probes_can_be_run_and_change_no_record),
 ];
@@ -391,6 +392,30 @@ fn partitions_change_nothing(trial: &Trial<'_>) -> Checked {
         "another digest"
     );
     Ok(true)
+}
+
+fn streaming_changes_nothing(trial: &Trial<'_>) -> Checked {
+    if !trial.is_one_of(23) {
+        return Ok(false);
+    }
+    // Transactions stay in memory for 64 blocks after theirs is closed.
+    let case = Case { blocks: 100, ..trial.case.clone() };
+    let kept = trial.run(&case)?;
+    let mut simulation =
+        Simulation::with_resources(kept.plan.clone(), trial.resources).map_err(|e| e.to_string())?;
+    simulation.stream_to(trial.folder, false);
+    simulation.run().map_err(|error| error.to_string())?;
+    let streamed = simulation.finish();
+    let sorted = |record: &RunRecord| {
+        let mut all: Vec<_> = record.all_transactions().collect();
+        all.sort_by_key(|own| (own.chain, own.submitted_ns, own.region));
+        all
+    };
+    ensure!(streamed.digest == kept.digest, "another digest");
+    ensure!(streamed.blocks == kept.blocks && streamed.node_blocks == kept.node_blocks, "other blocks");
+    ensure!(streamed.nodes == kept.nodes, "other nodes");
+    ensure!(sorted(&streamed) == sorted(&kept), "other transactions");
+    Ok(!streamed.streamed.is_empty())
 }
 
 fn a_limit_satisfies_its_condition(trial: &Trial<'_>) -> Checked {

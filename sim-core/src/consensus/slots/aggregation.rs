@@ -62,7 +62,7 @@ impl Slots {
         node: NodeId,
         number: u32,
     ) {
-        let vote = self.votes[number as usize];
+        let Some(vote) = self.vote_of(number) else { return };
         let committee = self.schedule.committee(vote.voter, vote.slot);
         let key = (vote.slot, committee);
         let close_ns = u64::from(vote.slot) * self.plan.slot_ns + self.plan.aggregate_by_ns;

@@ -30,6 +30,7 @@ const _: () = assert!(size_of::<Node>() == 64);
 
 /// What keeps a node from sending, or from having to: apart from the rest, since small items leave at once.
 #[derive(Clone, Default)]
+#[repr(align(64))]
 pub(super) struct Waiting {
     /// Bodies waiting for the uplink, in order.
     pub queue: VecDeque<Queued>,

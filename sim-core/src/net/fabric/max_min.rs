@@ -23,9 +23,12 @@
 //!
 //! **Checked against.** Progressive filling, which is exact (below).
 
+mod look_ahead;
+
 use super::outgoing::{Outgoing, Route};
-use super::queues::{Queueing, Queues};
+use super::queues::{Queue, Queueing, Queues};
 use super::windows::{Progress, Windows};
+use crate::kernel::ids::NodeId;
 use crate::net::transport::is_small;
 
 /// Relative change of a level that others do not hear of.
@@ -37,29 +40,18 @@ const WEIGHT_TOLERANCE: f64 = 0.2;
 /// The largest rate cap, as a multiple of the stream's slower link. It leaves room for interventions that raise the bandwidth.
 const RATE_MAX: f64 = 1e3;
 
-/// All streams and lines. A line is a node's uplink, or its downlink: those come behind the uplinks. What is looked up
-/// by line stands apart from what is looked up by stream: both are touched far more often than they are read whole.
+/// All streams and links. A link is a node's uplink, or its downlink: those come behind the uplinks.
 #[derive(Clone)]
 pub(super) struct MaxMin {
     nodes: u32,
-    /// Rates by line, bits per ns.
-    bits_per_ns: Vec<f64>,
-    /// By line: the rate of streams that nothing else holds back; the line's own where it has room for all.
-    levels: Vec<f64>,
-    /// By line: the sum of its streams' rates.
-    loads: Vec<f64>,
-    /// Streams by line.
-    over: Vec<Vec<Over>>,
+    links: Vec<Link>,
     streams: Vec<Stream>,
     free: Vec<u32>,
-    /// By node: when the last of its datagrams and single packets leaves, ns.
-    datagrams_ns: Vec<u64>,
     pub queues: Queues,
     /// Lines whose streams came or went since [`MaxMin::settle`].
     touched: Vec<u32>,
-    /// Lines to look at, and by line whether it is among them.
+    /// Links to look at.
     work: Vec<u32>,
-    is_queued: Vec<bool>,
     /// Scratch: the level from which each stream of a link is held back elsewhere, and its weight.
     limits: Vec<(f64, f64)>,
     /// Streams that began since [`MaxMin::settle`].
@@ -69,6 +61,24 @@ pub(super) struct MaxMin {
     /// Congestion control, and by stream its progress.
     control: Option<Box<(Windows, Vec<Progress>)>>,
 }
+
+/// An uplink or a downlink, in one cache line.
+#[derive(Clone, Default)]
+#[repr(align(64))]
+struct Link {
+    bits_per_ns: f64,
+    /// The rate of streams that nothing else holds back; the link's own where it has room for all.
+    level: f64,
+    /// The sum of its streams' rates.
+    load: f64,
+    over: Vec<Over>,
+    /// On an uplink: when the last of its datagrams and single packets leaves, ns.
+    datagrams_ns: u64,
+    /// It is in [`MaxMin::work`].
+    is_queued: bool,
+}
+
+const _: () = assert!(size_of::<Link>() == 64);
 
 /// A message whose last bit has left.
 #[derive(Clone, Copy)]
@@ -91,8 +101,9 @@ struct Over {
     weight: f64,
 }
 
+/// A message that is being sent. Its first cache line holds what a change of its rate touches.
 #[derive(Clone)]
-#[repr(C)]
+#[repr(C, align(64))]
 struct Stream {
     rate: f64,
     /// What was left at `at_ns`; later than now where the stream stands still until then.
@@ -103,11 +114,15 @@ struct Stream {
     lines: [u32; 2],
     most: f64,
     weight: f64,
+    /// Its sender, for its events.
+    from: NodeId,
+    is_live: bool,
     /// What a fixed window lets through, bits per ns.
     fixed: f64,
     start_ns: u64,
-    is_live: bool,
     message: Outgoing,
+    /// What waits behind it on its connection.
+    queue: Queue,
 }
 
 impl Stream {
@@ -129,22 +144,16 @@ impl MaxMin {
     /// Lines of these rates, up and down by node, bit/s.
     pub fn new(rates: impl Iterator<Item = [u64; 2]>) -> Self {
         let rates: Vec<[u64; 2]> = rates.collect();
-        let lines = 2 * rates.len();
-        let bits_per_ns: Vec<f64> =
-            (0..2).flat_map(|end| rates.iter().map(move |own| own[end] as f64 / 1e9)).collect();
+        let link =
+            |bps: u64| Link { bits_per_ns: bps as f64 / 1e9, level: bps as f64 / 1e9, ..Link::default() };
         Self {
             nodes: rates.len() as u32,
-            levels: bits_per_ns.clone(),
-            bits_per_ns,
-            loads: vec![0.0; lines],
-            over: vec![Vec::new(); lines],
+            links: (0..2).flat_map(|end| rates.iter().map(move |own| link(own[end]))).collect(),
             streams: Vec::new(),
             free: Vec::new(),
-            datagrams_ns: vec![0; rates.len()],
-            queues: Queues::new(rates.len()),
+            queues: Queues::default(),
             touched: Vec::new(),
             work: Vec::new(),
-            is_queued: vec![false; lines],
             limits: Vec::new(),
             begun: Vec::new(),
             changed: Vec::new(),
@@ -164,13 +173,15 @@ impl MaxMin {
             return 0;
         }
         let of_link = |line: u32| {
-            let level = self.levels[line as usize];
-            let streams = self.over[line as usize].iter();
-            let held = streams.filter(|own| level < own.most && level <= self.levels[own.other as usize]);
+            let level = self.links[line as usize].level;
+            let streams = self.links[line as usize].over.iter();
+            let held =
+                streams.filter(|own| level < own.most && level <= self.links[own.other as usize].level);
             let queued = |own: &Over| {
                 progress[own.stream as usize].queued_bits(self.streams[own.stream as usize].rate)
             };
-            ((held.map(queued).sum::<f64>() / self.bits_per_ns[line as usize]) as u64).min(windows.buffer_ns)
+            ((held.map(queued).sum::<f64>() / self.links[line as usize].bits_per_ns) as u64)
+                .min(windows.buffer_ns)
         };
         [message.from.0, message.to.0 + self.nodes]
             .into_iter()
@@ -181,52 +192,65 @@ impl MaxMin {
 
     /// The node is sending something to `to`.
     pub fn is_busy(&self, node: usize, to: u32) -> bool {
-        self.over[node].iter().any(|own| own.other == to + self.nodes)
+        self.stream_to(node, to).is_some()
+    }
+
+    fn stream_to(&self, node: usize, to: u32) -> Option<usize> {
+        self.links[node].over.iter().find(|own| own.other == to + self.nodes).map(|own| own.stream as usize)
+    }
+
+    /// The number of messages in a connection's send queue.
+    pub fn queued(&self, node: usize, to: u32) -> usize {
+        self.stream_to(node, to).map_or(0, |index| self.streams[index].queue.len as usize)
+    }
+
+    /// Takes the first such message out of a connection's send queue.
+    pub fn withdraw(&mut self, node: usize, to: u32, is_it: impl Fn(&Outgoing) -> bool) -> Option<Outgoing> {
+        let index = self.stream_to(node, to)?;
+        self.queues.withdraw(&mut self.streams[index].queue, is_it)
     }
 
     /// A message joins; [`MaxMin::settle`] must follow.
     pub fn add(&mut self, now_ns: u64, message: Outgoing, route: Route, queueing: Queueing) {
-        let (from, to) = (message.from.index(), message.to.0);
-        if self.is_busy(from, to) {
-            self.queues.push(message, route, queueing);
-        } else {
-            self.begin(now_ns, message, route);
+        match self.stream_to(message.from.index(), message.to.0) {
+            Some(index) => self.queues.push(&mut self.streams[index].queue, message, route, queueing),
+            None => self.begin(now_ns, message, route, Queue::EMPTY),
         }
     }
 
     /// A datagram or a single packet leaves a node until `finish_ns`, alone on the link for `line_ns`.
     pub fn send_ahead(&mut self, node: usize, now_ns: u64, line_ns: u64, finish_ns: u64) {
-        self.datagrams_ns[node] = finish_ns;
+        self.links[node].datagrams_ns = finish_ns;
         self.interrupt(node, now_ns, line_ns);
     }
 
     /// A datagram comes in, alone on the line for `line_ns`.
     pub fn receive_datagram(&mut self, node: usize, now_ns: u64, line_ns: u64) {
         let line = node + self.nodes as usize;
-        if !self.over[line].is_empty() {
+        if !self.links[line].over.is_empty() {
             // On a line that is half full, half of it is made up for at once.
-            let part = (self.loads[line] / self.bits_per_ns[line]).clamp(0.0, 1.0);
+            let part = (self.links[line].load / self.links[line].bits_per_ns).clamp(0.0, 1.0);
             self.interrupt(line, now_ns, (line_ns as f64 * part) as u64);
         }
     }
 
     /// The streams on a link stand still for `held_ns`.
     fn interrupt(&mut self, line: usize, now_ns: u64, held_ns: u64) {
-        for own in &self.over[line] {
+        for own in &self.links[line].over {
             let stream = &mut self.streams[own.stream as usize];
             stream.advance(now_ns);
             stream.at_ns += held_ns;
         }
     }
 
-    fn begin(&mut self, now_ns: u64, message: Outgoing, route: Route) {
+    fn begin(&mut self, now_ns: u64, message: Outgoing, route: Route, queue: Queue) {
         // Behind the datagrams that are there already.
-        let start_ns = now_ns.max(self.datagrams_ns[message.from.index()]);
+        let start_ns = now_ns.max(self.links[message.from.index()].datagrams_ns);
         let lines = [message.from.0, message.to.0 + self.nodes];
         let stream = Stream {
             rate: 0.0,
             // The line's own time: headers are in it.
-            left_bits: message.line_ns.max(1) as f64 * self.bits_per_ns[lines[0] as usize],
+            left_bits: message.line_ns.max(1) as f64 * self.links[lines[0] as usize].bits_per_ns,
             at_ns: start_ns,
             due_ns: 0,
             lines,
@@ -234,8 +258,10 @@ impl MaxMin {
             weight: 1.0,
             fixed: route.most,
             start_ns,
+            from: message.from,
             is_live: true,
             message,
+            queue,
         };
         let index = match self.free.pop() {
             Some(index) => {
@@ -249,7 +275,8 @@ impl MaxMin {
         };
         if let Some((windows, all)) = self.control.as_deref_mut() {
             let stream = &mut self.streams[index as usize];
-            let slower = self.bits_per_ns[lines[0] as usize].min(self.bits_per_ns[lines[1] as usize]);
+            let slower =
+                self.links[lines[0] as usize].bits_per_ns.min(self.links[lines[1] as usize].bits_per_ns);
             let progress = windows.begin(&message, start_ns, &route, [stream.left_bits, slower]);
             stream.left_bits = progress.bits();
             // Above both links' rates a cap has no effect, and an infinite one would spoil their loads.
@@ -260,8 +287,8 @@ impl MaxMin {
         }
         let Stream { most, weight, .. } = self.streams[index as usize];
         let most = most / weight;
-        self.over[lines[0] as usize].push(Over { stream: index, other: lines[1], most, weight });
-        self.over[lines[1] as usize].push(Over { stream: index, other: lines[0], most, weight });
+        self.links[lines[0] as usize].over.push(Over { stream: index, other: lines[1], most, weight });
+        self.links[lines[1] as usize].over.push(Over { stream: index, other: lines[0], most, weight });
         self.begun.push(index);
     }
 
@@ -269,7 +296,7 @@ impl MaxMin {
     fn next_stage(&mut self, index: u32, now_ns: u64) -> bool {
         let Some((windows, all)) = self.control.as_deref_mut() else { return false };
         let (stream, progress) = (&mut self.streams[index as usize], &mut all[index as usize]);
-        let [up, down] = stream.lines.map(|line| self.bits_per_ns[line as usize]);
+        let [up, down] = stream.lines.map(|line| self.links[line as usize].bits_per_ns);
         if !windows.advance(&stream.message, progress, now_ns, up) {
             return false;
         }
@@ -284,7 +311,7 @@ impl MaxMin {
         }
         (stream.most, stream.weight) = (most, weight);
         for line in stream.lines {
-            let own = self.over[line as usize].iter_mut().find(|own| own.stream == index);
+            let own = self.links[line as usize].over.iter_mut().find(|own| own.stream == index);
             let own = own.expect("both links know the stream");
             (own.most, own.weight) = (most / weight, weight);
         }
@@ -297,10 +324,9 @@ impl MaxMin {
         stream.is_live = false;
         let (lines, rate, ended) = (stream.lines, stream.rate, (stream.message, stream.start_ns));
         for line in lines {
-            let list = &mut self.over[line as usize];
+            let Link { over: list, load, .. } = &mut self.links[line as usize];
             let place = list.iter().position(|own| own.stream == index);
             list.swap_remove(place.expect("both lines know the stream"));
-            let load = &mut self.loads[line as usize];
             // An empty line forgets what rounding has left.
             *load = if list.is_empty() { 0.0 } else { *load - rate };
         }
@@ -311,22 +337,22 @@ impl MaxMin {
 
     /// Something on the line waits for something else on it.
     fn is_full(&self, line: u32) -> bool {
-        self.levels[line as usize] < self.bits_per_ns[line as usize] || self.is_overloaded(line)
+        self.links[line as usize].level < self.links[line as usize].bits_per_ns || self.is_overloaded(line)
     }
 
     /// The link's streams have more than its rate, beyond rounding.
     fn is_overloaded(&self, line: u32) -> bool {
-        self.loads[line as usize] > self.bits_per_ns[line as usize] * (1.0 + 1e-9)
+        self.links[line as usize].load > self.links[line as usize].bits_per_ns * (1.0 + 1e-9)
     }
 
     /// The rate at which a line serves those that nothing else holds back.
     fn level(&mut self, line: u32) -> f64 {
-        let own = &self.over[line as usize];
+        let own = &self.links[line as usize].over;
         self.limits.clear();
         for stream in own {
-            self.limits.push((self.levels[stream.other as usize].min(stream.most), stream.weight));
+            self.limits.push((self.links[stream.other as usize].level.min(stream.most), stream.weight));
         }
-        let mut left = self.bits_per_ns[line as usize];
+        let mut left = self.links[line as usize].bits_per_ns;
         let mut weights: f64 = own.iter().map(|stream| stream.weight).sum();
         // Sorting is needed only if the link limits some of its streams and not others.
         if !own.is_empty() && self.limits.iter().all(|(limit, _)| *limit >= left / weights) {
@@ -345,7 +371,7 @@ impl MaxMin {
             weights -= weight;
         }
         // Everybody is held back elsewhere.
-        self.bits_per_ns[line as usize]
+        self.links[line as usize].bits_per_ns
     }
 
     /// Finds the levels anew where streams came or went, and from there on.
@@ -361,8 +387,8 @@ impl MaxMin {
         work.clear();
         for place in 0..self.touched.len() {
             let line = self.touched[place];
-            if !self.is_queued[line as usize] && self.is_full(line) {
-                self.is_queued[line as usize] = true;
+            if !self.links[line as usize].is_queued && self.is_full(line) {
+                self.links[line as usize].is_queued = true;
                 work.push(line);
             }
         }
@@ -371,18 +397,18 @@ impl MaxMin {
         let mut next = 0;
         while let Some(&line) = work.get(next) {
             next += 1;
-            self.is_queued[line as usize] = false;
-            let (level, old) = (self.level(line), self.levels[line as usize]);
+            self.links[line as usize].is_queued = false;
+            let (level, old) = (self.level(line), self.links[line as usize].level);
             if next > first && (level - old).abs() <= TOLERANCE * old && !self.is_overloaded(line) {
                 continue;
             }
-            self.levels[line as usize] = level;
-            for place in 0..self.over[line as usize].len() {
-                let Over { stream, other, .. } = self.over[line as usize][place];
-                let matters = self.set_rate(stream, now_ns) && !self.is_queued[other as usize];
+            self.links[line as usize].level = level;
+            for place in 0..self.links[line as usize].over.len() {
+                let Over { stream, other, .. } = self.links[line as usize].over[place];
+                let matters = self.set_rate(stream, now_ns) && !self.links[other as usize].is_queued;
                 // Relieving an overloaded link only lowers rates, which overloads no other: this ends.
                 if matters && self.is_full(other) && (work.len() < LINES_MAX || self.is_overloaded(other)) {
-                    self.is_queued[other as usize] = true;
+                    self.links[other as usize].is_queued = true;
                     work.push(other);
                 }
             }
@@ -394,14 +420,14 @@ impl MaxMin {
     fn set_rate(&mut self, index: u32, now_ns: u64) -> bool {
         let stream = &mut self.streams[index as usize];
         let [up, down] = stream.lines;
-        let rate =
-            (self.levels[up as usize].min(self.levels[down as usize]) * stream.weight).min(stream.most);
+        let rate = (self.links[up as usize].level.min(self.links[down as usize].level) * stream.weight)
+            .min(stream.most);
         if rate == stream.rate {
             return false;
         }
         let more = rate - stream.rate;
-        self.loads[up as usize] += more;
-        self.loads[down as usize] += more;
+        self.links[up as usize].load += more;
+        self.links[down as usize].load += more;
         stream.advance(now_ns);
         stream.rate = rate;
         self.changed.push(index);
@@ -409,14 +435,14 @@ impl MaxMin {
     }
 
     /// Takes the events to schedule: stream, its sender, and time.
-    pub fn expect(&mut self, mut f: impl FnMut(u32, &Outgoing, u64)) {
+    pub fn expect(&mut self, mut f: impl FnMut(u32, NodeId, u64)) {
         for index in self.changed.drain(..) {
             let stream = &mut self.streams[index as usize];
             let ends_ns = stream.ends_ns();
             // An event that comes too early looks again.
             if stream.is_live && (stream.due_ns == 0 || ends_ns < stream.due_ns) {
                 stream.due_ns = ends_ns;
-                f(index, &stream.message, ends_ns);
+                f(index, stream.from, ends_ns);
             }
         }
     }
@@ -437,9 +463,9 @@ impl MaxMin {
         }
         let progress = self.progress(index);
         let controlled = progress.map(|own| [own.alone_ns as u64, own.window_bytes() as u64]);
-        let ended = self.remove(index);
-        if let Some((message, route)) = self.queues.pop(ended.0.from.index(), ended.0.to.0, now_ns) {
-            self.begin(now_ns, message, route);
+        let (ended, mut queue) = (self.remove(index), self.streams[index as usize].queue);
+        if let Some((message, route)) = self.queues.pop(&mut queue, now_ns) {
+            self.begin(now_ns, message, route, queue);
         }
         Some(Ended { message: ended.0, start_ns: ended.1, controlled })
     }
@@ -455,19 +481,19 @@ impl MaxMin {
 
     /// When a node's uplink would have sent all that it has, had it nothing else to wait for, ns; 0: it has nothing.
     pub fn free_ns(&self, node: usize, now_ns: u64) -> u64 {
-        let mut free_ns = now_ns.max(self.datagrams_ns[node]);
+        let mut free_ns = now_ns.max(self.links[node].datagrams_ns);
         self.unsent(node, now_ns, |_, left_ns| free_ns += left_ns);
-        if self.over[node].is_empty() { 0 } else { free_ns }
+        if self.links[node].over.is_empty() { 0 } else { free_ns }
     }
 
     /// Shows a node's messages, each with the time that its rest takes at the uplink's full rate, ns.
     pub fn unsent(&self, node: usize, now_ns: u64, mut f: impl FnMut(&Outgoing, u64)) {
-        for over in &self.over[node] {
+        for over in &self.links[node].over {
             let stream = &self.streams[over.stream as usize];
             let left_bits = stream.left_bits_at(now_ns) + self.rest_bits(over.stream);
-            f(&stream.message, (left_bits / self.bits_per_ns[node]).round() as u64);
+            f(&stream.message, (left_bits / self.links[node].bits_per_ns).round() as u64);
+            self.queues.of(stream.queue).for_each(|message| f(message, message.line_ns));
         }
-        self.queues.of(node).for_each(|message| f(message, message.line_ns));
     }
 
     /// The earliest first bit of the messages being sent, ns.
@@ -479,34 +505,35 @@ impl MaxMin {
     pub fn change(&mut self, node: usize, now_ns: u64, rates: [u64; 2]) {
         let lines = [node as u32, node as u32 + self.nodes];
         // What waits is known by its time on the line.
-        let stretch = self.bits_per_ns[node] * 1e9 / rates[0] as f64;
-        self.queues.stretch(node, stretch);
+        let stretch = self.links[node].bits_per_ns * 1e9 / rates[0] as f64;
         let later = |at_ns: u64, from_ns: u64, stretch: f64| {
             at_ns.min(from_ns) + (at_ns.saturating_sub(from_ns) as f64 * stretch).ceil() as u64
         };
         // A stream stands still first for what goes ahead on its uplink, then for datagrams on its downlink. Each wait
         // follows the rate of its own link.
-        let ahead_ns = self.datagrams_ns[node].max(now_ns);
-        self.datagrams_ns[node] = later(ahead_ns, now_ns, stretch);
-        for over in &self.over[node] {
+        let ahead_ns = self.links[node].datagrams_ns.max(now_ns);
+        self.links[node].datagrams_ns = later(ahead_ns, now_ns, stretch);
+        for over in &self.links[node].over {
             let stream = &mut self.streams[over.stream as usize];
             stream.advance(now_ns);
-            stream.at_ns = self.datagrams_ns[node] + stream.at_ns.saturating_sub(ahead_ns);
+            stream.at_ns = self.links[node].datagrams_ns + stream.at_ns.saturating_sub(ahead_ns);
             stream.start_ns = later(stream.start_ns, now_ns, stretch);
             stream.message.line_ns = later(stream.message.line_ns, 0, stretch);
+            self.queues.stretch(stream.queue, stretch);
             self.changed.push(over.stream);
         }
-        let stretch = self.bits_per_ns[lines[1] as usize] * 1e9 / rates[1] as f64;
-        for over in &self.over[lines[1] as usize] {
+        let stretch = self.links[lines[1] as usize].bits_per_ns * 1e9 / rates[1] as f64;
+        for over in &self.links[lines[1] as usize].over {
             let stream = &mut self.streams[over.stream as usize];
-            stream.at_ns = later(stream.at_ns, self.datagrams_ns[over.other as usize].max(now_ns), stretch);
+            stream.at_ns =
+                later(stream.at_ns, self.links[over.other as usize].datagrams_ns.max(now_ns), stretch);
             self.changed.push(over.stream);
         }
         for (line, bps) in lines.into_iter().zip(rates) {
-            self.bits_per_ns[line as usize] = bps as f64 / 1e9;
-            self.levels[line as usize] = bps as f64 / 1e9;
-            for place in 0..self.over[line as usize].len() {
-                let Over { stream, other, .. } = self.over[line as usize][place];
+            self.links[line as usize].bits_per_ns = bps as f64 / 1e9;
+            self.links[line as usize].level = bps as f64 / 1e9;
+            for place in 0..self.links[line as usize].over.len() {
+                let Over { stream, other, .. } = self.links[line as usize].over[place];
                 self.set_rate(stream, now_ns);
                 self.touched.push(other);
             }
@@ -517,13 +544,17 @@ impl MaxMin {
 
     /// A node fails: its messages that are not out.
     pub fn fail(&mut self, node: usize, now_ns: u64) -> Vec<Outgoing> {
-        let mut lost = Vec::new();
-        self.datagrams_ns[node] = 0;
-        while let Some(own) = self.over[node].first().copied() {
+        let (mut lost, mut queues) = (Vec::new(), Vec::new());
+        self.links[node].datagrams_ns = 0;
+        while let Some(own) = self.links[node].over.first().copied() {
             lost.push(self.remove(own.stream).0);
+            queues.push((own.other, self.streams[own.stream as usize].queue));
         }
         self.control.iter_mut().for_each(|control| control.0.forget(node));
-        lost.extend(self.queues.take(node));
+        queues.sort_by_key(|(downlink, _)| *downlink);
+        for (_, mut queue) in queues {
+            lost.extend(std::iter::from_fn(|| self.queues.withdraw(&mut queue, |_| true)));
+        }
         self.settle(now_ns);
         lost
     }
@@ -534,14 +565,16 @@ impl MaxMin {
             let rest_ns = (self.rest_bits(index) / stream.rate) as u64;
             f(&stream.message, stream.start_ns, stream.ends_ns().saturating_add(rest_ns));
         }
-        let queued = (0..self.nodes as usize).flat_map(|node| self.queues.of(node));
+        let queued =
+            self.streams.iter().filter(|stream| stream.is_live).flat_map(|own| self.queues.of(own.queue));
         queued.for_each(|message| f(message, 0, u64::MAX));
     }
 
     pub fn heap_bytes(&self) -> usize {
-        let lists: usize = self.over.iter().map(|list| list.capacity() * size_of::<Over>()).sum();
+        let lists: usize = self.links.iter().map(|link| link.over.capacity() * size_of::<Over>()).sum();
         lists
-            + self.levels.len() * (size_of::<Vec<Over>>() + 33)
+            + self.links.len() * size_of::<Link>()
+            + self.queues.heap_bytes()
             + self.streams.capacity() * size_of::<Stream>()
             + self
                 .control
@@ -553,7 +586,6 @@ impl MaxMin {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::kernel::ids::NodeId;
     use crate::kernel::random::{Purpose, draw, unit_f64};
 
     /// Progressive filling: all rates rise together until a line is full or a window binds; those streams stay.
@@ -561,9 +593,9 @@ mod tests {
         let live: Vec<usize> = (0..net.streams.len()).filter(|s| net.streams[*s].is_live).collect();
         let mut rates = vec![0.0; net.streams.len()];
         let mut rising = live.clone();
-        let mut left = net.bits_per_ns.clone();
+        let mut left = net.links.iter().map(|link| link.bits_per_ns).collect::<Vec<_>>();
         while !rising.is_empty() {
-            let mut count = vec![0.0; net.levels.len()];
+            let mut count = vec![0.0; net.links.len()];
             rising.iter().for_each(|s| net.streams[*s].lines.iter().for_each(|l| count[*l as usize] += 1.0));
             let by_line = left.iter().zip(&count).filter(|(_, n)| **n > 0.0).map(|(left, n)| left / n);
             let by_window = rising.iter().map(|s| net.streams[*s].most - rates[*s]);
@@ -573,7 +605,8 @@ mod tests {
                 net.streams[*stream].lines.iter().for_each(|line| left[*line as usize] -= step);
             }
             let goes_on = |s: &usize| {
-                let has_room = |line: &u32| left[*line as usize] > 1e-12 * net.bits_per_ns[*line as usize];
+                let has_room =
+                    |line: &u32| left[*line as usize] > 1e-12 * net.links[*line as usize].bits_per_ns;
                 net.streams[*s].lines.iter().all(has_room) && net.streams[*s].most - rates[*s] > 1e-12
             };
             rising.retain(goes_on);
@@ -616,9 +649,9 @@ mod tests {
         net.change(0, 130_000_000, [80_000_000; 2]);
         assert_eq!(net.streams[2].start_ns, 138_000_000);
         // The 10 ms for which the first stream waits at its receiver stay.
-        assert_eq!((net.datagrams_ns[0], net.streams[0].at_ns), (138_000_000, 148_000_000));
+        assert_eq!((net.links[0].datagrams_ns, net.streams[0].at_ns), (138_000_000, 148_000_000));
         net.fail(0, 131_000_000);
-        assert_eq!(net.datagrams_ns[0], 0);
+        assert_eq!(net.links[0].datagrams_ns, 0);
     }
 
     /// The relative errors of single streams' rates under random traffic, sorted. No link may be overloaded meanwhile.
@@ -652,7 +685,7 @@ mod tests {
             if step % 50 == 0 && step > 500 {
                 let live = exact(&net).into_iter().zip(&net.streams).filter(|(_, stream)| stream.is_live);
                 errors.extend(live.map(|(exact, stream)| (stream.rate / exact - 1.0).abs()));
-                for (over, capacity) in net.over.iter().zip(&net.bits_per_ns) {
+                for Link { over, bits_per_ns: capacity, .. } in &net.links {
                     let load: f64 = over.iter().map(|over| net.streams[over.stream as usize].rate).sum();
                     assert!(load <= capacity * (1.0 + 1e-8), "{load} on a link of {capacity}");
                 }

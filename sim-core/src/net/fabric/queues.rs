@@ -1,7 +1,13 @@
 //! Send queues: messages that wait for an earlier one on the same connection, where streams share the links at both ends.
+//!
+//! A connection has a queue only while it has a stream, so the stream holds it. The messages of all queues are linked lists in one
+//! vector.
 
 use super::outgoing::{Outgoing, Route};
-use std::collections::VecDeque;
+use crate::kernel::prefetch::prefetch;
+
+/// The end of a list.
+const NONE: u32 = u32::MAX;
 
 /// How a message waits in its connection's send queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,92 +20,122 @@ pub(crate) enum Queueing {
     Urgent,
 }
 
-#[derive(Clone)]
-struct Queue {
-    to: u32,
-    messages: VecDeque<(Outgoing, Route, Queueing)>,
+/// The queue of one connection.
+#[derive(Clone, Copy)]
+pub(super) struct Queue {
+    first: u32,
+    last: u32,
+    pub len: u32,
 }
 
-/// All send queues that are not empty.
-#[derive(Clone)]
+impl Queue {
+    pub const EMPTY: Self = Self { first: NONE, last: NONE, len: 0 };
+}
+
+/// A waiting message with its [`Route`], in one cache line.
+#[derive(Clone, Copy)]
+#[repr(align(64))]
+struct Entry {
+    message: Outgoing,
+    most: f64,
+    round_trip_ns: u64,
+    loss_ppm: u32,
+    next: u32,
+    expires_ns: u64,
+}
+
+const _: () = assert!(size_of::<Entry>() == 64);
+
+/// The messages of all queues.
+#[derive(Clone, Default)]
 pub(super) struct Queues {
-    /// By sender.
-    of: Vec<Vec<Queue>>,
+    entries: Vec<Entry>,
+    free: Vec<u32>,
     /// Messages that have expired and are not accounted for yet.
     pub expired: Vec<Outgoing>,
 }
 
 impl Queues {
-    pub fn new(nodes: usize) -> Self {
-        Self { of: vec![Vec::new(); nodes], expired: Vec::new() }
-    }
-
-    pub fn push(&mut self, message: Outgoing, route: Route, queueing: Queueing) {
-        let (own, entry) = (&mut self.of[message.from.index()], (message, route, queueing));
-        match own.iter_mut().find(|queue| queue.to == message.to.0) {
-            Some(queue) if queueing == Queueing::Urgent => queue.messages.push_front(entry),
-            Some(queue) => queue.messages.push_back(entry),
-            None => own.push(Queue { to: message.to.0, messages: VecDeque::from([entry]) }),
+    pub fn push(&mut self, queue: &mut Queue, message: Outgoing, route: Route, queueing: Queueing) {
+        let Route { most, round_trip_ns, loss_ppm } = route;
+        let expires_ns = if let Queueing::Until(ns) = queueing { ns } else { u64::MAX };
+        let next = if queueing == Queueing::Urgent { queue.first } else { NONE };
+        let entry = Entry { message, most, round_trip_ns, loss_ppm, next, expires_ns };
+        let index = self.free.pop().unwrap_or(self.entries.len() as u32);
+        match self.entries.get_mut(index as usize) {
+            Some(place) => *place = entry,
+            None => self.entries.push(entry),
         }
-    }
-
-    /// Applies `f` to a connection's queue, if it has one.
-    fn change<T>(
-        &mut self,
-        from: usize,
-        to: u32,
-        f: impl FnOnce(&mut Queue, &mut Vec<Outgoing>) -> Option<T>,
-    ) -> Option<T> {
-        let own = &mut self.of[from];
-        let place = own.iter().position(|queue| queue.to == to)?;
-        let found = f(&mut own[place], &mut self.expired);
-        if own[place].messages.is_empty() {
-            own.swap_remove(place);
+        match (queue.len, queueing) {
+            (0, _) => (queue.first, queue.last) = (index, index),
+            (_, Queueing::Urgent) => queue.first = index,
+            _ => (self.entries[queue.last as usize].next, queue.last) = (index, index),
         }
-        found
+        queue.len += 1;
     }
 
-    /// Takes a connection's next message that has not expired.
-    pub fn pop(&mut self, from: usize, to: u32, now_ns: u64) -> Option<(Outgoing, Route)> {
-        self.change(from, to, |queue, expired| {
-            loop {
-                match queue.messages.pop_front()? {
-                    (message, _, Queueing::Until(until_ns)) if until_ns < now_ns => expired.push(message),
-                    (message, route, _) => return Some((message, route)),
-                }
+    /// Takes out the entry `index`, which follows `before`.
+    fn unlink(&mut self, queue: &mut Queue, before: u32, index: u32) -> Entry {
+        let entry = self.entries[index as usize];
+        match before {
+            NONE => queue.first = entry.next,
+            _ => self.entries[before as usize].next = entry.next,
+        }
+        if queue.last == index {
+            queue.last = before;
+        }
+        queue.len -= 1;
+        self.free.push(index);
+        entry
+    }
+
+    fn indices(&self, queue: Queue) -> impl Iterator<Item = u32> {
+        let known = |index: u32| (index != NONE).then_some(index);
+        std::iter::successors(known(queue.first), move |index| known(self.entries[*index as usize].next))
+    }
+
+    /// Takes the next message that has not expired.
+    pub fn pop(&mut self, queue: &mut Queue, now_ns: u64) -> Option<(Outgoing, Route)> {
+        while queue.len > 0 {
+            let Entry { message, most, round_trip_ns, loss_ppm, expires_ns, .. } =
+                self.unlink(queue, NONE, queue.first);
+            if expires_ns >= now_ns {
+                return Some((message, Route { most, round_trip_ns, loss_ppm }));
             }
-        })
+            self.expired.push(message);
+        }
+        None
     }
 
-    /// Takes the first such message out of a connection's queue.
-    pub fn withdraw(&mut self, from: usize, to: u32, is_it: impl Fn(&Outgoing) -> bool) -> Option<Outgoing> {
-        self.change(from, to, |queue, _| {
-            let place = queue.messages.iter().position(|(message, ..)| is_it(message))?;
-            queue.messages.remove(place).map(|(message, ..)| message)
-        })
+    /// Takes the first such message out of a queue.
+    pub fn withdraw(&mut self, queue: &mut Queue, is_it: impl Fn(&Outgoing) -> bool) -> Option<Outgoing> {
+        let befores = std::iter::once(NONE).chain(self.indices(*queue));
+        let (before, index) = befores
+            .zip(self.indices(*queue))
+            .find(|(_, index)| is_it(&self.entries[*index as usize].message))?;
+        Some(self.unlink(queue, before, index).message)
     }
 
-    /// The number of messages in a connection's queue.
-    pub fn length(&self, from: usize, to: u32) -> usize {
-        self.of[from].iter().find(|queue| queue.to == to).map_or(0, |queue| queue.messages.len())
+    /// The messages of a queue.
+    pub fn of(&self, queue: Queue) -> impl Iterator<Item = &Outgoing> {
+        self.indices(queue).map(|index| &self.entries[index as usize].message)
     }
 
-    /// A node's messages.
-    pub fn of(&self, node: usize) -> impl Iterator<Item = &Outgoing> {
-        self.of[node].iter().flat_map(|queue| &queue.messages).map(|(message, ..)| message)
-    }
-
-    /// A node's uplink needs this many times as long from now on.
-    pub fn stretch(&mut self, node: usize, stretch: f64) {
-        for (message, ..) in self.of[node].iter_mut().flat_map(|queue| &mut queue.messages) {
+    /// The uplink needs this many times as long for a queue's messages from now on.
+    pub fn stretch(&mut self, queue: Queue, stretch: f64) {
+        for index in self.indices(queue).collect::<Vec<_>>() {
+            let message = &mut self.entries[index as usize].message;
             message.line_ns = (message.line_ns as f64 * stretch).ceil() as u64;
         }
     }
 
-    /// Takes all of a node's messages, in the order of their receivers.
-    pub fn take(&mut self, node: usize) -> impl Iterator<Item = Outgoing> + use<> {
-        let mut own = std::mem::take(&mut self.of[node]);
-        own.sort_by_key(|queue| queue.to);
-        own.into_iter().flat_map(|queue| queue.messages).map(|(message, ..)| message)
+    /// The first message of a queue will be wanted soon.
+    #[inline(always)]
+    pub fn prefetch(&self, queue: Queue) {
+        prefetch(&self.entries, queue.first as usize);
+    }
+
+    pub fn heap_bytes(&self) -> usize {
+        self.entries.capacity() * size_of::<Entry>()
     }
 }

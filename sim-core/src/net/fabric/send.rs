@@ -105,14 +105,14 @@ impl Fabric {
 
     /// The number of messages that wait in a connection's send queue.
     pub(crate) fn queued(&self, from: NodeId, to: u32) -> usize {
-        if let Some(Sharing::Ends(links)) = &self.sharing { links.queues.length(from.index(), to) } else { 0 }
+        if let Some(Sharing::Ends(links)) = &self.sharing { links.queued(from.index(), to) } else { 0 }
     }
 
     /// Takes a copy out of a connection's send queue. Returns whether there was one.
     pub(crate) fn withdraw(&mut self, from: NodeId, to: NodeId, slot: Slot) -> bool {
         let Some(Sharing::Ends(links)) = &mut self.sharing else { return false };
         let is_copy = |message: &Outgoing| message.aux < wire::DIRECT && message.payload == slot.0;
-        let copy = links.queues.withdraw(from.index(), to.0, is_copy);
+        let copy = links.withdraw(from.index(), to.0, is_copy);
         copy.inspect(|copy| self.unsend(copy)).is_some()
     }
 
@@ -183,8 +183,8 @@ impl Fabric {
             Some(Sharing::Ends(lines)) => {
                 lines.settle(now_ns);
                 let (nodes, scheduler) = (&mut self.nodes, &mut self.scheduler);
-                lines.expect(|stream, message, at_ns| {
-                    let (node, at) = (message.from, Moment::at(SimTime(at_ns)));
+                lines.expect(|stream, node, at_ns| {
+                    let at = Moment::at(SimTime(at_ns));
                     let hot = &mut nodes[node.index()];
                     hot.sequence += NEXT;
                     let kind = Kind::new(class::STREAM, 0);

@@ -2,6 +2,7 @@
 
 use super::outgoing::{Outgoing, Route};
 use crate::kernel::math;
+use crate::kernel::prefetch::prefetch;
 use crate::kernel::random::{Purpose, draw, unit_f64};
 use crate::net::connections::PACKET_BYTES;
 use crate::net::params::TransportPlan;
@@ -161,6 +162,12 @@ impl Windows {
         progress.rest_bytes -= progress.stage.bytes;
         progress.since_ns = now_ns;
         true
+    }
+
+    /// The window that a stream of `node` uses will be wanted soon.
+    #[inline(always)]
+    pub fn prefetch(&self, node: usize, progress: &Progress) {
+        prefetch(&self.of[node], progress.place.map_or(0, |place| place as usize));
     }
 
     /// A node has failed, and sends nothing any more.

@@ -17,9 +17,9 @@ fn series(record: &RunRecord, group: Group) -> Vec<Option<[f64; 2]>> {
     let Some((_, slot_ns, last_slot)) = burst::burst_of(record) else { return Vec::new() };
     let bin_ns = BIN_SLOTS * slot_ns;
     let mut bins = vec![Vec::new(); (last_slot / BIN_SLOTS + 1) as usize];
-    for transaction in record.transactions.iter().filter(|t| t.chain == 0 && t.group == Some(group)) {
+    for transaction in record.all_transactions().filter(|t| t.chain == 0 && t.group == Some(group)) {
         if let Some(bin) = bins.get_mut((transaction.submitted_ns / bin_ns) as usize) {
-            bin.extend(burst::price_wei(record, transaction));
+            bin.extend(burst::price_wei(record, &transaction));
         }
     }
     let point = |(n, prices): (usize, Vec<u64>)| {

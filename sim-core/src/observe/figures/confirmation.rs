@@ -19,9 +19,9 @@ impl Curve {
     /// Of a run's users in a region, or of all; `None` without any.
     fn new(run: &RunRecord, name: String, region: Option<u32>) -> Option<Self> {
         let sample = |f: fn(&TransactionRecord) -> Option<u64>| -> Sample {
-            let here = |t: &&TransactionRecord| t.measured && region.is_none_or(|r| t.region == r);
-            let since = |t: &TransactionRecord| f(t).map(|ns| ns.saturating_sub(t.submitted_ns));
-            run.transactions.iter().filter(here).map(since).collect()
+            let here = |t: &TransactionRecord| t.measured && region.is_none_or(|r| t.region == r);
+            let since = |t: TransactionRecord| f(&t).map(|ns| ns.saturating_sub(t.submitted_ns));
+            run.all_transactions().filter(here).map(since).collect()
         };
         let waits = [sample(|t| t.included_ns), sample(|t| t.final_ns)];
         (!waits[0].is_empty()).then_some(Self { name, waits })

@@ -37,6 +37,10 @@ pub struct Report {
     pub changed: Vec<String>,
     /// Plots in `plots/` are for a paper: without titles, in its font and width.
     pub plain_plots: bool,
+    /// A sentence on what is missing, if the runs were cancelled.
+    pub partial: Option<String>,
+    /// The threads that write the folder; `None` for one.
+    pub threads: Option<std::num::NonZeroUsize>,
 }
 
 impl From<ReportMeta> for Report {
@@ -114,6 +118,7 @@ fn heading(report: &Report, notes: &Notes) -> Markup {
     };
     html! {
         @if !heading.is_empty() { h1 { (heading) } }
+        @if let Some(partial) = &report.partial { p.changed { strong { (prose(partial)) } } }
         @if !report.changed.is_empty() {
             p.changed {
                 (lead)

@@ -34,7 +34,7 @@ pub fn waiting_by_block(run: &RunRecord) -> Vec<Option<u64>> {
         // By block: how many more wait than at the one before.
         let mut more = vec![0_i64; blocks.len() + 1];
         let mut has_users = false;
-        for t in run.transactions.iter().filter(|t| t.chain == chain) {
+        for t in run.all_transactions().filter(|t| t.chain == chain) {
             has_users = true;
             more[first_after(t.submitted_ns)] += 1;
             if let Some(block) = t.block.and_then(|b| run.blocks.get(b as usize)) {

@@ -7,14 +7,14 @@ use crate::scenario::plan::TxKind;
 /// A transaction and the run it belongs to.
 pub struct TransactionRow<'a> {
     run: &'a RunRecord,
-    transaction: &'a TransactionRecord,
+    transaction: TransactionRecord,
 }
 
 /// All user transactions of all arms.
 pub fn rows(records: &[RunRecord]) -> impl Iterator<Item = TransactionRow<'_>> {
     records
         .iter()
-        .flat_map(|run| run.transactions.iter().map(move |transaction| TransactionRow { run, transaction }))
+        .flat_map(|run| run.all_transactions().map(move |transaction| TransactionRow { run, transaction }))
 }
 
 /// Name of a kind of transaction, as in scenario files.

@@ -125,8 +125,10 @@ impl Users {
         let packed = built.executed.wire_bytes.get_or_init(|| wire::message_len(transactions));
         let size_bytes = wire_size_bytes(&header, []) + packed;
         let (durations_ns, execution) = self.pricing.price(&built.executed.trace);
-        let ids = built.transactions.iter().map(|ix| self.log.get(*ix).id);
-        self.chosen.insert(request.slot, ids.collect());
+        if self.keeps_contents {
+            let ids = built.transactions.iter().map(|ix| self.log.get(*ix).id);
+            self.chosen.insert(request.slot, ids.collect());
+        }
         let (transactions, rates) =
             (built.transactions.iter().map(|ix| self.log.get(*ix)), self.pricing.timer_of(0).rates());
         self.drafted_usage =
@@ -188,7 +190,7 @@ impl Users {
 
     fn find(&self, id: &TxId) -> Option<TxIx> {
         let rpc = &self.rpcs[*self.rpc_of_node.get(&NodeId(id.producer))?];
-        rpc.transactions.get(id.sequence as usize).copied()
+        rpc.transactions.get(id.sequence as usize).copied().filter(|ix| self.log.has(*ix))
     }
 
     /// A pool of just the pinned contents of a slot and of the slots before it: what a lost block leaves over
@@ -237,6 +239,7 @@ impl Users {
         let is_final = |(rpc, seen): (&Rpc, &[u64; 2])| seen[1] > 0 || absent(rpc.node);
         if self.rpcs.iter().zip(&seen).all(is_final) && seen.iter().any(|seen| seen[1] > 0) {
             self.pool.remove(&self.log, body.transactions().iter().copied());
+            self.confirmed.insert(ix);
         }
         self.seen.insert(ix, seen);
         // Nobody builds on a block this far below a closed one.
@@ -265,9 +268,10 @@ impl Users {
         &self.chosen
     }
 
-    /// Transactions in the order of submission to RPC nodes, by RPC node.
+    /// Transactions in the order of submission to RPC nodes, by RPC node. Those that were streamed are left out.
     pub fn fates(&self) -> impl Iterator<Item = (TxIx, &Fate)> {
-        self.rpcs.iter().flat_map(|rpc| &rpc.transactions).map(|ix| (*ix, &self.fates[ix.index()]))
+        let all = self.rpcs.iter().flat_map(|rpc| &rpc.transactions);
+        all.filter(|ix| self.fates.has(ix.index())).map(|ix| (*ix, &self.fates[ix.index()]))
     }
 
     /// What a user saw of one transaction.

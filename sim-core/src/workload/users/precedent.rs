@@ -37,6 +37,9 @@ impl Users {
 
     /// The run is over: later ones may follow it.
     pub(crate) fn set_precedent(&self) {
+        if self.is_streaming {
+            return;
+        }
         self.precedent.get_or_init(|| Precedent {
             log: self.log.clone(),
             sizes: self.bundle_sizes.clone(),
@@ -57,7 +60,7 @@ impl Users {
             return *bytes;
         }
         let bytes = wire::message_len((ends.0..ends.1).map(|ix| self.log.get(TxIx(ix as u32))));
-        if ends.1 - ends.0 >= LEAST_NOTED {
+        if ends.1 - ends.0 >= LEAST_NOTED && !self.is_streaming {
             self.bundle_sizes.insert(ends, bytes);
         }
         bytes

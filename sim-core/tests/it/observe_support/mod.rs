@@ -121,6 +121,7 @@ pub fn run(shape: &Shape) -> RunRecord {
         },
         mesh: Some(MeshRecord { passed_on: 400, degree_sum: 3_000, ..MeshRecord::default() }),
         transactions: transactions(shape, &blocks),
+        streamed: Default::default(),
         nodes,
         blocks,
         node_blocks,

@@ -1,0 +1,126 @@
+"""Measures whole runs of `lightcone` and prints the ratios in docs/benchmarks.md. Linux only.
+
+The programs that are compared run in turn, and a ratio is the median over these rounds.
+"""
+
+import argparse
+import json
+import os
+import statistics
+import subprocess
+import tempfile
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parent.parent
+TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")).resolve()
+RELEASE = "283972c"
+
+
+@dataclass(frozen=True)
+class Run:
+    """What a run cost and gave."""
+
+    cpu_s: float
+    wall_s: float
+    peak_mb: float
+    events: int
+    digest: str
+
+    def __str__(self) -> str:
+        """The costs in words."""
+        return f"{self.cpu_s:.1f} s of CPU time, {self.wall_s:.1f} s, {self.peak_mb:,.0f} MB, {self.events:,} events"
+
+
+def run(program: Path, scenario: str, threads: int = 1, changes: Sequence[str] = ()) -> Run:
+    """Runs a scenario of this folder, or a shipped one, without probes."""
+    file = HERE / f"{scenario}.ron"
+    command = [str(program), "run", str(file) if file.exists() else scenario, "--quiet", "--threads", str(threads)]
+    if "--no-probes" in subprocess.run([program, "run", "--help"], capture_output=True, text=True, check=True).stdout:
+        command.append("--no-probes")
+    command += [word for change in changes for word in ("--set", change)]
+    with tempfile.TemporaryDirectory() as folder:
+        started_s = time.monotonic()
+        process = subprocess.Popen([*command, "--out", f"{folder}/out"], stdout=subprocess.DEVNULL)
+        _, status, usage = os.wait4(process.pid, 0)
+        wall_s = time.monotonic() - started_s
+        process.returncode = os.waitstatus_to_exitcode(status)
+        if process.returncode != 0:
+            raise SystemExit(f"failed: {' '.join(command)}")
+        base = json.loads(Path(folder, "out/manifest.json").read_text())["arms"][0]
+    return Run(usage.ru_utime + usage.ru_stime, wall_s, usage.ru_maxrss * 1024 / 1e6, base["events"], base["digest"])
+
+
+def build(checkout: Path, target: Path) -> Path:
+    """Builds the program of a checkout in release mode."""
+    command = ["cargo", "build", "--release", "--locked", "--bin", "lightcone", "--target-dir", str(target)]
+    subprocess.run(command, cwd=checkout, check=True)
+    return target / "release/lightcone"
+
+
+def build_revision(revision: str) -> Path:
+    """Builds the program of an earlier commit, once."""
+    checkout = TARGET / f"revision-{revision}"
+    if not (checkout / "Cargo.lock").exists():
+        checkout.mkdir(parents=True, exist_ok=True)
+        archive = subprocess.run(["git", "archive", revision], cwd=ROOT, capture_output=True, check=True).stdout
+        subprocess.run(["tar", "-x", "-C", checkout], input=archive, check=True)
+    return build(checkout, checkout / "target")
+
+
+def report(title: str, pairs: Sequence[tuple[Run, Run]], ratios: Sequence[float]) -> None:
+    """Prints the median of the ratios, their range, and the runs of the last round."""
+    spread = f" ({min(ratios):.2f} to {max(ratios):.2f} over {len(ratios)} rounds)" if len(ratios) > 1 else ""
+    print(f"{title}: {statistics.median(ratios):.2f}{spread}\n  {pairs[-1][0]}\n  {pairs[-1][1]}", flush=True)
+
+
+def against(program: Path, baseline: Path, scenario: str, rounds: int) -> None:
+    """Compares the CPU time of two programs."""
+    pairs = [(run(baseline, scenario), run(program, scenario)) for _ in range(rounds)]
+    report(f"`{scenario}`, CPU time relative to the baseline", pairs, [new.cpu_s / old.cpu_s for old, new in pairs])
+
+
+def cores(program: Path, rounds: int) -> None:
+    """Compares one thread with two."""
+    pairs = [(run(program, "heavy", 1), run(program, "heavy", 2)) for _ in range(rounds)]
+    if len({own.digest for pair in pairs for own in pair}) > 1:
+        raise SystemExit("the number of threads changed the digest")
+    report("`heavy`, speed-up on two threads", pairs, [one.wall_s / two.wall_s for one, two in pairs])
+
+
+def memory(program: Path, scenario: str, slots: int, changes: Sequence[str] = ()) -> None:
+    """Compares the peak memory of a run with that of a tenth of its slots."""
+    short, long = (run(program, scenario, 1, [*changes, f"run.blocks={own}"]) for own in (slots // 10, slots))
+    title = f"`{scenario}`, peak memory of {slots:,} slots relative to {slots // 10:,}"
+    report(title, [(short, long)], [long.peak_mb / short.peak_mb])
+
+
+def main() -> None:
+    """Runs the benchmarks that the command line names."""
+    names = ["large", "mainnet", "cores", "memory", "day"]
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("names", nargs="*", help=f"any of {', '.join(names)}; by default large, cores and memory")
+    parser.add_argument("--program", type=Path, help="the program to measure; by default, this checkout is built")
+    parser.add_argument("--baseline", default=RELEASE, help="a commit or a program; `mainnet` needs a later commit")
+    parser.add_argument("--rounds", type=int, default=3)
+    arguments = parser.parse_args()
+    if unknown := set(arguments.names) - set(names):
+        parser.error(f"no such benchmark: {', '.join(sorted(unknown))}")
+    program = arguments.program or build(ROOT, TARGET)
+    for name in arguments.names or ["large", "cores", "memory"]:
+        if name == "cores":
+            cores(program, arguments.rounds)
+        elif name == "memory":
+            memory(program, "large", 2_000, ["nodes.count=1000", "chain.blobs.others=0"])
+        elif name == "day":
+            memory(program, "day", 7_200)
+        else:
+            given = Path(arguments.baseline)
+            against(program, given if given.is_file() else build_revision(arguments.baseline), name, arguments.rounds)
+
+
+if __name__ == "__main__":
+    main()

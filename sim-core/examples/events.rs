@@ -1,0 +1,21 @@
+//! Counts the events of a scenario's base by kind, per node and slot.
+//!
+//! ```text
+//! cargo run --release -p sim-core --example events headless/benches/large.ron
+//! ```
+
+use sim_core::scenario::{Changes, Scenario};
+use sim_core::simulation::Simulation;
+use std::error::Error;
+
+fn main() -> Result<(), Box<dyn Error>> {
+    let file = std::env::args_os().nth(1).ok_or("name a scenario file")?;
+    let plan = Scenario::load_with(file, &Changes::default())?.base;
+    let node_slots = f64::from(plan.nodes.count) * f64::from(plan.last_slot_of(&plan.chains[0]));
+    let mut simulation = Simulation::new(plan)?;
+    simulation.run()?;
+    for (kind, count) in simulation.events_by_kind().into_iter().chain([("in all", simulation.events())]) {
+        println!("{:8.1}  {kind}", count as f64 / node_slots);
+    }
+    Ok(())
+}

@@ -1,0 +1,65 @@
+//! What the events of streams will touch, step by step.
+
+use super::MaxMin;
+use crate::kernel::prefetch::{Step, prefetch, prefetch_all, prefetch_wide};
+
+impl MaxMin {
+    /// An event of a stream of `node` is due at `at_ns`.
+    #[inline(always)]
+    pub fn prefetch_end(&self, index: u32, node: usize, at_ns: u64, step: Step) {
+        let index = index as usize;
+        if step == Step::First {
+            prefetch_wide(&self.streams, index);
+            prefetch(&self.links, node);
+            if let Some((_, progress)) = self.control.as_deref() {
+                prefetch_all(progress.get(index..index + 2).unwrap_or_default());
+            }
+            return;
+        }
+        let stream = &self.streams[index];
+        if stream.due_ns != at_ns {
+            return;
+        }
+        let down = stream.lines[1] as usize;
+        match step {
+            Step::Second => {
+                prefetch(&self.links, down);
+                prefetch_all(&self.links[node].over);
+                self.queues.prefetch(stream.queue);
+                if let Some((windows, progress)) = self.control.as_deref() {
+                    windows.prefetch(node, &progress[index]);
+                }
+            }
+            Step::Third => {
+                prefetch_all(&self.links[down].over);
+                self.prefetch_rivals(node);
+            }
+            _ => self.prefetch_rivals(down),
+        }
+    }
+
+    /// A full link will share its rate anew.
+    #[inline(always)]
+    fn prefetch_rivals(&self, link: usize) {
+        let link = &self.links[link];
+        if link.level < link.bits_per_ns {
+            for own in &link.over {
+                prefetch(&self.streams, own.stream as usize);
+                prefetch(&self.links, own.other as usize);
+            }
+        }
+    }
+
+    /// A node may send, which interrupts its streams or queues behind them.
+    #[inline(always)]
+    pub fn prefetch_sender(&self, node: usize, step: Step) {
+        match step {
+            Step::First => prefetch(&self.links, node),
+            Step::Second => prefetch_all(&self.links[node].over),
+            Step::Third => {
+                self.links[node].over.iter().for_each(|own| prefetch_wide(&self.streams, own.stream as usize))
+            }
+            Step::Fourth => {}
+        }
+    }
+}

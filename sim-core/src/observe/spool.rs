@@ -1,0 +1,117 @@
+//! The transactions that a long run has moved from memory to disk.
+//!
+//! They wait in a temporary file until `transactions.parquet` is written, because the numbers of their blocks are known only at
+//! the end of the run. The file has no name, so the system removes it however the process ends.
+
+use super::record::{Group, Paid, TransactionRecord};
+use std::fs::File;
+use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+
+const WORDS: usize = 8;
+const ROW_BYTES: usize = WORDS * 8;
+/// The most rows that are read at a time.
+const SEGMENT_ROWS: usize = 1 << 12;
+
+/// Included transactions in a temporary file. Clones share the file, and each sees its own rows.
+#[derive(Clone, Debug, Default)]
+pub struct Spool {
+    folder: PathBuf,
+    file: Option<Arc<Mutex<File>>>,
+    /// The offset and the length of each stretch of rows, bytes.
+    segments: Vec<(u64, usize)>,
+    /// By chain and by the number with which a block was appended: its index in the record.
+    positions: Vec<Vec<u32>>,
+}
+
+impl Spool {
+    /// An empty spool, which creates its file in `folder` when it gets the first rows.
+    pub(crate) fn new(folder: &Path) -> Self {
+        Self { folder: folder.to_owned(), ..Self::default() }
+    }
+
+    pub(crate) fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    /// The number of transactions.
+    pub fn len(&self) -> usize {
+        self.segments.iter().map(|(_, bytes)| bytes / ROW_BYTES).sum()
+    }
+
+    /// Whether it has none.
+    pub fn is_empty(&self) -> bool {
+        self.segments.is_empty()
+    }
+
+    /// Appends included transactions, whose blocks are named by their handles.
+    pub(crate) fn append(&mut self, rows: &[TransactionRecord]) -> io::Result<()> {
+        for rows in rows.chunks(SEGMENT_ROWS) {
+            let file = match &self.file {
+                Some(file) => file,
+                None => self.file.insert(Arc::new(Mutex::new(tempfile::tempfile_in(&self.folder)?))),
+            };
+            let bytes: Vec<u8> = rows.iter().flat_map(encode).flat_map(u64::to_le_bytes).collect();
+            let mut file = file.lock().unwrap_or_else(PoisonError::into_inner);
+            let offset = file.seek(SeekFrom::End(0))?;
+            file.write_all(&bytes)?;
+            self.segments.push((offset, bytes.len()));
+        }
+        Ok(())
+    }
+
+    /// The same, knowing the index in the record of every block's handle, by chain.
+    pub(crate) fn with_positions(self, positions: Vec<Vec<u32>>) -> Self {
+        Self { positions, ..self }
+    }
+
+    /// All rows, with `measured` unset.
+    ///
+    /// # Panics
+    /// If the disk does not return what was written. A result without these rows would be wrong.
+    pub(super) fn rows(&self) -> impl Iterator<Item = TransactionRecord> {
+        let segments = self.file.iter().flat_map(|file| self.segments.iter().map(move |own| (file, *own)));
+        segments.flat_map(move |(file, (offset, len))| {
+            let (mut file, mut bytes) = (file.lock().unwrap_or_else(PoisonError::into_inner), vec![0; len]);
+            if let Err(error) = file.seek(SeekFrom::Start(offset)).and_then(|_| file.read_exact(&mut bytes)) {
+                panic!("cannot read the temporary file in {}: {error}", self.folder.display());
+            }
+            (0..len / ROW_BYTES).map(move |row| {
+                let (words, _) = bytes[row * ROW_BYTES..].as_chunks::<8>();
+                decode(std::array::from_fn(|word| u64::from_le_bytes(words[word])), &self.positions)
+            })
+        })
+    }
+}
+
+fn encode(row: &TransactionRecord) -> [u64; WORDS] {
+    let (paid, group) = (row.paid.unwrap_or_default(), row.group.map_or(u8::MAX, |group| group as u8));
+    [
+        u64::from(row.region) << 32 | u64::from(row.kind),
+        u64::from(row.block.unwrap_or(0)) << 32 | u64::from(row.chain) << 8 | u64::from(group),
+        row.submitted_ns,
+        row.included_ns.unwrap_or(0),
+        row.final_ns.unwrap_or(0),
+        paid.gas_used,
+        paid.surcharge_wei,
+        paid.tip_wei,
+    ]
+}
+
+fn decode(words: [u64; WORDS], positions: &[Vec<u32>]) -> TransactionRecord {
+    let [origin, place, submitted_ns, included_ns, final_ns, gas_used, surcharge_wei, tip_wei] = words;
+    let chain = place as u32 >> 8;
+    TransactionRecord {
+        chain,
+        region: (origin >> 32) as u32,
+        kind: origin as u32,
+        submitted_ns,
+        block: Some(positions[chain as usize][(place >> 32) as usize]),
+        included_ns: Some(included_ns).filter(|ns| *ns > 0),
+        final_ns: Some(final_ns).filter(|ns| *ns > 0),
+        measured: false,
+        group: Group::ALL.get(usize::from(place as u8)).copied(),
+        paid: Some(Paid { gas_used, surcharge_wei, tip_wei }),
+    }
+}
