@@ -11,7 +11,7 @@ use std::error::Error;
 fn main() -> Result<(), Box<dyn Error>> {
     let file = std::env::args_os().nth(1).ok_or("name a scenario file")?;
     let plan = Scenario::load_with(file, &Changes::default())?.base;
-    let node_slots = f64::from(plan.nodes.count) * f64::from(plan.last_slot_of(&plan.chains[0]));
+    let node_slots = f64::from(plan.nodes.count) * f64::from(plan.run.warm_up + plan.run.blocks);
     let mut simulation = Simulation::new(plan)?;
     simulation.run()?;
     for (kind, count) in simulation.events_by_kind().into_iter().chain([("in all", simulation.events())]) {

@@ -187,6 +187,16 @@ impl Gossipsub {
         self.tally.cancelled += (before - waiting.queue.len()) as u64;
     }
 
+    /// Whether `peer` has forwarded an item, and cannot take back a copy for `node`.
+    #[inline]
+    fn has_sent(&self, fabric: &Fabric, peer: NodeId, node: NodeId, slot: Slot) -> bool {
+        let is_held = || self.waiting[peer.index()].held.contains(&(slot, fabric.item(slot).generation));
+        // Other items are forwarded as they arrive.
+        let may_be_held = !matches!(fabric.item(slot).kind, MessageKind::Blob | MessageKind::Transactions);
+        fabric.is_holding(peer, slot)
+            && !(may_be_held && is_held() || self.client(peer).withdraws && fabric.queued(peer, node.0) > 0)
+    }
+
     /// Whom a node sends an item that came `from` somebody, in the order of their turns.
     fn choose(&mut self, fabric: &Fabric, node: NodeId, slot: Slot, from: NodeId, all: bool) {
         let content = fabric.item(slot).id.to_bits();
@@ -197,8 +207,11 @@ impl Gossipsub {
             turn >> 32 << 32 | u64::from(to)
         };
         self.turns.clear();
-        let confined = fabric.confined_peers(node, slot);
+        let confined = fabric.subnet_peers(node, slot);
         let mesh = confined.as_deref().unwrap_or_else(|| self.mesh.peers(node.0));
+        if fabric.counts_redundant() {
+            fabric.prefetch_holders(mesh);
+        }
         self.tally.passed_on += 1;
         self.tally.degree_sum += mesh.len() as u64;
         self.tally.from_beyond += u64::from(from != NOBODY && !mesh.contains(&from.0));
@@ -386,6 +399,7 @@ impl Dissemination for Gossipsub {
     }
 
     fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+        fabric.ignore_duplicates(slot);
         self.remember(fabric, now, node, slot);
         self.select(fabric, now, node, slot, NOBODY, true);
         self.push(fabric, now, node, slot, true);
@@ -427,16 +441,28 @@ impl Dissemination for Gossipsub {
             self.nodes[node.index()].has_offers = !offers.is_empty();
         }
         if self.plan.idontwant && bytes >= self.plan.idontwant_threshold_bytes {
-            let mut peers =
-                fabric.confined_peers(node, slot).unwrap_or_else(|| self.mesh.peers(node.0).to_vec());
+            let mut peers = std::mem::take(&mut self.targets);
+            peers.clear();
+            peers.extend(
+                fabric.subnet_peers(node, slot).as_deref().unwrap_or_else(|| self.mesh.peers(node.0)),
+            );
             for peer in asked {
                 if self.client(node).withdraws && !peers.contains(&peer) {
                     peers.push(peer);
                 }
             }
-            for peer in peers.into_iter().filter(|peer| *peer != from.0) {
-                fabric.queue_item_control(now, [node, NodeId(peer)], IDONTWANT, slot, is_library);
+            if fabric.counts_redundant() {
+                fabric.prefetch_holders(&peers);
+                peers.iter().for_each(|peer| prefetch(&self.nodes, *peer as usize));
             }
+            for peer in peers.iter().copied().map(NodeId).filter(|peer| *peer != from) {
+                if fabric.counts_redundant() && self.has_sent(fabric, peer, node, slot) {
+                    fabric.count_control(node, peer, 1);
+                } else {
+                    fabric.queue_item_control(now, [node, peer], IDONTWANT, slot, is_library);
+                }
+            }
+            self.targets = peers;
         }
     }
 

@@ -11,14 +11,14 @@ pub fn prefetch<T>(slice: &[T], index: usize) {
 }
 
 /// The most cache lines that [`prefetch_all`] asks for.
-const LINES_MAX: usize = 6;
+const LINES_MAX: usize = 4;
 
-/// Asks for the first few cache lines of a slice.
+/// Asks for the first few cache lines of a slice. A short one is asked for repeatedly, which is cheaper than a branch.
 #[inline(always)]
 pub(crate) fn prefetch_all<T>(slice: &[T]) {
-    let per_line = (64 / size_of::<T>()).max(1);
-    (0..slice.len()).step_by(per_line).take(LINES_MAX).for_each(|index| prefetch(slice, index));
-    prefetch(slice, slice.len().wrapping_sub(1));
+    if let Some(last) = size_of_val(slice).checked_sub(1) {
+        (0..LINES_MAX).for_each(|line| hint(slice.as_ptr().cast::<u8>().wrapping_add(last.min(64 * line))));
+    }
 }
 
 /// Asks for both cache lines of an element that fills two.
@@ -55,8 +55,4 @@ pub enum Step {
     Third,
     /// The last pass.
     Fourth,
-}
-
-impl Step {
-    pub(crate) const ALL: [Self; 4] = [Self::First, Self::Second, Self::Third, Self::Fourth];
 }

@@ -33,7 +33,7 @@ use tuning::Tuning;
 const LEVELS: usize = 8;
 const BUCKETS: usize = 256;
 /// The most events in a batch.
-const BATCH: usize = 32;
+pub(crate) const BATCH: usize = 32;
 
 /// What the wheel needs to know of an event. The default value fills unused memory and is never popped.
 pub trait Timed: Copy + Default {

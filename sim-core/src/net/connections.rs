@@ -60,8 +60,11 @@ impl ConnectionsPlan {
     pub fn least_ns(&self, bytes: u64, round_trip_ns: u64, is_slow: bool) -> u64 {
         let mut least_ns = 0;
         if self.window_bytes > 0 && bytes > PACKET_BYTES {
-            let ns = u128::from(bytes) * u128::from(round_trip_ns) / u128::from(self.window_bytes);
-            least_ns = u64::try_from(ns).unwrap_or(u64::MAX);
+            let wide = || u128::from(bytes) * u128::from(round_trip_ns) / u128::from(self.window_bytes);
+            least_ns = match bytes.checked_mul(round_trip_ns) {
+                Some(product) => product / self.window_bytes,
+                None => u64::try_from(wide()).unwrap_or(u64::MAX),
+            };
         }
         if is_slow {
             // Ten packets, twenty, forty: all windows but the last take a round trip.

@@ -35,6 +35,7 @@ mod outgoing;
 mod parts;
 mod queues;
 mod receive;
+mod redundant;
 mod send;
 mod under_way;
 mod windows;
@@ -146,6 +147,8 @@ pub struct Fabric {
     /// With congestion control, by item, sender and receiver: the time that a copy's windows took and what loss added, ns. It is
     /// kept for the decomposition of time, and only for copies that may be the receiver's first.
     held_back: Option<BTreeMap<u32, DelaysByEnds>>,
+    /// See [`redundant`].
+    counts_redundant: bool,
     /// Whether datagrams can be lost.
     is_lossy: bool,
     /// Copies that have expired in send queues since [`Fabric::take_expired`].
@@ -220,6 +223,7 @@ impl Fabric {
             sharing: None,
             connections: None,
             held_back: None,
+            counts_redundant: false,
             is_lossy: false,
             expired: 0,
             subnets: None,
@@ -285,12 +289,13 @@ impl Fabric {
         for own in links.transport().iter().flat_map(|transport| transport.class_loss).flatten() {
             all.set_link_loss(&self.select(Scope::Hardware(own.class.into())), own.loss_ppm);
         }
+        self.counts_redundant = links.counts_redundant();
         self.is_lossy = all.is_lossy();
         self.connections = (!connections.is_plain() || self.held_back.is_some()).then(|| Box::new(all));
         self.sharing = match links {
             LinkDiscipline::Fifo => None,
             LinkDiscipline::FairShare => Some(Sharing::Uplinks(Box::new(FairShare::new(self.nodes.len())))),
-            LinkDiscipline::MaxMin | LinkDiscipline::Controlled(_) => {
+            LinkDiscipline::MaxMin | LinkDiscipline::Controlled(_) | LinkDiscipline::MaxMinCounted => {
                 // Streams feel each other across the whole network at once: there is no lookahead.
                 self.scheduler = Scheduler::new(self.node_count, 1, self.latency.least_ns());
                 let rates = self.nodes.iter().map(|node| self.rates[node.class as usize]);

@@ -55,6 +55,8 @@ pub struct Item {
     pub is_datagram: bool,
     /// It travels in parts ([`Cut`](super::fabric::Cut)), of which so many are still known.
     pub parts: u32,
+    /// Its duplicates are counted instead of delivered.
+    pub(super) counts_duplicates: bool,
     live: bool,
 }
 
@@ -184,6 +186,7 @@ impl Items {
             audience: self.nodes as u32,
             part_of: None,
             is_datagram: false,
+            counts_duplicates: false,
             parts: 0,
             live: true,
         };

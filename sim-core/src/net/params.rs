@@ -88,12 +88,19 @@ pub enum LinkDiscipline {
     MaxMin,
     /// The same with a congestion window per connection, which caps a stream's rate and weights its share.
     Controlled(TransportPlan),
+    /// [`Self::MaxMin`], with redundant messages counted instead of delivered.
+    MaxMinCounted,
 }
 
 impl LinkDiscipline {
     /// Whether streams share the links at both ends, which needs a single partition.
     pub fn shares_both_ends(self) -> bool {
-        matches!(self, Self::MaxMin | Self::Controlled(_))
+        matches!(self, Self::MaxMin | Self::Controlled(_) | Self::MaxMinCounted)
+    }
+
+    /// Whether messages that their receivers do not need are counted instead of delivered.
+    pub fn counts_redundant(self) -> bool {
+        self == Self::MaxMinCounted || self.transport().is_some_and(|own| own.counts_redundant)
     }
 
     /// Congestion control, if there is any.
@@ -122,6 +129,9 @@ pub struct TransportPlan {
     /// The time for validating a megabyte of a block before forwarding it, ns.
     #[serde(default)]
     pub validation_ns_per_mb: u64,
+    /// See [`LinkDiscipline::counts_redundant`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub counts_redundant: bool,
 }
 
 /// The number of hardware classes that can have a loss rate of their own.
@@ -131,7 +141,15 @@ impl TransportPlan {
     /// A stack over links with this buffer, and nothing else.
     pub fn new(stack: Stack, buffer_ns: u64) -> Self {
         let (class_loss, clients) = Default::default();
-        Self { stack, buffer_ns, warm_bytes: 0, class_loss, clients, validation_ns_per_mb: 0 }
+        Self {
+            stack,
+            buffer_ns,
+            warm_bytes: 0,
+            class_loss,
+            clients,
+            validation_ns_per_mb: 0,
+            counts_redundant: false,
+        }
     }
 }
 

@@ -15,6 +15,7 @@ use super::Topology;
 use crate::kernel::prefetch::{Step, prefetch, prefetch_all};
 use crate::kernel::random::{Purpose, draw, uniform_below};
 use petgraph::unionfind::UnionFind;
+use std::borrow::Cow;
 
 /// Who is in which subnet, and who sends to whom there.
 #[derive(Clone, Debug)]
@@ -105,9 +106,15 @@ impl Subnets {
 
     /// To whom a node sends what is in a subnet.
     pub fn peers(&self, topology: &Topology, node: u32, subnet: u32) -> Vec<u32> {
+        self.peers_of(topology, node, subnet).into_owned()
+    }
+
+    /// The same without a copy for members.
+    #[inline]
+    pub(super) fn peers_of(&self, topology: &Topology, node: u32, subnet: u32) -> Cow<'_, [u32]> {
         if self.has(node, subnet) {
             let place = subnet as usize * self.nodes as usize + node as usize;
-            return self.peers[self.starts[place] as usize..self.starts[place + 1] as usize].to_vec();
+            return self.peers[self.starts[place] as usize..self.starts[place + 1] as usize].into();
         }
         let neighbours = topology.neighbours(node).iter().copied();
         let mut there: Vec<u32> = neighbours.filter(|peer| self.has(*peer, subnet)).collect();
@@ -127,7 +134,7 @@ impl Subnets {
         let first = turn % there.len().max(1);
         there.rotate_left(first);
         there.truncate(self.wanted.max(1) as usize);
-        there
+        there.into()
     }
 
     /// Who has fewer peers looks for more.

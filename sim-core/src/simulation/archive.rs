@@ -11,7 +11,7 @@ use crate::consensus::broadcast::Broadcast;
 use crate::consensus::chain::Activity;
 use crate::consensus::ledger::View;
 use crate::consensus::slots::Slots;
-use crate::consensus::votes::Trigger;
+use crate::consensus::votes::{Aggregate, Trigger};
 use crate::execution::pipeline::CpuState;
 use crate::gossip::params::ForwardRule;
 use crate::kernel::ids::NodeId;
@@ -27,6 +27,9 @@ use std::sync::Arc;
 
 /// About this many per-node records are kept in a run; above, every k-th node is observed.
 const NODE_RECORDS_MAX: u64 = 200_000;
+
+/// An aggregate for a block that was closed already is kept for this many slots, while its copies may still be announced.
+const LATE_AGGREGATE_SLOTS: u32 = 16;
 
 /// The first block that has to be closed.
 const AFTER_GENESIS: usize = 1;
@@ -51,6 +54,8 @@ struct Open {
     seen: u32,
     /// Open ones, in order.
     numbers: Vec<u32>,
+    /// The aggregates before this one have no item any more.
+    first_aggregate: usize,
 }
 
 impl Open {
@@ -189,11 +194,15 @@ impl Archive {
             let arrivals = fabric.take_arrivals(item);
             fabric.spare_arrivals(arrivals);
         }
-        let of_block = slots.aggregates.iter_mut().filter(|a| a.block == ix);
-        for item in of_block.filter_map(|a| a.item.take()) {
+        let first = &mut self.open.entry(slots.chain).or_default().first_aggregate;
+        let is_done = |own: &&mut Aggregate| {
+            own.block == ix || slots.ledger.get(own.block).closed && own.slot + LATE_AGGREGATE_SLOTS < key.1
+        };
+        for item in slots.aggregates[*first..].iter_mut().filter(is_done).filter_map(|own| own.item.take()) {
             let arrivals = fabric.take_arrivals(item);
             fabric.spare_arrivals(arrivals);
         }
+        *first += slots.aggregates[*first..].iter().take_while(|own| own.item.is_none()).count();
     }
 
     fn close_payload(

@@ -240,7 +240,7 @@ fn run_cost(plan: &Plan, shared: bool, pieces: &mut Pieces<'_>) -> Result<RunCos
                 events += load.events(nodes, &rhythm);
                 transactions += load.submitted;
                 work_ns += load.work_ns(users, shared);
-                memory.add_people(&load, shared);
+                memory.add_people((plan, chain), &load, shared);
             }
             _ => {}
         }

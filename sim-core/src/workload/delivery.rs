@@ -113,12 +113,14 @@ impl Deliveries {
     ) -> impl Fn(TxIx, &dyn Fn() -> u32) -> bool + 'a {
         // The inboxes of earlier slots stay: in another partition, their proposers may not have run yet.
         let inbox = self.inboxes.remove(&slot).unwrap_or_default();
-        let mut received = vec![false; count];
-        for bundle in inbox {
-            if let Bundle::Letter(transactions) = &self.bundles[(bundle - self.first_bundle) as usize] {
-                transactions.iter().for_each(|ix| received[ix.index()] = true);
-            }
-        }
+        let letters =
+            inbox.iter().filter_map(|bundle| match &self.bundles[(bundle - self.first_bundle) as usize] {
+                Bundle::Letter(transactions) => Some(transactions),
+                Bundle::Item { .. } => None,
+            });
+        let oldest = letters.clone().flatten().min().map_or(count, |ix| ix.index());
+        let mut received = vec![false; count - oldest];
+        letters.flatten().for_each(|ix| received[ix.index() - oldest] = true);
         let (bundles, first, gossips) = (&self.bundles, self.first_bundle, self.gossips);
         move |ix, bundle| {
             let is_known = |bundle: u32| match bundle.checked_sub(first).map(|index| &bundles[index as usize])
@@ -129,7 +131,8 @@ impl Deliveries {
                     !fabric.items().is_current(slot, generation) || fabric.has(proposer, slot)
                 }
             };
-            received[ix.index()] || gossips && is_known(bundle())
+            ix.index().checked_sub(oldest).is_some_and(|index| received[index])
+                || gossips && is_known(bundle())
         }
     }
 }

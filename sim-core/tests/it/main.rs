@@ -51,6 +51,7 @@ mod physics;
 mod pipeline;
 mod proofs;
 mod publication;
+mod redundant;
 mod rollup_agents;
 mod rollup_based;
 mod rollup_bridges;

@@ -1,8 +1,8 @@
 //! Streaming frees memory and changes no result. The campaign in `validation` checks that for all combinations of features.
 
 use super::beacon_support::mainnet;
-use sim_core::observe::record::RunRecord;
 use sim_core::observe::measure::summarise;
+use sim_core::observe::record::RunRecord;
 use sim_core::scenario::plan::Plan;
 use sim_core::simulation::{Resources, Simulation};
 use std::path::Path;

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::Path;
 
 /// The names of choices are unique over all dimensions. New dimensions go last, so that earlier draws stay the same.
-const DIMENSIONS: [&[&str]; 21] = [
+const DIMENSIONS: [&[&str]; 22] = [
     &["slots", "boost", "later payload", "inclusion lists", "hotstuff", "monad", "nakamoto", "broadcast"],
     &["flood", "gossipsub", "announce", "direct", "coded", "chunks", "columns"],
     &["fifo", "fair share", "max-min"],
@@ -28,6 +28,7 @@ const DIMENSIONS: [&[&str]; 21] = [
     &["single-slot finality", "epochs"],
     &["no blobpool", "blobpool"],
     &["no proofs", "proofs"],
+    &["all delivered", "redundant counted"],
 ];
 
 /// Each extension of the example crate takes the place of one of these choices.
@@ -62,6 +63,9 @@ fn excludes(a: &str, b: &str) -> bool {
         let always_clashes =
             replaced.iter().all(|own| excludes(own, a)) || (a, b) == ("broadcast", "hot account");
         return rivals.contains(&a) && !replaced.contains(&a) || always_clashes;
+    }
+    if b == "redundant counted" {
+        return ["fifo", "fair share", "flood", "announce", "direct", "coded", "push and pull"].contains(&a);
     }
     if ["relays", "epochs", "blobpool", "proofs"].contains(&b) {
         return ["hotstuff", "monad", "nakamoto", "broadcast", "simplex", "minimmit"].contains(&a);
@@ -391,10 +395,11 @@ impl Case {
         if self.has("one returns") || self.has("halt and restart") {
             interventions += &format!(r#"(at: "{back_ms} ms", change: Restore(All))"#);
         }
+        let redundant = if self.has("redundant counted") { "redundant: Counted," } else { "" };
         let (Self { number, blocks, .. }, beacon) = (self, self.beacon());
         format!(
             r#"(version: 1, base: "hotstuff", seed: {number}, run: (blocks: {blocks}, warm_up: 1), nodes: ({nodes}),
-  network: (latency: OneWay("latency.csv"), latency_scale: {latency_scale}, jitter: Off, links: {links},
+  network: (latency: OneWay("latency.csv"), latency_scale: {latency_scale}, jitter: Off, links: {links}, {redundant}
     connections: {connections}, topology: {topology}, gossip: {gossip}),
   chain: (slot: "{SLOT_MS} ms", {deadline} {beacon} fork: {fork}, gas_limit: "{gas_limit}"), consensus: {consensus},
   execution: (pipeline: {pipeline}), workload: {workload},

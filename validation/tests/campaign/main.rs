@@ -57,6 +57,7 @@ fn relations_hold_in_all_combinations() {
             .with("single-slot finality")
             .with("no blobpool")
             .with("no proofs")
+            .with("all delivered")
     });
     let (numbers, failures, checked) = (
         Mutex::new(

@@ -382,7 +382,9 @@ fn summary_and_tables_agree(trial: &Trial<'_>) -> Checked {
 
 fn partitions_change_nothing(trial: &Trial<'_>) -> Checked {
     let mut plan = trial.record.plan.clone();
-    if !trial.is_one_of(3) || plan.network.links == LinkDiscipline::MaxMin {
+    if !trial.is_one_of(3)
+        || matches!(plan.network.links, LinkDiscipline::MaxMin | LinkDiscipline::MaxMinCounted)
+    {
         return Ok(false);
     }
     plan.run.partitions = 3;

@@ -45,7 +45,8 @@ impl Chain {
         let Some(market) = &mut self.offers else { return };
         let mut blobs = market.contents(ix).blobs;
         if self.slot_records.is_some() && blobs > 0 {
-            market.complete_ns.entry(ix).or_insert(vec![0; self.nodes.len()])[node.index()] = now.time.0;
+            market.complete_ns.entry(ix).or_insert_with(|| vec![0; self.nodes.len()])[node.index()] =
+                now.time.0;
         }
         if let Some(pool) = &mut self.blob_pool
             && let omitted @ 1.. = pool.omitted(&self.schedule, self.ledger.id(ix).slot)

@@ -4,6 +4,7 @@ use super::{Fabric, NodeId, Slot};
 use crate::kernel::event::Moment;
 use crate::net::message::Topic;
 use crate::net::subnets::Subnets;
+use std::borrow::Cow;
 use std::sync::Arc;
 
 impl Fabric {
@@ -41,8 +42,14 @@ impl Fabric {
     /// To whom a node sends an item that one subnet carries; `None` where everybody does.
     #[inline]
     pub fn confined_peers(&self, node: NodeId, slot: Slot) -> Option<Vec<u32>> {
+        self.subnet_peers(node, slot).map(Cow::into_owned)
+    }
+
+    /// The same without a copy for members.
+    #[inline]
+    pub(crate) fn subnet_peers(&self, node: NodeId, slot: Slot) -> Option<Cow<'_, [u32]>> {
         let subnet = self.items.get(slot).subnet?;
-        Some(self.subnets.as_ref()?.peers(&self.topology, node.0, subnet))
+        Some(self.subnets.as_ref()?.peers_of(&self.topology, node.0, subnet))
     }
 
     /// A node has worked an item out itself: it has it from now on. False if it had it.

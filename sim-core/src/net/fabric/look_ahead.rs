@@ -9,11 +9,32 @@ use crate::kernel::event::Event;
 use crate::kernel::ids::NodeId;
 use crate::kernel::prefetch::{Step, prefetch, prefetch_all};
 use crate::kernel::time::SimTime;
+use crate::kernel::wheel::BATCH;
 
 /// How many events ahead of time the memory for a new item is prefetched.
 const AHEAD: usize = 8;
 /// A smaller network stays in the cache, and the steps would only cost time.
 const STEPPED_NODES_MIN: u32 = 400;
+
+/// Some events of a batch.
+#[derive(Default)]
+struct Few<'a> {
+    events: [Option<&'a Event>; BATCH],
+    len: usize,
+}
+
+impl<'a> Few<'a> {
+    #[inline(always)]
+    fn push(&mut self, event: &'a Event) {
+        self.events[self.len] = Some(event);
+        self.len += 1;
+    }
+
+    #[inline(always)]
+    fn iter(&self) -> impl Iterator<Item = &'a Event> {
+        self.events[..self.len].iter().flatten().copied()
+    }
+}
 
 impl Fabric {
     /// The next event before `limit`. The hot cache lines that events will touch are prefetched.
@@ -73,33 +94,38 @@ impl Fabric {
     #[inline(never)]
     fn step_through_batch(&self, expect: impl Fn(NodeId, bool, Step)) {
         let Some(Sharing::Ends(links)) = &self.sharing else { return };
-        // By place in the batch: its node may send.
-        let mut senders = 0_u64;
-        for (place, event) in self.scheduler.batch().enumerate() {
-            senders |= u64::from(event.class() == class::TIMER || self.brings_news(event)) << place;
-        }
-        let take = |step: Step| {
-            for (place, event) in self.scheduler.batch().enumerate() {
-                let (node, may_send) = (event.destination(), senders >> place & 1 == 1);
-                if event.class() == class::STREAM {
-                    links.prefetch_end(event.payload, node.index(), event.time.0, step);
-                } else {
-                    self.prefetch_message(event, may_send, step);
-                    if node.0 < self.node_count {
-                        expect(node, may_send, step);
-                    }
-                }
-                if may_send {
-                    links.prefetch_sender(node.index(), step);
-                }
-                if let Some(connections) =
-                    self.connections.as_ref().filter(|_| may_send || event.class() == class::STREAM)
-                {
-                    connections.prefetch(node.index(), step);
-                }
+        // Sorted by kind once, so that the steps have few branches to mispredict.
+        let (mut streams, mut senders, mut others) = (Few::default(), Few::default(), Few::default());
+        for event in self.scheduler.batch() {
+            match event.class() {
+                class::STREAM => streams.push(event),
+                _ if event.destination().0 >= self.node_count => {}
+                _ if event.class() == class::TIMER || self.brings_news(event) => senders.push(event),
+                _ => others.push(event),
             }
-        };
-        Step::ALL.into_iter().for_each(take);
+        }
+        macro_rules! take {
+            ($($step:expr),*) => {$(
+                for event in streams.iter() {
+                    let node = event.destination().index();
+                    let receiver = links.prefetch_end(event.payload, node, event.time.0, $step);
+                    receiver.into_iter().for_each(|to| prefetch(&self.nodes, to));
+                    self.connections.iter().for_each(|own| own.prefetch(node, $step));
+                }
+                for event in senders.iter() {
+                    let node = event.destination();
+                    self.prefetch_message(event, true, $step);
+                    expect(node, true, $step);
+                    links.prefetch_sender(node.index(), $step);
+                    self.connections.iter().for_each(|own| own.prefetch(node.index(), $step));
+                }
+                for event in others.iter() {
+                    self.prefetch_message(event, false, $step);
+                    expect(event.destination(), false, $step);
+                }
+            )*};
+        }
+        take!(Step::First, Step::Second, Step::Third, Step::Fourth);
     }
 
     #[inline(always)]

@@ -65,6 +65,7 @@ impl Fabric {
             let copies = (sequence - hot.sequence) / NEXT;
             hot.sequence = sequence;
             hot.up_free_ns = if copies == 0 { hot.up_free_ns } else { free };
+            self.items.get_mut(slot).in_flight += copies as u32;
             copies
         } else {
             let wanted = targets.iter().filter(|to| **to != except.0);
@@ -79,28 +80,25 @@ impl Fabric {
                 starts_slowly,
                 is_datagram,
             };
-            let copies = match &mut self.sharing {
+            let copies = wanted.clone().count() as u64;
+            self.items.get_mut(slot).in_flight += copies as u32;
+            let have_started = match &mut self.sharing {
                 Some(Sharing::Uplinks(uplinks))
-                    if self.connections.is_none()
-                        && !is_datagram
-                        && bytes > PACKET_BYTES
-                        && wanted.clone().next().is_some() =>
+                    if self.connections.is_none() && !is_datagram && bytes > PACKET_BYTES && copies > 0 =>
                 {
-                    let to = wanted.clone().copied();
                     let free_ns = self.nodes[from.index()].up_free_ns;
-                    let all = uplinks.start(now.time.0, free_ns, copy(&from.0), to);
-                    all.then(|| wanted.clone().count() as u64)
+                    uplinks.start(now.time.0, free_ns, copy(&from.0), wanted.clone().copied())
                 }
-                _ => None,
+                _ => false,
             };
-            let one_by_one = || wanted.map(|to| self.put(now.time.0, copy(to), queueing)).map(|()| 1).sum();
-            let copies = copies.unwrap_or_else(one_by_one);
+            if !have_started {
+                wanted.for_each(|to| self.put(now.time.0, copy(to), queueing));
+            }
             self.expect(from, now.time.0);
             copies
         };
         let kind = self.items.get(slot).kind;
         self.books.sent(from.index(), kind, copies * bytes, copies * line_ns);
-        self.items.get_mut(slot).in_flight += copies as u32;
     }
 
     /// The number of messages that wait in a connection's send queue.
@@ -320,6 +318,10 @@ impl Fabric {
     /// [`Ended`](super::max_min::Ended).
     fn leave(&mut self, message: &Outgoing, [start_ns, finish_ns]: [u64; 2], controlled: Option<[u64; 2]>) {
         let Outgoing { from, to, aux, payload, .. } = *message;
+        let is_counted = self.counts_redundant && self.count_duplicate(message);
+        if is_counted && message.bytes <= PACKET_BYTES {
+            return;
+        }
         let line_ns = self.alone_ns(message, start_ns);
         let mut finish_ns = finish_ns;
         let mut shared = finish_ns - start_ns - line_ns.min(finish_ns - start_ns);
@@ -340,6 +342,9 @@ impl Fabric {
                 None => 0,
                 Some(_) => shared_ns(finish_ns - start_ns, line_ns, delays[0], delays[1]),
             };
+        }
+        if is_counted {
+            return;
         }
         let (here, there) = (self.regions[from.index()], self.regions[to.index()]);
         let path = Paths { seed: self.seed, from: from.0 }.to(to.0);

@@ -36,9 +36,10 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         .into_iter()
         .chain(regions.filter_map(|(index, region)| Curve::new(base, region.name.clone(), Some(index))))
         .collect();
-    let by_run: Vec<Option<Curve>> =
-        records.iter().map(|run| Curve::new(run, run.plan.name.clone(), None)).collect();
     let several = records.len() > 1;
+    let compared = if several { records } else { &[] };
+    let by_run: Vec<Option<Curve>> =
+        compared.iter().map(|run| Curve::new(run, run.plan.name.clone(), None)).collect();
     let drawn: Vec<(usize, &Curve)> = if several {
         by_run.iter().enumerate().filter_map(|(n, curve)| Some((n, curve.as_ref()?))).collect()
     } else {

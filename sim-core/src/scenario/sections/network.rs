@@ -8,7 +8,8 @@ use crate::scenario::error::ScenarioError;
 use crate::scenario::library::{Latencies, duration};
 use crate::scenario::limits;
 use crate::scenario::plan::{
-    ForwardRule, JitterPlan, LatencyTable, LinkDiscipline, NetworkPlan, NodesPlan, Plan, TopologyPlan,
+    ForwardRule, GossipPlan, JitterPlan, LatencyTable, LinkDiscipline, NetworkPlan, NodesPlan, Plan,
+    TopologyPlan,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
@@ -38,6 +39,8 @@ pub struct NetworkSpec {
     pub bandwidth: Option<Factor>,
     /// How messages share the access links.
     pub links: Option<LinksSpec>,
+    /// Whether gossipsub messages that their receiver does not need are delivered. Default: `Simulated`.
+    pub redundant: Option<RedundantSpec>,
     /// Transport effects on top of bandwidth and latency: congestion control or a fixed window, packet loss, header
     /// overhead and the clients' networking libraries. Default: none.
     pub connections: Option<ConnectionsSpec>,
@@ -154,6 +157,16 @@ pub enum LinksSpec {
     MaxMin,
 }
 
+/// What happens to duplicates and control messages of gossipsub that cannot change their receiver.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum RedundantSpec {
+    /// They are delivered like all others.
+    Simulated,
+    /// An approximation for large runs: their bytes are counted, but they are not delivered. It needs `network.links: MaxMin`.
+    /// docs/benchmarks.md gives its gain and its error.
+    Counted,
+}
+
 /// A preset's degree is not lowered beyond this.
 const PRESET_DEGREE_MIN: u64 = 20;
 
@@ -228,7 +241,15 @@ pub(in crate::scenario) fn resolve(
     };
     let count = u64::from(nodes.count);
     let main = gossip::main(context, spec.gossip.as_ref(), count)?;
-    let (links, connections) = connections::resolve(context, spec, nodes)?;
+    let (mut links, connections) = connections::resolve(context, spec, nodes)?;
+    match &mut links {
+        _ if spec.redundant != Some(RedundantSpec::Counted) => {}
+        LinkDiscipline::Controlled(transport) => transport.counts_redundant = true,
+        LinkDiscipline::MaxMin | LinkDiscipline::MaxMinCounted => links = LinkDiscipline::MaxMinCounted,
+        LinkDiscipline::Fifo | LinkDiscipline::FairShare => {
+            context.warn("network.redundant", "has no effect: it needs `network.links: MaxMin`");
+        }
+    }
     Ok(NetworkPlan {
         latency: latency.table,
         latency_scale_ppm: scale("network.latency_scale", spec.latency_scale)?,
@@ -393,7 +414,7 @@ pub(in crate::scenario) fn written(plan: &NetworkPlan, nodes: &NodesPlan) -> Nod
     let links = match plan.links {
         LinkDiscipline::Fifo => "Fifo",
         LinkDiscipline::FairShare => "FairShare",
-        LinkDiscipline::MaxMin | LinkDiscipline::Controlled(_) => "MaxMin",
+        LinkDiscipline::MaxMin | LinkDiscipline::Controlled(_) | LinkDiscipline::MaxMinCounted => "MaxMin",
     };
     let topology = match &plan.topology {
         TopologyPlan::RandomRegular { degree } => {
@@ -417,6 +438,7 @@ pub(in crate::scenario) fn written(plan: &NetworkPlan, nodes: &NodesPlan) -> Nod
         .with("jitter", written_jitter(&plan.jitter))
         .with("bandwidth", quantity(Factor(plan.bandwidth_scale_ppm)))
         .with("links", choice(links))
+        .maybe("redundant", plan.links.counts_redundant().then(|| choice("Counted")))
         .with("connections", connections::written(plan, nodes))
         .with("topology", topology)
         .with("gossip", gossip::written(&plan.gossip))
@@ -462,8 +484,9 @@ pub(in crate::scenario) fn described(plan: &Plan) -> String {
         ForwardRule::AfterExecution => "forwarded after execution".to_owned(),
     };
     let transport = connections::described(network);
+    let counted = if network.links.counts_redundant() { "; redundant messages only counted" } else { "" };
     format!(
-        "latencies {} at {}, jitter p90 {}; bandwidth {}{transport}; {topology}; {gossip}; {forward}",
+        "latencies {} at {}, jitter p90 {}; bandwidth {}{transport}; {topology}; {gossip}; {forward}{counted}",
         network.latency.name,
         Factor(network.latency_scale_ppm),
         Factor(network.jitter.p90_ppm),
@@ -473,6 +496,12 @@ pub(in crate::scenario) fn described(plan: &Plan) -> String {
 
 pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Plan) {
     connections::warnings(context, plan);
+    let mut protocols = plan.network.protocols.iter().map(|(_, own)| own).chain([&plan.network.gossip]);
+    if plan.network.links.counts_redundant()
+        && !protocols.any(|own| matches!(own.carrier(), GossipPlan::Gossipsub(_)))
+    {
+        context.warn("network.redundant", "has no effect: nothing is sent by gossipsub");
+    }
     let broadcasts = plan.chains.iter().any(broadcasts);
     if broadcasts && plan.network.forward == ForwardRule::AfterExecution {
         let message = "a Broadcast payload is not executed: it is forwarded immediately, without validation";

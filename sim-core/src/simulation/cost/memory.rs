@@ -4,7 +4,8 @@ use super::people::Load;
 use super::piece::degree;
 use super::rollups::used;
 use crate::scenario::estimate::entries;
-use crate::scenario::plan::{BlocksPlan, FleetPlan, GossipPlan, Plan, UsersPlan, WorkloadPlan};
+use crate::scenario::plan::{BlocksPlan, ChainPlan, FleetPlan, GossipPlan, Plan, UsersPlan, WorkloadPlan};
+use crate::simulation::is_long;
 
 /// A node, one with gossipsub's queues and notes, and a neighbour.
 const NODE: f64 = 700.0;
@@ -18,7 +19,13 @@ const ENTRY: f64 = 120.0;
 /// A person's transaction: sent; and in a block, with what it did and changed.
 const SUBMITTED: f64 = 460.0;
 const INCLUDED: f64 = 1_500.0;
-/// What of that an arm with the base's blocks needs for itself.
+/// A transaction that was streamed: the state that it added, and its latencies in the analysis.
+const STREAMED: f64 = 250.0;
+/// The slots after finality for which a streaming run keeps transactions and states.
+const RECENT_SLOTS: f64 = 72.0;
+/// What a streaming run keeps of a slot.
+const SLOT: f64 = 4_000.0;
+/// What of a transaction an arm with the base's blocks needs for itself.
 const OWN: f64 = 0.4;
 /// A recorded block with its state and what it did.
 const RECORDED: f64 = 3e6;
@@ -65,9 +72,16 @@ impl Memory {
         self.running += bytes;
     }
 
-    pub fn add_people(&mut self, load: &Load, shared: bool) {
-        let own = if shared { OWN } else { 1.0 };
-        self.record += load.submitted * SUBMITTED * own + load.included * INCLUDED * own;
+    pub fn add_people(&mut self, (plan, chain): (&Plan, &ChainPlan), load: &Load, shared: bool) {
+        if is_long(plan) {
+            let slots = f64::from(plan.last_slot_of(chain));
+            let recent = (RECENT_SLOTS + f64::from(chain.consensus.slots_until_final())).min(slots) / slots;
+            self.running += load.included * (STREAMED + recent * (SUBMITTED + INCLUDED));
+            self.record += (load.submitted - load.included).max(0.0) * SUBMITTED + slots * SLOT;
+        } else {
+            let own = if shared { OWN } else { 1.0 };
+            self.record += load.submitted * SUBMITTED * own + load.included * INCLUDED * own;
+        }
     }
 
     pub fn add_fleet(&mut self, fleet: &FleetPlan, transactions: f64) {

@@ -4,9 +4,9 @@ use super::MaxMin;
 use crate::kernel::prefetch::{Step, prefetch, prefetch_all, prefetch_wide};
 
 impl MaxMin {
-    /// An event of a stream of `node` is due at `at_ns`.
+    /// An event of a stream of `node` is due at `at_ns`. Returns its receiver in the step that finds it.
     #[inline(always)]
-    pub fn prefetch_end(&self, index: u32, node: usize, at_ns: u64, step: Step) {
+    pub fn prefetch_end(&self, index: u32, node: usize, at_ns: u64, step: Step) -> Option<usize> {
         let index = index as usize;
         if step == Step::First {
             prefetch_wide(&self.streams, index);
@@ -14,11 +14,11 @@ impl MaxMin {
             if let Some((_, progress)) = self.control.as_deref() {
                 prefetch_all(progress.get(index..index + 2).unwrap_or_default());
             }
-            return;
+            return None;
         }
         let stream = &self.streams[index];
         if stream.due_ns != at_ns {
-            return;
+            return None;
         }
         let down = stream.lines[1] as usize;
         match step {
@@ -36,6 +36,7 @@ impl MaxMin {
             }
             _ => self.prefetch_rivals(down),
         }
+        (step == Step::Second).then_some(stream.message.to.index())
     }
 
     /// A full link will share its rate anew.
