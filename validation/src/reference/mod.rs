@@ -12,7 +12,7 @@ use std::num::NonZeroUsize;
 use std::path::Path;
 
 /// The bytes on a link per byte of a stream, less 1: a frame of 1,494 bytes carries about 1,415.
-const HEADERS: f64 = 0.056;
+pub const HEADERS: f64 = 0.056;
 
 /// The access links of a case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -186,7 +186,8 @@ pub fn reference_ms(network: &Network, load: &Load, seed: u64) -> Result<[f64; 2
     ))
 }
 
-fn percentiles_ms(mut times_ns: Vec<u64>) -> [f64; 2] {
+/// The median and the p95 of at least one time, ms.
+pub fn percentiles_ms(mut times_ns: Vec<u64>) -> [f64; 2] {
     times_ns.sort_unstable();
     [50, 95].map(|percent| times_ns[times_ns.len() * percent / 100] as f64 / 1e6)
 }
