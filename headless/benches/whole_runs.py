@@ -18,6 +18,8 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")).resolve()
 RELEASE = "283972c"
+# Transfers among few accounts, so that the EVM's state does not grow.
+FIXED_STATE = 'workload=Users(rate: "24 tx/s", accounts: 5000, mix: { "transfer": 1 })'
 
 
 @dataclass(frozen=True)
@@ -120,7 +122,8 @@ def main() -> None:
         if name == "cores":
             cores(program, arguments.rounds)
         elif name == "memory":
-            memory(program, "large", 2_000, ["nodes.count=1000", "chain.blobs.others=0"])
+            memory(program, "large", 2_000, ["nodes.count=1000", "chain.blobs.others=0", FIXED_STATE])
+            memory(program, "day", 3_000, ["nodes.count=100", FIXED_STATE])
         elif name == "day":
             memory(program, "day", 7_200)
         else:

@@ -45,7 +45,7 @@ use crate::kernel::random::{Purpose, draw};
 use crate::kernel::time::SimDuration;
 use crate::net::Topology;
 use crate::net::connections::PACKET_BYTES;
-use crate::net::fabric::{Fabric, Queueing};
+use crate::net::fabric::{Fabric, Queueing, Redundancy};
 use crate::net::items::{Item, Slot};
 use crate::net::message::{MessageKind, Topic, class, timer, wire};
 use clients::Client;
@@ -187,14 +187,27 @@ impl Gossipsub {
         self.tally.cancelled += (before - waiting.queue.len()) as u64;
     }
 
-    /// Whether `peer` has forwarded an item, and cannot take back a copy for `node`.
-    #[inline]
-    fn has_sent(&self, fabric: &Fabric, peer: NodeId, node: NodeId, slot: Slot) -> bool {
-        let is_held = || self.waiting[peer.index()].held.contains(&(slot, fabric.item(slot).generation));
-        // Other items are forwarded as they arrive.
-        let may_be_held = !matches!(fabric.item(slot).kind, MessageKind::Blob | MessageKind::Transactions);
-        fabric.is_holding(peer, slot)
-            && !(may_be_held && is_held() || self.client(peer).withdraws && fabric.queued(peer, node.0) > 0)
+    /// Counts an IDONTWANT for those `peers` that have forwarded the item and cannot take a copy back, and leaves the others.
+    fn count_idontwants(
+        &self,
+        mut redundancy: Redundancy<'_>,
+        node: NodeId,
+        peers: &mut Vec<u32>,
+        item: (Slot, u32),
+    ) {
+        redundancy.prefetch(peers);
+        peers.iter().for_each(|peer| prefetch(&self.nodes, *peer as usize));
+        let is_validated = redundancy.is_validated(item.0);
+        peers.retain(|peer| {
+            let peer = NodeId(*peer);
+            let is_needed = !redundancy.is_holding(peer, item.0)
+                || is_validated && self.waiting[peer.index()].held.contains(&item)
+                || self.client(peer).withdraws && redundancy.has_queued(peer, node);
+            if !is_needed {
+                redundancy.count_control(node, peer, 1);
+            }
+            is_needed
+        });
     }
 
     /// Whom a node sends an item that came `from` somebody, in the order of their turns.
@@ -209,9 +222,6 @@ impl Gossipsub {
         self.turns.clear();
         let confined = fabric.subnet_peers(node, slot);
         let mesh = confined.as_deref().unwrap_or_else(|| self.mesh.peers(node.0));
-        if fabric.counts_redundant() {
-            fabric.prefetch_holders(mesh);
-        }
         self.tally.passed_on += 1;
         self.tally.degree_sum += mesh.len() as u64;
         self.tally.from_beyond += u64::from(from != NOBODY && !mesh.contains(&from.0));
@@ -238,6 +248,7 @@ impl Gossipsub {
         is_own: bool,
     ) {
         self.choose(fabric, node, slot, from, is_own && self.plan.flood_publish);
+        fabric.redundancy().iter().for_each(|own| own.prefetch(&self.targets));
         let (generation, remembers_ns) = (fabric.item(slot).generation, self.client(node).remembers_ns);
         let (state, before) = (&mut self.nodes[node.index()], self.targets.len());
         if state.waits {
@@ -399,7 +410,7 @@ impl Dissemination for Gossipsub {
     }
 
     fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
-        fabric.ignore_duplicates(slot);
+        fabric.redundancy().iter_mut().for_each(|own| own.ignore_duplicates(slot));
         self.remember(fabric, now, node, slot);
         self.select(fabric, now, node, slot, NOBODY, true);
         self.push(fabric, now, node, slot, true);
@@ -451,16 +462,12 @@ impl Dissemination for Gossipsub {
                     peers.push(peer);
                 }
             }
-            if fabric.counts_redundant() {
-                fabric.prefetch_holders(&peers);
-                peers.iter().for_each(|peer| prefetch(&self.nodes, *peer as usize));
+            peers.retain(|peer| *peer != from.0);
+            if let Some(redundancy) = fabric.redundancy() {
+                self.count_idontwants(redundancy, node, &mut peers, (slot, generation));
             }
-            for peer in peers.iter().copied().map(NodeId).filter(|peer| *peer != from) {
-                if fabric.counts_redundant() && self.has_sent(fabric, peer, node, slot) {
-                    fabric.count_control(node, peer, 1);
-                } else {
-                    fabric.queue_item_control(now, [node, peer], IDONTWANT, slot, is_library);
-                }
+            for peer in &peers {
+                fabric.queue_item_control(now, [node, NodeId(*peer)], IDONTWANT, slot, is_library);
             }
             self.targets = peers;
         }

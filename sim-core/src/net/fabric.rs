@@ -44,6 +44,7 @@ pub use changes::Legs;
 pub(in crate::net) use outgoing::NEXT;
 pub use parts::{Cut, Rebuild, Ways};
 pub(crate) use queues::Queueing;
+pub(crate) use redundant::Redundancy;
 pub use under_way::{Leg, UnderWay};
 
 use super::books::Books;
@@ -63,11 +64,17 @@ use super::{LatencyModel, Topology};
 use crate::kernel::digest::NodeDigest;
 use crate::kernel::event::{Event, Kind, Moment};
 use crate::kernel::ids::{ItemId, NodeId};
+use crate::kernel::prefetch::{Step, prefetch};
 use crate::kernel::time::{SimDuration, SimTime};
 use fair_share::FairShare;
 use max_min::MaxMin;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+/// How many events ahead of time the memory for a new item is prefetched.
+const AHEAD: usize = 8;
+/// A smaller network stays in the cache, and the steps would only cost time.
+const STEPPED_NODES_MIN: u32 = 400;
 
 /// What every message touches: one cache line a node.
 #[derive(Clone, Default)]
@@ -540,6 +547,66 @@ impl Fabric {
                 node.seen &= !inline;
             }
         }
+    }
+
+    /// The next event before `limit`. The hot cache lines that events will touch are prefetched.
+    #[inline(always)]
+    pub fn next_event(&mut self, limit: SimTime) -> Option<Event> {
+        let nodes = &self.nodes;
+        let uplinks = match &self.sharing {
+            Some(Sharing::Uplinks(uplinks)) => Some(uplinks),
+            _ => None,
+        };
+        let items = &self.items;
+        self.scheduler.pop_hinting(limit, |event| {
+            let node = event.destination().index();
+            prefetch(nodes, node);
+            if event.payload >= INLINE_SLOTS && event.aux() < wire::DIRECT {
+                items.prefetch_seen(node);
+            }
+            if let Some(uplinks) = uplinks.filter(|_| event.class() == class::STREAM) {
+                uplinks.prefetch(node);
+            }
+        })
+    }
+
+    /// Prefetches what the next events will touch beside their nodes' hot cache lines, and tells `expect` of nodes that will get
+    /// something new. Call it after each event.
+    #[inline(always)]
+    pub fn look_ahead(&self, expect: impl Fn(NodeId)) {
+        for event in self.scheduler.upcoming(AHEAD) {
+            if self.brings_news(event) {
+                self.items.prefetch_arrival(Slot(event.payload), event.destination().index());
+                expect(event.destination());
+            }
+        }
+    }
+
+    #[inline(always)]
+    fn brings_news(&self, event: &Event) -> bool {
+        matches!(event.class(), class::ARRIVE | class::DELIVER)
+            && event.aux() < wire::DIRECT
+            && !self.has(event.destination(), Slot(event.payload))
+    }
+
+    /// Whether [`Fabric::step_ahead`] pays, in place of [`Fabric::look_ahead`].
+    pub(crate) fn wants_steps(&self) -> bool {
+        matches!(self.sharing, Some(Sharing::Ends(_))) && self.node_count >= STEPPED_NODES_MIN
+    }
+
+    /// Takes all steps for the next batch of events, if one is due. `expect` does so for the dissemination protocol, and is told
+    /// whether the event's node may send. Call it after each event.
+    #[inline(always)]
+    pub(crate) fn step_ahead(&mut self, expect: impl Fn(NodeId, bool, Step)) {
+        if self.scheduler.starts_batch() {
+            look_ahead::step_through_batch(self, expect);
+        }
+    }
+
+    /// The view across nodes, where redundant messages are only counted.
+    #[inline(always)]
+    pub(crate) fn redundancy(&mut self) -> Option<Redundancy<'_>> {
+        self.counts_redundant.then_some(Redundancy(self))
     }
 
     /// Closes the books, so that [`Fabric::traffic`] is cheap.

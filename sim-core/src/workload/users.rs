@@ -20,11 +20,10 @@
 mod arrivals;
 mod building;
 mod precedent;
-mod settling;
 
 pub use arrivals::{Fate, Group};
+pub(crate) use building::Inclusion;
 pub(crate) use precedent::SharedPrecedent;
-pub(crate) use settling::Inclusion;
 
 use super::application::Usage;
 use super::delivery::Deliveries;

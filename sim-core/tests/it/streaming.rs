@@ -18,6 +18,7 @@ fn small(more: &[&str]) -> Plan {
         "network.topology=RandomRegular(degree: 6)",
         "chain.epochs.slots=4",
         "chain.attestations.validators=64",
+        "consensus.committees=2",
         r#"workload=Users(rate: "3 tx/s", accounts: 500, mix: { "transfer": 1 })"#,
     ];
     mainnet(&[&set, more].concat()).unwrap_or_else(|error| panic!("{error}")).base

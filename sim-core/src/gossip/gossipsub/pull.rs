@@ -32,17 +32,8 @@ impl Gossipsub {
         }
         let wanted = |outside: usize| (lazy as usize).max(outside / TOLD);
         let mut targets = self.mesh.outside(node.0, u64::from(beat) << 1 | 1 << 31, wanted);
-        if fabric.counts_redundant() {
-            let ids = self.scratch.len();
-            let is_rare = |slot: &&Slot| fabric.item(**slot).holders < fabric.node_count();
-            let rare: Vec<Slot> = self.scratch.iter().filter(is_rare).copied().collect();
-            targets.retain(|to| {
-                let is_needed = !rare.iter().all(|slot| fabric.is_holding(NodeId(*to), *slot));
-                if !is_needed {
-                    fabric.count_control(node, NodeId(*to), ids);
-                }
-                is_needed
-            });
+        if let Some(mut redundancy) = fabric.redundancy() {
+            redundancy.count_announcements(node, &mut targets, &self.scratch);
         }
         fabric.send_list(now, node, &targets, IHAVE, &self.scratch, beat.into());
     }

@@ -127,7 +127,10 @@ struct Stream {
 
 impl Stream {
     fn ends_ns(&self) -> u64 {
-        self.at_ns.saturating_add((self.left_bits / self.rate).ceil() as u64)
+        // Rounded up by hand, because `ceil` is a function call on baseline x86-64.
+        let exact_ns = self.left_bits / self.rate;
+        let whole_ns = exact_ns as u64;
+        self.at_ns.saturating_add(whole_ns).saturating_add(u64::from((whole_ns as f64) < exact_ns))
     }
 
     fn left_bits_at(&self, now_ns: u64) -> f64 {
@@ -398,6 +401,7 @@ impl MaxMin {
         while let Some(&line) = work.get(next) {
             next += 1;
             self.links[line as usize].is_queued = false;
+            self.prefetch_streams_of(line as usize);
             let (level, old) = (self.level(line), self.links[line as usize].level);
             if next > first && (level - old).abs() <= TOLERANCE * old && !self.is_overloaded(line) {
                 continue;

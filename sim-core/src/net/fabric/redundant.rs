@@ -10,61 +10,80 @@
 //! **Checked against** runs that deliver everything: `docs/benchmarks.md`.
 
 use super::outgoing::Outgoing;
-use super::{CONTROL_BYTES, Fabric, ID_BYTES, MessageKind, NodeId, Slot, transfer_ns, wire};
+use super::{CONTROL_BYTES, Fabric, ID_BYTES, MessageKind, NodeId, Slot, wire};
 use crate::kernel::prefetch::prefetch;
 use crate::net::connections::PACKET_BYTES;
 
-impl Fabric {
-    /// Whether redundant messages are only counted.
-    #[inline(always)]
-    pub(crate) fn counts_redundant(&self) -> bool {
-        self.counts_redundant
-    }
+/// The view across nodes that a fabric gives where redundant messages are counted.
+pub(crate) struct Redundancy<'a>(pub(super) &'a mut Fabric);
 
+impl Redundancy<'_> {
     /// The protocol has no use for duplicates of a new item, unless a node gets them while it validates the item.
-    pub(crate) fn ignore_duplicates(&mut self, slot: Slot) {
-        let item = self.items.get_mut(slot);
-        let is_validated = !matches!(item.kind, MessageKind::Blob | MessageKind::Transactions);
-        item.counts_duplicates = self.counts_redundant
-            && item.part_of.is_none()
+    pub fn ignore_duplicates(&mut self, slot: Slot) {
+        let item = self.0.items.get_mut(slot);
+        item.counts_duplicates = item.part_of.is_none()
             && !item.is_datagram
-            && (item.bytes <= PACKET_BYTES || !is_validated);
+            && (item.bytes <= PACKET_BYTES || !is_validated(item.kind));
     }
 
     /// Whether a node is up and has an item.
     #[inline(always)]
-    pub(crate) fn is_holding(&self, node: NodeId, slot: Slot) -> bool {
-        self.has(node, slot) && !self.nodes[node.index()].down
+    pub fn is_holding(&self, node: NodeId, slot: Slot) -> bool {
+        self.0.has(node, slot) && !self.0.nodes[node.index()].down
     }
 
-    /// [`Fabric::is_holding`] will soon be asked of these nodes.
+    /// Whether nodes may keep an item for a while before they forward it.
+    pub fn is_validated(&self, slot: Slot) -> bool {
+        is_validated(self.0.item(slot).kind)
+    }
+
+    /// Whether messages wait in a connection's send queue.
+    pub fn has_queued(&self, from: NodeId, to: NodeId) -> bool {
+        self.0.queued(from, to.0) > 0
+    }
+
+    /// [`Redundancy::is_holding`] will soon be asked of these nodes.
     #[inline(always)]
-    pub(crate) fn prefetch_holders(&self, nodes: &[u32]) {
-        nodes.iter().for_each(|node| prefetch(&self.nodes, *node as usize));
+    pub fn prefetch(&self, nodes: &[u32]) {
+        nodes.iter().for_each(|node| prefetch(&self.0.nodes, *node as usize));
     }
 
     /// Counts a control message that names `ids` items as sent and received.
     #[inline]
-    pub(crate) fn count_control(&mut self, from: NodeId, to: NodeId, ids: usize) {
-        let (bytes, class) =
-            (CONTROL_BYTES + ID_BYTES * (ids as u64 - 1), self.nodes[from.index()].class as usize);
-        let line_ns =
-            if ids == 1 { self.control_ns[class][0] } else { transfer_ns(bytes, self.rates[class].up_bps) };
-        self.books.sent(from.index(), MessageKind::Control, bytes, line_ns);
-        self.books.received(to.index(), MessageKind::Control as u8, bytes);
+    pub fn count_control(&mut self, from: NodeId, to: NodeId, ids: usize) {
+        let bytes = CONTROL_BYTES + ID_BYTES * (ids as u64 - 1);
+        self.0.books.sent(from.index(), MessageKind::Control, bytes, 0);
+        self.0.books.received(to.index(), MessageKind::Control as u8, bytes);
+    }
+
+    /// Counts an announcement of `slots` for those of `targets` that have them all, and leaves the others.
+    pub fn count_announcements(&mut self, from: NodeId, targets: &mut Vec<u32>, slots: &[Slot]) {
+        let is_rare = |slot: &&Slot| self.0.item(**slot).holders < self.0.node_count;
+        let rare: Vec<Slot> = slots.iter().filter(is_rare).copied().collect();
+        targets.retain(|to| {
+            let is_needed = !rare.iter().all(|slot| self.is_holding(NodeId(*to), *slot));
+            if !is_needed {
+                self.count_control(from, NodeId(*to), slots.len());
+            }
+            is_needed
+        });
     }
 
     /// Counts a message that has left its sender as a duplicate, if it is one. Returns whether it did.
     #[inline(always)]
-    pub(super) fn count_duplicate(&mut self, message: &Outgoing) -> bool {
+    pub(super) fn count_duplicate(self, message: &Outgoing) -> bool {
         let (slot, to) = (Slot(message.payload), message.to);
-        if message.aux >= wire::DIRECT || !self.item(slot).counts_duplicates || !self.is_holding(to, slot) {
+        if message.aux >= wire::DIRECT || !self.0.item(slot).counts_duplicates || !self.is_holding(to, slot) {
             return false;
         }
-        let (item, hot) = (self.items.get_mut(slot), &mut self.nodes[to.index()]);
+        let (item, hot) = (self.0.items.get_mut(slot), &mut self.0.nodes[to.index()]);
         item.in_flight -= 1;
-        hot.receive(&mut self.books, to.index(), item.kind, item.bytes);
+        hot.receive(&mut self.0.books, to.index(), item.kind, item.bytes);
         hot.copies += 1;
         true
     }
+}
+
+fn is_validated(kind: MessageKind) -> bool {
+    !matches!(kind, MessageKind::Blob | MessageKind::Transactions)
 }

@@ -89,6 +89,10 @@ impl Fabric {
                     let free_ns = self.nodes[from.index()].up_free_ns;
                     uplinks.start(now.time.0, free_ns, copy(&from.0), wanted.clone().copied())
                 }
+                Some(Sharing::Ends(links)) if !is_datagram && bytes > PACKET_BYTES => {
+                    links.prefetch_receivers(targets);
+                    false
+                }
                 _ => false,
             };
             if !have_started {
@@ -318,7 +322,7 @@ impl Fabric {
     /// [`Ended`](super::max_min::Ended).
     fn leave(&mut self, message: &Outgoing, [start_ns, finish_ns]: [u64; 2], controlled: Option<[u64; 2]>) {
         let Outgoing { from, to, aux, payload, .. } = *message;
-        let is_counted = self.counts_redundant && self.count_duplicate(message);
+        let is_counted = self.redundancy().is_some_and(|own| own.count_duplicate(message));
         if is_counted && message.bytes <= PACKET_BYTES {
             return;
         }

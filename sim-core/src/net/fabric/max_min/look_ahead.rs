@@ -42,13 +42,25 @@ impl MaxMin {
     /// A full link will share its rate anew.
     #[inline(always)]
     fn prefetch_rivals(&self, link: usize) {
-        let link = &self.links[link];
-        if link.level < link.bits_per_ns {
-            for own in &link.over {
-                prefetch(&self.streams, own.stream as usize);
-                prefetch(&self.links, own.other as usize);
-            }
+        if self.links[link].level < self.links[link].bits_per_ns {
+            self.prefetch_streams_of(link);
         }
+    }
+
+    #[inline(always)]
+    pub(super) fn prefetch_streams_of(&self, link: usize) {
+        for own in &self.links[link].over {
+            prefetch(&self.streams, own.stream as usize);
+            prefetch(&self.links, own.other as usize);
+        }
+    }
+
+    /// Streams to these nodes are about to begin.
+    #[inline(always)]
+    pub fn prefetch_receivers(&self, nodes: &[u32]) {
+        let downlinks = || nodes.iter().map(|node| (node + self.nodes) as usize);
+        downlinks().for_each(|link| prefetch(&self.links, link));
+        downlinks().for_each(|link| prefetch_all(&self.links[link].over));
     }
 
     /// A node may send, which interrupts its streams or queues behind them.
