@@ -10,10 +10,12 @@ mod tests;
 mod transport;
 
 use crate::command::Command;
+use crate::experiments::Experiment;
 use crate::export::{self, Form, Pictures};
 use crate::files::Files;
 use crate::layout::{self, Layout};
 use crate::notice::Notices;
+use crate::pages::{Page, Pages};
 use crate::palette::{Entry, Palette};
 use crate::panels::Cx;
 use crate::results::Results;
@@ -46,6 +48,8 @@ pub struct App {
     pub(crate) shortcuts: bool,
     /// What the window's title says.
     pub(crate) title: String,
+    /// The start page, the form and the experiments.
+    pub(crate) pages: Pages,
     layout: Layout,
     timeline: timeline::Timeline,
     pictures: Pictures,
@@ -117,6 +121,7 @@ impl App {
             palette: Palette::default(),
             shortcuts: false,
             title: String::new(),
+            pages: Pages::default(),
             layout,
             timeline: timeline::Timeline::default(),
             pictures: Pictures::default(),
@@ -133,12 +138,19 @@ impl App {
 
     /// Brings a panel to the front.
     pub(crate) fn reveal(&mut self, panel: &str) {
+        self.pages.shown = Page::Live;
         self.layout.reveal(panel);
     }
 
-    /// Whether a panel can be seen.
-    pub(crate) fn is_in_front(&self, panel: &str) -> bool {
-        self.layout.is_in_front(panel)
+    /// Shows a run that has just been started.
+    pub(crate) fn reveal_run(&mut self) {
+        self.pages.shown = Page::Live;
+        if self.session.has_rollups() {
+            // What they are asked about is what their users get.
+            self.reveal("rollups");
+        } else if self.layout.is_in_front("rollups") {
+            self.reveal("map");
+        }
     }
 
     /// Puts a panel into the window, or takes it out.
@@ -150,13 +162,13 @@ impl App {
     pub fn open_results(&mut self, folder: &Path, context: &Context) {
         let context = context.clone();
         self.results.open(folder, move || context.request_repaint());
-        self.layout.reveal("results");
+        self.reveal("results");
     }
 
     /// Reads a finished sweep, in the background.
     pub fn open_sweep(&mut self, folder: &Path) {
         self.session.wanted_sweep = Some(folder.to_owned());
-        self.layout.reveal("sweep");
+        self.reveal("sweep");
     }
 
     /// Takes a picture of the window.
@@ -166,7 +178,7 @@ impl App {
 
     /// Writes the drawings and numbers of all panels in the window.
     pub(crate) fn export_all(&mut self) {
-        let folder = export::folder(self.files.document.path.as_deref());
+        let folder = self.files.beside(export::FOLDER);
         let files =
             [Form::Svg, Form::Csv].into_iter().flat_map(|form| self.layout.documents(&self.session, form));
         let written: Result<Vec<_>, _> =
@@ -191,13 +203,16 @@ impl App {
         self.session.update(context.input(|i| i.stable_dt), &mut self.notices);
         self.results.update(&mut self.notices);
         self.update_files(&context);
+        self.pages.experiments.iter_mut().for_each(Experiment::update);
+        let (is_live, generation) = (self.pages.shown == Page::Live, self.session.generation());
         let chosen = self.session.selection.clone();
         let mut commands = Command::pressed(&context, self.palette.is_open());
-        self.notices.update(ui);
         self.menu_bar(ui, tokens, &mut commands);
-        self.headline(ui, tokens);
         self.status_line(ui, tokens);
-        self.transport_bar(ui, tokens, &mut commands);
+        if is_live {
+            self.headline(ui, tokens);
+            self.transport_bar(ui, tokens, &mut commands);
+        }
         self.notices.errors(ui, tokens);
         let frame = Frame::new().fill(tokens.window).inner_margin(5);
         CentralPanel::default().frame(frame).show(ui, |ui| {
@@ -212,8 +227,15 @@ impl App {
                 tokens,
             };
             self.layout.compare(cx.session.comparison.is_some());
-            self.layout.show(ui, &mut cx);
+            if is_live {
+                self.layout.show(ui, &mut cx);
+            } else {
+                self.pages.show(ui, &mut cx, &mut self.layout);
+            }
         });
+        if !is_live && self.session.generation() != generation {
+            self.reveal_run();
+        }
         let now = &self.session.selection;
         let same =
             (now.node, now.link) == (chosen.node, chosen.link) && now.nodes.len() == chosen.nodes.len();
@@ -222,7 +244,7 @@ impl App {
         }
         for taken in self.pictures.update(&context) {
             let written = taken.and_then(|(name, bytes)| {
-                export::write(&export::folder(self.files.document.path.as_deref()), &name, &bytes)
+                export::write(&self.files.beside(export::FOLDER), &name, &bytes)
                     .map(|path| path.display().to_string())
             });
             self.notices.written(written);
@@ -234,14 +256,19 @@ impl App {
         commands.extend(self.palette.show(&context, tokens, &entries));
         self.show_files(&context, tokens);
         self.show_shortcuts(&context, tokens);
+        if !commands.is_empty() {
+            // What is being typed into the form is saved and run, too.
+            self.pages.form.commit(&mut self.files.document, None);
+        }
         for command in commands {
             command.run(self, &context);
         }
-        if self.session.is_moving() {
+        self.notices.update(ui);
+        // Otherwise nothing is drawn until there is input, or a thread has something new.
+        if self.session.is_moving() && self.pages.shown == Page::Live {
             context.request_repaint();
-        } else {
-            let soon = if self.files.is_waiting() { 100 } else { 500 };
-            context.request_repaint_after(Duration::from_millis(soon));
+        } else if self.files.is_waiting() {
+            context.request_repaint_after(Duration::from_millis(100));
         }
     }
 }

@@ -4,6 +4,7 @@ pub use sim_core::net::params::Scope;
 pub use sim_core::scenario::plan::{Algorithm, Change, Intervention, Pipeline, Plan};
 
 use crate::format;
+use crate::session::terms::Terms;
 use sim_core::scenario::plan::WorkloadPlan;
 use sim_core::scenario::units::Share;
 use sim_core::simulation::{Placement, Simulation};
@@ -59,7 +60,7 @@ pub fn words(change: &Change, plan: &Plan) -> String {
         Change::Algorithm(Algorithm::BlockStm) => "parallel execution (Block-STM)".to_owned(),
         Change::Algorithm(Algorithm::AccessList) => "execution with block-level access lists".to_owned(),
         Change::GasLimit { gas } => format!("gas limit {}gas", format::prefixed(*gas as f64)),
-        Change::Pipeline(pipeline) => format!("blocks are executed {}", when(*pipeline)),
+        Change::Pipeline(pipeline) => format!("blocks are executed {}", when(*pipeline, plan)),
         Change::VotesBy { ns } => format!("votes due after {}", format::duration(*ns)),
         Change::PayloadDue { ns } => format!("payloads due after {}", format::duration(*ns)),
         Change::Load { factor_ppm } => format!("load {}", factor(*factor_ppm)),
@@ -69,10 +70,10 @@ pub fn words(change: &Change, plan: &Plan) -> String {
 }
 
 /// When blocks are executed, in words.
-pub fn when(pipeline: Pipeline) -> String {
+pub fn when(pipeline: Pipeline, plan: &Plan) -> String {
     match pipeline {
-        Pipeline::BeforeVoting => "before the vote".to_owned(),
-        Pipeline::AfterVoting => "after the vote".to_owned(),
+        Pipeline::BeforeVoting => format!("before {}", Terms::of(Some(plan)).act),
+        Pipeline::AfterVoting => format!("after {}", Terms::of(Some(plan)).act),
         Pipeline::Deferred { blocks } => format!("{blocks} blocks later"),
     }
 }

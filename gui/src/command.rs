@@ -1,8 +1,10 @@
 //! Everything that can be done, once: menus, shortcuts and the command palette are made from this list.
 
 use crate::app::App;
+use crate::experiments::rollup_map;
 use crate::files::Intent;
 use crate::files::shipped::{Shipped, TEMPLATE};
+use crate::pages::Page;
 use crate::panels::REGISTRY;
 use eframe::egui::{Context, Key, KeyboardShortcut, Modifiers};
 
@@ -17,6 +19,12 @@ pub enum Command {
     OpenRecent(u8),
     /// The scenario of that place in the list of those that come with the program.
     OpenShipped(u8),
+    /// The same, in the form.
+    Ask(u8),
+    /// Run the cell of that place in the rollup map.
+    RunMapCell(u8),
+    /// Turn to a page.
+    Show(Page),
     /// Save the text, interventions included.
     Save,
     /// Save it under another name.
@@ -151,7 +159,7 @@ const fn command_shift(key: Key) -> KeyboardShortcut {
 
 impl Command {
     /// All that are always the same, in the order of the menus. [`Self::listed`] has the others, too.
-    pub const ALL: [Self; 39] = [
+    pub const ALL: [Self; 42] = [
         Self::New,
         Self::Open,
         Self::Save,
@@ -182,6 +190,9 @@ impl Command {
         Self::Compare,
         Self::FirstDifference,
         Self::EndComparison,
+        Self::Show(Page::Start),
+        Self::Show(Page::Experiments),
+        Self::Show(Page::Live),
         Self::Palette,
         Self::Shortcuts,
         Self::Editor,
@@ -201,6 +212,11 @@ impl Command {
             Self::Open => ("Open...", File, const { &[command(Key::O)] }),
             Self::OpenRecent(_) => ("Open recent", File, const { &[] }),
             Self::OpenShipped(_) => ("Shipped scenarios", File, const { &[] }),
+            Self::Ask(_) => ("Open a question", File, const { &[] }),
+            Self::RunMapCell(_) => ("Run a cell of the rollup map", File, const { &[] }),
+            Self::Show(Page::Start) => ("Show the questions", View, const { &[command(Key::Num1)] }),
+            Self::Show(Page::Experiments) => ("Show the experiments", View, const { &[command(Key::Num2)] }),
+            Self::Show(Page::Live) => ("Show the live run", View, const { &[command(Key::Num3)] }),
             Self::Save => ("Save", File, const { &[command(Key::S)] }),
             Self::SaveAs => ("Save as...", File, const { &[command_shift(Key::S)] }),
             Self::Revert => ("Revert to the saved file", File, const { &[] }),
@@ -275,7 +291,12 @@ impl Command {
     /// Whether it can be done now.
     pub fn is_enabled(self, app: &App) -> bool {
         let frame = &app.session.frame;
+        let (is_live, is_form) = (app.pages.shown == Page::Live, app.pages.shown == Page::Experiments);
         match self {
+            Self::Undo if is_form => app.pages.form.can_step(&app.files.document).0,
+            Self::Redo if is_form => app.pages.form.can_step(&app.files.document).1,
+            Self::Restart if !is_live => false,
+            _ if !is_live && matches!(self.info().menu, Menu::Run | Menu::Edit) => false,
             Self::PlayPause
             | Self::PlayFaster
             | Self::BlockForward
@@ -331,6 +352,9 @@ impl Command {
                 app.files.cancel_reading();
                 app.session.cancel();
             }
+            Self::Undo | Self::Redo if app.pages.shown == Page::Experiments => {
+                app.pages.form.step(&mut app.files.document, self == Self::Undo);
+            }
             Self::Undo => app.session.undo(),
             Self::Redo => app.session.redo(),
             Self::Restart => app.restart(),
@@ -340,7 +364,21 @@ impl Command {
                 let path = app.settings.recent.get(usize::from(n)).cloned();
                 path.into_iter().for_each(|path| app.request(Intent::Open(path)));
             }
-            Self::OpenShipped(n) => {
+            Self::Show(page) => app.turn_to(page),
+            Self::RunMapCell(n) => {
+                match rollup_map::cells().get(usize::from(n)).map(rollup_map::Cell::scenario) {
+                    Some(Ok(text)) => {
+                        app.pages.shown = Page::Live;
+                        app.request(Intent::Text { name: format!("{}-cell", rollup_map::SCENARIO), text });
+                    }
+                    Some(Err(why)) => app.notices.warning(format!("This cell cannot be run: {why}")),
+                    None => {}
+                }
+            }
+            Self::OpenShipped(n) | Self::Ask(n) => {
+                if app.pages.shown == Page::Start && self == Self::OpenShipped(n) {
+                    app.pages.shown = Page::Live;
+                }
                 let shipped = Shipped::all().nth(usize::from(n));
                 shipped.into_iter().for_each(|shipped| app.request(Intent::Shipped(shipped)));
             }

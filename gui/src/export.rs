@@ -15,6 +15,9 @@ use std::fs::{File, create_dir_all};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+/// The name of the folder that exports go to.
+pub const FOLDER: &str = "exports";
+
 /// What can be taken out of the window.
 pub trait Exportable {
     /// Names its files, without an ending.
@@ -60,13 +63,6 @@ pub fn document(of: &dyn Exportable, session: &Session, form: Form) -> Option<(S
         Form::Png => return None,
     };
     Some((format!("{}.{ending}", of.stem()), text.into_bytes()))
-}
-
-/// Where files go without being asked: beside the scenario's file, or in the current folder where it has none.
-pub fn folder(scenario: Option<&Path>) -> PathBuf {
-    let beside = scenario.and_then(Path::parent).unwrap_or(Path::new(""));
-    let folder = beside.join("exports");
-    std::path::absolute(&folder).unwrap_or(folder)
 }
 
 /// Writes a file under its name, or with a number after it where that is taken.

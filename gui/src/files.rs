@@ -22,12 +22,12 @@ mod recovery;
 pub mod shipped;
 mod system;
 
+pub use document::Document;
 pub use question::Intent;
 
 use check::Checked;
 use chooser::{Chooser, Purpose};
 use desk::{Answer, Desk};
-use document::Document;
 use question::Question;
 use recovery::{Recovery, Work};
 use sim_core::scenario::explain::{Explanation, explain};
@@ -43,6 +43,8 @@ const PAUSE: Duration = Duration::from_millis(250);
 pub struct Files {
     /// What is open.
     pub document: Document,
+    /// The folder for the results and exports of a scenario without a file; empty: the current one.
+    pub home: PathBuf,
     /// What the last check found, and of which text: number and version of the document.
     checked: Option<((u64, u64), Checked)>,
     /// The text whose check is under way.
@@ -70,6 +72,7 @@ impl Files {
     pub fn new(wake: impl Fn() + Send + Sync + 'static) -> Self {
         Self {
             document: Document::new("untitled", ""),
+            home: PathBuf::new(),
             checked: None,
             checking: None,
             changed: (0, Instant::now()),
@@ -95,6 +98,12 @@ impl Files {
         let folder = folder.to_path_buf();
         self.desk.ask(move || Answer::Found(recovery::orphans(&folder)));
         Ok(())
+    }
+
+    /// A folder for files that are written without asking where: beside the scenario's file, or else in [`Self::home`].
+    pub fn beside(&self, name: &str) -> PathBuf {
+        let folder = self.document.path.as_deref().and_then(Path::parent).unwrap_or(&self.home).join(name);
+        std::path::absolute(&folder).unwrap_or(folder)
     }
 
     /// What is under way, in words; `None`: nothing.

@@ -11,11 +11,17 @@ pub fn round_time(seconds: f64) -> String {
     format!("{} {name}", (seconds / unit * 10.0).round() / 10.0)
 }
 
-/// A time of the run: `1:02.345`.
+/// An hour, ns.
+pub const HOUR_NS: u64 = 3_600_000_000_000;
+
+/// A time of the run: `1:02.345`, or `3:01:02.345` from one hour on.
 pub fn clock(ns: u64) -> String {
     let ms = ns / 1_000_000;
     let (minutes, seconds, ms) = (ms / 60_000, ms / 1_000 % 60, ms % 1_000);
-    format!("{minutes}:{seconds:02}.{ms:03}")
+    match ns / HOUR_NS {
+        0 => format!("{minutes}:{seconds:02}.{ms:03}"),
+        hours => format!("{hours}:{:02}:{seconds:02}.{ms:03}", minutes % 60),
+    }
 }
 
 /// A time of the run to the nanosecond: `1:02.345 678 901`.
@@ -46,6 +52,12 @@ pub fn bytes(bytes: u64) -> String {
 /// A rate of bits: `25.0 Mbit/s`.
 pub fn bits_per_s(bps: u64) -> String {
     format!("{}bit/s", prefixed(bps as f64))
+}
+
+/// A text with a capital first letter.
+pub fn capital(text: &str) -> String {
+    let mut chars = text.chars();
+    chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
 }
 
 /// Longest name that is shown in full, characters.
@@ -116,6 +128,7 @@ mod tests {
         let times = [0.02, 5.0, 60.0, 600.0, 9_000.0, 604_800.0, 2e-6].map(round_time);
         assert_eq!(times, ["20 ms", "5 s", "1 min", "10 min", "2.5 h", "7 d", "2 \u{b5}s"]);
         assert_eq!(clock(62_345_678_901), "1:02.345");
+        assert_eq!(clock(368_999_999_000_000), "102:29:59.999");
         assert_eq!(clock_ns(62_345_678_901), "1:02.345 678 901");
         assert_eq!((plural(1, "block"), plural(2, "block")), ("1 block".to_owned(), "2 blocks".to_owned()));
         assert_eq!(bytes(145_000), "145 kB");

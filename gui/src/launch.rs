@@ -1,8 +1,9 @@
-//! Opens the window. With a scenario file it runs that one, without the one made for a first look.
+//! Opens the window. With a scenario it runs that one; without, it shows the start page.
 //!
 //! Exit codes: 0 fine, 1 no window could be opened, 2 bad arguments.
 
 use crate::app::App;
+use crate::pages::Page;
 use std::ffi::OsString;
 use std::io::Write;
 use std::path::PathBuf;
@@ -11,10 +12,10 @@ use std::process::ExitCode;
 const HELP: &str = "\
 Lightcone: watch a block race across the world
 
-Usage: gui [FILE]
+Usage: lightcone-gui [FILE]
 
 Arguments:
-  FILE  Scenario to open [default: the quickstart that comes with the program]
+  FILE  A scenario file, the name of a shipped scenario or a preset, or a folder of results [default: the start page]
 
 Options:
   -h, --help     Print help
@@ -60,9 +61,7 @@ fn parse(arguments: impl Iterator<Item = OsString>) -> Result<Task, String> {
                 return Ok(Task::Print(concat!("gui ", env!("CARGO_PKG_VERSION"), "\n").to_owned()));
             }
             text if text.starts_with('-') => {
-                return Err(format!(
-                    "unknown argument `{text}`; allowed: a scenario file, --help, --version"
-                ));
+                return Err(format!("unknown argument `{text}`; allowed: a scenario, --help, --version"));
             }
             _ => {}
         }
@@ -78,6 +77,7 @@ fn open(file: Option<PathBuf>) -> eframe::Result {
         .with_title("Lightcone")
         .with_app_id(crate::app::NAME)
         .with_inner_size([1600.0, 1000.0])
+        .with_clamp_size_to_monitor_size(true)
         .with_min_inner_size([1100.0, 700.0]);
     let options = eframe::NativeOptions { viewport, ..Default::default() };
     eframe::run_native(
@@ -86,8 +86,8 @@ fn open(file: Option<PathBuf>) -> eframe::Result {
         Box::new(|creation| {
             let mut app = App::new(creation);
             match file {
-                Some(file) => app.open(&file),
-                None => app.open_first(),
+                Some(file) => app.open_argument(&file, &creation.egui_ctx),
+                None => app.turn_to(Page::Start),
             }
             Ok(Box::new(app))
         }),

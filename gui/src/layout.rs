@@ -135,6 +135,13 @@ impl Layout {
         self.tree.make_active(|_, tile| matches!(tile, Tile::Pane(pane) if pane == id));
     }
 
+    /// Draws one panel, outside the tiles.
+    pub fn show_alone(&mut self, id: &str, ui: &mut Ui, cx: &mut Cx<'_>) {
+        if let Some(panel) = self.panels.get_mut(id) {
+            panel.show(ui, cx);
+        }
+    }
+
     /// Draws all panels.
     pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         let (panels, with_numbers, numbers) = (&mut self.panels, &mut self.with_numbers, &mut self.numbers);
@@ -187,6 +194,10 @@ enum Place {
     Below,
     Beside,
 }
+
+/// Space on either side of a tab's title, and the width of the buttons after the tabs, points.
+const TAB_PADDING: f32 = 6.0;
+const TAB_BUTTONS: f32 = 72.0;
 
 /// Least room in which a plot can be read, and a table, points.
 const PLOT_MIN: Vec2 = vec2(260.0, 150.0);
@@ -250,11 +261,7 @@ impl Tiled<'_, '_> {
                     if form == Form::Png {
                         self.cx.pictures.take(format!("{}.png", panel.stem()), rect);
                     } else if let Some((name, bytes)) = export::document(&**panel, self.cx.session, form) {
-                        let written = export::write(
-                            &export::folder(self.cx.files.document.path.as_deref()),
-                            &name,
-                            &bytes,
-                        );
+                        let written = export::write(&self.cx.files.beside(export::FOLDER), &name, &bytes);
                         self.cx.notices.written(written.map(|path| path.display().to_string()));
                     } else {
                         self.cx.notices.warning(format!("{title}: there is nothing to save yet"));
@@ -308,7 +315,9 @@ impl Behavior<String> for Tiled<'_, '_> {
         else {
             return;
         };
-        ui.add_space(4.0);
+        ui.spacing_mut().button_padding.x = 4.0;
+        ui.spacing_mut().item_spacing.x = 2.0;
+        ui.add_space(2.0);
         self.export_menu(ui, registration.id, registration.title, tiles.rect(tile));
         let shown = self.with_numbers.contains(registration.id);
         let text = RichText::new("123").size(10.0).color(self.cx.tokens.faint);
@@ -323,6 +332,30 @@ impl Behavior<String> for Tiled<'_, '_> {
 
     fn tab_title_for_pane(&mut self, pane: &String) -> WidgetText {
         registered(pane).map_or("?", |r| r.title).into()
+    }
+
+    /// Titles are shortened where the tabs of a group would not fit beside its buttons.
+    fn tab_title_for_tile(&mut self, tiles: &Tiles<String>, tile: TileId) -> WidgetText {
+        let title = |tile: &TileId| {
+            tiles.get_pane(tile).and_then(|pane| registered(pane)).map_or("Panels", |r| r.title)
+        };
+        let is_crowded = tiles.parent_of(tile).is_some_and(|group| {
+            let tabs = tiles.get_container(group).map(Container::children_vec).unwrap_or_default();
+            let needed: f32 = tabs.iter().map(|tab| title(tab).len() as f32 * 6.2 + 2.0 * TAB_PADDING).sum();
+            tiles.rect(group).is_some_and(|rect| needed + TAB_BUTTONS > rect.width())
+        });
+        let shown = match title(&tile) {
+            "Forks and finality" if is_crowded => "Forks",
+            "Where the time went" if is_crowded => "Delay",
+            "Confirmation times" if is_crowded => "Confirmation",
+            "Network or execution?" if is_crowded => "Crossover",
+            title => title,
+        };
+        RichText::new(shown).size(12.5).into()
+    }
+
+    fn tab_title_spacing(&self, _: &Visuals) -> f32 {
+        TAB_PADDING
     }
 
     fn retain_pane(&mut self, pane: &String) -> bool {

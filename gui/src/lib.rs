@@ -6,6 +6,7 @@
 //!   of rollups get.
 //! - `panels`: the views, one file each, behind one trait; `layout`: where they stand.
 //! - `files`: the scenario as text, opened, edited, saved; what is kept for the case of a crash.
+//! - `form`: the same scenario as fields; `experiments`: comparisons, sweeps and searches on them; `pages`: their views.
 //! - `export`, `numbers`: what a panel shows as a file, and as the table beside it.
 //! - `chart`: draws an ordinary chart from the description that also gives its SVG.
 //! - `app`: the window around them; `command`: everything that can be done, once.
@@ -19,14 +20,17 @@ mod change;
 mod chart;
 mod command;
 mod compare;
+mod experiments;
 mod export;
 mod files;
+mod form;
 mod format;
 mod launch;
 mod layout;
 mod map;
 mod notice;
 mod numbers;
+mod pages;
 mod paint;
 mod palette;
 mod panels;

@@ -6,6 +6,7 @@ use crate::theme::{Tokens, size};
 use eframe::egui::{
     Frame, Label, Margin, Panel, Popup, RichText, Role, ScrollArea, Sense, Ui, WidgetInfo, vec2,
 };
+use std::time::{Duration, Instant};
 
 /// How important a notice is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +51,7 @@ pub struct Notice {
     pub about: About,
     /// What happened.
     pub text: String,
-    age_s: f32,
+    added: Instant,
 }
 
 /// All notices that have not gone, oldest first.
@@ -59,8 +60,8 @@ pub struct Notices {
     list: Vec<Notice>,
 }
 
-/// How long what is no error stays, s.
-const STAYS_S: f32 = 8.0;
+/// How long what is no error stays.
+const STAYS: Duration = Duration::from_secs(8);
 /// More than this many are not kept.
 const KEPT_MAX: usize = 20;
 /// Greatest height of errors, points.
@@ -108,7 +109,7 @@ impl Notices {
     fn add(&mut self, grade: Grade, about: About, text: &str) {
         let text = format::message(text);
         self.list.retain(|n| n.text != text);
-        self.list.push(Notice { grade, about, text, age_s: 0.0 });
+        self.list.push(Notice { grade, about, text, added: Instant::now() });
         let excess = self.list.len().saturating_sub(KEPT_MAX);
         self.list.drain(..excess);
     }
@@ -121,13 +122,10 @@ impl Notices {
 
     /// Time passes: what is no error goes after a while.
     pub fn update(&mut self, ui: &Ui) {
-        if self.list.is_empty() {
-            return;
+        self.list.retain(|n| n.grade == Grade::Error || n.added.elapsed() < STAYS);
+        if let Some(oldest) = self.list.iter().find(|n| n.grade != Grade::Error) {
+            ui.ctx().request_repaint_after(STAYS.saturating_sub(oldest.added.elapsed()));
         }
-        let dt = ui.input(|i| i.stable_dt.min(0.1));
-        self.list.iter_mut().for_each(|notice| notice.age_s += dt);
-        self.list.retain(|n| n.grade == Grade::Error || n.age_s < STAYS_S);
-        ui.ctx().request_repaint_after(std::time::Duration::from_millis(250));
     }
 
     /// Draws the errors, in a place of their own above what is at the bottom.

@@ -19,7 +19,7 @@ mod overlay;
 mod parts;
 mod results;
 mod rollups;
-mod sweep;
+pub(crate) mod sweep;
 mod throughput;
 mod tree;
 mod users;

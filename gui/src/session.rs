@@ -6,6 +6,7 @@ pub mod forecast;
 pub mod health;
 mod probes;
 mod seen;
+pub mod terms;
 pub mod verdict;
 pub mod ways;
 
@@ -27,6 +28,7 @@ use sim_core::simulation::snapshot::{
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
+use terms::Terms;
 use verdict::{Verdict, verdict_since_change};
 
 /// A scenario that is open.
@@ -450,6 +452,11 @@ impl Session {
             Some(lane) => Some(&lane.plan),
             None => self.opened.as_ref().map(|o| &o.plan),
         }
+    }
+
+    /// The words that fit what runs.
+    pub fn terms(&self) -> Terms {
+        Terms::of(self.plan().map(|plan| &**plan))
     }
 
     /// There are rollups in what runs.

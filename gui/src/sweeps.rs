@@ -4,6 +4,7 @@
 //! not show.
 
 use crate::panels::limits::Limits;
+use sim_core::observe::plot::{Axis, Chart};
 use sim_core::scenario::Scenario;
 use sim_core::sweep::find::kept;
 use sim_core::sweep::grid::Grid;
@@ -130,6 +131,30 @@ impl Opened {
     /// Name and unit of a metric.
     pub fn named(&self, metric: usize) -> String {
         self.metrics.get(metric).map_or_else(String::new, |position| figures::named(*position))
+    }
+
+    /// The report's figures of the metric that is drawn; the heat map comes first if there is one.
+    pub fn figures(&self) -> Vec<figures::Figure> {
+        let mut sweep = self.sweep.clone();
+        sweep.drawn = self.metrics.get(self.metric).copied().into_iter().collect();
+        figures::all(&sweep, &self.merged)
+    }
+
+    /// The metric that is drawn against the only axis, if that is numeric.
+    pub fn curve(&self) -> Option<Chart> {
+        let ([axis], metric) = (&self.sweep.axes[..], *self.metrics.get(self.metric)?) else { return None };
+        let mut intervals = Intervals::new(tables::CONFIDENCE);
+        let points = self.merged.points.iter().map(|runs| {
+            let x = axis.size(self.sweep.points[runs.point].values[0].as_ref()?)?;
+            Some((x, runs.interval(metric, &mut intervals)))
+        });
+        let mut points: Vec<_> = points.collect::<Option<_>>()?;
+        points.sort_by(|a, b| a.0.total_cmp(&b.0));
+        let name =
+            if axis.unit.is_empty() { axis.name.clone() } else { format!("{} ({})", axis.name, axis.unit) };
+        let x = if axis.log { Axis::log(name, "") } else { Axis::from_zero(name, "") };
+        let y = Axis::from_zero(figures::named(metric), "");
+        Some(Chart::new(x, y, crate::chart::with_intervals(0, "mean", &points)))
     }
 
     /// The numbers of a point, in the order of the metrics.

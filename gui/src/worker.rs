@@ -9,12 +9,14 @@
 mod cause;
 mod checkpoints;
 mod compare;
+mod idle;
 mod pace;
 mod publish;
 mod run;
 mod script;
 pub mod whole;
 
+pub use idle::skips_idle_time;
 pub use pace::Speed;
 pub use run::words;
 pub use whole::Whole;

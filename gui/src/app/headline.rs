@@ -2,19 +2,21 @@
 //! report's words.
 
 use super::App;
-use crate::format;
+use crate::format::{self, capital};
 use crate::session::health::{Health, RECENT};
 use crate::theme::{Tokens, size};
+use eframe::egui::text::LayoutJob;
 use eframe::egui::{
-    Align, Color32, Frame, Label, Layout, Margin, Panel, RichText, Role, Sense, Ui, WidgetInfo, vec2,
+    Align, Color32, FontId, Frame, Label, Layout, Margin, Panel, RichText, Role, Sense, Ui, WidgetInfo, vec2,
 };
 use sim_core::observe::measure::ArmSummary;
 use sim_core::observe::{metrics, saturation};
+use sim_core::simulation::snapshot::Standing;
 
 /// Height of the bar.
-const HEIGHT: f32 = 62.0;
-/// The whole run has less room than the latest blocks.
-const WHOLE: f32 = 0.46;
+const HEIGHT: f32 = 80.0;
+/// The share of the bar that the whole run takes, whose answer is the longer one.
+const WHOLE: f32 = 0.6;
 
 /// One of the two.
 struct Words {
@@ -51,10 +53,10 @@ impl App {
 
     /// The latest blocks: what is wrong, or else the largest part of their delay.
     fn now(&self, tokens: &Tokens) -> Words {
-        let session = &self.session;
+        let (session, terms) = (&self.session, self.session.terms());
         let words = |colour: Color32, headline: &str, text: String| Words {
             colour,
-            when: format!("last {RECENT} slots"),
+            when: format!("last {RECENT} {}s", terms.step),
             headline: headline.to_owned(),
             text,
         };
@@ -68,27 +70,45 @@ impl App {
             return self.rollups(tokens);
         }
         let ready = session.is_ready();
+        if let Some(stale) = self.stale_blocks(tokens).filter(|_| ready && terms.is_mined) {
+            return stale;
+        }
         let health = session.health().filter(|_| ready);
         let slot_ns = session.opened.as_ref().map_or(0, |opened| opened.slot_ns);
         let mut facts = health.as_ref().map(|health| health.facts(slot_ns)).unwrap_or_default();
         let wrong = health.as_ref().and_then(Health::headline);
         match (session.verdict().filter(|_| ready), wrong) {
             (found, Some(wrong)) => {
-                let limit = found.map(|v| format!("{}: {}", v.headline(), v.explanation()));
+                let limit = found.map(|v| format!("{}: {}", v.headline(), v.explanation(terms)));
                 let text = format!("{}. {}", capital(&facts.join("; ")), limit.unwrap_or_default());
                 words(tokens.error, wrong, text)
             }
             (Some(found), None) => {
                 facts.iter_mut().for_each(|fact| *fact = format!("{}. ", capital(fact)));
-                let text = format!("{}{}", facts.concat(), found.explanation());
+                let text = format!("{}{}", facts.concat(), found.explanation(terms));
                 words(tokens.resource(found.resource), &found.headline(), text)
             }
             (None, None) => {
                 let what = session.frame.busy.as_ref().map_or("No block has been executed yet", |b| b.what);
-                let text = "Appears once two thirds of the stake have executed a block.";
-                Words { when: String::new(), ..words(tokens.faint, what, text.to_owned()) }
+                let text = format!("Appears once two thirds of the {} have executed a block.", terms.weight);
+                Words { when: String::new(), ..words(tokens.faint, what, text) }
             }
         }
+    }
+
+    /// What a mined chain loses to forks, before the largest part of its delay; `None` until a block has won or lost.
+    fn stale_blocks(&self, tokens: &Tokens) -> Option<Words> {
+        let blocks = &self.session.snapshot().blocks;
+        let count =
+            |standing| blocks.iter().filter(|own| own.measured && own.standing == standing).count() as u64;
+        let (stale, canonical) = (count(Standing::Stale), count(Standing::Canonical));
+        let delay = self.session.verdict().filter(|_| stale + canonical > 0)?;
+        Some(Words {
+            colour: if stale > 0 { tokens.warning } else { tokens.good },
+            when: "since the warm-up".to_owned(),
+            headline: format!("Stale blocks: {stale} of {}", format::count(stale + canonical)),
+            text: format!("{}, {}", delay.headline(), delay.explanation(self.session.terms())),
+        })
     }
 
     /// Which resource of the rollups is saturated so far.
@@ -162,11 +182,6 @@ fn figures<const N: usize>(run: &ArmSummary, names: [&str; N]) -> impl Iterator<
         .map(move |metric| format!("{}: {}", metric.label, metric.text(run)))
 }
 
-fn capital(text: &str) -> String {
-    let mut chars = text.chars();
-    chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
-}
-
 /// Draws one of the two; whether it was clicked.
 fn said(ui: &mut Ui, tokens: &Tokens, words: &Words) -> bool {
     let (mark, _) = ui.allocate_exact_size(vec2(5.0, HEIGHT - 14.0), Sense::hover());
@@ -175,14 +190,20 @@ fn said(ui: &mut Ui, tokens: &Tokens, words: &Words) -> bool {
         ui.spacing_mut().item_spacing.y = 0.0;
         let when = RichText::new(&words.when).size(10.5).color(tokens.faint);
         ui.label(when);
-        let line = |text: &str| format::line(text, 600);
+        let wrapped = |ui: &Ui, text: &str, size: f32, colour, rows| {
+            let font = FontId::proportional(size);
+            let mut job = LayoutJob::simple(format::line(text, 600), font, colour, ui.available_width());
+            job.wrap.max_rows = rows;
+            ui.painter().layout_job(job)
+        };
+        let label = |galley| Label::new(galley).show_tooltip_when_elided(false).sense(Sense::click());
         // A long answer is said in smaller letters.
-        let size = if words.headline.len() > 70 { size::BODY } else { 16.0 };
-        let headline = RichText::new(line(&words.headline)).size(size).color(tokens.ink).strong();
-        let headline = ui.add(Label::new(headline).truncate().sense(Sense::click()));
+        let large = Some(wrapped(ui, &words.headline, 16.0, tokens.ink, 1)).filter(|own| !own.elided);
+        let headline = large.unwrap_or_else(|| wrapped(ui, &words.headline, size::BODY, tokens.ink, 2));
+        let rows = 4 - headline.rows.len();
+        let headline = ui.add(label(headline));
         headline.widget_info(|| WidgetInfo::labeled(Role::Label, true, &words.headline));
-        let text = RichText::new(line(&words.text)).size(12.0).color(tokens.faint);
-        let text = ui.add(Label::new(text).truncate().sense(Sense::click()));
+        let text = ui.add(label(wrapped(ui, &words.text, 12.0, tokens.faint, rows)));
         let clicked = headline.clicked() || text.clicked();
         let all = format::message(&format!("{}\n{}", words.headline, words.text));
         headline.union(text).on_hover_text(all);

@@ -4,8 +4,10 @@ use super::App;
 use crate::command::{Command, Menu};
 use crate::files::shipped::Shipped;
 use crate::format;
+use crate::pages::Page;
 use crate::theme::{Tokens, size};
-use eframe::egui::{Button, Frame, Label, Margin, MenuBar, Panel, RichText, Sense, Ui};
+use eframe::egui::text::LayoutJob;
+use eframe::egui::{Button, FontId, Frame, Label, Margin, MenuBar, Panel, RichText, Sense, Ui};
 
 impl App {
     pub(super) fn menu_bar(&mut self, ui: &mut Ui, tokens: &Tokens, commands: &mut Vec<Command>) {
@@ -18,8 +20,12 @@ impl App {
                 for menu in Menu::ALL {
                     ui.menu_button(menu.name(), |ui| self.menu(ui, menu, tokens, commands));
                 }
-                ui.add_space(10.0);
-                self.open_file(ui, tokens, commands);
+                ui.separator();
+                self.page_tabs(ui, commands);
+                ui.separator();
+                if self.files.document.number() > 0 || self.files.busy().is_some() {
+                    self.open_file(ui, tokens, commands);
+                }
                 ui.with_layout(eframe::egui::Layout::right_to_left(eframe::egui::Align::Center), |ui| {
                     let theme = RichText::new(if tokens.is_dark() { "Light" } else { "Dark" })
                         .size(size::SMALL)
@@ -39,6 +45,20 @@ impl App {
                 });
             });
         });
+    }
+
+    fn page_tabs(&self, ui: &mut Ui, commands: &mut Vec<Command>) {
+        let running = self.pages.experiments.iter().filter(|own| own.is_running()).count();
+        for page in Page::ALL {
+            let name = match page {
+                Page::Experiments if running > 0 => format!("{} ({running} running)", page.name()),
+                _ => page.name().to_owned(),
+            };
+            let tab = ui.selectable_label(self.pages.shown == page, name);
+            if tab.on_hover_text(Command::Show(page).keys_text(ui.ctx())).clicked() {
+                commands.push(Command::Show(page));
+            }
+        }
     }
 
     /// What is open, whether it is saved, and what is being read or written.
@@ -63,20 +83,26 @@ impl App {
             }
             return;
         }
-        if document.has_run() {
-            if let Some(question) = self.session.opened.as_ref().and_then(|o| o.scenario.question()) {
-                let question = format::line(question, 300);
-                let label = Label::new(RichText::new(&question).color(tokens.faint)).truncate();
-                // The buttons at the right keep their room.
-                ui.scope(|ui| {
-                    ui.set_max_width((ui.available_width() - 250.0).max(40.0));
-                    ui.add(label).on_hover_text(&question);
-                });
-            }
-        } else if let Some(opened) = &self.session.opened {
+        let Some(opened) = self.session.opened.as_ref().filter(|_| self.pages.shown == Page::Live) else {
+            return;
+        };
+        let question = format::line(opened.scenario.question().unwrap_or_default(), 300);
+        let (text, colour) = if document.has_run() {
+            (question.clone(), tokens.faint)
+        } else {
             let name = format::name(&opened.scenario.path.file_stem().unwrap_or_default().to_string_lossy());
-            ui.label(RichText::new(format!("is not running; {name} is")).color(tokens.warning));
-        }
+            (format!("is not running; {name} is"), tokens.warning)
+        };
+        // The buttons at the right keep their room. A long question takes two lines of smaller text.
+        let width = (ui.available_width() - 210.0).max(40.0);
+        let laid_out = |size: f32, rows: usize| {
+            let mut job = LayoutJob::simple(text.clone(), FontId::proportional(size), colour, width);
+            job.wrap.max_rows = rows;
+            ui.painter().layout_job(job)
+        };
+        let galley =
+            Some(laid_out(size::BODY, 1)).filter(|one| !one.elided).unwrap_or_else(|| laid_out(10.5, 2));
+        ui.add(Label::new(galley).show_tooltip_when_elided(false)).on_hover_text(question);
     }
 
     fn menu(&mut self, ui: &mut Ui, menu: Menu, tokens: &Tokens, commands: &mut Vec<Command>) {

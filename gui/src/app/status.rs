@@ -15,7 +15,9 @@ impl App {
         let panel = Panel::bottom("status").exact_size(HEIGHT).frame(frame).show_separator_line(false);
         panel.show(ui, |ui| {
             ui.with_layout(Layout::right_to_left(Align::Center), |ui| {
-                self.digest(ui, tokens);
+                if self.pages.shown == crate::pages::Page::Live {
+                    self.digest(ui, tokens);
+                }
                 ui.with_layout(Layout::left_to_right(Align::Center), |ui| self.notices.line(ui, tokens));
             });
         });

@@ -1,6 +1,8 @@
 //! The window driven as a person would drive it, through the names that screen readers see.
 
 mod compare;
+mod experiments;
+mod idle;
 mod looking;
 mod pictures;
 mod results;

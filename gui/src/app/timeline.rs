@@ -213,13 +213,21 @@ fn ticks(
     font: &FontId,
 ) {
     let fitting = (rect.width() / 90.0).max(2.0) as u64;
-    let steps = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_200, 3_600, 7_200, 14_400, 86_400];
+    let steps = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_200, 3_600, 7_200, 14_400, 43_200, 86_400];
     let step = steps.into_iter().map(|s| s * 1_000_000_000).find(|s| end_ns / s <= fitting).unwrap_or(end_ns);
     for tick in (0..=end_ns).step_by(step as usize) {
         let at = pos2(x(tick), track.bottom() + 7.0);
-        let align = if tick == 0 { Align2::LEFT_TOP } else { Align2::CENTER_TOP };
+        let align = match tick {
+            0 => Align2::LEFT_TOP,
+            _ if at.x + 20.0 > rect.right() => Align2::RIGHT_TOP,
+            _ => Align2::CENTER_TOP,
+        };
         let seconds = tick / 1_000_000_000;
-        let text = if seconds < 60 {
+        let text = if step >= format::HOUR_NS {
+            format!("{} h", tick / format::HOUR_NS)
+        } else if step >= 60_000_000_000 {
+            format!("{} min", seconds / 60)
+        } else if seconds < 60 {
             format!("{seconds} s")
         } else {
             format!("{}:{:02}", seconds / 60, seconds % 60)

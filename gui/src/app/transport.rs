@@ -31,7 +31,10 @@ impl App {
                     self.buttons(ui, tokens, commands);
                     ui.add_space(14.0);
                     let time = RichText::new(format::clock(self.session.shown_ns())).monospace().size(17.0);
-                    ui.add_sized([92.0, 24.0], eframe::egui::Label::new(time.color(tokens.ink)));
+                    ui.add_sized(
+                        [if self.session.shown_ns() < format::HOUR_NS { 92.0 } else { 134.0 }, 24.0],
+                        eframe::egui::Label::new(time.color(tokens.ink)),
+                    );
                     ui.add_space(10.0);
                     self.speed(ui, tokens);
                     ui.with_layout(Layout::right_to_left(Align::Center), |ui| {
@@ -103,7 +106,9 @@ impl App {
         let Some(busy) = &frame.busy else {
             if frame.playing {
                 let events = format::prefixed(frame.events_per_s);
-                let text = format!("{:.2}x achieved · {events}events/s", frame.achieved);
+                let skips = self.session.plan().is_some_and(|plan| crate::worker::skips_idle_time(plan));
+                let note = if skips { "idle time is skipped · " } else { "" };
+                let text = format!("{note}{:.2}x achieved · {events}events/s", frame.achieved);
                 ui.label(RichText::new(text).size(size::SMALL).color(tokens.faint));
             }
             return;

@@ -15,6 +15,8 @@ pub struct Problem {
     pub line: u32,
     /// Column from 1, in characters.
     pub column: u32,
+    /// The key that it is about; empty for the text as a whole.
+    pub path: String,
     /// What is wrong and what is allowed.
     pub text: String,
     /// What was probably meant instead of the word that stands there.
@@ -58,7 +60,8 @@ pub fn check(text: &str, path: &Path) -> Checked {
             if let Some(help) = &details.help {
                 text += &format!(" ({help})");
             }
-            let problem = Problem { fatal: true, line, column, text, meant: details.suggestion.clone() };
+            let (path, meant) = (details.path.clone(), details.suggestion.clone());
+            let problem = Problem { fatal: true, line, column, path, text, meant };
             return Checked { scenario: None, problems: vec![problem], refusal: Some(error.to_string()) };
         }
     };
@@ -67,13 +70,14 @@ pub fn check(text: &str, path: &Path) -> Checked {
         let (line, column) =
             if here(&warning.place) { (warning.place.line, warning.place.column) } else { (0, 0) };
         let text = format!("{}: {}", warning.path, warning.message);
-        problems.push(Problem { fatal: false, line, column, text, meant: None });
+        problems.push(Problem { fatal: false, line, column, path: warning.path.clone(), text, meant: None });
     }
     let plan = &scenario.base;
     if let Err(reason) = estimate(plan).check(&plan.name, available_bytes()) {
         let text = reason.to_string();
         let refusal = Some(format!("{}: {text}", path.display()));
-        problems.insert(0, Problem { fatal: true, line: 0, column: 0, text, meant: None });
+        problems
+            .insert(0, Problem { fatal: true, line: 0, column: 0, path: String::new(), text, meant: None });
         return Checked { scenario: None, problems, refusal };
     }
     Checked { scenario: Some(Box::new(scenario)), problems, refusal: None }

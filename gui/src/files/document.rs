@@ -81,6 +81,12 @@ impl Document {
         &mut self.text
     }
 
+    /// Replaces the text by an edited one.
+    pub fn set_text(&mut self, text: String) {
+        self.text = text;
+        self.edited();
+    }
+
     /// The text was changed.
     pub fn edited(&mut self) {
         self.version += 1;

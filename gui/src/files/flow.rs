@@ -9,9 +9,10 @@ use super::shipped::{FIRST, Shipped};
 use super::{follow, system, title};
 use crate::app::App;
 use crate::notice::About;
+use crate::pages::Page;
 use crate::theme::Tokens;
 use eframe::egui::{Context, ViewportCommand};
-use sim_core::scenario::Scenario;
+use sim_core::scenario::{Scenario, shipped};
 use sim_core::sweep::find::kept;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -29,6 +30,39 @@ impl App {
             });
             Answer::Read { path, text }
         });
+    }
+
+    /// Opens what a command-line argument names: a file, a folder of results, or a scenario or preset as `lightcone run` finds it.
+    pub(crate) fn open_argument(&mut self, argument: &Path, context: &Context) {
+        if argument.exists() && (!argument.is_dir() || holds_results(argument)) {
+            return self.dropped(&[argument.to_owned()], context);
+        }
+        match shipped::find(shipped::Kind::Scenario, argument) {
+            Ok(found) if found.is_shipped => {
+                self.carry_out(Intent::Text { name: found.path.display().to_string(), text: found.text });
+            }
+            Ok(found) => self.open(&found.path),
+            Err(error) => {
+                self.pages.shown = Page::Start;
+                self.notices.error(About::Reading, error.to_string());
+            }
+        }
+    }
+
+    /// Shows a page. The live run is that of the scenario as it is now, and pauses while it cannot be seen.
+    pub(crate) fn turn_to(&mut self, page: Page) {
+        if std::mem::replace(&mut self.pages.shown, page) == page {
+            return;
+        }
+        if page != Page::Live {
+            self.session.play(false);
+        }
+        match page {
+            Page::Start => {}
+            _ if self.files.document.number() == 0 => self.open_first(),
+            Page::Live if !self.files.document.is_running() => self.run_text(),
+            _ => {}
+        }
     }
 
     /// Opens the scenario for a first look. Does not ask about unsaved work.
@@ -52,8 +86,10 @@ impl App {
             Intent::Quit => self.files.closing = true,
             Intent::Open(path) => self.open(&path),
             Intent::Shipped(shipped) => {
-                let text = shipped.text.to_owned();
-                self.files.document.replace(None, shipped.name, text.clone(), text);
+                self.carry_out(Intent::Text { name: shipped.name.to_owned(), text: shipped.text.to_owned() });
+            }
+            Intent::Text { name, text } => {
+                self.files.document.replace(None, &name, text.clone(), text);
                 self.files.check(true);
             }
             Intent::Revert => match self.files.document.path.clone() {
@@ -122,6 +158,7 @@ impl App {
 
     /// Runs the text in the editor from its start.
     pub(crate) fn run_text(&mut self) {
+        self.pages.shown = Page::Live;
         self.files.check(true);
     }
 
@@ -147,12 +184,7 @@ impl App {
             self.notices.warning(warning.to_string());
         }
         let generation = self.session.start(scenario, true);
-        if self.session.has_rollups() {
-            // What they are asked about is what their users get.
-            self.reveal("rollups");
-        } else if self.is_in_front("rollups") {
-            self.reveal("map");
-        }
+        self.reveal_run();
         if let Some(plan) = self.session.plan() {
             self.files.document.runs(generation, Arc::clone(plan), text);
         }
@@ -259,8 +291,7 @@ impl App {
                 if intent == Intent::Quit {
                     // It was asked and answered: not offered again.
                     let saved = self.files.document.saved().to_owned();
-                    *self.files.document.text_mut() = saved;
-                    self.files.document.edited();
+                    self.files.document.set_text(saved);
                     self.files.look_after();
                 }
                 self.carry_out(intent);
@@ -368,6 +399,8 @@ impl App {
             self.files.checked = Some((of, checked));
         }
         match (run, scenario) {
+            // Away from the live run, a scenario opens in the form, which also shows its errors.
+            (Some(_), _) if self.pages.shown != Page::Live => self.pages.shown = Page::Experiments,
             (Some(text), Some(scenario)) => self.start(*scenario, text),
             (Some(_), None) => {
                 self.notices.error(About::Scenario, refusal.unwrap_or_default());
@@ -393,4 +426,9 @@ impl App {
             Err(Unwritten::Failed(why)) => self.notices.written(Err(why)),
         }
     }
+}
+
+/// Whether a folder is that of a run, a sweep or an answer of `find`.
+fn holds_results(folder: &Path) -> bool {
+    ["manifest.json", "sweep.json", kept::FILE].iter().any(|file| folder.join(file).is_file())
 }

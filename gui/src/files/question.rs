@@ -15,6 +15,8 @@ pub enum Intent {
     Open(PathBuf),
     /// Open what comes with the program.
     Shipped(Shipped),
+    /// Open a text that has no file, under a name.
+    Text { name: String, text: String },
     /// Back to what is saved.
     Revert,
     /// Go on with work of a window that is gone.
@@ -81,7 +83,7 @@ fn unsaved(ui: &mut Ui, tokens: &Tokens, name: &str, intent: &Intent, reply: &mu
     heading(ui, tokens, &format!("Save the changes to {name}?"));
     let what = match intent {
         Intent::Quit => "Lightcone is about to close.",
-        Intent::Open(_) | Intent::Shipped(_) | Intent::Restore(_) => {
+        Intent::Open(_) | Intent::Shipped(_) | Intent::Text { .. } | Intent::Restore(_) => {
             "Another scenario is about to be opened."
         }
         Intent::Revert => "The text is about to be replaced by the saved file.",

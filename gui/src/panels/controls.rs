@@ -10,6 +10,7 @@ use crate::format;
 use crate::session::Session;
 use crate::session::effect::{Effect, effect};
 use crate::session::forecast::forecast;
+use crate::session::terms::Terms;
 use crate::theme::{Tokens, size};
 use eframe::egui::{
     Align, Button, ComboBox, FontId, Label, Layout, Rect, Response, RichText, ScrollArea, Sense, Slider,
@@ -97,6 +98,17 @@ impl Panel for Controls {
     }
 }
 
+/// The slowest and the fastest uplink with a factor on the scenario's bandwidth.
+fn uplinks(plan: &Plan, factor: f64) -> String {
+    let factor = factor * ppm(plan.network.bandwidth_scale_ppm);
+    let classes = plan.nodes.hardware.iter().filter(|(_, share)| *share > 0).map(|(class, _)| class.up_bps);
+    let ends = [classes.clone().min(), classes.max()];
+    match ends.map(|bps| format::bits_per_s((bps.unwrap_or(0) as f64 * factor) as u64)) {
+        [least, most] if least == most => format!("Uplinks: {least}"),
+        [least, most] => format!("Uplinks: {least} to {most}"),
+    }
+}
+
 type Draft = Option<Change>;
 
 impl Controls {
@@ -110,14 +122,11 @@ impl Controls {
         made: &mut Vec<Change>,
     ) {
         title(ui, tokens, "Network");
-        let first = plan.nodes.hardware.first().map_or(0, |(c, _)| c.up_bps) as f64;
-        let scale = plan.network.bandwidth_scale_ppm as f64 / 1e6;
-        let rate = |f: f64| format!("{}  {}", times(f), format::bits_per_s((first * scale * f) as u64));
         let knob = Knob {
             name: "Bandwidth",
             value: ppm(levels.bandwidth_ppm),
             range: FACTOR,
-            text: &rate,
+            text: &times,
             whole: false,
             reach: LINES,
         };
@@ -125,6 +134,9 @@ impl Controls {
             of: Scope::All,
             factor_ppm: to_ppm(f),
         });
+        let factor =
+            self.turning.filter(|(name, _)| *name == knob.name).map_or(knob.value, |(_, value)| value);
+        ui.add(Label::new(RichText::new(uplinks(plan, factor)).size(size::SMALL).color(tokens.faint)).wrap());
         let knob = Knob {
             name: "Latency",
             value: ppm(levels.latency_ppm),
@@ -166,7 +178,10 @@ impl Controls {
         ui.add_space(2.0);
         let mut choose = |ui: &mut Ui, name: &str, algorithm: Algorithm| {
             let chosen = levels.algorithm == Some(algorithm);
-            let button = Button::selectable(chosen, name).min_size(vec2(ui.available_width(), 22.0));
+            ui.spacing_mut().button_padding.x = 2.0;
+            let button = Button::selectable(chosen, name)
+                .wrap_mode(TextWrapMode::Extend)
+                .min_size(vec2(ui.available_width(), 22.0));
             if ui.add(button).clicked() && !chosen {
                 made.push(Change::Algorithm(algorithm));
             }
@@ -191,7 +206,7 @@ impl Controls {
         made: &mut Vec<Change>,
     ) {
         let Some(pipeline) = levels.pipeline else { return };
-        title(ui, tokens, "Slot: blocks executed before or after the vote");
+        title(ui, tokens, &format!("Blocks executed before or after {}", Terms::of(Some(plan)).act));
         let later = Pipeline::Deferred { blocks: 3 };
         let all = [("Before", Pipeline::BeforeVoting), ("After", Pipeline::AfterVoting), ("3 later", later)];
         ui.columns(3, |columns| {
@@ -203,7 +218,7 @@ impl Controls {
                     .min_size(size);
                 let can_be = Change::Pipeline(wanted).check(plan).is_ok() || pipeline == wanted;
                 let shown = column.add_enabled(can_be, button);
-                let text = format!("Blocks are executed {}", when(wanted));
+                let text = format!("Blocks are executed {}", when(wanted, plan));
                 if shown.on_hover_text(text).clicked() && pipeline != wanted {
                     made.push(Change::Pipeline(wanted));
                 }

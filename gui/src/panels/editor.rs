@@ -187,8 +187,7 @@ impl Editor {
                 let name = format!("Write `{meant}`");
                 if ui.add(Button::new(RichText::new(name).size(size::SMALL))).clicked() {
                     let text = place::mended(cx.files.document.text(), problem.line, problem.column, meant);
-                    *cx.files.document.text_mut() = text;
-                    cx.files.document.edited();
+                    cx.files.document.set_text(text);
                 }
             }
             ui.label(RichText::new(&problem.text).size(12.0).color(colour));

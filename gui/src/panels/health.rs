@@ -65,7 +65,12 @@ impl Panel for Health {
         let tokens = cx.tokens;
         let slots = slots(cx.session);
         let Some(last) = slots.last().copied() else {
-            nothing(ui, tokens, "Appears after the first slot");
+            let without = "This chain has no slots or votes. Its stale blocks are red in Throughput and on the timeline.";
+            nothing(
+                ui,
+                tokens,
+                if cx.session.terms().has_votes { "Appears after the first slot" } else { without },
+            );
             return;
         };
         if let (Some(health), Some(opened)) = (cx.session.health(), &cx.session.opened) {
@@ -77,8 +82,7 @@ impl Panel for Health {
                 (false, Some(epoch)) => format!("{}. {}", facts.join("; "), checkpoints(epoch)),
             };
             let colour = if facts.is_empty() { tokens.faint } else { tokens.warning };
-            ui.add(Label::new(RichText::new(&text).size(size::SMALL).color(colour)).truncate())
-                .on_hover_text(text);
+            ui.add(Label::new(RichText::new(&text).size(size::SMALL).color(colour)).wrap());
         }
         let (rect, response) = ui.allocate_exact_size(ui.available_size(), Sense::click());
         response

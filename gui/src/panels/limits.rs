@@ -54,10 +54,15 @@ impl Limits {
         let tokens = cx.tokens;
         ui.add(Label::new(RichText::new(&self.kept.question).color(tokens.ink).strong()).wrap());
         ui.add(Label::new(small(tokens, &self.path.display().to_string())).truncate());
-        self.map(ui, tokens);
-        ui.add_space(size::GAP);
+        self.show_map(ui, cx);
+    }
+
+    /// The same without the question. A click on a limit runs the scenario there.
+    pub fn show_map(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+        let tokens = cx.tokens;
+        let is_clicked = self.map(ui, tokens);
         let Some(place) = self.chosen.and_then(|chosen| self.kept.places.get(chosen)) else {
-            ui.label(small(tokens, "Click a limit to see its interval and to open its scenario."));
+            ui.label(small(tokens, "Click a limit to run its scenario and to see its confidence interval."));
             return;
         };
         ui.label(RichText::new(place.name(&self.kept.along)).color(tokens.ink).strong());
@@ -66,7 +71,7 @@ impl Limits {
             ui.add(Label::new(small(tokens, &format!("Its scenario cannot be opened: {why}"))).wrap());
         }
         let Some(file) = &place.scenario else { return };
-        if ui.button("Open the scenario at this limit").clicked() {
+        if is_clicked {
             match Scenario::load(self.path.join(file)) {
                 Ok(scenario) => _ = cx.session.start(scenario, true),
                 Err(error) => cx.notices.error(About::Sweep, error.to_string()),
@@ -74,16 +79,20 @@ impl Limits {
         }
     }
 
-    fn map(&mut self, ui: &mut Ui, tokens: &Tokens) {
+    /// Whether a limit was clicked.
+    fn map(&mut self, ui: &mut Ui, tokens: &Tokens) -> bool {
+        let mut is_clicked = false;
         let columns = self.grid.iter().map(|(_, places)| places.len()).max().unwrap_or(1);
-        let height = ROW * self.grid.len() as f32 + 54.0;
+        // Without axes, there are no labels above and below.
+        let (above, below) = if self.kept.along.is_empty() { (0.0, 0.0) } else { (18.0, 36.0) };
+        let height = above + ROW * self.grid.len() as f32 + below;
         let (area, _) = ui.allocate_exact_size(vec2(ui.available_width(), height), Sense::hover());
         let font = FontId::proportional(size::SMALL);
         let painter = ui.painter_at(area).clone();
         let text = |at, anchor, text: &str, colour| _ = painter.text(at, anchor, text, font.clone(), colour);
         let field = vec2((area.width() - NAMES) / columns as f32, ROW);
         for (y, (row, places)) in self.grid.iter().enumerate() {
-            let top = area.top() + 18.0 + ROW * y as f32;
+            let top = area.top() + above + ROW * y as f32;
             text(pos2(area.left() + NAMES - 8.0, top + ROW / 2.0), Align2::RIGHT_CENTER, row, tokens.ink);
             for (x, n) in places.iter().enumerate() {
                 let place = &self.kept.places[*n];
@@ -95,7 +104,7 @@ impl Limits {
                 response.widget_info(|| WidgetInfo::labeled(Role::Button, true, &name));
                 let response = response.on_hover_text(&name);
                 if response.clicked() {
-                    self.chosen = Some(*n);
+                    (self.chosen, is_clicked) = (Some(*n), true);
                 }
                 let colour = place.binds.map_or(tokens.faint, |binds| tokens.resource(binds));
                 painter.rect_stroke(rect, 2.0, Stroke::new(3.0, colour), StrokeKind::Inside);
@@ -105,7 +114,7 @@ impl Limits {
                 text(rect.center(), Align2::CENTER_CENTER, shown, tokens.ink);
             }
         }
-        let bottom = area.top() + 18.0 + ROW * self.grid.len() as f32;
+        let bottom = area.top() + above + ROW * self.grid.len() as f32;
         let last = |place: &Place| place.values.last().cloned();
         let labels = self.grid.first().map(|(_, places)| places.as_slice()).unwrap_or_default();
         for (x, label) in labels.iter().filter_map(|n| last(&self.kept.places[*n])).enumerate() {
@@ -117,21 +126,27 @@ impl Limits {
             text(pos2(area.left() + NAMES, bottom + 24.0), Align2::LEFT_CENTER, columns, tokens.faint);
         }
         self.legend(ui, tokens);
+        is_clicked
     }
 
     /// What the frames' colours mean, for those that are there.
     fn legend(&self, ui: &mut Ui, tokens: &Tokens) {
         ui.horizontal_wrapped(|ui| {
-            ui.label(small(tokens, "Limited by"));
             let mut known: Vec<_> = self.kept.places.iter().filter_map(|place| place.binds).collect();
             known.sort_unstable();
             known.dedup();
+            if !known.is_empty() {
+                ui.label(small(tokens, "Bottleneck:"));
+            }
             for resource in known {
                 // Lines of senders and receivers are one thing here.
                 let name = if resource.name() == "uplink" { "bandwidth" } else { resource.name() };
                 ui.label(
                     RichText::new(name).size(size::SMALL).color(tokens.resource_text(resource)).strong(),
                 );
+            }
+            if self.kept.places.iter().any(|place| place.binds.is_none()) {
+                ui.label(small(tokens, "Grey cells have no limit or no bottleneck."));
             }
         });
     }

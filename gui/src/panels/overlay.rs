@@ -3,7 +3,7 @@
 pub mod figure;
 
 use super::crossover::{self, dots, place};
-use super::parts::{marks, nice_step, short, stack};
+use super::parts::{self, Colouring, marks, nice_step, short, stack};
 use super::{Cx, Panel, nothing};
 use crate::chart::ChartView;
 use crate::session::Session;
@@ -48,12 +48,8 @@ impl Panel for Overlay {
             nothing(ui, cx.tokens, "Compare runs first (Ctrl+D)");
             return;
         }
-        plots(
-            ui,
-            cx.tokens,
-            &curves,
-            ["mean time until 2/3 of the stake have executed a block", "canonical throughput (Mgas/s)"],
-        );
+        let delay = format!("mean time until 2/3 of the {} have executed a block", cx.session.terms().weight);
+        plots(ui, cx.tokens, &curves, [&delay, "canonical throughput (Mgas/s)"]);
     }
 }
 
@@ -169,6 +165,8 @@ fn mean_gas<'a>(blocks: impl Iterator<Item = &'a BlockSummary>, slot_ns: u64) ->
 
 /// One stacked bar a run.
 fn bars(ui: &mut Ui, tokens: &'static Tokens, curves: &[Curve]) {
+    let drawn: Vec<_> = curves.iter().filter_map(|run| run.spent).collect();
+    parts::legend(ui, (tokens, Colouring::Resources), &drawn, None);
     let (rect, response) = ui.allocate_exact_size(ui.available_size(), Sense::hover());
     response.widget_info(|| WidgetInfo::labeled(Role::Image, true, "Where the time went, by run"));
     let painter = ui.painter_at(rect);
@@ -193,7 +191,15 @@ fn bars(ui: &mut Ui, tokens: &'static Tokens, curves: &[Curve]) {
         let at = pos2(x(0), top + 12.0);
         painter.text(at, Align2::LEFT_BOTTOM, &run.name, FontId::proportional(10.0), tokens.ink);
         if let Some(spent) = run.spent {
-            hit = hit.or(stack(&painter, tokens, &spent, top + 13.0, bar, &x, response.hover_pos()));
+            hit = hit.or(stack(
+                &painter,
+                (tokens, Colouring::Resources),
+                &spent,
+                top + 13.0,
+                bar,
+                &x,
+                response.hover_pos(),
+            ));
         }
     }
     if let Some((part, ns, total)) = hit {

@@ -8,14 +8,13 @@ use crate::format;
 use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{
-    Align2, FontId, Painter, Pos2, Rect, Role, Sense, Stroke, StrokeKind, Ui, WidgetInfo, pos2, vec2,
+    Align2, Color32, FontId, Painter, Pos2, Rect, Role, Sense, Stroke, StrokeKind, Ui, WidgetInfo, pos2, vec2,
 };
 use sim_core::observe::plot::bars::{Piece, Row, stacked_rows};
 use sim_core::observe::plot::canvas::{Canvas, LegendItem, Swatch};
 use sim_core::observe::plot::table::{Cell, DataTable};
 use sim_core::observe::plot::theme as paper;
-use sim_core::observe::record::{Breakdown, Part, Resource};
-use sim_core::observe::verdict::by_resource;
+use sim_core::observe::record::{Breakdown, Part};
 use sim_core::simulation::snapshot::{BlockSummary, GroupDetail};
 use std::sync::Arc;
 
@@ -43,6 +42,26 @@ pub const ORDER: [Part; Part::COUNT] = [
     Part::Offline,
 ];
 
+/// What the colours of bars tell apart. A small panel has no room for a legend of all parts.
+#[derive(Clone, Copy)]
+pub enum Colouring {
+    /// Every part has its colour.
+    Parts,
+    /// The parts of a resource share one.
+    Resources,
+}
+
+impl Colouring {
+    fn of(self, tokens: &Tokens, part: Part) -> (&'static str, Color32) {
+        match self {
+            Self::Parts => (part.name(), tokens.part(part)),
+            Self::Resources => (part.resource().name(), tokens.resource(part.resource())),
+        }
+    }
+}
+
+/// Blocks that are drawn.
+const ROWS_MAX: usize = 12;
 /// Space left of the bars.
 const LABELS: f32 = 58.0;
 
@@ -73,10 +92,20 @@ impl Panel for Parts {
     fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         let tokens = cx.tokens;
         let Some(verdict) = cx.session.verdict() else {
-            nothing(ui, tokens, "Appears with the first block that two thirds of the stake have executed");
+            let weight = cx.session.terms().weight;
+            nothing(
+                ui,
+                tokens,
+                &format!("Appears with the first block that two thirds of the {weight} have executed"),
+            );
             return;
         };
-        shares(ui, tokens, &verdict.spent);
+        let is_large = ui.available_height() >= 260.0 || ui.available_width() >= 480.0;
+        let colouring = if is_large { Colouring::Parts } else { Colouring::Resources };
+        let newest = spent(cx.session).into_iter().rev().take(ROWS_MAX).filter_map(|block| block.spent);
+        let drawn: Vec<Breakdown> =
+            newest.chain(groups(cx.session).into_iter().map(|(_, own)| own)).collect();
+        legend(ui, (tokens, colouring), &drawn, Some(&verdict.spent));
         ui.add_space(2.0);
         let blocks = spent(cx.session);
         let (rect, response) = ui.allocate_exact_size(ui.available_size(), Sense::click());
@@ -87,7 +116,7 @@ impl Panel for Parts {
         let bar = 22.0_f32.min((rect.height() - axis) / 4.0);
         let gap = 4.0;
         let head = (bar + gap) * (1 + groups.len()) as f32 + 6.0;
-        let rows = (((rect.height() - axis - head) / (bar * 0.62 + gap)) as usize).clamp(1, 12);
+        let rows = (((rect.height() - axis - head) / (bar * 0.62 + gap)) as usize).clamp(1, ROWS_MAX);
         let rows = &blocks[blocks.len().saturating_sub(rows)..];
         let totals = rows.iter().filter_map(|b| b.spent).map(|s| s.total_ns());
         let totals = totals.chain(groups.iter().map(|(_, spent)| spent.total_ns()));
@@ -113,7 +142,7 @@ impl Panel for Parts {
             let font = FontId::proportional(if strong { size::BODY } else { size::SMALL });
             let at = pos2(rect.left() + LABELS - 8.0, top + height / 2.0);
             painter.text(at, Align2::RIGHT_CENTER, label, font, colour);
-            let hit = stack(&painter, tokens, spent, top, height, &x, pointer);
+            let hit = stack(&painter, (tokens, colouring), spent, top, height, &x, pointer);
             tip = tip.or(hit);
         };
         row(rect.top() + 2.0, bar, "mean", &verdict.spent, true);
@@ -157,7 +186,7 @@ impl Panel for Parts {
 /// Draws one stacked bar; the part under the pointer.
 pub fn stack(
     painter: &Painter,
-    tokens: &Tokens,
+    (tokens, colouring): (&Tokens, Colouring),
     spent: &Breakdown,
     top: f32,
     height: f32,
@@ -172,7 +201,7 @@ pub fn stack(
             continue;
         }
         let piece = Rect::from_min_max(pos2(x(clock), top), pos2(x(clock + ns), top + height));
-        painter.rect_filled(piece, 0.0, tokens.part(part));
+        painter.rect_filled(piece, 0.0, colouring.of(tokens, part).1);
         if piece.width() > 2.0 {
             painter.rect_stroke(piece, 0.0, Stroke::new(0.8, tokens.panel), StrokeKind::Inside);
         }
@@ -185,22 +214,36 @@ pub fn stack(
     hit
 }
 
-/// Resources with their shares: the legend.
-fn shares(ui: &mut Ui, tokens: &Tokens, spent: &Breakdown) {
-    let (sums, total) = (by_resource(spent), spent.total_ns().max(1));
+/// Every colour that can be seen in these bars, with its share of their mean if that is given.
+pub fn legend(
+    ui: &mut Ui,
+    (tokens, colouring): (&Tokens, Colouring),
+    bars: &[Breakdown],
+    mean: Option<&Breakdown>,
+) {
+    let share = |bar: &Breakdown, name: &str| {
+        let own = ORDER.into_iter().filter(|part| colouring.of(tokens, *part).0 == name);
+        own.map(|part| bar.get(part)).sum::<u64>() as f64 / bar.total_ns().max(1) as f64
+    };
+    let mut listed = Vec::new();
     ui.horizontal_wrapped(|ui| {
-        ui.spacing_mut().item_spacing.x = 6.0;
-        for resource in Resource::ALL {
-            let share = sums[resource as usize] as f64 / total as f64;
-            if share < 0.005 {
+        ui.spacing_mut().item_spacing = vec2(2.0, 0.0);
+        for (name, colour) in ORDER.map(|part| colouring.of(tokens, part)) {
+            if listed.contains(&name) || bars.iter().chain(mean).all(|bar| share(bar, name) < 0.005) {
                 continue;
             }
-            let text = format!("{} {}", resource.name(), format::percent(share));
+            listed.push(name);
+            let text = mean.map_or_else(
+                || name.to_owned(),
+                |mean| format!("{name} {}", format::percent(share(mean, name))),
+            );
             let galley = ui.painter().layout_no_wrap(text, FontId::proportional(size::SMALL), tokens.ink);
             // Mark and name wrap together.
-            let (rect, _) = ui.allocate_exact_size(galley.size() + vec2(22.0, 2.0), Sense::hover());
+            let (rect, response) = ui.allocate_exact_size(galley.size() + vec2(22.0, 2.0), Sense::hover());
+            response
+                .widget_info(|| WidgetInfo::labeled(Role::Label, true, format!("Legend: {}", galley.text())));
             let mark = Rect::from_center_size(rect.left_center() + vec2(5.0, 0.0), vec2(10.0, 10.0));
-            ui.painter().rect_filled(mark, 2, tokens.resource(resource));
+            ui.painter().rect_filled(mark, 2, colour);
             ui.painter().galley(rect.left_top() + vec2(15.0, 1.0), galley, tokens.ink);
         }
     });
@@ -234,15 +277,17 @@ impl Exportable for Parts {
     fn drawing(&self, session: &Session) -> Option<String> {
         let mean = session.verdict()?.spent;
         let blocks = spent(session);
-        let newest = blocks.iter().rev().take(12).filter_map(|b| Some((format!("#{}", b.height), b.spent?)));
+        let newest =
+            blocks.iter().rev().take(ROWS_MAX).filter_map(|b| Some((format!("#{}", b.height), b.spent?)));
         let mut rows = vec![("mean of recent blocks".to_owned(), mean)];
         rows.extend(groups(session).into_iter().map(|(name, spent)| (name.to_owned(), spent)));
         rows.extend(newest);
+        let terms = session.terms();
         let mut canvas = Canvas::new(
             "Where the time went",
-            "From the start of the slot until two thirds of the stake have executed the block, by cause",
+            &format!("Until two thirds of the {} have executed the block, by cause", terms.weight),
         );
-        draw_bars(&mut canvas, &rows, Some(1), "time since the start of the slot (ms)");
+        draw_bars(&mut canvas, &rows, Some(1), &format!("time {} (ms)", terms.since_start));
         Some(canvas.finish(8.0, "Stacked bars of time by cause, one per block."))
     }
 }

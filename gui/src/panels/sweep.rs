@@ -3,6 +3,7 @@
 
 use super::limits::Limits;
 use super::{Cx, Panel};
+use crate::chart::ChartView;
 use crate::format;
 use crate::notice::About;
 use crate::sweeps::{Opened, Read, Reading};
@@ -13,7 +14,6 @@ use eframe::egui::{
 };
 use sim_core::observe::format::three_digits;
 use sim_core::observe::plot::table::DataTable;
-use sim_core::sweep::figures;
 use sim_core::sweep::stats::Intervals;
 use sim_core::sweep::tables::CONFIDENCE;
 use std::path::Path;
@@ -51,13 +51,7 @@ impl Panel for Sweep {
         };
         ScrollArea::vertical().id_salt("sweep").auto_shrink(false).show(ui, |ui| {
             head(ui, cx.tokens, opened);
-            if opened.grid.fields.iter().flatten().any(|field| !field.points.is_empty()) {
-                heat_map(ui, cx.tokens, opened);
-            } else {
-                points(ui, cx.tokens, opened);
-            }
-            point(ui, cx, opened);
-            failures(ui, cx.tokens, opened);
+            show(ui, cx, opened);
         });
     }
 }
@@ -103,12 +97,30 @@ impl Sweep {
     }
 }
 
+/// A sweep's metric over its points, and the point that is looked at.
+pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, opened: &mut Opened) {
+    metric(ui, cx.tokens, opened);
+    if let Some(curve) = opened.curve() {
+        ChartView::new("Metric against the swept values", &curve)
+            .height(170.0)
+            .axis_titles()
+            .show(ui, cx.tokens);
+    }
+    if opened.grid.fields.iter().flatten().any(|field| !field.points.is_empty()) {
+        heat_map(ui, cx.tokens, opened);
+    } else {
+        points(ui, cx.tokens, opened);
+    }
+    point(ui, cx, opened);
+    failures(ui, cx.tokens, opened);
+}
+
 fn small(tokens: &Tokens, text: &str) -> RichText {
     RichText::new(text).size(size::SMALL).color(tokens.faint)
 }
 
-/// What the sweep asks, how much of it is there, which metric is drawn.
-fn head(ui: &mut Ui, tokens: &Tokens, opened: &mut Opened) {
+/// What the sweep asks, and how much of it is there.
+fn head(ui: &mut Ui, tokens: &Tokens, opened: &Opened) {
     let question = opened.sweep.question().unwrap_or(&opened.sweep.name);
     ui.add(Label::new(RichText::new(question).color(tokens.ink).strong()).wrap());
     let runs: usize = opened.merged.points.iter().map(|p| p.runs.len()).sum();
@@ -125,6 +137,10 @@ fn head(ui: &mut Ui, tokens: &Tokens, opened: &mut Opened) {
             .map_or_else(String::new, |maker| format!(" · produced by engine {maker}"))
     );
     ui.add(Label::new(small(tokens, &facts)).truncate());
+}
+
+/// The choice of the metric that is drawn.
+fn metric(ui: &mut Ui, tokens: &Tokens, opened: &mut Opened) {
     let mut metric = opened.metric;
     ui.horizontal(|ui| {
         ui.label(small(tokens, "Metric"));
@@ -302,17 +318,13 @@ impl crate::export::Exportable for Sweep {
         if let Some(limits) = &self.limits {
             return Some(limits.numbers());
         }
-        let opened = self.opened.as_ref()?;
-        let metric = *opened.metrics.get(opened.metric)?;
-        figures::heat_map(&opened.sweep, &opened.merged, metric).map(|figure| figure.table)
+        Some(self.opened.as_ref()?.figures().into_iter().next()?.table)
     }
 
     fn drawing(&self, _: &crate::session::Session) -> Option<String> {
         if let Some(limits) = &self.limits {
             return limits.drawing();
         }
-        let opened = self.opened.as_ref()?;
-        let metric = *opened.metrics.get(opened.metric)?;
-        figures::heat_map(&opened.sweep, &opened.merged, metric).map(|figure| figure.svg)
+        Some(self.opened.as_ref()?.figures().into_iter().next()?.svg)
     }
 }

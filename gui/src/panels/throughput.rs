@@ -29,30 +29,30 @@ impl Panel for Throughput {
         let tokens = cx.tokens;
         let gas = |gas: f64| format!("{}gas/s", format::prefixed(gas));
         let transactions = |rate: f64| format!("{} tx/s", format::three_digits(rate));
-        let recent = recent(cx.session);
+        let (recent, step) = (recent(cx.session), cx.session.terms().step);
         let whole = cx.session.whole().and_then(|whole| whole.runs.get(cx.session.lane()));
         let whole = whole.filter(|run| run.blocks_measured > 0);
         let or = |text: Option<String>| text.unwrap_or_else(|| "-".to_owned());
         let figures = [
-            ("gas", whole.map(|run| gas(run.gas_per_second)), recent.map(|rate| gas(rate.gas))),
+            ("gas, whole run", whole.map(|run| gas(run.gas_per_second)), recent.map(|rate| gas(rate.gas))),
             (
-                "transactions",
+                "txs, whole run",
                 whole.map(|run| transactions(run.transactions_per_second)),
                 recent.map(|rate| transactions(rate.transactions)),
             ),
         ];
         ui.columns(2, |columns| {
             for (column, (name, whole, recent)) in columns.iter_mut().zip(figures) {
-                figure(column, tokens, &format!("{name}, whole run"), &or(whole));
-                let text = format!("last {RECENT} slots: {}", or(recent));
+                figure(column, tokens, name, &or(whole));
+                let text = format!("last {RECENT} {step}s: {}", or(recent));
                 let text = RichText::new(text).size(size::SMALL).color(tokens.faint);
-                column.add(Label::new(text).truncate()).on_hover_text(MEANING);
+                column.add(Label::new(text).wrap()).on_hover_text(MEANING);
             }
         });
         ui.add_space(2.0);
         let blocks = published(&cx.session.snapshot().blocks);
         let chosen = cx.session.selection.hovered_block.or(cx.session.selection.block);
-        if let Some((block, clicked)) = gas_by_block(ui, tokens, &blocks, chosen) {
+        if let Some((block, clicked)) = gas_by_block(ui, tokens, &blocks, chosen, step) {
             cx.session.hover_block(block);
             if clicked {
                 cx.session.selection.choose_block(block);
@@ -75,11 +75,12 @@ fn gas_by_block(
     tokens: &Tokens,
     blocks: &[&BlockSummary],
     chosen: Option<BlockKey>,
+    step: &str,
 ) -> Option<(BlockKey, bool)> {
     let lost = blocks.iter().any(|b| is_lost(b));
     let title =
-        if lost { "Mgas by slot and limit; red: stale or missed payload" } else { "Mgas by slot, and limit" };
-    ui.add(Label::new(RichText::new(title).size(10.5).color(tokens.faint)).truncate());
+        format!("Mgas by {step}, and limit{}", if lost { "; red: stale or missed payload" } else { "" });
+    ui.add(Label::new(RichText::new(title).size(10.5).color(tokens.faint)).wrap());
     let fit = (ui.available_width() as usize / 7).clamp(1, 60);
     let shown = &blocks[blocks.len().saturating_sub(fit)..];
     let chosen = chosen.map(|key| key.slot);

@@ -1,5 +1,6 @@
 //! The largest part of the delay of the last blocks, by the rule of the report.
 
+use super::terms::Terms;
 use crate::format;
 use sim_core::observe::record::{Breakdown, Part, Resource};
 use sim_core::observe::verdict::{bottleneck, by_resource};
@@ -67,13 +68,14 @@ impl Verdict {
     }
 
     /// How large that part is. What would help is for the probes to say.
-    pub fn explanation(&self) -> String {
+    pub fn explanation(&self, terms: Terms) -> String {
         let share = self.share(self.resource);
         let total = self.spent.total_ns();
         format!(
-            "{} of the {} until two thirds of the stake have executed a block ({} of the last {}).",
+            "{} of the {} until two thirds of the {} have executed a block ({} of the last {}).",
             format::percent(share),
             format::duration(total),
+            terms.weight,
             self.bound,
             format::plural(self.blocks as u64, "block"),
         )

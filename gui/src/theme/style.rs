@@ -76,6 +76,8 @@ fn visuals(t: &Tokens, base: Visuals) -> Visuals {
         handle_shape: HandleShape::Circle,
         ..base
     };
+    // A blinking cursor would have the whole window drawn twice per second.
+    v.text_cursor.blink = false;
     v.selection.bg_fill = t.accent.gamma_multiply(if t.is_dark() { 0.55 } else { 0.35 });
     v.selection.stroke = Stroke::new(1.0, t.ink);
     v.widgets.noninteractive = widget(t.panel, t.ink, t.line);

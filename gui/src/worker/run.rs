@@ -1,6 +1,7 @@
 //! The thread's loop: obeys orders, lets time pass, publishes frames.
 
 use super::checkpoints::Checkpoints;
+use super::idle;
 use super::pace::{Pace, Speed};
 use super::publish::Meter;
 use super::script::Script;
@@ -311,6 +312,9 @@ impl Runner {
 
     /// Lets time pass for a moment.
     fn slice(&mut self) -> Result<(), String> {
+        if self.speed != Speed::Unlimited {
+            self.skip_idle_time(Instant::now() + SLICE)?;
+        }
         let (started, speed) = (Instant::now(), self.speed);
         let Some(live) = &mut self.live else { return Ok(()) };
         let (now_ns, end_ns) = (live.runs.now().0, live.runs.end().0);
@@ -330,6 +334,22 @@ impl Runner {
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => self.gone = true,
             }
+        }
+        Ok(())
+    }
+
+    /// Runs at full speed for as long as all runs are idle, or until the deadline.
+    fn skip_idle_time(&mut self, deadline: Instant) -> Result<(), String> {
+        let mut events = None;
+        while let Some(live) = self.live.as_mut().filter(|live| !live.runs.is_finished()) {
+            let before = events.replace(live.runs.events());
+            // Only an event can end the idle time.
+            if before != events && !idle::is_idle(live) || Instant::now() >= deadline {
+                break;
+            }
+            let until_ns = live.runs.end().0.min(live.runs.now().0 + idle::STEP_NS);
+            self.advance(until_ns, deadline)?;
+            self.resume();
         }
         Ok(())
     }

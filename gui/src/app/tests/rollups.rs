@@ -90,7 +90,7 @@ fn all_views_of_rollups_leave_the_window() {
         window.run_steps(3);
         window.get_by_label(view).click();
         window.run_steps(3);
-        let folder = export::folder(window.state().files.document.path.as_deref());
+        let folder = window.state().files.beside(export::FOLDER);
         for ending in ["svg", "csv"] {
             let _ = std::fs::remove_file(folder.join(format!("{stem}.{ending}")));
         }

@@ -39,12 +39,12 @@ fn open(window: &mut Harness<'_, App>, folder: &std::path::Path) {
     window.run_steps(2);
 }
 
-fn has(window: &Harness<'_, App>, label: &str) -> bool {
+pub(super) fn has(window: &Harness<'_, App>, label: &str) -> bool {
     window.query_all_by_label_contains(label).next().is_some()
 }
 
 /// Steps until a label is there.
-fn until_shown(window: &mut Harness<'_, App>, label: &str) {
+pub(super) fn until_shown(window: &mut Harness<'_, App>, label: &str) {
     let started = Instant::now();
     while !has(window, label) {
         assert!(started.elapsed().as_secs() < 60, "waited in vain for {label}: {:?}", window.state().notices);
@@ -164,8 +164,6 @@ fn a_map_of_limits_is_opened_and_the_scenario_at_a_limit_is_run() {
         ["1x", "2x"][limit % 2]
     );
     window.get_by_label_contains(&place).click();
-    window.run_steps(3);
-    window.get_by_label("Open the scenario at this limit").click();
     let wanted =
         question.at(&answers[limit].cell, answers[limit].limit.as_ref().expect("it is one")).expect("a plan");
     until(&mut window, "it runs", |app| {

@@ -80,7 +80,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary) {
             ("executed it", Stage::Executed, block.executed_ns),
             ("saw it final", Stage::Voted, block.final_ns),
         ];
-        let apart = block.accepted_ns != [None; 4];
+        let apart = block.accepted_ns != [None; 4] && cx.session.terms().has_votes;
         for (name, stage, quantiles) in
             lines.into_iter().filter(|line| apart || line.0 != "could vote for it")
         {
@@ -91,14 +91,19 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary) {
             ui.end_row();
         }
     });
-    if block.total_stake > 0 {
+    let terms = cx.session.terms();
+    if block.total_stake > 0 && terms.has_votes {
         let share = block.votes_stake as f64 / block.total_stake as f64;
         let votes = format!("{} of the stake", format::percent(share));
         rows(ui, tokens, "votes", &[("published votes", votes)]);
     }
     if let Some(node) = block.closing_node {
         ui.horizontal(|ui| {
-            ui.label(RichText::new("2/3 of the stake reached with").size(12.0).color(tokens.faint));
+            ui.label(
+                RichText::new(format!("2/3 of the {} reached with", terms.weight))
+                    .size(12.0)
+                    .color(tokens.faint),
+            );
             if ui.link(RichText::new(format!("node {node}")).size(12.0)).clicked() {
                 cx.session.selection.choose_node(Some(node));
             }

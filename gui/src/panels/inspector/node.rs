@@ -43,38 +43,32 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Plan, detail: &NodeDetail) {
     );
     let now_s = cx.session.snapshot().now_ns.max(1) as f64 / second;
     let busy = |ns: u64| format::percent((ns as f64 / second / now_s).min(1.0));
-    rows(
-        ui,
-        tokens,
-        "node",
-        &[
-            (
-                "links",
-                format!(
-                    "{} up, {} down",
-                    format::bits_per_s(detail.up_bps),
-                    format::bits_per_s(detail.down_bps)
-                ),
+    let terms = cx.session.terms();
+    let mut facts = vec![
+        (
+            "links",
+            format!("{} up, {} down", format::bits_per_s(detail.up_bps), format::bits_per_s(detail.down_bps)),
+        ),
+        (
+            "utilisation",
+            format!("uplink {}, cores {}", busy(detail.uplink_busy_ns), busy(detail.cpu_busy_ns)),
+        ),
+        (terms.weight, format::count(detail.stake)),
+        (
+            "timely votes",
+            format!("{} of {}", format::count(detail.votes_timely), format::count(detail.votes_due)),
+        ),
+        (
+            "duplicate copies",
+            format!(
+                "{} of {}",
+                format::count(detail.duplicates),
+                format::count(detail.duplicates + detail.first_arrivals)
             ),
-            (
-                "utilisation",
-                format!("uplink {}, cores {}", busy(detail.uplink_busy_ns), busy(detail.cpu_busy_ns)),
-            ),
-            ("stake", format::count(detail.stake)),
-            (
-                "timely votes",
-                format!("{} of {}", format::count(detail.votes_timely), format::count(detail.votes_due)),
-            ),
-            (
-                "duplicate copies",
-                format!(
-                    "{} of {}",
-                    format::count(detail.duplicates),
-                    format::count(detail.duplicates + detail.first_arrivals)
-                ),
-            ),
-        ],
-    );
+        ),
+    ];
+    facts.retain(|(name, _)| terms.has_votes || *name != "timely votes");
+    rows(ui, tokens, "node", &facts);
     section(ui, tokens, "Bytes by kind");
     Grid::new("bytes").num_columns(3).spacing([14.0, 2.0]).show(ui, |ui| {
         for kind in MessageKind::ALL {

@@ -60,14 +60,15 @@ pub fn caption(painter: &Painter, session: &Session, tokens: &Tokens, rect: Rect
     let phase =
         if block.published_ns == 0 || shown_ns < block.published_ns { "being built" } else { "published" };
     let relay = block.relay.map_or_else(String::new, |node| format!(" through relay {node}"));
+    let terms = session.terms();
+    let slot = if terms.has_votes { format!("slot {}, ", block.key.slot) } else { String::new() };
+    let since = format!("{} {}", format::duration(since), terms.since_start);
     let facts = format!(
-        "slot {}, {phase} by node {}{relay} · {} · {}gas · {} transactions · {} into its slot",
-        block.key.slot,
+        "{slot}{phase} by node {}{relay} · {} · {}gas · {} transactions · {since}",
         block.key.proposer,
         format::bytes(block.size_bytes),
         format::prefixed(block.gas_used as f64),
         format::count(block.transactions.into()),
-        format::duration(since.min(99_000_000_000)),
     );
     if session.selection.block.is_some() {
         let at = title.right_center() + vec2(10.0, 0.0);
@@ -78,7 +79,6 @@ pub fn caption(painter: &Painter, session: &Session, tokens: &Tokens, rect: Rect
     let font = FontId::proportional(size::SMALL);
     let mut facts = painter.layout_no_wrap(facts, font.clone(), tokens.faint);
     if facts.size().x > width {
-        let since = format!("{} into the slot", format::duration(since.min(99_000_000_000)));
         facts = painter.layout_no_wrap(since, font, tokens.faint);
     }
     // Nodes of the far north may be drawn here.
@@ -94,11 +94,12 @@ pub fn legend(painter: &Painter, tokens: &Tokens, rect: Rect, counts: [u32; 6], 
     let ground = Rect::from_min_max(pos2(rect.left(), y - 13.0), rect.right_bottom());
     painter.rect_filled(ground, 0.0, tokens.sea.gamma_multiply(0.8));
     let down = counts[5];
-    let stages = Stage::ALL.map(|s| (s.name(), s.colour(tokens), counts[s as usize]));
+    let stages = Stage::ALL.into_iter().filter(|stage| *stage != Stage::Voted || session.terms().has_votes);
+    let stages = stages.map(|s| (s.name(), s.colour(tokens), counts[s as usize]));
     let last = ("down", tokens.error.gamma_multiply(0.7), down);
     // Where there is little room, what there is none of is left out, and then the words.
     let roomy = rect.width() >= 520.0;
-    for (name, colour, count) in stages.into_iter().chain((down > 0).then_some(last)) {
+    for (name, colour, count) in stages.chain((down > 0).then_some(last)) {
         if !roomy && count == 0 {
             continue;
         }

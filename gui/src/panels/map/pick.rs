@@ -103,7 +103,7 @@ pub fn tip(ui: &mut Ui, session: &Session, node: u32) {
         ui.label("waiting for the block");
     } else {
         let after = since_ns.saturating_sub(block.slot_start_ns);
-        ui.label(format!("{} {} after the start of the slot", stage.name(), format::duration(after)));
+        ui.label(format!("{} {} {}", stage.name(), format::duration(after), session.terms().since_start));
     }
     if state.sender != NO_SENDER && stage != Stage::Waiting {
         ui.label(format!("first copy from node {}", state.sender));

@@ -51,7 +51,7 @@ use condition::Condition;
 use question::{Cell, Ground, Push};
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 /// A question could not be answered.
 #[derive(Debug, thiserror::Error)]
@@ -224,6 +224,28 @@ pub fn answer_with(
     search_rows(question, store, options, progress, |search, cells| search.row(cells))
 }
 
+/// As [`answer_with`], until `cancel` is set. The runs of the values being tried are then finished and stored, so that a later
+/// call resumes, and the result is `None`.
+///
+/// # Errors
+/// As [`answer`].
+pub fn answer_until_cancelled(
+    question: &Question,
+    store: &Store,
+    options: &RunOptions<'_>,
+    progress: &Progress,
+    cancel: &AtomicBool,
+) -> Result<Option<Vec<Answer>>, FindError> {
+    let of_row = |search: &Search<'_>, cells: &[Cell]| Search { cancel: Some(cancel), ..*search }.row(cells);
+    match search_rows(question, store, options, progress, of_row) {
+        Err(FindError::Run(why)) if why == CANCELLED => Ok(None),
+        answers => answers.map(Some),
+    }
+}
+
+/// Ends the searches of a cancelled call as a failed run would.
+const CANCELLED: &str = "cancelled";
+
 /// Applies `of_row` to the rows of cells that belong to a shard.
 fn search_rows<T: Send>(
     question: &Question,
@@ -239,7 +261,7 @@ fn search_rows<T: Send>(
     let chosen: Vec<usize> = (0..rows.len()).filter(|row| shard.holds(*row)).collect();
     progress.wanted.store(chosen.len() * question.row_length(), Ordering::Relaxed);
     let answers = progress.call(store, options, &question.path, &question.comment).run(|runner| {
-        let search = Search { question, runner, progress };
+        let search = Search { question, runner, progress, cancel: None };
         runner
             .run_searches(chosen, |row| of_row(&search, rows[row]))?
             .into_iter()
@@ -258,9 +280,17 @@ struct Search<'a> {
     question: &'a Question,
     runner: &'a Runner<'a>,
     progress: &'a Progress,
+    cancel: Option<&'a AtomicBool>,
 }
 
 impl Search<'_> {
+    fn measure(&self, plans: Vec<Plan>) -> Result<Runset, FindError> {
+        if self.cancel.is_some_and(|cancel| cancel.load(Ordering::Relaxed)) {
+            return Err(FindError::Run(CANCELLED.to_owned()));
+        }
+        measure(self.runner, plans)
+    }
+
     fn row(&self, cells: &[Cell]) -> Result<Vec<Answer>, FindError> {
         let mut before = None;
         let mut answers = Vec::with_capacity(cells.len());
@@ -369,8 +399,7 @@ impl Search<'_> {
     ) -> Result<Bottleneck, FindError> {
         let question = self.question;
         let seeded = |plan: &Plan, replication| Plan { seed: question.seed_of(replication), ..plan.clone() };
-        let run =
-            |plan: &Plan| measure(self.runner, (0..question.replications).map(|n| seeded(plan, n)).collect());
+        let run = |plan: &Plan| self.measure((0..question.replications).map(|n| seeded(plan, n)).collect());
         let (base, metric) = (question.plan(cell, value, None, 0)?, &REGISTRY[metric]);
         let probes = bottleneck::probe(&base, metric, runs, |plans| plans.iter().map(run).collect())?;
         let mut found = Bottleneck::measured(metric, runs, &probes);
@@ -399,7 +428,7 @@ impl Search<'_> {
         for push in Push::ALL.into_iter().filter(|_| !is_hardware) {
             let plan = |replication| question.plan_with(cell, value, Some((push, 2.0)), replication);
             let Ok(plans) = (0..question.replications).map(plan).collect() else { continue };
-            let probed = measure(self.runner, plans)?;
+            let probed = self.measure(plans)?;
             if !question.until.iter().all(|own| holds(&probed, own)) {
                 continue;
             }
@@ -465,7 +494,7 @@ impl Search<'_> {
 
     fn runs_at(&self, cell: &Cell, value: u64, push: Option<Push>) -> Result<Runset, FindError> {
         let plan = |replication| self.question.plan(cell, value, push, replication);
-        measure(self.runner, (0..self.question.replications).map(plan).collect::<Result<_, _>>()?)
+        self.measure((0..self.question.replications).map(plan).collect::<Result<_, _>>()?)
     }
 
     fn border(

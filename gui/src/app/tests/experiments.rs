@@ -1,0 +1,236 @@
+//! The start page, the form and experiments, without the text editor.
+
+use super::sweep::{has, until_shown};
+use super::*;
+use crate::experiments::State;
+use crate::experiments::outcome::View;
+use sim_core::scenario::{Changes, Scenario};
+use sim_core::sweep::find::{self, Asked, Progress, Question, page};
+use std::num::NonZeroUsize;
+use std::sync::atomic::Ordering;
+use tempfile::TempDir;
+
+/// A chain whose runs take milliseconds.
+const TINY: &str = r#"// Question: is it tiny?
+(
+  version: 1,
+  run: (blocks: 2, warm_up: 0),
+  // Few nodes.
+  nodes: (count: 12),
+  network: (topology: FullMesh, bandwidth: "1x"),
+  consensus: Broadcast(payload: "200 kB"),
+)"#;
+
+/// The start page in the smallest window that has to show everything, and the folder of its files.
+fn start_page() -> (Harness<'static, App>, TempDir) {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let home = folder.path().to_owned();
+    let window = Harness::builder().with_size(vec2(1280.0, 800.0)).build_eframe(move |creation| {
+        let mut app = App::new(creation);
+        app.files.home = home;
+        app.turn_to(Page::Start);
+        app
+    });
+    (window, folder)
+}
+
+fn form_of(text: &str) -> (Harness<'static, App>, TempDir) {
+    let (mut window, folder) = start_page();
+    let path = folder.path().join("tiny.ron");
+    std::fs::write(&path, text).expect("written");
+    window.state_mut().open(&path);
+    until_shown(&mut window, "Key settings");
+    (window, folder)
+}
+
+fn click(window: &mut Harness<'_, App>, label: &str) {
+    window.get_by_label(label).click();
+    window.run_steps(2);
+}
+
+/// Replaces the contents of a field, and leaves the cursor in it.
+fn enter(window: &mut Harness<'_, App>, label: &str, text: &str) {
+    click(window, label);
+    window.key_press_modifiers(Modifiers::COMMAND, Key::A);
+    window.key_press(Key::Backspace);
+    window.get_by_label(label).type_text(text);
+    window.run_steps(2);
+}
+
+fn set(window: &mut Harness<'_, App>, path: &str, text: &str) {
+    enter(window, "Search the settings", path);
+    enter(window, path, text);
+}
+
+fn text(window: &Harness<'_, App>) -> String {
+    window.state().files.document.text().to_owned()
+}
+
+fn finished<'w>(window: &'w mut Harness<'_, App>) -> &'w View {
+    until(window, "it ends", |app| app.pages.experiments.last().is_some_and(|own| !own.is_running()));
+    window.run_steps(2);
+    match &window.state().pages.experiments.last().expect("it was started").state {
+        State::Done(outcome) => &outcome.view,
+        State::Failed(why) => panic!("{why}"),
+        _ => panic!("it was cancelled"),
+    }
+}
+
+#[test]
+fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_exported() {
+    let (mut window, folder) = start_page();
+    window.get_by_label_contains("How many rollups does a demand of 10,000 tx/s").click();
+    until_shown(&mut window, "Key settings");
+    // Beyond nodes and speed, these only make the runs short.
+    let shorter = ["rollups.0.demand.rate=10 tx/s", "rollups.0.demand.accounts=100", "run.blocks=2"];
+    for (path, value) in shorter.iter().filter_map(|own| own.split_once('=')) {
+        set(&mut window, path, value);
+    }
+    enter(&mut window, "Search the settings", "");
+    enter(&mut window, "nodes.count", "24");
+    enter(&mut window, "rollups.0.execution.speed", "0.001");
+    click(&mut window, "Find the limit of rollups.0.count");
+    enter(&mut window, "Range: to", "8");
+    click(&mut window, "Start");
+    finished(&mut window);
+    assert!(text(&window).contains("// High enough never to be the bottleneck."));
+
+    // The same question with `--set` needs no run that the GUI has not made, and has the answer that is shown.
+    let changed = ["nodes.count=24", "rollups.0.execution.speed=0.001", "compare=[]"];
+    let asked = Asked {
+        field: "rollups.0.count=1..8".to_owned(),
+        until: ["soft_p95_ms <= 4 s", "follower_lag_p95_ms <= 4 s"].map(str::to_owned).into(),
+        changes: Changes {
+            set: shorter.into_iter().chain(changed).map(str::to_owned).collect(),
+            ..Changes::default()
+        },
+        replications: 3,
+        precision_ppm: 50_000,
+        along: Vec::new(),
+    };
+    let question = Question::read(Path::new("how-many-rollups"), &asked).expect("a sound question");
+    let store = page::open(&folder.path().join("results/find/how-many-rollups")).expect("its folder");
+    let progress = Progress::default();
+    let answers = find::answer(&question, &store, NonZeroUsize::MIN, &progress, &|| 0.0).expect("it runs");
+    assert_eq!(progress.made.load(Ordering::Relaxed), 0);
+    let needed = answers[0].limit.as_ref().expect("a limit").ends().0;
+    assert!(needed > 1.0 && has(&window, &format!("rollups.0.count: down to {needed} ")), "{needed}");
+    assert!(has(&window, "lightcone find rollups.0.count=1..8 "));
+    assert!(has(
+        &window,
+        "--set 'compare=[]' --until 'soft_p95_ms <= 4 s' --until 'follower_lag_p95_ms <= 4 s' --replications 3"
+    ));
+
+    window.get_by_label("Export the figures").click_accesskit();
+    window.run_steps(2);
+    let exported =
+        |name: &str| std::fs::read_to_string(folder.path().join("exports").join(name)).expect(name);
+    assert!(exported("rollups.0.count-limits.svg").contains("Minimum rollups.0.count"));
+    assert_eq!(exported("rollups.0.count-limits.csv"), find::figures::table(&question, &answers).csv());
+
+    click(&mut window, &format!("base: {needed}"));
+    let app = window.state();
+    assert_eq!(app.pages.shown, Page::Live);
+    assert_eq!(f64::from(app.session.plan().expect("it runs").rollups[0].count), needed);
+}
+
+#[test]
+fn a_wrong_value_stays_in_its_field_and_out_of_the_text() {
+    let (mut window, _folder) = form_of(TINY);
+    click(&mut window, "Sweep execution.speed");
+    enter(&mut window, "nodes.count", "1o0");
+    click(&mut window, "Start");
+    assert_eq!(text(&window), TINY);
+    assert_eq!(window.get_by_label("nodes.count").value().as_deref(), Some("1o0"));
+    assert!(has(&window, "`1o0` is not a whole number") && window.state().pages.experiments.is_empty());
+
+    // A number out of bounds is written, and the scenario's own error appears at its field as well as above the form.
+    enter(&mut window, "nodes.count", "1");
+    window.key_press(Key::Enter);
+    until_shown(&mut window, "nodes.count: 1 is too little");
+    assert_eq!(window.query_all_by_label_contains("1 is too little").count(), 2);
+    assert_eq!(text(&window), TINY.replace("count: 12", "count: 1"));
+    click(&mut window, "Undo");
+    assert_eq!(text(&window), TINY);
+
+    window.state_mut().files.document.set_text(TINY.replace("count: 12", "count: 14"));
+    window.run_steps(2);
+    assert_eq!(window.get_by_label("nodes.count").value().as_deref(), Some("14"));
+}
+
+#[test]
+fn a_value_that_is_still_being_typed_is_part_of_the_experiment() {
+    let (mut window, _folder) = form_of(TINY);
+    enter(&mut window, "Search the settings", "network.bandwidth");
+    click(&mut window, "Compare network.bandwidth");
+    set(&mut window, "nodes.count", "14");
+    click(&mut window, "Start");
+    let View::Comparison(names, found) = finished(&mut window) else { panic!("it is a comparison") };
+    assert_eq!((names.join(" and ").as_str(), found.pairs.len()), ("1x and 2x", 3));
+    let arrived = sim_core::sweep::metrics::position("arrived_p95_ms");
+    let row = found.rows.iter().find(|row| Some(row.metric) == arrived).expect("payloads arrive");
+    assert!(row.difference.interval.mean < 0.0, "{row:?}");
+    assert!(window.state().pages.experiments[0].source.text.contains("count: 14"));
+}
+
+#[test]
+fn every_kind_of_experiment_is_cancelled_and_resumed() {
+    use crate::experiments::setup::{Kind, Setup};
+    use crate::experiments::task::{Source, Task};
+    use crate::experiments::{Progress, run};
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let (reference, results) = (folder.path().join("tiny.ron"), folder.path().join("results"));
+    let source = Source { text: TINY.to_owned(), reference, results };
+    let rows = crate::form::rows::of(TINY).expect("it can be read");
+    let row = crate::form::rows::find(&rows, "network.bandwidth").expect("a row");
+    for kind in Kind::ALL {
+        let setup =
+            Setup { seeds: 2, range: ["1x", "2x"].map(str::to_owned), ..Setup::new(kind, row, TINY, &rows) };
+        let task = Task::prepare(&setup, &source).expect("its files are written");
+        let cancelled = Progress::default();
+        cancelled.cancel();
+        assert!(run(&task, &cancelled).expect("no error").is_none(), "{kind:?}");
+        let resumed = Progress::default();
+        assert!(!run(&task, &resumed).expect("no error").expect("it ends").files().is_empty(), "{kind:?}");
+        assert_eq!(resumed.state().0, 1.0, "{kind:?}");
+        let again = Progress::default();
+        run(&task, &again).expect("no error");
+        let counts = again.state().1;
+        let expected = match kind {
+            Kind::Compare => "2 of 2 pairs",
+            Kind::Sweep => "6 of 6 runs, 6 reused",
+            Kind::Find => "1 of 1 limit, 0 runs made",
+        };
+        assert!(counts.starts_with(expected), "{counts}");
+    }
+}
+
+#[test]
+fn a_click_on_the_rollup_map_runs_that_cell() {
+    let (mut window, _folder) = start_page();
+    window.get_by_label_contains("10,000 tx/s at 0.3x execution speed with followers on 100 Mbit/s").click();
+    until(&mut window, "it runs", |app| app.session.opened.is_some());
+    let app = window.state();
+    let cell = crate::experiments::rollup_map::cells()
+        .iter()
+        .find(|own| (own.demand, own.speed, own.mbps) == (10_000, 0.3, 100.0));
+    let count = format!("rollups.0.count={}", cell.and_then(|own| own.count()).expect("it is served"));
+    let set = [&count, "rollups.0.execution.speed=0.015", "rollups.0.follower.down=5 Mbit/s"]
+        .map(str::to_owned)
+        .into();
+    let expected = Scenario::load_with("how-many-rollups", &Changes { set, ..Changes::default() })
+        .expect("it is shipped");
+    assert!(app.pages.shown == Page::Live && app.session.plan().is_some_and(|plan| **plan == expected.base));
+}
+
+#[test]
+fn an_argument_may_name_a_shipped_scenario_or_a_preset() {
+    let (mut window, _folder) = start_page();
+    let context = window.ctx.clone();
+    for name in ["monad", "hotstuff"] {
+        window.state_mut().open_argument(Path::new(name), &context);
+        assert_eq!(window.state().files.document.name(), name);
+    }
+    window.state_mut().open_argument(Path::new("monda"), &context);
+    assert!(window.state().notices.list().iter().any(|own| own.text.contains("did you mean `monad`")));
+}

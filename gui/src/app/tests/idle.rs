@@ -1,0 +1,42 @@
+//! Times in which nothing happens: in the window, and between mined blocks.
+
+use super::sweep::{has, until_shown};
+use super::*;
+use eframe::egui::ViewportId;
+
+const MINED: &str = r#"(
+  version: 1, run: (blocks: 6, warm_up: 0), nodes: (count: 12), network: (topology: FullMesh),
+  chain: (slot: "1 h", gas_limit: "5 Mgas"), consensus: Nakamoto(confirmations: 1), workload: Fill(Calldata),
+)"#;
+
+#[test]
+fn a_paused_window_asks_for_no_further_frame() {
+    let mut window = window("still.ron", &SMALL.replace("count: 60", "count: 24"));
+    paused(&mut window);
+    let started = Instant::now();
+    // Fading and the analysis of the run take a few more.
+    while window.output().viewport_output[&ViewportId::ROOT].repaint_delay < Duration::MAX {
+        assert!(started.elapsed().as_secs() < 60, "it never rests: {:?}", window.ctx.repaint_causes());
+        window.step();
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
+#[test]
+fn a_mined_chain_skips_its_idle_hours_and_has_neither_stake_nor_votes() {
+    let mut window = window("mined.ron", MINED);
+    until(&mut window, "it plays", |app| app.session.is_ready() && app.session.frame.playing);
+    // Blocks that are an hour apart would take 36 s each at this speed.
+    window.state_mut().session.set_speed(crate::worker::Speed::Times(100.0));
+    until(&mut window, "the run is over", |app| !app.session.digests().is_empty());
+    until_shown(&mut window, "Stale blocks: 0 of 6");
+    assert!(has(&window, "two thirds of the hash power") && has(&window, "last 10 blocks"));
+    for word in ["stake", "vote", "slot", ": 0 gas/s"] {
+        assert!(!has(&window, word), "{word}");
+    }
+    let session = &window.state().session;
+    let mut alone =
+        Simulation::new((**session.plan().expect("it is open")).clone()).expect("the plan is sound");
+    alone.run().expect("it runs");
+    assert_eq!(alone.finish().digest, session.digests()[0]);
+}

@@ -1,0 +1,5 @@
+//! The GUI under its first name.
+
+fn main() -> std::process::ExitCode {
+    gui::main()
+}

@@ -1,0 +1,110 @@
+//! Comparisons, sweeps and searches for a limit, each on a thread of its own.
+//!
+//! - `setup`: what the user asks. `task`: the same as files and a command line.
+//! - `run`: makes the runs with the library code of that command. `outcome`: its result, as it is shown and exported.
+//! - `rollup_map`: the stored map of the study of rollups.
+//!
+//! Must never be true: that an experiment's command gives another result than the GUI, or that a part of a result is shown as
+//! the whole.
+
+pub mod outcome;
+pub mod rollup_map;
+mod run;
+pub mod setup;
+pub mod task;
+
+pub use run::{Progress, run};
+
+use outcome::Outcome;
+
+use setup::Setup;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::mpsc::{Receiver, TryRecvError, channel};
+use std::sync::{Arc, OnceLock};
+use task::{Source, Task};
+
+/// What has become of an experiment.
+pub enum State {
+    /// Its runs are being made.
+    Running(Receiver<Result<Option<Outcome>, String>>),
+    /// It was cancelled. Its finished runs are stored.
+    Cancelled,
+    /// It cannot be made, for this reason.
+    Failed(String),
+    /// It is finished.
+    Done(Box<Outcome>),
+}
+
+/// An experiment that has been started.
+pub struct Experiment {
+    /// What it asks.
+    pub setup: Setup,
+    /// The scenario as it was then.
+    pub source: Source,
+    /// What has become of it.
+    pub state: State,
+    /// How far it is.
+    pub progress: Arc<Progress>,
+    task: Arc<OnceLock<Task>>,
+}
+
+impl Experiment {
+    /// Starts it; `wake` is called from another thread when it ends.
+    pub fn start(setup: Setup, source: Source, wake: impl Fn() + Send + 'static) -> Self {
+        let mut experiment =
+            Self { setup, source, state: State::Cancelled, progress: Arc::default(), task: Arc::default() };
+        experiment.resume(wake);
+        experiment
+    }
+
+    /// Starts it again. Runs that are stored are not repeated.
+    pub fn resume(&mut self, wake: impl Fn() + Send + 'static) {
+        let (sender, outcome) = channel();
+        (self.state, self.progress) = (State::Running(outcome), Arc::default());
+        let (setup, source) = (self.setup.clone(), self.source.clone());
+        let (task, progress) = (Arc::clone(&self.task), Arc::clone(&self.progress));
+        let work = move || {
+            let prepared = Task::prepare(&setup, &source)?;
+            run(task.get_or_init(|| prepared), &progress)
+        };
+        let spawned = std::thread::Builder::new().name("experiment".to_owned()).spawn(move || {
+            let panicked = |panic: Box<dyn std::any::Any + Send>| {
+                Err(format!("the simulator panicked: {}", crate::worker::words(panic.as_ref())))
+            };
+            // The experiment may have been closed.
+            let _ = sender.send(catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(panicked));
+            wake();
+        });
+        if let Err(error) = spawned {
+            self.state = State::Failed(format!("no thread can be started: {error}"));
+        }
+    }
+
+    /// Takes in its result, if there is one.
+    pub fn update(&mut self) {
+        let State::Running(outcome) = &self.state else { return };
+        self.state = match outcome.try_recv() {
+            Ok(Ok(Some(outcome))) => State::Done(Box::new(outcome)),
+            Ok(Ok(None)) => State::Cancelled,
+            Ok(Err(why)) => State::Failed(why),
+            Err(TryRecvError::Empty) => return,
+            Err(TryRecvError::Disconnected) => State::Failed("its thread ended unexpectedly".to_owned()),
+        };
+    }
+
+    /// Whether its runs are being made.
+    pub fn is_running(&self) -> bool {
+        matches!(self.state, State::Running(_))
+    }
+
+    /// The command that gives the same result, once its files are written.
+    pub fn command(&self) -> Option<String> {
+        self.task.get().map(Task::command)
+    }
+}
+
+impl Drop for Experiment {
+    fn drop(&mut self) {
+        self.progress.cancel();
+    }
+}

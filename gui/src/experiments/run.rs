@@ -1,0 +1,134 @@
+//! Makes the runs of a task and writes its report, with the library calls of the task's command.
+
+use super::outcome::Outcome;
+use super::task::Task;
+use crate::format;
+use crate::worker::available_bytes;
+use sim_core::compare::replications::replicate_in;
+use sim_core::compare::{self, Side};
+use sim_core::scenario::Scenario;
+use sim_core::scenario::estimate::estimate;
+use sim_core::sweep::find::{self, Asked, Question};
+use sim_core::sweep::{self, RunOptions, Store, Sweep, SweepChanges, SweepProgress};
+use std::error::Error;
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Instant;
+
+/// How far an experiment is. Each kind counts in its own fields.
+#[derive(Default)]
+pub struct Progress {
+    limits: find::Progress,
+    runs: SweepProgress,
+    /// Wanted and done.
+    pairs: [AtomicUsize; 2],
+}
+
+impl Progress {
+    /// Starts no further runs. Those in progress are finished and stored.
+    pub fn cancel(&self) {
+        self.runs.cancel.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether it has been cancelled.
+    pub fn is_cancelled(&self) -> bool {
+        self.runs.cancel.load(Ordering::Relaxed)
+    }
+
+    /// The share that is done, and the counts in words. A search does not know how many runs it will need.
+    pub fn state(&self) -> (f32, String) {
+        let get = |counter: &AtomicUsize| counter.load(Ordering::Relaxed) as u64;
+        let (limits, runs) = (&self.limits, &self.runs);
+        let counts = |made, reused| format!(", {} made, {reused} reused", format::plural(made, "run"));
+        let (wanted, done, what, more) = if get(&limits.wanted) > 0 {
+            (get(&limits.wanted), get(&limits.done), "limit", counts(get(&limits.made), get(&limits.found)))
+        } else if get(&runs.wanted) > 0 {
+            let reused = get(&runs.skipped);
+            (get(&runs.wanted), get(&runs.made) + reused, "run", format!(", {reused} reused"))
+        } else if get(&self.pairs[0]) > 0 {
+            (get(&self.pairs[0]), get(&self.pairs[1]), "pair", " of runs".to_owned())
+        } else {
+            return (0.0, "No runs yet".to_owned());
+        };
+        (done as f32 / wanted as f32, format!("{done} of {}{more}", format::plural(wanted, what)))
+    }
+}
+
+type Ended = Result<Option<Outcome>, Box<dyn Error>>;
+
+/// Runs a task on all cores; `None` if it was cancelled first.
+///
+/// # Errors
+/// Why it cannot be run, in words.
+pub fn run(task: &Task, progress: &Progress) -> Result<Option<Outcome>, String> {
+    let started = Instant::now();
+    let clock_s = || started.elapsed().as_secs_f64();
+    let jobs = std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN);
+    let call = Call { options: RunOptions::new(jobs, &clock_s), progress, command: task.command() };
+    let ended = match task {
+        Task::Compare { sides, names, replications, out } => call.compare(sides, names, *replications, out),
+        Task::Sweep { file, out } => call.sweep(file, out),
+        Task::Find { scenario, asked, out } => call.find(scenario, asked, out),
+    };
+    ended.map_err(|error| error.to_string())
+}
+
+struct Call<'a> {
+    options: RunOptions<'a>,
+    progress: &'a Progress,
+    command: String,
+}
+
+impl Call<'_> {
+    fn find(&self, scenario: &Path, asked: &Asked, out: &Path) -> Ended {
+        let question = Question::read(scenario, asked)?;
+        let (store, Progress { limits, runs, .. }) = (find::page::open(out)?, self.progress);
+        let answers = find::answer_until_cancelled(&question, &store, &self.options, limits, &runs.cancel)?;
+        let Some(answers) = answers else { return Ok(None) };
+        let report = find::page::write(&store, &question, asked, &answers, &self.command, false)?;
+        Ok(Some(Outcome::of_limits(report, &question, &answers)?))
+    }
+
+    fn sweep(&self, file: &Path, out: &Path) -> Ended {
+        let sweep = Sweep::load(file, &SweepChanges::default())?;
+        for (point, cost) in sweep.points.iter().zip(&sweep.estimates) {
+            cost.check(&point.describe(&sweep.axes), available_bytes())?;
+        }
+        let store = Store::create(out, &sweep)?;
+        if sweep::run(&sweep, &store, &self.options, &self.progress.runs)?.left > 0 {
+            return Ok(None);
+        }
+        let opened = crate::sweeps::Opened::read(out)?;
+        let report = sweep::report::write(&opened.sweep, &opened.merged, &store)?;
+        Ok(Some(Outcome::of_sweep(report, opened)))
+    }
+
+    fn compare(&self, [a, b]: &[PathBuf; 2], names: &[String; 2], pairs: u32, out: &Path) -> Ended {
+        let mut warnings = Vec::new();
+        let mut side = |path: &Path| -> Result<Side, Box<dyn Error>> {
+            let scenario = Scenario::load(path)?;
+            warnings.extend(scenario.warnings.iter().map(|own| format!("{}: {}", own.path, own.message)));
+            let side = Side::of(&path.display().to_string(), vec![(scenario.base, None)], None)?;
+            estimate(side.plan()).check(&side.label, available_bytes())?;
+            Ok(side)
+        };
+        let sides = [&side(a)?, &side(b)?];
+        let (store, _) = compare::page::open(out, sides)?;
+        let options = RunOptions { retry_failed: true, ..self.options };
+        let [wanted, done] = &self.progress.pairs;
+        wanted.store(pairs as usize, Ordering::Relaxed);
+        // A call cannot be cancelled, but it reuses the pairs of the one before. So each asks for one more pair per core.
+        let mut count = 0;
+        while !self.progress.is_cancelled() {
+            count = pairs.min(count + options.jobs.get() as u32);
+            let found = replicate_in(&store, sides, count, &options, &AtomicUsize::new(0))??;
+            done.store(count as usize, Ordering::Relaxed);
+            if count == pairs {
+                let report = compare::page::write(out, sides, &found, &self.command)?;
+                return Ok(Some(Outcome::of_comparison(report, names.clone(), found, warnings)));
+            }
+        }
+        Ok(None)
+    }
+}

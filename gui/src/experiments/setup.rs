@@ -1,0 +1,222 @@
+//! What the user asks about a field, and the values that are proposed for it.
+
+use crate::form::rows::Row;
+use crate::form::schema::Shape;
+use crate::form::value;
+use sim_core::scenario::explain::NumberKind;
+use sim_core::scenario::reader;
+use sim_core::sweep::find::condition::Condition;
+use sim_core::sweep::metrics;
+
+/// The kinds of experiment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// `lightcone compare`.
+    Compare,
+    /// `lightcone sweep`.
+    Sweep,
+    /// `lightcone find`.
+    Find,
+}
+
+impl Kind {
+    /// All.
+    pub const ALL: [Self; 3] = [Self::Compare, Self::Sweep, Self::Find];
+
+    /// Its name on a button.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Compare => "Compare",
+            Self::Sweep => "Sweep",
+            Self::Find => "Find the limit",
+        }
+    }
+
+    /// What it does to a field.
+    pub fn title(self, row: &Row) -> String {
+        format!("{}{} {}", self.name(), if self == Self::Find { " of" } else { "" }, row.id())
+    }
+
+    /// Why it cannot be done to a field, if it cannot.
+    pub fn refusal(self, row: &Row) -> Option<&'static str> {
+        match self {
+            _ if row.path == "answer" => Some("This key does not change the run."),
+            _ if row.path == "seed" || row.path == "run.replications" => {
+                Some("Experiments choose their own seeds.")
+            }
+            Self::Sweep if row.path == "base" => Some("A sweep has one preset."),
+            Self::Find if row.number_kind().is_none() => Some("Only a numeric key has a limit."),
+            _ => None,
+        }
+    }
+}
+
+/// A condition of a search, as it is edited.
+#[derive(Clone, Debug)]
+pub struct Bound {
+    /// Position of the metric.
+    pub metric: usize,
+    /// Whether the value is a maximum.
+    pub is_most: bool,
+    /// The value with its unit.
+    pub value: String,
+}
+
+impl Bound {
+    fn parse(text: &str) -> Option<Self> {
+        let Condition { metric, is_most, .. } = Condition::parse(text).ok()?;
+        Some(Self { metric, is_most, value: text.rsplit(['=', '<', '>']).next()?.trim().to_owned() })
+    }
+
+    /// As `--until` takes it.
+    pub fn text(&self) -> String {
+        let sign = if self.is_most { "<=" } else { ">=" };
+        format!("{} {sign} {}", metrics::metric(self.metric).name, self.value.trim())
+    }
+}
+
+/// An experiment before it is started.
+#[derive(Clone, Debug)]
+pub struct Setup {
+    /// Which.
+    pub kind: Kind,
+    /// The field that is varied.
+    pub row: Row,
+    /// The other value of a comparison, or the values of a sweep.
+    pub values: String,
+    /// The ends of a search. Without them, it starts from the scenario's value.
+    pub range: [String; 2],
+    /// What has to hold at a limit.
+    pub until: Vec<Bound>,
+    /// Other fields, with the values for which the limit is searched.
+    pub along: Vec<(String, String)>,
+    /// Whether the limit is also searched for the scenario's arms.
+    pub with_arms: bool,
+    /// Seeds per value.
+    pub seeds: u32,
+}
+
+/// The search that a scenario's header comment recommends.
+#[derive(Debug, Default)]
+pub struct Recommended {
+    /// The key that is searched.
+    pub path: String,
+    range: [String; 2],
+    until: Vec<Bound>,
+}
+
+impl Recommended {
+    /// Reads the first `lightcone find` command of a scenario's header.
+    pub fn of(text: &str) -> Option<Self> {
+        let comment = reader::head_comment(text);
+        let command = comment.iter().find_map(|line| line.split_once("lightcone find "))?.1;
+        // Every second part is quoted.
+        let parts = command.split('\'').enumerate();
+        let words: Vec<&str> = parts
+            .flat_map(|(n, part)| if n % 2 == 1 { vec![part] } else { part.split_whitespace().collect() })
+            .collect();
+        let field = words.first()?;
+        let (path, range) = field.split_once('=').unwrap_or((field, ""));
+        let range = <[&str; 2]>::from(range.split_once("..").unwrap_or_default()).map(str::to_owned);
+        let until = words.windows(2).filter(|pair| pair[0] == "--until");
+        Some(Self {
+            path: path.to_owned(),
+            range,
+            until: until.filter_map(|pair| Bound::parse(pair[1])).collect(),
+        })
+    }
+}
+
+impl Setup {
+    /// A proposal for a field of the scenario with this text and these top-level rows.
+    pub fn new(kind: Kind, row: &Row, text: &str, rows: &[Row]) -> Self {
+        let recommended = Recommended::of(text).unwrap_or_default();
+        let is_count = row.path.starts_with("rollups.") && row.path.split('.').skip(2).eq(["count"]);
+        let range = match recommended.path == row.path {
+            true => recommended.range,
+            false if is_count => ["1", "32"].map(str::to_owned),
+            false => Default::default(),
+        };
+        let until = if recommended.until.is_empty() { usual_bounds(rows) } else { recommended.until };
+        let values = proposed(kind, row);
+        Self { kind, row: row.clone(), values, range, until, along: Vec::new(), with_arms: false, seeds: 3 }
+    }
+
+    /// What separates the values of a sweep. Shares and lists have commas of their own.
+    pub fn separator(&self) -> &'static str {
+        if matches!(self.row.shape, Shape::Free(_) | Shape::List(_)) { ";" } else { "," }
+    }
+
+    /// The values of a comparison or a sweep, in RON.
+    ///
+    /// # Errors
+    /// One is not of the field's shape, or there are too few.
+    pub fn ron_values(&self) -> Result<Vec<String>, String> {
+        let typed = match self.kind {
+            Kind::Sweep => value::split(&self.values, self.separator()),
+            _ => vec![self.values.trim()],
+        };
+        match (self.kind, &typed[..]) {
+            (Kind::Compare, [""]) => Err("Enter the value to compare with.".to_owned()),
+            (Kind::Sweep, [] | [_]) => Err("Enter at least two values.".to_owned()),
+            _ => typed.into_iter().map(|own| self.row.ron(own)).collect(),
+        }
+    }
+
+    /// What is wrong with it, as far as can be said without resolving the scenario.
+    pub fn problem(&self) -> Option<String> {
+        if self.kind != Kind::Find {
+            return self.ron_values().err();
+        }
+        let given = self.range.iter().filter(|end| !end.trim().is_empty());
+        if given.clone().count() == 1 {
+            return Some("Enter both ends of the range, or neither.".to_owned());
+        }
+        let of_range = given.filter_map(|end| self.row.ron(end).err());
+        let of_bounds = self.until.iter().filter_map(|bound| Condition::parse(&bound.text()).err());
+        let empty = self.along.iter().filter(|(_, values)| values.trim().is_empty());
+        of_range.chain(of_bounds).chain(empty.map(|(path, _)| format!("Enter values for {path}."))).next()
+    }
+}
+
+/// Conditions that a scenario of this kind can be asked about.
+fn usual_bounds(rows: &[Row]) -> Vec<Bound> {
+    let row = |path: &str| rows.iter().find(|row| row.path == path);
+    let has_rollups = row("rollups").is_some_and(|row| !row.children.is_empty());
+    let usual = match row("consensus").and_then(Row::variant).map(|variant| variant.name.as_str()) {
+        _ if has_rollups => "soft_p95 <= 4 s",
+        Some("Slots") => "missed_votes <= 1 %",
+        Some("Nakamoto") => "stale_share <= 1 %",
+        Some("Broadcast") => "arrived_p95 <= 4 s",
+        _ => "final_p95 <= 4 s",
+    };
+    Bound::parse(usual).into_iter().collect()
+}
+
+/// Half and twice a number, the other variants of a choice, or the opposite of a flag.
+pub fn proposed(kind: Kind, row: &Row) -> String {
+    let around = |numbers: NumberKind| {
+        let Some(own) = row.value.as_ref().and_then(|node| numbers.parse(node).ok()) else {
+            return Vec::new();
+        };
+        let mut values = vec![own / 2, own, own.saturating_mul(2)];
+        values.retain(|value| *value > 0);
+        values.into_iter().map(|value| numbers.format(value)).collect()
+    };
+    let values: Vec<String> = match row.shape {
+        Shape::Whole => around(NumberKind::Whole),
+        Shape::Quantity(dimension) => around(NumberKind::Quantity(dimension)),
+        Shape::Flag => vec![(row.shown() == "true").to_string(), (row.shown() != "true").to_string()],
+        Shape::Choice(variants) => {
+            // The chosen variant keeps its settings.
+            let chosen = row.variant().map(|own| &own.name);
+            let others = variants.iter().filter(|own| Some(&own.name) != chosen).map(|own| own.name.clone());
+            chosen.map(|_| row.shown()).into_iter().chain(others).collect()
+        }
+        _ => Vec::new(),
+    };
+    match kind {
+        Kind::Compare => values.last().cloned().unwrap_or_default(),
+        _ => values.join(", "),
+    }
+}

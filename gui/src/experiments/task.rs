@@ -1,0 +1,179 @@
+//! An experiment as the command line would be given it: files and arguments. The GUI runs exactly this.
+
+use super::setup::{Bound, Kind, Setup};
+use crate::form::text;
+use sim_core::kernel::digest::DigestFold;
+use sim_core::kernel::{Durability, write_atomically};
+use sim_core::scenario::{Changes, Library, Scenario, shipped};
+use sim_core::sweep::find::Asked;
+use sim_core::sweep::find::question::PRECISION_PPM;
+use std::path::{Path, PathBuf};
+
+/// A scenario's text at the start of an experiment.
+#[derive(Clone, Debug)]
+pub struct Source {
+    /// The text, saved or not.
+    pub text: String,
+    /// The path that it is read as.
+    pub reference: PathBuf,
+    /// The folder for results.
+    pub results: PathBuf,
+}
+
+/// The inputs of a command.
+#[derive(Debug)]
+pub enum Task {
+    /// `lightcone compare`: the two scenarios, and what they are called in the GUI.
+    Compare { sides: [PathBuf; 2], names: [String; 2], replications: u32, out: PathBuf },
+    /// `lightcone sweep run` and `lightcone sweep report`.
+    Sweep { file: PathBuf, out: PathBuf },
+    /// `lightcone find`.
+    Find { scenario: PathBuf, asked: Asked, out: PathBuf },
+}
+
+impl Source {
+    /// The scenario's name.
+    pub fn name(&self) -> String {
+        self.reference.file_stem().unwrap_or_default().to_string_lossy().into_owned()
+    }
+
+    /// A name or a file from which the command line reads `text` as the GUI does. Files are named by their contents, so a
+    /// command stays valid when the scenario is edited, and the same experiment finds its earlier runs.
+    fn stored(&self, text: &str) -> Result<(PathBuf, Scenario), String> {
+        let read = |path: &Path| Scenario::parse(text, path, &Library::of(path), &Changes::default());
+        let scenario = read(&self.reference).map_err(|error| error.to_string())?;
+        let is_same = |path: &Path| read(path).is_ok_and(|there| there.plans().eq(scenario.plans()));
+        let name = PathBuf::from(self.name());
+        let found = shipped::find(shipped::Kind::Scenario, &name);
+        if found.is_ok_and(|found| found.is_shipped && found.text == text) && is_same(&name) {
+            return Ok((name, scenario));
+        }
+        let file = format!("{}.ron", self.tagged(text));
+        let apart = self.results.join("inputs").join(&file);
+        // A scenario that names files by relative paths has to stay beside them.
+        let path = if is_same(&apart) { apart } else { self.reference.with_file_name(file) };
+        let path = std::path::absolute(&path).unwrap_or(path);
+        write(&path, text)?;
+        Ok((path, scenario))
+    }
+
+    fn tagged(&self, contents: &str) -> String {
+        let mut fold = DigestFold::new();
+        fold.absorb_bytes(contents.as_bytes());
+        format!("{}-{:08x}", self.name(), fold.finish().0 as u32)
+    }
+}
+
+fn write(path: &Path, text: &str) -> Result<(), String> {
+    let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
+    folder.and_then(|()| write_atomically(path, text.as_bytes(), Durability::Synced)).map_err(|error| {
+        format!(
+            "cannot write {}: {error}. Results are kept beside the scenario, so save it in another folder",
+            path.display()
+        )
+    })
+}
+
+impl Task {
+    /// Writes the files that an experiment reads.
+    ///
+    /// # Errors
+    /// The scenario or a value is invalid, or a file cannot be written.
+    pub fn prepare(setup: &Setup, source: &Source) -> Result<Self, String> {
+        let (stored, scenario) = source.stored(&source.text)?;
+        let (path, replications) = (&setup.row.path, setup.seeds);
+        Ok(match setup.kind {
+            Kind::Compare => {
+                let changed = text::set(&source.text, path, &setup.ron_values()?.concat())?;
+                let (other, _) = source.stored(&changed)?;
+                let out = source
+                    .results
+                    .join("comparisons")
+                    .join(source.tagged(&format!("{}{changed}", source.text)));
+                let own = Some(setup.row.shown()).filter(|own| !own.is_empty());
+                let names = [own.unwrap_or_else(|| "default".to_owned()), setup.values.trim().to_owned()];
+                Self::Compare { sides: [stored, other], names, replications, out }
+            }
+            Kind::Sweep => {
+                let metrics =
+                    scenario.answer.map(|name| format!("  metrics: [{name:?}],\n")).unwrap_or_default();
+                let text = format!(
+                    "// Question: how does {path} affect {}?\n(\n  version: 2,\n  scenario: {stored:?},\n  \
+                     axes: [(path: {path:?}, values: [{}])],\n  replications: Fixed({replications}),\n{metrics})\n",
+                    crate::format::name(&source.name()),
+                    setup.ron_values()?.join(", "),
+                );
+                let name = source.tagged(&text);
+                let file = source.results.join("inputs").join(format!("{name}-sweep.ron"));
+                write(&file, &text)?;
+                Self::Sweep { file, out: source.results.join("sweeps").join(name) }
+            }
+            Kind::Find => {
+                let field = match setup.range.each_ref().map(|end| end.trim()) {
+                    ["", ""] => path.clone(),
+                    [from, to] => format!("{path}={from}..{to}"),
+                };
+                let without_arms = !setup.with_arms && !scenario.arms.is_empty();
+                let set = without_arms.then(|| "compare=[]".to_owned()).into_iter().collect();
+                let asked = Asked {
+                    field,
+                    until: setup.until.iter().map(Bound::text).collect(),
+                    along: setup
+                        .along
+                        .iter()
+                        .map(|(path, values)| format!("{path}={}", values.trim()))
+                        .collect(),
+                    changes: Changes { set, ..Changes::default() },
+                    replications,
+                    precision_ppm: PRECISION_PPM,
+                };
+                Self::Find { scenario: stored, asked, out: source.results.join("find").join(source.name()) }
+            }
+        })
+    }
+
+    /// The command for a POSIX shell.
+    pub fn command(&self) -> String {
+        let path = |path: &Path| quoted(&path.to_string_lossy());
+        match self {
+            Self::Compare { sides: [a, b], replications, out, .. } => {
+                format!(
+                    "lightcone compare {} {} --replications {replications} --out {}",
+                    path(a),
+                    path(b),
+                    path(out)
+                )
+            }
+            Self::Sweep { file, out } => {
+                format!(
+                    "lightcone sweep run {} --out {1} && lightcone sweep report {1}",
+                    path(file),
+                    path(out)
+                )
+            }
+            Self::Find { scenario, asked, out } => {
+                let options = [("set", &asked.changes.set), ("until", &asked.until), ("along", &asked.along)];
+                let options = options.into_iter().flat_map(|(option, values)| {
+                    values.iter().map(move |value| format!(" --{option} {}", quoted(value)))
+                });
+                format!(
+                    "lightcone find {} {}{} --replications {} --out {}",
+                    quoted(&asked.field),
+                    path(scenario),
+                    options.collect::<String>(),
+                    asked.replications,
+                    path(out)
+                )
+            }
+        }
+    }
+}
+
+fn quoted(argument: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=+:,@%".contains(c);
+    if argument.chars().all(is_plain) {
+        argument.to_owned()
+    } else {
+        format!("'{}'", argument.replace('\'', "'\\''"))
+    }
+}

@@ -1,0 +1,150 @@
+//! The scenario as a form: rows generated from the schema, and edits that go into the text.
+//!
+//! - `schema`: the shape of every key. `rows`: the shapes with a scenario's values.
+//! - `value`: values as they are typed and shown. `text`: edits of a scenario's text that keep its comments.
+//!
+//! Must never be true: that the form holds a value which is not in the text without marking it as a draft, or that an edit
+//! leaves a text which cannot be read.
+
+pub mod rows;
+pub mod schema;
+pub mod text;
+pub mod value;
+
+use crate::files::Document;
+use rows::Row;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// What has been typed into a field and is not in the text yet.
+struct Draft {
+    row: Row,
+    typed: String,
+    /// Why it cannot be written.
+    problem: Option<String>,
+}
+
+/// A change to a row that needs no typing.
+pub enum Edit {
+    /// Writes a value in RON.
+    Set(String),
+    /// Takes the key out of the text.
+    Remove,
+    /// Adds an item to a list.
+    Append,
+}
+
+/// The text before and after an edit.
+type Step = [String; 2];
+
+/// The form of the open scenario.
+#[derive(Default)]
+pub struct Form {
+    /// The document's number and version, and its rows or why it has none.
+    read: Option<((u64, u64), Rows)>,
+    /// By [`Row::id`].
+    drafts: BTreeMap<String, Draft>,
+    done: Vec<Step>,
+    undone: Vec<Step>,
+}
+
+/// The top-level rows, or why the text cannot be read.
+pub type Rows = Result<Arc<[Row]>, String>;
+
+impl Form {
+    /// The rows of the document as it is now.
+    pub fn rows(&mut self, document: &Document) -> Rows {
+        let now = (document.number(), document.version());
+        match &self.read {
+            Some((of, rows)) if *of == now => return rows.clone(),
+            Some((of, _)) if of.0 != now.0 => *self = Self::default(),
+            _ => {}
+        }
+        let rows: Rows = rows::of(document.text()).map(Arc::from);
+        // A draft whose row has gone could be neither seen nor corrected.
+        if let Ok(rows) = &rows {
+            self.drafts.retain(|id, _| rows::all(rows).iter().any(|row| row.id() == *id));
+        }
+        self.read = Some((now, rows.clone()));
+        rows
+    }
+
+    /// What a row's field shows.
+    pub fn shown(&self, row: &Row) -> String {
+        self.drafts.get(&row.id()).map_or_else(|| row.shown(), |draft| draft.typed.clone())
+    }
+
+    /// Notes what has been typed into a row.
+    pub fn type_into(&mut self, row: &Row, typed: String) {
+        let problem = if typed.trim().is_empty() { None } else { row.ron(&typed).err() };
+        self.drafts.insert(row.id(), Draft { row: row.clone(), typed, problem });
+    }
+
+    /// Forgets what has been typed into a row.
+    pub fn discard(&mut self, row: &Row) {
+        self.drafts.remove(&row.id());
+    }
+
+    /// The rows whose drafts cannot be written, each with the reason.
+    pub fn refused(&self) -> impl Iterator<Item = (&Row, &str)> {
+        self.drafts.values().filter_map(|draft| Some((&draft.row, draft.problem.as_deref()?)))
+    }
+
+    /// Writes the drafts into the text, except that of the row being typed into. Those that cannot be written stay.
+    pub fn commit(&mut self, document: &mut Document, except: Option<&str>) {
+        if self.read.as_ref().is_none_or(|(of, _)| of.0 != document.number()) {
+            return;
+        }
+        for (id, mut draft) in std::mem::take(&mut self.drafts) {
+            if draft.problem.is_none() && Some(id.as_str()) != except {
+                let edit = match draft.typed.trim() {
+                    same if same == draft.row.shown() => continue,
+                    "" => Ok(Edit::Remove),
+                    typed => draft.row.ron(typed).map(Edit::Set),
+                };
+                draft.problem = edit.and_then(|edit| self.edit(document, &draft.row, edit)).err();
+                if draft.problem.is_none() {
+                    continue;
+                }
+            }
+            self.drafts.insert(id, draft);
+        }
+    }
+
+    /// Changes a row in the text.
+    ///
+    /// # Errors
+    /// Why the text is left as it is.
+    pub fn edit(&mut self, document: &mut Document, row: &Row, edit: Edit) -> Result<(), String> {
+        let before = document.text().to_owned();
+        let after = match edit {
+            Edit::Set(ron) => text::set(&before, &row.path, &ron)?,
+            Edit::Remove => text::remove(&before, &row.path)?,
+            Edit::Append => text::append(&before, &row.path, &row.blank_item())?,
+        };
+        self.discard(row);
+        if after != before {
+            document.set_text(after.clone());
+            self.done.push([before, after]);
+            self.undone.clear();
+        }
+        Ok(())
+    }
+
+    /// Whether the last edit can be undone, and whether the last undone one can be redone. Neither may overwrite what has been
+    /// written in the editor since.
+    pub fn can_step(&self, document: &Document) -> (bool, bool) {
+        let fits = |steps: &[Step]| steps.last().is_some_and(|[_, after]| after == document.text());
+        (fits(&self.done), fits(&self.undone))
+    }
+
+    /// Undoes the last edit, or redoes the last undone one.
+    pub fn step(&mut self, document: &mut Document, back: bool) {
+        let (from, to) =
+            if back { (&mut self.done, &mut self.undone) } else { (&mut self.undone, &mut self.done) };
+        if let Some([before, after]) = from.pop_if(|[_, after]| after == document.text()) {
+            document.set_text(before.clone());
+            to.push([after, before]);
+        }
+    }
+}

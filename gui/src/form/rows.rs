@@ -1,0 +1,246 @@
+//! The rows of the form: the keys of the schema that apply to a scenario, with their values.
+
+use super::schema::{self, Field, Shape, Variant};
+use super::{text, value};
+use sim_core::scenario::explain::NumberKind;
+use sim_core::scenario::tree::{Node, Sources, Value};
+
+/// The top-level keys in the order of the form. Others follow.
+const ORDER: [&str; 8] =
+    ["nodes", "network", "chain", "consensus", "execution", "workload", "rollups", "run"];
+/// Keys that are not settings of the base run.
+const LEFT_OUT: [&str; 2] = ["version", "compare"];
+
+/// A key, an item of a list, or the value in a variant's parentheses.
+#[derive(Clone, Debug)]
+pub struct Row {
+    /// The path, as `--set` takes it.
+    pub path: String,
+    /// The variants around the value, outermost first: `Zipf` for the number in `Zipf(0.8)`.
+    pub within: Vec<&'static str>,
+    /// Its meaning, bounds and default.
+    pub help: &'static str,
+    /// What it takes.
+    pub shape: &'static Shape,
+    /// Its value, from the text or the preset.
+    pub value: Option<Node>,
+    /// Whether the value is from the text.
+    pub is_written: bool,
+    /// Whether it needs a value.
+    pub is_required: bool,
+    /// The rows inside it.
+    pub children: Vec<Row>,
+}
+
+/// The top-level rows of a scenario's text.
+///
+/// # Errors
+/// The text cannot be read. Wrong values are no error here.
+pub fn of(text: &str) -> Result<Vec<Row>, String> {
+    let template = text::template(text)?;
+    let mut fields: Vec<&Field> =
+        schema::scenario().iter().filter(|field| !LEFT_OUT.contains(&field.key.as_str())).collect();
+    fields.sort_by_key(|field| ORDER.iter().position(|key| *key == field.key).unwrap_or(ORDER.len()));
+    let row = |field: &'static Field| {
+        let value = template.value(&field.key, &[]).ok().flatten();
+        Row::of_field(field.key.clone(), field, value.as_ref(), template.sources())
+    };
+    Ok(fields.into_iter().map(row).collect())
+}
+
+/// These rows and all rows inside them, in the order of the form.
+pub fn all(rows: &[Row]) -> Vec<&Row> {
+    rows.iter().flat_map(|row| std::iter::once(row).chain(all(&row.children))).collect()
+}
+
+/// The row of a path.
+pub fn find<'r>(rows: &'r [Row], path: &str) -> Option<&'r Row> {
+    let row = rows.iter().find(|row| row.holds(path))?;
+    if row.path == path { Some(row) } else { find(&row.children, path) }
+}
+
+/// The innermost row on the path of an error, which may include the names of variants.
+pub fn nearest<'r>(rows: &'r [Row], path: &str) -> Option<&'r Row> {
+    let mut found: Option<&Row> = None;
+    for key in path.split('.') {
+        let longer = found.map_or_else(|| key.to_owned(), |row| format!("{}.{key}", row.path));
+        match find(rows, &longer) {
+            Some(row) => found = Some(row),
+            None if key.starts_with(char::is_uppercase) => {}
+            None => break,
+        }
+    }
+    found
+}
+
+impl Row {
+    fn of_field(path: String, field: &'static Field, value: Option<&Node>, sources: &Sources) -> Self {
+        let row = Self::new(path, Vec::new(), &field.help, &field.shape, value, sources);
+        Self { is_required: field.is_required, ..row }
+    }
+
+    fn new(
+        path: String,
+        within: Vec<&'static str>,
+        help: &'static str,
+        shape: &'static Shape,
+        value: Option<&Node>,
+        sources: &Sources,
+    ) -> Self {
+        let is_written = value.is_some_and(|node| !sources.is_default(node.span));
+        let (value, children) = (value.cloned(), Vec::new());
+        let mut row = Self { path, within, help, shape, value, is_written, is_required: true, children };
+        row.children = row.inside(sources);
+        row
+    }
+
+    fn inside(&self, sources: &Sources) -> Vec<Self> {
+        let value = self.value.as_ref();
+        let of_fields = |fields: &'static [Field]| {
+            let row = |field: &'static Field| {
+                let own = value.and_then(|node| node.get(&field.key));
+                Self::of_field(format!("{}.{}", self.path, field.key), field, own, sources)
+            };
+            fields.iter().map(row).collect()
+        };
+        match (self.shape, value.map(|node| &node.value)) {
+            (Shape::Free(_), Some(Value::Text(_))) => Vec::new(),
+            (Shape::Group(fields) | Shape::Free(fields), _) => of_fields(fields),
+            (Shape::List(item), Some(Value::List(items))) if self.is_list_of_rows() => {
+                let row = |(index, node)| {
+                    Self::new(format!("{}.{index}", self.path), Vec::new(), "", item, Some(node), sources)
+                };
+                items.iter().enumerate().map(row).collect()
+            }
+            _ => match self.variant() {
+                Some(Variant { payload: Some(Shape::Group(fields)), .. }) => of_fields(fields),
+                Some(Variant { name, help, payload: Some(shape) }) => {
+                    let within = self.within.iter().copied().chain([name.as_str()]).collect();
+                    let is_blank = |node: &&Node| node.value == Value::Map(Vec::new());
+                    let payload = value.and_then(|node| node.get(name)).filter(|node| !is_blank(node));
+                    vec![Self::new(self.path.clone(), within, help, shape, payload, sources)]
+                }
+                _ => Vec::new(),
+            },
+        }
+    }
+
+    /// Tells it from every other row.
+    pub fn id(&self) -> String {
+        self.within.iter().fold(self.path.clone(), |id, variant| format!("{id} {variant}"))
+    }
+
+    /// Its name among its siblings.
+    pub fn name(&self) -> &str {
+        self.within.last().copied().or(self.path.rsplit('.').next()).unwrap_or_default()
+    }
+
+    /// Whether a path is its own or lies inside it.
+    pub fn holds(&self, path: &str) -> bool {
+        path.strip_prefix(&self.path).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+    }
+
+    /// The variant of a choice that is chosen.
+    pub fn variant(&self) -> Option<&'static Variant> {
+        let Shape::Choice(variants) = self.shape else { return None };
+        let name = match &self.value.as_ref()?.value {
+            Value::Variant(name, _) | Value::Text(name) => name,
+            // JSON's form.
+            Value::Map(entries) => &entries.first()?.key,
+            _ => return None,
+        };
+        variants.iter().find(|variant| variant.name == *name)
+    }
+
+    /// Whether it is a list whose items have rows of their own.
+    pub fn is_list_of_rows(&self) -> bool {
+        matches!(self.shape, Shape::List(item) if matches!(**item, Shape::Group(_) | Shape::Choice(_)))
+    }
+
+    /// Whether it has a value of its own, rather than only rows inside it.
+    pub fn has_field(&self) -> bool {
+        !matches!(self.shape, Shape::Group(_)) && !self.is_list_of_rows()
+    }
+
+    /// The numbers that it takes, if `find` can search it.
+    pub fn number_kind(&self) -> Option<NumberKind> {
+        match self.shape {
+            _ if !self.within.is_empty() || self.path == "seed" => None,
+            Shape::Whole => Some(NumberKind::Whole),
+            Shape::Quantity(dimension) => Some(NumberKind::Quantity(dimension)),
+            _ => None,
+        }
+    }
+
+    /// Its value as a field shows it; empty without one.
+    pub fn shown(&self) -> String {
+        self.value.as_ref().map(|node| value::shown(self.shape, node)).unwrap_or_default()
+    }
+
+    /// The value of its path, in RON, if this is typed into it.
+    ///
+    /// # Errors
+    /// As [`value::ron`].
+    pub fn ron(&self, typed: &str) -> Result<String, String> {
+        let inner = value::ron(self.shape, typed)?;
+        Ok(self.within.iter().rev().fold(inner, |inner, variant| format!("{variant}({inner})")))
+    }
+
+    /// A new item, if it is a list.
+    pub fn blank_item(&self) -> String {
+        value::blank(if let Shape::List(item) = self.shape { item } else { self.shape })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use sim_core::scenario::shipped::Shipped;
+    use sim_core::scenario::{explain, reader};
+
+    /// A value without the places where it was written.
+    fn content(ron: &str) -> String {
+        reader::read(ron, 0).expect(ron).to_ron()
+    }
+
+    #[test]
+    fn every_value_of_the_shipped_scenarios_is_read_back_as_it_is_shown() {
+        let mut checked = 0;
+        for shipped in Shipped::all() {
+            let rows = of(shipped.text).expect(shipped.name);
+            let is_typed = |row: &&Row| row.has_field() && !matches!(row.shape, Shape::Choice(_));
+            for row in all(&rows).into_iter().filter(is_typed) {
+                let Some(node) = &row.value else { continue };
+                let typed = value::ron(row.shape, &row.shown()).expect(&row.path);
+                // A whole number and a text of it are the same argument of a contract.
+                let unquoted = |ron: &str| content(ron).replace('"', "");
+                assert_eq!(unquoted(&typed), unquoted(&node.to_ron()), "{}: {}", shipped.name, row.id());
+                checked += 1;
+            }
+        }
+        assert!(checked > 1_000, "{checked}");
+    }
+
+    #[test]
+    fn every_key_of_the_format_is_in_the_forms_schema() {
+        fn has(shape: &Shape, keys: &[&str]) -> bool {
+            match shape {
+                _ if keys.is_empty() => true,
+                Shape::Group(fields) => among(fields, keys),
+                // Inline hardware classes are typed as one value.
+                Shape::Free(fields) => fields.is_empty() || among(fields, keys),
+                Shape::List(item) => has(item, keys),
+                Shape::Choice(variants) => {
+                    variants.iter().flat_map(|own| &own.payload).any(|own| has(own, keys))
+                }
+                _ => false,
+            }
+        }
+        fn among(fields: &[Field], keys: &[&str]) -> bool {
+            fields.iter().any(|field| field.key == keys[0] && has(&field.shape, &keys[1..]))
+        }
+        for path in explain::keys() {
+            assert!(among(schema::scenario(), &path.split('.').collect::<Vec<_>>()), "{path}");
+        }
+    }
+}

@@ -1,0 +1,302 @@
+//! Edits of a scenario's text by path. Everything else stays as it is written, and no comment is lost.
+
+use super::value;
+use sim_core::scenario::overrides::Override;
+use sim_core::scenario::tokens::{is_blank, tokens};
+use sim_core::scenario::tree::{Sources, Span};
+use sim_core::scenario::{Library, Template, reader};
+use std::iter::Peekable;
+use std::ops::Range;
+use std::path::Path;
+
+/// The keys whose fields replace the preset's one by one. Every other value replaces the preset's as a whole.
+const SECTIONS: [&str; 5] = ["run", "nodes", "network", "chain", "execution"];
+
+/// A text over its preset. No file is read.
+///
+/// # Errors
+/// It cannot be read, in words.
+pub fn template(text: &str) -> Result<Template, String> {
+    Template::parse(text, Path::new(""), &Library::default(), Sources::default()).map_err(|error| {
+        let details = error.details();
+        format!("line {}: {}", details.place.line, details.problem)
+    })
+}
+
+/// The text with a value at a path. It has the effect of `--set`: what the preset has around the value is written with it.
+///
+/// # Errors
+/// The text is not RON, or could not be read afterwards.
+pub fn set(text: &str, path: &str, ron: &str) -> Result<String, String> {
+    let (root, keys) = (parse(text)?, path.split('.').collect::<Vec<_>>());
+    let items = root.walk(&keys);
+    // The value of the first `depth` keys after the change.
+    let changed = |depth: usize| {
+        let is_section = depth == 1 && keys.len() > 1 && SECTIONS.contains(&keys[0]);
+        let own = keys[..depth + usize::from(is_section)].join(".");
+        let whole = if own == path {
+            ron.to_owned()
+        } else {
+            let value = reader::read(ron, 0).map_err(|error| error.problem)?;
+            let change = Override { path: path.to_owned(), span: Span::default(), value };
+            let node = template(text)?.value(&own, &[change]).map_err(|e| e.details().problem.clone())?;
+            value::written(&node.ok_or_else(|| format!("`{own}` has no value"))?)
+        };
+        Ok::<_, String>(if is_section { format!("({}: {whole})", keys[1]) } else { whole })
+    };
+    let parent = items.last().map_or(&root, |item| &item.value);
+    readable(match (items.last(), parent.group()) {
+        (_, Some(group)) if items.len() < keys.len() && group.bracket == "(" => {
+            group.with(text, &format!("{}: {}", keys[items.len()], changed(items.len() + 1)?))
+        }
+        (Some(item), _) => item.replaced(text, &changed(items.len())?),
+        (None, _) => return Err(NOT_RON.to_owned()),
+    })
+}
+
+/// The text with a further item in the list at a path.
+///
+/// # Errors
+/// As [`set`].
+pub fn append(text: &str, path: &str, ron: &str) -> Result<String, String> {
+    let (root, keys) = (parse(text)?, path.split('.').collect::<Vec<_>>());
+    let list = root.walk(&keys).get(keys.len() - 1).and_then(|item| item.value.group());
+    if let Some(list) = list.filter(|list| list.bracket == "[") {
+        return readable(list.with(text, ron));
+    }
+    let of_preset = template(text)?.value(path, &[]).ok().flatten();
+    let items =
+        (0..).map_while(|index: usize| of_preset.as_ref()?.get(&index.to_string())).map(value::written);
+    set(text, path, &format!("[{}]", items.chain([ron.to_owned()]).collect::<Vec<_>>().join(", ")))
+}
+
+/// The text without the key or item at a path, if it has one.
+///
+/// # Errors
+/// As [`set`].
+pub fn remove(text: &str, path: &str) -> Result<String, String> {
+    let (root, keys) = (parse(text)?, path.split('.').collect::<Vec<_>>());
+    let items = root.walk(&keys);
+    let Some(item) = items.get(keys.len() - 1) else { return Ok(text.to_owned()) };
+    let is_alone = items[0].value.group().is_some_and(|section| section.items.len() == 1);
+    if keys.len() == 2 && SECTIONS.contains(&keys[0]) && is_alone {
+        return remove(text, keys[0]);
+    }
+    let (mut before, mut after) = (&text[..item.start], &text[item.comma.unwrap_or(item.value.range.end)..]);
+    let kept = comments(text, item.start..text.len() - after.len());
+    let line = before.trim_end_matches([' ', '\t']);
+    after = after.trim_start_matches([' ', '\t']);
+    if after.starts_with(['\r', '\n']) && kept.is_empty() {
+        before = line.strip_suffix('\n').map_or(line, |rest| rest.trim_end_matches('\r'));
+    } else if item.comma.is_none() && kept.is_empty() {
+        before = line.strip_suffix(',').unwrap_or(before);
+    }
+    readable(format!("{before}{kept}{after}"))
+}
+
+const NOT_RON: &str = "the form changes RON files only; edit this one as text";
+
+fn readable(text: String) -> Result<String, String> {
+    template(&text).map(|_| text)
+}
+
+/// A line break with the indentation of the line at an offset.
+fn new_line(text: &str, at: usize) -> String {
+    let line = &text[text[..at].rfind('\n').map_or(0, |end| end + 1)..at];
+    let indent = &line[..line.len() - line.trim_start().len()];
+    format!("{}{indent}", if text.contains("\r\n") { "\r\n" } else { "\n" })
+}
+
+/// The comments in a part of a text, each followed by a line break.
+fn comments(text: &str, part: Range<usize>) -> String {
+    let line = new_line(text, part.start);
+    let found = tokens(&text[part]).filter(|(_, token)| is_blank(token) && !token.trim().is_empty());
+    found.flat_map(|(_, comment)| [comment.trim_end(), line.as_str()]).collect()
+}
+
+/// A value as it is written, by byte offsets.
+struct Written<'t> {
+    range: Range<usize>,
+    brackets: Option<Brackets<'t>>,
+}
+
+struct Brackets<'t> {
+    /// The opening one.
+    bracket: &'t str,
+    /// Where the closing one is.
+    close: usize,
+    items: Vec<Item<'t>>,
+}
+
+struct Item<'t> {
+    key: Option<&'t str>,
+    start: usize,
+    value: Written<'t>,
+    /// The end of the comma after it.
+    comma: Option<usize>,
+}
+
+fn parse(text: &str) -> Result<Written<'_>, String> {
+    // The reader bounds the nesting and has found every bracket closed.
+    template(text)?;
+    let mut rest = tokens(text).filter(|(_, token)| !is_blank(token) && *token != "\u{feff}").peekable();
+    while rest.next_if(|(_, token)| *token == "#").is_some() {
+        rest.find(|(_, token)| *token == "]");
+    }
+    let root = item(&mut rest).map(|item| item.value);
+    root.filter(|root| root.group().is_some_and(|group| group.bracket == "("))
+        .ok_or_else(|| NOT_RON.to_owned())
+}
+
+fn item<'t>(rest: &mut Peekable<impl Iterator<Item = (usize, &'t str)>>) -> Option<Item<'t>> {
+    let start = rest.peek()?.0;
+    let (mut key, mut last, mut value) = (None, "", Written { range: start..start, brackets: None });
+    while let Some((at, token)) = rest.next_if(|(_, token)| !matches!(*token, "," | ")" | "]" | "}")) {
+        value.range.end = at + token.len();
+        match token {
+            ":" => (key, value.range.start) = (Some(last.trim_matches('"')), rest.peek()?.0),
+            "(" | "[" | "{" => {
+                let mut items = Vec::new();
+                while !matches!(rest.peek()?.1, ")" | "]" | "}") {
+                    items.push(item(rest)?);
+                }
+                let close = rest.next()?.0;
+                (value.range.end, value.brackets) =
+                    (close + 1, Some(Brackets { bracket: token, close, items }));
+            }
+            _ => last = token,
+        }
+    }
+    let comma = rest.next_if(|(_, token)| *token == ",").map(|(at, _)| at + 1);
+    Some(Item { key, start, value, comma })
+}
+
+impl<'t> Written<'t> {
+    /// The brackets that hold its fields or items, inside any `Some(..)` or outer variant.
+    fn group(&self) -> Option<&Brackets<'t>> {
+        let brackets = self.brackets.as_ref()?;
+        match &brackets.items[..] {
+            [Item { key: None, value, .. }] if brackets.bracket == "(" => value.group(),
+            _ => Some(brackets),
+        }
+    }
+
+    /// The items along a path, as far as they are written.
+    fn walk(&self, keys: &[&str]) -> Vec<&Item<'t>> {
+        let mut value = self;
+        let step = |key: &&str| {
+            let group = value.group()?;
+            let item = match key.parse::<usize>() {
+                Ok(index) if group.bracket == "[" => group.items.get(index),
+                _ => group.items.iter().find(|item| item.key == Some(key)),
+            }?;
+            value = &item.value;
+            Some(item)
+        };
+        keys.iter().map_while(step).collect()
+    }
+}
+
+impl Item<'_> {
+    /// The text with another value. Comments inside the old one move in front of the key.
+    fn replaced(&self, text: &str, ron: &str) -> String {
+        let Range { start, end } = self.value.range;
+        let kept = comments(text, start..end);
+        format!("{}{kept}{}{ron}{}", &text[..self.start], &text[self.start..start], &text[end..])
+    }
+}
+
+impl Brackets<'_> {
+    /// The text with a further item, on a line of its own if the closing bracket has one.
+    fn with(&self, text: &str, item: &str) -> String {
+        let Some(last) = self.items.last() else {
+            return format!("{}{item}{}", &text[..self.close], &text[self.close..]);
+        };
+        let end = last.value.range.end;
+        if !text[end..self.close].contains('\n') {
+            return format!("{}, {item}{}", &text[..end], &text[end..]);
+        }
+        // After a comment on the last item.
+        let at = text[..self.close].trim_end().len();
+        let comma = if last.comma.is_some() { "" } else { "," };
+        format!(
+            "{}{comma}{}{}{item},{}",
+            &text[..end],
+            &text[end..at],
+            new_line(text, last.start),
+            &text[at..]
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use sim_core::scenario::{Changes, Scenario};
+
+    const TEXT: &str = r#"// Question: mine?
+(
+  version: 1,
+  // Few.
+  nodes: (count: 60 /* was 90 */, hardware: {
+    "datacenter": 1, // most
+    "home-staker": 2,
+  }),
+  consensus: Slots,
+  rollups: [Fleet(count: 2)] // last
+)"#;
+
+    fn read(text: &str, set: &[String]) -> Scenario {
+        let changes = Changes { set: set.to_vec(), ..Changes::default() };
+        Scenario::parse(text, Path::new("a.ron"), &Library::default(), &changes).expect(text)
+    }
+
+    #[test]
+    fn an_edit_has_the_effect_of_set_and_keeps_every_comment() {
+        let edits = [
+            ("nodes.count", "80"),
+            ("nodes.hardware", r#"{ "datacenter": 3, "home-staker": 1 }"#),
+            ("nodes.stake", "Equal"),
+            ("seed", "9"),
+            ("execution.speed", "2.5"),
+            // Inside values of the preset, whose other fields have to survive.
+            ("network.connections.warm", r#""2 MB""#),
+            ("workload.accounts", "5000"),
+            ("consensus.committees", "2"),
+            ("rollups.0.count", "3"),
+            ("rollups.0.execution.speed", "0.5"),
+        ];
+        for original in [TEXT.to_owned(), TEXT.replace('\n', "\r\n")] {
+            let (mut text, mut sets) = (original.clone(), Vec::new());
+            for (path, ron) in edits {
+                let before = read(&text, &[]).base;
+                text = set(&text, path, ron).expect(path);
+                sets.push(format!("{path}={ron}"));
+                let after = read(&text, &[]).base;
+                assert!(after != before && after == read(&original, &sets).base, "{path}: {text}");
+            }
+            for comment in ["// Question: mine?", "// Few.", "/* was 90 */", "// most", "// last"] {
+                assert!(text.contains(comment), "{comment}: {text}");
+            }
+        }
+    }
+
+    #[test]
+    fn only_the_value_changes_and_removing_a_new_key_restores_the_text() {
+        assert_eq!(set(TEXT, "nodes.count", "7"), Ok(TEXT.replace("count: 60", "count: 7")));
+        let text = TEXT.replace("] // last", "], // last");
+        for path in ["seed", "execution.cores", "nodes.stake", "rollups.0.followers"] {
+            assert_eq!(remove(&set(&text, path, "1").expect(path), path).as_ref(), Ok(&text), "{path}");
+        }
+        let longer = append(&text, "rollups", "Fleet()").expect("a list");
+        assert_eq!(remove(&longer, "rollups.1").as_ref(), Ok(&text));
+        let without = remove(&text, "nodes").expect("a key");
+        assert!(without.contains("// most") && !without.contains("datacenter"), "{without}");
+    }
+
+    #[test]
+    fn an_edit_that_would_make_the_text_unreadable_is_refused() {
+        assert!(set(TEXT, "base", r#""no such preset""#).is_err_and(|why| why.contains("no preset")));
+        assert_eq!(set(r#"{ "version": 1 }"#, "seed", "2"), Err(NOT_RON.to_owned()));
+    }
+}

@@ -1,0 +1,191 @@
+//! The pages beside the live run: the start page, and the scenario's form with its experiments.
+//!
+//! - `start`: the shipped questions; `rollup_map`: the map of the study of rollups.
+//! - `form`: the scenario's fields; `setup`: an experiment before it starts; `experiment`: its progress and result.
+
+mod experiment;
+mod form;
+mod rollup_map;
+mod setup;
+mod start;
+
+use crate::experiments::setup::Setup;
+use crate::experiments::task::Source;
+use crate::experiments::{Experiment, State};
+use crate::form::Form;
+use crate::layout::Layout;
+use crate::panels::Cx;
+use crate::theme::{Tokens, size};
+use eframe::egui::{
+    Button, CentralPanel, Frame, Label, Panel, Response, RichText, Role, ScrollArea, TextEdit, Ui, WidgetInfo,
+};
+
+/// What fills the window.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Page {
+    /// The shipped questions.
+    Start,
+    /// The form and its experiments.
+    Experiments,
+    /// The panels of the running simulation.
+    #[default]
+    Live,
+}
+
+impl Page {
+    /// In the order of the menu bar.
+    pub const ALL: [Self; 3] = [Self::Start, Self::Experiments, Self::Live];
+
+    /// Its name.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Start => "Questions",
+            Self::Experiments => "Experiments",
+            Self::Live => "Live run",
+        }
+    }
+}
+
+/// The state of the pages.
+#[derive(Default)]
+pub struct Pages {
+    /// The one that is shown.
+    pub shown: Page,
+    /// The scenario's form.
+    pub form: Form,
+    /// The experiments that have been started, oldest first.
+    pub experiments: Vec<Experiment>,
+    start: start::Start,
+    fields: form::Fields,
+    /// The experiment that is being set up, and the number of its document.
+    setup: Option<(Setup, u64)>,
+    /// Whether the text is shown beside the form, in place of the experiments.
+    shows_text: bool,
+}
+
+impl Pages {
+    /// Draws the start page or the experiments. The text editor is that of `layout`.
+    pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>, layout: &mut Layout) {
+        let frame = Frame::new().fill(cx.tokens.panel).inner_margin(size::INSET);
+        if self.shown == Page::Start {
+            return self.start.show(ui, cx, frame);
+        }
+        self.setup.take_if(|(_, number)| *number != cx.files.document.number());
+        let width = (ui.available_width() * 0.46).min(680.0);
+        Panel::left("form").exact_size(width).resizable(false).frame(frame).show(ui, |ui| {
+            if let Some(setup) = self.fields.show(ui, cx, &mut self.form) {
+                (self.setup, self.shows_text) = (Some((setup, cx.files.document.number())), false);
+            }
+        });
+        CentralPanel::default().frame(frame).show(ui, |ui| {
+            ui.horizontal(|ui| {
+                ui.selectable_value(&mut self.shows_text, false, "Results");
+                ui.selectable_value(&mut self.shows_text, true, "Scenario text");
+            });
+            ui.separator();
+            if self.shows_text {
+                layout.show_alone("editor", ui, cx);
+            } else {
+                self.results(ui, cx);
+            }
+        });
+    }
+
+    fn results(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+        // A new set-up or experiment appears at the top, so the list starts there again.
+        let top = (self.setup.as_ref().map(|(own, _)| own.kind.title(&own.row)), self.experiments.len());
+        ScrollArea::vertical().id_salt(top).auto_shrink(false).show(ui, |ui| {
+            self.set_up(ui, cx);
+            if self.setup.is_none() && self.experiments.is_empty() {
+                let text = "Change the scenario on the left. Then choose Compare, Sweep or Limit beside a field. Experiments \
+                            run in the background, and their results appear here.";
+                ui.add(Label::new(RichText::new(text).color(cx.tokens.faint)).wrap());
+            }
+            let mut closed = None;
+            for (index, own) in self.experiments.iter_mut().enumerate().rev() {
+                let tokens = cx.tokens;
+                match ui.push_id(index, |ui| card(ui, tokens, |ui| experiment::show(ui, cx, own))).inner {
+                    Some(experiment::Wish::Close) => closed = Some(index),
+                    Some(experiment::Wish::Again) => {
+                        self.setup = Some((own.setup.clone(), cx.files.document.number()));
+                    }
+                    None => {}
+                }
+            }
+            closed.into_iter().for_each(|index| _ = self.experiments.remove(index));
+        });
+    }
+
+    fn set_up(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+        let Some((setup, _)) = &mut self.setup else { return };
+        let rows = self.form.rows(&cx.files.document).unwrap_or_default();
+        // The field's own value may have been changed since.
+        let now = crate::form::rows::all(&rows).into_iter().find(|row| row.id() == setup.row.id());
+        let obstacle = match (now, self.form.refused().next()) {
+            (None, _) => Some(format!("The scenario no longer has {}.", setup.row.id())),
+            (_, Some((row, _))) => Some(format!("Correct {} in the form first.", row.id())),
+            (Some(row), None) => {
+                setup.row = row.clone();
+                None
+            }
+        };
+        match card(ui, cx.tokens, |ui| setup::show(ui, cx.tokens, setup, &rows, obstacle)) {
+            Some(setup::Wish::Start) => {
+                let document = &cx.files.document;
+                let (text, reference) = (document.text().to_owned(), document.reference());
+                let source = Source { text, reference, results: cx.files.beside("results") };
+                let context = ui.ctx().clone();
+                // A failed experiment has nothing to keep, and this one is usually its correction.
+                self.experiments.retain(|own| !matches!(own.state, State::Failed(_)));
+                self.experiments
+                    .push(Experiment::start(setup.clone(), source, move || context.request_repaint()));
+                self.setup = None;
+            }
+            Some(setup::Wish::Close) => self.setup = None,
+            None => {}
+        }
+    }
+}
+
+/// Contents within a border, as wide as there is room.
+fn card<R>(ui: &mut Ui, tokens: &Tokens, contents: impl FnOnce(&mut Ui) -> R) -> R {
+    let frame = Frame::new().stroke((1.0, tokens.line)).corner_radius(size::CORNER).inner_margin(size::INSET);
+    let shown = frame.show(ui, |ui| {
+        ui.set_width(ui.available_width());
+        contents(ui)
+    });
+    shown.inner
+}
+
+/// A heading that wraps.
+fn heading(ui: &mut Ui, tokens: &Tokens, text: &str) {
+    ui.add(Label::new(RichText::new(text).size(16.0).color(tokens.ink).strong()).wrap());
+}
+
+/// Small text that wraps.
+fn note(ui: &mut Ui, colour: eframe::egui::Color32, text: &str) -> Response {
+    ui.add(Label::new(RichText::new(text).size(size::SMALL).color(colour)).wrap())
+}
+
+/// A small button whose name for screen readers says what it belongs to.
+fn small_button(ui: &mut Ui, text: &str, name: &str) -> Response {
+    let response = ui.add(Button::new(RichText::new(text).size(size::SMALL)).small());
+    response.widget_info(|| WidgetInfo::labeled(Role::Button, ui.is_enabled(), name));
+    response
+}
+
+/// The button that a card is about.
+fn main_button<'a>(tokens: &Tokens, text: &str) -> Button<'a> {
+    Button::new(RichText::new(text).color(tokens.on_accent)).fill(tokens.accent)
+}
+
+/// A line of text to edit, with a name for screen readers.
+fn line(ui: &mut Ui, text: &mut String, name: &str, hint: &str, width: f32) -> Response {
+    let edit = TextEdit::singleline(text).id_salt(name).hint_text(hint).desired_width(width);
+    let response = ui.add(edit);
+    response.widget_info(|| WidgetInfo {
+        label: Some(name.to_owned()),
+        ..WidgetInfo::text_edit(true, &*text, &*text, hint)
+    });
+    response
+}

@@ -1,0 +1,381 @@
+//! The scenario's fields, each with its help, its errors and the experiments on it.
+
+use super::{heading, line, note, small_button};
+use crate::command::Command;
+use crate::experiments::setup::{Kind, Recommended, Setup};
+use crate::form::rows::{self, Row};
+use crate::form::schema::Shape;
+use crate::form::{Edit, Form};
+use crate::format;
+use crate::notice::About;
+use crate::panels::Cx;
+use crate::theme::Tokens;
+use eframe::egui::{
+    Align, Button, CollapsingHeader, Color32, ComboBox, Frame, Key, Label, Layout, Panel, RichText, Role,
+    ScrollArea, Ui, WidgetInfo, vec2,
+};
+use sim_core::scenario::notes::Notes;
+use sim_core::scenario::tree::Sources;
+use sim_core::scenario::{overrides, presets, reader};
+use std::collections::BTreeSet;
+
+/// Room for the buttons after a field, points.
+const BUTTONS: f32 = 196.0;
+/// Width of a field, points.
+const FIELD: f32 = 150.0;
+/// Height of the help below the fields, points.
+const HELP: f32 = 84.0;
+/// Results of a search that are shown.
+const FOUND_MAX: usize = 40;
+
+/// What the form remembers between frames.
+#[derive(Default)]
+pub struct Fields {
+    search: String,
+    /// The groups that also show their keys without a value.
+    unfolded: BTreeSet<String>,
+    /// The row that was last under the pointer or typed into, and its help.
+    explained: Option<(String, String)>,
+    /// The number of the document, its question, and the paths of its key settings.
+    about: Option<(u64, String, Vec<String>)>,
+}
+
+/// The drawing of one frame.
+struct Drawing<'a> {
+    fields: &'a mut Fields,
+    form: &'a mut Form,
+    tokens: &'a Tokens,
+    rows: &'a [Row],
+    /// Errors and warnings with the ids of their rows.
+    problems: Vec<(String, Color32, String)>,
+    focused: Option<String>,
+    edit: Option<(Row, Edit)>,
+    wanted: Option<(Kind, Row)>,
+}
+
+impl Fields {
+    /// Draws the form and writes its changes into the text. Returns an experiment that was asked for.
+    pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>, form: &mut Form) -> Option<Setup> {
+        let (tokens, document) = (cx.tokens, &cx.files.document);
+        let rows = match form.rows(document) {
+            Ok(rows) => rows,
+            Err(why) => {
+                let text =
+                    format!("The form cannot read the scenario ({why}). Correct it under Scenario text.");
+                note(ui, tokens.error, &text);
+                return None;
+            }
+        };
+        self.about.take_if(|(number, ..)| *number != document.number());
+        let (_, question, leading) = self
+            .about
+            .get_or_insert_with(|| {
+                let question = Notes::of(&reader::head_comment(document.text()).join("\n")).question;
+                (
+                    document.number(),
+                    format::capital(&format::line(&question, 300)),
+                    key_settings(document.text()),
+                )
+            })
+            .clone();
+        heading(ui, tokens, if question.is_empty() { "Scenario" } else { &question });
+        ui.horizontal(|ui| {
+            line(ui, &mut self.search, "Search the settings", "Search the settings", 200.0);
+            let (undo, redo) = form.can_step(document);
+            for (command, enabled) in
+                [(Command::Undo, undo), (Command::Redo, redo), (Command::Save, document.is_dirty())]
+            {
+                if ui.add_enabled(enabled, Button::new(command.info().name)).clicked() {
+                    cx.commands.push(command);
+                }
+            }
+        });
+        let mut problems: Vec<_> =
+            form.refused().map(|(row, why)| (row.id(), tokens.error, why.to_owned())).collect();
+        for problem in cx.files.checked().iter().flat_map(|checked| &checked.problems) {
+            let row = rows::nearest(&rows, &problem.path);
+            let colour = if problem.fatal { tokens.error } else { tokens.warning };
+            // Its section may be folded.
+            if problem.fatal || row.is_none() {
+                note(ui, colour, &problem.text);
+            }
+            let text = problem.text.strip_prefix(&format!("{}: ", problem.path)).unwrap_or(&problem.text);
+            problems.extend(row.map(|row| (row.id(), colour, text.to_owned())));
+        }
+        ui.separator();
+        self.help(ui, tokens);
+        let mut drawing = Drawing {
+            fields: self,
+            form,
+            tokens,
+            rows: &rows,
+            problems,
+            focused: None,
+            edit: None,
+            wanted: None,
+        };
+        ScrollArea::vertical()
+            .id_salt(document.number())
+            .auto_shrink(false)
+            .show(ui, |ui| drawing.all(ui, &leading));
+        let Drawing { focused, edit, wanted, .. } = drawing;
+        let document = &mut cx.files.document;
+        form.commit(document, focused.as_deref().filter(|_| wanted.is_none()));
+        if let Some(Err(why)) = edit.map(|(row, edit)| form.edit(document, &row, edit)) {
+            cx.notices.error(About::Scenario, format!("The scenario was not changed: {why}"));
+        }
+        let ((kind, row), rows) = (wanted?, form.rows(document).ok()?);
+        let row = rows::all(&rows).into_iter().find(|own| own.id() == row.id())?;
+        Some(Setup::new(kind, row, document.text(), &rows))
+    }
+
+    fn help(&self, ui: &mut Ui, tokens: &Tokens) {
+        let frame = Frame::new().inner_margin(vec2(0.0, 6.0));
+        Panel::bottom("help").exact_size(HELP).resizable(false).frame(frame).show(ui, |ui| {
+            ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
+                let Some((id, help)) = &self.explained else {
+                    note(ui, tokens.faint, "Point at a field to see its bounds and its default. Grey values come from the preset.");
+                    return;
+                };
+                ui.label(RichText::new(id).monospace().color(tokens.accent));
+                note(ui, tokens.ink, help);
+            });
+        });
+    }
+}
+
+/// The number of nodes, what the scenario's search and arms vary, and the execution speed.
+fn key_settings(text: &str) -> Vec<String> {
+    let file = reader::read(text, 0).ok();
+    let arms = overrides::arms(file.as_ref().and_then(|file| file.get("compare")), &Sources::default());
+    let of_arms = arms.into_iter().flatten().flat_map(|arm| arm.changes).map(|change| change.path);
+    let mut paths = vec!["nodes.count".to_owned()];
+    for path in Recommended::of(text).map(|own| own.path).into_iter().chain(of_arms) {
+        if !paths.contains(&path) {
+            paths.push(path);
+        }
+    }
+    if !paths.iter().any(|path| path.ends_with("execution.speed")) {
+        let of_fleet = file.is_some_and(|file| file.find("rollups.0.execution.speed").is_some());
+        paths.push(format!("{}execution.speed", if of_fleet { "rollups.0." } else { "" }));
+    }
+    paths
+}
+
+impl Drawing<'_> {
+    fn all(&mut self, ui: &mut Ui, leading: &[String]) {
+        let (rows, wanted) = (self.rows, self.fields.search.trim().to_lowercase());
+        if !wanted.is_empty() {
+            let has = |text: &str| {
+                let text = text.to_lowercase();
+                wanted.split_whitespace().all(|word| text.contains(word))
+            };
+            let mut found = rows::all(rows);
+            found.retain(|row| row.has_field() && (has(&row.path) || has(row.help)));
+            found.sort_by_key(|row| !has(&row.path));
+            found.iter().take(FOUND_MAX).for_each(|row| self.field(ui, row, &row.id()));
+            match found.len() {
+                0 => _ = note(ui, self.tokens.faint, "No setting of this scenario contains this text."),
+                1..=FOUND_MAX => {}
+                count => _ = note(ui, self.tokens.faint, &format!("and {} more", count - FOUND_MAX)),
+            }
+            return;
+        }
+        ui.label(RichText::new("Key settings").color(self.tokens.ink).strong());
+        ui.push_id("key settings", |ui| {
+            for row in leading.iter().filter_map(|path| rows::find(rows, path)).filter(|row| row.has_field())
+            {
+                self.field(ui, row, &row.path);
+            }
+        });
+        ui.separator();
+        ui.label(RichText::new("All settings").color(self.tokens.ink).strong());
+        for row in rows {
+            match row.shape {
+                Shape::Choice(_) => self.folded(ui, row, |this, ui| this.row(ui, row)),
+                _ => self.row(ui, row),
+            }
+        }
+    }
+
+    fn row(&mut self, ui: &mut Ui, row: &Row) {
+        if !row.has_field() {
+            return self.folded(ui, row, |this, ui| this.group(ui, row));
+        }
+        self.field(ui, row, row.name());
+        if !row.children.is_empty() {
+            ui.indent(row.id(), |ui| self.children(ui, row));
+        }
+    }
+
+    /// A heading that unfolds. It has the colour of a problem inside it.
+    fn folded(&mut self, ui: &mut Ui, row: &Row, inside: impl FnOnce(&mut Self, &mut Ui)) {
+        let problem = self.problems.iter().find(|(id, ..)| row.holds(id.split(' ').next().unwrap_or(id)));
+        let colour = problem.map_or(self.tokens.ink, |(_, colour, _)| *colour);
+        let header = CollapsingHeader::new(RichText::new(row.name()).color(colour)).id_salt(row.id());
+        let header = header.show(ui, |ui| inside(self, ui)).header_response;
+        header.widget_info(|| WidgetInfo::labeled(Role::Button, true, format!("Settings of {}", row.id())));
+        if header.hovered() {
+            self.explain(row);
+        }
+    }
+
+    fn group(&mut self, ui: &mut Ui, row: &Row) {
+        ui.horizontal_wrapped(|ui| {
+            if row.is_list_of_rows() && small_button(ui, "Add", &format!("Add to {}", row.path)).clicked() {
+                self.edit = Some((row.clone(), Edit::Append));
+            }
+            if row.is_written && small_button(ui, "Remove", &format!("Remove {}", row.id())).clicked() {
+                self.edit = Some((row.clone(), Edit::Remove));
+            }
+            note(ui, self.tokens.faint, first_sentence(row.help));
+        });
+        self.problems_of(ui, row);
+        self.children(ui, row);
+    }
+
+    /// The rows inside a row. Those without a value appear on request, unless they are few.
+    fn children(&mut self, ui: &mut Ui, row: &Row) {
+        let is_unset = |own: &Row| {
+            own.value.is_none() && !own.is_required && self.problems.iter().all(|(id, ..)| !own.holds(id))
+        };
+        let unset: Vec<bool> = row.children.iter().map(is_unset).collect();
+        let count = unset.iter().filter(|unset| **unset).count();
+        let (is_foldable, is_unfolded) = (count > 3, self.fields.unfolded.contains(&row.id()));
+        for (own, unset) in row.children.iter().zip(unset) {
+            if !unset || !is_foldable || is_unfolded {
+                self.row(ui, own);
+            }
+        }
+        let text = format!("{} {count} settings with defaults", if is_unfolded { "Hide" } else { "Show" });
+        if is_foldable
+            && small_button(ui, &text, &format!("Defaults of {}", row.id())).clicked()
+            && !self.fields.unfolded.remove(&row.id())
+        {
+            self.fields.unfolded.insert(row.id());
+        }
+    }
+
+    fn field(&mut self, ui: &mut Ui, row: &Row, name: &str) {
+        let (tokens, id) = (self.tokens, row.id());
+        let drawn = ui.push_id(&id, |ui| {
+            ui.spacing_mut().item_spacing = vec2(4.0, 1.0);
+            ui.horizontal(|ui| {
+                let room = vec2((ui.available_width() - FIELD - BUTTONS - 12.0).max(60.0), 22.0);
+                ui.allocate_ui_with_layout(room, Layout::top_down(Align::Min), |ui| {
+                    ui.set_width(room.x);
+                    ui.add_space(3.0);
+                    let label = ui.add(Label::new(RichText::new(name).color(tokens.ink)).wrap());
+                    label.widget_info(|| WidgetInfo::labeled(Role::Label, true, format!("Key {id}")));
+                });
+                self.editor(ui, row);
+                self.buttons(ui, row);
+            });
+            let meaning = row.variant().filter(|_| row.help.is_empty()).map_or(row.help, |own| &own.help);
+            note(ui, tokens.faint, format!("{} {}", first_sentence(meaning), units(row)).trim());
+            self.problems_of(ui, row);
+            ui.add_space(2.0);
+        });
+        if ui.rect_contains_pointer(drawn.response.rect) || self.focused.as_ref() == Some(&id) {
+            self.explain(row);
+        }
+    }
+
+    fn editor(&mut self, ui: &mut Ui, row: &Row) {
+        let colour = if row.is_written { self.tokens.ink } else { self.tokens.faint };
+        let names: Vec<(&str, &str)> = match row.shape {
+            Shape::Choice(variants) => {
+                variants.iter().map(|own| (own.name.as_str(), own.help.as_str())).collect()
+            }
+            Shape::Flag => vec![("true", ""), ("false", "")],
+            _ if row.path == "base" => presets::all().map(|preset| (preset.name, "")).collect(),
+            _ => return self.typed(ui, row, colour),
+        };
+        let chosen = row.variant().map_or_else(|| row.shown(), |variant| variant.name.clone());
+        let shown = RichText::new(if chosen.is_empty() { "default" } else { &chosen }).color(colour);
+        let combo = ComboBox::from_id_salt("choice").selected_text(shown).width(FIELD).truncate();
+        let combo = ui.allocate_ui(vec2(FIELD, 22.0), |ui| {
+            combo.show_ui(ui, |ui| {
+                for (name, help) in names {
+                    let item = ui.selectable_label(name == chosen, name);
+                    let item = if help.is_empty() { item } else { item.on_hover_text(help) };
+                    if item.clicked() && name != chosen {
+                        self.edit = row.ron(name).ok().map(|ron| (row.clone(), Edit::Set(ron)));
+                    }
+                }
+            })
+        });
+        combo.inner.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, row.id()));
+    }
+
+    fn typed(&mut self, ui: &mut Ui, row: &Row, colour: Color32) {
+        let mut text = self.form.shown(row);
+        let hint = if row.is_required { "required" } else { "default" };
+        let response = ui.scope(|ui| {
+            ui.visuals_mut().override_text_color = Some(colour);
+            line(ui, &mut text, &row.id(), hint, FIELD)
+        });
+        let mut response = response.inner;
+        if text.len() > 20 {
+            response = response.on_hover_text(format::message(&text));
+        }
+        if response.changed() {
+            self.form.type_into(row, text);
+        }
+        if response.lost_focus() && ui.input(|input| input.key_pressed(Key::Escape)) {
+            self.form.discard(row);
+        } else if response.has_focus() {
+            self.focused = Some(row.id());
+        }
+    }
+
+    fn buttons(&mut self, ui: &mut Ui, row: &Row) {
+        ui.spacing_mut().button_padding.x = 5.0;
+        for kind in Kind::ALL {
+            let (refusal, title) = (kind.refusal(row), kind.title(row));
+            let text = if kind == Kind::Find { "Limit" } else { kind.name() };
+            let button = ui.add_enabled_ui(refusal.is_none(), |ui| small_button(ui, text, &title)).inner;
+            if button.on_hover_text(&title).on_disabled_hover_text(refusal.unwrap_or_default()).clicked() {
+                self.wanted = Some((kind, row.clone()));
+            }
+        }
+        if row.is_written && row.within.is_empty() {
+            let button = small_button(ui, "\u{d7}", &format!("Remove {}", row.id()));
+            if button.on_hover_text("Remove it from the scenario").clicked() {
+                self.edit = Some((row.clone(), Edit::Remove));
+            }
+        }
+    }
+
+    fn problems_of(&self, ui: &mut Ui, row: &Row) {
+        for (_, colour, text) in self.problems.iter().filter(|(id, ..)| *id == row.id()) {
+            note(ui, *colour, text);
+        }
+        if row.path.starts_with("execution.")
+            && let Some(own) =
+                rows::find(self.rows, &format!("rollups.0.{}", row.path)).filter(|own| own.is_written)
+        {
+            note(ui, self.tokens.warning, &format!("The rollups use {} instead.", own.path));
+        }
+    }
+
+    fn explain(&mut self, row: &Row) {
+        let variant = row.variant().map(|own| format!(" {}: {}", own.name, own.help)).unwrap_or_default();
+        self.fields.explained = Some((row.id(), format!("{}{variant}", row.help)));
+    }
+}
+
+fn first_sentence(text: &str) -> &str {
+    text.find(". ").map_or(text, |end| &text[..=end])
+}
+
+/// How a quantity is written.
+fn units(row: &Row) -> String {
+    let Shape::Quantity(dimension) = row.shape else { return String::new() };
+    let names: Vec<&str> =
+        dimension.units.iter().map(|(name, _)| *name).filter(|name| !name.is_empty()).collect();
+    match dimension.bare {
+        Some(_) => format!("For example {}.", dimension.example),
+        None => format!("In {}.", names.join(", ")),
+    }
+}

@@ -1,0 +1,150 @@
+//! An experiment before it starts: its values, conditions and seeds.
+
+use super::{heading, line, main_button, note, small_button};
+use crate::experiments::setup::{Bound, Kind, Setup, proposed};
+use crate::form::rows::{self, Row};
+use crate::theme::Tokens;
+use eframe::egui::{ComboBox, DragValue, Role, Ui, WidgetInfo};
+use sim_core::sweep::metrics;
+
+/// Further fields of a search; two are drawn as a map.
+const ALONG_MAX: usize = 2;
+
+/// What is to be done with it.
+pub enum Wish {
+    /// Start it.
+    Start,
+    /// Forget it.
+    Close,
+}
+
+/// Draws it. `obstacle` is what keeps the scenario from being used.
+pub fn show(
+    ui: &mut Ui,
+    tokens: &Tokens,
+    setup: &mut Setup,
+    rows: &[Row],
+    obstacle: Option<String>,
+) -> Option<Wish> {
+    heading(ui, tokens, &setup.kind.title(&setup.row));
+    match setup.kind {
+        Kind::Compare => {
+            note(
+                ui,
+                tokens.faint,
+                "Runs the scenario and a changed copy with the same seeds, and reports their differences.",
+            );
+            ui.horizontal_wrapped(|ui| {
+                let own = Some(setup.row.shown()).filter(|own| !own.is_empty());
+                ui.label(format!("Compare {} with", own.as_deref().unwrap_or("the default")));
+                line(ui, &mut setup.values, "Other value", "", 220.0);
+            });
+        }
+        Kind::Sweep => {
+            let text = format!(
+                "Runs every value with the same seeds. Separate the values with `{}`.",
+                setup.separator()
+            );
+            note(ui, tokens.faint, &text);
+            line(ui, &mut setup.values, "Values", "", f32::INFINITY);
+        }
+        Kind::Find => search(ui, tokens, setup, rows),
+    }
+    let problem = obstacle.or_else(|| setup.problem());
+    if let Some(problem) = &problem {
+        note(ui, tokens.error, problem);
+    }
+    let buttons = ui.horizontal(|ui| {
+        let label = ui.label("Seeds per value");
+        ui.add(DragValue::new(&mut setup.seeds).range(2..=10_000).speed(0.1)).labelled_by(label.id);
+        let start = ui.add_enabled(problem.is_none(), main_button(tokens, "Start")).clicked();
+        let close = ui.button("Discard").clicked();
+        start.then_some(Wish::Start).or(close.then_some(Wish::Close))
+    });
+    buttons.inner
+}
+
+fn search(ui: &mut Ui, tokens: &Tokens, setup: &mut Setup, rows: &[Row]) {
+    let text = "Searches for the highest or lowest value with which all conditions hold. Without a range, the search starts \
+                at the scenario's value.";
+    note(ui, tokens.faint, text);
+    let path = setup.row.path.clone();
+    let machines =
+        path.strip_suffix(".count").and_then(|fleet| rows::find(rows, &format!("{fleet}.sequencers")));
+    if let Some(row) = machines.filter(|row| row.is_written) {
+        let text = format!("{} is set, so more rollups than that share their sequencer machines.", row.path);
+        note(ui, tokens.warning, &text);
+    }
+    ui.horizontal(|ui| {
+        for (end, name) in setup.range.iter_mut().zip(["From", "to"]) {
+            ui.label(name);
+            line(ui, end, &format!("Range: {name}"), "any", 110.0);
+        }
+    });
+    let (count, mut removed) = (setup.until.len(), None);
+    for (n, bound) in setup.until.iter_mut().enumerate() {
+        ui.horizontal(|ui| {
+            condition(ui, bound, n + 1);
+            if count > 1 && small_button(ui, "\u{d7}", &format!("Remove condition {}", n + 1)).clicked() {
+                removed = Some(n);
+            }
+        });
+    }
+    removed.take().into_iter().for_each(|n| _ = setup.until.remove(n));
+    for (n, (path, values)) in setup.along.iter_mut().enumerate() {
+        ui.horizontal(|ui| {
+            ui.label(format!("For each {path}"));
+            line(ui, values, &format!("Values of {path}"), "1x, 2x, 4x", 200.0);
+            if small_button(ui, "\u{d7}", &format!("Do not vary {path}")).clicked() {
+                removed = Some(n);
+            }
+        });
+    }
+    removed.into_iter().for_each(|n| _ = setup.along.remove(n));
+    ui.horizontal_wrapped(|ui| {
+        if ui.button("Add a condition").clicked() {
+            setup.until.extend(setup.until.last().cloned());
+        }
+        ui.add_enabled_ui(setup.along.len() < ALONG_MAX, |ui| {
+            let combo = ComboBox::from_id_salt("along").selected_text("Vary another field").height(320.0);
+            let combo = combo.show_ui(ui, |ui| {
+                let is_numeric =
+                    |row: &&Row| row.number_kind().is_some() && row.value.is_some() && row.path != path;
+                for row in rows::all(rows).into_iter().filter(is_numeric) {
+                    let is_new = setup.along.iter().all(|(own, _)| *own != row.path);
+                    if is_new && ui.selectable_label(false, format!("for each {}", row.path)).clicked() {
+                        setup.along.push((row.path.clone(), proposed(Kind::Sweep, row)));
+                    }
+                }
+            });
+            combo.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Vary another field"));
+        });
+        ui.checkbox(&mut setup.with_arms, "Also for the scenario's arms");
+    });
+}
+
+fn condition(ui: &mut Ui, bound: &mut Bound, number: usize) {
+    let chosen = metrics::metric(bound.metric);
+    let combo =
+        ComboBox::from_id_salt(("metric", number)).selected_text(&chosen.name).width(240.0).height(320.0);
+    let combo = combo.show_ui(ui, |ui| {
+        let mut all: Vec<_> = metrics::all().enumerate().collect();
+        all.sort_by_key(|(_, metric)| &metric.name);
+        for (position, metric) in all {
+            ui.selectable_value(&mut bound.metric, position, &metric.name).on_hover_text(&metric.meaning);
+        }
+    });
+    let name = format!("Metric of condition {number}");
+    combo
+        .response
+        .on_hover_text(&chosen.meaning)
+        .widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, &name));
+    if ui
+        .button(if bound.is_most { "at most" } else { "at least" })
+        .on_hover_text("Click to reverse")
+        .clicked()
+    {
+        bound.is_most = !bound.is_most;
+    }
+    line(ui, &mut bound.value, &format!("Bound of condition {number}"), "", 110.0);
+}
