@@ -13,6 +13,7 @@ pub mod value;
 
 use crate::files::Document;
 use rows::Row;
+use sim_core::scenario::Library;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -118,7 +119,7 @@ impl Form {
     pub fn edit(&mut self, document: &mut Document, row: &Row, edit: Edit) -> Result<(), String> {
         let before = document.text().to_owned();
         let after = match edit {
-            Edit::Set(ron) => text::set(&before, &row.path, &ron)?,
+            Edit::Set(ron) => text::set(&before, &row.path, &ron, &Library::of(&document.reference()))?,
             Edit::Remove => text::remove(&before, &row.path)?,
             Edit::Append => text::append(&before, &row.path, &row.blank_item())?,
         };

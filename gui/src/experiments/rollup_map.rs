@@ -2,6 +2,7 @@
 
 use crate::form::{text, value};
 use crate::format;
+use sim_core::scenario::Library;
 use sim_core::scenario::shipped::Shipped;
 use std::sync::LazyLock;
 
@@ -97,9 +98,9 @@ impl Cell {
             count.max(FEW),
             body.join("\n")
         );
-        changes
-            .iter()
-            .try_fold(text::remove(&text, "compare")?, |text, (path, ron)| text::set(&text, path, ron))
+        changes.iter().try_fold(text::remove(&text, "compare")?, |text, (path, ron)| {
+            text::set(&text, path, ron, &Library::default())
+        })
     }
 }
 

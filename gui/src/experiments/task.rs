@@ -84,7 +84,12 @@ impl Task {
         let (path, replications) = (&setup.row.path, setup.seeds);
         Ok(match setup.kind {
             Kind::Compare => {
-                let changed = text::set(&source.text, path, &setup.ron_values()?.concat())?;
+                let changed = text::set(
+                    &source.text,
+                    path,
+                    &setup.ron_values()?.concat(),
+                    &Library::of(&source.reference),
+                )?;
                 let (other, _) = source.stored(&changed)?;
                 let out = source
                     .results

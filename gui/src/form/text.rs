@@ -4,7 +4,7 @@ use super::value;
 use sim_core::scenario::overrides::Override;
 use sim_core::scenario::tokens::{is_blank, tokens};
 use sim_core::scenario::tree::{Sources, Span};
-use sim_core::scenario::{Library, Template, reader};
+use sim_core::scenario::{Library, ScenarioError, Template, reader, written};
 use std::iter::Peekable;
 use std::ops::Range;
 use std::path::Path;
@@ -23,34 +23,55 @@ pub fn template(text: &str) -> Result<Template, String> {
     })
 }
 
-/// The text with a value at a path. It has the effect of `--set`: what the preset has around the value is written with it.
+/// The text with a value at a path, which has the effect of `--set`. `library` has the files that the text names.
 ///
 /// # Errors
-/// The text is not RON, or could not be read afterwards.
-pub fn set(text: &str, path: &str, ron: &str) -> Result<String, String> {
+/// The text is not RON, could not be read afterwards, or cannot say what `--set` would.
+pub fn set(text: &str, path: &str, ron: &str, library: &Library) -> Result<String, String> {
     let (root, keys) = (parse(text)?, path.split('.').collect::<Vec<_>>());
     let items = root.walk(&keys);
-    // The value of the first `depth` keys after the change.
-    let changed = |depth: usize| {
-        let is_section = depth == 1 && keys.len() > 1 && SECTIONS.contains(&keys[0]);
-        let own = keys[..depth + usize::from(is_section)].join(".");
-        let whole = if own == path {
-            ron.to_owned()
-        } else {
-            let value = reader::read(ron, 0).map_err(|error| error.problem)?;
-            let change = Override { path: path.to_owned(), span: Span::default(), value };
-            let node = template(text)?.value(&own, &[change]).map_err(|e| e.details().problem.clone())?;
-            value::written(&node.ok_or_else(|| format!("`{own}` has no value"))?)
-        };
-        Ok::<_, String>(if is_section { format!("({}: {whole})", keys[1]) } else { whole })
-    };
     let parent = items.last().map_or(&root, |item| &item.value);
-    readable(match (items.last(), parent.group()) {
-        (_, Some(group)) if items.len() < keys.len() && group.bracket == "(" => {
-            group.with(text, &format!("{}: {}", keys[items.len()], changed(items.len() + 1)?))
-        }
-        (Some(item), _) => item.replaced(text, &changed(items.len())?),
-        (None, _) => return Err(NOT_RON.to_owned()),
+    let open = parent.group().filter(|group| items.len() < keys.len() && group.bracket == "(");
+    // What has to be written is the value of the first `depth` keys, or one field of it if it is a section.
+    let depth = items.len() + usize::from(open.is_some());
+    let is_section = depth == 1 && keys.len() > 1 && SECTIONS.contains(&keys[0]);
+    let own = keys[..depth + usize::from(is_section)].join(".");
+    let with = |ron: &str| {
+        let ron = if is_section { format!("({}: {ron})", keys[1]) } else { ron.to_owned() };
+        readable(match (open, items.last()) {
+            (Some(group), _) => group.with(text, &format!("{}: {ron}", keys[items.len()])),
+            (None, item) => item.ok_or(NOT_RON)?.replaced(text, &ron),
+        })
+    };
+    if own == path {
+        return with(ron);
+    }
+    let problem = |error: ScenarioError| format!("{}: {}", error.details().path, error.details().problem);
+    let value = reader::read(ron, 0).map_err(|error| error.problem)?;
+    let change = [Override { path: path.to_owned(), span: Span::default(), value }];
+    let merged = template(text)?.value(&own, &change).map_err(problem)?;
+    let merged = with(&value::written(&merged.ok_or_else(|| format!("`{own}` has no value"))?))?;
+    if template(text)?.value(&own, &[]).map_err(problem)?.is_none()
+        || !items.is_empty() && open.is_none() && !is_section
+    {
+        return Ok(merged);
+    }
+    // The value is the preset's and is replaced as a whole, so its other fields are copied. Some of those apply only once they are
+    // written, or follow the slot only while they are not. The copy is then taken from the resolved plan.
+    let plan = |text: &str, changes: &[Override]| {
+        Template::parse(text, Path::new(""), library, Sources::default())?
+            .resolve("base", changes)
+            .map(|(plan, _)| plan)
+    };
+    let wanted = plan(text, &change).map_err(problem)?;
+    let resolved = reader::read(&written::file(&wanted), 0).ok();
+    let resolved = resolved.and_then(|file| with(&value::written(file.find(&own)?)).ok());
+    let found =
+        [merged].into_iter().chain(resolved).find(|text| plan(text, &[]).is_ok_and(|own| own == wanted));
+    found.ok_or_else(|| {
+        format!(
+            "writing it would change other values of the preset's `{own}`; write that under Scenario text"
+        )
     })
 }
 
@@ -67,7 +88,12 @@ pub fn append(text: &str, path: &str, ron: &str) -> Result<String, String> {
     let of_preset = template(text)?.value(path, &[]).ok().flatten();
     let items =
         (0..).map_while(|index: usize| of_preset.as_ref()?.get(&index.to_string())).map(value::written);
-    set(text, path, &format!("[{}]", items.chain([ron.to_owned()]).collect::<Vec<_>>().join(", ")))
+    set(
+        text,
+        path,
+        &format!("[{}]", items.chain([ron.to_owned()]).collect::<Vec<_>>().join(", ")),
+        &Library::default(),
+    )
 }
 
 /// The text without the key or item at a path, if it has one.
@@ -246,6 +272,10 @@ mod tests {
   rollups: [Fleet(count: 2)] // last
 )"#;
 
+    fn set(text: &str, path: &str, ron: &str) -> Result<String, String> {
+        super::set(text, path, ron, &Library::default())
+    }
+
     fn read(text: &str, set: &[String]) -> Scenario {
         let changes = Changes { set: set.to_vec(), ..Changes::default() };
         Scenario::parse(text, Path::new("a.ron"), &Library::default(), &changes).expect(text)
@@ -279,6 +309,21 @@ mod tests {
                 assert!(text.contains(comment), "{comment}: {text}");
             }
         }
+    }
+
+    #[test]
+    fn a_field_inside_a_presets_value_is_changed_without_changing_the_others() {
+        // The preset's other times follow the slot only as long as they are not written.
+        let text = r#"(version: 1, base: "mainnet", nodes: (count: 100), chain: (slot: "6 s"))"#;
+        let edited = set(text, "chain.publication.missed", "0.1").expect("it can be written");
+        assert!(
+            read(&edited, &[]).base == read(text, &["chain.publication.missed=0.1".to_owned()]).base,
+            "{edited}"
+        );
+        // A written `forward` turns off the preset's validation time.
+        assert!(
+            set(TEXT, "network.forward.check", r#""2 ms""#).is_err_and(|why| why.contains("other values"))
+        );
     }
 
     #[test]

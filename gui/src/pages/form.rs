@@ -36,8 +36,8 @@ pub struct Fields {
     unfolded: BTreeSet<String>,
     /// The row that was last under the pointer or typed into, and its help.
     explained: Option<(String, String)>,
-    /// The number of the document, its question, and the paths of its key settings.
-    about: Option<(u64, String, Vec<String>)>,
+    /// The number of the document, and the paths of its key settings.
+    leading: Option<(u64, Vec<String>)>,
 }
 
 /// The drawing of one frame.
@@ -66,18 +66,11 @@ impl Fields {
                 return None;
             }
         };
-        self.about.take_if(|(number, ..)| *number != document.number());
-        let (_, question, leading) = self
-            .about
-            .get_or_insert_with(|| {
-                let question = Notes::of(&reader::head_comment(document.text()).join("\n")).question;
-                (
-                    document.number(),
-                    format::capital(&format::line(&question, 300)),
-                    key_settings(document.text()),
-                )
-            })
-            .clone();
+        self.leading.take_if(|(number, _)| *number != document.number());
+        let leading =
+            self.leading.get_or_insert_with(|| (document.number(), key_settings(document.text()))).1.clone();
+        let notes = Notes::of(&reader::head_comment(document.text()).join("\n"));
+        let question = format::capital(&format::line(&notes.question, 300));
         heading(ui, tokens, if question.is_empty() { "Scenario" } else { &question });
         ui.horizontal(|ui| {
             line(ui, &mut self.search, "Search the settings", "Search the settings", 200.0);
@@ -104,6 +97,7 @@ impl Fields {
         }
         ui.separator();
         self.help(ui, tokens);
+        let explained = self.explained.clone();
         let mut drawing = Drawing {
             fields: self,
             form,
@@ -114,11 +108,21 @@ impl Fields {
             edit: None,
             wanted: None,
         };
-        ScrollArea::vertical()
-            .id_salt(document.number())
-            .auto_shrink(false)
-            .show(ui, |ui| drawing.all(ui, &leading));
+        ScrollArea::vertical().id_salt(document.number()).auto_shrink(false).show(ui, |ui| {
+            if drawing.fields.search.is_empty() && !notes.paragraphs.is_empty() {
+                CollapsingHeader::new("About this scenario").default_open(true).show_unindented(ui, |ui| {
+                    notes
+                        .paragraphs
+                        .iter()
+                        .for_each(|text| _ = note(ui, tokens.faint, &format::line(text, 1_000)));
+                });
+            }
+            drawing.all(ui, &leading);
+        });
         let Drawing { focused, edit, wanted, .. } = drawing;
+        if self.explained != explained {
+            ui.ctx().request_repaint();
+        }
         let document = &mut cx.files.document;
         form.commit(document, focused.as_deref().filter(|_| wanted.is_none()));
         if let Some(Err(why)) = edit.map(|(row, edit)| form.edit(document, &row, edit)) {
@@ -265,8 +269,7 @@ impl Drawing<'_> {
                 ui.allocate_ui_with_layout(room, Layout::top_down(Align::Min), |ui| {
                     ui.set_width(room.x);
                     ui.add_space(3.0);
-                    let label = ui.add(Label::new(RichText::new(name).color(tokens.ink)).wrap());
-                    label.widget_info(|| WidgetInfo::labeled(Role::Label, true, format!("Key {id}")));
+                    ui.add(Label::new(RichText::new(name).color(tokens.ink)).wrap());
                 });
                 self.editor(ui, row);
                 self.buttons(ui, row);

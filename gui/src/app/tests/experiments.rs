@@ -50,10 +50,11 @@ fn click(window: &mut Harness<'_, App>, label: &str) {
 
 /// Replaces the contents of a field, and leaves the cursor in it.
 fn enter(window: &mut Harness<'_, App>, label: &str, text: &str) {
-    click(window, label);
+    window.get_by_role_and_label(Role::TextInput, label).click();
+    window.run_steps(2);
     window.key_press_modifiers(Modifiers::COMMAND, Key::A);
     window.key_press(Key::Backspace);
-    window.get_by_label(label).type_text(text);
+    window.get_by_role_and_label(Role::TextInput, label).type_text(text);
     window.run_steps(2);
 }
 
@@ -141,7 +142,7 @@ fn a_wrong_value_stays_in_its_field_and_out_of_the_text() {
     enter(&mut window, "nodes.count", "1o0");
     click(&mut window, "Start");
     assert_eq!(text(&window), TINY);
-    assert_eq!(window.get_by_label("nodes.count").value().as_deref(), Some("1o0"));
+    assert_eq!(window.get_by_role_and_label(Role::TextInput, "nodes.count").value().as_deref(), Some("1o0"));
     assert!(has(&window, "`1o0` is not a whole number") && window.state().pages.experiments.is_empty());
 
     // A number out of bounds is written, and the scenario's own error appears at its field as well as above the form.
@@ -155,7 +156,7 @@ fn a_wrong_value_stays_in_its_field_and_out_of_the_text() {
 
     window.state_mut().files.document.set_text(TINY.replace("count: 12", "count: 14"));
     window.run_steps(2);
-    assert_eq!(window.get_by_label("nodes.count").value().as_deref(), Some("14"));
+    assert_eq!(window.get_by_role_and_label(Role::TextInput, "nodes.count").value().as_deref(), Some("14"));
 }
 
 #[test]

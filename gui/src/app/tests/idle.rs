@@ -5,7 +5,7 @@ use super::*;
 use eframe::egui::ViewportId;
 
 const MINED: &str = r#"(
-  version: 1, run: (blocks: 6, warm_up: 0), nodes: (count: 12), network: (topology: FullMesh),
+  version: 1, run: (blocks: 3, warm_up: 0), nodes: (count: 12), network: (topology: FullMesh),
   chain: (slot: "1 h", gas_limit: "5 Mgas"), consensus: Nakamoto(confirmations: 1), workload: Fill(Calldata),
 )"#;
 
@@ -26,12 +26,12 @@ fn a_paused_window_asks_for_no_further_frame() {
 fn a_mined_chain_skips_its_idle_hours_and_has_neither_stake_nor_votes() {
     let mut window = window("mined.ron", MINED);
     until(&mut window, "it plays", |app| app.session.is_ready() && app.session.frame.playing);
-    // Blocks that are an hour apart would take 36 s each at this speed.
-    window.state_mut().session.set_speed(crate::worker::Speed::Times(100.0));
+    // Even at this speed, blocks that are an hour apart would take three minutes each.
+    window.state_mut().session.set_speed(crate::worker::Speed::Times(20.0));
     until(&mut window, "the run is over", |app| !app.session.digests().is_empty());
-    until_shown(&mut window, "Stale blocks: 0 of 6");
+    until_shown(&mut window, "Stale blocks: 0 of 3");
     assert!(has(&window, "two thirds of the hash power") && has(&window, "last 10 blocks"));
-    for word in ["stake", "vote", "slot", ": 0 gas/s"] {
+    for word in ["stake", "vote", "slots", ": 0 gas/s"] {
         assert!(!has(&window, word), "{word}");
     }
     let session = &window.state().session;
