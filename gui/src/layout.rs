@@ -145,8 +145,24 @@ impl Layout {
     /// Draws all panels.
     pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         let (panels, with_numbers, numbers) = (&mut self.panels, &mut self.with_numbers, &mut self.numbers);
-        self.tree.ui(&mut Tiled { panels, with_numbers, numbers, cx }, ui);
+        let crowded = crowded_tabs(&self.tree.tiles);
+        self.tree.ui(&mut Tiled { panels, with_numbers, numbers, crowded, cx }, ui);
     }
+}
+
+fn title(tiles: &Tiles<String>, tile: TileId) -> &'static str {
+    tiles.get_pane(&tile).and_then(|pane| registered(pane)).map_or("Panels", |r| r.title)
+}
+
+/// The tabs of the groups whose titles did not fit beside their buttons in the last frame.
+fn crowded_tabs(tiles: &Tiles<String>) -> Vec<TileId> {
+    let of_group = |(group, tile): (&TileId, &Tile<String>)| {
+        let Tile::Container(Container::Tabs(tabs)) = tile else { return None };
+        let widths =
+            tabs.children.iter().map(|tab| title(tiles, *tab).len() as f32 * 6.2 + 2.0 * TAB_PADDING);
+        (widths.sum::<f32>() + TAB_BUTTONS > tiles.rect(*group)?.width()).then(|| tabs.children.clone())
+    };
+    tiles.iter().filter_map(of_group).flatten().collect()
 }
 
 /// The map and what is beside and below it.
@@ -220,6 +236,7 @@ struct Tiled<'a, 'b> {
     panels: &'a mut BTreeMap<&'static str, Box<dyn Panel>>,
     with_numbers: &'a mut BTreeSet<String>,
     numbers: &'a mut BTreeMap<&'static str, Numbers>,
+    crowded: Vec<TileId>,
     cx: &'a mut Cx<'b>,
 }
 
@@ -334,17 +351,9 @@ impl Behavior<String> for Tiled<'_, '_> {
         registered(pane).map_or("?", |r| r.title).into()
     }
 
-    /// Titles are shortened where the tabs of a group would not fit beside its buttons.
     fn tab_title_for_tile(&mut self, tiles: &Tiles<String>, tile: TileId) -> WidgetText {
-        let title = |tile: &TileId| {
-            tiles.get_pane(tile).and_then(|pane| registered(pane)).map_or("Panels", |r| r.title)
-        };
-        let is_crowded = tiles.parent_of(tile).is_some_and(|group| {
-            let tabs = tiles.get_container(group).map(Container::children_vec).unwrap_or_default();
-            let needed: f32 = tabs.iter().map(|tab| title(tab).len() as f32 * 6.2 + 2.0 * TAB_PADDING).sum();
-            tiles.rect(group).is_some_and(|rect| needed + TAB_BUTTONS > rect.width())
-        });
-        let shown = match title(&tile) {
+        let is_crowded = self.crowded.contains(&tile);
+        let shown = match title(tiles, tile) {
             "Forks and finality" if is_crowded => "Forks",
             "Where the time went" if is_crowded => "Delay",
             "Confirmation times" if is_crowded => "Confirmation",

@@ -7,14 +7,18 @@ use crate::session::health::{Health, RECENT};
 use crate::theme::{Tokens, size};
 use eframe::egui::text::LayoutJob;
 use eframe::egui::{
-    Align, Color32, FontId, Frame, Label, Layout, Margin, Panel, RichText, Role, Sense, Ui, WidgetInfo, vec2,
+    Align, Color32, FontId, Frame, Galley, Id, Label, Layout, Margin, Panel, RichText, Role, Sense, Ui,
+    WidgetInfo, vec2,
 };
 use sim_core::observe::measure::ArmSummary;
 use sim_core::observe::{metrics, saturation};
 use sim_core::simulation::snapshot::Standing;
+use std::sync::Arc;
 
-/// Height of the bar.
-const HEIGHT: f32 = 80.0;
+/// Least height of the bar.
+const HEIGHT: f32 = 62.0;
+/// Most lines of a headline, and of the text below it.
+const ROWS: usize = 4;
 /// The share of the bar that the whole run takes, whose answer is the longer one.
 const WHOLE: f32 = 0.6;
 
@@ -29,20 +33,29 @@ struct Words {
 
 impl App {
     pub(super) fn headline(&mut self, ui: &mut Ui, tokens: &Tokens) {
+        let (now, whole) = (self.now(tokens), self.whole(tokens));
+        let (wide, share) = (ui.available_width() - 24.0, if whole.is_some() { 1.0 - WHOLE } else { 1.0 });
+        let both = [(Some(now), share), (whole, WHOLE)].into_iter();
+        let both: Vec<_> =
+            both.filter_map(|(words, share)| Some(words?.laid_out(ui, tokens, wide * share - 8.0))).collect();
+        // Within a run the bar only grows, so that the panels do not jump with every block.
+        let needed =
+            both.iter().map(|own| own.headline.size().y + own.text.size().y + 22.0).fold(HEIGHT, f32::max);
+        let id = Id::unique(("headline", self.session.generation(), wide as u32));
+        let height = ui.data_mut(|data| {
+            let height = data.get_temp_mut_or(id, needed);
+            *height = height.max(needed);
+            *height
+        });
         let frame =
             Frame::new().fill(tokens.window).inner_margin(Margin { left: 12, right: 12, top: 0, bottom: 4 });
-        let panel = Panel::top("headline").exact_size(HEIGHT).frame(frame).show_separator_line(false);
-        let (now, whole) = (self.now(tokens), self.whole(tokens));
-        panel.show(ui, |ui| {
-            let wide = ui.available_width();
+        Panel::top("headline").exact_size(height).frame(frame).show_separator_line(false).show(ui, |ui| {
             ui.with_layout(Layout::left_to_right(Align::Min), |ui| {
-                let share = if whole.is_some() { 1.0 - WHOLE } else { 1.0 };
-                for (words, share) in [(Some(now), share), (whole, WHOLE)] {
-                    let Some(words) = words else { continue };
-                    let room = vec2(wide * share - 8.0, HEIGHT - 6.0);
+                for own in both {
+                    let room = vec2(own.width, height - 6.0);
                     ui.allocate_ui_with_layout(room, Layout::left_to_right(Align::Min), |ui| {
-                        ui.set_max_width(room.x);
-                        if said(ui, tokens, &words) {
+                        ui.set_width(room.x);
+                        if own.show(ui, tokens, room.y - 8.0) {
                             self.reveal("health");
                         }
                     });
@@ -182,32 +195,42 @@ fn figures<const N: usize>(run: &ArmSummary, names: [&str; N]) -> impl Iterator<
         .map(move |metric| format!("{}: {}", metric.label, metric.text(run)))
 }
 
-/// Draws one of the two; whether it was clicked.
-fn said(ui: &mut Ui, tokens: &Tokens, words: &Words) -> bool {
-    let (mark, _) = ui.allocate_exact_size(vec2(5.0, HEIGHT - 14.0), Sense::hover());
-    ui.painter().rect_filled(mark, 2, words.colour);
-    let inner = ui.vertical(|ui| {
-        ui.spacing_mut().item_spacing.y = 0.0;
-        let when = RichText::new(&words.when).size(10.5).color(tokens.faint);
-        ui.label(when);
-        let wrapped = |ui: &Ui, text: &str, size: f32, colour, rows| {
-            let font = FontId::proportional(size);
-            let mut job = LayoutJob::simple(format::line(text, 600), font, colour, ui.available_width());
+/// One of the two, wrapped to its width.
+struct LaidOut {
+    words: Words,
+    width: f32,
+    headline: Arc<Galley>,
+    text: Arc<Galley>,
+}
+
+impl Words {
+    fn laid_out(self, ui: &Ui, tokens: &Tokens, width: f32) -> LaidOut {
+        let wrapped = |text: &str, size: f32, colour, rows| {
+            let mut job =
+                LayoutJob::simple(format::line(text, 600), FontId::proportional(size), colour, width - 14.0);
             job.wrap.max_rows = rows;
             ui.painter().layout_job(job)
         };
-        let label = |galley| Label::new(galley).show_tooltip_when_elided(false).sense(Sense::click());
         // A long answer is said in smaller letters.
-        let large = Some(wrapped(ui, &words.headline, 16.0, tokens.ink, 1)).filter(|own| !own.elided);
-        let headline = large.unwrap_or_else(|| wrapped(ui, &words.headline, size::BODY, tokens.ink, 2));
-        let rows = 4 - headline.rows.len();
-        let headline = ui.add(label(headline));
-        headline.widget_info(|| WidgetInfo::labeled(Role::Label, true, &words.headline));
-        let text = ui.add(label(wrapped(ui, &words.text, 12.0, tokens.faint, rows)));
-        let clicked = headline.clicked() || text.clicked();
-        let all = format::message(&format!("{}\n{}", words.headline, words.text));
-        headline.union(text).on_hover_text(all);
-        clicked
-    });
-    inner.inner
+        let large = Some(wrapped(&self.headline, 16.0, tokens.ink, 1)).filter(|own| !own.elided);
+        let headline = large.unwrap_or_else(|| wrapped(&self.headline, 12.5, tokens.ink, ROWS));
+        LaidOut { width, headline, text: wrapped(&self.text, size::SMALL, tokens.faint, ROWS), words: self }
+    }
+}
+
+impl LaidOut {
+    /// Draws it; whether it was clicked.
+    fn show(self, ui: &mut Ui, tokens: &Tokens, height: f32) -> bool {
+        let Self { words, headline, text, .. } = self;
+        let (mark, _) = ui.allocate_exact_size(vec2(5.0, height), Sense::hover());
+        ui.painter().rect_filled(mark, 2, words.colour);
+        let inner = ui.vertical(|ui| {
+            ui.spacing_mut().item_spacing.y = 0.0;
+            ui.label(RichText::new(&words.when).size(10.5).color(tokens.faint));
+            let headline = ui.add(Label::new(headline).sense(Sense::click()));
+            headline.widget_info(|| WidgetInfo::labeled(Role::Label, true, &words.headline));
+            headline.union(ui.add(Label::new(text).sense(Sense::click()))).clicked()
+        });
+        inner.inner
+    }
 }

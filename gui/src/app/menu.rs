@@ -90,8 +90,9 @@ impl App {
         let (text, colour) = if document.has_run() {
             (question.clone(), tokens.faint)
         } else {
-            let name = format::name(&opened.scenario.path.file_stem().unwrap_or_default().to_string_lossy());
-            (format!("is not running; {name} is"), tokens.warning)
+            let name = opened.scenario.path.file_stem().unwrap_or_default().to_string_lossy();
+            let other = if question.is_empty() { format::name(&name) } else { question.clone() };
+            (format!("is not running. This run: {other}"), tokens.warning)
         };
         // The buttons at the right keep their room. A long question takes two lines of smaller text.
         let width = (ui.available_width() - 210.0).max(40.0);

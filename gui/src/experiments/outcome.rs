@@ -3,6 +3,7 @@
 use crate::panels::limits::Limits;
 use crate::sweeps::Opened;
 use sim_core::compare::Replicated;
+use sim_core::observe::plot::scale::Scale;
 use sim_core::observe::plot::{Axis, Chart, Rule};
 use sim_core::sweep::find::figures::answer_in_words;
 use sim_core::sweep::find::{Answer, Question};
@@ -26,8 +27,8 @@ pub struct Outcome {
 
 /// What is drawn of each kind.
 pub enum View {
-    /// The limits, the answer in a sentence if there is only one, and each condition's metric against the values tried.
-    Limits { limits: Limits, answer: Option<String>, curves: Vec<Chart> },
+    /// The limits, the answer and the other metrics there if there is only one, and each condition's metric against the values tried.
+    Limits { limits: Limits, answer: Option<[String; 2]>, curves: Vec<Chart> },
     /// A sweep.
     Sweep(Box<Opened>),
     /// The two values, and the paired runs.
@@ -44,7 +45,10 @@ impl Outcome {
         let mut warnings = question.warnings();
         let mut answer = None;
         if let [only] = answers {
-            answer = Some(format!("{}: {}", question.path, answer_in_words(question, only)));
+            let shown: Vec<String> =
+                only.limit.iter().flat_map(|limit| &limit.shown).map(ToString::to_string).collect();
+            answer =
+                Some([format!("{}: {}", question.path, answer_in_words(question, only)), shown.join("; ")]);
             warnings.extend(only.notes.iter().cloned());
         }
         let curves = (0..question.until.len()).filter(|_| answers.len() <= DRAWN);
@@ -95,8 +99,8 @@ fn plots(report: &Path) -> Vec<(String, String)> {
 
 fn curve(question: &Question, answers: &[Answer], condition: usize) -> Chart {
     let bound = &question.until[condition];
-    let least = answers.iter().flat_map(|answer| &answer.tried).map(|(value, _)| *value).min();
-    let (unit, scale) = question.unit_for(least.unwrap_or(1) as f64);
+    let tried = || answers.iter().flat_map(|answer| &answer.tried).map(|(value, _)| *value);
+    let (unit, scale) = question.unit_for(tried().min().unwrap_or(1) as f64);
     let series = answers.iter().enumerate().flat_map(|(n, answer)| {
         let points =
             answer.tried.iter().map(|(value, own)| (*value as f64 / scale, own[condition].value.ok()));
@@ -104,6 +108,8 @@ fn curve(question: &Question, answers: &[Answer], condition: usize) -> Chart {
     });
     let x = if unit.is_empty() { question.path.clone() } else { format!("{} ({unit})", question.path) };
     let metric = metrics::metric(bound.metric);
-    Chart::new(Axis::log(x, ""), Axis::from_zero(&metric.name, metric.unit.trim_matches('-')), series)
+    // All curves have one axis, also where a metric is missing.
+    let x = Axis::fixed(x, "", Scale::log_around(tried().map(|value| value as f64 / scale)));
+    Chart::new(x, Axis::from_zero(&metric.name, metric.unit.trim_matches('-')), series)
         .rules([Rule::Level(bound.limit)])
 }

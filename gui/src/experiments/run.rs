@@ -36,22 +36,26 @@ impl Progress {
         self.runs.cancel.load(Ordering::Relaxed)
     }
 
-    /// The share that is done, and the counts in words. A search does not know how many runs it will need.
-    pub fn state(&self) -> (f32, String) {
+    /// The share that is done, and the counts in words. A single search has no share: it does not know how many runs it will need.
+    pub fn state(&self) -> (Option<f32>, String) {
         let get = |counter: &AtomicUsize| counter.load(Ordering::Relaxed) as u64;
         let (limits, runs) = (&self.limits, &self.runs);
-        let counts = |made, reused| format!(", {} made, {reused} reused", format::plural(made, "run"));
+        let counts = |made, reused| format!("{} made, {reused} reused", format::plural(made, "run"));
+        let of_search = counts(get(&limits.made), get(&limits.found));
+        if get(&limits.wanted) == 1 {
+            return (None, of_search);
+        }
         let (wanted, done, what, more) = if get(&limits.wanted) > 0 {
-            (get(&limits.wanted), get(&limits.done), "limit", counts(get(&limits.made), get(&limits.found)))
+            (get(&limits.wanted), get(&limits.done), "limit", format!(", {of_search}"))
         } else if get(&runs.wanted) > 0 {
             let reused = get(&runs.skipped);
             (get(&runs.wanted), get(&runs.made) + reused, "run", format!(", {reused} reused"))
         } else if get(&self.pairs[0]) > 0 {
             (get(&self.pairs[0]), get(&self.pairs[1]), "pair", " of runs".to_owned())
         } else {
-            return (0.0, "No runs yet".to_owned());
+            return (None, "no runs yet".to_owned());
         };
-        (done as f32 / wanted as f32, format!("{done} of {}{more}", format::plural(wanted, what)))
+        (Some(done as f32 / wanted as f32), format!("{done} of {}{more}", format::plural(wanted, what)))
     }
 }
 

@@ -57,7 +57,7 @@ pub fn set(text: &str, path: &str, ron: &str, library: &Library) -> Result<Strin
         return Ok(merged);
     }
     // The value is the preset's and is replaced as a whole, so its other fields are copied. Some of those apply only once they are
-    // written, or follow the slot only while they are not. The copy is then taken from the resolved plan.
+    // written. The copy is then taken from the resolved plan.
     let plan = |text: &str, changes: &[Override]| {
         Template::parse(text, Path::new(""), library, Sources::default())?
             .resolve("base", changes)
@@ -312,21 +312,6 @@ mod tests {
     }
 
     #[test]
-    fn a_field_inside_a_presets_value_is_changed_without_changing_the_others() {
-        // The preset's other times follow the slot only as long as they are not written.
-        let text = r#"(version: 1, base: "mainnet", nodes: (count: 100), chain: (slot: "6 s"))"#;
-        let edited = set(text, "chain.publication.missed", "0.1").expect("it can be written");
-        assert!(
-            read(&edited, &[]).base == read(text, &["chain.publication.missed=0.1".to_owned()]).base,
-            "{edited}"
-        );
-        // A written `forward` turns off the preset's validation time.
-        assert!(
-            set(TEXT, "network.forward.check", r#""2 ms""#).is_err_and(|why| why.contains("other values"))
-        );
-    }
-
-    #[test]
     fn only_the_value_changes_and_removing_a_new_key_restores_the_text() {
         assert_eq!(set(TEXT, "nodes.count", "7"), Ok(TEXT.replace("count: 60", "count: 7")));
         let text = TEXT.replace("] // last", "], // last");
@@ -340,8 +325,12 @@ mod tests {
     }
 
     #[test]
-    fn an_edit_that_would_make_the_text_unreadable_is_refused() {
+    fn an_edit_that_would_break_the_text_or_change_other_values_is_refused() {
         assert!(set(TEXT, "base", r#""no such preset""#).is_err_and(|why| why.contains("no preset")));
+        // A written `forward` would turn off the preset's validation time.
+        assert!(
+            set(TEXT, "network.forward.check", r#""2 ms""#).is_err_and(|why| why.contains("other values"))
+        );
         assert_eq!(set(r#"{ "version": 1 }"#, "seed", "2"), Err(NOT_RON.to_owned()));
     }
 }

@@ -17,7 +17,7 @@ use sim_core::sweep::metrics;
 use std::time::Duration;
 
 /// Between two updates of the progress.
-const UPDATE: Duration = Duration::from_millis(500);
+const UPDATE: Duration = Duration::from_secs(1);
 
 /// What is to be done with it.
 pub enum Wish {
@@ -50,10 +50,11 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, experiment: &mut Experiment) -> Option
     let (share, counts) = experiment.progress.state();
     match &mut experiment.state {
         State::Running(_) => {
-            ui.add(ProgressBar::new(share).text(RichText::new(counts).color(tokens.ink)));
+            ui.label(format!("Running: {counts}"));
+            share.into_iter().for_each(|share| _ = ui.add(ProgressBar::new(share).desired_height(6.0)));
             ui.ctx().request_repaint_after(UPDATE);
         }
-        State::Cancelled => _ = ui.label(format!("Cancelled after {counts}. Finished runs are kept.")),
+        State::Cancelled => _ = ui.label(format!("Cancelled: {counts}. Finished runs are kept.")),
         State::Failed(why) => _ = note(ui, tokens.error, &format::message(why)),
         State::Done(outcome) => result(ui, cx, outcome),
     }
@@ -113,8 +114,11 @@ fn save(cx: &mut Cx<'_>, path: &str, outcome: &Outcome) {
 
 fn result(ui: &mut Ui, cx: &mut Cx<'_>, outcome: &mut Outcome) {
     let tokens = cx.tokens;
-    if let View::Limits { answer: Some(answer), .. } = &outcome.view {
+    if let View::Limits { answer: Some([answer, shown]), .. } = &outcome.view {
         ui.add(Label::new(RichText::new(answer).size(15.0).color(tokens.ink).strong()).wrap());
+        if !shown.is_empty() {
+            note(ui, tokens.ink, &format!("At this limit: {shown}"));
+        }
     }
     for warning in &outcome.warnings {
         note(ui, tokens.warning, warning);

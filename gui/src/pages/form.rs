@@ -115,6 +115,7 @@ impl Fields {
                         .paragraphs
                         .iter()
                         .for_each(|text| _ = note(ui, tokens.faint, &format::line(text, 1_000)));
+                    ui.separator();
                 });
             }
             drawing.all(ui, &leading);

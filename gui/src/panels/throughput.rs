@@ -44,9 +44,9 @@ impl Panel for Throughput {
         ui.columns(2, |columns| {
             for (column, (name, whole, recent)) in columns.iter_mut().zip(figures) {
                 figure(column, tokens, name, &or(whole));
-                let text = format!("last {RECENT} {step}s: {}", or(recent));
+                let text = format!("last {RECENT} {step}s:\n{}", or(recent));
                 let text = RichText::new(text).size(size::SMALL).color(tokens.faint);
-                column.add(Label::new(text).wrap()).on_hover_text(MEANING);
+                column.vertical(|ui| ui.label(text).on_hover_text(MEANING));
             }
         });
         ui.add_space(2.0);

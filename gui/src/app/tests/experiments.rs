@@ -94,6 +94,7 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
     enter(&mut window, "Range: to", "8");
     click(&mut window, "Start");
     finished(&mut window);
+    super::idle::rests(&mut window);
     assert!(text(&window).contains("// High enough never to be the bottleneck."));
 
     // The same question with `--set` needs no run that the GUI has not made, and has the answer that is shown.
@@ -193,14 +194,14 @@ fn every_kind_of_experiment_is_cancelled_and_resumed() {
         assert!(run(&task, &cancelled).expect("no error").is_none(), "{kind:?}");
         let resumed = Progress::default();
         assert!(!run(&task, &resumed).expect("no error").expect("it ends").files().is_empty(), "{kind:?}");
-        assert_eq!(resumed.state().0, 1.0, "{kind:?}");
+        assert_eq!(resumed.state().0, (kind != Kind::Find).then_some(1.0), "{kind:?}");
         let again = Progress::default();
         run(&task, &again).expect("no error");
         let counts = again.state().1;
         let expected = match kind {
             Kind::Compare => "2 of 2 pairs",
             Kind::Sweep => "6 of 6 runs, 6 reused",
-            Kind::Find => "1 of 1 limit, 0 runs made",
+            Kind::Find => "0 runs made",
         };
         assert!(counts.starts_with(expected), "{counts}");
     }

@@ -13,10 +13,15 @@ const MINED: &str = r#"(
 fn a_paused_window_asks_for_no_further_frame() {
     let mut window = window("still.ron", &SMALL.replace("count: 60", "count: 24"));
     paused(&mut window);
+    rests(&mut window);
+}
+
+/// Steps until no further frame is asked for.
+pub(super) fn rests(window: &mut Harness<'_, App>) {
     let started = Instant::now();
     // Fading and the analysis of the run take a few more.
     while window.output().viewport_output[&ViewportId::ROOT].repaint_delay < Duration::MAX {
-        assert!(started.elapsed().as_secs() < 60, "it never rests: {:?}", window.ctx.repaint_causes());
+        assert!(started.elapsed().as_secs() < 20, "it never rests: {:?}", window.ctx.repaint_causes());
         window.step();
         std::thread::sleep(Duration::from_millis(20));
     }

@@ -37,7 +37,7 @@ pub fn show(
         let to_come = made.at_ns > frame.snapshot.now_ns;
         let text = format!("{}  {}", format::clock(made.at_ns), words(&made.change, plan));
         let colour = if to_come { tokens.faint } else { tokens.ink };
-        ui.add(Label::new(RichText::new(text).size(size::SMALL).color(colour)).truncate());
+        ui.add(Label::new(RichText::new(text).size(size::SMALL).color(colour)).wrap());
         if let Some(found) = effect(&frame.interventions, at, &frame.snapshot.blocks) {
             let mut text = format!(
                 "block time {}, before {} ({}), over {}",

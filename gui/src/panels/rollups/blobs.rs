@@ -41,7 +41,7 @@ pub fn show(ui: &mut Ui, tokens: &Tokens, blocks: &[BlobBlockRecord]) {
         return;
     };
     let caption = |ui: &mut Ui, text: String| {
-        ui.add(Label::new(RichText::new(text).size(10.5).color(tokens.faint)).truncate())
+        ui.add(Label::new(RichText::new(text).size(10.5).color(tokens.faint)).wrap())
     };
     let full = blocks.iter().filter(|b| is_full(b)).count();
     let all = format::plural(blocks.len() as u64, "block");

@@ -133,6 +133,10 @@ fn distribution(ui: &mut Ui, tokens: &Tokens, title: &'static str, unit: Unit, c
         let text = format!("{}: median {median}, p95 {p95}", curve.name);
         legend(ui, tokens, tokens.lane(at), &text, &missing(curve));
     }
+    // In a small panel, the legend takes all the room.
+    if ui.available_height() < 40.0 {
+        return;
+    }
     ChartView::new(&format!("Chart of {title}"), &chart(title, unit, curves)).show(ui, tokens);
 }
 
@@ -158,10 +162,11 @@ fn missing(curve: &Curve) -> String {
 }
 
 fn legend(ui: &mut Ui, tokens: &Tokens, colour: Color32, text: &str, tip: &str) {
-    ui.horizontal(|ui| {
+    ui.spacing_mut().interact_size.y = 12.0;
+    ui.horizontal_top(|ui| {
         let (rect, _) = ui.allocate_exact_size(vec2(12.0, 12.0), Sense::hover());
         ui.painter().rect_filled(Rect::from_center_size(rect.center(), vec2(11.0, 4.0)), 1, colour);
-        let label = Label::new(RichText::new(text).size(10.5).color(tokens.faint)).truncate();
+        let label = Label::new(RichText::new(text).size(10.5).color(tokens.faint)).wrap();
         ui.add(label).on_hover_text(format!("{text}\n{tip}"));
     });
 }
@@ -184,8 +189,7 @@ fn endings(ui: &mut Ui, tokens: &Tokens, journeys: &[Journeys]) {
         let failed =
             found.failed.map_or(String::new(), |share| format!(", {} failed", format::percent(share)));
         let text = format!("{}: {} transfers{failed}", found.name, format::count(found.started));
-        ui.add(Label::new(RichText::new(&text).size(10.5).color(tokens.faint)).truncate())
-            .on_hover_text(&text);
+        ui.add(Label::new(RichText::new(&text).size(10.5).color(tokens.faint)).wrap()).on_hover_text(&text);
         let (rect, response) = ui.allocate_exact_size(vec2(ui.available_width(), 14.0), Sense::hover());
         response
             .widget_info(|| WidgetInfo::labeled(Role::Image, true, format!("Outcomes of {}", found.name)));
@@ -199,8 +203,7 @@ fn endings(ui: &mut Ui, tokens: &Tokens, journeys: &[Journeys]) {
         }
         let names = found.outcomes.iter().map(|(name, many)| format!("{name} {}", format::count(*many)));
         let names = names.collect::<Vec<_>>().join(" · ");
-        ui.add(Label::new(RichText::new(&names).size(10.5).color(tokens.ink)).truncate())
-            .on_hover_text(&names);
+        ui.add(Label::new(RichText::new(&names).size(10.5).color(tokens.ink)).wrap()).on_hover_text(&names);
     }
 }
 
