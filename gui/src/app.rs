@@ -206,7 +206,7 @@ impl App {
         self.pages.experiments.iter_mut().for_each(Experiment::update);
         let (is_live, generation) = (self.pages.shown == Page::Live, self.session.generation());
         let chosen = self.session.selection.clone();
-        let mut commands = Command::pressed(&context, self.palette.is_open());
+        let mut commands = Command::pressed(&context, self.palette.is_open() || !is_live);
         self.menu_bar(ui, tokens, &mut commands);
         self.status_line(ui, tokens);
         if is_live {

@@ -410,7 +410,7 @@ impl Command {
 
     /// Commands whose keys were pressed. Plain keys count only while nobody types; while somebody does, undo and
     /// redo are about the text. Nothing counts while a question waits for its answer.
-    pub fn pressed(context: &Context, palette: bool) -> Vec<Self> {
+    pub fn pressed(context: &Context, without_plain_keys: bool) -> Vec<Self> {
         let typing = context.egui_wants_keyboard_input();
         let writing = context.text_edit_focused();
         let mut pressed = Vec::new();
@@ -426,7 +426,7 @@ impl Command {
                 let of_text = writing && matches!(command, Self::Undo | Self::Redo);
                 // No letter is typed with a function key.
                 let plain = count == 0 && shortcut.logical_key != Key::F1;
-                if !(plain && (typing || palette) || of_text) && input.consume_shortcut(shortcut) {
+                if !(plain && (typing || without_plain_keys) || of_text) && input.consume_shortcut(shortcut) {
                     pressed.push(command);
                 }
             }

@@ -181,7 +181,7 @@ impl Files {
     pub fn is_waiting(&self) -> bool {
         let now = (self.document.number(), self.document.version());
         let unchecked = self.checked.as_ref().is_none_or(|(of, _)| *of != now);
-        unchecked || self.recovery.is_behind(self.document.is_dirty())
+        unchecked || self.recovery.is_behind(self.document.is_dirty().then(|| self.document.text()))
     }
 
     /// Opens the dialog for a path.

@@ -4,6 +4,7 @@
 //! not show.
 
 use crate::panels::limits::Limits;
+use sim_core::observe::plot::scale::Scale;
 use sim_core::observe::plot::{Axis, Chart};
 use sim_core::scenario::Scenario;
 use sim_core::sweep::find::kept;
@@ -152,7 +153,9 @@ impl Opened {
         points.sort_by(|a, b| a.0.total_cmp(&b.0));
         let name =
             if axis.unit.is_empty() { axis.name.clone() } else { format!("{} ({})", axis.name, axis.unit) };
-        let x = if axis.log { Axis::log(name, "") } else { Axis::from_zero(name, "") };
+        // The last interval must not lie on the frame.
+        let linear = Scale::from_zero(points.last()?.0 * 1.05);
+        let x = if axis.log { Axis::log(name, "") } else { Axis::fixed(name, "", linear) };
         let y = Axis::from_zero(figures::named(metric), "");
         Some(Chart::new(x, y, crate::chart::with_intervals(0, "mean", &points)))
     }

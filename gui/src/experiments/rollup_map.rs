@@ -91,11 +91,12 @@ impl Cell {
         let text = format!(
             "// Question: how well is a demand of {} served by {}?\n\
              // Note: demand, execution speed and the followers' bandwidth are scaled down by {} here. The fewest rollups:\n\
-             //   lightcone find rollups.0.count=1..{} FILE --until 'soft_p95 <= 4 s' --until 'follower_lag_p95 <= 4 s'\n{}\n",
+             //   lightcone find rollups.0.count=1..{} FILE{} --until 'soft_p95 <= 4 s' --until 'follower_lag_p95 <= 4 s'\n{}\n",
             self.place(),
             format::plural(count.into(), "rollup"),
             self.demand as f64 / rate,
-            count.max(FEW),
+            (2 * count).max(FEW),
+            if count > FEW { " --set rollups.0.sequencers=None" } else { "" },
             body.join("\n")
         );
         changes.iter().try_fold(text::remove(&text, "compare")?, |text, (path, ron)| {
@@ -107,9 +108,40 @@ impl Cell {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::experiments::setup::{Kind, Setup};
+    use crate::experiments::task::{Source, Task};
     use crate::files::check::check;
+    use crate::form::rows;
     use sim_core::scenario::{Changes, Scenario};
+    use sim_core::sweep::find::Question;
     use std::path::Path;
+
+    #[test]
+    fn a_search_from_a_large_cell_gives_every_count_its_own_sequencers() {
+        let text = cells()
+            .iter()
+            .find(|cell| cell.count() > Some(FEW))
+            .expect("a large cell")
+            .scenario()
+            .expect("a text");
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let rows = rows::of(&text).expect("it can be read");
+        let setup =
+            Setup::new(Kind::Find, rows::find(&rows, "rollups.0.count").expect("a row"), &text, &rows);
+        let source = Source {
+            text,
+            reference: folder.path().join("cell.ron"),
+            results: folder.path().join("results"),
+        };
+        let Ok(Task::Find { scenario, asked, .. }) = Task::prepare(&setup, &source) else {
+            panic!("it is a search")
+        };
+        let question = Question::read(&scenario, &asked).expect("a sound question");
+        for count in [2, 70] {
+            let plan = question.plan(&question.cells()[0], count, None, 0).expect("it is allowed");
+            assert_eq!(u64::from(plan.rollups[0].sequencers), count);
+        }
+    }
 
     #[test]
     fn every_cell_of_the_study_has_a_scenario_and_the_shipped_one_is_among_them() {

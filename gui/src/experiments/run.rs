@@ -2,6 +2,7 @@
 
 use super::outcome::Outcome;
 use super::task::Task;
+use crate::files::check;
 use crate::format;
 use crate::worker::available_bytes;
 use sim_core::compare::replications::replicate_in;
@@ -75,7 +76,8 @@ pub fn run(task: &Task, progress: &Progress) -> Result<Option<Outcome>, String> 
         Task::Sweep { file, out } => call.sweep(file, out),
         Task::Find { scenario, asked, out } => call.find(scenario, asked, out),
     };
-    ended.map_err(|error| error.to_string())
+    // The user has not written the files that an error would quote.
+    ended.map_err(|error| error.downcast_ref().map_or_else(|| error.to_string(), check::in_words))
 }
 
 struct Call<'a> {

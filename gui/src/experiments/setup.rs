@@ -1,6 +1,6 @@
 //! What the user asks about a field, and the values that are proposed for it.
 
-use crate::form::rows::Row;
+use crate::form::rows::{self, Row};
 use crate::form::schema::Shape;
 use crate::form::value;
 use sim_core::scenario::explain::NumberKind;
@@ -142,6 +142,14 @@ impl Setup {
         Self { kind, row: row.clone(), values, range, until, along: Vec::new(), with_arms: false, seeds: 3 }
     }
 
+    /// If a search is for a fleet's count and the scenario sets the fleet's sequencers: their row, and whether each rollup has
+    /// its own. That then holds for every count that is tried.
+    pub fn sequencers<'r>(&self, rows: &'r [Row]) -> Option<(&'r Row, bool)> {
+        let fleet = self.row.path.strip_suffix(".count")?;
+        let row = rows::find(rows, &format!("{fleet}.sequencers")).filter(|row| row.is_written)?;
+        Some((row, row.shown() == self.row.shown()))
+    }
+
     /// What separates the values of a sweep. Shares and lists have commas of their own.
     pub fn separator(&self) -> &'static str {
         if matches!(self.row.shape, Shape::Free(_) | Shape::List(_)) { ";" } else { "," }
@@ -216,6 +224,7 @@ pub fn proposed(kind: Kind, row: &Row) -> String {
         _ => Vec::new(),
     };
     match kind {
+        Kind::Compare if row.variant().is_some() => values.get(1).cloned().unwrap_or_default(),
         Kind::Compare => values.last().cloned().unwrap_or_default(),
         _ => values.join(", "),
     }

@@ -1,7 +1,8 @@
 //! An experiment as the command line would be given it: files and arguments. The GUI runs exactly this.
 
 use super::setup::{Bound, Kind, Setup};
-use crate::form::text;
+use crate::files::check;
+use crate::form::{rows, text};
 use sim_core::kernel::digest::DigestFold;
 use sim_core::kernel::{Durability, write_atomically};
 use sim_core::scenario::{Changes, Library, Scenario, shipped};
@@ -41,7 +42,7 @@ impl Source {
     /// command stays valid when the scenario is edited, and the same experiment finds its earlier runs.
     fn stored(&self, text: &str) -> Result<(PathBuf, Scenario), String> {
         let read = |path: &Path| Scenario::parse(text, path, &Library::of(path), &Changes::default());
-        let scenario = read(&self.reference).map_err(|error| error.to_string())?;
+        let scenario = read(&self.reference).map_err(|error| check::in_words(&error))?;
         let is_same = |path: &Path| read(path).is_ok_and(|there| there.plans().eq(scenario.plans()));
         let name = PathBuf::from(self.name());
         let found = shipped::find(shipped::Kind::Scenario, &name);
@@ -119,7 +120,13 @@ impl Task {
                     [from, to] => format!("{path}={from}..{to}"),
                 };
                 let without_arms = !setup.with_arms && !scenario.arms.is_empty();
-                let set = without_arms.then(|| "compare=[]".to_owned()).into_iter().collect();
+                let rows = rows::of(&source.text)?;
+                let following = setup
+                    .sequencers(&rows)
+                    .filter(|(_, is_own)| *is_own)
+                    .map(|(row, _)| format!("{}=None", row.path));
+                let set =
+                    without_arms.then(|| "compare=[]".to_owned()).into_iter().chain(following).collect();
                 let asked = Asked {
                     field,
                     until: setup.until.iter().map(Bound::text).collect(),

@@ -3,7 +3,7 @@
 use crate::worker::available_bytes;
 use sim_core::scenario::error::Place;
 use sim_core::scenario::estimate::estimate;
-use sim_core::scenario::{Changes, Library, Scenario};
+use sim_core::scenario::{Changes, Library, Scenario, ScenarioError};
 use std::path::Path;
 
 /// Something in a text that is wrong, or to be checked.
@@ -34,6 +34,25 @@ pub struct Checked {
     pub refusal: Option<String>,
 }
 
+/// An error without its place and its excerpt.
+pub fn in_words(error: &ScenarioError) -> String {
+    let (details, mut text) = (error.details(), String::new());
+    if !details.path.is_empty() {
+        text += &format!("{}: ", details.path);
+    }
+    text += &details.problem;
+    if let Some(name) = &details.suggestion {
+        text += &format!("; did you mean `{name}`?");
+    }
+    if !details.allowed.is_empty() {
+        text += &format!(" Allowed: {}.", details.allowed.join(", "));
+    }
+    if let Some(help) = &details.help {
+        text += &format!(" ({help})");
+    }
+    text
+}
+
 /// Reads a text as the file at `path`.
 pub fn check(text: &str, path: &Path) -> Checked {
     let here = |place: &Place| place.source == path.display().to_string() && place.line > 0;
@@ -47,19 +66,7 @@ pub fn check(text: &str, path: &Path) -> Checked {
             if line == 0 {
                 text += &format!("{}: ", details.place);
             }
-            if !details.path.is_empty() {
-                text += &format!("{}: ", details.path);
-            }
-            text += &details.problem;
-            if let Some(name) = &details.suggestion {
-                text += &format!("; did you mean `{name}`?");
-            }
-            if !details.allowed.is_empty() {
-                text += &format!(" Allowed: {}.", details.allowed.join(", "));
-            }
-            if let Some(help) = &details.help {
-                text += &format!(" ({help})");
-            }
+            text += &in_words(&error);
             let (path, meant) = (details.path.clone(), details.suggestion.clone());
             let problem = Problem { fatal: true, line, column, path, text, meant };
             return Checked { scenario: None, problems: vec![problem], refusal: Some(error.to_string()) };

@@ -90,9 +90,9 @@ impl Recovery {
         })
     }
 
-    /// Whether there is something newer than what is kept, which [`Self::keep`] will keep in a moment.
-    pub fn is_behind(&self, dirty: bool) -> bool {
-        self.place.is_some() && dirty
+    /// Whether the unsaved text is newer than what is kept, so that [`Self::keep`] will keep it in a moment.
+    pub fn is_behind(&self, unsaved: Option<&str>) -> bool {
+        self.place.is_some() && self.kept.as_ref().map(|work| work.text.as_str()) != unsaved
     }
 }
 

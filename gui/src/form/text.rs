@@ -1,6 +1,7 @@
 //! Edits of a scenario's text by path. Everything else stays as it is written, and no comment is lost.
 
 use super::value;
+use crate::files::check;
 use sim_core::scenario::overrides::Override;
 use sim_core::scenario::tokens::{is_blank, tokens};
 use sim_core::scenario::tree::{Sources, Span};
@@ -46,7 +47,7 @@ pub fn set(text: &str, path: &str, ron: &str, library: &Library) -> Result<Strin
     if own == path {
         return with(ron);
     }
-    let problem = |error: ScenarioError| format!("{}: {}", error.details().path, error.details().problem);
+    let problem = |error: ScenarioError| check::in_words(&error);
     let value = reader::read(ron, 0).map_err(|error| error.problem)?;
     let change = [Override { path: path.to_owned(), span: Span::default(), value }];
     let merged = template(text)?.value(&own, &change).map_err(problem)?;

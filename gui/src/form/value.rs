@@ -51,6 +51,8 @@ pub fn ron(shape: &Shape, typed: &str) -> Result<String, String> {
             Err(_) => Err(format!("`{typed}` is not a whole number")),
         },
         Shape::Quantity(dimension) => {
+            // Messages and help quote their examples.
+            let typed = typed.trim_matches('"');
             dimension.parse(typed).map_err(|error| error.to_string())?;
             Ok(if dimension.bare.is_some() && is_number(typed) { typed.to_owned() } else { quoted(typed) })
         }

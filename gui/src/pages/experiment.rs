@@ -143,7 +143,8 @@ fn comparison(ui: &mut Ui, tokens: &Tokens, names: &[String; 2], found: &Replica
     let (key, others): (Vec<&Row>, Vec<&Row>) =
         changed.partition(|row| REGISTRY[row.metric].prominence == Prominence::Key);
     let text = format!(
-        "Differences have 95 % confidence intervals, and significant ones are highlighted. {} metrics are equal in every pair.",
+        "Differences have 95 % confidence intervals, and significant ones are highlighted. Those of shares are percentage points. \
+         {} metrics are equal in every pair.",
         found.rows.iter().filter(is_equal).count()
     );
     note(ui, tokens.faint, &text);

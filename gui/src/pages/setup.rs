@@ -69,11 +69,18 @@ fn search(ui: &mut Ui, tokens: &Tokens, setup: &mut Setup, rows: &[Row]) {
                 at the scenario's value.";
     note(ui, tokens.faint, text);
     let path = setup.row.path.clone();
-    let machines =
-        path.strip_suffix(".count").and_then(|fleet| rows::find(rows, &format!("{fleet}.sequencers")));
-    if let Some(row) = machines.filter(|row| row.is_written) {
-        let text = format!("{} is set, so more rollups than that share their sequencer machines.", row.path);
-        note(ui, tokens.warning, &text);
+    match setup.sequencers(rows) {
+        Some((_, true)) => {
+            _ = note(ui, tokens.faint, "With every count, each rollup keeps a sequencer machine of its own.")
+        }
+        Some((row, false)) => {
+            _ = note(
+                ui,
+                tokens.warning,
+                &format!("{} is set, so every count has that many machines.", row.path),
+            )
+        }
+        None => {}
     }
     ui.horizontal(|ui| {
         for (end, name) in setup.range.iter_mut().zip(["From", "to"]) {

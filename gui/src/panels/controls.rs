@@ -103,7 +103,8 @@ fn uplinks(plan: &Plan, factor: f64) -> String {
     let factor = factor * ppm(plan.network.bandwidth_scale_ppm);
     let classes = plan.nodes.hardware.iter().filter(|(_, share)| *share > 0).map(|(class, _)| class.up_bps);
     let ends = [classes.clone().min(), classes.max()];
-    match ends.map(|bps| format::bits_per_s((bps.unwrap_or(0) as f64 * factor) as u64)) {
+    match ends.map(|bps| format::bits_per_s((bps.unwrap_or(0) as f64 * factor) as u64).replace(' ', "\u{a0}"))
+    {
         [least, most] if least == most => format!("Uplinks: {least}"),
         [least, most] => format!("Uplinks: {least} to {most}"),
     }

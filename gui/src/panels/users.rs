@@ -7,7 +7,7 @@ use crate::export::Exportable;
 use crate::format;
 use crate::session::Session;
 use crate::theme::{Tokens, size};
-use eframe::egui::{RichText, Ui};
+use eframe::egui::{FontId, RichText, Ui};
 use egui_plot::Corner;
 use sim_core::observe::metrics;
 use sim_core::observe::plot::scale::Scale;
@@ -88,7 +88,11 @@ pub fn figure(ui: &mut Ui, tokens: &Tokens, label: &str, value: &str) {
     ui.vertical(|ui| {
         ui.spacing_mut().item_spacing.y = 0.0;
         ui.label(RichText::new(label).size(size::SMALL).color(tokens.faint));
-        ui.add(eframe::egui::Label::new(RichText::new(value).size(16.0).color(tokens.ink)).truncate());
+        // Words such as "not applicable" are longer than numbers.
+        let width =
+            ui.painter().layout_no_wrap(value.to_owned(), FontId::proportional(16.0), tokens.ink).size().x;
+        let size = if width > ui.available_width() { size::SMALL } else { 16.0 };
+        ui.label(RichText::new(value).size(size).color(tokens.ink));
     });
 }
 

@@ -457,7 +457,12 @@ impl Runner {
             snapshot.blocks.iter().filter(|b| b.published_ns > 0).count()
         };
         let before = count(self);
-        while count(self) == before {
+        let mut events = None;
+        while let Some(live) = &self.live {
+            // Only an event can publish a block, and a mined chain has none for minutes.
+            if events.replace(live.runs.events()) != events && count(self) != before {
+                break;
+            }
             let Some(live) = &self.live else { return Ok(()) };
             let now_ns = live.runs.now().0;
             if live.runs.is_finished() || self.shared.cancel.swap(false, Ordering::Relaxed) {

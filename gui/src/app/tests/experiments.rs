@@ -155,6 +155,11 @@ fn a_wrong_value_stays_in_its_field_and_out_of_the_text() {
     click(&mut window, "Undo");
     assert_eq!(text(&window), TINY);
 
+    enter(&mut window, "nodes.count", "13");
+    window.key_press(Key::Escape);
+    window.run_steps(2);
+    assert_eq!(text(&window), TINY);
+
     window.state_mut().files.document.set_text(TINY.replace("count: 12", "count: 14"));
     window.run_steps(2);
     assert_eq!(window.get_by_role_and_label(Role::TextInput, "nodes.count").value().as_deref(), Some("14"));
@@ -173,6 +178,21 @@ fn a_value_that_is_still_being_typed_is_part_of_the_experiment() {
     let row = found.rows.iter().find(|row| Some(row.metric) == arrived).expect("payloads arrive");
     assert!(row.difference.interval.mean < 0.0, "{row:?}");
     assert!(window.state().pages.experiments[0].source.text.contains("count: 14"));
+}
+
+#[test]
+fn a_scenario_that_names_a_file_by_a_relative_path_is_run_with_that_file() {
+    let (mut window, folder) = form_of(&TINY.replace("count: 12", r#"count: 12, regions: "mix.csv""#));
+    std::fs::write(folder.path().join("mix.csv"), "region,share\neu-central-1,1\nus-east-1,1\n")
+        .expect("written");
+    click(&mut window, "Sweep nodes.count");
+    click(&mut window, "Start");
+    let View::Sweep(opened) = finished(&mut window) else { panic!("it is a sweep") };
+    let plan = opened.scenario(2).expect("its last point").base;
+    assert_eq!(
+        (plan.nodes.count, plan.nodes.region_weights.iter().filter(|(_, share)| *share > 0).count()),
+        (24, 2)
+    );
 }
 
 #[test]

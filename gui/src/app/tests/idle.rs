@@ -13,6 +13,11 @@ const MINED: &str = r#"(
 fn a_paused_window_asks_for_no_further_frame() {
     let mut window = window("still.ron", &SMALL.replace("count: 60", "count: 24"));
     paused(&mut window);
+    // Unsaved work is backed up once, not again and again.
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    window.state_mut().recover_from(folder.path());
+    window.state_mut().files.document.set_text(format!("{SMALL}\n"));
+    window.step();
     rests(&mut window);
 }
 
