@@ -50,6 +50,10 @@ impl Outcome {
             answer =
                 Some([format!("{}: {}", question.path, answer_in_words(question, only)), shown.join("; ")]);
             warnings.extend(only.notes.iter().cloned());
+        } else if answers.iter().any(|answer| !answer.notes.is_empty()) {
+            warnings.push(
+                "Some limits have caveats, which are listed with their confidence intervals.".to_owned(),
+            );
         }
         let curves = (0..question.until.len()).filter(|_| answers.len() <= DRAWN);
         let curves = curves.map(|condition| curve(question, answers, condition)).collect();
@@ -104,7 +108,14 @@ fn curve(question: &Question, answers: &[Answer], condition: usize) -> Chart {
     let series = answers.iter().enumerate().flat_map(|(n, answer)| {
         let points =
             answer.tried.iter().map(|(value, own)| (*value as f64 / scale, own[condition].value.ok()));
-        crate::chart::with_intervals(n, &question.place(&answer.cell), &points.collect::<Vec<_>>())
+        let arm = Some(&question.arms[answer.cell.arm].name)
+            .filter(|_| question.arms.len() > 1 || question.along.is_empty());
+        let name: Vec<&str> = arm
+            .into_iter()
+            .chain(answer.cell.values.iter().map(|own| &own.label))
+            .map(String::as_str)
+            .collect();
+        crate::chart::with_intervals(n, &name.join(", "), &points.collect::<Vec<_>>())
     });
     let x = if unit.is_empty() { question.path.clone() } else { format!("{} ({unit})", question.path) };
     let metric = metrics::metric(bound.metric);

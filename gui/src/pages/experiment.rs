@@ -124,8 +124,15 @@ fn result(ui: &mut Ui, cx: &mut Cx<'_>, outcome: &mut Outcome) {
         note(ui, tokens.warning, warning);
     }
     match &mut outcome.view {
-        View::Limits { limits, curves, .. } => {
+        View::Limits { limits, answer, curves } => {
             limits.show_map(ui, cx);
+            if answer.is_none() {
+                CollapsingHeader::new("All limits with their confidence intervals")
+                    .default_open(!curves.is_empty())
+                    .show(ui, |ui| {
+                        limits.in_words().for_each(|text| _ = note(ui, tokens.ink, &text));
+                    });
+            }
             for (n, curve) in curves.iter().enumerate() {
                 let name = format!("Metric of condition {} against the values tried", n + 1);
                 let view = ChartView::new(&name, curve).height(150.0).axis_titles();

@@ -71,7 +71,7 @@ fn search(ui: &mut Ui, tokens: &Tokens, setup: &mut Setup, rows: &[Row]) {
     let path = setup.row.path.clone();
     match setup.sequencers(rows) {
         Some((_, true)) => {
-            _ = note(ui, tokens.faint, "With every count, each rollup keeps a sequencer machine of its own.")
+            _ = note(ui, tokens.faint, "With every count, each rollup keeps its own sequencer machine.")
         }
         Some((row, false)) => {
             _ = note(
@@ -117,7 +117,9 @@ fn search(ui: &mut Ui, tokens: &Tokens, setup: &mut Setup, rows: &[Row]) {
             let combo = combo.show_ui(ui, |ui| {
                 let is_numeric =
                     |row: &&Row| row.number_kind().is_some() && row.value.is_some() && row.path != path;
-                for row in rows::all(rows).into_iter().filter(is_numeric) {
+                let mut numeric: Vec<&Row> = rows::all(rows).into_iter().filter(is_numeric).collect();
+                numeric.sort_by_key(|row| (!row.is_written, row.path.split('.').count()));
+                for row in numeric {
                     let is_new = setup.along.iter().all(|(own, _)| *own != row.path);
                     if is_new && ui.selectable_label(false, format!("for each {}", row.path)).clicked() {
                         setup.along.push((row.path.clone(), proposed(Kind::Sweep, row)));

@@ -62,7 +62,7 @@ impl Limits {
         let tokens = cx.tokens;
         let is_clicked = self.map(ui, tokens);
         let Some(place) = self.chosen.and_then(|chosen| self.kept.places.get(chosen)) else {
-            ui.label(small(tokens, "Click a limit to run its scenario and to see its confidence interval."));
+            ui.label(small(tokens, "Click a limit to run its scenario."));
             return;
         };
         ui.label(RichText::new(place.name(&self.kept.along)).color(tokens.ink).strong());
@@ -102,7 +102,8 @@ impl Limits {
                 let shown = place.limit.as_deref().unwrap_or("no limit");
                 let name = format!("{}: {shown}", place.name(&self.kept.along));
                 response.widget_info(|| WidgetInfo::labeled(Role::Button, true, &name));
-                let response = response.on_hover_text(&name);
+                let response =
+                    response.on_hover_text(format!("{}: {}", place.name(&self.kept.along), place.told));
                 if response.clicked() {
                     (self.chosen, is_clicked) = (Some(*n), true);
                 }
@@ -149,6 +150,11 @@ impl Limits {
                 ui.label(small(tokens, "Grey cells have no limit or no bottleneck."));
             }
         });
+    }
+
+    /// Every limit in words, with its confidence interval and its caveats.
+    pub fn in_words(&self) -> impl Iterator<Item = String> {
+        self.kept.places.iter().map(|place| format!("{}: {}.", place.name(&self.kept.along), place.told))
     }
 
     /// The numbers that are drawn.
