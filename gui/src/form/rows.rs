@@ -226,9 +226,7 @@ mod tests {
         fn has(shape: &Shape, keys: &[&str]) -> bool {
             match shape {
                 _ if keys.is_empty() => true,
-                Shape::Group(fields) => among(fields, keys),
-                // Inline hardware classes are typed as one value.
-                Shape::Free(fields) => fields.is_empty() || among(fields, keys),
+                Shape::Group(fields) | Shape::Free(fields) => among(fields, keys),
                 Shape::List(item) => has(item, keys),
                 Shape::Choice(variants) => {
                     variants.iter().flat_map(|own| &own.payload).any(|own| has(own, keys))
@@ -239,7 +237,8 @@ mod tests {
         fn among(fields: &[Field], keys: &[&str]) -> bool {
             fields.iter().any(|field| field.key == keys[0] && has(&field.shape, &keys[1..]))
         }
-        for path in explain::keys() {
+        // Inline hardware classes are typed as one value.
+        for path in explain::keys().iter().filter(|path| !path.starts_with("nodes.hardware.")) {
             assert!(among(schema::scenario(), &path.split('.').collect::<Vec<_>>()), "{path}");
         }
     }
