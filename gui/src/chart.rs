@@ -2,7 +2,7 @@
 
 use crate::format;
 use crate::theme::{Tokens, size};
-use eframe::egui::{Color32, FontId, Response, RichText, Role, Stroke, Ui, WidgetInfo, vec2};
+use eframe::egui::{Color32, FontId, Response, RichText, Role, Stroke, TextStyle, Ui, WidgetInfo, vec2};
 use egui_plot::{
     AxisHints, Bar, BarChart, Corner, GridMark, HoverPosition, Legend, Line, LineStyle, MarkerShape, Plot,
     PlotUi, Points,
@@ -106,7 +106,7 @@ impl<'a> ChartView<'a> {
                 Some(format!("{plot_name}\n{across}\n{up}"))
             });
         if let Some(corner) = legend {
-            plot = plot.legend(Legend::default().position(corner));
+            plot = plot.legend(Legend::default().position(corner).text_style(TextStyle::Small));
         }
         if let Some(height) = height {
             plot = plot.height(height);

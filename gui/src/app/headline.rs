@@ -38,13 +38,13 @@ impl App {
         let both = [(Some(now), share), (whole, WHOLE)].into_iter();
         let both: Vec<_> =
             both.filter_map(|(words, share)| Some(words?.laid_out(ui, tokens, wide * share - 8.0))).collect();
-        // Within a run the bar only grows, so that the panels do not jump with every block.
+        // While time passes the bar only grows, so that the panels do not jump with every block.
         let needed =
             both.iter().map(|own| own.headline.size().y + own.text.size().y + 22.0).fold(HEIGHT, f32::max);
         let id = Id::unique(("headline", self.session.generation(), wide as u32));
         let height = ui.data_mut(|data| {
             let height = data.get_temp_mut_or(id, needed);
-            *height = height.max(needed);
+            *height = if self.session.frame.playing { height.max(needed) } else { needed };
             *height
         });
         let frame =

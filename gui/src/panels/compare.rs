@@ -197,7 +197,7 @@ fn title(ui: &mut Ui, cx: &mut Cx<'_>, rect: Rect, lane: usize, chosen: bool) {
     let name = painter.text(at, eframe::egui::Align2::LEFT_CENTER, &this.name, font, colour);
     let how = match (lane, this.paired) {
         (0, _) => "",
-        (_, true) => "same transactions in its blocks",
+        (_, true) => "same transactions",
         (_, false) => "different blocks",
     };
     let font = eframe::egui::FontId::proportional(size::SMALL);

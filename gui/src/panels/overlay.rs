@@ -145,6 +145,9 @@ fn legend(ui: &mut Ui, tokens: &Tokens, curves: &[Curve]) {
             ui.painter().rect_filled(mark, 1, tokens.lane(run.lane));
             ui.painter().galley(rect.left_top() + vec2(16.0, 1.0), galley, tokens.ink);
         }
+        ui.separator();
+        let drawn: Vec<_> = curves.iter().filter_map(|run| run.spent).collect();
+        parts::legend(ui, (tokens, Colouring::Resources), &drawn, None);
     });
 }
 
@@ -165,8 +168,6 @@ fn mean_gas<'a>(blocks: impl Iterator<Item = &'a BlockSummary>, slot_ns: u64) ->
 
 /// One stacked bar a run.
 fn bars(ui: &mut Ui, tokens: &'static Tokens, curves: &[Curve]) {
-    let drawn: Vec<_> = curves.iter().filter_map(|run| run.spent).collect();
-    parts::legend(ui, (tokens, Colouring::Resources), &drawn, None);
     let (rect, response) = ui.allocate_exact_size(ui.available_size(), Sense::hover());
     response.widget_info(|| WidgetInfo::labeled(Role::Image, true, "Where the time went, by run"));
     let painter = ui.painter_at(rect);

@@ -226,6 +226,7 @@ pub fn legend(
         own.map(|part| bar.get(part)).sum::<u64>() as f64 / bar.total_ns().max(1) as f64
     };
     let mut listed = Vec::new();
+    ui.spacing_mut().interact_size.y = 16.0;
     ui.horizontal_wrapped(|ui| {
         ui.spacing_mut().item_spacing = vec2(2.0, 0.0);
         for (name, colour) in ORDER.map(|part| colouring.of(tokens, part)) {
