@@ -13,7 +13,7 @@ use crate::rollups::Lane as Rollups;
 use sim_core::observe::analyse;
 use sim_core::observe::analysis::Answer;
 use sim_core::observe::measure::ArmSummary;
-use sim_core::observe::record::{Ending, Measurement, RunRecord};
+use sim_core::observe::record::RunRecord;
 use sim_core::simulation::Simulation;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -144,10 +144,9 @@ impl Shared {
 /// Finishes copies of the runs and analyses their records as the report does.
 fn added_up(mut whole: Whole, runs: Vec<Simulation>) -> Whole {
     let record = |run: Simulation| {
-        let now_ns = run.now().0;
         let over = run.is_finished();
         let record = run.finish();
-        if over { record } else { as_if_over(record, now_ns) }
+        if over { record } else { record.cut_short() }
     };
     let records: Vec<RunRecord> = runs.into_iter().map(record).collect();
     if whole.finished {
@@ -158,46 +157,4 @@ fn added_up(mut whole: Whole, runs: Vec<Simulation>) -> Whole {
     whole.answer = analysis.arms.iter().any(|arm| arm.blocks_measured > 0).then_some(analysis.answer);
     whole.runs = analysis.arms;
     whole
-}
-
-/// The record of a run that was broken off at `now_ns`, measured only as far as its blocks have had time to finish.
-fn as_if_over(mut record: RunRecord, now_ns: u64) -> RunRecord {
-    for chain in 0..record.measurements.len() {
-        record.measurements[chain] = finished_part(&record, chain, now_ns);
-    }
-    let last_slots: Vec<u32> = record.measurements.iter().map(|measured| measured.last_slot).collect();
-    // Until when users' transactions count, by chain; a fleet's is that of its L1.
-    let l1s = (0..last_slots.len()).chain(record.plan.rollups.iter().map(|fleet| fleet.l1 as usize));
-    let until_ns: Vec<u64> = l1s.map(|chain| record.submission_window_ns(chain)[1]).collect();
-    let counts = |chain: u32, ns: u64| ns < until_ns[chain as usize];
-    record.blocks.iter_mut().for_each(|b| b.measured &= b.slot <= last_slots[b.chain as usize]);
-    record.transactions.iter_mut().for_each(|t| t.measured &= counts(t.chain, t.submitted_ns));
-    let rollups = &mut record.rollups;
-    rollups.transactions.iter_mut().for_each(|t| t.measured &= counts(t.chain, t.submitted_ns));
-    rollups.trips.iter_mut().for_each(|t| t.measured &= counts(t.chain, t.started_ns));
-    rollups.crossings.iter_mut().for_each(|c| c.measured &= counts(c.chain, c.asked_ns));
-    rollups.blob_blocks.retain(|b| b.slot <= last_slots[b.chain as usize]);
-    // What is to be checked before trusting a result is said of results.
-    record.warnings.clear();
-    record
-}
-
-/// A chain's measured slots that started at least as long before `now_ns` as a run goes on after its last block.
-fn finished_part(record: &RunRecord, chain: usize, now_ns: u64) -> Measurement {
-    let (mut part, consensus) = (record.measurements[chain], &record.plan.chains[chain].consensus);
-    if part.ending == Ending::Complete || part.ending == Ending::Stalled && !consensus.keeps_time() {
-        return part;
-    }
-    let old_ns = now_ns.saturating_sub(consensus.drain_ns());
-    let mut blocks = record.blocks.iter().filter(|b| b.chain as usize == chain && b.slot >= part.first_slot);
-    let (young, young_ns) = if consensus.keeps_time() && consensus.end_ns(0).is_some() {
-        let slot = old_ns / consensus.interval_ns() + 1;
-        (slot as u32, slot * consensus.interval_ns())
-    } else {
-        let first = blocks.find(|b| b.slot_start_ns > old_ns);
-        first.map_or((part.last_slot + 1, part.to_ns), |b| (b.slot, b.slot_start_ns))
-    };
-    part.last_slot = young.clamp(part.first_slot, part.last_slot + 1) - 1;
-    part.to_ns = young_ns.clamp(part.from_ns, part.to_ns);
-    part
 }

@@ -163,7 +163,7 @@ pub enum RedundantSpec {
     /// They are delivered like all others.
     Simulated,
     /// An approximation for large runs: their bytes are counted, but they are not delivered. It needs `network.links: MaxMin`.
-    /// docs/benchmarks.md gives its gain and its error.
+    /// See docs/large-runs.md.
     Counted,
 }
 
