@@ -179,7 +179,7 @@ trait Run: Send {
     fn observe(&self, observer: &mut Observer, request: &Request, into: &mut Snapshot);
     fn placement(&self) -> Placement;
     fn clone_box(&self) -> Box<dyn Run>;
-    fn finish(self: Box<Self>, plan: Plan) -> RunRecord;
+    fn finish(self: Box<Self>, plan: Plan, is_early: bool) -> RunRecord;
 }
 
 /// A simulation that can be run, stepped, saved and restored.
@@ -434,11 +434,17 @@ impl Simulation {
 
     /// The digest that [`Simulation::finish`] would give now. This builds a whole record, but leaves the simulation unchanged.
     pub fn outcome_digest(&self) -> String {
-        self.world.clone_box().finish(self.plan.clone()).digest
+        self.world.clone_box().finish(self.plan.clone(), false).digest
     }
 
     /// Ends the run and returns its record.
     pub fn finish(self) -> RunRecord {
-        self.world.finish(self.plan)
+        self.world.finish(self.plan, false)
+    }
+
+    /// The same for a run that may not have reached its end. Only the blocks that have had time to finish are measured.
+    pub fn finish_early(self) -> RunRecord {
+        let is_early = !self.is_finished();
+        self.world.finish(self.plan, is_early)
     }
 }

@@ -146,7 +146,8 @@ fn added_up(mut whole: Whole, runs: Vec<Simulation>) -> Whole {
     let record = |run: Simulation| {
         let over = run.is_finished();
         let record = run.finish();
-        if over { record } else { record.cut_short() }
+        // Warnings would speak of the blocks that are still in flight.
+        if over { record } else { RunRecord { warnings: Vec::new(), ..record.cut_short() } }
     };
     let records: Vec<RunRecord> = runs.into_iter().map(record).collect();
     if whole.finished {

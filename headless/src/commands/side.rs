@@ -15,6 +15,11 @@ pub fn load(task: &SideTask, out: &mut dyn Write) -> Result<Side, Failure> {
     let source = task.path.display().to_string();
     let runs = if task.path.is_dir() {
         let manifest = read_manifest(&task.path).map_err(|e| Failure::BadInput(e.to_string()))?;
+        if let Some(partial) = &manifest.partial {
+            return Err(Failure::BadInput(format!(
+                "{source} cannot be reproduced. {partial}\n  help: name its scenario file to make the whole run"
+            )));
+        }
         if !task.set.is_empty() {
             writeln!(out, "note: --set does not apply to finished results: {source} is used unchanged")?;
         }

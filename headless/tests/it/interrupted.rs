@@ -59,6 +59,12 @@ fn a_kill_leaves_nothing_and_ctrl_c_a_partial_result_beside_the_earlier_one() {
     assert!(partial.contains("of its 90000 slots are measured; the arm `fast` is missing"), "{partial}");
     assert!(messages.contains(partial) && read("out-partial/manifest.json").contains(partial));
     assert!(read("out-partial/report.html").contains("This result is partial"));
+    assert!(!read("out-partial/report.html").contains("90,000 blocks, seed"));
+    let warnings = summary["arms"][0]["warnings"].to_string();
+    assert!(warnings.contains("per-node figures") && !warnings.contains("had not finished"), "{warnings}");
+    let mut diff = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+    let diff = diff.args(["diff", "out-partial", "long.ron"]).current_dir(folder).output().expect("it runs");
+    assert!(diff.status.code() == Some(2) && String::from_utf8_lossy(&diff.stderr).contains(partial));
     // Rates are those of the measured time, and the transactions include those that were streamed.
     let base = &summary["arms"][0];
     let rate = base["transactions_per_second"].as_f64().expect("a rate");

@@ -1,10 +1,10 @@
 //! The record of a run that was stopped before its end.
 
 use super::record::{Ending, Measurement, RunRecord};
+use std::collections::BTreeSet;
 
 impl RunRecord {
-    /// The record of a run that was stopped at `end_ns`, measured only as far as its blocks have had time to finish. Its warnings
-    /// are dropped, because they speak of the unfinished blocks.
+    /// The record of a run that was stopped at `end_ns`, measured only as far as its blocks have had time to finish.
     #[must_use]
     pub fn cut_short(mut self) -> Self {
         for chain in 0..self.measurements.len() {
@@ -22,8 +22,20 @@ impl RunRecord {
         rollups.trips.iter_mut().for_each(|t| t.measured &= counts(t.chain, t.started_ns));
         rollups.crossings.iter_mut().for_each(|c| c.measured &= counts(c.chain, c.asked_ns));
         rollups.blob_blocks.retain(|b| b.slot <= last_slots[b.chain as usize]);
-        self.warnings.clear();
         self
+    }
+
+    /// After [`RunRecord::cut_short`], marks the chains as complete whose measured blocks have all finished.
+    pub(crate) fn settle_endings(&mut self) {
+        let awaited =
+            self.node_blocks.iter().filter(|own| own.censored).map(|own| &self.blocks[own.block as usize]);
+        let unfinished: BTreeSet<u32> =
+            awaited.filter(|block| block.measured).map(|block| block.chain).collect();
+        for (chain, measured) in (0..).zip(&mut self.measurements) {
+            if measured.ending == Ending::CutOff && !unfinished.contains(&chain) {
+                measured.ending = Ending::Complete;
+            }
+        }
     }
 
     /// A chain's measured slots that started at least as long before the end as a run goes on after its last block.

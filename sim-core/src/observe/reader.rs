@@ -81,6 +81,9 @@ pub struct Manifest {
     pub scenario: String,
     /// Header comment of the scenario.
     pub question: String,
+    /// What is missing, if the runs were interrupted.
+    #[serde(default)]
+    pub partial: Option<String>,
     /// Version of Lightcone that ran it.
     pub version: String,
     /// Command that reproduces it.

@@ -222,8 +222,7 @@ impl Base {
         }
         let has_users = plan.chains.iter().any(|c| c.workload.users().is_some());
         let contents = has_users.then(|| Arc::new(simulation.contents()));
-        let record =
-            if simulation.is_finished() { simulation.finish() } else { simulation.finish().cut_short() };
+        let record = simulation.finish_early();
         let resources = Resources { execution_threads: NonZeroUsize::MIN, ..resources };
         Ok((record, Self { plan: plan.clone(), contents, resources, spool: hosting.spool.clone() }))
     }

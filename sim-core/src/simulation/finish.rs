@@ -149,7 +149,7 @@ impl<D: Dissemination> Run for World<D> {
         Box::new(self.clone())
     }
 
-    fn finish(mut self: Box<Self>, plan: Plan) -> RunRecord {
+    fn finish(mut self: Box<Self>, plan: Plan, is_early: bool) -> RunRecord {
         // Before blocks are closed: closed ones count as executed everywhere.
         let canonical: Vec<Vec<BlockIx>> = self.chains.iter().map(canonical_chain).collect();
         let measurements = self.measurements();
@@ -182,8 +182,12 @@ impl<D: Dissemination> Run for World<D> {
                 record.slots.extend(chain.take_slot_records(canonical, record.end_ns));
             }
         }
-        record.applications = applications(&self, &canonical, &record);
         record.digest = outcome_digest(&self, &record).to_string();
+        if is_early {
+            record = record.cut_short();
+            record.settle_endings();
+        }
+        record.applications = applications(&self, &canonical, &record);
         votes(&self, &mut record);
         record.warnings = warnings(&record);
         record.warnings.extend(lost_demand(&self));

@@ -7,7 +7,7 @@
 //!
 //! This looks at the receiver's state, which only a run in one partition may do.
 //!
-//! **Checked against** runs that deliver everything: `docs/benchmarks.md`.
+//! **Checked against** runs that deliver everything: `docs/studies/network-size.md`.
 
 use super::outgoing::Outgoing;
 use super::{CONTROL_BYTES, Fabric, ID_BYTES, MessageKind, NodeId, Slot, wire};

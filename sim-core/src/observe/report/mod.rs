@@ -102,7 +102,7 @@ pub fn page(records: &[RunRecord], analysis: &Analysis, report: &Report, figures
             @for figure in figures { a href={ "#" (figure.name) } { (figure.title) } " " }
             a href="#configuration" { "Configuration" }
         }
-        (section::numbered(figures, &conditions(records, meta)))
+        (section::numbered(figures, &conditions(records, report)))
         (configuration(records, meta))
     };
     document(&meta.scenario_name, &meta.scenario_name, body)
@@ -213,8 +213,12 @@ fn warning_list(analysis: &Analysis, meta: &ReportMeta) -> Markup {
 }
 
 /// What every caption ends with, so that it can stand alone.
-fn conditions(records: &[RunRecord], meta: &ReportMeta) -> String {
-    let range = |value: fn(&RunRecord) -> u64| {
+fn conditions(records: &[RunRecord], Report { meta, partial, .. }: &Report) -> String {
+    let blocks = |record: &RunRecord| match (partial, record.measurement(0)) {
+        (Some(_), own) => own.last_slot + 1 - own.first_slot,
+        (None, _) => record.plan.run.blocks,
+    };
+    let range = |value: &dyn Fn(&RunRecord) -> u64| {
         let values = || records.iter().map(value);
         match (values().min().unwrap_or(0), values().max().unwrap_or(0)) {
             (low, high) if low == high => count(low),
@@ -225,11 +229,12 @@ fn conditions(records: &[RunRecord], meta: &ReportMeta) -> String {
     let one_seed = seeds().all(|seed| Some(seed) == seeds().next());
     let seed = seeds().next().filter(|_| one_seed).map_or_else(String::new, |seed| format!(", seed {seed}"));
     format!(
-        "Lightcone {}, {}: {} nodes, {} blocks{seed}.",
+        "Lightcone {}, {}: {} nodes, {} blocks{seed}{}.",
         meta.version,
         meta.scenario_name,
-        range(|record| record.nodes.len() as u64),
-        range(|record| record.plan.run.blocks.into()),
+        range(&|record| record.nodes.len() as u64),
+        range(&|record| blocks(record).into()),
+        if partial.is_some() { ", partial result" } else { "" },
     )
 }
 

@@ -438,7 +438,7 @@ pub(in crate::scenario) fn written(plan: &NetworkPlan, nodes: &NodesPlan) -> Nod
         .with("jitter", written_jitter(&plan.jitter))
         .with("bandwidth", quantity(Factor(plan.bandwidth_scale_ppm)))
         .with("links", choice(links))
-        .maybe("redundant", plan.links.counts_redundant().then(|| choice("Counted")))
+        .with("redundant", choice(if plan.links.counts_redundant() { "Counted" } else { "Simulated" }))
         .with("connections", connections::written(plan, nodes))
         .with("topology", topology)
         .with("gossip", gossip::written(&plan.gossip))
