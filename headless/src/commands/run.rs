@@ -107,12 +107,21 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     report.partial.map_or(Ok(()), |partial| Err(Failure::Interrupted(format!("interrupted. {partial}"))))
 }
 
-/// A flag that the first Ctrl+C sets. The second one ends the process.
+/// A flag that the first Ctrl+C sets. A later one ends the process.
 fn on_interrupt() -> Result<Arc<AtomicBool>, Failure> {
-    let flag = Arc::new(AtomicBool::new(false));
-    signal_hook::flag::register_conditional_default(SIGINT, Arc::clone(&flag))
+    let [flag, is_armed] = [false; 2].map(|own| Arc::new(AtomicBool::new(own)));
+    signal_hook::flag::register_conditional_default(SIGINT, Arc::clone(&is_armed))
         .and_then(|_| signal_hook::flag::register(SIGINT, Arc::clone(&flag)))
         .map_err(|error| Failure::Failed(format!("cannot handle Ctrl+C: {error}")))?;
+    let watched = Arc::clone(&flag);
+    thread::spawn(move || {
+        while !watched.load(Ordering::Relaxed) {
+            thread::sleep(REDRAW);
+        }
+        // `timeout` sends its signal twice in a row, which is no second Ctrl+C.
+        thread::sleep(REDRAW);
+        is_armed.store(true, Ordering::Relaxed);
+    });
     Ok(flag)
 }
 
