@@ -317,7 +317,8 @@ fn check(record: &RunRecord, summary: &ArmSummary) -> Vec<String> {
     let never_verified = summary.to_verified.missing - summary.to_verified.censored;
     if never_verified > 0 {
         warnings.push(format!(
-            "{} of {} measured node-blocks were never verified; percentiles count them as later than all others.",
+            "{} of {} measured node-blocks were never verified, or too late to be recorded, as after an outage; \
+             percentiles count them as later than all others.",
             super::format::count(never_verified),
             super::format::count(summary.to_verified.samples)
         ));

@@ -2,7 +2,7 @@
 //!
 //! **Captures.** A gateway sends its transactions to the proposers of the next [`LEADERS`] slots, and again to later
 //! ones until it holds an L1 block with them final. `lead_ns` before its slot a proposer takes what has reached it, on
-//! the state that the L1 block it holds as head leads to, in the rollup's order, as far as gas, the base fee and the
+//! the state after the latest L1 block that it has executed, in the rollup's order, as far as gas, the base fee and the
 //! blobs of one batch allow; executes it on its own cores; compresses it; and offers the batch to itself. A batch that is
 //! not ready when the slot begins, or that others outbid, is lost, and so is one in an L1 block that loses: its
 //! transactions go to later proposers. A batch whose L1 block was built on another branch than the batch is void: it is
@@ -32,6 +32,7 @@ use crate::chain::tree::BlockIx;
 use crate::consensus::l1::L1View;
 use crate::execution::host::{RunError, timers};
 use crate::execution::state::WorldState;
+use crate::kernel::ids::NodeId;
 use crate::net::message::{CONTROL_BYTES, MessageKind};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -183,7 +184,7 @@ impl Based {
     /// A gateway sends again what is not on the L1.
     pub fn on_resend(&mut self, cx: &mut Context<'_>, l1: &mut impl L1View, gateway: usize) {
         let node = cx.core.gateways[gateway].node;
-        let head = l1.head(node);
+        let head = executed_head(l1, node);
         let mut states: BTreeMap<u32, Option<&WorldState>> = BTreeMap::new();
         let is_missing = |handle: &u32| {
             let tx = &cx.core.txs[*handle as usize];
@@ -217,7 +218,7 @@ impl Based {
         }
         let here = self.inboxes.remove(&slot).unwrap_or_default();
         self.inboxes = self.inboxes.split_off(&slot);
-        let head = l1.head(self.schedule.proposer(slot));
+        let head = executed_head(l1, self.schedule.proposer(slot));
         let mut by_rollup: BTreeMap<u32, BTreeSet<u32>> = BTreeMap::new();
         for tx in here {
             by_rollup.entry(cx.core.txs[tx as usize].rollup).or_default().insert(tx);
@@ -386,6 +387,15 @@ impl Based {
         }
         core
     }
+}
+
+/// The latest block that a node has executed on the branch of its head. What other nodes have executed is unknown to it.
+fn executed_head(l1: &mut impl L1View, node: NodeId) -> BlockIx {
+    let mut block = l1.head(node);
+    while block != BlockIx::GENESIS && !l1.ledger().is_verified(block, node) {
+        block = l1.ledger().get(block).built_on;
+    }
+    block
 }
 
 /// The transactions of a batch, in the rollup's order, nonces without gaps; and whether one that could pay found no gas left.

@@ -69,7 +69,7 @@ pub struct ExperimentCost {
     "about {} of memory are needed, and {} are available; reduce `nodes.count`, `run.blocks`, the workload, \
      `chain.gas_limit` or the number of parts in `network.gossip`{}",
     size(*.needed_bytes), size(*.available_bytes),
-    if *.arms { ", leave out arms, or run with `--threads 1`, one arm at a time" } else { "" }
+    if *.arms { ", or leave out arms; they need least with `--threads 1`" } else { "" }
 )]
 pub struct TooLittleMemory {
     /// Estimated need, bytes.

@@ -15,8 +15,8 @@ use std::sync::Mutex;
 
 /// Scenarios that the test draws unless it is told otherwise.
 const DEFAULT_CASES: u64 = 1_000;
-/// Later cases with a pair of features that none of those has.
-const RARE: [u64; 4] = [1_415, 1_563, 1_779, 1_592];
+/// Later cases with a combination of features that none of those has.
+const RARE: [u64; 5] = [1_415, 1_563, 1_779, 1_592, 6_720];
 /// Later cases that have found a fault. They run along with the first ones.
 const ONCE_FAILED: &[u64] = &[
     609, 1341, 1474, 1553, 1815, 2091, 2156, 2379, 3606, 3806, 3813, 3834, 4038, 5559, 8332, 8363, 8834, 9985,
