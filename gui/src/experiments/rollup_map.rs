@@ -12,6 +12,8 @@ const RESULTS: &str = include_str!("../../../docs/studies/how-many-rollups.csv")
 /// The study simulates every demand at the first rate, tx/s, and at the second if it needs more than [`FEW`] rollups.
 const RATES: [f64; 2] = [500.0, 2_000.0];
 const FEW: u32 = 8;
+/// The nodes of the study's L1.
+const NODES: u32 = 1_000;
 
 /// A demand with the machines that serve it.
 #[derive(Debug)]
@@ -72,6 +74,7 @@ impl Cell {
         let rate = RATES[usize::from(count > FEW)];
         let (scale, times) = (rate / self.demand as f64, rate / RATES[0]);
         let mut changes = vec![
+            ("nodes.count", NODES.to_string()),
             ("rollups.0.count", count.to_string()),
             ("rollups.0.demand.rate", format!("\"{rate} tx/s\"")),
             ("rollups.0.execution.speed", ((self.speed * scale * 1e6).round() / 1e6).to_string()),
@@ -157,7 +160,10 @@ mod tests {
         }
         let own = cells().iter().find(|cell| (cell.demand, cell.speed, cell.mbps) == (10_000, 1.0, 30.0));
         let own = own.expect("the shipped scenario's cell");
-        let set = vec![format!("rollups.0.count={}", own.count().expect("it is served"))];
+        let set = vec![
+            "nodes.count=1000".to_owned(),
+            format!("rollups.0.count={}", own.count().expect("it is served")),
+        ];
         let shipped =
             Scenario::load_with(SCENARIO, &Changes { set, ..Changes::default() }).expect("it is shipped");
         assert!(plan(own) == shipped.base);

@@ -12,6 +12,8 @@ use sim_core::sweep::find::{self, Asked, Extras, Open, Progress, Question, Readi
 
 const NAME: &str = "how-many-rollups";
 const SEEDS: u32 = 3;
+/// The size of the L1. The shipped scenario has fewer nodes, to be quick.
+const NODES: &str = "nodes.count=1000";
 /// The demand that is simulated at first, tx/s.
 const SIMULATED: f64 = 500.0;
 /// Blocks of few transactions vary more and share less work, which overstates the number of rollups. A case that needs more than
@@ -42,7 +44,7 @@ const REMOTE: &str =
 /// Designs, each with its changes to the scenario.
 const DESIGNS: [(&str, &[&str]); 10] = [
     ("serial EVM", &[]),
-    ("serial EVM, with three times the L1 nodes", &[r#""nodes.count": 270"#]),
+    ("serial EVM, with 90 nodes on the L1", &[r#""nodes.count": 90"#]),
     ("serial, with tokens and pools in WASM", &[r#""rollups.0.demand.wasm": ["erc20", "swap"]"#]),
     ("Block-STM on 8 cores", &[PARALLEL]),
     ("Block-STM on 16 cores, state in memory, no state root", &[PARALLEL, IN_MEMORY]),
@@ -151,7 +153,10 @@ fn arms(cases: &[String], set: &[&str]) -> Changes {
     let arms: Vec<String> =
         cases.iter().enumerate().map(|(n, keys)| format!(r#"("{n}", {{ {keys} }})"#)).collect();
     let compare = format!("compare=[{}]", arms.join(", "));
-    Changes { set: set.iter().map(ToString::to_string).chain([compare]).collect(), ..Changes::default() }
+    Changes {
+        set: [NODES].iter().chain(set).map(ToString::to_string).chain([compare]).collect(),
+        ..Changes::default()
+    }
 }
 
 /// The fewest rollups, from `least` to `most`, with which each case meets the conditions.

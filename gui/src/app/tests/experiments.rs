@@ -237,9 +237,10 @@ fn a_click_on_the_rollup_map_runs_that_cell() {
         .iter()
         .find(|own| (own.demand, own.speed, own.mbps) == (10_000, 0.3, 100.0));
     let count = format!("rollups.0.count={}", cell.and_then(|own| own.count()).expect("it is served"));
-    let set = [&count, "rollups.0.execution.speed=0.015", "rollups.0.follower.down=5 Mbit/s"]
-        .map(str::to_owned)
-        .into();
+    let set =
+        [&count, "nodes.count=1000", "rollups.0.execution.speed=0.015", "rollups.0.follower.down=5 Mbit/s"]
+            .map(str::to_owned)
+            .into();
     let expected = Scenario::load_with("how-many-rollups", &Changes { set, ..Changes::default() })
         .expect("it is shipped");
     assert!(app.pages.shown == Page::Live && app.session.plan().is_some_and(|plan| **plan == expected.base));
