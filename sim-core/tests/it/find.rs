@@ -42,18 +42,35 @@ fn values(answers: &[Answer]) -> Vec<f64> {
     answers.iter().map(|answer| answer.limit.as_ref().expect("a limit").ends().0).collect()
 }
 
+/// The payload takes a downlink 8 ms, or 800 ms where it is slowed down.
+const SOME_SLOW: &str = r#"(version: 1, base: "broadcast", run: (blocks: 2, warm_up: 0),
+  nodes: (count: 100, hardware: { "same": (up: "100 Gbit/s", down: "10 Mbit/s", cores: 1) }),
+  network: (gossip: Direct), consensus: Broadcast(payload: "10 kB"),
+  interventions: [(at: "1 ms", change: Bandwidth(factor: 0.01, of: Nodes(share: "10 %")))])"#;
+
 #[test]
 fn the_median_holds_until_half_of_the_nodes_are_slow() {
-    // The payload takes a downlink 8 ms, or 800 ms where it is slowed down.
-    let scenario = r#"(version: 1, base: "broadcast", run: (blocks: 2, warm_up: 0),
-        nodes: (count: 100, hardware: { "same": (up: "100 Gbit/s", down: "10 Mbit/s", cores: 1) }),
-        network: (gossip: Direct), consensus: Broadcast(payload: "10 kB"),
-        interventions: [(at: "1 ms", change: Bandwidth(factor: 0.01, of: Nodes(share: "10 %")))])"#;
     let dir = tempfile::tempdir().expect("a folder");
     let asked = asked("interventions.0.change.of.share", "arrived_p50 <= 600 ms", &[]);
-    let (found, _) = answers(dir.path(), scenario, &asked, 1).expect("an answer");
+    let (found, _) = answers(dir.path(), SOME_SLOW, &asked, 1).expect("an answer");
     // The search has steps of 5 %, and one node is 2 % of the limit.
     assert!((values(&found)[0] / 500_000.0 - 1.0).abs() < 0.07, "{:?}", values(&found));
+}
+
+/// The median jumps where half of the nodes are slow. With a bound near the top of the jump, the interpolated share lies beyond it.
+#[test]
+fn the_interval_covers_the_limit_although_the_interpolated_value_fails() {
+    let dir = tempfile::tempdir().expect("a folder");
+    // At 30 %, the jump is so near the neighbour that holds that no value between them is confirmed.
+    for (precision_ppm, is_neighbour) in [(200_000, false), (300_000, true), (400_000, false)] {
+        let question = asked("interventions.0.change.of.share", "arrived_p50 <= 780 ms", &[]);
+        let (found, _) =
+            answers(dir.path(), SOME_SLOW, &Asked { precision_ppm, ..question }, 1).expect("an answer");
+        let (value, _, high) = found[0].limit.as_ref().expect("a limit").ends();
+        assert_eq!(found[0].tried.iter().any(|(share, _)| *share as f64 == value), is_neighbour, "{value}");
+        // The jump is between 50 and 51 of the 100 nodes.
+        assert!(value < 510_000.0 && high.expect("two seeds") > 500_000.0, "{value} to {high:?}");
+    }
 }
 
 /// Transfers fill the blocks; what they need is as good as nothing but for what a test takes away.

@@ -5,8 +5,8 @@
 //! ```
 //!
 //! **Captures** the border between values at which all conditions hold, on average over several seeds, and values at which one
-//! fails. All values share their seeds. The border is interpolated linearly between neighbouring values, if a run confirms that
-//! the conditions hold there; its confidence interval is a jackknife over the seeds. [`bottleneck`] measures the bottleneck
+//! fails. All values share their seeds. The border is interpolated linearly between neighbouring values, and moved back until a
+//! run confirms it; its confidence interval is a jackknife over the seeds. [`bottleneck`] measures the bottleneck
 //! just beyond the border, as for a single run. Each resource is also improved by 10 % to see how far the border moves.
 //! **Leaves out** pairs of borders between tested values, and the parameter's effect on settings that the scenario does not tie
 //! to it. **Parameters** [`Asked`]. **Checked against** closed forms (`tests/it/find.rs`).
@@ -377,12 +377,12 @@ impl Search<'_> {
         let metric = question.until[condition].metric;
         let bottleneck =
             (!is_count).then(|| self.bottleneck(cell, (fails, failing), metric, gains)).transpose()?;
-        let (value, runs) = self.confirmed(cell, &curve, border, log)?;
+        let Confirmed { value, runs, slack } = self.confirmed(cell, &curve, border, log)?;
         if question.until.iter().all(|until| Some(until.metric) != metrics::position("block_interval_ms")) {
             notes.extend(overrun(&question.plan(cell, value, None, 0)?, &runs));
         }
         let missing_beyond = missing(failing, metric);
-        let log = curve.interval(border, math::ln(value as f64));
+        let log = curve.interval(border, math::ln(value as f64), slack);
         notes.extend(curve.advice(&log));
         let shown = question.shown.iter().map(|metric| Reading::of(&runs, *metric)).collect();
         Ok(Ok(Limit { is_greatest, log, condition, gains, missing_beyond, shown, of_rollups, bottleneck }))
@@ -468,28 +468,39 @@ impl Search<'_> {
             .collect())
     }
 
-    /// A value near the interpolated one, `log`, at which the conditions hold, and its runs. Interpolation alone can land on
-    /// the wrong side of a step in the metric, or between two integers.
+    /// A value near the interpolated one, `log`, at which the conditions hold. Interpolation alone can land on the wrong side
+    /// of a step or of noise in the metric, or between two integers.
     fn confirmed(
         &self,
         cell: &Cell,
         curve: &Curve<'_>,
         border: Border,
         log: f64,
-    ) -> Result<(u64, Runset), FindError> {
+    ) -> Result<Confirmed, FindError> {
         let question = self.question;
-        let [holds, fails] = [border.holds, border.fails].map(|step| question.value(curve.ground, step));
-        let near = question.rounded_towards(math::exp(log), holds);
-        if (holds.min(fails) + 1..holds.max(fails)).contains(&near) {
+        let [holds, mut fails] = [border.holds, border.fails].map(|step| question.value(curve.ground, step));
+        // The last value that may hold before one that failed here.
+        let mut furthest: Option<u64> = None;
+        let confirmed = |value: u64, runs: Runset, furthest: Option<u64>| {
+            let slack = furthest.map_or(0.0, |furthest| math::ln(furthest as f64 / value as f64).abs());
+            Confirmed { value, runs, slack }
+        };
+        for share in BACK_OFF {
+            let near =
+                question.rounded_towards(math::exp(log + share * (math::ln(holds as f64) - log)), holds);
+            if !(holds.min(fails) + 1..holds.max(fails)).contains(&near) {
+                continue;
+            }
             match self.runs_at(cell, near, None) {
                 Ok(runs) if question.until.iter().all(|own| own.holds(mean(&runs, own.metric, None))) => {
-                    return Ok((near, runs));
+                    return Ok(confirmed(near, runs, furthest));
                 }
-                Ok(_) | Err(FindError::Scenario(_)) => {}
+                Ok(_) => (fails, furthest) = (near, Some(if near > holds { near - 1 } else { near + 1 })),
+                Err(FindError::Scenario(_)) => {}
                 Err(error) => return Err(error),
             }
         }
-        Ok((holds, curve.steps[&border.holds].clone()))
+        Ok(confirmed(holds, curve.steps[&border.holds].clone(), furthest))
     }
 
     fn runs_at(&self, cell: &Cell, value: u64, push: Option<Push>) -> Result<Runset, FindError> {
@@ -511,6 +522,17 @@ impl Search<'_> {
             Ok(curve.holds(step, None))
         })
     }
+}
+
+/// The values tried for a limit, as shares of the way from the interpolated value back to the neighbour that holds.
+const BACK_OFF: [f64; 4] = [0.0, 0.125, 0.25, 0.5];
+
+/// A value at which runs have shown that the conditions hold.
+struct Confirmed {
+    value: u64,
+    runs: Runset,
+    /// How much further the limit may lie if the interpolated value failed, as the logarithm of a ratio.
+    slack: f64,
 }
 
 /// By seed, the values of all metrics.
@@ -643,15 +665,15 @@ impl<'a> Curve<'a> {
         (holds + (fails - holds) * share, condition)
     }
 
-    /// The jackknife confidence interval of a border at `log`, over the seeds.
-    fn interval(&self, border: Border, log: f64) -> Interval {
+    /// The jackknife confidence interval of a border at `log`, over the seeds, widened by `slack`.
+    fn interval(&self, border: Border, log: f64, slack: f64) -> Interval {
         let n = self.question.replications as usize;
         let others: Vec<f64> = (0..n).map(|seed| self.without(seed, border)).collect();
         let mean = others.iter().sum::<f64>() / n as f64;
         let squares: f64 = others.iter().map(|other| (other - mean) * (other - mean)).sum();
         let error = math::sqrt(squares * (n - 1) as f64 / n as f64);
         let half = stats::t_quantile(0.5 + CONFIDENCE / 2.0, (n - 1) as f64) * error;
-        Interval { n, mean: log, half: Some(half) }
+        Interval { n, mean: log, half: Some(half + slack) }
     }
 
     /// Advice if the interval of a limit is wider than the range that was searched.
