@@ -189,7 +189,9 @@ impl Outcome {
             return Verdict::Failed;
         }
         let passes = |row: &Row| row.holds() || known_misses::excuses(&self.check, row);
-        match (finding.rows.iter().all(Row::holds), self.check.understood_miss.is_some()) {
+        // The quick effort may leave out the row that is known to miss.
+        let has_known_miss = finding.rows.iter().any(|row| known_misses::band(&self.check, row).is_some());
+        match (finding.rows.iter().all(Row::holds), has_known_miss) {
             (true, false) => Verdict::Holds,
             (true, true) => Verdict::NoLongerMissed,
             (false, true) if finding.rows.iter().all(passes) => Verdict::UnderstoodMiss,

@@ -30,6 +30,7 @@ const KNOWN_MISSES: &[(&str, &str, f64)] = &[
     ("workload-mainnet", "disk-2026: AccessList, 16 cores", 6.3),
     ("clients-new-payload", "ethrex: gain from access lists", 2.73),
     ("clients-new-payload", "besu: p95", 267.0),
+    ("bitcoin-gervais-grid", "all rows: stale blocks over published", 1.34),
     ("bitcoin-compact-blocks", "half of the nodes", 22.0),
     ("bitcoin-compact-blocks", "nine tenths", 27.0),
     ("bitcoin-measured", "2012, 87 kB: half", 2.5),

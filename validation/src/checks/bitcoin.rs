@@ -26,7 +26,11 @@ pub const GERVAIS: Check = Check {
              (results, topology, lines, hash power)",
     tolerance: "25 % for medians; 30 % for stale blocks pooled over all rows: what a user needs to compare sizes and intervals. \
                 A single row has few stale blocks and gets two standard errors more",
-    understood_miss: None,
+    understood_miss: Some(
+        "stale blocks depend on where the other pools stand in a pool's queue of 700 to 800 requests. The authors' pools announce a block \
+         to each other first, and each link has a latency of its own; here the order is random, and latency depends only on the regions. \
+         The size of this effect has not been measured",
+    ),
     run: gervais,
 };
 
@@ -36,6 +40,7 @@ pub const INTERVALS: Check = Check {
     question: "How long does a block take to reach the median node, and how many are lost, if blocks come more often?",
     expected: "as in the authors' table for blocks that are announced first, at intervals that their network keeps up with: 0.1 MB every 60 and \
                20 s, 0.5 MB every 150 and 60 s, 1 MB every 150 s",
+    understood_miss: None,
     run: intervals,
     ..GERVAIS
 };

@@ -177,6 +177,7 @@ fn a_known_miss_is_shown_and_excused_within_its_band_until_it_holds_again() {
     assert_eq!(outcome(known, 300.0).verdict(), Verdict::Missed);
     assert_eq!(outcome(known, 800.0).verdict(), Verdict::NoLongerMissed);
     assert_eq!(outcome("another row", 490.0).verdict(), Verdict::Missed);
+    assert_eq!(outcome("another row", 800.0).verdict(), Verdict::Holds);
     let html = page::html(&[outcome(known, 490.0)], "x");
     assert!(html.contains(check.understood_miss.unwrap()) && html.contains("(known miss: "));
 }
