@@ -111,7 +111,7 @@ struct Timed<'a> {
     block: &'a BlockRecord,
     index: usize,
     /// The block whose times stand for its own: itself, except that a stale block counts until the next canonical one was final,
-    /// which settles its slot.
+    /// which settles its slot. A leader that lags can start its view after later ones, and those do not count as next.
     source: Option<usize>,
     /// Whether a missing time can be censored. Finality that has stalled is not.
     may_be_censored: bool,
@@ -143,14 +143,18 @@ impl<'a> Latencies<'a> {
 
     fn timed(self, milestone: Milestone) -> Vec<Timed<'a>> {
         let (record, is_final) = (self.record, milestone == Milestone::Final);
-        let (mut timed, mut canonical) = (Vec::new(), None);
+        // The chain's canonical blocks from this one on, the last one first.
+        let (mut timed, mut later) = (Vec::new(), Vec::<usize>::new());
         for (index, block) in record.blocks.iter().enumerate().rev() {
-            let later = canonical.filter(|at: &usize| record.blocks[*at].chain == block.chain);
-            canonical = if block.canonical { Some(index) } else { later };
+            if later.last().is_some_and(|at| record.blocks[*at].chain != block.chain) {
+                later.clear();
+            }
+            later.extend(block.canonical.then_some(index));
             let applies = !(milestone.needs_consensus() && is_broadcast(record, block.chain));
             if applies && is_timed(record, block) && self.chain.is_none_or(|chain| chain == block.chain) {
                 let has_stalled = record.measurement(block.chain as usize).ending == Ending::Stalled;
-                let source = if is_final { canonical } else { Some(index) };
+                let is_next = |at: &usize| record.blocks[*at].slot_start_ns >= block.slot_start_ns;
+                let source = if is_final { later.iter().copied().rfind(is_next) } else { Some(index) };
                 timed.push(Timed { block, index, source, may_be_censored: !(is_final && has_stalled) });
             }
         }

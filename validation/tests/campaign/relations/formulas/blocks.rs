@@ -85,9 +85,10 @@ fn times_ns(tables: &Tables, milestone: &str, is_online_only: bool) -> Vec<Optio
         let Some(column) = column(tables, block, milestone) else { continue };
         let number = block.number("block") as usize;
         let source = match milestone {
-            "final" => {
-                tables.all("blocks")[number..].iter().find(|b| chain(b) == chain(block) && b.is("canonical"))
-            }
+            "final" => tables.all("blocks")[number..]
+                .iter()
+                .filter(|b| b.number("slot_start_ns") >= block.number("slot_start_ns"))
+                .find(|b| chain(b) == chain(block) && b.is("canonical")),
             _ => Some(block),
         };
         let others = source.map_or(&[][..], |source| &rows[source.number("block") as usize]);
