@@ -14,9 +14,9 @@ use crate::scenario::plan::{FillPlan, GossipPlan, WorkloadPlan};
 /// `blobs-on-home-lines`, and of `shorter-slots` and `timing-games`, which differ from it by a factor of two.
 const STREAM_NS: f64 = 450.0;
 const SATURATED_NS: f64 = 2_000.0;
-/// Uplinks that cannot keep up collect streams, and make each of their events dearer by up to this factor. Fitted to
-/// `post-quantum-votes`.
-const OVERLOAD_MAX: f64 = 2.5;
+/// The slowest uplinks collect streams as their load approaches 1, which makes each event dearer by up to this factor. Fitted to
+/// `post-quantum-votes` and `shorter-slots`.
+const OVERLOAD_MAX: f64 = 3.0;
 /// Events per node and second for which its uplink is saturated under congestion control: windows advance, and slow copies are
 /// requested again. Fitted to the shipped scenarios with blocks of megabytes.
 const SATURATED_EVENTS_PER_S: f64 = 40.0;
@@ -60,8 +60,8 @@ pub(crate) fn totals<T: Trials>(plan: &Model, shared: bool, trials: &mut T) -> R
         let rhythm = trials.rhythm(plan, chain)?;
         idle = rhythm.idle;
         let slots = f64::from(plan.last_slot_of(chain)) + views::blocks_while_draining(plan, chain);
-        let (sending_s, beacon) = (sending_s(plan, chain), beacon::events(plan, chain, degree(plan)));
-        let saturated = SATURATED_EVENTS_PER_S * sending_s;
+        let (sending, beacon) = (sending(plan, chain), beacon::events(plan, chain, degree(plan)));
+        let saturated = SATURATED_EVENTS_PER_S * sending.mean_s;
         // Events of large messages, per node and slot.
         let mut large = beacon.all - beacon.small;
         if beacon::blobs_in_columns(chain) > 0 {
@@ -73,8 +73,8 @@ pub(crate) fn totals<T: Trials>(plan: &Model, shared: bool, trials: &mut T) -> R
             work_ns += slots * parted.messages * scanning_ns(&parted, nodes);
         }
         events += nodes * slots * (rhythm.busy + saturated + large + beacon.small);
-        let load = sending_s * 1e9 / views::interval_ns(plan, chain) as f64;
-        let saturated_ns = SATURATED_NS * load.clamp(1.0, OVERLOAD_MAX);
+        let load = sending.longest_s * 1e9 / views::interval_ns(plan, chain) as f64;
+        let saturated_ns = SATURATED_NS * (OVERLOAD_MAX * load).clamp(1.0, OVERLOAD_MAX);
         let stream_ns =
             plan.network.transport.map_or(0.0, |_| if load > 1.0 { saturated_ns } else { STREAM_NS });
         work_ns +=
@@ -153,10 +153,16 @@ fn add_full_blocks(totals: &mut Totals, (plan, chain): (&Model, &ChainModel), sa
     }
 }
 
-/// The mean time for which an uplink sends a block's whole messages under congestion control, s.
-fn sending_s(plan: &Model, chain: &ChainModel) -> f64 {
+/// The time for which the uplinks send a block's whole messages under congestion control.
+#[derive(Default)]
+struct Sending {
+    mean_s: f64,
+    longest_s: f64,
+}
+
+fn sending(plan: &Model, chain: &ChainModel) -> Sending {
     if plan.network.transport.is_none() {
-        return 0.0;
+        return Sending::default();
     }
     let copies = |gossip: &GossipPlan| match gossip.carrier() {
         GossipPlan::Gossipsub(own) => degree(plan).min(own.mesh.into()) - 1.0,
@@ -170,7 +176,9 @@ fn sending_s(plan: &Model, chain: &ChainModel) -> f64 {
     let classes = || plan.nodes.hardware.iter().map(|(class, share)| (class.up_bps as f64, *share as f64));
     let s_per_bit = classes().map(|(bps, share)| share / bps).sum::<f64>()
         / classes().map(|(_, share)| share).sum::<f64>().max(1.0);
-    8.0 * bytes * s_per_bit * 1e6 / plan.network.bandwidth_scale_ppm as f64
+    let slowest_bps = plan.nodes.drawn_classes().map(|class| class.up_bps).min().unwrap_or(u64::MAX);
+    let bits = 8.0 * bytes * 1e6 / plan.network.bandwidth_scale_ppm as f64;
+    Sending { mean_s: bits * s_per_bit, longest_s: bits / slowest_bps as f64 }
 }
 
 /// Events of a part at a node.
