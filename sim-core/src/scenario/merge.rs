@@ -99,7 +99,8 @@ pub fn normalise(root: &mut Node) -> Result<(), Span> {
     Ok(())
 }
 
-fn is_scale(node: &Node) -> bool {
+/// Whether a value of `network.latency` is a factor instead of a table.
+pub(super) fn is_scale(node: &Node) -> bool {
     match &node.value {
         Value::Number(_) => true,
         // "-2x" is a scale too: a refused one.

@@ -299,6 +299,16 @@ fn parameters_without_effect_are_warned_about() {
             "compare \"x\"",
             "replaces the base's 2x",
         ),
+        (
+            "compare: [(\"x\", { \"network.connections\": (loss: 0.001) })],",
+            "compare \"x\"",
+            "also turns off congestion control",
+        ),
+        (
+            "compare: [(\"x\", { \"network.latency\": \"2x\", \"network.latency_scale\": 3 })],",
+            "compare \"x\"",
+            "only the later one counts",
+        ),
     ];
     for (line, path, snippet) in cases {
         let scenario = parse(&format!("(\n  version: 1,\n  {line}\n)")).unwrap_or_else(|e| panic!("{e}"));

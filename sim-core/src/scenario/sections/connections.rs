@@ -32,7 +32,8 @@ pub struct ConnectionsSpec {
     /// preset's `transport` off. Allowed: 1 ms to 1 h. Default: never.
     pub slow_start: Option<Duration>,
     /// Packet loss rate of every connection. A lost packet is retransmitted one round trip later, but a lost erasure-coded chunk
-    /// is not. Setting it replaces a preset's `class_loss`. Allowed: 0 to 0.2. Default: 0.
+    /// is not. Setting it replaces a preset's `class_loss`, and a preset's own value applies only without `transport`.
+    /// Allowed: 0 to 0.2. Default: 0.
     pub loss: Option<Real>,
     /// Header overhead, as a share of message bytes. Allowed: 0 to 1. Default: 0.
     pub headers: Option<Real>,

@@ -5,6 +5,7 @@
 
 use super::{WarningKind, denies};
 use crate::scenario::error::Warning;
+use crate::scenario::merge::is_scale;
 use crate::scenario::model::Model;
 use crate::scenario::overrides::Arm;
 use crate::scenario::tree::{Node, Sources};
@@ -78,6 +79,24 @@ pub(in crate::scenario) fn of_pair(base: &Model, plan: &Model, arm: &Arm, source
     }
     if plan.seed != base.seed {
         messages.push("this arm has another seed, so it is not paired with the base".to_owned());
+    }
+    let change = |path: &str| arm.changes.iter().find(|change| change.path == path);
+    let names_model =
+        |group: &Node| ["transport", "window", "slow_start"].iter().any(|key| group.get(key).is_some());
+    if base.network.transport.is_some()
+        && plan.network.transport.is_none()
+        && change("network.connections")
+            .is_some_and(|own| !own.value.entries().is_empty() && !names_model(&own.value))
+    {
+        let text = "`network.connections` is replaced whole, so this arm also turns off congestion control; change one key \
+                    by its path, as in `network.connections.loss`";
+        messages.push(text.to_owned());
+    }
+    if change("network.latency").is_some_and(|own| is_scale(&own.value))
+        && change("network.latency_scale").is_some()
+    {
+        let text = "this arm scales the latency by `network.latency` and by `network.latency_scale`; only the later one counts";
+        messages.push(text.to_owned());
     }
     let scales = [
         ("network.bandwidth", base.network.bandwidth_scale_ppm, plan.network.bandwidth_scale_ppm),
