@@ -322,7 +322,7 @@ impl Chain {
         }
     }
 
-    /// Where peers of its subnets are down, a node may lack columns of blocks before `ix`. It asks the sender of `ix`.
+    /// After an outage of its own or of its subnets' peers, a node may lack columns of blocks before `ix`. It asks the sender of `ix`.
     fn ask_for_columns<D: Dissemination>(
         &mut self,
         host: &mut Host<'_, D>,
@@ -337,7 +337,9 @@ impl Chain {
         let lacks = |block: &BlockIx| {
             self.ledger.id(*block).slot < slot && !self.has_blobs(host.fabric, node, *block)
         };
-        let lacking: Vec<BlockIx> = self.core.nodes.waiting(node).iter().copied().filter(lacks).collect();
+        let payloads = self.payloads.iter().flat_map(|payloads| payloads.waiting(node));
+        let lacking: Vec<BlockIx> =
+            self.core.nodes.waiting(node).iter().chain(payloads).copied().filter(lacks).collect();
         for block in lacking {
             let next = self
                 .offers

@@ -120,9 +120,9 @@ impl Offers {
         self.send(cx, peer, Message::Lack { node: cx.node, block }, CONTROL_BYTES)
     }
 
-    /// A peer lacks columns of a block. If the node has accepted it, it sends as many as a node keeps.
+    /// A peer lacks columns of a block. If the node is past the wait for them, it sends as many as a node keeps.
     pub(super) fn send_columns(&mut self, cx: &mut Context<'_>, to: NodeId, block: BlockIx) -> Option<Next> {
-        if !cx.ledger.is_accepted(block, cx.node) {
+        if !cx.ledger.is_accepted(block, cx.node) || awaits_payload(cx, block) {
             return None;
         }
         let (parts, bytes) = self.plan.messages(self.contents(block).blobs);
@@ -134,7 +134,7 @@ impl Offers {
 
     /// The columns that the node asked for have arrived.
     pub(super) fn on_columns(&mut self, cx: &Context<'_>, block: BlockIx) -> Option<Next> {
-        cx.core.nodes.waiting(cx.node).contains(&block).then(|| {
+        (cx.core.nodes.waiting(cx.node).contains(&block) || awaits_payload(cx, block)).then(|| {
             self.given.insert((block, cx.node));
             Next::Blobs(block)
         })
@@ -228,4 +228,9 @@ fn publish_in_turn(cx: &mut Context<'_>, mut items: Vec<Slot>) {
     let first = uniform_below(random, items.len().max(1) as u64);
     items.rotate_left(first as usize);
     items.into_iter().for_each(|item| cx.publish(item));
+}
+
+/// Whether the node has yet to execute a block's later payload, which needs the columns in its block's place.
+fn awaits_payload(cx: &Context<'_>, block: BlockIx) -> bool {
+    cx.ledger.get(block).payload.is_some() && !cx.ledger.is_verified(block, cx.node)
 }
