@@ -468,9 +468,12 @@ impl Slots {
         self.close_quorum(node, aggregate.block, now, number + 1);
     }
 
-    /// Makes a block and its ancestors final for a node that has a quorum for it.
+    /// Makes a block and its ancestors final for a node that has a quorum for it. If votes take longer than a slot, there can
+    /// be quorums on two branches, and the node keeps the first.
     fn close_quorum(&mut self, node: NodeId, block: BlockIx, now: Moment, closing_aggregate: u32) {
-        if self.slots.aggregation.has_new_quorum(&self.ledger, &self.schedule, node, block) {
+        if self.slots.aggregation.has_new_quorum(&self.ledger, &self.schedule, node, block)
+            && self.ledger.tree.is_ancestor(self.root(node), block)
+        {
             self.finalise(node, block, now, closing_aggregate, block);
         }
     }
