@@ -285,8 +285,11 @@ pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
         };
         COST_KEYS.into_iter().filter(|key| !is_needed(key)).for_each(idle);
         // A block with proofs counts as executed only once they have arrived.
-        if !own.has(is_client) && chain.beacon.as_ref().is_none_or(|own| own.proofs.is_none()) {
-            idle("execution.pipeline.blocks");
+        let is_immediate =
+            !own.has(is_client) && chain.beacon.as_ref().is_none_or(|own| own.proofs.is_none());
+        // It still orders the events of blocks that arrive together.
+        if is_immediate && context.written("execution.pipeline.blocks") {
+            context.warn("execution.pipeline.blocks", "blocks are empty, so execution cannot fall behind");
         }
         return;
     }
