@@ -501,6 +501,10 @@ impl Case {
         let second = match second {
             "one chain" => None,
             "faster broadcast" => Some(r#"consensus: Broadcast(interval: "700 ms", payload: "2 kB")"#),
+            // It inherits the blobs, and needs as long for them.
+            "slower slots" if deadline.contains("1100") => {
+                Some(r#"chain: (slot: "3 s", attest_by: "1500 ms"), consensus: Slots(committees: 1)"#)
+            }
             "slower slots" => {
                 Some(r#"chain: (slot: "3 s", attest_by: "1 s"), consensus: Slots(committees: 1)"#)
             }

@@ -27,7 +27,7 @@ const OUTSIDE_THE_RUN: [&str; 4] = ["answer", "metrics", "run.partitions", "run.
 /// Conditions under which a small run reaches its limits and timeouts, each for the keys that begin with a prefix. A key that
 /// matters under one of them has an effect in the model, and only a run can tell whether it is reached. Changes that a
 /// scenario refuses are left out.
-const STRESSES: [(&str, &[&str]); 13] = [
+const STRESSES: [(&str, &[&str]); 16] = [
     // Some blocks are late enough to be reorged.
     (
         "consensus.boost",
@@ -44,13 +44,35 @@ const STRESSES: [(&str, &[&str]); 13] = [
             "network.latency_scale=1",
         ],
     ),
+    // A block is on time, and its payload is not.
+    (
+        "consensus.payload.",
+        &[r#"interventions=[(at: "4500 ms", change: Latency(70)), (at: "5500 ms", change: Latency(1))]"#],
+    ),
+    // Swaps move the prices apart, so that users bridge.
+    (
+        "economy.bridges.",
+        &[
+            "interventions=[]",
+            r#"economy.demand.rate="60 tx/s""#,
+            r#"economy.demand.mix={"swap": 1}"#,
+            r#"economy.value.median="1 eth""#,
+            "run.blocks=4",
+        ],
+    ),
     // Blobs are missing from the blobpools, so that their columns are sent.
     ("chain.blobs.", &["interventions=[]", "chain.blob_pool.private=0.5"]),
     ("chain.data_columns.", &["interventions=[]", "chain.blob_pool.private=0.5"]),
     // Execution falls behind.
     (
         "execution.",
-        &["interventions=[]", "execution.speed=0.001", r#"workload.rate="60 tx/s""#, "run.blocks=12"],
+        &[
+            "interventions=[]",
+            "execution.speed=0.001",
+            r#"workload.rate="60 tx/s""#,
+            r#"chain.gas_limit="10 Mgas""#,
+            "run.blocks=12",
+        ],
     ),
     // Messages are large, and links are congested and lose packets.
     (
@@ -78,6 +100,17 @@ const STRESSES: [(&str, &[&str]); 13] = [
             "network.bandwidth=0.01",
             "network.connections.loss=0",
             "network.latency_scale=1",
+        ],
+    ),
+    // A node fetches large blocks, which are streams also where blocks are datagrams and nobody votes.
+    (
+        "network.",
+        &[
+            r#"interventions=[(at: "2500 ms", change: Kill(Node(1))), (at: "12 s", change: Restore(All))]"#,
+            "chain.batches=None",
+            "workload=Fill(Calldata)",
+            "network.bandwidth=0.01",
+            "run.blocks=16",
         ],
     ),
     // Votes need several round trips, also where blocks are datagrams.

@@ -10,7 +10,7 @@ use super::draw::{Case, SLOT_MS};
 use sim_core::chain::schedule::Schedule;
 use sim_core::observe::measure::{ArmSummary, summarise};
 use sim_core::observe::metrics::{Missing, REGISTRY, Unit};
-use sim_core::observe::record::{BlockRecord, Ending, Group, RunRecord, TransactionRecord};
+use sim_core::observe::record::{BlockRecord, Ending, Group, NodeBlockRecord, RunRecord, TransactionRecord};
 use sim_core::observe::{ReportMeta, WriteOptions, analyse, read_results, write_results};
 use sim_core::scenario::plan::{LinkDiscipline, Plan};
 use sim_core::scenario::{Changes, Library, Scenario};
@@ -104,6 +104,11 @@ impl Trial<'_> {
         self.case.has("slack") || self.case.has("long rounds") && self.case.has_views()
     }
 
+    /// Whether the run warns that nodes have finalised conflicting blocks.
+    fn has_split(&self) -> bool {
+        self.record.warnings.iter().any(|own| own.contains("finalised conflicting blocks"))
+    }
+
     /// Expensive relations are checked in one of `n` cases.
     fn is_one_of(&self, n: u64) -> bool {
         self.case.number.is_multiple_of(n)
@@ -165,6 +170,14 @@ fn all_chains_cover_the_measured_time(trial: &Trial<'_>) -> Checked {
     Ok(true)
 }
 
+/// Whether another miner found a block at nearly the same time.
+fn is_in_a_race(record: &RunRecord, block: &BlockRecord) -> bool {
+    let is_near = |other: &&BlockRecord| {
+        other.chain == 0 && other.slot_start_ns.abs_diff(block.slot_start_ns) < SLOT_NS / 10
+    };
+    record.blocks.iter().filter(is_near).count() > 1
+}
+
 fn a_healthy_chain_loses_nothing(trial: &Trial<'_>) -> Checked {
     let Trial { case, record, summary, .. } = trial;
     if !case.has("no outage") || !trial.has_slack() || case.has("long rounds") && case.has("slower slots") {
@@ -182,13 +195,7 @@ fn a_healthy_chain_loses_nothing(trial: &Trial<'_>) -> Checked {
         summary.votes_due
     );
     ensure!(summary.empty_share == 0.0, "payloads were missed");
-    // Two miners may find blocks at nearly the same time.
-    let has_rival = |block: &BlockRecord| {
-        let is_near = |other: &&BlockRecord| {
-            other.chain == 0 && other.slot_start_ns.abs_diff(block.slot_start_ns) < SLOT_NS / 10
-        };
-        case.has("nakamoto") && record.blocks.iter().filter(is_near).count() > 1
-    };
+    let has_rival = |block: &BlockRecord| case.has("nakamoto") && is_in_a_race(record, block);
     ensure!(measured(record).all(|block| block.canonical || has_rival(block)), "a block is not canonical");
     let (made, slots) = (measured(record).count() as u32, record.measurements[0].slots());
     ensure!(
@@ -237,7 +244,9 @@ fn canonical_holds_what_most_finalised(trial: &Trial<'_>) -> Checked {
     let is_miner_slow = trial.case.has("nakamoto") && trial.case.has("long rounds");
     let left =
         trial.record.blocks.iter().find(|block| block.final_quantiles_ns[0].is_some() && !block.canonical);
-    ensure!(left.is_none() || is_miner_slow, "{left:?}");
+    // One round of votes is not safe if they take longer than a slot, and the run must then say so.
+    let is_unsafe = trial.case.has("single-slot finality") && !trial.case.has_views() && !trial.has_slack();
+    ensure!(left.is_none() || is_miner_slow || is_unsafe && trial.has_split(), "{left:?}");
     Ok(true)
 }
 
@@ -280,6 +289,13 @@ fn a_node_that_returns_takes_part_again(trial: &Trial<'_>) -> Checked {
     let Trial { case, record, .. } = trial;
     if !case.has("one returns") && !case.has("halt and restart") || !case.has("slack") {
         return Ok(false);
+    }
+    // A miner that buried a block of its own while it was cut off never gives it up, and the run must then say so.
+    let is_buried =
+        |row: &NodeBlockRecord| row.final_ns.is_some() && !record.blocks[row.block as usize].canonical;
+    if case.has("nakamoto") && record.node_blocks.iter().any(is_buried) {
+        ensure!(trial.has_split(), "{:?}", record.warnings);
+        return Ok(true);
     }
     let back_ns = case.outage_ms[1] * 1_000_000;
     // It has listened for a slot, and then heard of a block from which to catch up.
@@ -341,8 +357,10 @@ fn a_longer_run_leaves_earlier_blocks_unchanged(trial: &Trial<'_>) -> Checked {
 
 fn it_does_not_matter_which_node_is_slow(trial: &Trial<'_>) -> Checked {
     let case = trial.case;
-    // A sparse graph is not symmetric. In a mesh, one more hop matters only to miners, whose blocks can be that close.
-    let is_sparse = case.has("flood") || case.has("gossipsub") && case.has("nakamoto");
+    // A sparse graph is not symmetric. Other protocols pick peers and relays by number, and one more hop decides a race of miners.
+    let has_race =
+        case.has("nakamoto") && measured(&trial.record).any(|block| is_in_a_race(&trial.record, block));
+    let is_sparse = case.has("flood") || has_race;
     // Relays and provers are drawn by node number, so they move relative to the proposers.
     let has_roles = case.has("relays") || case.has("proofs");
     if !case.has("slow node") || !case.has("no outage") || is_sparse || has_roles {
