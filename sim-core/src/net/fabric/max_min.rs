@@ -523,17 +523,25 @@ impl MaxMin {
 
     /// When a node's uplink would have sent all that it has, had it nothing else to wait for, ns; 0: it has nothing.
     pub fn free_ns(&self, node: usize, now_ns: u64) -> u64 {
-        let mut free_ns = now_ns.max(self.links[node].datagrams_ns);
-        self.unsent(node, now_ns, |_, left_ns| free_ns += left_ns);
-        if self.links[node].over.is_empty() { 0 } else { free_ns }
+        let Link { over, datagrams_ns, .. } = &self.links[node];
+        if over.is_empty() {
+            return 0;
+        }
+        let sending_ns: u64 = over.iter().map(|own| self.left_ns(node, own.stream, now_ns)).sum();
+        now_ns.max(*datagrams_ns) + sending_ns + self.queues.backlog_ns(node)
+    }
+
+    /// The time that the rest of a node's stream takes at the uplink's full rate, ns.
+    fn left_ns(&self, node: usize, index: u32, now_ns: u64) -> u64 {
+        let left_bits = self.streams[index as usize].left_bits_at(now_ns) + self.rest_bits(index);
+        (left_bits / self.links[node].bits_per_ns).round() as u64
     }
 
     /// Shows a node's messages, each with the time that its rest takes at the uplink's full rate, ns.
     pub fn unsent(&self, node: usize, now_ns: u64, mut f: impl FnMut(&Outgoing, u64)) {
         for over in &self.links[node].over {
             let stream = &self.streams[over.stream as usize];
-            let left_bits = stream.left_bits_at(now_ns) + self.rest_bits(over.stream);
-            f(&stream.message, (left_bits / self.links[node].bits_per_ns).round() as u64);
+            f(&stream.message, self.left_ns(node, over.stream, now_ns));
             self.queues.of(stream.queue).for_each(|message| f(message, message.line_ns));
         }
     }
@@ -694,6 +702,33 @@ mod tests {
         assert_eq!((net.links[0].datagrams_ns, net.streams[0].at_ns), (138_000_000, 148_000_000));
         net.fail(0, 131_000_000);
         assert_eq!(net.links[0].datagrams_ns, 0);
+    }
+
+    #[test]
+    fn an_uplink_is_free_after_all_that_it_still_has_to_send() {
+        const MS: u64 = 1_000_000;
+        let mut net = MaxMin::new([[8_000_000; 2]; 3].into_iter());
+        let (kept, expiring) = (Queueing::InOrder, Queueing::Until(0));
+        let messages =
+            [(1, 10, kept), (1, 20, expiring), (1, 40, kept), (2, 80, kept), (2, 160, kept), (2, 320, kept)];
+        for (to, line_ms, queueing) in messages {
+            net.add(0, Outgoing { bytes: 1, ..message([0, to], line_ms * MS) }, FREE, queueing);
+        }
+        net.settle(0);
+        assert_eq!([0, 1].map(|node| net.free_ns(node, 0)), [630 * MS, 0]);
+        assert!(net.withdraw((0, 2), 0, |own| own.line_ns == 160 * MS).is_some());
+        assert_eq!(net.free_ns(0, 0), 470 * MS);
+        // The first message shares the uplink and ends after 20 ms, when the one behind it has expired.
+        net.streams[0].due_ns = 20 * MS;
+        assert!(net.end(0, 20 * MS).is_some());
+        net.settle(20 * MS);
+        assert_eq!(net.free_ns(0, 20 * MS), (20 + 40 + 70 + 320) * MS);
+        net.change(0, 20 * MS, [16_000_000; 2]);
+        assert_eq!(net.free_ns(0, 20 * MS), (20 + 215) * MS);
+        assert_eq!(net.fail(0, 20 * MS).len(), 3);
+        net.add(30 * MS, message([0, 1], 5 * MS), FREE, kept);
+        net.settle(30 * MS);
+        assert_eq!(net.free_ns(0, 30 * MS), 35 * MS);
     }
 
     /// The relative errors of single streams' rates under random traffic, sorted. No link may be overloaded meanwhile.

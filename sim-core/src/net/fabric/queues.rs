@@ -61,6 +61,8 @@ const _: () = assert!(size_of::<Entry>() == 64);
 pub(super) struct Queues {
     entries: Vec<Entry>,
     free: Vec<u32>,
+    /// By sender, the time that its waiting messages take on its uplink, ns. Adding it up on demand would be quadratic in a backlog.
+    backlog_ns: Vec<u64>,
     /// Messages that have expired and are not accounted for yet.
     pub expired: Vec<Outgoing>,
 }
@@ -83,6 +85,10 @@ impl Queues {
         }
         queue.len += 1;
         queue.units = queue.units.wrapping_add(message.bytes.div_ceil(UNIT_BYTES) as u32);
+        if self.backlog_ns.len() <= message.from.index() {
+            self.backlog_ns.resize(message.from.index() + 1, 0);
+        }
+        self.backlog_ns[message.from.index()] += message.line_ns;
     }
 
     /// Takes out the entry `index`, which follows `before`.
@@ -97,6 +103,7 @@ impl Queues {
         }
         queue.len -= 1;
         queue.units = queue.units.wrapping_sub(entry.message.bytes.div_ceil(UNIT_BYTES) as u32);
+        self.backlog_ns[entry.message.from.index()] -= entry.message.line_ns;
         self.free.push(index);
         entry
     }
@@ -137,11 +144,19 @@ impl Queues {
         self.indices(queue).map(|index| &self.entries[index as usize].message)
     }
 
+    /// The time that the messages in all of a node's queues take on its uplink, ns.
+    pub fn backlog_ns(&self, node: usize) -> u64 {
+        self.backlog_ns.get(node).copied().unwrap_or(0)
+    }
+
     /// The uplink needs this many times as long for a queue's messages from now on.
     pub fn stretch(&mut self, queue: Queue, stretch: f64) {
         for index in self.indices(queue).collect::<Vec<_>>() {
             let message = &mut self.entries[index as usize].message;
+            let backlog_ns = &mut self.backlog_ns[message.from.index()];
+            *backlog_ns -= message.line_ns;
             message.line_ns = (message.line_ns as f64 * stretch).ceil() as u64;
+            *backlog_ns += message.line_ns;
         }
     }
 
@@ -152,6 +167,6 @@ impl Queues {
     }
 
     pub fn heap_bytes(&self) -> usize {
-        self.entries.capacity() * size_of::<Entry>()
+        self.entries.capacity() * size_of::<Entry>() + self.backlog_ns.capacity() * size_of::<u64>()
     }
 }
