@@ -284,7 +284,7 @@ fn noisy(dir: &Path, range: &str, seed: u64, replications: u32) -> Answer {
 }
 
 #[test]
-#[ignore = "takes 12 minutes; part of .ci/full"]
+#[ignore = "201 searches; the step `coverage` of .ci/full"]
 fn nominal_95_percent_intervals_cover_the_limit_for_at_least_90_percent_of_the_seeds() {
     const SEEDS: u64 = 200;
     let limit = |seed, replications| {
