@@ -92,13 +92,12 @@ pub fn dependencies(lock: &str) -> BTreeSet<String> {
     let value = |entry: &str, key: &str| {
         entry.lines().find_map(|line| line.strip_prefix(key)).map(|text| text.trim_matches('"').to_owned())
     };
+    let package = |entry| Some((value(entry, "name = ")?, value(entry, "version = ")?, entry));
+    let packages: Vec<_> = lock.split("[[package]]").filter_map(package).collect();
     let (mut found, mut open) = (BTreeSet::new(), vec!["sim-core"]);
     // A dependency is written as its name, and with its version if there are several.
     while let Some(wanted) = open.pop() {
-        for entry in lock.split("[[package]]") {
-            let Some((name, version)) = value(entry, "name = ").zip(value(entry, "version = ")) else {
-                continue;
-            };
+        for (name, version, entry) in packages.iter().filter(|(name, ..)| wanted.starts_with(name)) {
             let id = format!("{name} {version}");
             if (wanted == name || wanted.split(" (").next() == Some(&id)) && found.insert(id) {
                 let is_ours = value(entry, "source = ").is_none();

@@ -10,7 +10,9 @@
 //! - host time enters a result.
 
 mod atomic_write;
+pub(crate) mod cold_sort;
 pub mod digest;
+pub(crate) mod encode;
 pub mod event;
 pub(crate) mod extensible;
 mod extension;
@@ -19,6 +21,7 @@ pub mod jitter;
 pub mod math;
 pub mod prefetch;
 pub mod random;
+pub(crate) mod sorted;
 pub(crate) mod threads;
 pub mod time;
 pub mod wheel;

@@ -43,7 +43,7 @@ pub fn address(kind: AccountKind, index: u64) -> Address {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::collections::BTreeSet;
+    use crate::kernel::sorted::SortedSet;
 
     #[test]
     fn addresses_never_change() {
@@ -66,7 +66,7 @@ mod tests {
     #[test]
     fn addresses_are_distinct_over_kinds_and_numbers() {
         let kinds = [AccountKind::Person, AccountKind::Proposer, AccountKind::Contract];
-        let all: BTreeSet<Address> =
+        let all: SortedSet<Address> =
             kinds.iter().flat_map(|kind| (0..2_000).map(|index| address(*kind, index))).collect();
         assert_eq!(all.len(), 6_000);
     }

@@ -9,10 +9,10 @@
 use super::fork::Fork;
 use super::transaction::string_len;
 use crate::kernel::extensible::is_default;
+use crate::kernel::sorted::SortedMap;
 use parallel_evm::BlockGas;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 
 /// Upper bound on the RLP length of a block without its transactions, bytes.
 pub(crate) const ENVELOPE_BYTES: u64 = 700;
@@ -178,14 +178,14 @@ impl PlainBytes {
 pub(crate) struct Limiter {
     pub room: Room,
     /// By slot and proposer.
-    reached: BTreeMap<(u32, u32), LimitKind>,
+    reached: SortedMap<(u32, u32), LimitKind>,
     /// The blocks that do not fit into one message with their access lists, by slot and proposer.
-    oversized: BTreeMap<(u32, u32), PlainBytes>,
+    oversized: SortedMap<(u32, u32), PlainBytes>,
 }
 
 impl Limiter {
     pub fn new(limits: BlockLimits) -> Self {
-        Self { room: limits.room(), reached: BTreeMap::new(), oversized: BTreeMap::new() }
+        Self { room: limits.room(), reached: SortedMap::new(), oversized: SortedMap::new() }
     }
 
     /// Records the limit that a block reached, if any, and its length.

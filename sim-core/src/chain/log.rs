@@ -1,6 +1,6 @@
 //! An append-only list whose entries can be freed one by one. Clones share all but the newest few thousand.
 
-use std::collections::{BTreeMap, BTreeSet};
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use std::ops::{Index, IndexMut};
 use std::sync::Arc;
 
@@ -17,14 +17,14 @@ pub(crate) struct Log<T> {
     newest: Vec<T>,
     len: usize,
     /// By piece that is not freed yet: the places of its forgotten entries.
-    forgotten: BTreeMap<usize, BTreeSet<u16>>,
+    forgotten: SortedMap<usize, SortedSet<u16>>,
     /// What is left of the freed pieces.
-    strays: BTreeMap<usize, T>,
+    strays: SortedMap<usize, T>,
 }
 
 impl<T> Default for Log<T> {
     fn default() -> Self {
-        let (forgotten, strays) = (BTreeMap::new(), BTreeMap::new());
+        let (forgotten, strays) = (SortedMap::new(), SortedMap::new());
         Self { full: Vec::new(), newest: Vec::new(), len: 0, forgotten, strays }
     }
 }

@@ -3,6 +3,7 @@
 use super::inputs::Changed;
 use super::replications::{Replicated, Row, STEPS, mean_distribution};
 use super::side::Side;
+use crate::kernel::encode;
 use crate::observe::format::three_digits;
 use crate::observe::place::move_aside;
 use crate::observe::plot::bars::Rows;
@@ -99,7 +100,8 @@ pub fn open(dir: &Path, sides: [&Side; 2]) -> Result<(Store, Option<PathBuf>), S
     let mark = dir.join("compare.json");
     if !mark.exists() {
         fs::create_dir_all(dir).map_err(io_error("create", dir))?;
-        let text = serde_json::json!({ "format": FORMAT, "seed": seed, "plans": sides.map(Side::plan) });
+        let plans = encode::json_value(&sides.map(Side::plan)).expect("plans can be written");
+        let text = serde_json::json!({ "format": FORMAT, "seed": seed, "plans": plans });
         write_whole(&mark, text.to_string().as_bytes())?;
     }
     Ok((Store { dir: dir.to_owned() }, moved))
@@ -108,7 +110,7 @@ pub fn open(dir: &Path, sides: [&Side; 2]) -> Result<(Store, Option<PathBuf>), S
 fn make_room_for(dir: &Path, sides: [&Side; 2], seed: u64) -> Result<Option<PathBuf>, StoreError> {
     let Ok(text) = fs::read_to_string(dir.join("compare.json")) else { return Ok(None) };
     let there: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
-    let plans = serde_json::to_value(sides.map(Side::plan)).unwrap_or_default();
+    let plans = encode::json_value(&sides.map(Side::plan)).unwrap_or_default();
     if there["plans"] == plans && there["seed"] == seed {
         return Ok(None);
     }
@@ -155,8 +157,7 @@ pub fn write_plots(
         digests: found.pairs.iter().map(|p| p.runs.each_ref().map(|r| r.digest.as_str())).collect(),
         plans: sides.map(Side::plan),
     };
-    let text =
-        serde_json::to_string_pretty(&manifest).map_err(io::Error::other).map_err(io_error("write", dir))?;
+    let text = encode::pretty_json(&manifest).map_err(io::Error::other).map_err(io_error("write", dir))?;
     write_whole(&dir.join("compare.json"), text.as_bytes())?;
     let page = dir.join("report.html");
     let warnings = found.warnings(&Store { dir: dir.to_owned() }, sides);

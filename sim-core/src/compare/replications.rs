@@ -2,6 +2,7 @@
 //! it has the same workload. What they share cancels out of the differences.
 
 use super::side::Side;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math::sqrt;
 use crate::observe::metrics as registry;
 use crate::observe::precision::{Bounds, Observation, Pairs, has_t_interval, range};
@@ -106,7 +107,7 @@ impl Replicated {
         });
         let mut all = of_runs(&stored.collect::<Vec<_>>());
         all.extend((0..2).filter_map(|side| self.missing_values(side)));
-        all.sort_by_key(|warning| warning.kind);
+        all.cold_sort_by_key(|warning| warning.kind);
         all
     }
 

@@ -47,6 +47,7 @@ use crate::gossip::Dissemination;
 use crate::gossip::params::ForwardRule;
 use crate::kernel::event::{Event, Moment};
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::items::{Item, Slot};
 use crate::net::message::{MessageKind, Topic};
@@ -63,7 +64,6 @@ use payload::{ACCESS_LIST, PAYLOAD, Payloads};
 use proofs::Proofs;
 use publication::Publication;
 use slices::Slices;
-use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use voting::Voting;
 
@@ -108,7 +108,7 @@ pub struct Chain {
     /// Whether a block may never reach a node although none is down, so that nodes fetch what they lack.
     pub(crate) loses_blocks: bool,
     /// By open block and node: when it had the block's certificate, ns; 0: not yet.
-    certified: BTreeMap<BlockIx, Vec<u64>>,
+    certified: SortedMap<BlockIx, Vec<u64>>,
     pub(super) slots: SlotsState,
     /// The consensus protocol; `None` during one of its callbacks.
     protocol: Option<Protocol>,
@@ -157,7 +157,7 @@ impl Chain {
             opaque: None,
             build_time_ns: None,
             loses_blocks: false,
-            certified: BTreeMap::new(),
+            certified: SortedMap::new(),
             slots: SlotsState::default(),
             protocol: Some(Protocol::default()),
         }
@@ -195,7 +195,7 @@ impl Chain {
         blob_pool: Option<BlobPool>,
         proofs: Option<Proofs>,
     ) {
-        self.core.records = Some(BTreeMap::new());
+        self.core.records = Some(SortedMap::new());
         self.publication = publication;
         self.slots.epochs = epochs.map(Box::new);
         self.blob_pool = blob_pool.map(Box::new);

@@ -10,9 +10,9 @@ use crate::chain::tree::{BlockIx, BlockTree};
 use crate::execution::record::ExecutionRecord;
 use crate::execution::trace::BlockTrace;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::SimTime;
 use crate::net::items::Slot;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// What one node knows of one block. All times ns; 0: not yet.
@@ -101,7 +101,7 @@ pub struct Ledger {
     nodes: usize,
     /// Closed blocks that a node has not executed (it was down, it executes after voting, or the payload never came), and
     /// when it accepted them, ns; 0: not yet.
-    lacking: BTreeMap<(BlockIx, NodeId), u64>,
+    lacking: SortedMap<(BlockIx, NodeId), u64>,
     /// Nodes may accept a block before they have executed it.
     accepts_apart: bool,
 }
@@ -136,7 +136,7 @@ impl Ledger {
             votes_stake: 0,
             closed: true,
         }];
-        Self { tree, blocks, nodes: nodes as usize, lacking: BTreeMap::new(), accepts_apart: false }
+        Self { tree, blocks, nodes: nodes as usize, lacking: SortedMap::new(), accepts_apart: false }
     }
 
     /// The same ledger, whose nodes may accept a block before they have executed it.

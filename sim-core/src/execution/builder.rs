@@ -16,12 +16,13 @@ use crate::chain::fee_market::resources;
 use crate::chain::fork::Fork;
 use crate::chain::limits::GasCounted;
 use crate::chain::wire;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use parallel_evm::evm_block::{self, LoadedBlock};
 use parallel_evm::{
     AccountChange, Address, B256, Block, BlockEnv, BlockGas, BlockOutput, ExecuteError, Executor, PreState,
     Receipt, SpecId, StateDelta, TxEnv, TxReport, U256, WorkVector,
 };
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 
@@ -83,11 +84,11 @@ pub struct ExecutionCache {
 #[derive(Debug, Default)]
 struct CacheInner {
     /// Blocks, and pieces of them, that somebody executes right now.
-    at_work: BTreeSet<B256>,
+    at_work: SortedSet<B256>,
     /// By content: what builders executed before they knew what else comes into their blocks.
-    pieces: BTreeMap<B256, Arc<Piece>>,
+    pieces: SortedMap<B256, Arc<Piece>>,
     pieces_order: VecDeque<B256>,
-    blocks: BTreeMap<B256, Arc<ExecutedBlock>>,
+    blocks: SortedMap<B256, Arc<ExecutedBlock>>,
     order: VecDeque<B256>,
     hits: u64,
     executed: u64,

@@ -18,11 +18,11 @@ use crate::chain::fee_market::{Ask, BlockUse, FeeMarket, KeyedBy, MarketState, Q
 use crate::chain::limits::Room;
 use crate::chain::mempool::{Mempool, Pending, TransactionLog, TxIx};
 use crate::chain::nonces::Nonces;
+use crate::kernel::sorted::SortedSet;
 use parallel_evm::{
     Address, B256, Block, BlockEnv, BlockGas, BlockOutput, ExecuteError, InvalidReason, InvalidTransaction,
     TxEnv, TxReport,
 };
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// How often a builder asks the pool for transactions: once, and again for what is left of the gas.
@@ -252,7 +252,7 @@ struct Draft<'a> {
     dropped: Vec<Dropped>,
     turned_away: u32,
     /// Not to be asked for again: dropped or turned away.
-    out: BTreeSet<TxIx>,
+    out: SortedSet<TxIx>,
     /// Executions of the accepted transactions, piece by piece.
     pieces: Vec<BlockOutput>,
     /// All that was accepted is known from another builder, and was not executed here.
@@ -307,7 +307,7 @@ impl<'a> Draft<'a> {
             metered: false,
             dropped: Vec::new(),
             turned_away: 0,
-            out: BTreeSet::new(),
+            out: SortedSet::new(),
             pieces: Vec::new(),
             follows: false,
             is_shared: false,
@@ -482,7 +482,7 @@ impl<'a> Draft<'a> {
             return None;
         }
         let mut used = self.used.clone();
-        let mut gone: BTreeSet<u32> = BTreeSet::new();
+        let mut gone: SortedSet<u32> = SortedSet::new();
         let mut revised = Vec::with_capacity(offers.len());
         for (offer, report) in offers.iter().zip(&output.transactions) {
             let sender = self.log.get(offer.ix).sender;

@@ -2,8 +2,8 @@
 
 use super::builder::ExecutedBlock;
 use super::state::WorldState;
+use crate::kernel::sorted::SortedMap;
 use parallel_evm::{B256, Block, Executor};
-use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// A block with what it was executed on and by.
@@ -17,7 +17,7 @@ pub(crate) struct Entry {
 
 /// Executed blocks by the identity of the state that they lead to.
 #[derive(Debug, Default)]
-pub(crate) struct Journal(Mutex<BTreeMap<B256, Arc<Entry>>>);
+pub(crate) struct Journal(Mutex<SortedMap<B256, Arc<Entry>>>);
 
 impl Journal {
     pub(super) fn add(&self, state: B256, entry: Entry) {

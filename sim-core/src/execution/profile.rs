@@ -17,6 +17,7 @@ use super::serial_costs::SerialCosts;
 use super::trace::BlockTrace;
 use super::virtual_cores::{Costs, stretch};
 use crate::execution::params::{Algorithm, CostProfile};
+use crate::kernel::encode;
 use parallel_evm::{Precompile, WorkClass, WorkVector};
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -158,7 +159,7 @@ pub fn parse(text: &str) -> Result<CostProfile, ProfileError> {
 /// A profile as [`parse`] reads it.
 pub fn write(profile: &CostProfile) -> String {
     let pretty = ron::ser::PrettyConfig::new();
-    ron::ser::to_string_pretty(profile, pretty).expect("names and numbers can always be written") + "\n"
+    encode::pretty_ron(profile, pretty).expect("names and numbers can always be written") + "\n"
 }
 
 /// The entry of `unit_ps` with a client's fixed cost per block. Only profiles of clients have it, and it marks their state costs

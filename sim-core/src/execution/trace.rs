@@ -11,8 +11,8 @@
 use super::growth::StateGrowth;
 use super::profile::Rates;
 use super::virtual_cores::{BlockWork, TxWork};
+use crate::kernel::sorted::SortedMap;
 use parallel_evm::{Address, Location, TxReport, WorkClass, WorkVector};
-use std::collections::BTreeMap;
 
 /// One transaction of a [`BlockTrace`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,7 +59,7 @@ impl BlockTrace {
         assert_eq!(reports.len(), senders.len(), "one report a transaction");
         let relevant = |location: &Location, tx: usize| *location != Location::Nonce(senders[tx]);
         // By location: readers and writers that are different transactions?
-        let mut uses: BTreeMap<Location, Use> = BTreeMap::new();
+        let mut uses: SortedMap<Location, Use> = SortedMap::new();
         for (tx, report) in reports.iter().enumerate() {
             for write in report.writes.iter().filter(|write| relevant(write, tx)) {
                 uses.entry(*write).or_default().add(tx as u32);

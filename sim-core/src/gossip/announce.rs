@@ -22,13 +22,13 @@ use super::params::{AnnouncePlan, Unasked};
 use crate::kernel::event::{Event, Moment};
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw, uniform_below};
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::SimDuration;
 use crate::net::Topology;
 use crate::net::connections::PACKET_BYTES;
 use crate::net::fabric::{Cut, Fabric, Rebuild};
 use crate::net::items::Slot;
 use crate::net::message::{Topic, wire};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// "I have this item."
@@ -65,7 +65,7 @@ struct Spread {
     /// By node: when it did so, ns.
     asked_ns: Vec<u64>,
     /// Requests that have timed out, by node and neighbour: when they were sent, ns.
-    overdue: BTreeMap<(u32, u32), u64>,
+    overdue: SortedMap<(u32, u32), u64>,
 }
 
 impl Announce {

@@ -32,12 +32,12 @@ use super::params::CodedPlan;
 use crate::kernel::event::{Event, Moment};
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw};
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::SimDuration;
 use crate::net::fabric::{Cut, Fabric, Rebuild};
 use crate::net::items::{Item, Slot};
 use crate::net::message::wire;
 use relays::{Relays, Tree};
-use std::collections::BTreeMap;
 
 /// Parts can be asked for so long after the item was published, ns.
 const KEPT_NS: u64 = 10_000_000_000;
@@ -71,7 +71,7 @@ pub struct Coded {
 struct Sent {
     relay: u32,
     /// Answers to repair requests, by sender and receiver: when they were queued, ns.
-    repairs: BTreeMap<[NodeId; 2], u64>,
+    repairs: SortedMap<[NodeId; 2], u64>,
 }
 
 impl Coded {
@@ -160,7 +160,7 @@ impl Dissemination for Coded {
                 self.trees.resize(part.index() + 1, None);
                 self.sent.resize(part.index() + 1, Sent::default());
             }
-            self.sent[part.index()] = Sent { relay: relay.0, repairs: BTreeMap::new() };
+            self.sent[part.index()] = Sent { relay: relay.0, repairs: SortedMap::new() };
             self.trees[part.index()] = Some(Box::new(tree));
             fabric.send_body(now, node, &[relay.0], part, NOBODY, false);
         }

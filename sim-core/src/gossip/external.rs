@@ -10,10 +10,10 @@ use crate::gossip::Dissemination;
 use crate::gossip::gossipsub::mesh::Mesh;
 use crate::kernel::event::{Event, Moment};
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::net::fabric::Fabric;
 use crate::net::items::Slot;
 use context::{AtNode, Control, Fault, Mail, set_member};
-use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 /// What happens to an item at a node.
@@ -46,14 +46,14 @@ trait Peers: Send + Sync {
 struct Spreading<P: DisseminationProtocol> {
     /// Of its slot, which is reused.
     generation: u32,
-    by_node: BTreeMap<NodeId, AtNode<P::State, P::Timer>>,
+    by_node: SortedMap<NodeId, AtNode<P::State, P::Timer>>,
     mail: Mail<P::Message>,
 }
 
 #[derive(Clone)]
 struct Typed<P: DisseminationProtocol> {
     nodes: Vec<P>,
-    items: BTreeMap<Slot, Spreading<P>>,
+    items: SortedMap<Slot, Spreading<P>>,
 }
 
 impl<P: DisseminationProtocol + Clone> Peers for Typed<P> {
@@ -72,7 +72,7 @@ impl<P: DisseminationProtocol + Clone> Peers for Typed<P> {
         if self.items.get(&slot).is_none_or(|known| known.generation != generation) {
             self.items.retain(|slot, known| fabric.items().is_current(*slot, known.generation));
         }
-        let fresh = || Spreading { generation, by_node: BTreeMap::new(), mail: Mail::default() };
+        let fresh = || Spreading { generation, by_node: SortedMap::new(), mail: Mail::default() };
         let Spreading { by_node, mail, .. } = self.items.entry(slot).or_insert_with(fresh);
         let own = by_node.entry(node).or_default();
         let (is_chunk, was_reassembled) = (matches!(input, Input::Chunk { .. }), own.is_reassembled);
@@ -137,7 +137,7 @@ pub(crate) struct External {
 impl External {
     /// Every node starts as a copy of `peer`.
     pub fn new<P: DisseminationProtocol + Clone>(name: &'static str, peer: P, nodes: u32) -> Self {
-        let typed = Typed { nodes: vec![peer; nodes as usize], items: BTreeMap::new() };
+        let typed = Typed { nodes: vec![peer; nodes as usize], items: SortedMap::new() };
         let instances = Instances(AssertUnwindSafe(Box::new(typed)));
         Self { name, instances, meshes: vec![Vec::new(); nodes as usize], may_relay: false, fault: None }
     }

@@ -43,6 +43,7 @@ use crate::kernel::event::{Event, Kind, Moment};
 use crate::kernel::ids::NodeId;
 use crate::kernel::prefetch::{Step, prefetch, prefetch_all, prefetch_wide};
 use crate::kernel::random::{Purpose, draw};
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::SimDuration;
 use crate::kernel::wheel::sort_keys;
 use crate::net::Topology;
@@ -53,7 +54,6 @@ use crate::net::message::{MessageKind, Topic, class, timer, wire};
 use clients::Client;
 use mesh::Mesh;
 use node::{Held, Node, Queued, Unwanted, Waiting};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Transactions that have waited this long for the uplink are dropped from the queue (rust-libp2p's forward
@@ -89,7 +89,7 @@ pub struct Gossipsub {
     waiting: Vec<Waiting>,
     mesh: Mesh,
     /// By node, peer and slot: the generation of the item that the peer requested, and how often it did.
-    requests: BTreeMap<(NodeId, NodeId, Slot), (u32, u32)>,
+    requests: SortedMap<(NodeId, NodeId, Slot), (u32, u32)>,
     scratch: Vec<Slot>,
     /// Scratch: receivers by their turn, and alone.
     turns: Vec<u64>,
@@ -117,7 +117,7 @@ impl Gossipsub {
             mesh: Mesh::new(&topology, fabric.seed()),
             plan,
             topology,
-            requests: BTreeMap::new(),
+            requests: SortedMap::new(),
             scratch: Vec::new(),
             turns: Vec::new(),
             targets: Vec::new(),
@@ -233,7 +233,9 @@ impl Gossipsub {
             self.tally.to_beyond += (neighbours.len() - mesh.len()) as u64;
             self.turns.extend(neighbours.iter().map(|to| turn(*to)));
         } else {
-            self.turns.extend(mesh.iter().filter(|to| **to != from.0).map(|to| turn(*to)));
+            for to in mesh.iter().filter(|to| **to != from.0) {
+                self.turns.push(turn(*to));
+            }
         }
         sort_keys(&mut self.turns);
         self.targets.clear();

@@ -19,8 +19,8 @@ use super::params::TransportPlan;
 use crate::kernel::math;
 use crate::kernel::prefetch::{Step, prefetch, prefetch_all};
 use crate::kernel::random::unit_f64;
+use crate::kernel::sorted::SortedMap;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 
 /// Payload of a packet, bytes: an Ethernet frame's 1,500 less the headers of IP and TCP with time stamps.
 pub const PACKET_BYTES: u64 = 1_448;
@@ -108,13 +108,13 @@ pub(super) struct Connections {
     /// By sender: connections that hold up what the line would let go.
     held: Vec<Vec<Held>>,
     /// The last large message, by sender and receiver, ns.
-    used: BTreeMap<(u32, u32), u64>,
+    used: SortedMap<(u32, u32), u64>,
 }
 
 impl Connections {
     pub(super) fn new(plan: ConnectionsPlan, nodes: usize) -> Self {
         let held = vec![Vec::new(); nodes];
-        Self { plan, transport: None, link_loss_ppm: Vec::new(), held, used: BTreeMap::new() }
+        Self { plan, transport: None, link_loss_ppm: Vec::new(), held, used: SortedMap::new() }
     }
 
     /// The access links of the `selected` nodes lose packets.

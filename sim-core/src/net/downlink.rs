@@ -41,15 +41,19 @@ impl Earlier {
             let next = |place: usize| own.get(place + 1).unwrap_or(&latest)[0];
             let gap = |place: usize| next(place) - own[place][1];
             let age = |place: usize| latest[1] - own[place][1];
-            let harms: [f32; IDLE_TIMES - 1] =
-                std::array::from_fn(|place| real(gap(place)) / real(age(place).max(1)));
+            let mut harms = [0.0; IDLE_TIMES - 1];
+            for (place, harm) in harms.iter_mut().enumerate() {
+                *harm = real(gap(place)) / real(age(place).max(1));
+            }
             let least = |best: (usize, f32), other: (usize, f32)| if other.1 < best.1 { other } else { best };
             let (place, _) = harms.into_iter().enumerate().fold((0, f32::INFINITY), least);
             let joined = own[place][0] + gap(place);
             let mut all = [latest; IDLE_TIMES];
             all[..IDLE_TIMES - 1].copy_from_slice(own);
             // Selected by index, because a branch on `place` would mostly be mispredicted.
-            *own = std::array::from_fn(|index| all[index + usize::from(index >= place)]);
+            for (index, kept) in own.iter_mut().enumerate() {
+                *kept = all[index + usize::from(index >= place)];
+            }
             own[place][0] = joined;
             return;
         }

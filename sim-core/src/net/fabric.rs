@@ -66,10 +66,10 @@ use crate::kernel::digest::NodeDigest;
 use crate::kernel::event::{Event, Kind, Moment};
 use crate::kernel::ids::{ItemId, NodeId};
 use crate::kernel::prefetch::{Step, prefetch};
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
 use fair_share::FairShare;
 use max_min::MaxMin;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// How many events ahead of time the memory for a new item is prefetched.
@@ -155,7 +155,7 @@ pub struct Fabric {
     connections: Option<Box<Connections>>,
     /// With congestion control, by item, sender and receiver: the time that a copy's windows took and what loss added, ns. It is
     /// kept for the decomposition of time, and only for copies that may be the receiver's first.
-    held_back: Option<BTreeMap<u32, DelaysByEnds>>,
+    held_back: Option<SortedMap<u32, DelaysByEnds>>,
     /// See [`redundant`].
     counts_redundant: bool,
     /// Whether datagrams can be lost.
@@ -175,7 +175,7 @@ pub struct Fabric {
     /// What interventions have done so far; absent until the first.
     changes: Option<Box<changes::Changes>>,
     /// By node: its earlier rates, oldest first, while transfers from that time are in flight.
-    history: BTreeMap<u32, Vec<history::Period>>,
+    history: SortedMap<u32, Vec<history::Period>>,
     /// Items that travel in parts.
     parts: parts::Parts,
     /// Stake by node.
@@ -187,10 +187,10 @@ pub struct Fabric {
     /// By node; empty while they are the hardware classes.
     cost_classes: Vec<usize>,
     /// By further cost class: the class from which it was split.
-    cost_parents: BTreeMap<usize, usize>,
+    cost_parents: SortedMap<usize, usize>,
 }
 
-type DelaysByEnds = BTreeMap<(u32, u32), [u64; 2]>;
+type DelaysByEnds = SortedMap<(u32, u32), [u64; 2]>;
 
 /// Streams that share lines.
 #[derive(Clone)]
@@ -248,13 +248,13 @@ impl Fabric {
             ended: Vec::new(),
             targets: Vec::new(),
             changes: None,
-            history: BTreeMap::new(),
+            history: SortedMap::new(),
             parts: parts::Parts::default(),
             stakes: vec![1; placement.len()].into(),
             labels: Arc::default(),
             roles: Arc::default(),
             cost_classes: Vec::new(),
-            cost_parents: BTreeMap::new(),
+            cost_parents: SortedMap::new(),
         }
     }
 
@@ -321,7 +321,7 @@ impl Fabric {
         transport: Option<TransportPlan>,
         connections: ConnectionsPlan,
     ) -> Self {
-        self.held_back = transport.map(|_| BTreeMap::new());
+        self.held_back = transport.map(|_| SortedMap::new());
         let mut all = Connections::new(connections, self.nodes.len());
         all.transport = transport;
         for own in transport.iter().flat_map(|transport| transport.class_loss).flatten() {

@@ -14,6 +14,7 @@
 //! **Checked against.** Known city distances, every embedded table, failing examples of each rule
 //! (`tests/it/net_data.rs`, `tests/it/net_geography.rs`).
 
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math;
 use crate::kernel::random::uniform_below;
 use crate::net::params::{LatencyTable, Region};
@@ -389,7 +390,7 @@ pub fn largest_remainder(weights: &[u64], count: u32) -> Result<Vec<u32>, Placem
     let exact = |w: u64| u128::from(w) * u128::from(count);
     let mut shares: Vec<u32> = weights.iter().map(|&w| (exact(w) / total) as u32).collect();
     let mut order: Vec<usize> = (0..weights.len()).collect();
-    order.sort_by_key(|&i| (core::cmp::Reverse(exact(weights[i]) % total), i));
+    order.cold_sort_by_key(|&i| (core::cmp::Reverse(exact(weights[i]) % total), i));
     let missing = count - shares.iter().sum::<u32>();
     for &i in order.iter().take(missing as usize) {
         shares[i] += 1;

@@ -17,6 +17,7 @@ use super::outcome::{CONFIDENCE, Estimate, SHARE_RESOLUTION, Values, values_of};
 use super::precision::{ADVISED_MAX, Observation, Pairs};
 use super::record::Resource;
 use super::saturation::{self, RollupBottleneck};
+use crate::kernel::cold_sort::ColdSort;
 use crate::scenario::metrics::MetricDefinition;
 use crate::scenario::model::{AsModel, Model};
 use crate::scenario::plan::Plan;
@@ -289,7 +290,7 @@ impl Bottleneck {
     /// The bottleneck that probes show, given the base's runs.
     pub fn measured(metric: &Metric, base: &[Values], probes: &[Probe]) -> Self {
         let mut effects = effects(metric, base, probes);
-        effects.sort_by(|a, b| b.gain.total_cmp(&a.gain));
+        effects.cold_sort_by(|a, b| b.gain.total_cmp(&a.gain));
         let helping = |count: usize, factor: u64| -> Vec<&Effect> {
             effects
                 .iter()
@@ -466,7 +467,7 @@ impl Bottleneck {
             format!("{} gives {change}{seeds}", own.change)
         };
         let mut effects: Vec<&Effect> = self.effects.iter().collect();
-        effects.sort_by_key(|own| !own.resources.contains(&self.resource));
+        effects.cold_sort_by_key(|own| !own.resources.contains(&self.resource));
         let named = effects.into_iter().filter(|own| (own.resources.len(), own.factor) == stage).take(NAMED);
         format!("Effect on {}: {}.", metric.name, named.map(text).collect::<Vec<_>>().join("; "))
     }

@@ -6,8 +6,9 @@
 use super::format::{count, duration_or_never, percent};
 use super::record::{DerivationRecord, Fate, FleetRecord, RollupTxRecord, RunRecord};
 use super::stats::{Sample, ratio};
+use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::sorted::SortedSet;
 use crate::scenario::plan::SequencingPlan;
-use std::collections::BTreeSet;
 
 /// The nodes of a fleet that derive.
 #[derive(Clone, Debug)]
@@ -57,7 +58,7 @@ pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<DerivationSumma
     };
     let wait = |work: &DerivationRecord| Some(work.here_ns? - work.l1_ns);
     let execution_ns = works().filter(|work| work.derived_ns.is_some()).map(|work| work.execution_ns).sum();
-    let places: BTreeSet<(u32, u32)> = works().map(|work| (work.rollup, work.node)).collect();
+    let places: SortedSet<(u32, u32)> = works().map(|work| (work.rollup, work.node)).collect();
     Some(DerivationSummary {
         derivers,
         since: after(&|tx| Some(tx.submitted_ns)),
@@ -75,7 +76,7 @@ pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<DerivationSumma
 fn begun_ns(run: &RunRecord, fleet: &FleetRecord) -> u64 {
     let mut works: Vec<&DerivationRecord> = run.rollups.derivations.iter().collect();
     // A node executes batches in the order of their arrival.
-    works.sort_by_key(|work| (work.node, work.derived_ns.is_none(), work.here_ns));
+    works.cold_sort_by_key(|work| (work.node, work.derived_ns.is_none(), work.here_ns));
     let mut begun_ns = 0;
     for of_node in works.chunk_by(|a, b| a.node == b.node) {
         let mut free_ns = 0;

@@ -6,6 +6,7 @@ use super::analysis::Analysis;
 use super::folder::ReportMeta;
 use super::record::{Measurement, MeshRecord, MessageKind, RunRecord, TopologyStats};
 use super::verdict;
+use crate::kernel::encode;
 use crate::scenario::plan::Plan;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -140,7 +141,7 @@ pub(super) fn marked_manifest(
 }
 
 fn pretty(value: &impl Serialize) -> serde_json::Result<String> {
-    let mut text = serde_json::to_string_pretty(value)?;
+    let mut text = encode::pretty_json(value)?;
     text.push('\n');
     Ok(text)
 }

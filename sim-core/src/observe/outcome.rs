@@ -6,6 +6,7 @@ use super::measure::ArmSummary;
 use super::metrics::{self, HEADLINE, Metric, Missing, ROLLUP_HEADLINE, Unit, Value};
 use super::precision::{Bounds, Observation, Pairs};
 use super::saturation::{self, RollupBottleneck};
+use crate::kernel::cold_sort::ColdSort;
 use crate::scenario::metrics::MetricDefinition;
 use crate::scenario::model::AsModel;
 use crate::scenario::plan::Plan;
@@ -232,7 +233,7 @@ impl Outcome {
         let online = online.filter(|own| means(own) != means(metric));
         // The execution time only explains differences between arms.
         companions.retain(|own| own.name != "mean_execution_ms" || !is_constant(own));
-        companions.sort_by_key(is_constant);
+        companions.cold_sort_by_key(is_constant);
         let first = arms.iter().flat_map(|(_, runs)| runs).next();
         let first: Vec<Option<f64>> = first.into_iter().flatten().map(|value| value.number()).collect();
         let mut defined = metrics::of_runs([&first[..]]);

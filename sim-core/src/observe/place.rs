@@ -6,6 +6,7 @@
 
 use super::error::OutputError;
 use super::{json, tables};
+use crate::kernel::cold_sort::ColdSort;
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Component, Path, PathBuf};
@@ -131,7 +132,7 @@ fn occupant(dir: &Path, contents: Contents<'_>) -> Result<Occupant, OutputError>
     if names.is_empty() {
         return Ok(Occupant::Nothing);
     }
-    names.sort();
+    names.cold_sort();
     if let Contents::Files(own) = contents {
         return Ok(match names.iter().find(|name| !own.contains(&name.as_str())) {
             Some(name) => Occupant::Other { found: format!("it holds `{name}`, which is not ours") },

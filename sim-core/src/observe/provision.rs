@@ -7,6 +7,7 @@
 use super::format::{count, percent};
 use super::markets;
 use super::record::{Fate, FleetRecord, RunRecord};
+use crate::kernel::cold_sort::ColdSort;
 
 /// What providers did.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -38,7 +39,7 @@ pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<Provision> {
             Some((tx.executed_ns?, moved.added, moved.part_ppb as f64 / 1e9 / all))
         })
         .collect();
-    moves.sort_by_key(|(at_ns, added, _)| (*at_ns, *added));
+    moves.cold_sort_by_key(|(at_ns, added, _)| (*at_ns, *added));
     let last = run.fleet_transactions(fleet.chain);
     let end_ns = last.filter_map(|tx| tx.executed_ns).max()?;
     let (mut out, mut most, mut area, mut since_ns) = (0.0_f64, 0.0_f64, 0.0, 0);

@@ -3,6 +3,7 @@
 use super::measure::ArmSummary;
 use super::metrics;
 use super::record::Resource;
+use crate::kernel::cold_sort::ColdSort;
 
 /// What keeps rollups from serving more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -104,7 +105,7 @@ pub(crate) fn of_sequencers(read: &impl Fn(&str) -> Option<f64>) -> RollupBottle
 pub(crate) fn saturated(read: &impl Fn(&str) -> Option<f64>) -> Vec<(RollupBottleneck, &'static str)> {
     let share = |(own, name)| Some((own, name, read(name).filter(|share| *share >= CONGESTED)?));
     let mut reached: Vec<_> = CONGESTION.into_iter().filter_map(share).collect();
-    reached.sort_by(|a, b| b.2.total_cmp(&a.2));
+    reached.cold_sort_by(|a, b| b.2.total_cmp(&a.2));
     for (own, name, least) in THRESHOLDS {
         if read(name).is_some_and(|value| value >= least) && reached.iter().all(|other| other.0 != own) {
             reached.push((own, name, least));

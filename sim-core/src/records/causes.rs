@@ -15,9 +15,9 @@
 
 use super::record::{Breakdown, Part};
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::net::fabric::{Direct, Fabric, Ways};
 use crate::net::items::{Arrival, Slot};
-use std::collections::BTreeMap;
 
 /// How an item reached the nodes.
 #[derive(Clone, Debug)]
@@ -126,7 +126,7 @@ impl InParts<'_> {
         let mut spread = Spread { arrived: vec![None; nodes], hops: vec![0; nodes] };
         let by_part = self.by_part();
         // From the base instant until a node had a part or the whole, and the hops until then.
-        let mut known: BTreeMap<Place, (Breakdown, u32)> = BTreeMap::new();
+        let mut known: SortedMap<Place, (Breakdown, u32)> = SortedMap::new();
         let mut climb: Vec<(Place, &Arrival, u64)> = Vec::new();
         for node in (0..nodes as u32).filter(|node| self.arrivals[*node as usize].delivered_ns > 0) {
             if node == producer.0 {

@@ -1,18 +1,19 @@
 //! When the nodes of a run were down, which follows from its interventions.
 
 use super::record::RunRecord;
+use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::sorted::SortedMap;
 use crate::scenario::plan::Change;
-use std::collections::BTreeMap;
 
 /// By node that was down: the start and the end of each outage, ns.
-pub(crate) struct Outages(BTreeMap<u32, Vec<[u64; 2]>>);
+pub(crate) struct Outages(SortedMap<u32, Vec<[u64; 2]>>);
 
 /// The end of an outage that lasts beyond the run.
 const OPEN: u64 = u64::MAX;
 
 impl Outages {
     pub fn of(record: &RunRecord) -> Self {
-        let mut by_node: BTreeMap<u32, Vec<[u64; 2]>> = BTreeMap::new();
+        let mut by_node: SortedMap<u32, Vec<[u64; 2]>> = SortedMap::new();
         for (at_ns, node, is_kill) in switches(record) {
             let spans = by_node.entry(node).or_default();
             match spans.last_mut().filter(|[_, until_ns]| *until_ns == OPEN) {
@@ -68,6 +69,6 @@ fn switches(record: &RunRecord) -> Vec<(u64, u32, bool)> {
         }
     }
     listed.append(&mut drawn);
-    listed.sort_by_key(|(at_ns, ..)| *at_ns);
+    listed.cold_sort_by_key(|(at_ns, ..)| *at_ns);
     listed
 }

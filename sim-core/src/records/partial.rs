@@ -2,7 +2,7 @@
 
 use super::record::{Ending, Measurement, RunRecord};
 use super::tally::{AtNodes, at_nodes};
-use std::collections::BTreeSet;
+use crate::kernel::sorted::SortedSet;
 
 impl RunRecord {
     /// The record of a run that was stopped at `end_ns`, measured only as far as its blocks have had time to finish.
@@ -41,7 +41,7 @@ impl RunRecord {
             AtNodes::Tally(tally) => tally.is_awaited,
         };
         let awaited = at_nodes(self).filter(|(block, nodes)| block.measured && is_awaited(*nodes));
-        let unfinished: BTreeSet<u32> = awaited.map(|(block, _)| block.chain).collect();
+        let unfinished: SortedSet<u32> = awaited.map(|(block, _)| block.chain).collect();
         for (chain, measured) in (0..).zip(&mut self.measurements) {
             if measured.ending == Ending::CutOff && !unfinished.contains(&chain) {
                 measured.ending = Ending::Complete;

@@ -33,8 +33,8 @@ use crate::consensus::l1::L1View;
 use crate::execution::host::{FleetTimer, RunError};
 use crate::execution::state::WorldState;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::net::message::{CONTROL_BYTES, MessageKind};
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Proposers a transaction is sent to at once.
@@ -49,18 +49,18 @@ pub(super) struct Based {
     lead_ns: u64,
     last_slot: u32,
     /// By slot, what has reached its proposer.
-    inboxes: BTreeMap<u32, Vec<u32>>,
+    inboxes: SortedMap<u32, Vec<u32>>,
     /// From gateways to proposers: slot and transactions.
     messages: Vec<(u32, Vec<u32>)>,
     /// By gateway: transactions that are not final on the L1, with the last slot they were sent to.
-    pending: Vec<BTreeMap<u32, u32>>,
+    pending: Vec<SortedMap<u32, u32>>,
     /// By post.
-    built: BTreeMap<u32, Built>,
+    built: SortedMap<u32, Built>,
     /// By rollup: L1 blocks with a batch that holds, and its post, as somebody executed them first.
-    landed: BTreeMap<u32, Vec<(BlockIx, u32)>>,
-    known: BTreeSet<BlockIx>,
+    landed: SortedMap<u32, Vec<(BlockIx, u32)>>,
+    known: SortedSet<BlockIx>,
     /// Batches that do not hold in the L1 block they are in.
-    void: BTreeSet<(BlockIx, u32)>,
+    void: SortedSet<(BlockIx, u32)>,
 }
 
 /// A batch, and what it leads to.
@@ -106,13 +106,13 @@ impl Based {
             schedule: Arc::new(schedule),
             lead_ns,
             last_slot,
-            inboxes: BTreeMap::new(),
+            inboxes: SortedMap::new(),
             messages: Vec::new(),
-            pending: vec![BTreeMap::new(); gateways],
-            built: BTreeMap::new(),
-            landed: BTreeMap::new(),
-            known: BTreeSet::new(),
-            void: BTreeSet::new(),
+            pending: vec![SortedMap::new(); gateways],
+            built: SortedMap::new(),
+            landed: SortedMap::new(),
+            known: SortedSet::new(),
+            void: SortedSet::new(),
         })
     }
 
@@ -188,7 +188,7 @@ impl Based {
     pub fn on_resend(&mut self, cx: &mut Context<'_>, l1: &mut impl L1View, gateway: usize) {
         let node = cx.core.gateways[gateway].node;
         let head = executed_head(l1, node);
-        let mut states: BTreeMap<u32, Option<&WorldState>> = BTreeMap::new();
+        let mut states: SortedMap<u32, Option<&WorldState>> = SortedMap::new();
         let is_missing = |handle: &u32| {
             let tx = &cx.core.txs[*handle as usize];
             let latest = || self.latest(l1, tx.rollup, head).map(|post| &self.built[&post].state);
@@ -222,7 +222,7 @@ impl Based {
         let here = self.inboxes.remove(&slot).unwrap_or_default();
         self.inboxes = self.inboxes.split_off(&slot);
         let head = executed_head(l1, self.schedule.proposer(slot));
-        let mut by_rollup: BTreeMap<u32, BTreeSet<u32>> = BTreeMap::new();
+        let mut by_rollup: SortedMap<u32, SortedSet<u32>> = SortedMap::new();
         for tx in here {
             by_rollup.entry(cx.core.txs[tx as usize].rollup).or_default().insert(tx);
         }
@@ -242,7 +242,7 @@ impl Based {
         slot: u32,
         rollup: u32,
         previous: Option<u32>,
-        txs: &BTreeSet<u32>,
+        txs: &SortedSet<u32>,
     ) -> Result<Option<Block>, RunError> {
         let node = self.schedule.proposer(slot);
         let (class, core) = (cx.class(node), &mut *cx.core);

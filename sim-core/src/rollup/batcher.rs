@@ -34,8 +34,8 @@ use crate::execution::pipeline::CpuState;
 use crate::kernel::ids::NodeId;
 use crate::kernel::math;
 use crate::kernel::random::{Purpose, draw, log_normal, unit_f64};
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// How often a batcher polls the L1 per slot.
 const POLLS_PER_SLOT: u64 = 4;
@@ -169,12 +169,12 @@ pub(super) struct Offers {
 #[derive(Clone, Debug, Default)]
 struct Host {
     /// Rollups with a channel that is due, by what they would pay per blob gas, best first.
-    queue: BTreeMap<i32, BTreeSet<(i64, u32)>>,
+    queue: SortedMap<i32, SortedSet<(i64, u32)>>,
     /// Posts that are not final.
     pending: Vec<u32>,
     /// The slot whose proposer gets its offers, and the posts that were offered to it.
     target: u32,
-    offered: BTreeSet<u32>,
+    offered: SortedSet<u32>,
     /// Batches for the next shared blob, their size, and the number of shared blobs so far.
     shared: Vec<u32>,
     shared_bytes: u64,
@@ -222,11 +222,11 @@ pub(super) struct Batcher {
     /// By place. A rollup may have none before its first block.
     channels: Vec<Channel>,
     hosts: Vec<Host>,
-    host_of: BTreeMap<NodeId, usize>,
+    host_of: SortedMap<NodeId, usize>,
     batches: Vec<Batch>,
     posts: Vec<Post>,
     /// By the node that closes batches.
-    sizes: BTreeMap<NodeId, Sizes>,
+    sizes: SortedMap<NodeId, Sizes>,
 }
 
 impl Batcher {
@@ -239,7 +239,7 @@ impl Batcher {
             host_of,
             batches: Vec::new(),
             posts: Vec::new(),
-            sizes: BTreeMap::new(),
+            sizes: SortedMap::new(),
         }
     }
 
@@ -652,7 +652,7 @@ impl Batcher {
     fn rank(&self, posts: &mut [u32]) {
         let offer = |post: &u32| &self.posts[*post as usize].offer;
         posts.sort_unstable_by_key(|post| offer(post).id);
-        let mut lowest_tips = BTreeMap::new();
+        let mut lowest_tips = SortedMap::new();
         let mut key = |offer: &Offer| {
             let lowest = offer.nonce().map(|(account, _)| lowest_tips.entry(account).or_insert(u64::MAX));
             let tip_wei = lowest.map_or(offer.tip_wei, |lowest| {
@@ -661,7 +661,7 @@ impl Batcher {
             });
             (Reverse(tip_wei), offer.id)
         };
-        let keys: BTreeMap<u32, _> = posts.iter().map(|post| (*post, key(offer(post)))).collect();
+        let keys: SortedMap<u32, _> = posts.iter().map(|post| (*post, key(offer(post)))).collect();
         posts.sort_unstable_by_key(|post| keys[post]);
     }
 

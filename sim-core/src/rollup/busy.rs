@@ -3,14 +3,14 @@
 use super::context::CpuWork;
 use crate::execution::pipeline::CpuState;
 use crate::kernel::ids::NodeId;
-use std::collections::BTreeMap;
+use crate::kernel::sorted::SortedMap;
 
 /// When one resource of each node in a role was busy, such as the CPUs of sequencers.
 #[derive(Clone, Default)]
 pub(super) struct BusyTime {
     spans: Vec<(NodeId, [u64; 2])>,
     /// Of work that was offered.
-    queues: BTreeMap<NodeId, CpuState>,
+    queues: SortedMap<NodeId, CpuState>,
 }
 
 impl BusyTime {
@@ -29,7 +29,7 @@ impl BusyTime {
 
     /// The share of a span of time for which the busiest node was busy, parts per million; `None` of an empty span.
     pub fn busiest_ppm(&self, [from_ns, to_ns]: [u64; 2]) -> Option<u64> {
-        let mut by_node: BTreeMap<NodeId, u64> = BTreeMap::new();
+        let mut by_node: SortedMap<NodeId, u64> = SortedMap::new();
         for (node, [start_ns, end_ns]) in &self.spans {
             *by_node.entry(*node).or_default() += to_ns.min(*end_ns).saturating_sub(from_ns.max(*start_ns));
         }

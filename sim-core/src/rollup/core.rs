@@ -22,6 +22,7 @@ use crate::execution::pipeline::CpuState;
 use crate::execution::state::WorldState;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw};
+use crate::kernel::sorted::SortedMap;
 use crate::workload::Pricing;
 use crate::workload::application::{Included, Usage, Wallets};
 use crate::workload::economy::{Economy, RESERVE};
@@ -292,18 +293,18 @@ pub(super) struct Core {
     /// By rollup: its place.
     places: Vec<u32>,
     /// The CPUs of sequencers and followers. A sequencer's node executes the L1's blocks on another one.
-    pub cpus: BTreeMap<NodeId, CpuState>,
+    pub cpus: SortedMap<NodeId, CpuState>,
     pub executor: BlockExecutor,
     pub pricing: Pricing,
     pub auditor: Auditor,
     /// What the application's calls used in all executed blocks.
     pub usage: Usage,
     /// By rollup: the wallets of the application's users.
-    pub wallets: BTreeMap<u32, Wallets>,
+    pub wallets: SortedMap<u32, Wallets>,
     /// By handle: the calls that they have made.
-    pub calls: BTreeMap<u32, OwnCall>,
+    pub calls: SortedMap<u32, OwnCall>,
     /// By slot of the L1: what blocks have added to the states of all rollups.
-    pub growth: BTreeMap<u64, StateGrowth>,
+    pub growth: SortedMap<u64, StateGrowth>,
     /// Of a venue: the transactions whose replies have reached their gateways, until the economy takes them.
     pub replies: Vec<u32>,
 }
@@ -321,13 +322,13 @@ impl Core {
             too_large_for_block: 0,
             too_large_for_batch: 0,
             active: Vec::new(),
-            cpus: BTreeMap::new(),
+            cpus: SortedMap::new(),
             executor,
             pricing,
             usage: Usage::default(),
-            wallets: BTreeMap::new(),
-            calls: BTreeMap::new(),
-            growth: BTreeMap::new(),
+            wallets: SortedMap::new(),
+            calls: SortedMap::new(),
+            growth: SortedMap::new(),
             replies: Vec::new(),
         }
     }

@@ -27,9 +27,10 @@ use crate::consensus::slots::offers::{Notice, OFFER_BYTES};
 use crate::execution::host::FleetTimer;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw};
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::net::message::{CONTROL_BYTES, MessageKind};
 use parallel_evm::B256;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 /// After so long without an answer a node asks somebody else, ns (our assumption).
 pub const PATIENCE_NS: u64 = 10_000_000_000;
@@ -46,23 +47,23 @@ const MESSAGE_TAG: u64 = 1 << 38;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Derivation {
     /// By rollup: blocks that are not wholly in closed batches, with the number of their transactions that are in none.
-    open: BTreeMap<u32, VecDeque<(Block, usize)>>,
+    open: SortedMap<u32, VecDeque<(Block, usize)>>,
     /// The number of the batcher's batches that have been noted.
     noted: usize,
     /// By batch.
-    contents: BTreeMap<u32, Content>,
+    contents: SortedMap<u32, Content>,
     /// By transaction of a block that two batches share: the batch that completes it.
-    split: BTreeMap<u32, u32>,
+    split: SortedMap<u32, u32>,
     /// L1 blocks whose batches are known.
-    known: BTreeSet<BlockIx>,
+    known: SortedSet<BlockIx>,
     /// By L1 block and node that has not executed it: the batches to derive from it there.
-    due: BTreeMap<(BlockIx, NodeId), Vec<u32>>,
+    due: SortedMap<(BlockIx, NodeId), Vec<u32>>,
     fetches: Vec<Fetch>,
     /// By node and post.
-    fetch_of: BTreeMap<(NodeId, u32), u32>,
+    fetch_of: SortedMap<(NodeId, u32), u32>,
     jobs: Vec<Job>,
     /// By rollup and node: what waits for its bytes, in order.
-    queues: BTreeMap<(u32, NodeId), VecDeque<u32>>,
+    queues: SortedMap<(u32, NodeId), VecDeque<u32>>,
 }
 
 /// A block of a rollup, or a part of one that was confirmed.
@@ -294,9 +295,9 @@ impl Derivation {
     }
 
     /// By batch: when each of its nodes had derived it from the winning chain, ns, in the order of time.
-    pub fn derived_times(&self, canonical: &[BlockIx]) -> BTreeMap<u32, Vec<u64>> {
-        let winning: BTreeSet<BlockIx> = canonical.iter().copied().collect();
-        let mut times: BTreeMap<u32, Vec<u64>> = BTreeMap::new();
+    pub fn derived_times(&self, canonical: &[BlockIx]) -> SortedMap<u32, Vec<u64>> {
+        let winning: SortedSet<BlockIx> = canonical.iter().copied().collect();
+        let mut times: SortedMap<u32, Vec<u64>> = SortedMap::new();
         for job in self.jobs.iter().filter(|job| winning.contains(&job.block)) {
             times.entry(job.batch).or_default().extend(job.derived_ns);
         }
@@ -312,7 +313,7 @@ impl Derivation {
         batcher: &Batcher,
         canonical: &[BlockIx],
     ) -> Vec<DerivationRecord> {
-        let winning: BTreeSet<BlockIx> = canonical.iter().copied().collect();
+        let winning: SortedSet<BlockIx> = canonical.iter().copied().collect();
         let nothing = Content::default();
         let record = |job: &Job| {
             let batch = &batcher.batches()[job.batch as usize];

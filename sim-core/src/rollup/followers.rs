@@ -14,9 +14,9 @@ use crate::execution::builder::ExecutedBlock;
 use crate::execution::trace::BlockTrace;
 use crate::kernel::ids::NodeId;
 use crate::kernel::math::nearest_rank;
+use crate::kernel::sorted::SortedSet;
 use crate::net::message::CONTROL_BYTES;
 use parallel_evm::{AccountChange, AccountDelta};
-use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -77,7 +77,7 @@ pub(super) struct Followers {
 }
 
 /// The nodes other than its sequencer that must execute a rollup's blocks.
-pub(super) fn receivers(config: &Config, rollup: u32) -> BTreeSet<NodeId> {
+pub(super) fn receivers(config: &Config, rollup: u32) -> SortedSet<NodeId> {
     let others = config.plan.dependencies(rollup);
     let sequencers = others.iter().map(|other| config.sequencer(*other));
     let followers = others.iter().chain([&rollup]).flat_map(|own| config.followers_of(*own));

@@ -15,7 +15,7 @@ use crate::chain::tree::BlockIx;
 use crate::consensus::l1::L1View;
 use crate::consensus::slots::offers::Notice;
 use crate::kernel::ids::NodeId;
-use std::collections::{BTreeMap, BTreeSet};
+use crate::kernel::sorted::{SortedMap, SortedSet};
 
 /// When a gateway saw a post.
 #[derive(Clone, Debug, Default)]
@@ -44,15 +44,15 @@ impl Inclusion {
 /// What the users' gateways have seen of the fleet's posts on the L1.
 #[derive(Clone)]
 pub(super) struct Labels {
-    gateway_of: BTreeMap<NodeId, u32>,
+    gateway_of: SortedMap<NodeId, u32>,
     /// By post and gateway.
-    seen: BTreeMap<(u32, u32), Inclusion>,
+    seen: SortedMap<(u32, u32), Inclusion>,
 }
 
 impl Labels {
     /// The labels at the gateways on these nodes.
     pub fn new(gateways: impl Iterator<Item = NodeId>) -> Self {
-        Self { gateway_of: gateways.zip(0..).collect(), seen: BTreeMap::new() }
+        Self { gateway_of: gateways.zip(0..).collect(), seen: SortedMap::new() }
     }
 
     /// The number of the users' gateways, which are the first of the fleet.
@@ -86,7 +86,7 @@ impl Labels {
 /// The blobs of a chain's blocks; `canonical` are those of its winning chain.
 pub fn blob_blocks(l1: &impl L1View, canonical: &[BlockIx], into: &mut RollupsRecord) {
     let Some(market) = l1.market() else { return };
-    let canonical: BTreeSet<BlockIx> = canonical.iter().copied().collect();
+    let canonical: SortedSet<BlockIx> = canonical.iter().copied().collect();
     let mut blocks: Vec<BlobBlockRecord> = l1
         .ledger()
         .handles()

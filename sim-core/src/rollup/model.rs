@@ -12,9 +12,9 @@ use crate::chain::blob::BLOB_PAYLOAD_BYTES;
 use crate::chain::fork::Fork;
 use crate::execution::params::ExecutionPlan;
 use crate::kernel::extensible::extensible;
+use crate::kernel::sorted::SortedSet;
 use crate::workload::application::Site;
 use crate::workload::params::UsersPlan;
-use std::collections::BTreeSet;
 
 extensible! {
     /// Rollups of one kind on one L1.
@@ -166,7 +166,7 @@ impl FleetModel {
         let bridges =
             self.bridges.iter().filter(|own| own.kind == BridgeKind::VerifiedInterop && own.serves(rollup));
         let all = |bridge: &BridgePlan| bridge.between.clone().unwrap_or_else(|| (0..self.count).collect());
-        let others: BTreeSet<u32> = bridges.flat_map(all).filter(|other| *other != rollup).collect();
+        let others: SortedSet<u32> = bridges.flat_map(all).filter(|other| *other != rollup).collect();
         others.into_iter().collect()
     }
 }

@@ -12,8 +12,8 @@
 
 use super::params::OrderPlan;
 use crate::chain::transaction::effective_tip;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// A transaction in the queue.
 #[derive(Clone, Copy, Debug)]
@@ -86,9 +86,9 @@ pub(super) struct Selection<'a> {
     terms: Terms<'a>,
     /// A sender's nonce in the rollup's state.
     nonce_of: &'a dyn Fn(u32) -> u64,
-    next_nonces: BTreeMap<u32, u64>,
+    next_nonces: SortedMap<u32, u64>,
     /// Passed over because an earlier one of the sender was missing: by sender, nonce and place in the order.
-    early: BTreeSet<(u32, u64, usize)>,
+    early: SortedSet<(u32, u64, usize)>,
     /// The first place that was not looked at, and an earlier one that comes before it.
     next: usize,
     open: Option<usize>,
@@ -152,9 +152,8 @@ impl<'a> Selection<'a> {
                 }
             }
             // Next come those before it in the order that waited for it.
-            if let Some(found) =
-                self.early.range((sender, *nonce, 0)..=(sender, *nonce, usize::MAX)).next().copied()
-            {
+            let found = self.early.range((sender, *nonce, 0)..=(sender, *nonce, usize::MAX)).next().copied();
+            if let Some(found) = found {
                 self.early.remove(&found);
                 self.open = Some(found.2);
             }
@@ -242,7 +241,7 @@ mod tests {
 
     /// Goes through the queue one transaction at a time, from the front after each.
     fn one_by_one(queue: &[Waiting], mut left: Budget, mut throttle_bytes: u64) -> Vec<u32> {
-        let (mut next, mut chosen) = (BTreeMap::<u32, u64>::new(), Vec::new());
+        let (mut next, mut chosen) = (SortedMap::<u32, u64>::new(), Vec::new());
         let mut open: Vec<Waiting> = queue.to_vec();
         loop {
             let nonce = |w: &Waiting| next.get(&w.sender).copied().unwrap_or(0);

@@ -7,8 +7,8 @@
 use super::context::{Context, Mailbox, Port};
 use super::core::Core;
 use super::record::{Fate, Party};
+use crate::kernel::sorted::SortedMap;
 use crate::net::message::CONTROL_BYTES;
-use std::collections::BTreeMap;
 
 /// A transaction's receipt in a confirmation, bytes: hash, status, gas, position (our estimate).
 pub(super) const RECEIPT_BYTES: u64 = 64;
@@ -27,7 +27,7 @@ pub(super) struct SequencerReply {
 impl SequencerReply {
     /// One reply for each gateway with a transaction among `txs`.
     pub fn by_gateway(core: &Core, txs: &[u32], refused: bool) -> Vec<Self> {
-        let mut by_gateway: BTreeMap<u16, Vec<u32>> = BTreeMap::new();
+        let mut by_gateway: SortedMap<u16, Vec<u32>> = SortedMap::new();
         // Arbitrageurs get their confirmations with the update of the pools.
         for tx in txs.iter().filter(|tx| refused || core.gateway_of(**tx).party != Party::Arbitrageur) {
             by_gateway.entry(core.txs[*tx as usize].gateway).or_default().push(*tx);

@@ -14,7 +14,7 @@
 use super::context::Context;
 use super::model::FleetModel;
 use crate::execution::host::FleetTimer;
-use std::collections::BTreeSet;
+use crate::kernel::sorted::SortedSet;
 
 /// Beside two blocks, how long an answer may take, ns: a few round trips and a busy sequencer.
 pub const GRACE_NS: u64 = 5_000_000_000;
@@ -32,7 +32,7 @@ pub(super) fn first_timeout_ns(plan: &FleetModel) -> u64 {
 #[derive(Clone, Debug, Default)]
 struct Unanswered {
     /// By the time it is sent again: transaction, and how often it was.
-    due: BTreeSet<(u64, u32, u8)>,
+    due: SortedSet<(u64, u32, u8)>,
     timer_pending: bool,
 }
 

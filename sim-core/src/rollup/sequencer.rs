@@ -32,8 +32,9 @@ use crate::execution::trace::BlockTrace;
 use crate::execution::virtual_cores::{bounds, stretch};
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw};
+use crate::kernel::sorted::SortedSet;
 use parallel_evm::Address;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The sequencer of one rollup.
@@ -265,14 +266,14 @@ impl Sequencers {
         place: usize,
         refused: &[(u32, u8)],
     ) {
-        let out: BTreeSet<u32> = refused.iter().map(|(tx, _)| *tx).collect();
-        for place in out.iter().map(|tx| cx.core.place_of(*tx)).collect::<BTreeSet<usize>>() {
+        let out: SortedSet<u32> = refused.iter().map(|(tx, _)| *tx).collect();
+        for place in out.iter().map(|tx| cx.core.place_of(*tx)).collect::<SortedSet<usize>>() {
             self.remove(cx.now_ns, place, &out);
         }
         self.replies.refuse(cx, notify, place, refused);
     }
 
-    fn remove(&mut self, now_ns: u64, place: usize, txs: &BTreeSet<u32>) {
+    fn remove(&mut self, now_ns: u64, place: usize, txs: &SortedSet<u32>) {
         self.by_place[place].count(now_ns);
         self.by_place[place].queue.retain(|waiting| !txs.contains(&waiting.tx));
     }

@@ -4,8 +4,8 @@ use super::core::NONE;
 use super::liquidity::books::Paid;
 use super::liquidity::trades::Trade;
 use super::record::{Fate, Party, RollupTxRecord};
+use crate::kernel::sorted::SortedMap;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 
 /// Transactions are taken out of a fleet in lots of at least this many. One with fewer keeps them all.
 pub(crate) const STREAMED_FROM: usize = 1 << 15;
@@ -46,7 +46,7 @@ pub(crate) struct Outcomes {
     /// By batch: its post, and that of its proof.
     pub(super) posts: Vec<[u32; 2]>,
     /// By rollup and the position after a batch's last transaction: that batch.
-    pub(super) batch_ends: BTreeMap<(u32, u32), u32>,
+    pub(super) batch_ends: SortedMap<(u32, u32), u32>,
     /// The time from a proof's finality until it takes effect, ns.
     pub(super) window_ns: u64,
 }

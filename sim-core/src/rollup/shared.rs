@@ -25,7 +25,7 @@ use super::record::{BUNDLE_FAILED, Fate, INVALID, WAITED_TOO_LONG};
 use super::replies::OnRefused;
 use super::sequencer::{Attempt, Candidate, Sequencers, next_tick_ns};
 use crate::execution::host::{FleetTimer, RunError};
-use std::collections::{BTreeMap, BTreeSet};
+use crate::kernel::sorted::{SortedMap, SortedSet};
 
 /// Transactions for several rollups that are taken together or not at all.
 #[derive(Clone, Debug)]
@@ -50,9 +50,9 @@ pub(super) struct Shared {
     building: Vec<usize>,
     bundles: Vec<Bundle>,
     /// By transaction.
-    of: BTreeMap<u32, u32>,
+    of: SortedMap<u32, u32>,
     /// Bundles that wait.
-    waiting: BTreeSet<u32>,
+    waiting: SortedSet<u32>,
 }
 
 /// A tick's blocks while they are put together.
@@ -60,11 +60,11 @@ struct Tick<'a, 'b> {
     sequencers: &'a mut Sequencers,
     notify: &'a mut OnRefused<'b>,
     /// By place.
-    blocks: BTreeMap<usize, Candidate>,
+    blocks: SortedMap<usize, Candidate>,
     /// Bundles that wait for a later tick.
-    out: BTreeSet<u32>,
+    out: SortedSet<u32>,
     /// Places whose blocks must be chosen and executed again.
-    open: BTreeSet<usize>,
+    open: SortedSet<usize>,
     end_ns: u64,
 }
 
@@ -77,8 +77,8 @@ impl Shared {
             tick_pending: false,
             building: Vec::new(),
             bundles: Vec::new(),
-            of: BTreeMap::new(),
-            waiting: BTreeSet::new(),
+            of: SortedMap::new(),
+            waiting: SortedSet::new(),
         })
     }
 
@@ -184,8 +184,8 @@ impl Shared {
         &self,
         cx: &Context<'_>,
         tick: &mut Tick<'_, '_>,
-    ) -> Result<BTreeMap<usize, Verdict>, RunError> {
-        let mut chosen = BTreeMap::new();
+    ) -> Result<SortedMap<usize, Verdict>, RunError> {
+        let mut chosen = SortedMap::new();
         while !tick.open.is_empty() {
             for place in std::mem::take(&mut tick.open) {
                 let stays_out = |tx| self.of.get(&tx).is_some_and(|bundle| tick.out.contains(bundle));
@@ -230,7 +230,7 @@ impl Shared {
     }
 
     /// Refuses whole bundles, and opens the places at which they were waiting.
-    fn refuse(&mut self, cx: &mut Context<'_>, tick: &mut Tick<'_, '_>, bundles: BTreeSet<u32>, reason: u8) {
+    fn refuse(&mut self, cx: &mut Context<'_>, tick: &mut Tick<'_, '_>, bundles: SortedSet<u32>, reason: u8) {
         for bundle in bundles {
             self.waiting.remove(&bundle);
             let txs = &self.bundles[bundle as usize].txs;

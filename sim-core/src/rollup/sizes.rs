@@ -10,7 +10,7 @@
 use super::compress::compress;
 use super::model::FleetModel;
 use crate::chain::offer::{calldata_gas, calldata_gas_of};
-use std::collections::BTreeMap;
+use crate::kernel::sorted::SortedMap;
 
 /// All batches are samples up to this many bytes before compression, and then one byte in `INTERVAL`.
 const FIRST_BYTES: u64 = 1 << 20;
@@ -77,7 +77,7 @@ struct Octave {
 
 /// The samples of one node. Nodes share none, so that the order of their events does not matter.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Sizes(BTreeMap<u32, Octave>);
+pub(super) struct Sizes(SortedMap<u32, Octave>);
 
 impl Sizes {
     /// The size of a batch. The bytes of a node's first one must have been kept, at least in part.

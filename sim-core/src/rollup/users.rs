@@ -24,13 +24,13 @@ use crate::kernel::math;
 use crate::kernel::random::{
     Purpose, Weighted, WeightsError, Zipf, draw, exponential_duration, log_normal, uniform_below,
 };
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::SimDuration;
 use crate::workload::application::{NextBlock, Outlook, Wallets};
 use crate::workload::economy::{Call, Economy};
 use crate::workload::load::Load;
 use crate::workload::params::{TxKind, UsersPlan};
 use parallel_evm::{Address, Bytes, TxKind as To, U256};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// 90th percentile of the standard normal distribution.
 pub(super) const Z90: f64 = 1.281_551_565_544_600_4;
@@ -98,9 +98,9 @@ pub(super) struct Gateway {
     load: Load,
     accounts: std::ops::Range<u32>,
     /// By (rollup, account): the next nonce.
-    nonces: BTreeMap<(u32, u32), u32>,
+    nonces: SortedMap<(u32, u32), u32>,
     /// By (rollup, account): nonces of refused transactions, used first; kept for those who cross bridges.
-    returned: Option<BTreeMap<(u32, u32), BTreeSet<u32>>>,
+    returned: Option<SortedMap<(u32, u32), SortedSet<u32>>>,
     /// By sequence number; empty where transactions are drawn at random.
     requests: Vec<TxRequest>,
 }
@@ -223,7 +223,7 @@ impl Gateway {
             next_ns: u64::MAX,
             load: Load::default(),
             accounts: account..account + 1,
-            nonces: BTreeMap::new(),
+            nonces: SortedMap::new(),
             returned: None,
             requests: Vec::new(),
         }
@@ -238,7 +238,7 @@ impl Gateway {
         number: usize,
     ) -> Self {
         let entity = 3 << 38 | u64::from(config.chain) << 40 | (number as u64) << 8;
-        Self { entity, returned: Some(BTreeMap::new()), ..Self::of_agent(config, party, site, account) }
+        Self { entity, returned: Some(SortedMap::new()), ..Self::of_agent(config, party, site, account) }
     }
 
     /// The account of an agent's gateway.
@@ -295,7 +295,7 @@ impl Gateway {
     /// The nonce of an account's next transaction on a rollup.
     fn next_nonce(&mut self, rollup: u32, account: u32) -> u32 {
         let returned = self.returned.as_mut().and_then(|all| all.get_mut(&(rollup, account)));
-        if let Some(nonce) = returned.and_then(BTreeSet::pop_first) {
+        if let Some(nonce) = returned.and_then(SortedSet::pop_first) {
             return nonce;
         }
         let next = self.nonces.entry((rollup, account)).or_default();

@@ -5,6 +5,7 @@ use super::metric_table::metric_table;
 use super::metrics::MetricDefinition;
 use super::plan::Algorithm;
 use super::tree::{Node, Sources, Value};
+use crate::kernel::cold_sort::ColdSort;
 use crate::scenario::model::{AsModel, ChainModel, FleetModel, Model};
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
@@ -191,7 +192,7 @@ fn words(name: &str) -> Vec<String> {
         .filter(|word| !word.is_empty() && !is_unsaid(word))
         .map(str::to_owned)
         .collect();
-    words.sort();
+    words.cold_sort();
     words
 }
 

@@ -12,6 +12,7 @@ use super::resolve::{Context, thousands};
 use super::sections::workload::KINDS;
 use super::units::{Duration, GasAmount, Price, Size, TxRate};
 use super::warnings::WarningKind;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math;
 use crate::scenario::model::{ChainModel, FleetModel, Model};
 use crate::workload::economy::{Economy, EconomyPlan};
@@ -105,7 +106,7 @@ fn median_latency_ns(plan: &Model) -> u64 {
         });
         pairs.extend(to);
     }
-    pairs.sort_unstable();
+    pairs.cold_sort();
     let total: u128 = pairs.iter().map(|(_, weight)| weight).sum();
     let mut before = 0;
     let median = pairs.iter().find(|(_, weight)| {

@@ -1,9 +1,12 @@
 //! Tree to types: a serde deserialiser whose errors know the place and the path of what they refuse.
+//!
+//! Its generic functions are compiled again for each of the scenario's types, so they leave all they can to plain ones.
 
 use super::error::ScenarioError;
 use super::tree::{Entry, Node, Sources, Span, Value, shorten};
 use serde::de::value::StrDeserializer;
-use serde::de::{self, DeserializeOwned, DeserializeSeed, IntoDeserializer, Visitor};
+use serde::de::{self, DeserializeOwned, DeserializeSeed, Deserializer, IntoDeserializer, Visitor};
+use std::convert::Infallible;
 use std::fmt;
 
 /// Reads a value of type `T` out of a tree; `prefix` is the path of `node` itself.
@@ -15,9 +18,12 @@ pub fn from_node<T: DeserializeOwned>(
     T::deserialize(De(node)).map_err(|e| e.located(node.span, sources, prefix))
 }
 
-/// What went wrong, where, on the way out of the tree.
+/// What went wrong, where, on the way out of the tree. It is boxed, because every result of serde's code holds one.
 #[derive(Debug)]
-struct DeError {
+struct DeError(Box<Details>);
+
+#[derive(Debug)]
+struct Details {
     span: Option<Span>,
     /// Keys from the innermost outwards.
     path: Vec<String>,
@@ -28,24 +34,33 @@ struct DeError {
 
 impl DeError {
     fn plain(problem: String) -> Self {
-        Self { span: None, path: Vec::new(), problem, found: String::new(), allowed: &[] }
+        Self::among(problem, "", &[])
     }
 
+    /// An error that suggests the names in `allowed` that resemble `found`.
+    #[inline(never)]
+    fn among(problem: String, found: &str, allowed: &'static [&'static str]) -> Self {
+        Self(Box::new(Details { span: None, path: Vec::new(), problem, found: found.to_owned(), allowed }))
+    }
+
+    #[inline(never)]
     fn or_at(mut self, span: Span) -> Self {
-        self.span.get_or_insert(span);
+        self.0.span.get_or_insert(span);
         self
     }
 
-    fn under(mut self, key: impl Into<String>) -> Self {
-        self.path.push(key.into());
-        self
+    #[inline(never)]
+    fn under(mut self, key: &dyn fmt::Display, span: Span) -> Self {
+        self.0.path.push(key.to_string());
+        self.or_at(span)
     }
 
     fn located(self, fallback: Span, sources: &Sources, prefix: &str) -> ScenarioError {
         let mut keys: Vec<&str> = if prefix.is_empty() { Vec::new() } else { vec![prefix] };
-        keys.extend(self.path.iter().rev().map(String::as_str));
-        let error = ScenarioError::at(sources, self.span.unwrap_or(fallback), keys.join("."), self.problem);
-        if self.allowed.is_empty() { error } else { error.allowed(&self.found, self.allowed) }
+        let Details { span, path, problem, found, allowed } = *self.0;
+        keys.extend(path.iter().rev().map(String::as_str));
+        let error = ScenarioError::at(sources, span.unwrap_or(fallback), keys.join("."), problem);
+        if allowed.is_empty() { error } else { error.allowed(&found, allowed) }
     }
 }
 
@@ -53,7 +68,7 @@ impl std::error::Error for DeError {}
 
 impl fmt::Display for DeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.problem)
+        f.write_str(&self.0.problem)
     }
 }
 
@@ -76,12 +91,12 @@ impl de::Error for DeError {
 
     fn unknown_field(found: &str, allowed: &'static [&'static str]) -> Self {
         let problem = format!("there is no field `{}` here", shorten(found));
-        Self { found: found.to_owned(), allowed, ..Self::plain(problem) }
+        Self::among(problem, found, allowed)
     }
 
     fn unknown_variant(found: &str, allowed: &'static [&'static str]) -> Self {
         let problem = format!("`{}` is not one of the choices", shorten(found));
-        Self { found: found.to_owned(), allowed, ..Self::plain(problem) }
+        Self::among(problem, found, allowed)
     }
 
     fn missing_field(field: &'static str) -> Self {
@@ -128,7 +143,44 @@ struct De<'t>(&'t Node);
 
 type Out<T> = Result<T, DeError>;
 
-impl De<'_> {
+impl<'t> De<'t> {
+    /// The fields of the struct `name`.
+    #[inline(never)]
+    fn fields(self, name: &str, expected: &dyn de::Expected) -> Out<Map<'t>> {
+        let node = match &self.0.value {
+            // `()` is a group without fields.
+            Value::Null => return Ok(Map::of(&[])),
+            Value::Variant(written, Some(inner)) if written == name => inner,
+            Value::Variant(..) => {
+                let found = self.0.describe();
+                let problem = format!("found {found}, expected a group of fields: (field: value, ...)");
+                return Err(DeError::plain(problem).or_at(self.0.span));
+            }
+            _ => self.0,
+        };
+        match &node.value {
+            Value::Map(entries) => Ok(Map::of(entries)),
+            _ => De(node).deserialize_map(Refusing(expected)).map(|never| match never {}),
+        }
+    }
+
+    /// The choice that this node names.
+    #[inline(never)]
+    fn choice(self, variants: &'static [&'static str]) -> Out<Choice<'t>> {
+        let (name, span, payload) = match &self.0.value {
+            Value::Variant(name, payload) => (name, self.0.span, payload.as_deref()),
+            Value::Text(name) => (name, self.0.span, None),
+            Value::Map(entries) if entries.len() == 1 => {
+                (&entries[0].key, entries[0].span, Some(&entries[0].value))
+            }
+            _ => {
+                let problem = format!("found {}, expected a choice", self.0.describe());
+                return Err(DeError::among(problem, "", variants).or_at(self.0.span));
+            }
+        };
+        Ok(Choice { name, span, payload })
+    }
+
     fn number<'de, V: Visitor<'de>>(text: &str, visitor: V) -> Out<V::Value> {
         if let Ok(n) = text.parse::<u64>() {
             return visitor.visit_u64(n);
@@ -145,6 +197,17 @@ impl De<'_> {
     }
 }
 
+/// Refuses every value, and names what was expected instead.
+struct Refusing<'e>(&'e dyn de::Expected);
+
+impl Visitor<'_> for Refusing<'_> {
+    type Value = Infallible;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
 impl<'de> de::Deserializer<'de> for De<'_> {
     type Error = DeError;
 
@@ -155,7 +218,7 @@ impl<'de> de::Deserializer<'de> for De<'_> {
             Value::Number(text) => Self::number(text, visitor),
             Value::Text(text) => visitor.visit_str(text),
             Value::List(items) => visitor.visit_seq(Seq { items: items.iter(), index: 0 }),
-            Value::Map(entries) => visitor.visit_map(Map { entries: entries.iter(), value: None }),
+            Value::Map(entries) => visitor.visit_map(Map::of(entries)),
             Value::Variant(name, None) => visitor.visit_str(name),
             Value::Variant(name, Some(inner)) => visitor.visit_map(OneEntry { name, inner: Some(inner) }),
         }
@@ -195,17 +258,8 @@ impl<'de> de::Deserializer<'de> for De<'_> {
         _: &'static [&'static str],
         visitor: V,
     ) -> Out<V::Value> {
-        match &self.0.value {
-            // `()` is a group without fields.
-            Value::Null => visitor.visit_map(Map { entries: [].iter(), value: None }),
-            Value::Variant(written, Some(inner)) if written == name => De(inner).deserialize_map(visitor),
-            Value::Variant(..) => Err(DeError::plain(format!(
-                "found {}, expected a group of fields: (field: value, ...)",
-                self.0.describe()
-            ))),
-            _ => self.deserialize_map(visitor),
-        }
-        .map_err(|e: DeError| e.or_at(self.0.span))
+        let fields = self.fields(name, &visitor)?;
+        visitor.visit_map(fields).map_err(|e| e.or_at(self.0.span))
     }
 
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Out<V::Value> {
@@ -222,19 +276,7 @@ impl<'de> de::Deserializer<'de> for De<'_> {
         variants: &'static [&'static str],
         visitor: V,
     ) -> Out<V::Value> {
-        let (name, span, payload) = match &self.0.value {
-            Value::Variant(name, payload) => (name, self.0.span, payload.as_deref()),
-            Value::Text(name) => (name, self.0.span, None),
-            Value::Map(entries) if entries.len() == 1 => {
-                (&entries[0].key, entries[0].span, Some(&entries[0].value))
-            }
-            _ => {
-                let problem = format!("found {}, expected a choice", self.0.describe());
-                let error = DeError { allowed: variants, ..DeError::plain(problem) };
-                return Err(error.or_at(self.0.span));
-            }
-        };
-        visitor.visit_enum(Choice { name, span, payload }).map_err(|e: DeError| e.or_at(self.0.span))
+        visitor.visit_enum(self.choice(variants)?).map_err(|e| e.or_at(self.0.span))
     }
 
     serde::forward_to_deserialize_any! {
@@ -255,7 +297,7 @@ impl<'de> de::SeqAccess<'de> for Seq<'_> {
         let Some(node) = self.items.next() else { return Ok(None) };
         let index = self.index;
         self.index += 1;
-        seed.deserialize(De(node)).map(Some).map_err(|e| e.or_at(node.span).under(index.to_string()))
+        seed.deserialize(De(node)).map(Some).map_err(|e| e.under(&index, node.span))
     }
 
     fn size_hint(&self) -> Option<usize> {
@@ -268,6 +310,17 @@ struct Map<'t> {
     value: Option<&'t Entry>,
 }
 
+impl<'t> Map<'t> {
+    fn of(entries: &'t [Entry]) -> Self {
+        Self { entries: entries.iter(), value: None }
+    }
+}
+
+#[inline(never)]
+fn value_without_key() -> DeError {
+    DeError::plain("a value without a key".into())
+}
+
 impl<'de> de::MapAccess<'de> for Map<'_> {
     type Error = DeError;
 
@@ -275,12 +328,12 @@ impl<'de> de::MapAccess<'de> for Map<'_> {
         let Some(entry) = self.entries.next() else { return Ok(None) };
         self.value = Some(entry);
         let key: StrDeserializer<'_, DeError> = entry.key.as_str().into_deserializer();
-        seed.deserialize(key).map(Some).map_err(|e| e.or_at(entry.span).under(&entry.key))
+        seed.deserialize(key).map(Some).map_err(|e| e.under(&entry.key, entry.span))
     }
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Out<V::Value> {
-        let entry = self.value.take().ok_or_else(|| DeError::plain("a value without a key".into()))?;
-        seed.deserialize(De(&entry.value)).map_err(|e| e.or_at(entry.value.span).under(&entry.key))
+        let entry = self.value.take().ok_or_else(value_without_key)?;
+        seed.deserialize(De(&entry.value)).map_err(|e| e.under(&entry.key, entry.value.span))
     }
 }
 
@@ -302,8 +355,8 @@ impl<'de> de::MapAccess<'de> for OneEntry<'_> {
     }
 
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Out<V::Value> {
-        let inner = self.inner.take().ok_or_else(|| DeError::plain("a value without a key".into()))?;
-        seed.deserialize(De(inner)).map_err(|e| e.or_at(inner.span).under(self.name))
+        let inner = self.inner.take().ok_or_else(value_without_key)?;
+        seed.deserialize(De(inner)).map_err(|e| e.under(&self.name, inner.span))
     }
 }
 

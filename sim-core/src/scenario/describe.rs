@@ -6,6 +6,7 @@ use super::resolve::thousands;
 use super::sections::{chain, economy, execution, fees, network, nodes, rollups, workload};
 use super::settings::different_settings;
 use super::units::Duration;
+use crate::kernel::encode;
 use crate::scenario::model::{AsModel, Model};
 
 /// A plan section by section: a label and what was understood.
@@ -75,8 +76,8 @@ pub fn write_plan(plan: &Plan, notation: Notation) -> Result<String, String> {
     match notation {
         Notation::Ron => {
             let pretty = ron::ser::PrettyConfig::new().indentor("  ").compact_arrays(true);
-            ron::ser::to_string_pretty(plan, pretty).map_err(|e| e.to_string())
+            encode::pretty_ron(plan, pretty).map_err(|e| e.to_string())
         }
-        Notation::Json => serde_json::to_string_pretty(plan).map_err(|e| e.to_string()),
+        Notation::Json => encode::pretty_json(plan).map_err(|e| e.to_string()),
     }
 }

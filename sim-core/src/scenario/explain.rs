@@ -5,6 +5,7 @@ use super::presets;
 use super::reader;
 use super::tree::{Node, Span, Value as Written};
 use super::units::Dimension;
+use crate::kernel::cold_sort::ColdSort;
 use serde_json::Value;
 use std::fmt;
 
@@ -197,7 +198,7 @@ pub fn keys() -> Vec<String> {
     let schema = super::extensions::schema();
     let mut found = Vec::new();
     collect(&schema, &schema, "", 0, &mut found);
-    found.sort();
+    found.cold_sort();
     found.dedup();
     found
 }

@@ -2,6 +2,7 @@
 //! a result is compared.
 
 use super::plan::Plan;
+use crate::kernel::encode;
 use serde_json::Value;
 
 /// Numbers in a list of which single entries are told; longer lists (tables of latencies) are counted.
@@ -23,7 +24,7 @@ pub struct Changed {
 /// What differs between two plans, in the order of their fields. The name of an arm decides nothing and is left out.
 pub fn changed(a: &Plan, b: &Plan) -> Vec<Changed> {
     let data = |plan: &Plan| {
-        let mut value = serde_json::to_value(plan).unwrap_or_default();
+        let mut value = encode::json_value(plan).unwrap_or_default();
         if let Some(fields) = value.as_object_mut() {
             fields.remove("name");
         }

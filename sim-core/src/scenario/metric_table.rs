@@ -458,7 +458,7 @@ macro_rules! metric_table {
                 "time from the last `Restore` or `Heal` until the start of the first slot whose canonical block two thirds of the stake accept before the deadline",
                 |s| of_slots(s, |own| own.head_recovery_ms)),
             $entry!("finality_recovery_ms", Milliseconds, Less, Chain, Detail, "time to recovery of finality",
-                "time from the last `Restore` or `Heal` until a block of a later slot is final at half of the nodes; missing if nodes have finalised conflicting blocks",
+                "time from the last `Restore` or `Heal` until a block of a later slot is final at half of the nodes; missing if nodes have finalised conflicting blocks, and not applicable if a partition lasts until the end",
                 |s| s.chains.first().and_then(|own| own.finality_recovery_ms).unwrap_or(Value::Missing(Missing::NotApplicable))),
             $entry!("state_growth_gib_per_year", Number, Less, Chain, Detail, "state growth, GiB per year",
                 "net growth of the state by measured canonical blocks, in GiB per 365 days, at 120 bytes per account and 64 per slot (EIP-8037)",

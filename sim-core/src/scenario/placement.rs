@@ -8,10 +8,10 @@ use super::plan::{BeaconPlan, MachinesPlan, Role, StakePlan, UsersPlan};
 use crate::kernel::ids::NodeId;
 use crate::kernel::math;
 use crate::kernel::random::{Purpose, draw, uniform_below};
+use crate::kernel::sorted::SortedSet;
 use crate::net::geography::{PlacementError, assign, place_nodes};
 use crate::net::selection::Roles;
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// Entities of the placement draws.
@@ -103,7 +103,7 @@ impl Machines {
         plan: &Model,
         population: &[Place],
         (chain, count): (u64, u32),
-        mut taken: BTreeSet<NodeId>,
+        mut taken: SortedSet<NodeId>,
     ) -> Vec<NodeId> {
         taken.extend(self.sequencers.iter().flatten().chain(self.services.iter().flatten().flatten()));
         let stakes = stakes(plan, population);
@@ -127,9 +127,9 @@ impl Machines {
         chain: u64,
     ) -> Vec<NodeId> {
         let own = &fleet.options.sequencer;
-        let taken: BTreeSet<NodeId> = self.sequencers.iter().flatten().copied().collect();
-        let gateways: BTreeSet<NodeId> = match *own == MachinesPlan::default() {
-            true => BTreeSet::new(),
+        let taken: SortedSet<NodeId> = self.sequencers.iter().flatten().copied().collect();
+        let gateways: SortedSet<NodeId> = match *own == MachinesPlan::default() {
+            true => SortedSet::new(),
             false => rpc_nodes(plan, population, &fleet.demand).into_iter().map(|(node, ..)| node).collect(),
         };
         let stakes = stakes(plan, population);
@@ -226,7 +226,7 @@ impl Machines {
     pub fn stakes(&self, plan: &Model) -> Vec<u64> {
         let nodes = &self.validators[..];
         let fleets = plan.rollups.iter().zip(&self.sequencers).filter(|(fleet, _)| plan.unstakes(fleet));
-        let unstaked: BTreeSet<usize> =
+        let unstaked: SortedSet<usize> =
             fleets.flat_map(|(_, nodes)| nodes).map(|node| node.index()).collect();
         let all = stakes(plan, nodes);
         if unstaked.is_empty() {

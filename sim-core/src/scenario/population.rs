@@ -4,8 +4,8 @@ use super::model::{AsModel, Model, NodesModel};
 use super::placement::{Machines, place};
 use super::plan::{Change, Role, Scope, Selector, ShareOf};
 use super::sections::interventions::written_scope;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::net::selection::{Candidate, ClassLabel, Roles};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The region, hardware class, stake and roles of every node of a plan, followed by those of the rollups' followers.
 #[derive(Clone)]
@@ -131,7 +131,7 @@ impl Population {
 
     /// What a run says about its selectors. Its seed and its live changes may not be those of its scenario.
     pub(super) fn warnings(&self, plan: &Model) -> Vec<String> {
-        let mut warnings = BTreeSet::new();
+        let mut warnings = SortedSet::new();
         for change in plan.interventions.iter().map(|made| &made.change) {
             let Some(of) = change.scope().filter(|of| *of != Scope::All) else { continue };
             warnings.extend(self.miss(change, plan).or_else(|| self.inexact(of, plan)));
@@ -145,7 +145,7 @@ impl Population {
 
 /// The machine and the client of every hardware class.
 pub(crate) fn class_labels(nodes: &NodesModel) -> Vec<ClassLabel> {
-    let mut first = BTreeMap::new();
+    let mut first = SortedMap::new();
     let labels = nodes.hardware.iter().enumerate().map(|(index, (class, _))| ClassLabel {
         machine: *first.entry(&class.name).or_insert(index),
         client: nodes.client_of.get(index).copied().map(usize::from),

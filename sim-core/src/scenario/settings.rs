@@ -9,6 +9,7 @@ use super::resolve::thousands;
 use super::tree::{Node, Value, shorten};
 use super::units::Duration;
 use super::written::written;
+use crate::kernel::encode;
 use serde_json::Value as Json;
 
 /// Numbers in a list that is told in full; longer ones are counted.
@@ -177,7 +178,7 @@ fn latencies(a: &Plan, b: &Plan) -> [String; 2] {
 /// The first price that two profiles give differently, as their files write it.
 fn costs(x: &CostProfile, y: &CostProfile) -> [String; 2] {
     let prices = |profile: &CostProfile| -> Vec<(String, Json)> {
-        let Ok(Json::Object(fields)) = serde_json::to_value(profile) else { return Vec::new() };
+        let Ok(Json::Object(fields)) = encode::json_value(profile) else { return Vec::new() };
         let flat = |(key, value): (String, Json)| match value {
             Json::Object(units) => units.into_iter().collect(),
             other => vec![(key, other)],

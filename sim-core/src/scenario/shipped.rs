@@ -5,6 +5,7 @@
 
 use super::error::{Place, ScenarioError, closest};
 use super::{presets, reader, template};
+use crate::kernel::cold_sort::ColdSort;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
@@ -212,7 +213,7 @@ fn absent(kind: Kind, path: &Path, written: &Path) -> ScenarioError {
     let entries = std::fs::read_dir(shown).into_iter().flatten().flatten().take(LOOKED_AT);
     let mut files: Vec<PathBuf> = entries.map(|entry| folder.join(entry.file_name())).collect();
     files.retain(|file| file.extension().and_then(OsStr::to_str).is_some_and(|e| ENDINGS.contains(&e)));
-    files.sort();
+    files.cold_sort();
     known.extend(files.iter().map(|file| (without_ending(file), file.display().to_string())));
     let names: Vec<String> = known.iter().map(|(name, _)| name.clone()).collect();
     let meant = closest(&stem, &names).and_then(|name| known.into_iter().find(|(known, _)| *known == name));

@@ -18,6 +18,7 @@ use crate::execution::pipeline::CpuState;
 use crate::gossip::params::ForwardRule;
 use crate::kernel::ids::NodeId;
 use crate::kernel::math::nearest_rank;
+use crate::kernel::sorted::SortedMap;
 use crate::net::fabric::Fabric;
 use crate::net::items::Arrival;
 use crate::records::causes::{Checked, Holding, Spread, add_direct, follow};
@@ -25,7 +26,6 @@ use crate::records::record::{BlockRecord, Breakdown, NodeBlockRecord, Part};
 use crate::records::tally::{BlockTally, Tallier};
 use crate::scenario::model::Model;
 use crate::workload::Source;
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -42,20 +42,20 @@ const AFTER_GENESIS: usize = 1;
 #[derive(Clone, Default)]
 pub struct Archive {
     /// Blocks by (chain, slot, proposer).
-    pub blocks: BTreeMap<(u32, u32, u32), BlockRecord>,
+    pub blocks: SortedMap<(u32, u32, u32), BlockRecord>,
     /// Blocks at observed nodes.
-    pub node_blocks: BTreeMap<(u32, u32, u32), Arc<Vec<NodeBlockRecord>>>,
+    pub node_blocks: SortedMap<(u32, u32, u32), Arc<Vec<NodeBlockRecord>>>,
     /// The same for the blocks that a streaming run has packed.
-    packed: BTreeMap<(u32, u32, u32), PackedRows>,
+    packed: SortedMap<(u32, u32, u32), PackedRows>,
     /// Every k-th node is observed.
     pub observed_every: u32,
     /// Blocks at all nodes, unless all are observed.
-    pub tallies: BTreeMap<(u32, u32, u32), Arc<BlockTally>>,
+    pub tallies: SortedMap<(u32, u32, u32), Arc<BlockTally>>,
     /// With tallies: blocks at every k-th node from node 0, which are the nodes that a snapshot lists.
-    listed: BTreeMap<(u32, u32, u32), Arc<[NodeState]>>,
+    listed: SortedMap<(u32, u32, u32), Arc<[NodeState]>>,
     tallier: Option<Arc<Tallier>>,
     /// By chain: what may still have to be closed.
-    open: BTreeMap<u32, Open>,
+    open: SortedMap<u32, Open>,
 }
 
 /// What of a chain is not closed yet: looking for what is finished passes over the rest.
@@ -111,7 +111,7 @@ impl Archive {
     }
 
     /// The rows of all blocks in order. `late` gives their `late_ns` by block and node.
-    pub fn into_rows(mut self, late: &BTreeMap<((u32, u32, u32), u32), u64>) -> Vec<NodeBlockRecord> {
+    pub fn into_rows(mut self, late: &SortedMap<((u32, u32, u32), u32), u64>) -> Vec<NodeBlockRecord> {
         self.pack();
         let mut all = Vec::with_capacity(self.packed.values().map(PackedRows::len).sum());
         for (block, (key, packed)) in (0..).zip(self.packed) {
@@ -234,7 +234,8 @@ impl Archive {
         };
         // A block whose proposer failed while building it never was.
         if !slots.was_abandoned(fabric, ix) {
-            let mut finals = Finals { chronicle: &chain, stories: BTreeMap::new(), spreads: BTreeMap::new() };
+            let mut finals =
+                Finals { chronicle: &chain, stories: SortedMap::new(), spreads: SortedMap::new() };
             let observed = self.observed(slot, nodes).map(|node| NodeBlockRecord {
                 to_final: finals.final_breakdown(ix, NodeId(node as u32)),
                 ..row(node)
@@ -609,8 +610,8 @@ fn sender(arrival: &Arrival, node: usize, producer: NodeId) -> Option<u32> {
 /// Chains of causes to finality; the ways of blocks and aggregates are followed once.
 struct Finals<'a> {
     chronicle: &'a Chronicle<'a>,
-    stories: BTreeMap<BlockIx, Story>,
-    spreads: BTreeMap<u32, Option<Spread>>,
+    stories: SortedMap<BlockIx, Story>,
+    spreads: SortedMap<u32, Option<Spread>>,
 }
 
 impl Finals<'_> {

@@ -9,6 +9,7 @@
 
 use super::{Resources, SetupError, Simulation};
 use crate::chain::fee_market::blob::GAS_PER_BLOB;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math;
 use crate::kernel::time::SimTime;
 use crate::records::format::{percent, three_digits};
@@ -192,7 +193,7 @@ impl Search<'_> {
             (size(&main.state) * 10.0).round() * 10.0 + size(&self.given)
         };
         let mut largest: Vec<usize> = (0..count).collect();
-        largest.sort_by(|a, b| rank(*b).total_cmp(&rank(*a)));
+        largest.cold_sort_by(|a, b| rank(*b).total_cmp(&rank(*a)));
         let concentrated = |on: &usize| {
             let weight =
                 |at| if at == *on { CONCENTRATED } else { (1.0 - CONCENTRATED) / (count - 1) as f64 };

@@ -1,5 +1,6 @@
 //! The events of a run by kind, to see where its work comes from.
 
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::event::Event;
 use crate::net::message::{class, timer, wire};
 
@@ -21,14 +22,14 @@ impl EventCounts {
 
     /// The kinds that occurred, the most frequent first.
     pub fn named(&self) -> Vec<(&'static str, u64)> {
-        let mut named = std::collections::BTreeMap::new();
+        let mut named = crate::kernel::sorted::SortedMap::new();
         for (class, counts) in (0..).zip(self.0.iter()) {
             for (aux, count) in (0..).zip(counts).filter(|(_, count)| **count > 0) {
                 *named.entry(name(class, aux)).or_default() += count;
             }
         }
         let mut named: Vec<_> = named.into_iter().collect();
-        named.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
+        named.cold_sort_by_key(|(_, count)| std::cmp::Reverse(*count));
         named
     }
 }

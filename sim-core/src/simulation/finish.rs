@@ -12,6 +12,7 @@ use crate::consensus::{Ending, RunError};
 use crate::gossip::Dissemination;
 use crate::kernel::digest::{Digest, DigestFold, DigestTrail, NodeDigest};
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::SimTime;
 use crate::net::topology::stats::stats;
 use crate::records::record::{ApplicationRecord, BlockRecord, NodeRecord, RunRecord, TransactionRecord};
@@ -25,7 +26,6 @@ use crate::scenario::plan::{FillPlan, Plan, WorkloadPlan};
 use crate::scenario::written::fill;
 use crate::workload::Source;
 use crate::workload::users::Pinned;
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -335,11 +335,11 @@ fn nodes<D: Dissemination>(world: &World<D>) -> Vec<NodeRecord> {
 
 /// Fills in the blocks, in the order of (chain, slot, proposer), with parents and canonical marks.
 fn blocks<D: Dissemination>(world: &mut World<D>, winning: &[Vec<BlockIx>], record: &mut RunRecord) {
-    let position: BTreeMap<Key, u32> =
+    let position: SortedMap<Key, u32> =
         world.archive.blocks.keys().enumerate().map(|(i, key)| (*key, i as u32)).collect();
-    let mut canonical: BTreeSet<Key> = BTreeSet::new();
-    let mut parents: BTreeMap<Key, Key> = BTreeMap::new();
-    let [mut empty, mut uncles, mut undecided]: [BTreeSet<Key>; 3] = Default::default();
+    let mut canonical: SortedSet<Key> = SortedSet::new();
+    let mut parents: SortedMap<Key, Key> = SortedMap::new();
+    let [mut empty, mut uncles, mut undecided]: [SortedSet<Key>; 3] = Default::default();
     for (chain, best) in world.chains.iter().zip(winning) {
         let ChainState::Blocks(slots) = chain else { continue };
         let key = |id: crate::chain::block::BlockId| (id.chain, id.slot, id.proposer);
@@ -378,8 +378,8 @@ fn blocks<D: Dissemination>(world: &mut World<D>, winning: &[Vec<BlockIx>], reco
 }
 
 /// By block and node: when an execution finished after its block was closed, ns.
-fn executed_late<D: Dissemination>(world: &World<D>) -> BTreeMap<(Key, u32), u64> {
-    let mut late = BTreeMap::new();
+fn executed_late<D: Dissemination>(world: &World<D>) -> SortedMap<(Key, u32), u64> {
+    let mut late = SortedMap::new();
     for chain in &world.chains {
         let ChainState::Blocks(slots) = chain else { continue };
         late.extend(slots.executed_late().iter().map(|(ix, node, ns)| {
@@ -392,7 +392,7 @@ fn executed_late<D: Dissemination>(world: &World<D>) -> BTreeMap<(Key, u32), u64
 
 /// Counts all votes: a block is closed, and enters the digest, before the last ones are in.
 fn votes<D: Dissemination>(world: &World<D>, record: &mut RunRecord) {
-    let mut voted: BTreeMap<Key, u64> = BTreeMap::new();
+    let mut voted: SortedMap<Key, u64> = SortedMap::new();
     for chain in &world.chains {
         let ChainState::Blocks(slots) = chain else { continue };
         for (ix, stake) in slots.ledger.handles().zip(slots.voted_stake()) {
@@ -425,7 +425,7 @@ fn votes_of_halted_views<D: Dissemination>(world: &World<D>, record: &mut RunRec
 }
 
 fn transactions<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx>], record: &mut RunRecord) {
-    let position: BTreeMap<(u32, u32, u32), u32> =
+    let position: SortedMap<(u32, u32, u32), u32> =
         record.blocks.iter().enumerate().map(|(i, b)| ((b.chain, b.slot, b.proposer), i as u32)).collect();
     if let Some(streaming) = world.streaming.take() {
         let positions = world.chains.iter().map(|chain| {
@@ -440,7 +440,7 @@ fn transactions<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx
         let ChainState::Blocks(slots) = chain else { continue };
         let [first_measured_ns, last_measured_ns] = record.submission_window_ns(number);
         if let Some(opaque) = &slots.opaque {
-            let counted: BTreeSet<&BlockIx> = canonical[number].iter().collect();
+            let counted: SortedSet<BlockIx> = canonical[number].iter().copied().collect();
             record.transactions.extend(opaque.samples().into_iter().map(|sample| {
                 let seen = sample.seen.iter().find(|(ix, _)| counted.contains(ix));
                 let [included_ns, final_ns] =
@@ -511,7 +511,7 @@ fn applications<D: Dissemination>(
                 .blocks
                 .iter()
                 .filter(|b| b.chain == slots.chain && b.measured && b.canonical && !b.empty);
-            let counted: BTreeSet<u32> = counted.map(|block| block.slot).collect();
+            let counted: SortedSet<u32> = counted.map(|block| block.slot).collect();
             let own = users.application(
                 winning.iter().copied().filter(|ix| counted.contains(&slots.ledger.id(*ix).slot)),
             )?;
@@ -594,7 +594,7 @@ fn rollups<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx>], r
 
 /// Keeps the blobs that blocks carried. The blob market also knows those of abandoned blocks, and of withheld and missed payloads.
 fn carried_blobs<D: Dissemination>(world: &World<D>, record: &mut RunRecord) {
-    let mut published: BTreeSet<Key> = BTreeSet::new();
+    let mut published: SortedSet<Key> = SortedSet::new();
     for chain in &world.chains {
         let ChainState::Blocks(chain) = chain else { continue };
         for block in chain.ledger.handles().map(|ix| chain.ledger.get(ix)) {

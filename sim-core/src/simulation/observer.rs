@@ -15,9 +15,9 @@ use crate::consensus::slots::Slots;
 use crate::gossip::Dissemination;
 use crate::kernel::digest::DigestFold;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::records::record::{BlockRecord, NodeBlockRecord};
 use crate::workload::Source;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Takes snapshots and remembers what need not be computed again.
@@ -30,9 +30,9 @@ pub struct Observer {
     /// By position in the ledger: summaries of closed blocks.
     done: Vec<Option<Arc<BlockSummary>>>,
     /// By position in the ledger: who completed two thirds of the stake, found while the block was open.
-    closing: BTreeMap<usize, Closing>,
+    closing: SortedMap<usize, Closing>,
     /// By position in the ledger: percentiles while the block was open, over the nodes that were up.
-    open: BTreeMap<usize, [[Option<u64>; 4]; 4]>,
+    open: SortedMap<usize, [[Option<u64>; 4]; 4]>,
     /// Nodes that are up now.
     up: u32,
     confirmation: Arc<Confirmation>,

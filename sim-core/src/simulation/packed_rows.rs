@@ -42,10 +42,17 @@ impl PackedRows {
             let optional = [arrived_ns, accepted_ns, verified_ns, final_ns, sender.map(u64::from), late_ns];
             let flags = optional.iter().map(Option::is_some).chain([censored, to_final.is_some()]);
             put(flags.rev().fold(0, |bits, flag| bits << 1 | u64::from(flag)));
-            optional.into_iter().flatten().for_each(&mut put);
-            [block, node, hops].map(u64::from).into_iter().for_each(&mut put);
-            [executing_ns, offline_ns, blobs_ns].into_iter().for_each(&mut put);
-            std::iter::once(to_verified).chain(to_final).flat_map(|parts| parts.0).for_each(&mut put);
+            for number in optional.iter().flatten() {
+                put(*number);
+            }
+            for number in [block.into(), node.into(), hops.into(), executing_ns, offline_ns, blobs_ns] {
+                put(number);
+            }
+            for parts in std::iter::once(&to_verified).chain(&to_final) {
+                for ns in parts.0 {
+                    put(ns);
+                }
+            }
         }
         Self { bytes: bytes.as_slice().into(), len: rows.len() }
     }
@@ -73,7 +80,13 @@ impl PackedRows {
                 std::array::from_fn(|flag| is_set(flag).then(&mut take));
             let [block, node, hops] = std::array::from_fn(|_| take() as u32);
             let [executing_ns, offline_ns, blobs_ns] = std::array::from_fn(|_| take());
-            let mut parts = || Breakdown(std::array::from_fn(|_| take()));
+            let mut parts = || {
+                let mut parts = Breakdown::default();
+                for ns in &mut parts.0 {
+                    *ns = take();
+                }
+                parts
+            };
             let (to_verified, to_final) = (parts(), is_set(7).then(parts));
             NodeBlockRecord {
                 block,

@@ -7,6 +7,7 @@ use crate::chain::block::Body;
 use crate::chain::tree::BlockIx;
 use crate::consensus::RunError;
 use crate::consensus::chain::Chain;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::net::fabric::Fabric;
 use crate::records::record::TransactionRecord;
 use crate::records::spool::Spool;
@@ -15,7 +16,6 @@ use crate::rollup::fleet::Fleet;
 use crate::scenario::model::AsModel;
 use crate::workload::Source;
 use crate::workload::users::Inclusion;
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// Blocks that are closed between two sweeps through a chain.
@@ -31,12 +31,12 @@ pub fn is_long(plan: &impl AsModel) -> bool {
 pub(super) struct Streaming {
     pub spool: Spool,
     /// By chain: its first open block at the last sweep, and the first block whose transactions were not settled then.
-    swept: BTreeMap<u32, (BlockIx, BlockIx)>,
+    swept: SortedMap<u32, (BlockIx, BlockIx)>,
 }
 
 impl Streaming {
     pub fn new(folder: &Path) -> Self {
-        Self { spool: Spool::new(folder), swept: BTreeMap::new() }
+        Self { spool: Spool::new(folder), swept: SortedMap::new() }
     }
 
     /// Frees what a chain no longer needs.
@@ -91,7 +91,7 @@ impl RollupStreaming {
 /// The latest block whose state is part of every state that can still be built on; `None` for a chain without users.
 fn common_base(chain: &Chain) -> Option<BlockIx> {
     let Source::Users(users) = &chain.source else { return None };
-    let mut tips: BTreeSet<BlockIx> = users.live_states().chain([chain.latest_final()]).collect();
+    let mut tips: SortedSet<BlockIx> = users.live_states().chain([chain.latest_final()]).collect();
     loop {
         let latest = tips.pop_last()?;
         if tips.is_empty() {
@@ -107,7 +107,7 @@ fn settle(chain: &mut Chain, first: BlockIx, base: BlockIx, fabric: &Fabric) -> 
     let Some(users) = chain.source.users_mut() else { return rows };
     let below = |ix: &BlockIx| (*ix > first).then(|| ledger.get(*ix).built_on);
     let blocks: Vec<BlockIx> = std::iter::successors(below(&base), below).collect();
-    let awaited = if blocks.is_empty() { BTreeSet::new() } else { users.awaited() };
+    let awaited = if blocks.is_empty() { Default::default() } else { users.awaited() };
     for ix in blocks.into_iter().rev() {
         let body = &mut ledger.get_mut(ix).block.body;
         let Some(settled) = users.settle(ix, body.transactions(), &awaited) else { continue };

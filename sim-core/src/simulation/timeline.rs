@@ -1,6 +1,7 @@
 //! The interventions of a run in the order of their times: those in force and those to come.
 
 use super::ApplyError;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::time::SimTime;
 use crate::scenario::plan::{Change, Intervention};
 
@@ -15,7 +16,7 @@ pub struct Timeline {
 impl Timeline {
     /// A timeline of which nothing has happened; the order of equal times is kept.
     pub fn new(mut list: Vec<Intervention>) -> Self {
-        list.sort_by_key(|i| i.at_ns);
+        list.cold_sort_by_key(|i| i.at_ns);
         Self { list, done: 0 }
     }
 

@@ -37,13 +37,13 @@ use crate::gossip::Dissemination;
 use crate::kernel::digest::{DigestTrail, NodeDigest};
 use crate::kernel::event::{Event, Moment};
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedSet;
 use crate::kernel::time::SimTime;
 use crate::net::fabric::{Delivery, Fabric};
 use crate::net::items::{Item, Slot};
 use crate::net::message::{MessageKind, class, timer};
 use crate::rollup::economy::running::RunningEconomy;
 use crate::rollup::fleet::Fleet;
-use std::collections::BTreeSet;
 
 /// Time between barriers, ns.
 const BARRIER_NS: u64 = 500_000_000;
@@ -406,7 +406,7 @@ impl<D: Dissemination> World<D> {
         let (gossip, chains) = (&self.gossip, &self.chains);
         let items = self.fabric.items();
         let in_parts = items.live().filter(|slot| items.get(*slot).parts > 0);
-        let wanted: BTreeSet<Slot> = in_parts.filter(|slot| needed(chains, items.get(*slot))).collect();
+        let wanted: SortedSet<Slot> = in_parts.filter(|slot| needed(chains, items.get(*slot))).collect();
         let keep = |slot: Slot, item: &Item| {
             let is_needed = match item.part_of {
                 Some((whole, _)) => item.holders < item.audience && wanted.contains(&whole),

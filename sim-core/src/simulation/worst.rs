@@ -9,6 +9,7 @@
 
 use super::{Resources, SetupError, Simulation};
 use crate::execution::builder::BlockExecutor;
+use crate::kernel::cold_sort::ColdSort;
 use crate::records::latency::{Latencies, Milestone};
 use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::{FillPlan, FillWork, Pipeline, RunPlan, WorkloadPlan};
@@ -32,7 +33,7 @@ type Costs = Vec<u64>;
 
 /// The candidates that no other exceeds in every cost, the largest first. Sizes within 2 % count as equal.
 fn undominated(mut all: Vec<(FillPlan, Costs)>) -> Vec<FillPlan> {
-    all.sort_by(|a, b| b.1.cmp(&a.1));
+    all.cold_sort_by(|a, b| b.1.cmp(&a.1));
     let covers =
         |a: &Costs, b: &Costs| a[0] + a[0] / 50 >= b[0] && a.iter().zip(b).skip(1).all(|(a, b)| a >= b);
     let mut front: Vec<(FillPlan, Costs)> = Vec::new();

@@ -6,9 +6,10 @@ use super::axis::Axis;
 use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
 use super::stats::{Interval, Intervals};
+use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::observe::metrics as registry;
 use crate::observe::precision::{Bounds, Observation};
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// Groups that many values of an axis are put into, of about equal size.
@@ -31,7 +32,7 @@ pub struct Levels {
 impl Levels {
     /// The values of an axis, or [`BINS`] ranges of them where there are more than `most` and all are numbers.
     pub fn new(sweep: &Sweep, axis: usize, most: usize) -> Self {
-        let mut positions: BTreeMap<&str, usize> = BTreeMap::new();
+        let mut positions: SortedMap<&str, usize> = SortedMap::new();
         let mut found: Vec<(&str, Option<f64>, Option<f64>)> = Vec::new();
         let mut of_point = Vec::with_capacity(sweep.points.len());
         for point in &sweep.points {
@@ -45,7 +46,7 @@ impl Levels {
         let numbers = found.iter().all(|(_, number, _)| number.is_some());
         let mut order: Vec<usize> = (0..found.len()).collect();
         if numbers {
-            order.sort_by(|a, b| found[*a].1.unwrap_or(0.0).total_cmp(&found[*b].1.unwrap_or(0.0)));
+            order.cold_sort_by(|a, b| found[*a].1.unwrap_or(0.0).total_cmp(&found[*b].1.unwrap_or(0.0)));
         }
         let binned = numbers && found.len() > most;
         let each = if binned { found.len().div_ceil(BINS) } else { 1 };
@@ -235,9 +236,9 @@ enum Kept<'k, K> {
 /// in others, which do not mean to repeat combinations, all.
 fn balanced<P: Copy, K: Ord>(groups: &[Vec<(P, K)>], crossed: bool) -> (Vec<Vec<P>>, Kept<'_, K>) {
     // How many groups have a combination, and how early it comes.
-    let mut having: BTreeMap<&K, (usize, usize)> = BTreeMap::new();
+    let mut having: SortedMap<&K, (usize, usize)> = SortedMap::new();
     for group in groups {
-        for key in group.iter().map(|(_, key)| key).collect::<BTreeSet<_>>() {
+        for key in group.iter().map(|(_, key)| key).collect::<SortedSet<_>>() {
             let order = having.len();
             having.entry(key).or_insert((0, order)).0 += 1;
         }

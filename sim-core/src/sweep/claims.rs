@@ -15,7 +15,7 @@
 
 use super::store::{StoreError, io_error};
 use super::workers::lock;
-use std::collections::BTreeMap;
+use crate::kernel::sorted::SortedMap;
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Seek, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -51,9 +51,9 @@ pub(super) struct Claims {
     worker: String,
     file: Mutex<File>,
     /// By name, the number of its claim.
-    held: Mutex<BTreeMap<String, u32>>,
+    held: Mutex<SortedMap<String, u32>>,
     /// The last signs of life of others, and when they were first seen.
-    signs: Mutex<BTreeMap<String, (Vec<u8>, u64)>>,
+    signs: Mutex<SortedMap<String, (Vec<u8>, u64)>>,
     ticks: AtomicU64,
     patience: Patience,
     over: Mutex<bool>,

@@ -14,6 +14,7 @@ use super::run::run_key;
 use super::run_file::{self, StoredRun};
 use super::spec::RandomNumbers;
 use super::store::{ENGINE, RunFile, Store, StoreError, io_error, write_whole};
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::tables::reader;
 use std::collections::BTreeMap;
 use std::fs;
@@ -90,7 +91,7 @@ impl<'s> Shelf<'s> {
     fn new(store: &'s Store, engine: &str) -> Result<Self, StoreError> {
         let mut runs = Vec::new();
         let mut files: Vec<_> = store.files_of(engine).collect();
-        files.sort();
+        files.cold_sort();
         for path in files {
             let bytes = fs::read(&path).map_err(io_error("read", &path))?;
             runs.extend(run_file::decode(&bytes).filter(|stored| stored.run.engine == engine));

@@ -14,6 +14,7 @@ use super::metrics;
 use super::stats::{Intervals, mean};
 use super::store::{StoreError, io_error, write_whole};
 use super::tables::CONFIDENCE;
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::format::{render, three_digits};
 use crate::observe::plot::bars::Rows;
 use crate::observe::plot::canvas::{Canvas, LegendItem, MARGIN, Panel, Swatch};
@@ -346,7 +347,7 @@ fn tornado(sweep: &Sweep, metric: usize, effects: &[Effect<Bounds>]) -> Figure {
         .map(|axis| (axis, range(axis).0, range(axis).1))
         .filter(|r| r.1 <= r.2)
         .collect();
-    rows.sort_by(|a, b| (b.2 - b.1).total_cmp(&(a.2 - a.1)).then(a.0.cmp(&b.0)));
+    rows.cold_sort_by(|a, b| (b.2 - b.1).total_cmp(&(a.2 - a.1)).then(a.0.cmp(&b.0)));
     let mut canvas =
         Canvas::new(&title, "Lowest to highest mean along each axis, over all values of the others");
     let (low, high) = rows.iter().fold((f64::MAX, f64::MIN), |(l, h), r| (l.min(r.1), h.max(r.2)));

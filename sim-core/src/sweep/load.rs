@@ -7,6 +7,7 @@ use super::axis::{Axis, AxisValue};
 use super::spec::{RandomNumbers, SweepSpec};
 use super::store::SweepManifest;
 use super::{asked, pairing};
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::digest::DigestFold;
 use crate::kernel::random::{Purpose, draw};
 use crate::scenario::answer::check_applies;
@@ -69,7 +70,7 @@ impl Point {
             .zip(&values)
             .filter_map(|(axis, value)| Some(format!("{}={}", axis.name, value.as_ref()?.label)))
             .collect();
-        named.sort();
+        named.cold_sort();
         let mut fold = DigestFold::new();
         named.iter().for_each(|text| fold.absorb_bytes(text.as_bytes()));
         Self { id: fold.finish().0 as u64, values }

@@ -6,6 +6,7 @@ use super::find::figures::{in_words, open_in_words};
 use super::find::{Answer, FindError, Progress, Question, answer_with};
 use super::replicated::{self, Probing, Replicated};
 use super::{RunOptions, Store};
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::outcome::{Estimate, metric_of};
 use crate::scenario::Scenario;
 use crate::scenario::model::Model;
@@ -66,7 +67,7 @@ pub struct Found {
 /// The range of the answers under all models, as a sentence about `subject`.
 pub fn sentence(subject: &str, found: &[Found]) -> String {
     let (mut valued, open): (Vec<&Found>, Vec<&Found>) = found.iter().partition(|own| own.value.is_some());
-    valued.sort_by(|a, b| a.value.partial_cmp(&b.value).expect("a value is a number"));
+    valued.cold_sort_by(|a, b| a.value.partial_cmp(&b.value).expect("a value is a number"));
     let range = match valued[..] {
         [low, .., high] if low.value < high.value => {
             format!("ranges from {} with {} to {} with {}", low.text, low.model, high.text, high.model)

@@ -8,8 +8,9 @@ use super::merge::{Number, enough, is_settled, numbers_of};
 use super::runner::{Call, Origin, Request};
 use super::store::{Outcome, RunFile, Store, StoreError};
 use super::workers::lock;
+use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::sorted::SortedMap;
 use crate::scenario::ScenarioError;
-use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -130,7 +131,7 @@ struct Tally<'a> {
     rule: &'a Replications,
     progress: &'a SweepProgress,
     /// The replications of unfinished points, in order from 0; `None` while pending.
-    done: BTreeMap<usize, Vec<Option<RunFile>>>,
+    done: SortedMap<usize, Vec<Option<RunFile>>>,
     summary: RunSummary,
 }
 
@@ -182,8 +183,8 @@ pub fn run(
                 tally.next(*job, stored.run)
             })?;
             let mut summary = std::mem::take(&mut lock(&tally).summary);
-            summary.failed.sort();
-            summary.wide.sort_unstable();
+            summary.failed.cold_sort();
+            summary.wide.cold_sort();
             let executions = &runner.resources.executions;
             Ok(RunSummary {
                 executed: executions.executed(),

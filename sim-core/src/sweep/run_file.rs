@@ -5,6 +5,7 @@
 
 use super::metrics;
 use super::store::{Outcome, RunFile, sealed, unsealed};
+use crate::kernel::encode;
 use crate::observe::metrics::{self as registry, Measured, Missing, Value};
 use crate::scenario::metrics::MetricDefinition;
 use serde::de::DeserializeOwned;
@@ -124,7 +125,7 @@ pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
         verified_ms: verified_ms.clone(),
         defined,
     };
-    Ok(sealed(NAMED_FORMAT, ron::to_string(&body)?.as_bytes()))
+    Ok(sealed(NAMED_FORMAT, encode::ron(&body)?.as_bytes()))
 }
 
 /// Reads a run file; `None` if it is damaged or of an unknown format. A metric that the file lacks has no value.

@@ -13,6 +13,8 @@ use super::run::RunOptions;
 use super::run_file::StoredRun;
 use super::store::{ENGINE, Found, Outcome, RunFile, Store, StoreError, hash};
 use super::workers::{self, lock};
+use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::encode;
 use crate::observe::measure::{measured_node_blocks, summarise, to_verified_ns};
 use crate::observe::metrics::Missing;
 use crate::observe::record::RunRecord;
@@ -233,7 +235,7 @@ type Measured = (Outcome, BTreeMap<String, Missing>, Vec<f64>);
 fn verified_quantiles_ms(record: &RunRecord, steps: usize) -> Vec<f64> {
     let times = measured_node_blocks(record).filter_map(|(nb, block)| to_verified_ns(record, nb, block));
     let mut times: Vec<u64> = times.collect();
-    times.sort_unstable();
+    times.cold_sort();
     let Some(last) = times.len().checked_sub(1) else { return Vec::new() };
     (0..=steps).map(|step| times[step * last / steps] as f64 / 1e6).collect()
 }
@@ -293,7 +295,7 @@ fn guarded<T>(f: impl FnOnce() -> Result<T, String>) -> Result<T, String> {
 
 /// Name of a run: a hash of what decides its result, the engine apart.
 pub fn run_key(plan: &Plan, source: Option<&Plan>) -> String {
-    let mut text = serde_json::to_string(plan).unwrap_or_default();
+    let mut text = encode::json(plan).unwrap_or_default();
     for chain in &plan.chains {
         if let Some(recorded) = chain.workload.recorded() {
             for file in &recorded.files {

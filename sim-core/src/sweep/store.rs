@@ -18,6 +18,8 @@ use super::pairing;
 use super::run_file;
 use super::spec::RandomNumbers;
 use crate::execution::builder::ExecutionCache;
+use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::encode;
 use crate::kernel::{Durability, write_atomically};
 use alloy_primitives::keccak256;
 use serde::{Deserialize, Serialize};
@@ -246,9 +248,8 @@ impl Store {
             random_numbers: Some(sweep.random_numbers),
             engines,
         };
-        let mut text = serde_json::to_string_pretty(&manifest)
-            .map_err(io::Error::other)
-            .map_err(io_error("write", dir))?;
+        let mut text =
+            encode::pretty_json(&manifest).map_err(io::Error::other).map_err(io_error("write", dir))?;
         text.push('\n');
         let path = dir.join("sweep.json");
         if fs::read_to_string(&path).is_ok_and(|there| there == text) {
@@ -432,7 +433,7 @@ impl Store {
                 found.push((engine, count));
             }
         }
-        found.sort();
+        found.cold_sort();
         found
     }
 

@@ -4,6 +4,7 @@ use super::load::Sweep;
 use super::merge::Merged;
 use super::runner::run_key;
 use super::store::{Found, Outcome, RunFile, Store, StoreError, write_whole};
+use crate::kernel::encode;
 use crate::observe::report::warnings::{Warned, of_runs};
 use crate::observe::warnings::RunWarning;
 use crate::scenario::plan::Plan;
@@ -41,6 +42,6 @@ pub(crate) fn stored(store: &Store, name: &str, plan: &Plan, source: Option<&Pla
 
 /// Writes [`FILE`] into a folder.
 pub(crate) fn write(dir: &Path, warnings: &[RunWarning]) -> Result<(), StoreError> {
-    let text = serde_json::to_string_pretty(warnings).expect("texts can be written");
+    let text = encode::pretty_json(&warnings).expect("texts can be written");
     write_whole(&dir.join(FILE), (text + "\n").as_bytes())
 }

@@ -1,6 +1,7 @@
 //! The worker threads of every command that makes many runs, and the one loop that waits for other calls.
 
-use std::collections::{BTreeMap, VecDeque};
+use crate::kernel::sorted::SortedMap;
+use std::collections::VecDeque;
 use std::num::NonZeroUsize;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -16,7 +17,7 @@ pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 struct Queue<J, R, E> {
     /// Position, job, and whether it has been postponed.
     pending: VecDeque<(usize, J, bool)>,
-    results: BTreeMap<usize, Result<R, E>>,
+    results: SortedMap<usize, Result<R, E>>,
     failed: bool,
 }
 
@@ -33,7 +34,7 @@ pub(crate) fn map<J: Send, R: Send, E: Send>(
 ) -> Result<Vec<R>, E> {
     let pending: VecDeque<_> = jobs.into_iter().enumerate().map(|(at, job)| (at, job, false)).collect();
     let threads = threads.get().min(pending.len());
-    let queue = Mutex::new(Queue { pending, results: BTreeMap::new(), failed: false });
+    let queue = Mutex::new(Queue { pending, results: SortedMap::new(), failed: false });
     let next = || Some(lock(&queue)).filter(|queue| !queue.failed)?.pending.pop_front();
     let work = || {
         while let Some((at, mut job, postponed)) = next() {

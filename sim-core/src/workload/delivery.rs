@@ -14,9 +14,10 @@
 
 use crate::chain::mempool::TxIx;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::net::fabric::Fabric;
 use crate::net::items::Slot;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// Transactions sent together.
 #[derive(Clone, Debug)]
@@ -39,7 +40,7 @@ pub struct Deliveries {
     /// (slot, bundle) of every letter sent.
     letters: VecDeque<(u32, u32)>,
     /// By slot: bundles that have reached its proposer.
-    inboxes: BTreeMap<u32, Vec<u32>>,
+    inboxes: SortedMap<u32, Vec<u32>>,
 }
 
 impl Deliveries {

@@ -17,6 +17,7 @@ use crate::execution::builder::Rules;
 use crate::execution::state::{Genesis, WorldState};
 use crate::kernel::math;
 use crate::kernel::random::{log_normal, uniform_below};
+use crate::kernel::sorted::SortedMap;
 use alloy_primitives::keccak256;
 use parallel_evm::contracts::ranges::{self, Around};
 use parallel_evm::contracts::{amm, compute, cycle, erc20, nft, openamm, programs};
@@ -330,12 +331,27 @@ impl Economy {
         let supply = tokens * U256::from(holders) + U256::from(RESERVE) * U256::from(2);
         // Sorted once here, not once for every token.
         let people = if self.holds_tokens { &self.people[..] } else { &[] };
-        let mut balances: Vec<U256> = people.iter().map(|person| erc20::balance_slot(*person)).collect();
-        balances.sort_unstable();
+        let sorted = |slot: &dyn Fn(Address) -> U256| {
+            let mut slots: Vec<U256> = people.iter().map(|person| slot(*person)).collect();
+            slots.sort_unstable();
+            slots
+        };
+        let balances = sorted(&erc20::balance_slot);
+        let allowances: Vec<Vec<U256>> =
+            self.pools.iter().map(|pool| sorted(&|person| erc20::allowance_slot(person, *pool))).collect();
+        let mut pools_of: SortedMap<Address, Vec<usize>> = SortedMap::new();
+        for pool in 0..self.pools.len() {
+            self.pair(pool).into_iter().for_each(|token| pools_of.entry(token).or_default().push(pool));
+        }
         for token in &self.tokens {
             genesis.contract(*token, self.form(TxKind::Erc20, programs::erc20, erc20::runtime_code));
+            // In one call, because each builds the token's storage again.
+            let mut slots: Vec<(U256, U256)> = balances.iter().map(|slot| (*slot, tokens)).collect();
+            for pool in pools_of.get(token).into_iter().flatten() {
+                slots.extend(allowances[*pool].iter().map(|slot| (*slot, U256::MAX)));
+            }
+            genesis.storages(*token, slots.into_iter());
             genesis.storage(*token, erc20::TOTAL_SUPPLY_SLOT, supply);
-            genesis.storages(*token, balances.iter().map(|slot| (*slot, tokens)));
         }
         for (index, pool) in self.pools.iter().enumerate() {
             genesis.contract(*pool, self.market_code());
@@ -351,12 +367,8 @@ impl Economy {
             for (slot, value) in tokens.into_iter().chain(self.market_slots(U256::from(RESERVE))) {
                 genesis.storage(*pool, slot, value);
             }
-            let mut allowances: Vec<U256> =
-                people.iter().map(|person| erc20::allowance_slot(*person, *pool)).collect();
-            allowances.sort_unstable();
             for token in self.pair(index) {
                 genesis.storage(token, erc20::balance_slot(*pool), U256::from(RESERVE));
-                genesis.storages(token, allowances.iter().map(|slot| (*slot, U256::MAX)));
             }
         }
         for searcher in &self.searchers {

@@ -21,9 +21,9 @@ use crate::chain::wire;
 use crate::execution::builder::{BlockExecutor, ListBytes};
 use crate::execution::host::RunError;
 use crate::execution::trace::BlockTrace;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use parallel_evm::evm_block::{self, LoadedBlock};
 use parallel_evm::{Address, Location, TxReport, U256};
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -49,9 +49,9 @@ pub(super) struct Parts {
     transactions: Vec<Part>,
     base_fee_wei: u64,
     /// What more than one block touches.
-    common: BTreeSet<Location>,
+    common: SortedSet<Location>,
     /// By gas limit, room and variant.
-    made: Mutex<BTreeMap<(u64, Room, u32), Arc<Entry>>>,
+    made: Mutex<SortedMap<(u64, Room, u32), Arc<Entry>>>,
 }
 
 #[derive(Debug)]
@@ -70,7 +70,7 @@ impl Parts {
     pub(super) fn load(files: &[String], executor: &BlockExecutor) -> Result<Self, RecordedError> {
         let (mut transactions, mut base_fee_wei) = (Vec::new(), 0);
         // The block that touches it, `None` if there are several.
-        let mut touched: BTreeMap<Location, Option<usize>> = BTreeMap::new();
+        let mut touched: SortedMap<Location, Option<usize>> = SortedMap::new();
         for (number, file) in files.iter().enumerate() {
             let loaded = evm_block::read(Path::new(file))?;
             base_fee_wei = loaded.block.env.basefee;
@@ -192,7 +192,7 @@ fn elsewhere(location: Location, time: u32) -> Location {
 
 /// Changed accounts and changed slots.
 fn touched_keys(reports: &[TxReport]) -> u64 {
-    let mut keys: BTreeSet<(Address, Option<U256>)> = BTreeSet::new();
+    let mut keys: SortedSet<(Address, Option<U256>)> = SortedSet::new();
     for write in reports.iter().flat_map(|report| &report.writes) {
         keys.insert((write.address(), None));
         if let Location::Slot(address, slot) = write {

@@ -9,9 +9,10 @@
 use super::params::OpaquePlan;
 use crate::chain::limits::Room;
 use crate::chain::tree::{BlockIx, BlockTree};
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw, uniform_below};
-use std::collections::BTreeMap;
+use crate::kernel::sorted::SortedMap;
 
 /// A transaction in the units of a rate in thousandths times nanoseconds.
 const ONE: u128 = 1_000_000_000_000;
@@ -50,11 +51,11 @@ pub(crate) struct Opaque {
     pub plan: OpaquePlan,
     seed: u64,
     room: Room,
-    authors: BTreeMap<NodeId, Author>,
-    pending: BTreeMap<u32, Pending>,
+    authors: SortedMap<NodeId, Author>,
+    pending: SortedMap<u32, Pending>,
     batches: u32,
     /// By open block.
-    ordered: BTreeMap<BlockIx, Vec<u32>>,
+    ordered: SortedMap<BlockIx, Vec<u32>>,
     /// In the order of their batches, which depends on the partitions.
     samples: Vec<Sample>,
 }
@@ -72,9 +73,9 @@ impl Opaque {
             seed,
             room,
             authors,
-            pending: BTreeMap::new(),
+            pending: SortedMap::new(),
             batches: 0,
-            ordered: BTreeMap::new(),
+            ordered: SortedMap::new(),
             samples: Vec::new(),
         }
     }
@@ -92,7 +93,7 @@ impl Opaque {
     /// The recorded transactions, by validator and time.
     pub fn samples(&self) -> Vec<&Sample> {
         let mut samples: Vec<&Sample> = self.samples.iter().collect();
-        samples.sort_by_key(|own| (own.author, own.submitted_ns));
+        samples.cold_sort_by_key(|own| (own.author, own.submitted_ns));
         samples
     }
 
@@ -150,7 +151,7 @@ impl Opaque {
                 && !own.blocks.iter().any(|block| tree.is_ancestor(*block, parent))
         };
         let mut open: Vec<_> = self.pending.iter().filter(is_open).collect();
-        open.sort_by_key(|(_, own)| (own.created_ns, own.author));
+        open.cold_sort_by_key(|(_, own)| (own.created_ns, own.author));
         let (most, mut transactions) = (self.most(), 0);
         let fitting = open.into_iter().take_while(|(_, own)| {
             let fits = transactions + own.transactions <= most;

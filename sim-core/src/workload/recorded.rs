@@ -16,9 +16,9 @@ use crate::chain::wire;
 use crate::execution::builder::BlockExecutor;
 use crate::execution::host::RunError;
 use crate::execution::trace::BlockTrace;
+use crate::kernel::sorted::SortedMap;
 use parallel_evm::evm_block::{self, BlockFileError, LoadedBlock};
 use parallel_evm::{ExecuteError, TxEnv};
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use thiserror::Error;
@@ -87,9 +87,9 @@ impl Variants {
 /// Recorded blocks already read and executed, by file: arms of a comparison mostly share all of them.
 #[derive(Debug, Default)]
 pub struct RecordedBlocks {
-    whole: Mutex<BTreeMap<String, Arc<Entry>>>,
-    parts: Mutex<BTreeMap<String, Arc<Parts>>>,
-    full: Mutex<BTreeMap<String, Arc<Variants>>>,
+    whole: Mutex<SortedMap<String, Arc<Entry>>>,
+    parts: Mutex<SortedMap<String, Arc<Parts>>>,
+    full: Mutex<SortedMap<String, Arc<Variants>>>,
 }
 
 impl RecordedBlocks {
@@ -128,7 +128,7 @@ impl RecordedBlocks {
 
 /// What is known by a name, or else is made.
 fn once<T, E>(
-    known: &Mutex<BTreeMap<String, Arc<T>>>,
+    known: &Mutex<SortedMap<String, Arc<T>>>,
     name: String,
     executor: &BlockExecutor,
     make: impl FnOnce() -> Result<T, E>,

@@ -17,9 +17,9 @@ use crate::consensus::signers::{Bits, Signers};
 use crate::execution::host::ChainTimer;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::uniform_below;
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::message::{CONTROL_BYTES, MessageKind};
-use std::collections::BTreeMap;
 
 /// Marks a request for a batch among the chain's control messages.
 pub(super) const TAG: u32 = 1 << 27;
@@ -52,16 +52,22 @@ pub(crate) struct Batches {
     /// Whether their transactions are executed, so that every node needs the data.
     are_executed: bool,
     /// By number. One that is forgotten counts as known everywhere.
-    live: BTreeMap<u32, Batch>,
+    live: SortedMap<u32, Batch>,
     /// By open block: the batches without which it cannot be taken.
-    needed: BTreeMap<BlockIx, Vec<u32>>,
+    needed: SortedMap<BlockIx, Vec<u32>>,
     /// When nodes that had to wait for those had them.
-    awaited: BTreeMap<(BlockIx, NodeId), SimTime>,
+    awaited: SortedMap<(BlockIx, NodeId), SimTime>,
 }
 
 impl Batches {
     pub fn new(order: Option<BatchOrder>, are_executed: bool) -> Self {
-        Self { order, are_executed, live: BTreeMap::new(), needed: BTreeMap::new(), awaited: BTreeMap::new() }
+        Self {
+            order,
+            are_executed,
+            live: SortedMap::new(),
+            needed: SortedMap::new(),
+            awaited: SortedMap::new(),
+        }
     }
 
     /// The node has closed a batch, if it has got any transactions. It also repeats its uncertified ones.

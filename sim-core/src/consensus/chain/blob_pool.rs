@@ -25,9 +25,9 @@ use crate::consensus::beacon::BlobPoolPlan;
 use crate::execution::host::ChainTimer;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw, uniform_below};
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::SimDuration;
 use crate::net::message::{CONTROL_BYTES, MessageKind};
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Marks the messages of the blobpool.
@@ -75,11 +75,11 @@ struct Transaction {
 /// The cells of an open block's public blobs.
 #[derive(Clone, Debug, Default)]
 struct Cells {
-    holders: BTreeSet<NodeId>,
+    holders: SortedSet<NodeId>,
     /// By node whose request is open: the size of the answer, bytes.
-    asked: BTreeMap<NodeId, u64>,
+    asked: SortedMap<NodeId, u64>,
     /// Requests that wait until the peer has the cells: peer and asker.
-    waiting: BTreeSet<(NodeId, NodeId)>,
+    waiting: SortedSet<(NodeId, NodeId)>,
 }
 
 /// The blobpools of a chain's nodes.
@@ -90,14 +90,14 @@ pub(crate) struct BlobPool {
     /// The nodes at which transactions are submitted.
     senders: Vec<NodeId>,
     /// By number.
-    transactions: BTreeMap<u32, Transaction>,
+    transactions: SortedMap<u32, Transaction>,
     /// Every node has the transactions of earlier slots, or has no use for them.
     first_slot: u32,
     /// By slot: the public transactions that its block has left out.
-    left_out: BTreeMap<u32, Vec<u32>>,
+    left_out: SortedMap<u32, Vec<u32>>,
     /// They fetch all blobs.
     builders: Vec<NodeId>,
-    cells: BTreeMap<BlockIx, Cells>,
+    cells: SortedMap<BlockIx, Cells>,
 }
 
 impl BlobPool {
@@ -108,10 +108,10 @@ impl BlobPool {
             blobs,
             senders,
             builders,
-            transactions: BTreeMap::new(),
+            transactions: SortedMap::new(),
             first_slot: 0,
-            left_out: BTreeMap::new(),
-            cells: BTreeMap::new(),
+            left_out: SortedMap::new(),
+            cells: SortedMap::new(),
         }
     }
 
@@ -377,9 +377,7 @@ impl Cells {
     /// The node answers the requests for these cells, if it has them.
     fn serve(&mut self, cx: &mut Context<'_>, ix: BlockIx) {
         if self.holders.contains(&cx.node) {
-            for (_, to) in
-                self.waiting.extract_if((cx.node, NodeId(0))..=(cx.node, NodeId(u32::MAX)), |_| true)
-            {
+            for (_, to) in self.waiting.remove_range((cx.node, NodeId(0))..=(cx.node, NodeId(u32::MAX))) {
                 if let Some(bytes) = self.asked.remove(&to) {
                     send(cx, to, CELLS, ix.0, bytes);
                 }

@@ -22,9 +22,9 @@ use super::payload::{PAYLOAD, Payloads, block_of};
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::Ledger;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::message::{CONTROL_BYTES, MessageKind};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Most blocks in one answer.
 pub const BLOCKS_PER_ANSWER: usize = 128;
@@ -39,13 +39,13 @@ const RETRY: SimDuration = SimDuration::from_millis(700);
 pub(super) struct CatchUp {
     requests: Vec<Request>,
     /// When each node last asked.
-    asked: BTreeMap<NodeId, SimTime>,
+    asked: SortedMap<NodeId, SimTime>,
     /// Blocks that nodes have fetched and not yet executed, and whether a later payload came with them.
-    fetched: BTreeMap<(BlockIx, NodeId), bool>,
+    fetched: SortedMap<(BlockIx, NodeId), bool>,
     /// Closed blocks that nodes executed all the same, and when, ns.
     executed_late: Vec<(BlockIx, NodeId, u64)>,
     /// Executions that an outage cut off.
-    interrupted: BTreeSet<(NodeId, BlockIx)>,
+    interrupted: SortedSet<(NodeId, BlockIx)>,
 }
 
 /// A request for ancestors.
@@ -216,6 +216,6 @@ impl CatchUp {
     pub fn recover(&mut self, node: NodeId) -> Vec<BlockIx> {
         self.asked.remove(&node);
         let blocks = (node, BlockIx(0))..=(node, BlockIx(u32::MAX));
-        self.interrupted.extract_if(blocks, |_| true).map(|(_, ix)| ix).collect()
+        self.interrupted.remove_range(blocks).map(|(_, ix)| ix).collect()
     }
 }

@@ -16,11 +16,11 @@ use crate::execution::pipeline::CpuState;
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::fabric::Fabric;
 use crate::net::items::Slot;
 use crate::net::message::MessageKind;
-use std::collections::BTreeMap;
 
 /// The [`Context`] of a chain. A macro borrows only the shared fields, so that a part can be borrowed beside it.
 macro_rules! cx {
@@ -47,9 +47,9 @@ pub(in crate::consensus) struct Core {
     /// The gas limit of the blocks to come.
     pub gas_limit: u64,
     /// The gas limits of the proposers that have their own.
-    pub gas_limits: BTreeMap<NodeId, u64>,
+    pub gas_limits: SortedMap<NodeId, u64>,
     /// By slot, if the chain has a [`BeaconPlan`](crate::consensus::beacon::BeaconPlan).
-    pub records: Option<BTreeMap<u32, SlotRecord>>,
+    pub records: Option<SortedMap<u32, SlotRecord>>,
 }
 
 impl Core {

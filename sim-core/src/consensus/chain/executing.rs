@@ -26,8 +26,8 @@ use crate::execution::host::{ChainTimer, PassOn};
 use crate::execution::params::Pipeline;
 use crate::gossip::params::ForwardRule;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
-use std::collections::BTreeMap;
 
 /// The order of executing, voting and forwarding on a chain, and the executions that an intervention has met.
 #[derive(Clone, Debug)]
@@ -37,12 +37,12 @@ pub(in crate::consensus) struct Execution {
     /// An intervention has changed the pipeline, so blocks that were taken under another may be in progress.
     has_changed: bool,
     /// The durations of executions that had begun when their costs changed.
-    running: BTreeMap<(BlockIx, NodeId), SimDuration>,
+    running: SortedMap<(BlockIx, NodeId), SimDuration>,
 }
 
 impl Execution {
     pub fn new(pipeline: Pipeline, forward: ForwardRule) -> Self {
-        Self { pipeline, forward, has_changed: false, running: BTreeMap::new() }
+        Self { pipeline, forward, has_changed: false, running: SortedMap::new() }
     }
 
     pub fn pipeline(&self) -> Pipeline {

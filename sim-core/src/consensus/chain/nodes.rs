@@ -5,8 +5,8 @@ use crate::chain::tree::BlockIx;
 use crate::consensus::Behaviour;
 use crate::consensus::ledger::{GENESIS, Ledger};
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::SimTime;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// A node counts as behind while a block of at most this many slots ago still waits for its parent.
 const BEHIND_SLOTS: u32 = 8;
@@ -32,7 +32,7 @@ pub(in crate::consensus) struct Nodes {
     states: Vec<State>,
     usual_behaviour: Behaviour,
     /// The nodes that have a behaviour of their own. Large runs consult this for every item, so it is sparse.
-    behaviours: BTreeMap<NodeId, Behaviour>,
+    behaviours: SortedMap<NodeId, Behaviour>,
     /// A slot after the end of the last partition. Handlers never read it.
     healed: Option<SimTime>,
 }
@@ -50,7 +50,7 @@ impl Nodes {
         Self {
             states: vec![fresh; count as usize],
             usual_behaviour: Behaviour::default(),
-            behaviours: BTreeMap::new(),
+            behaviours: SortedMap::new(),
             healed: None,
         }
     }
@@ -160,7 +160,7 @@ impl Nodes {
     /// Whether two nodes hold blocks final that exclude each other.
     pub fn have_conflicting_finality(&self, ledger: &Ledger) -> bool {
         let (latest, roots) = (self.latest_final(ledger), self.states.iter().map(|state| state.root));
-        roots.collect::<BTreeSet<_>>().into_iter().any(|root| !ledger.tree.is_ancestor(root, latest))
+        roots.collect::<SortedSet<_>>().into_iter().any(|root| !ledger.tree.is_ancestor(root, latest))
     }
 
     /// The block of the highest slot that is final at some node.
@@ -169,10 +169,10 @@ impl Nodes {
     }
 
     /// The stake that follows each head, over the nodes that are up; over all nodes if no stake is up.
-    pub fn stake_by_head(&self, schedule: &Schedule) -> BTreeMap<BlockIx, u64> {
+    pub fn stake_by_head(&self, schedule: &Schedule) -> SortedMap<BlockIx, u64> {
         let nodes = || self.states.iter().zip(self.ids().map(|node| schedule.stake(node)));
         let all_down = nodes().all(|(state, stake)| state.is_down || stake == 0);
-        let mut stakes = BTreeMap::new();
+        let mut stakes = SortedMap::new();
         for (state, stake) in nodes().filter(|(state, _)| all_down || !state.is_down) {
             *stakes.entry(state.head).or_default() += stake;
         }
@@ -184,7 +184,7 @@ impl Nodes {
     pub fn majority_head(&self, ledger: &Ledger, schedule: &Schedule) -> BlockIx {
         let (tree, heads) = (&ledger.tree, self.stake_by_head(schedule));
         let mut head = self.latest_final(ledger);
-        let mut behind: BTreeMap<BlockIx, u64> = BTreeMap::new();
+        let mut behind: SortedMap<BlockIx, u64> = SortedMap::new();
         for (tip, stake) in &heads {
             for ix in tree.ancestors(*tip).take_while(|ix| *ix > head) {
                 *behind.entry(ix).or_default() += stake;

@@ -23,12 +23,12 @@ use crate::chain::offer::{Offer, OfferId};
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::{GENESIS, Ledger};
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::SimTime;
 use crate::net::items::Slot;
 use crate::net::message::{CONTROL_BYTES, MessageKind};
 use crate::workload::Draft;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 use verification::Verification;
 
 /// An offer in an announcement or request, bytes: hash, size, type and fees.
@@ -133,17 +133,17 @@ pub struct Offers {
     pub plan: BlobPlan,
     messages: Vec<Message>,
     /// By slot, what its proposer knows.
-    inboxes: BTreeMap<u32, BTreeMap<OfferId, Known>>,
-    contents: BTreeMap<BlockIx, Contents>,
+    inboxes: SortedMap<u32, SortedMap<OfferId, Known>>,
+    contents: SortedMap<BlockIx, Contents>,
     notices: Vec<Notice>,
     /// The same for blocks that the fast confirmation rule has confirmed.
     confirmations: Vec<Notice>,
     /// When the blobs were complete at nodes that had the block and waited for them; of open blocks.
-    awaited: BTreeMap<(BlockIx, NodeId), SimTime>,
+    awaited: SortedMap<(BlockIx, NodeId), SimTime>,
     /// By open block with blobs and by node: when they were complete. Only kept for slot records.
-    complete: BTreeMap<BlockIx, Vec<Option<SimTime>>>,
+    complete: SortedMap<BlockIx, Vec<Option<SimTime>>>,
     /// Nodes that asked for a block's columns and have them.
-    given: BTreeSet<(BlockIx, NodeId)>,
+    given: SortedSet<(BlockIx, NodeId)>,
     /// The first of the network's subnets that carry this chain's columns.
     first_subnet: u32,
     gas_market: Eip1559,
@@ -159,13 +159,13 @@ impl Offers {
         Self {
             plan,
             messages: Vec::new(),
-            inboxes: BTreeMap::new(),
-            contents: BTreeMap::from([(GENESIS, genesis)]),
+            inboxes: SortedMap::new(),
+            contents: SortedMap::from([(GENESIS, genesis)]),
             notices: Vec::new(),
             confirmations: Vec::new(),
-            awaited: BTreeMap::new(),
-            complete: BTreeMap::new(),
-            given: BTreeSet::new(),
+            awaited: SortedMap::new(),
+            complete: SortedMap::new(),
+            given: SortedSet::new(),
             first_subnet: 0,
             gas_market: Eip1559::MAINNET,
             verification: None,
@@ -210,7 +210,7 @@ impl Offers {
     ) -> (Vec<Offer>, u32) {
         let (base_fee_wei, blob_fee_wei) = self.next_prices(ledger, parent);
         // By account: the next nonce, and the lowest tip before it, since no transaction overtakes an earlier one.
-        let mut accounts = BTreeMap::new();
+        let mut accounts = SortedMap::new();
         let priced = offers.filter_map(|offer| {
             let mut tip = offer.tip_at(base_fee_wei, blob_fee_wei)?;
             if let Some((account, nonce)) = offer.nonce() {
@@ -225,7 +225,7 @@ impl Offers {
             Some((Reverse(tip), offer.id, offer))
         });
         let mut priced: Vec<_> = priced.collect();
-        let mut blocked = BTreeSet::new();
+        let mut blocked = SortedSet::new();
         priced.sort_unstable_by_key(|(tip, id, _)| (*tip, *id));
         let eligible = priced.len() as u32;
         let (mut blobs, mut gas) = (room.other_blobs, 0);
@@ -326,7 +326,7 @@ impl Offers {
         let (wanted, _) =
             self.best(cx.ledger, head, room, self.inboxes[&slot].values().map(|known| known.offer));
         let inbox = self.inboxes.get_mut(&slot).expect("just read");
-        let mut by_host: BTreeMap<NodeId, Vec<Offer>> = BTreeMap::new();
+        let mut by_host: SortedMap<NodeId, Vec<Offer>> = SortedMap::new();
         for offer in wanted {
             if !std::mem::replace(&mut inbox.get_mut(&offer.id).expect("taken from it").asked, true) {
                 by_host.entry(offer.host).or_default().push(offer);

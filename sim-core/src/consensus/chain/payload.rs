@@ -27,11 +27,11 @@ use crate::consensus::ledger::{GENESIS, Ledger};
 use crate::consensus::params::{PayloadPlan, SlotsPlan};
 use crate::execution::host::{ChainTimer, SlotTimer};
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::fabric::Fabric;
 use crate::net::items::Slot;
 use crate::net::message::{MessageKind, Topic};
-use std::collections::BTreeMap;
 
 /// Marks the payload of a block where others name the block.
 pub const PAYLOAD: u32 = 1 << 31;
@@ -88,15 +88,15 @@ pub struct Payloads {
     /// Who builds.
     builders: Vec<NodeId>,
     /// By node: payloads that are there and cannot be executed yet.
-    waiting: BTreeMap<NodeId, Vec<BlockIx>>,
+    waiting: SortedMap<NodeId, Vec<BlockIx>>,
     /// By slot: nodes in the committee, and their seats.
-    committees: BTreeMap<u32, BTreeMap<NodeId, u32>>,
+    committees: SortedMap<u32, SortedMap<NodeId, u32>>,
     votes: Vec<PayloadVote>,
     /// By open block: the votes on its payload that have reached the next proposer, and those on its parent's that it carries.
-    received: BTreeMap<BlockIx, Verdict>,
-    carried: BTreeMap<BlockIx, Verdict>,
+    received: SortedMap<BlockIx, Verdict>,
+    carried: SortedMap<BlockIx, Verdict>,
     /// When the access list was complete at nodes that had the payload and waited for it; of open blocks.
-    awaited: BTreeMap<(BlockIx, NodeId), SimTime>,
+    awaited: SortedMap<(BlockIx, NodeId), SimTime>,
 }
 
 impl Payloads {
@@ -107,12 +107,12 @@ impl Payloads {
             is_capped: false,
             due: DeadlineChanges::default(),
             builders,
-            waiting: BTreeMap::new(),
-            committees: BTreeMap::new(),
+            waiting: SortedMap::new(),
+            committees: SortedMap::new(),
             votes: Vec::new(),
-            received: BTreeMap::new(),
-            carried: BTreeMap::new(),
-            awaited: BTreeMap::new(),
+            received: SortedMap::new(),
+            carried: SortedMap::new(),
+            awaited: SortedMap::new(),
         }
     }
 
@@ -273,7 +273,7 @@ impl Payloads {
             cx.timer_at(node, cx.slot_start(slot + 1) + self.due(slot + 1), SlotTimer::Payload, DUE);
         }
         let committee = self.committees.entry(slot).or_insert_with(|| {
-            let mut seats = BTreeMap::new();
+            let mut seats = SortedMap::new();
             for number in 0..self.plan.committee {
                 *seats.entry(cx.schedule.seat(slot, number)).or_default() += 1;
             }

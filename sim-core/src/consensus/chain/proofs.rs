@@ -20,9 +20,9 @@ use crate::consensus::slot_record::percentiles;
 use crate::consensus::{PassOn, SlotRecord};
 use crate::execution::host::ChainTimer;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::message::{MessageKind, Topic};
-use std::collections::BTreeMap;
 
 /// Proofs are overdue this many slots after their block's slot began and its proving time has passed.
 const OVERDUE_SLOTS: u64 = 2;
@@ -43,13 +43,13 @@ pub(crate) struct Proofs {
     plan: ProofsPlan,
     provers: Vec<NodeId>,
     /// By block and node.
-    open: BTreeMap<BlockIx, Vec<Progress>>,
+    open: SortedMap<BlockIx, Vec<Progress>>,
 }
 
 impl Proofs {
     /// Nothing is proved yet.
     pub fn new(plan: ProofsPlan, provers: Vec<NodeId>) -> Self {
-        Self { plan, provers, open: BTreeMap::new() }
+        Self { plan, provers, open: SortedMap::new() }
     }
 
     pub(super) fn open(&mut self, ix: BlockIx, nodes: usize) {
@@ -63,17 +63,22 @@ impl Proofs {
         ledger: &Ledger,
         slot: SimDuration,
         now: SimTime,
-        records: &mut BTreeMap<u32, SlotRecord>,
+        records: &mut SortedMap<u32, SlotRecord>,
     ) {
-        let is_over = |ix: &BlockIx, _: &mut _| {
+        let is_over = |ix: &BlockIx| {
             now == SimTime::MAX
                 || ledger.get(*ix).closed
                     && overdue(&self.plan, ledger, *ix, slot) + slot * u64::from(OPEN_SLOTS_MAX) < now
         };
-        for (ix, all) in self.open.extract_if(.., is_over) {
-            records.entry(ledger.id(ix).slot).or_default().proofs_ns =
-                percentiles(all.iter().map(|progress| progress.complete), ledger.slot_start(ix), [500, 950]);
-        }
+        self.open.retain(|ix, all| {
+            let is_over = is_over(ix);
+            if is_over {
+                let complete = all.iter().map(|progress| progress.complete);
+                records.entry(ledger.id(*ix).slot).or_default().proofs_ns =
+                    percentiles(complete, ledger.slot_start(*ix), [500, 950]);
+            }
+            !is_over
+        });
     }
 
     fn progress(&mut self, ix: BlockIx, node: NodeId) -> Option<&mut Progress> {

@@ -29,10 +29,10 @@ use crate::execution::host::ChainTimer;
 use crate::execution::params::Pipeline;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::uniform_below;
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::fabric::Fabric;
 use crate::net::message::{CONTROL_BYTES, MessageKind};
-use std::collections::BTreeMap;
 
 /// Marks the messages between proposer, builder and relay.
 pub(super) const TAG: u32 = 1 << 29;
@@ -76,7 +76,7 @@ pub(crate) struct Publication {
     pub(super) bids: Option<BidsPlan>,
     builders: Vec<NodeId>,
     relays: Vec<NodeId>,
-    routes: BTreeMap<BlockIx, Route>,
+    routes: SortedMap<BlockIx, Route>,
 }
 
 impl Publication {

@@ -14,9 +14,9 @@ use super::Context;
 use crate::chain::tree::BlockIx;
 use crate::execution::host::ChainTimer;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::SimTime;
 use crate::net::message::MessageKind;
-use std::collections::BTreeMap;
 
 /// Marks the item of a slice before the last. Its number is above the bits of its block.
 const SLICE: u32 = 1 << 29;
@@ -49,7 +49,7 @@ struct Stream {
 pub(in crate::consensus) struct Slices {
     /// The most slices of a block; 0 if blocks come whole.
     pub most: u32,
-    streams: BTreeMap<BlockIx, Stream>,
+    streams: SortedMap<BlockIx, Stream>,
 }
 
 impl Slices {

@@ -11,7 +11,7 @@
 //! (arXiv 2502.20692); `docs/voting.md` names the source of each further rule.
 //!
 //! **Checked against.** Message delays in closed form, and agreement under faults and partitions in thousands of small networks:
-//! `tests/it/bft.rs` and `tests/it/voting.rs`.
+//! `replica/tests.rs`, `tests/it/bft.rs` and `tests/it/voting.rs`.
 
 mod replica;
 pub mod rules;
@@ -27,10 +27,11 @@ use crate::execution::host::{Timer, ViewTimer};
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::SimDuration;
 use crate::net::message::{CONTROL_BYTES, MessageKind};
 use replica::{Link, Message, Replica, Setting, Step, To, Turn};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// A growing timeout reaches at most this multiple of the first.
 const GROWTH_MAX: u64 = 8;
@@ -80,8 +81,8 @@ pub struct Bft {
     replicas: Vec<Replica>,
     nodes: Vec<Node>,
     /// By view: its proposal, and the block that gets the votes.
-    links: BTreeMap<u32, Link>,
-    blocks: BTreeMap<u32, BlockIx>,
+    links: SortedMap<u32, Link>,
+    blocks: SortedMap<u32, BlockIx>,
     letters: Vec<Letter>,
 }
 
@@ -112,8 +113,8 @@ impl Bft {
             quorums: Quorums::default(),
             replicas: Vec::new(),
             nodes: Vec::new(),
-            links: BTreeMap::new(),
-            blocks: BTreeMap::from([(0, GENESIS)]),
+            links: SortedMap::new(),
+            blocks: SortedMap::from([(0, GENESIS)]),
             letters: Vec::new(),
         }
     }

@@ -11,9 +11,10 @@ use crate::execution::host::{Timer, ViewTimer};
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::SimDuration;
 use crate::net::message::MessageKind;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::panic::AssertUnwindSafe;
 
 /// What happens to a node.
@@ -36,9 +37,9 @@ trait Replicas: Send + Sync {
 #[derive(Clone)]
 struct Typed<P: ConsensusProtocol> {
     nodes: Vec<P>,
-    timers: BTreeMap<u32, P::Timer>,
+    timers: SortedMap<u32, P::Timer>,
     /// Messages in flight: the sender, and how many nodes have not received it yet.
-    messages: BTreeMap<u32, (NodeId, P::Message, usize)>,
+    messages: SortedMap<u32, (NodeId, P::Message, usize)>,
     last_number: u32,
 }
 
@@ -98,9 +99,9 @@ struct Pending {
     proposal: Option<(u32, BlockIx)>,
     last_proposed_view: u32,
     /// Blocks that are final as soon as it has them.
-    finalising: BTreeSet<BlockIx>,
+    finalising: SortedSet<BlockIx>,
     /// Blocks after its latest final one that it has voted for.
-    voted: BTreeSet<Block>,
+    voted: SortedSet<Block>,
     /// Messages sent so far, which gives each an identity that does not depend on other nodes.
     sent: u64,
 }
@@ -123,7 +124,7 @@ impl External {
     pub(crate) fn new<P: ConsensusProtocol + Clone>(replica: P, nodes: u32) -> Self {
         let replicas = vec![replica; nodes as usize];
         let typed =
-            Typed { nodes: replicas, timers: BTreeMap::new(), messages: BTreeMap::new(), last_number: 0 };
+            Typed { nodes: replicas, timers: SortedMap::new(), messages: SortedMap::new(), last_number: 0 };
         Self {
             replicas: AssertUnwindSafe(Box::new(typed)),
             pending: vec![Pending::default(); nodes as usize],

@@ -24,9 +24,9 @@ use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw, exponential_duration};
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
 /// An uncle's parent is among so many blocks before the parent of the block that names it.
 const GENERATIONS: usize = 6;
@@ -40,13 +40,13 @@ pub struct Nakamoto {
     /// By node: number of the latest block it has.
     latest: Vec<u32>,
     /// By block: the lost ones it names.
-    named: BTreeMap<BlockIx, Vec<BlockIx>>,
+    named: SortedMap<BlockIx, Vec<BlockIx>>,
 }
 
 impl Nakamoto {
     /// An instance that has not started.
     pub fn new(plan: NakamotoPlan) -> Self {
-        Self { plan, times: Vec::new(), latest: Vec::new(), named: BTreeMap::new() }
+        Self { plan, times: Vec::new(), latest: Vec::new(), named: SortedMap::new() }
     }
 
     /// Draws when the next block is found, and sets its miner's timer.

@@ -8,9 +8,9 @@ use crate::consensus::signers::{AggregatePool, Ballot, Signers};
 use crate::consensus::votes::{Aggregate, Trigger, Vote};
 use crate::execution::host::SlotTimer;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::SimDuration;
 use crate::net::message::MessageKind;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of an aggregator's timer. It has room for 4,096 committees, and repeats only after 2^20 slots.
 fn timer_number(slot: u32, committee: u32) -> u32 {
@@ -40,14 +40,14 @@ pub(super) struct Draft {
 #[derive(Clone, Debug, Default)]
 pub struct Aggregation {
     /// By aggregator and the number of its timer: the slot, and the votes.
-    collections: BTreeMap<(NodeId, u32), (u32, BTreeMap<Ballot, Collected>)>,
+    collections: SortedMap<(NodeId, u32), (u32, SortedMap<Ballot, Collected>)>,
     /// By slot and voter: the votes that are also for the payload of an earlier block, for which [`Vote`] has no field.
-    pub(super) for_payloads: BTreeSet<(u32, NodeId)>,
+    pub(super) for_payloads: SortedSet<(u32, NodeId)>,
     /// By slot: the stake of every committee.
-    committee_stake: BTreeMap<u32, Vec<u64>>,
+    committee_stake: SortedMap<u32, Vec<u64>>,
     pub(super) pool: AggregatePool,
     /// By open block, node and a slot after the block's own: the stake of that slot's votes that the node has seen.
-    later_votes: BTreeMap<(BlockIx, NodeId, u32), u64>,
+    later_votes: SortedMap<(BlockIx, NodeId, u32), u64>,
 }
 
 impl Aggregation {
@@ -62,7 +62,7 @@ impl Aggregation {
         let timer = timer_number(slot, committee);
         let (_, collection) = self.collections.entry((cx.node, timer)).or_insert_with(|| {
             cx.timer_at(cx.node, deadline, SlotTimer::Aggregate, timer);
-            (slot, BTreeMap::new())
+            (slot, SortedMap::new())
         });
         let ballot = Ballot { slot, block, is_full: self.for_payloads.contains(&(slot, voter)), cohort: 0 };
         let Collected { all, unpublished } = collection.entry(ballot).or_default();
@@ -169,12 +169,12 @@ impl Aggregation {
 #[cfg(test)]
 mod tests {
     use super::timer_number;
-    use std::collections::BTreeSet;
+    use crate::kernel::sorted::SortedSet;
 
     #[test]
     fn the_committees_of_neighbouring_slots_have_timers_of_their_own() {
         let slots = [0, 1, 2, 3, (1 << 20) + 4];
         let all = slots.iter().flat_map(|slot| (0..4_096).map(|committee| timer_number(*slot, committee)));
-        assert_eq!(all.collect::<BTreeSet<_>>().len(), slots.len() * 4_096);
+        assert_eq!(all.collect::<SortedSet<_>>().len(), slots.len() * 4_096);
     }
 }

@@ -32,13 +32,13 @@ use crate::execution::host::SlotTimer;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Weighted, uniform_below};
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::connections::PACKET_BYTES;
 use crate::net::fabric::Fabric;
 use crate::net::items::Slot;
 use crate::net::message::MessageKind;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -66,11 +66,11 @@ struct Round {
     /// Subnet by subnet, the fastest downlink first.
     aggregators: Vec<NodeId>,
     /// By subnet and aggregator: the messages that it received, and when it had verified each.
-    collected: BTreeMap<(u32, NodeId), Vec<(u32, SimTime)>>,
+    collected: SortedMap<(u32, NodeId), Vec<(u32, SimTime)>>,
     /// By position in `aggregators`: the numbers of its aggregates in the pool, one for each data.
-    aggregates: BTreeMap<u32, Vec<u32>>,
+    aggregates: SortedMap<u32, Vec<u32>>,
     /// By node, subnet and data: attestations counted, where a subnet has several aggregates.
-    counted: BTreeMap<(NodeId, u32, Data), u64>,
+    counted: SortedMap<(NodeId, u32, Data), u64>,
     /// By node: attestations counted, and when they reached two thirds.
     totals: Vec<u64>,
     quorum: Vec<Option<SimTime>>,
@@ -100,7 +100,7 @@ pub(crate) struct Attestations {
     candidates: Arc<[Vec<NodeId>]>,
     pub(super) clients: Clients,
     pub(super) verifiers: Verifiers,
-    rounds: BTreeMap<u32, Round>,
+    rounds: SortedMap<u32, Round>,
     pub(super) pool: AggregatePool,
 }
 
@@ -120,7 +120,7 @@ impl Attestations {
             candidates: candidates.into(),
             clients: Clients::new(epochs),
             verifiers,
-            rounds: BTreeMap::new(),
+            rounds: SortedMap::new(),
             pool: AggregatePool::default(),
         }
     }
@@ -142,7 +142,7 @@ impl Attestations {
     }
 
     /// Summarises the attestations of the slots that no longer count in `slot`.
-    pub fn summarise_before(&mut self, slot: u32, records: &mut BTreeMap<u32, SlotRecord>) {
+    pub fn summarise_before(&mut self, slot: u32, records: &mut SortedMap<u32, SlotRecord>) {
         let kept = self.rounds.split_off(&slot.saturating_sub(KEPT_SLOTS));
         for (slot, round) in std::mem::replace(&mut self.rounds, kept) {
             let (record, start) =
@@ -173,8 +173,8 @@ impl Attestations {
             rotation: uniform_below(schedule.choice(ROTATION, slot, 0), subnets.into()) as u32,
             collected: (0..).zip(&drawn).map(|(at, node)| ((at / aggregators, *node), Vec::new())).collect(),
             aggregators: drawn,
-            aggregates: BTreeMap::new(),
-            counted: BTreeMap::new(),
+            aggregates: SortedMap::new(),
+            counted: SortedMap::new(),
             totals: vec![0; fabric.node_count() as usize],
             quorum: vec![None; fabric.node_count() as usize],
             attested: Vec::new(),
@@ -258,7 +258,7 @@ impl Attestations {
         let ((slot, position), layout) = (self.decode(cx.now, number), self.layout);
         let Some(round) = self.rounds.get_mut(&slot) else { return };
         let Some(collected) = round.collected.get(&(position / layout.aggregators, cx.node)) else { return };
-        let (turn, mut signers) = (self.validators.turn(slot), BTreeMap::<Ballot, Signers>::new());
+        let (turn, mut signers) = (self.validators.turn(slot), SortedMap::<Ballot, Signers>::new());
         for (message, _) in collected.iter().filter(|(_, verified)| *verified <= cx.now.time) {
             if let Some((block, is_full)) = round.data[*message as usize] {
                 let (cohort, signer) = self.validators.signer(turn, *message);

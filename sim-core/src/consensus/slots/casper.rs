@@ -13,7 +13,7 @@ use super::validators::Validators;
 use crate::chain::tree::{BlockIx, BlockTree};
 use crate::consensus::ledger::GENESIS;
 use crate::consensus::signers::Signers;
-use std::collections::BTreeMap;
+use crate::kernel::sorted::SortedMap;
 use std::sync::Arc;
 
 const GWEI_PER_ETH: u64 = 1_000_000_000;
@@ -91,7 +91,7 @@ pub(super) struct State {
     pub epoch: i64,
     pub checkpoints: Checkpoints,
     /// By slot of this epoch and the previous one: the messages that blocks have included with the right target.
-    pub included: BTreeMap<u32, Arc<Signers>>,
+    pub included: SortedMap<u32, Arc<Signers>>,
     pub balances: Balances,
     previous_balances: Balances,
     /// Bit i: the epoch `epoch - 1 - i` is justified.
@@ -111,7 +111,7 @@ impl State {
             epoch: 0,
             checkpoints: Checkpoints { justified: before(-1), finalised: before(-2) },
             // Nobody attests in slot 0.
-            included: BTreeMap::from([(0, Arc::new(validators.of_one_slot()))]),
+            included: SortedMap::from([(0, Arc::new(validators.of_one_slot()))]),
             bits: 0b1111,
             previous_justified: before(-2),
             previous_balances: balances.clone(),

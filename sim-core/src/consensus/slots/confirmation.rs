@@ -19,8 +19,8 @@ use crate::consensus::ledger::{GENESIS, Ledger};
 use crate::consensus::signers::Signers;
 use crate::kernel::ids::NodeId;
 use crate::kernel::math::nearest_rank;
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::SimTime;
-use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// The margin on committees of two epochs, per mille (`COMMITTEE_WEIGHT_ESTIMATION_ADJUSTMENT_FACTOR`).
@@ -43,14 +43,14 @@ struct Memory {
 #[derive(Clone, Debug, Default)]
 struct Progress {
     nodes: Signers,
-    counts: BTreeMap<SimTime, u64>,
+    counts: SortedMap<SimTime, u64>,
 }
 
 /// The confirmations of all nodes.
 #[derive(Clone, Debug, Default)]
 pub(in crate::consensus) struct Confirmations {
     memories: Vec<Memory>,
-    progress: BTreeMap<BlockIx, Progress>,
+    progress: SortedMap<BlockIx, Progress>,
 }
 
 impl Confirmations {
@@ -58,7 +58,7 @@ impl Confirmations {
         let genesis = epochs.contents(GENESIS).unrealised.clone();
         let (upcoming, observed) = (genesis.justified.clone(), [genesis.finalised, genesis.justified]);
         let memory = Memory { confirmed: Some(GENESIS), observed, upcoming, last_head: GENESIS };
-        Self { memories: vec![memory; nodes], progress: BTreeMap::new() }
+        Self { memories: vec![memory; nodes], progress: SortedMap::new() }
     }
 
     /// Runs the rule at a node with this head, and returns its latest confirmed block.

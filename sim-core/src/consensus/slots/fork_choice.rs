@@ -21,7 +21,7 @@ use crate::consensus::chain::payload::Payloads;
 use crate::consensus::ledger::{GENESIS, Ledger};
 use crate::consensus::signers::AggregatePool;
 use crate::kernel::ids::NodeId;
-use std::collections::BTreeSet;
+use crate::kernel::sorted::SortedSet;
 
 /// A late block with less than this part of a slot's weight may be left out, ppm (`REORG_HEAD_WEIGHT_THRESHOLD`).
 const REORG_HEAD_PPM: u64 = 200_000;
@@ -141,7 +141,7 @@ impl Store {
 pub(super) struct ForkChoice {
     stores: Vec<Store>,
     /// Blocks that conflict with a node's finalised checkpoint.
-    rejected: BTreeSet<(NodeId, BlockIx)>,
+    rejected: SortedSet<(NodeId, BlockIx)>,
     messages: Messages,
 }
 

@@ -11,8 +11,8 @@ use crate::chain::tree::BlockIx;
 use crate::consensus::chain::payload::Verdict;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use serde::Serialize;
-use std::collections::BTreeMap;
 
 /// The signers of an aggregate, and what they have signed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -99,7 +99,7 @@ pub enum Logged {
 }
 
 /// By logged node: the entries with their times, ns.
-pub(super) type Log = BTreeMap<NodeId, Vec<(u64, Logged)>>;
+pub(super) type Log = SortedMap<NodeId, Vec<(u64, Logged)>>;
 
 impl Slots {
     /// Keeps a log for a node from now on, if the chain has epochs.

@@ -9,7 +9,7 @@ use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::Ledger;
 use crate::consensus::signers::{Ballot, Signers};
 use crate::kernel::ids::NodeId;
-use std::collections::BTreeMap;
+use crate::kernel::sorted::SortedMap;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -51,7 +51,7 @@ impl Messages {
         let mut aggregates: Vec<_> = key.1.iter().filter_map(|number| pool.get(*number)).collect();
         aggregates.sort_by_key(|own| std::cmp::Reverse(own.ballot.slot));
         let beacon = known.epochs.zip(weights).map(|(epochs, own)| (epochs.validators(), &own.balances));
-        let (mut seen, mut latest) = (BTreeMap::<u32, Signers>::new(), BTreeMap::<Ballot, u64>::new());
+        let (mut seen, mut latest) = (SortedMap::<u32, Signers>::new(), SortedMap::<Ballot, u64>::new());
         for own in aggregates {
             let (cohort, seen) = (own.ballot.cohort, seen.entry(own.ballot.cohort).or_default());
             let weight = |signer: u32| match beacon {

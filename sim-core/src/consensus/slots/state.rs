@@ -10,8 +10,8 @@ use crate::consensus::ledger::Ledger;
 use crate::consensus::signers::AggregatePool;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::SimTime;
-use std::collections::BTreeMap;
 
 /// A proposer reorgs a late block only if it signs within this part of its slot (`PROPOSER_REORG_CUTOFF_BPS`).
 const REORG_CUTOFF_BPS: u64 = 1_667;
@@ -26,7 +26,7 @@ pub(in crate::consensus) struct SlotsState {
     pub confirmations: Confirmations,
     pub(super) log: Log,
     /// By node: the slot in which it proposes as soon as it has the parent's state.
-    late_proposals: BTreeMap<NodeId, u32>,
+    late_proposals: SortedMap<NodeId, u32>,
 }
 
 impl SlotsState {

@@ -50,7 +50,7 @@ pub(crate) fn chains_by_location_ps(work: &BlockWork) -> Vec<u64> {
     for own in &work.transactions {
         let end =
             |(location, _): &(u32, u64)| Some((*location, written_ps[*location as usize]? + own.duration_ps));
-        let ends: std::collections::BTreeMap<u32, u64> = own.reads.iter().filter_map(end).collect();
+        let ends: crate::kernel::sorted::SortedMap<u32, u64> = own.reads.iter().filter_map(end).collect();
         for (location, end_ps) in &ends {
             longest_ps[*location as usize] = longest_ps[*location as usize].max(*end_ps);
         }

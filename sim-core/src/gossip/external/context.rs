@@ -3,11 +3,12 @@
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw};
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::SimDuration;
 use crate::net::fabric::Fabric;
 use crate::net::items::Slot;
 use crate::net::message::{Topic, wire};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 /// Wire types that tell the control messages on one link apart.
 const WIRE_TYPES: u8 = wire::LIST - wire::ITEM_CONTROL;
@@ -44,7 +45,7 @@ pub(super) struct AtNode<S, T> {
     pub origin: Option<u32>,
     pub is_reassembled: bool,
     /// By deadline in ns, and by the order in which they were set.
-    pub timers: BTreeMap<(u64, u64), T>,
+    pub timers: SortedMap<(u64, u64), T>,
 }
 
 impl<S: Default, T> Default for AtNode<S, T> {
@@ -54,7 +55,7 @@ impl<S: Default, T> Default for AtNode<S, T> {
             may_forward: false,
             origin: None,
             is_reassembled: false,
-            timers: BTreeMap::new(),
+            timers: SortedMap::new(),
         }
     }
 }
@@ -63,9 +64,9 @@ impl<S: Default, T> Default for AtNode<S, T> {
 #[derive(Clone)]
 pub(super) struct Mail<M> {
     /// By sender and receiver: the next wire type, and the control messages with theirs.
-    controls: BTreeMap<(NodeId, NodeId), Controls<M>>,
+    controls: SortedMap<(NodeId, NodeId), Controls<M>>,
     /// By the number of a chunk, and receiver.
-    pub chunks: BTreeMap<(u32, NodeId), M>,
+    pub chunks: SortedMap<(u32, NodeId), M>,
     actions: u64,
 }
 
@@ -73,7 +74,7 @@ type Controls<M> = (u8, VecDeque<(u8, Control<M>)>);
 
 impl<M> Default for Mail<M> {
     fn default() -> Self {
-        Self { controls: BTreeMap::new(), chunks: BTreeMap::new(), actions: 0 }
+        Self { controls: SortedMap::new(), chunks: SortedMap::new(), actions: 0 }
     }
 }
 

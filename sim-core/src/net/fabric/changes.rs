@@ -19,15 +19,16 @@ use super::history::{Period, window_bps};
 use super::outgoing::{NEXT, Outgoing, spread, spread_of};
 use super::splits::Splits;
 use super::{Fabric, LinkRates, Sharing};
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::event::{Event, Moment};
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::SimTime;
 use crate::net::LatencyModel;
 use crate::net::bodies::Paths;
 use crate::net::items::{Arrival, Slot};
 use crate::net::message::{CONTROL_BYTES, Direct, MessageKind, class, wire};
 use crate::net::params::Scope;
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// When a first copy occupied the links on its way, ns.
@@ -61,9 +62,9 @@ pub(super) struct Changes {
     latency_ppm: u64,
     latency_factors: Vec<u64>,
     /// When messages in the air left, which today's latencies do not explain: by sender and its running number.
-    left: BTreeMap<(u32, u64), u64>,
+    left: SortedMap<(u32, u64), u64>,
     /// Outages by node: from, until (`u64::MAX`: not over), ns.
-    pub(super) outages: BTreeMap<u32, Vec<(u64, u64)>>,
+    pub(super) outages: SortedMap<u32, Vec<(u64, u64)>>,
     pub(super) splits: Splits,
     /// Bytes lost by kind.
     pub(super) lost: [u64; MessageKind::COUNT],
@@ -90,7 +91,7 @@ impl Changes {
     /// The latencies under the present factors, and each node's row in them.
     fn latencies(&self) -> (LatencyModel, Vec<u16>) {
         let mut zones: Vec<_> = (0..self.own_latency.regions() as u16).map(|region| (region, None)).collect();
-        let mut further = BTreeMap::new();
+        let mut further = SortedMap::new();
         let rows = self.regions.iter().zip(&self.latency_factors).map(|(&region, &factor_ppm)| {
             if factor_ppm == self.latency_ppm {
                 return region;
@@ -150,8 +151,8 @@ impl Fabric {
                 own_rates: self.rates.clone(),
                 own_latency: Arc::clone(&self.latency),
                 factors: vec![1_000_000; self.nodes.len()],
-                left: BTreeMap::new(),
-                outages: BTreeMap::new(),
+                left: SortedMap::new(),
+                outages: SortedMap::new(),
                 splits: Splits::default(),
                 lost: [0; MessageKind::COUNT],
             })
@@ -180,8 +181,8 @@ impl Fabric {
         self.changes = Some(changes);
         let mut events = self.scheduler.take_all();
         // Each sender's messages in the order in which they left its queue.
-        events.sort_by_key(key);
-        let mut rescheduled = BTreeSet::new();
+        events.cold_sort_by_key(key);
+        let mut rescheduled = SortedSet::new();
         for event in &mut events {
             let (from, to) = (event.source.index(), event.destination().index());
             match event.class() {
@@ -263,7 +264,7 @@ impl Fabric {
 
     /// A message that has not wholly left its sender goes at the uplink's new rate. `rescheduled`: the connections on
     /// which an earlier one did so.
-    fn reschedule(&mut self, event: &mut Event, up: &Line, rescheduled: &mut BTreeSet<(NodeId, NodeId)>) {
+    fn reschedule(&mut self, event: &mut Event, up: &Line, rescheduled: &mut SortedSet<(NodeId, NodeId)>) {
         let finish_ns = self.left_ns(event);
         if finish_ns <= up.at_ns {
             return;
@@ -295,7 +296,7 @@ impl Fabric {
     fn regroup(&mut self, changes: &Changes) {
         self.rates.clone_from(&changes.own_rates);
         let own = (0..changes.own_rates.len()).map(|class| ((class as u16, 1_000_000), class as u16));
-        let mut classes: BTreeMap<(u16, u64), u16> = own.collect();
+        let mut classes: SortedMap<(u16, u64), u16> = own.collect();
         for (node, hot) in self.nodes.iter_mut().enumerate() {
             let wanted = (changes.hardware[node], changes.factors[node]);
             hot.class = *classes.entry(wanted).or_insert_with(|| {
@@ -329,7 +330,7 @@ impl Fabric {
         }
         let (latency, rows) = changes.latencies();
         let mut events = self.scheduler.take_all();
-        let mut in_the_air = BTreeMap::new();
+        let mut in_the_air = SortedMap::new();
         for event in events.iter_mut().filter(|e| e.class() == class::ARRIVE) {
             let left_ns = changes.left_ns(event).unwrap_or_else(|| self.left_ns(event));
             if left_ns <= at_ns {

@@ -12,8 +12,9 @@
 use super::outgoing::Outgoing;
 use crate::kernel::ids::NodeId;
 use crate::kernel::prefetch::prefetch;
+use crate::kernel::sorted::SortedMap;
 use std::cmp::Ordering;
-use std::collections::{BTreeMap, BinaryHeap};
+use std::collections::BinaryHeap;
 
 /// Service is counted in this fraction of a nanosecond of the whole line: 2^-8.
 const POINT: u32 = 8;
@@ -353,7 +354,7 @@ impl FairShare {
         let served = uplink.served_at(now_ns);
         let left_ns = |ends: u64| ends.saturating_sub(served).div_ceil(1 << POINT);
         uplink.copies().for_each(|message| f(&message, left_ns(uplink.wave.ends)));
-        let mut ahead_ns = BTreeMap::new();
+        let mut ahead_ns = SortedMap::new();
         for stream in uplink.streams.clone().into_sorted_vec().iter().rev() {
             let until_ns = left_ns(stream.ends);
             f(&stream.message, until_ns - ahead_ns.insert(stream.message.to, until_ns).unwrap_or(0));

@@ -231,8 +231,11 @@ impl Fabric {
     pub fn take_list(&mut self, index: u32, slots: &mut Vec<Slot>) {
         let list = &mut self.lists[index as usize];
         slots.clear();
-        let live = list.items.iter().filter(|(s, generation)| self.items.is_current(*s, *generation));
-        slots.extend(live.map(|(s, _)| *s));
+        for (slot, generation) in &list.items {
+            if self.items.is_current(*slot, *generation) {
+                slots.push(*slot);
+            }
+        }
         self.release_list(index);
     }
 

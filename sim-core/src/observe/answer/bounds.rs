@@ -1,6 +1,7 @@
 //! How far blocks are from what [physics](crate::observe::physics) allows, and what binds next.
 
 use super::facts::list;
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::format::{duration, three_digits};
 use crate::observe::measure::ArmSummary;
 use crate::observe::record::Resource;
@@ -37,7 +38,7 @@ pub fn distance(summary: &ArmSummary) -> Option<String> {
         ("execution", above(Resource::Execution)),
         ("protocol", above(Resource::Protocol)),
     ];
-    parts.sort_by(|a, b| b.1.total_cmp(&a.1));
+    parts.cold_sort_by(|a, b| b.1.total_cmp(&a.1));
     let gap_ns = physics.took_ns - physics.least_ns;
     let told = parts.iter().filter(|(_, ns)| *ns > (LITTLE * gap_ns).max(1.0));
     let told: Vec<String> = told.map(|(name, ns)| format!("{name} {}", duration(*ns as u64))).collect();

@@ -2,6 +2,7 @@
 
 use super::facts::Statement;
 use super::{Run, Subject};
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::economy::{self, EconomySummary, VenueView, effective_number};
 use crate::observe::format::{count, percent, three_digits};
 use crate::observe::record::{RunRecord, SecondStart};
@@ -22,7 +23,7 @@ fn largest(
     let mut all: Vec<_> =
         VenueView::all(run).map(|venue| Some((venue.name(), shares(venue)?))).collect::<Option<_>>()?;
     let effective = three_digits(effective_number(all.iter().map(|own| own.1[0]))?);
-    all.sort_by(|a, b| b.1[0].total_cmp(&a.1[0]));
+    all.cold_sort_by(|a, b| b.1[0].total_cmp(&a.1[0]));
     let named = all.iter().take(NAMED).map(|(name, [actions, liquidity])| {
         let liquidity = if has_pools { format!(" ({})", percent(*liquidity)) } else { String::new() };
         format!("`{name}` {}{liquidity}", percent(*actions))

@@ -2,13 +2,14 @@
 
 use super::facts::{Fact, Statement};
 use super::{Run, Subject, health};
+use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::sorted::SortedMap;
 use crate::observe::format::count;
 use crate::observe::measure::{counts, is_broadcast};
 use crate::observe::metrics;
 use crate::observe::record::RunRecord;
 use crate::observe::stats::Sample;
 use crate::scenario::plan::{Change, Plan, Scope};
-use std::collections::BTreeMap;
 
 /// Outages that end within the run, and partitions.
 pub struct Outage;
@@ -43,7 +44,7 @@ fn caught_up(run: &RunRecord) -> Sample {
         // In a large run the observed nodes change from block to block, and only the last block shows when they had caught up.
         let last_ns = missed.clone().map(|(_, published_ns)| published_ns).max();
         let observed = missed.clone().filter(|(_, published_ns)| Some(*published_ns) == last_ns);
-        let mut last: BTreeMap<u32, Option<u64>> = observed.map(|(nb, _)| (nb.node, Some(0))).collect();
+        let mut last: SortedMap<u32, Option<u64>> = observed.map(|(nb, _)| (nb.node, Some(0))).collect();
         for (nb, _) in missed {
             let done = nb.verified_ns.or(nb.late_ns).map(|ns| ns.saturating_sub(back_ns));
             last.entry(nb.node).and_modify(|latest| *latest = latest.zip(done).map(|(a, b)| a.max(b)));
@@ -58,7 +59,7 @@ fn longest_without_final(run: &RunRecord) -> Option<u64> {
     let settled = run.blocks.iter().filter(|block| counts(block));
     let mut times: Vec<u64> =
         settled.filter_map(|b| Some(b.slot_start_ns + b.final_quantiles_ns[0]?)).collect();
-    times.sort_unstable();
+    times.cold_sort();
     times.windows(2).map(|pair| pair[1] - pair[0]).max()
 }
 

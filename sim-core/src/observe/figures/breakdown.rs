@@ -2,6 +2,7 @@
 
 use super::Figure;
 use super::grid::{self, Grid};
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::format;
 use crate::observe::latency::timed_node_blocks;
 use crate::observe::measure::{mean_breakdown, to_verified_ns};
@@ -86,7 +87,7 @@ pub fn by_region(records: &[RunRecord]) -> Option<Figure> {
     let heads = ["arm", "region", "pairs"];
     let sorted = |mut bars: Vec<(f64, [Bar; 2])>| -> Vec<[Bar; 2]> {
         // In the order of the base in every panel.
-        bars.sort_by_key(|(_, pair)| rank(&pair[0].names[1]));
+        bars.cold_sort_by_key(|(_, pair)| rank(&pair[0].names[1]));
         bars.into_iter().map(|(_, pair)| pair).collect()
     };
     if let [only] = records {
@@ -175,7 +176,7 @@ fn regions_of(run: &RunRecord) -> Vec<(f64, [Bar; 2])> {
         let pair = [bar("mean", &timed), bar("around p95", around(&timed, 950))];
         bars.push((pair[0].total(), pair));
     }
-    bars.sort_by(|a, b| b.0.total_cmp(&a.0));
+    bars.cold_sort_by(|a, b| b.0.total_cmp(&a.0));
     bars
 }
 

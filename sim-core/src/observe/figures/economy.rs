@@ -1,6 +1,8 @@
 //! The shares of an economy's venues, its costs by region, and the base fees of rollups over time.
 
 use super::Figure;
+use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::observe::economy::{self, VenueView};
 use crate::observe::format::{percent, three_digits};
 use crate::observe::plot::bars::{Piece, Row, stacked_rows};
@@ -8,14 +10,13 @@ use crate::observe::plot::canvas::{Canvas, LegendItem, Swatch};
 use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::plot::{Axis, Chart, Series, theme};
 use crate::observe::record::RunRecord;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The most lines of base fees, and the most points of each.
 const LINES_MAX: usize = 12;
 const POINTS_MAX: u64 = 300;
 
 /// By step of time: the highest base fee, wei, and when it was paid, ns.
-type Steps = BTreeMap<u64, (u64, u64)>;
+type Steps = SortedMap<u64, (u64, u64)>;
 
 fn legend(names: impl Iterator<Item = impl Into<String>>) -> Vec<LegendItem> {
     names
@@ -99,7 +100,7 @@ pub fn regions(records: &[RunRecord]) -> Option<Figure> {
     let mut table = DataTable::new(["arm", "region", "served actions"].into_iter().chain(PARTS));
     let (drawn, mut rows) = (records.iter().find(|run| !run.rollups.demand.is_empty())?, Vec::new());
     for run in records {
-        for region in run.rollups.demand.iter().map(|own| own.region).collect::<BTreeSet<_>>() {
+        for region in run.rollups.demand.iter().map(|own| own.region).collect::<SortedSet<_>>() {
             let (all, name) = (
                 economy::actions(run, |own| own.region == region),
                 &run.plan.network.latency.regions[region as usize].name,
@@ -150,7 +151,7 @@ pub fn base_fees(records: &[RunRecord]) -> Option<Figure> {
     for run in records {
         let step_ns = (run.end_ns / POINTS_MAX).max(1);
         // By rollup, with the number of its transactions.
-        let mut fees: BTreeMap<(u32, u32), (u64, Steps)> = BTreeMap::new();
+        let mut fees: SortedMap<(u32, u32), (u64, Steps)> = SortedMap::new();
         for tx in run.rollup_transactions() {
             let Some((paid, ns)) = tx.paid.zip(tx.executed_ns) else { continue };
             let (count, steps) = fees.entry((tx.chain, tx.rollup)).or_default();
@@ -158,7 +159,7 @@ pub fn base_fees(records: &[RunRecord]) -> Option<Figure> {
             (*count, *highest) = (*count + 1, (*highest).max((paid.base_fee_wei, ns)));
         }
         let mut busiest: Vec<_> = fees.into_iter().collect();
-        busiest.sort_by_key(|(_, (count, _))| std::cmp::Reverse(*count));
+        busiest.cold_sort_by_key(|(_, (count, _))| std::cmp::Reverse(*count));
         for ((chain, rollup), (_, steps)) in busiest.into_iter().take((LINES_MAX / records.len()).max(1)) {
             let first_wei = steps.values().next()?.0;
             moves |= steps.values().any(|(wei, _)| wei.abs_diff(first_wei) > first_wei / 100);

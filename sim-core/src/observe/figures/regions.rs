@@ -3,6 +3,7 @@
 
 use super::Figure;
 use super::grid::{columns, whose};
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math::sqrt;
 use crate::observe::format;
 use crate::observe::latency::timed_node_blocks;
@@ -92,7 +93,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let places = |run: &Vec<Region>| -> Vec<Place> {
         let mut places: Vec<Place> = run.iter().map(place).collect();
         // Large circles first, so that small ones stay visible.
-        places.sort_by(|a, b| b.radius.total_cmp(&a.radius));
+        places.cold_sort_by(|a, b| b.radius.total_cmp(&a.radius));
         places
     };
     let whose = whose(records, "Every run");

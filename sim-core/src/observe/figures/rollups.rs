@@ -2,6 +2,7 @@
 
 use super::Figure;
 use super::grid::{self, Grid};
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::derivation;
 use crate::observe::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use crate::observe::plot::scale::Scale;
@@ -183,7 +184,7 @@ pub fn scale(records: &[RunRecord]) -> Option<Figure> {
     if !apart {
         return None;
     }
-    points.sort_by(|a, b| a.0.total_cmp(&b.0));
+    points.cold_sort_by(|a, b| a.0.total_cmp(&b.0));
     let mut canvas =
         Canvas::new("What the number of rollups changes", "One point per arm; same demand in all");
     canvas.legend(&[
@@ -205,7 +206,7 @@ pub fn scale(records: &[RunRecord]) -> Option<Figure> {
         canvas.svg.circle(at, 5.0, theme::INK, 1.0, &format!("{:.1} %", share * 100.0));
     }
     // Names of the arms with so many rollups, neighbours at two heights.
-    names.sort_by_key(|(total, _)| *total);
+    names.cold_sort_by_key(|(total, _)| *total);
     for (n, same) in names.chunk_by(|a, b| a.0 == b.0).enumerate() {
         let x = upper.px(same[0].0 as f64).clamp(upper.left + 40.0, upper.right() - 40.0);
         for (row, (_, name)) in same.iter().enumerate() {

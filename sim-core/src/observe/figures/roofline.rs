@@ -1,6 +1,7 @@
 //! Execution per wire byte against what the wires can carry.
 
 use super::Figure;
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::format;
 use crate::observe::measure::{counts, is_broadcast};
 use crate::observe::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
@@ -218,7 +219,7 @@ fn executed_ns(group: &[NodeBlockRecord]) -> Option<u64> {
 
 fn median(values: impl Iterator<Item = f64>) -> Option<f64> {
     let mut values: Vec<f64> = values.collect();
-    values.sort_by(f64::total_cmp);
+    values.cold_sort_by(f64::total_cmp);
     values.get(values.len().div_ceil(2).saturating_sub(1)).copied()
 }
 

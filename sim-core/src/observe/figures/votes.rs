@@ -2,6 +2,7 @@
 
 use super::Figure;
 use super::grid::names;
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::plot::bars::grouped_columns;
 use crate::observe::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use crate::observe::plot::scale::Scale;
@@ -152,7 +153,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
 fn voters_by_stake(record: &RunRecord) -> Vec<&NodeRecord> {
     let mut voters: Vec<&NodeRecord> = record.nodes.iter().filter(|n| n.votes_due > 0).collect();
     // Stable: equal stakes stay in node order.
-    voters.sort_by_key(|n| n.stake);
+    voters.cold_sort_by_key(|n| n.stake);
     voters
 }
 

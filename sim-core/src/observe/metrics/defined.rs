@@ -7,19 +7,20 @@
 //! stored, shown or used for ordering. What else a process has loaded therefore changes no result.
 
 use super::{Better, Metric, Missing, Prominence, REGISTRY, Reader, Scope, Unit, Value};
+use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::sorted::SortedMap;
 use crate::scenario::answer::interned;
 use crate::scenario::metrics::MetricDefinition;
-use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 struct Entries {
-    by_definition: BTreeMap<&'static MetricDefinition, &'static Metric>,
+    by_definition: SortedMap<&'static MetricDefinition, &'static Metric>,
     by_position: Vec<&'static Metric>,
 }
 
 fn entries() -> MutexGuard<'static, Entries> {
     static ENTRIES: Mutex<Entries> =
-        Mutex::new(Entries { by_definition: BTreeMap::new(), by_position: Vec::new() });
+        Mutex::new(Entries { by_definition: SortedMap::new(), by_position: Vec::new() });
     ENTRIES.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -80,7 +81,7 @@ pub fn of_runs<'a>(runs: impl IntoIterator<Item = &'a [Option<f64>]>) -> Vec<&'s
             .filter(|at| matches!(numbers.get(at + 1), Some(Some(_))));
         found.extend(own.filter_map(get));
     }
-    found.sort_by_key(|metric| metric.definition());
+    found.cold_sort_by_key(|metric| metric.definition());
     found.dedup_by_key(|metric| metric.definition());
     REGISTRY.iter().chain(found).collect()
 }

@@ -6,6 +6,7 @@ use super::scale::Scale;
 use super::svg::Svg;
 use super::table::{Cell, DataTable};
 use super::{line, theme};
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::format::three_digits;
 use crate::observe::record::Resource;
 use crate::observe::stats::Sample;
@@ -273,7 +274,7 @@ impl Chart {
     /// The series from back to front: bars lie behind the rest, and earlier series in front of later ones.
     pub fn back_to_front(&self) -> Vec<&Series> {
         let mut series: Vec<&Series> = self.series.iter().rev().collect();
-        series.sort_by_key(|series| series.mark != Mark::Bars);
+        series.cold_sort_by_key(|series| series.mark != Mark::Bars);
         series
     }
 

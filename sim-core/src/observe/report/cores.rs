@@ -1,5 +1,6 @@
 //! The picture of a block's first transactions on the cores, with their conflicts.
 
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::format::duration;
 use crate::observe::plot::theme::{self, AXIS, FAINT_INK, INK, SHADE, TICK_SIZE, WIDTH};
 use crate::observe::record::ScheduledRecord;
@@ -16,7 +17,7 @@ pub(super) fn markup(transactions: &[ScheduledRecord]) -> Markup {
     let Some(end_ns) = transactions.iter().map(|own| own.end_ns.max(1)).max() else { return html! {} };
     let rows = transactions.iter().map(|own| own.core + 1).max().unwrap_or(1);
     let mut names: Vec<&str> = transactions.iter().map(|own| own.name.as_str()).collect();
-    names.sort_unstable();
+    names.cold_sort();
     names.dedup();
     // The first colour is that of the conflicts' lines.
     let colour = |name: &str| theme::series_colour(1 + names.binary_search(&name).unwrap_or(0));

@@ -1,5 +1,6 @@
 //! What to check before trusting the numbers: each warning once, with the runs that it is about.
 
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::analysis::Analysis;
 use crate::observe::format::prose;
 use crate::observe::warnings::{RunWarning, RunWarningKind};
@@ -82,7 +83,7 @@ fn shared(arms: &[Warned]) -> Vec<Shared<'_>> {
             }
         }
     }
-    found.sort_by_key(|shared| shared.kind);
+    found.cold_sort_by_key(|shared| shared.kind);
     found
 }
 

@@ -106,7 +106,9 @@ fn optional<D: DataType, W: Write + Send>(
     let mut levels = Vec::with_capacity(cells.len());
     for cell in cells {
         levels.push(i16::from(cell.is_some()));
-        values.extend(cell);
+        if let Some(value) = cell {
+            values.push(value);
+        }
     }
     values_out::<D, W>(group, &values, Some(&levels))
 }

@@ -1,6 +1,7 @@
 //! `series.parquet`: quantities over time, slot by slot.
 
 use super::columns::columns;
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::record::{BlockRecord, RunRecord};
 use crate::scenario::plan::WorkloadPlan;
 
@@ -29,7 +30,7 @@ pub fn waiting_by_block(run: &RunRecord) -> Vec<Option<u64>> {
     for chain in 0..chains as u32 {
         let mut blocks: Vec<usize> =
             (0..run.blocks.len()).filter(|b| run.blocks[*b].chain == chain).collect();
-        blocks.sort_by_key(|b| run.blocks[*b].slot_start_ns);
+        blocks.cold_sort_by_key(|b| run.blocks[*b].slot_start_ns);
         let starts: Vec<u64> = blocks.iter().map(|b| run.blocks[*b].slot_start_ns).collect();
         let first_after = |ns: u64| starts.partition_point(|start| *start <= ns);
         // By block: how many more wait than at the one before.

@@ -2,10 +2,10 @@
 //! that every sum over them is the same to the last bit.
 
 use super::file::{Segment, SpoolFile};
+use crate::kernel::sorted::SortedMap;
 use crate::rollup::record::RollupTxRecord;
 use crate::rollup::settled::{Outcomes, Settled};
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
@@ -27,7 +27,7 @@ struct Gateway {
 pub(crate) struct RollupSpool {
     file: SpoolFile,
     /// By chain and gateway.
-    gateways: BTreeMap<(u32, usize), Gateway>,
+    gateways: SortedMap<(u32, usize), Gateway>,
     /// Set at the end of the run.
     pub outcomes: Vec<Outcomes>,
 }

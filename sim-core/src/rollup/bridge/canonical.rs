@@ -14,9 +14,9 @@
 
 use super::params::{BridgeKind, L1Stage};
 use super::transfers::{Timer, Transfers};
+use crate::kernel::sorted::SortedMap;
 use crate::rollup::batcher::{Batcher, Post};
 use crate::rollup::context::{Context, Submit};
-use std::collections::BTreeMap;
 
 /// Gas of a claim, whatever it claims.
 pub const CLAIM_GAS: u64 = 100_000;
@@ -42,11 +42,11 @@ pub(super) struct Claim {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Settlement {
     /// By source rollup: transfers whose batch or proof is not final.
-    waiting: BTreeMap<u32, Vec<u32>>,
+    waiting: SortedMap<u32, Vec<u32>>,
     /// By post: the transfers it claims.
-    claims: BTreeMap<u32, Vec<u32>>,
+    claims: SortedMap<u32, Vec<u32>>,
     /// By host: the number of its claims.
-    counts: BTreeMap<usize, u32>,
+    counts: SortedMap<usize, u32>,
 }
 
 impl Settlement {

@@ -56,7 +56,7 @@ impl Bridges {
         place: usize,
         txs: &[u32],
     ) -> Result<(), RunError> {
-        let receipts: Vec<_> = txs.iter().filter_map(|tx| self.receipts.remove_entry(tx)).collect();
+        let receipts: Vec<_> = txs.iter().filter_map(|tx| Some((*tx, self.receipts.remove(tx)?))).collect();
         if receipts.is_empty() {
             return Ok(());
         }

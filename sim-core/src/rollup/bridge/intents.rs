@@ -15,12 +15,12 @@
 use super::accounts::inventory;
 use super::record::{InventoryRecord, Stage};
 use super::transfers::{Action, Timer, Transfer, Transfers, retry_ns};
+use crate::kernel::sorted::SortedMap;
 use crate::rollup::context::{Context, Submit};
 use crate::rollup::core::Config;
 use crate::rollup::liquidity::float;
 use crate::workload::economy::RESERVE;
 use parallel_evm::U256;
-use std::collections::BTreeMap;
 
 /// Inventories are noted at most so often, ns.
 const SAMPLE_NS: u64 = 1_000_000_000;
@@ -29,7 +29,7 @@ const SAMPLE_NS: u64 = 1_000_000_000;
 #[derive(Clone, Debug, Default)]
 struct Relayer {
     /// By rollup and token: what it can still pay; what it had at first where there is no entry.
-    balances: BTreeMap<(u32, u32), U256>,
+    balances: SortedMap<(u32, u32), U256>,
     /// Orders it could not pay yet.
     waiting: Vec<u32>,
 }
@@ -103,7 +103,7 @@ impl Inventory {
 #[derive(Clone, Debug)]
 pub(super) struct Relayers {
     /// By gateway.
-    relayers: BTreeMap<usize, Relayer>,
+    relayers: SortedMap<usize, Relayer>,
     /// By bridge.
     inventories: Vec<Inventory>,
 }
@@ -116,7 +116,7 @@ impl Relayers {
             let places = served.map_or(plan.count as usize, Vec::len) * plan.demand.instances as usize;
             Inventory { at_first: each * U256::from(relayers) * U256::from(places), changes: Vec::new() }
         });
-        Self { relayers: BTreeMap::new(), inventories: inventories.collect() }
+        Self { relayers: SortedMap::new(), inventories: inventories.collect() }
     }
 
     pub fn inventory(&self, bridge: u32) -> &Inventory {

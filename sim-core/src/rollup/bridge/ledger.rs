@@ -14,15 +14,15 @@ use super::params::BridgeKind;
 use super::record::Stage;
 use super::transfers::{Action, Transfer, Transfers};
 use crate::execution::host::RunError;
+use crate::kernel::sorted::SortedMap;
 use crate::rollup::core::{Core, Rollup};
 use parallel_evm::U256;
 use parallel_evm::contracts::erc20;
-use std::collections::BTreeMap;
 
 /// What was sent and what was released, by rollup and token.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Ledger {
-    entries: BTreeMap<(u32, u32), [U256; 2]>,
+    entries: SortedMap<(u32, u32), [U256; 2]>,
 }
 
 impl Ledger {

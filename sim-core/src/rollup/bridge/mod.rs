@@ -52,8 +52,8 @@ use super::liquidity::trades::reserves;
 use super::users::Gateway;
 use crate::execution::host::RunError;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::net::message::CONTROL_BYTES;
-use std::collections::BTreeMap;
 
 /// A transfer in a message, bytes: number, token, account, amount (our estimate).
 const TRANSFER_BYTES: u64 = 160;
@@ -103,7 +103,7 @@ pub(super) struct Bridges {
     settlement: Settlement,
     ledger: Ledger,
     /// By transaction, for the blocks under execution.
-    receipts: BTreeMap<u32, Receipt>,
+    receipts: SortedMap<u32, Receipt>,
     messages: Mailbox<BridgeMessage>,
     /// Transfers of the block being sealed, each with the node that must execute the block before it is released.
     unverified: Vec<(NodeId, u32)>,
@@ -125,7 +125,7 @@ impl Bridges {
             transfers: Transfers::new(accounts),
             settlement: Settlement::default(),
             ledger: Ledger::default(),
-            receipts: BTreeMap::new(),
+            receipts: SortedMap::new(),
             messages: Mailbox::new(Port::Bridges),
             unverified: Vec::new(),
         }

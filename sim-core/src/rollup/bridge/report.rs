@@ -5,13 +5,14 @@ use super::params::BridgeKind;
 use super::record::{BridgeRecord, CrossingRecord, Outcome, Stage, TripRecord};
 use super::transfers::Transfer;
 use super::trips::Trip;
+use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::sorted::SortedMap;
 use crate::rollup::core::{Config, Core};
 use crate::rollup::liquidity::float;
 use crate::rollup::look::{RECENT_MAX, Step, TripView, TxStep};
 use crate::rollup::record::RollupsRecord;
 use crate::workload::economy::RESERVE;
 use parallel_evm::U256;
-use std::collections::BTreeMap;
 
 impl Bridges {
     /// The latest operations, newest first.
@@ -45,14 +46,14 @@ impl Bridges {
         }
         let mut swaps: Vec<u32> =
             legs.iter().filter(|leg| leg.trip == number).filter_map(|leg| leg.swap).collect();
-        swaps.sort_unstable();
+        swaps.cold_sort();
         for tx in swaps.into_iter().map(|tx| &core.txs[tx as usize]) {
             push(Step::Traded { rollup: tx.rollup }, tx.executed_ns, sequencer(tx.rollup));
         }
         if trip.open == 0 {
             push(Step::Over, trip.ended_ns, desk_node);
         }
-        steps.sort_by_key(|step| step.at_ns);
+        steps.cold_sort_by_key(|step| step.at_ns);
         Some(TripView {
             number,
             home: trip.home,
@@ -67,7 +68,7 @@ impl Bridges {
     pub fn record(
         &self,
         config: &Config,
-        slots: &BTreeMap<u32, (u32, u128)>,
+        slots: &SortedMap<u32, (u32, u128)>,
         end_ns: u64,
         measured: [u64; 2],
         into: &mut RollupsRecord,

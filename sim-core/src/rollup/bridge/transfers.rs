@@ -6,13 +6,13 @@ use super::params::BridgeKind;
 use super::record::Stage;
 use crate::execution::host::FleetTimer;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::rollup::context::{Context, Slab, Submit};
 use crate::rollup::core::Config;
 use crate::rollup::liquidity::agents::TIPS;
 use crate::rollup::users::TxRequest;
 use parallel_evm::contracts::bridge;
 use parallel_evm::{Address, Bytes, U256};
-use std::collections::BTreeMap;
 use std::ops::{Index, IndexMut};
 
 /// What was refused is sent again after so long at least, ns.
@@ -146,7 +146,7 @@ pub(super) struct Transfers {
     accounts: Accounts,
     all: Vec<Transfer>,
     /// By transaction.
-    steps: BTreeMap<u32, Step>,
+    steps: SortedMap<u32, Step>,
     timers: Slab<Timer>,
 }
 
@@ -166,7 +166,7 @@ impl IndexMut<u32> for Transfers {
 
 impl Transfers {
     pub fn new(accounts: Accounts) -> Self {
-        Self { accounts, all: Vec::new(), steps: BTreeMap::new(), timers: Slab::new() }
+        Self { accounts, all: Vec::new(), steps: SortedMap::new(), timers: Slab::new() }
     }
 
     pub fn accounts(&self) -> &Accounts {

@@ -19,6 +19,7 @@ use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{log_normal, unit_f64};
+use crate::kernel::sorted::SortedMap;
 use crate::net::message::MessageKind;
 use crate::rollup::context::{Machines, Mailbox, Port, Slab};
 use crate::rollup::fleet::Fleet;
@@ -28,7 +29,6 @@ use crate::rollup::users::{Gateway, field};
 use crate::workload::economy::RESERVE;
 use crate::workload::params::TxKind;
 use parallel_evm::U256;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Distinguishes the economy's quotes from other messages between two nodes.
@@ -136,7 +136,7 @@ pub(crate) struct RunningEconomy {
     quotes: Mailbox<(usize, Quote)>,
     quoted: Vec<Quoted>,
     /// By fleet and transaction.
-    pending: BTreeMap<(usize, u32), Pending>,
+    pending: SortedMap<(usize, u32), Pending>,
     /// Crossings whose relayer waits.
     delayed: Slab<Pending>,
     /// By gateway and venue.
@@ -190,7 +190,7 @@ impl RunningEconomy {
             boards: Vec::new(),
             quotes: Mailbox::new(Port::Economy),
             quoted: vec![Quoted::default(); count],
-            pending: BTreeMap::new(),
+            pending: SortedMap::new(),
             delayed: Slab::new(),
             options: Options::default(),
             offers: Vec::new(),

@@ -21,6 +21,7 @@ use super::params::EquilibriumModel;
 use super::posting::{byte_wei, posting};
 use super::state::{State, normalised};
 use super::steps::{Auctioneer, PACE, Pacer, Response};
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math;
 use crate::rollup::params::FeesPlan;
 
@@ -139,7 +140,7 @@ impl<'a> Solver<'a> {
         for _ in 0..if has_network_effect { PUSHES_MAX } else { 0 } {
             let before = state.clone();
             let mut order: Vec<usize> = (0..state.venues.len()).collect();
-            order.sort_by(|a, b| before.venues[*b].liquidity.total_cmp(&before.venues[*a].liquidity));
+            order.cold_sort_by(|a, b| before.venues[*b].liquidity.total_cmp(&before.venues[*a].liquidity));
             let mut factors = vec![1.0; order.len()];
             (0..).zip(&order).for_each(|(rank, at)| factors[*at] += PUSH / math::pow(2.0, f64::from(rank)));
             let pushed =

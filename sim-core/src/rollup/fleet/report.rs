@@ -5,6 +5,7 @@ use crate::chain::tree::BlockIx;
 use crate::consensus::l1::L1View;
 use crate::execution::growth::StateGrowth;
 use crate::execution::journal::Entry;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::rollup::batcher::Batch;
 use crate::rollup::core::{Core, Rollup};
 use crate::rollup::labels::Inclusion;
@@ -13,7 +14,6 @@ use crate::rollup::record::{
 };
 use crate::rollup::settled::{Origin, Outcomes, Settled};
 use crate::workload::application::ApplicationRecord;
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 impl Fleet {
@@ -110,7 +110,7 @@ impl Fleet {
             let seen = |post| self.labels.get(post, gateway as u32).map_or([None; 2], Inclusion::times);
             Origin { region: self.core.gateways[gateway].region, seen_ns: posts.clone().map(seen).collect() }
         };
-        let mut sealed: BTreeMap<u32, u32> = BTreeMap::new();
+        let mut sealed: SortedMap<u32, u32> = SortedMap::new();
         let end = |(batch, handle): (&Batch, u32)| {
             let end = sealed.entry(batch.rollup).or_default();
             *end += batch.transactions;
@@ -132,8 +132,8 @@ impl Fleet {
     }
 
     /// Those of them that lead to the head of each active rollup, by its number.
-    pub(crate) fn journals(&self) -> BTreeMap<u32, Vec<Arc<Entry>>> {
-        let Some(journal) = &self.core.executor.journal else { return BTreeMap::new() };
+    pub(crate) fn journals(&self) -> SortedMap<u32, Vec<Arc<Entry>>> {
+        let Some(journal) = &self.core.executor.journal else { return SortedMap::new() };
         self.core.active.iter().map(|rollup| (rollup.number, journal.leading_to(&rollup.state))).collect()
     }
 
@@ -153,9 +153,9 @@ impl Fleet {
     }
 
     /// By post on the winning chain: its slot, and what it paid, wei.
-    fn posted_slots(&self, l1: &impl L1View, canonical: &[BlockIx]) -> BTreeMap<u32, (u32, u128)> {
-        let Some(market) = l1.market() else { return BTreeMap::new() };
-        let mut slots = BTreeMap::new();
+    fn posted_slots(&self, l1: &impl L1View, canonical: &[BlockIx]) -> SortedMap<u32, (u32, u128)> {
+        let Some(market) = l1.market() else { return SortedMap::new() };
+        let mut slots = SortedMap::new();
         for ix in canonical {
             let contents = market.contents(*ix);
             let base_fee = l1.ledger().get(*ix).block.header.base_fee_wei;
@@ -168,7 +168,7 @@ impl Fleet {
         slots
     }
 
-    fn totals(&self, core: &Core, slots: &BTreeMap<u32, (u32, u128)>, end_ns: u64) -> FleetRecord {
+    fn totals(&self, core: &Core, slots: &SortedMap<u32, (u32, u128)>, end_ns: u64) -> FleetRecord {
         let [bundles, bundles_included, bundles_refused] =
             self.sequencing.shared().map_or([0; 3], |s| s.counts(core));
         let mut record = FleetRecord {
@@ -209,10 +209,10 @@ impl Fleet {
             }
         }
         let posted = self.batcher.batches().iter().filter(|batch| slots.contains_key(&batch.post));
-        let posted: BTreeSet<u32> = posted.map(|batch| batch.rollup).collect();
+        let posted: SortedSet<u32> = posted.map(|batch| batch.rollup).collect();
         record.posted_something = posted.len() as u64;
         let open = self.batcher.batches().iter().filter(|batch| !slots.contains_key(&batch.post));
-        let open: BTreeSet<u32> = open.map(|batch| batch.rollup).collect();
+        let open: SortedSet<u32> = open.map(|batch| batch.rollup).collect();
         for (place, rollup) in core.active.iter().enumerate() {
             let (unbatched, sequencer) =
                 (self.batcher.unbatched_bytes(place), self.sequencing.sequencer(place));
@@ -238,7 +238,7 @@ impl Fleet {
         &self,
         core: &Core,
         handle: u32,
-        derived: &BTreeMap<u32, Vec<u64>>,
+        derived: &SortedMap<u32, Vec<u64>>,
         outcomes: &Outcomes,
     ) -> RollupTxRecord {
         let (tx, gateway) = (&core.txs[handle as usize], core.gateway_of(handle));

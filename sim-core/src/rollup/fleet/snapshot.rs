@@ -2,6 +2,7 @@
 
 use super::Fleet;
 use crate::consensus::l1::L1View;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math;
 use crate::rollup::look::{
     BUSIEST_MAX, FleetMachines, FleetView, Followed, RECENT_MAX, RollupView, Step, TxStep, TxView,
@@ -105,7 +106,7 @@ fn tx_view(fleet: &Fleet, l1: &impl L1View, handle: u32) -> TxView {
         push(Step::Proven, proven_ns.map_or(0, |ns| ns + window_ns), gateway);
     }
     // A gateway may hear of its transaction after the L1 has it.
-    steps.sort_by_key(|step| step.at_ns);
+    steps.cold_sort_by_key(|step| step.at_ns);
     let kind = fleet.model().demand.mix[usize::from(tx.kind)].0;
     let region = fleet.core.gateway_of(handle).region;
     TxView { number: handle, rollup: tx.rollup, kind, region, fate: tx.fate, steps }

@@ -24,6 +24,7 @@ use super::price::{PricePlan, ReferencePrice, of_log};
 use super::trades::Trade;
 use super::{FEE_PER_THOUSAND, arbitrage};
 use crate::execution::host::FleetTimer;
+use crate::kernel::sorted::SortedMap;
 use crate::rollup::context::{Context, Submit};
 use crate::rollup::core::{Config, Core};
 use crate::rollup::users::TxRequest;
@@ -31,7 +32,6 @@ use crate::workload::economy::RESERVE;
 use crate::workload::params::TxKind;
 use parallel_evm::U256;
 use parallel_evm::contracts::amm;
-use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// Arbitrageurs pay up to this many times what most people would, tips included.
@@ -150,7 +150,7 @@ pub struct Agents {
     /// By arbitrageur and rollup.
     views: Vec<Vec<View>>,
     /// By transaction: the swaps without a reply.
-    orders: BTreeMap<u32, Order>,
+    orders: SortedMap<u32, Order>,
 }
 
 impl Agents {
@@ -170,7 +170,7 @@ impl Agents {
             }
         };
         let views = (0..many).map(|_| (0..plan.count).map(view).collect()).collect();
-        Self { first, views, orders: BTreeMap::new() }
+        Self { first, views, orders: SortedMap::new() }
     }
 
     pub(super) fn gateways(&self) -> Range<usize> {

@@ -5,12 +5,12 @@ use super::books::Books;
 use super::providers::{self, Providers};
 use super::searchers::Searchers;
 use super::trades::Trades;
+use crate::kernel::sorted::SortedMap;
 use crate::net::message::CONTROL_BYTES;
 use crate::rollup::context::{Context, Mailbox, Port, Submit};
 use crate::rollup::core::{Config, Core, NewBlock};
 use crate::rollup::record::Party;
 use crate::rollup::replies::RECEIPT_BYTES;
-use std::collections::BTreeMap;
 
 /// Distinguishes updates of pools from other messages of a sequencer.
 const MESSAGE_TAG: u64 = 1 << 38;
@@ -35,7 +35,7 @@ pub(in crate::rollup) struct Markets {
     trades: Trades,
     accounting: Books,
     /// By place: the pools that the block under execution changes, and what it adds to the accounting.
-    executing: BTreeMap<usize, (Vec<u32>, Books)>,
+    executing: SortedMap<usize, (Vec<u32>, Books)>,
     updates: Mailbox<PoolUpdate>,
 }
 
@@ -52,7 +52,7 @@ impl Markets {
             providers: Providers::new(config, providers),
             trades: Trades::default(),
             accounting: Books::default(),
-            executing: BTreeMap::new(),
+            executing: SortedMap::new(),
             updates: Mailbox::new(Port::Markets),
         }
     }

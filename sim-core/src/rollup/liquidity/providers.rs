@@ -18,6 +18,7 @@ use super::arbitrage::PRICE_ONE;
 use super::pool::Pool;
 use super::{Reserves, float};
 use crate::kernel::math;
+use crate::kernel::sorted::SortedMap;
 use crate::rollup::context::{Context, Submit};
 use crate::rollup::core::{Config, Core};
 use crate::rollup::params::ProvidersPlan;
@@ -25,7 +26,6 @@ use crate::rollup::users::TxRequest;
 use parallel_evm::U256;
 use parallel_evm::contracts::{amm, openamm};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// What is taken out or brought back at a time, and what stays, thousandths of what was there at first.
@@ -82,7 +82,7 @@ pub struct Providers {
     /// By provider, rollup and pool.
     stakes: Vec<Vec<Vec<Stake>>>,
     /// By transaction: those without a reply.
-    sent: BTreeMap<u32, Provision>,
+    sent: SortedMap<u32, Provision>,
 }
 
 impl Stake {
@@ -145,7 +145,7 @@ impl Providers {
             (0..plan.count).map(|rollup| vec![stake(provider, rollup); economy.pools().len()]).collect()
         };
         let stakes = (0..many).map(of_provider).collect();
-        Self { first, plan: providers, stakes, sent: BTreeMap::new() }
+        Self { first, plan: providers, stakes, sent: SortedMap::new() }
     }
 
     pub(super) fn gateways(&self) -> Range<usize> {

@@ -15,6 +15,7 @@ use super::pool::Pool;
 use super::price::of_log;
 use super::providers::Moved;
 use crate::execution::state::WorldState;
+use crate::kernel::sorted::SortedMap;
 use crate::rollup::context::Context;
 use crate::rollup::core::{Config, NewBlock};
 use crate::rollup::record::Party;
@@ -23,7 +24,6 @@ use crate::workload::params::TxKind;
 use parallel_evm::contracts::{amm, openamm};
 use parallel_evm::{Address, U256};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 
 /// Parts of a whole in which sizes and costs are counted.
 const WHOLE: u64 = 1_000_000_000;
@@ -96,11 +96,11 @@ fn gain(price: u128, zero_for_one: bool, amount: U256, out: U256) -> Option<[i64
 /// What executed transactions did to pools, by transaction.
 #[derive(Clone, Debug, Default)]
 pub(in crate::rollup) struct Trades {
-    swaps: BTreeMap<u32, Trade>,
-    legs: BTreeMap<u32, Vec<Trade>>,
-    moved: BTreeMap<u32, Moved>,
+    swaps: SortedMap<u32, Trade>,
+    legs: SortedMap<u32, Vec<Trade>>,
+    moved: SortedMap<u32, Moved>,
     /// By place: the number of swaps so far.
-    counts: BTreeMap<usize, u32>,
+    counts: SortedMap<usize, u32>,
 }
 
 impl Trades {
@@ -127,7 +127,7 @@ impl Trades {
     pub(super) fn note(&mut self, cx: &Context<'_>, path: Option<&mut Path>, block: &NewBlock) -> Vec<u32> {
         let (config, state) = (cx.config(), &cx.core.active[block.place].state);
         let count = self.counts.entry(block.place).or_default();
-        let mut replay = Replay { config, state, now_ns: cx.now_ns, path, count, pools: BTreeMap::new() };
+        let mut replay = Replay { config, state, now_ns: cx.now_ns, path, count, pools: SortedMap::new() };
         let number =
             |address: &Address| Some(config.economy.pools().iter().position(|p| p == address)? as u32);
         for (tx, receipt) in block.receipts() {
@@ -181,7 +181,7 @@ struct Replay<'a> {
     /// The rollup's swaps so far.
     count: &'a mut u32,
     /// The pools that the block has touched so far.
-    pools: BTreeMap<u32, Pool>,
+    pools: SortedMap<u32, Pool>,
 }
 
 impl Replay<'_> {

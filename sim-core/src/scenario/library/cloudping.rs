@@ -6,6 +6,7 @@
 
 use super::columns::has;
 use super::sheet::Sheet;
+use crate::kernel::cold_sort::ColdSort;
 use crate::net::separated::{Cell, ParseError, error_at};
 use crate::scenario::reader;
 use crate::scenario::tree::{Entry, Node, Span, Value};
@@ -75,7 +76,7 @@ pub(super) fn read(text: &str) -> Result<Sheet<'_>, ParseError> {
         rows.push([from, to, number].map(|cell| Cell { text: cell.to_owned().into(), at }).to_vec());
     }
     // The order of keys means nothing in JSON, so it must not decide the order of the regions.
-    rows.sort_by(|a, b| (&a[0].text, &a[1].text).cmp(&(&b[0].text, &b[1].text)));
+    rows.cold_sort_by(|a, b| (&a[0].text, &a[1].text).cmp(&(&b[0].text, &b[1].text)));
     // cloudping measures round trips; a bare matrix may come from anywhere.
     let latency = if data.is_some() || matches!(root.value, Value::List(_)) { "rtt ms" } else { "ms" };
     Ok(Sheet::of(text, ["from", "to", latency].map(str::to_owned).to_vec(), rows))

@@ -6,6 +6,7 @@ mod unit;
 use super::columns::{has, terms};
 use super::sheet::Sheet;
 use super::{Library, Missing, duration, is_file_name};
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::random::Empirical;
 use crate::net::separated::ParseError;
 use crate::scenario::model::ChainModel;
@@ -213,7 +214,7 @@ fn percentiles(sheet: &mut Sheet<'_>, column: usize, values: &[u64]) -> Result<V
         is_percent |= number > 1.0 || cell.text.contains('%');
         rows.push((number, *value, cell));
     }
-    rows.sort_by(|a, b| a.0.total_cmp(&b.0).then(a.1.cmp(&b.1)));
+    rows.cold_sort_by(|a, b| a.0.total_cmp(&b.0).then(a.1.cmp(&b.1)));
     if let Some(pair) = rows.windows(2).find(|pair| pair[1].1 < pair[0].1) {
         return Err(
             sheet.error(Some(&pair[1].2), "this percentile has a smaller value than the one below it")
@@ -269,7 +270,7 @@ fn histogram(sheet: &mut Sheet<'_>, column: usize, values: &[u64]) -> Result<Vec
         let shares: Vec<f64> = cells.iter().map(|cell| sheet.number(cell)).collect::<Result<_, _>>()?;
         let (sum, largest) = (shares.iter().sum::<f64>(), shares.iter().copied().fold(0.0, f64::max));
         let whole = if largest > 1.0 { 100.0 } else { 1.0 };
-        rows.sort_unstable();
+        rows.cold_sort();
         let is_rising = rows.is_sorted_by_key(|row| row.1) && rows[0].1 < rows[rows.len() - 1].1;
         if is_rising && largest <= whole && sum > 1.05 * whole {
             let heading = sheet.quoted([column]);
@@ -289,7 +290,7 @@ fn histogram(sheet: &mut Sheet<'_>, column: usize, values: &[u64]) -> Result<Vec
 /// The quantile function of values with weights, of which at least one is positive.
 fn steps(mut rows: Vec<(u64, u64)>) -> Vec<(u64, u64)> {
     rows.retain(|(_, weight)| *weight > 0);
-    rows.sort_unstable();
+    rows.cold_sort();
     let sum = |rows: &[(u64, u64)]| rows.iter().map(|(_, weight)| u128::from(*weight)).sum::<u128>();
     let (total, mut points, mut before) = (sum(&rows), Vec::new(), 0);
     for same in rows.chunk_by(|a, b| a.0 == b.0) {

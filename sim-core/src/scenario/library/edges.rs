@@ -3,6 +3,7 @@
 use super::graph::{Graph, named_edges};
 use super::node_ids::{IdColumn, NodeIds};
 use super::{Library, Missing};
+use crate::kernel::cold_sort::ColdSort;
 use crate::net::separated::number::excerpt;
 use crate::net::separated::{ParseError, error_at};
 use crate::net::topology::edge_list::{Edge, each_edge_with_headings};
@@ -22,7 +23,7 @@ pub(in crate::scenario) struct Connections {
 
 impl Connections {
     fn new(mut edges: Vec<(u32, u32)>, summary: String) -> Self {
-        edges.sort_unstable();
+        edges.cold_sort();
         edges.dedup();
         Self { edges, summary }
     }

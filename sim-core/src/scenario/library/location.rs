@@ -3,6 +3,7 @@
 use super::Latencies;
 use super::columns::{Role, has};
 use super::sheet::Sheet;
+use crate::kernel::cold_sort::ColdSort;
 use crate::net::data::{self, AREAS, Country, Mix, MixEntry, nearest_area};
 use crate::net::separated::heading::plain;
 use crate::net::separated::number::excerpt;
@@ -276,7 +277,7 @@ impl<'a> Locator<'a> {
         let alike = |name: &str| regions.iter().position(|region| plain(&region.name) == plain(name));
         // The city comes first: beside it, the `region` Washington is a state.
         let mut names = names.to_vec();
-        names.sort_by_key(|(column, _)| column.kind);
+        names.cold_sort_by_key(|(column, _)| column.kind);
         for (column, cell) in names.iter().filter(|(column, _)| matches!(column.kind, Kind::Any | Kind::City))
         {
             if let Some(region) = alike(&cell.text) {

@@ -2,6 +2,7 @@
 
 use super::columns::{has, terms};
 use super::sheet::Sheet;
+use crate::kernel::cold_sort::ColdSort;
 use crate::net::separated::ParseError;
 use crate::net::separated::number::excerpt;
 use std::collections::BTreeSet;
@@ -39,10 +40,10 @@ impl NodeIds {
     /// Nodes are in the order of their numbers if those count from 0 or 1 without gaps, and else in that of the rows.
     pub fn read(sheet: &mut Sheet<'_>) -> Result<Self, ParseError> {
         let mut columns = id_columns(sheet);
-        columns.sort_by_key(|column| precedence(&sheet.headings[*column]));
+        columns.cold_sort_by_key(|column| precedence(&sheet.headings[*column]));
         let numbering = numbering(sheet, &columns)?;
         let numbered = numbering.as_ref().map(|numbering| numbering.column);
-        columns.sort_by_key(|column| Some(*column) != numbered);
+        columns.cold_sort_by_key(|column| Some(*column) != numbered);
         let first = numbering.as_ref().map(|numbering| numbering.first);
         let rows = numbering.map_or_else(|| (0..sheet.rows.len()).collect(), |numbering| numbering.rows);
         let mut ids = Self { rows, first, columns: Vec::new() };
@@ -128,7 +129,7 @@ impl Numbering {
     fn of(sheet: &Sheet<'_>, column: usize) -> Option<Result<Self, Flaw>> {
         let numbers = numbers(sheet, column)?;
         let mut rows: Vec<usize> = (0..numbers.len()).collect();
-        rows.sort_by_key(|row| numbers[*row]);
+        rows.cold_sort_by_key(|row| numbers[*row]);
         let first = numbers[*rows.first()?].min(1);
         let error = |row: usize, problem: String| sheet.error(sheet.rows[row].get(column), problem);
         if let Some(pair) = rows.windows(2).find(|pair| numbers[pair[0]] == numbers[pair[1]]) {

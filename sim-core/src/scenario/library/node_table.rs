@@ -7,6 +7,7 @@ use super::location::{By, Location, locate};
 use super::node_ids::NodeIds;
 use super::sheet::Sheet;
 use super::{Latencies, Library, Missing, TABLE_MAX_BYTES, is_ron};
+use crate::kernel::cold_sort::ColdSort;
 use crate::net::separated::heading::plain;
 use crate::net::separated::{ParseError, error_at};
 use std::collections::BTreeMap;
@@ -198,7 +199,7 @@ fn regions(
     let mut regions: Vec<Option<u16>> = order.iter().enumerate().map(region).collect();
     if let Some(row) = locations.iter().position(Option::is_none) {
         let mut known: Vec<u16> = regions.iter().flatten().copied().collect();
-        known.sort_unstable();
+        known.cold_sort();
         let first =
             sheet.error(sheet.rows[row].first(), "no row has a location; fill in the column or remove it");
         if known.is_empty() {

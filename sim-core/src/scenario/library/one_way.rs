@@ -3,6 +3,7 @@
 
 use super::measured::{Measured, Value};
 use super::{Latencies, Missing};
+use crate::kernel::cold_sort::ColdSort;
 use crate::net::data::{self, nearest_area};
 use crate::net::geography::{ONE_WAY_MAX_NS, ONE_WAY_MIN_NS, fibre_time_ns, great_circle_m};
 use crate::net::separated::error_at;
@@ -61,7 +62,7 @@ pub(super) fn one_way(measured: &Measured<'_>, file: &str, round_trips: bool) ->
             uneven = uneven.max((percent, i, j));
         }
     }
-    slowness.sort_unstable();
+    slowness.cold_sort();
 
     let mut notes = file_of.contradiction(slowness.get(slowness.len() / 2).copied().unwrap_or(0));
     notes.extend((uneven.0 > ASYMMETRY_PERCENT).then(|| {
@@ -97,7 +98,7 @@ pub(super) fn one_way(measured: &Measured<'_>, file: &str, round_trips: bool) ->
 fn inside_a_region_ns() -> u64 {
     let table = data::latency_table("aws-2026").map(|table| table.one_way_ns).unwrap_or_default();
     let mut inside: Vec<u64> = table.iter().enumerate().map(|(i, row)| row[i]).collect();
-    inside.sort_unstable();
+    inside.cold_sort();
     inside.get(inside.len() / 2).copied().unwrap_or_default()
 }
 

@@ -10,6 +10,7 @@ pub use selector::{ScopeSpec, SelectorSpec};
 
 use super::execution;
 use super::execution::{AlgorithmSpec, PipelineSpec, algorithm_choice, is_parallel};
+use crate::kernel::cold_sort::ColdSort;
 use crate::net::selection::Role;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::intervention::with_deadlines;
@@ -168,7 +169,7 @@ pub(in crate::scenario) fn resolve(
         }
         resolved.push((index, Intervention { at_ns: entry.at.0, change }));
     }
-    resolved.sort_by_key(|(_, i)| i.at_ns);
+    resolved.cold_sort_by_key(|(_, i)| i.at_ns);
     let all: Vec<Intervention> = resolved.iter().map(|(_, i)| i.clone()).collect();
     for (place, (index, made)) in
         resolved.iter().enumerate().filter(|(_, (_, made))| made.change.is_deadline())

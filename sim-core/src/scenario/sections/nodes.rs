@@ -1,5 +1,6 @@
 //! `nodes`: the keys, and how they are resolved, written back, described and warned about.
 
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::random::{Purpose, draw};
 use crate::net::data;
 use crate::net::geography::assign;
@@ -427,7 +428,7 @@ fn regions(
                     weights.push((index, share));
                 }
             }
-            weights.sort_unstable();
+            weights.cold_sort();
             if weights.is_empty() {
                 return Err(context.error(path, "the region mix is empty: no region has a share above 0"));
             }

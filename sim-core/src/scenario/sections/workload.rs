@@ -1,6 +1,7 @@
 //! `workload`: the keys, and how they are resolved, written back, described and warned about.
 
 use super::application::{self, ApplicationSpec};
+use crate::kernel::cold_sort::ColdSort;
 use crate::scenario::describe::kind_name;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::duration;
@@ -433,7 +434,7 @@ fn programs(context: &Context<'_>, section: &str, spec: &UsersSpec) -> Result<Ve
         };
         found.push(*kind);
     }
-    found.sort_unstable();
+    found.cold_sort();
     found.dedup();
     Ok(found)
 }
@@ -457,7 +458,7 @@ fn mix(context: &Context<'_>, section: &str, spec: &UsersSpec) -> Result<Vec<(Tx
             mix.push((*kind, share));
         }
     }
-    mix.sort_unstable();
+    mix.cold_sort();
     if mix.is_empty() {
         return Err(context.error(&format!("{section}.mix"), "the mix is empty: no kind has a share above 0"));
     }

@@ -2,7 +2,9 @@
 
 use crate::chain::tree::BlockIx;
 use crate::gossip::Dissemination;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::net::fabric::{Leg, UnderWay};
 use crate::net::items::Slot;
 use crate::net::message::MessageKind;
@@ -11,12 +13,11 @@ use crate::simulation::snapshot::{
 };
 use crate::simulation::world::{ChainState, World};
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
 /// What waits at a node's links, and what it has with each peer.
 pub fn at_node<D: Dissemination>(world: &World<D>, now_ns: u64, node: NodeId) -> (Queues, Vec<LinkLoad>) {
     let mut queues = Queues::default();
-    let mut links: BTreeMap<u32, LinkLoad> = BTreeMap::new();
+    let mut links: SortedMap<u32, LinkLoad> = SortedMap::new();
     let mut with = |peer: u32, count: &dyn Fn(&mut LinkLoad) -> &mut Load, bytes: u64| {
         count(links.entry(peer).or_insert(LinkLoad { peer, ..LinkLoad::default() })).add(bytes);
     };
@@ -135,7 +136,7 @@ pub fn link<D: Dissemination>(
     );
     // Equal messages may change places, nothing else: the order does not depend on that of the events.
     let order = |m: &Message| (Reverse(m.leg), m.until_ns, m.direction, m.kind, m.bytes);
-    messages.sort_by_key(order);
+    messages.cold_sort_by_key(order);
     for direction in 0..2 {
         held_back(world, nodes[direction], |to, kind, bytes, slot| {
             detail.queues[direction].uplink[kind as usize].add(bytes);

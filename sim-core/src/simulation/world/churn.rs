@@ -1,14 +1,14 @@
 //! The outages of random churn that are still to come.
 
+use crate::kernel::sorted::SortedSet;
 use crate::kernel::time::SimTime;
 use crate::net::params::Scope;
 use crate::scenario::churn::Churn;
 use crate::scenario::plan::Change;
-use std::collections::BTreeSet;
 
 /// By time in ns: a node, and whether it returns.
 #[derive(Clone, Default)]
-pub(super) struct Churning(BTreeSet<(u64, u32, bool)>);
+pub(super) struct Churning(SortedSet<(u64, u32, bool)>);
 
 impl Churning {
     /// Draws the outages of the `selected` nodes that begin within a span.

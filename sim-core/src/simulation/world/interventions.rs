@@ -21,6 +21,7 @@ use crate::execution::params::ExecutionPlan;
 use crate::gossip::Dissemination;
 use crate::kernel::event::{Event, Moment};
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::SimTime;
 use crate::net::fabric::Fabric;
 use crate::net::items::Slot;
@@ -29,7 +30,6 @@ use crate::net::params::Scope;
 use crate::scenario::model::{Model, NodesModel};
 use crate::scenario::plan::{Algorithm, Change};
 use crate::workload::Pricing;
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// What interventions are relative to, and the settings they have changed.
@@ -99,8 +99,8 @@ impl Levers {
         let mut classes: Vec<usize> =
             (0..selected.len() as u32).map(|node| fabric.cost_class(NodeId(node))).collect();
         let others = classes.iter().zip(selected).filter(|(_, is_selected)| !**is_selected);
-        let shared: BTreeSet<usize> = others.map(|(class, _)| *class).chain(0..first).collect();
-        let (mut changed, mut parents) = (BTreeMap::new(), Vec::new());
+        let shared: SortedSet<usize> = others.map(|(class, _)| *class).chain(0..first).collect();
+        let (mut changed, mut parents) = (SortedMap::new(), Vec::new());
         for (class, _) in classes.iter_mut().zip(selected).filter(|(_, is_selected)| **is_selected) {
             let old = *class;
             *class = *changed.entry(old).or_insert_with(|| {
@@ -364,7 +364,7 @@ impl<D: Dissemination> World<D> {
     fn recover(&mut self, of: Scope) {
         let at_ns = self.now.0;
         let downs = |node: &NodeId| Some((*node, self.fabric.down_since(*node)?));
-        let since: BTreeMap<NodeId, u64> =
+        let since: SortedMap<NodeId, u64> =
             (0..self.fabric.node_count()).map(NodeId).filter_map(|n| downs(&n)).collect();
         let back = self.fabric.recover(at_ns, of);
         let is_back = |event: &Event| back.binary_search(&event.destination()).is_ok();

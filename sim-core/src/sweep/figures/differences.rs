@@ -1,6 +1,7 @@
 //! What each point does to a metric, against the first point of the design.
 
 use super::{Figure, named, with_intervals};
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::metrics as registry;
 use crate::observe::plot::bars::Rows;
 use crate::observe::plot::canvas::{Canvas, MARGIN};
@@ -31,9 +32,9 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Int
     let mut drawn = all.clone();
     if drawn.len() > DRAWN {
         let size = |d: &Difference| d.interval.mean.abs();
-        drawn.sort_by(|a, b| size(&b.1).total_cmp(&size(&a.1)).then(a.0.cmp(&b.0)));
+        drawn.cold_sort_by(|a, b| size(&b.1).total_cmp(&size(&a.1)).then(a.0.cmp(&b.0)));
         drawn.truncate(DRAWN);
-        drawn.sort_by_key(|(point, _)| *point);
+        drawn.cold_sort_by_key(|(point, _)| *point);
     }
     let title = format!("Differences in {} from point 0", named(metric));
     let kind = match sweep.random_numbers {

@@ -2,6 +2,7 @@
 
 use super::question::{Push, Question};
 use super::{Answer, Limit, Open, Reading, Tried};
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math;
 use crate::observe::plot::canvas::{Canvas, LegendItem, MARGIN, Panel, Swatch};
 use crate::observe::plot::scale::Scale;
@@ -401,7 +402,7 @@ pub fn in_words(question: &Question, limit: &Limit) -> String {
 pub fn gains_in_words(limit: &Limit) -> String {
     let mut gains: Vec<(f64, Push)> =
         Push::ALL.into_iter().zip(limit.gains).filter_map(|(push, gain)| Some((gain?, push))).collect();
-    gains.sort_by(|a, b| b.0.total_cmp(&a.0));
+    gains.cold_sort_by(|a, b| b.0.total_cmp(&a.0));
     let word = |(gain, push): &(f64, Push)| format!("{} {:.0} %", push.name(), (gain * 100.0).round() + 0.0);
     gains.iter().map(word).collect::<Vec<_>>().join(", ")
 }

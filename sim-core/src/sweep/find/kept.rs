@@ -3,6 +3,8 @@
 use super::figures::{asked, bottleneck_in_words, caveat, in_words, open_in_words};
 use super::question::{Cell, Push, Question};
 use super::{Answer, FindError, Limit, Reading};
+use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::encode;
 use crate::observe::record::Resource;
 use crate::observe::saturation::RollupBottleneck;
 use crate::observe::warnings::RunWarning;
@@ -136,11 +138,11 @@ pub(super) fn write<'a>(
             .extend(super::warnings(notes).map(|own| RunWarning::new(own.kind, format!("{name}: {own}"))));
         places.push(place);
     }
-    warnings.sort_by_key(|warning| warning.kind);
+    warnings.cold_sort_by_key(|warning| warning.kind);
     crate::sweep::warnings::write(dir, &warnings)?;
     let kept =
         Kept { format: FORMAT.to_owned(), question: asked(question), along: question.along_names(), places };
-    let text = serde_json::to_string_pretty(&kept).expect("texts can be written");
+    let text = encode::pretty_json(&kept).expect("texts can be written");
     write_whole(&dir.join(FILE), (text + "\n").as_bytes())?;
     Ok(kept.places)
 }

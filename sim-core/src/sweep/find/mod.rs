@@ -42,6 +42,7 @@ use super::stats::{self, Interval};
 use super::store::{Store, StoreError};
 use super::tables::CONFIDENCE;
 use crate::kernel::math;
+use crate::kernel::sorted::SortedMap;
 use crate::observe::bottleneck::{self, Bottleneck};
 use crate::observe::format::duration;
 use crate::observe::measure::overrun_ns;
@@ -56,7 +57,6 @@ use border::{Border, Found};
 use condition::Condition;
 use locate::{Locator, Previous};
 use question::{Cell, Ground, Push};
-use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -666,14 +666,14 @@ struct Curve<'a> {
     question: &'a Question,
     ground: &'a Ground,
     /// All metrics, by step and seed.
-    steps: BTreeMap<i32, Runset>,
+    steps: SortedMap<i32, Runset>,
     /// The same for the single runs that guided the search; see [`locate`].
-    previews: BTreeMap<i32, Runset>,
+    previews: SortedMap<i32, Runset>,
 }
 
 impl<'a> Curve<'a> {
     fn new(question: &'a Question, ground: &'a Ground) -> Self {
-        Self { question, ground, steps: BTreeMap::new(), previews: BTreeMap::new() }
+        Self { question, ground, steps: SortedMap::new(), previews: SortedMap::new() }
     }
 
     /// The conditions' metrics by value.

@@ -7,12 +7,12 @@
 use super::question::{Cell, Goal, Question};
 use super::reading::{Reading, cause, exhausted};
 use super::{FindError, Progress, Runset, Search, mean, search_rows};
+use crate::kernel::sorted::SortedMap;
 use crate::observe::metrics as registry;
 use crate::observe::precision::{Observation, Pairs};
 use crate::sweep::stats::Intervals;
 use crate::sweep::tables::CONFIDENCE;
 use crate::sweep::{RunOptions, Store, metrics};
-use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
 /// Values that are tried first.
@@ -126,7 +126,7 @@ fn optimum(search: &Search<'_>, cell: &Cell, goal: Goal) -> Result<Optimum, Find
         let holds = question.until.iter().all(|own| own.holds(mean(runs, own.metric, None)));
         mean(runs, goal.metric, None).filter(|_| holds).map(|mean| if goal.is_minimum { mean } else { -mean })
     };
-    let (mut tried, mut best) = (BTreeMap::<u64, Runset>::new(), None);
+    let (mut tried, mut best) = (SortedMap::<u64, Runset>::new(), None);
     while let Some(value) = wanted.pop() {
         tried.insert(value, search.runs_at(cell, value, None)?);
         wanted.retain(|other| *other != value);
@@ -197,7 +197,7 @@ fn middle(values: &[u64], a: u64, b: u64) -> Option<u64> {
 
 /// Notes on the values that were left out, by reason.
 fn excluded(question: &Question, candidates: &[Candidate]) -> Vec<String> {
-    let mut by_reason: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    let mut by_reason: SortedMap<String, Vec<String>> = SortedMap::new();
     for own in candidates.iter().filter(|own| !own.is_feasible) {
         let reason = match own.goal.value {
             Ok(_) => "a condition fails".to_owned(),

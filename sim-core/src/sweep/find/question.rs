@@ -1,6 +1,7 @@
 //! A query of `find`: the parameter, the scenario, the conditions and the axes.
 
 use super::condition::Condition;
+use crate::kernel::encode;
 use crate::kernel::math;
 use crate::observe::metrics as registry;
 use crate::observe::warnings::RunWarning;
@@ -494,7 +495,7 @@ impl Question {
     pub fn identity(&self) -> String {
         let plans = self.cells().into_iter().map(|cell| {
             let plan = self.template.resolve("", &self.changes(&cell)).map(|(plan, _)| plan);
-            serde_json::to_string(&plan.ok()).unwrap_or_default()
+            encode::json(&plan.ok()).unwrap_or_default()
         });
         let has_extras = !self.shown.is_empty() || self.goal.is_some();
         plans

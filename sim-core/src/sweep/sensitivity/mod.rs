@@ -22,6 +22,7 @@ use super::stats::{Interval, Intervals, mean};
 use super::store::Store;
 use super::tables::CONFIDENCE;
 use super::warnings;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math;
 use crate::observe::bottleneck::{self, Bottleneck};
 use crate::observe::metrics::{self as registry, Missing, Value};
@@ -116,7 +117,7 @@ impl Question {
         let mut further = of_runs(&varied);
         further.retain(|own| own.kind.is_serious() && all.iter().all(|known| known.kind != own.kind));
         all.extend(further);
-        all.sort_by_key(|warning| warning.kind);
+        all.cold_sort_by_key(|warning| warning.kind);
         all
     }
 

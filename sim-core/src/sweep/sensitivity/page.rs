@@ -2,6 +2,8 @@
 
 use super::variations::{Kind, Variation};
 use super::{Asked, Effect, Pair, Question, Sensitivity, is_clear};
+use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::encode;
 use crate::observe::answer::facts::capital;
 use crate::observe::format::three_digits;
 use crate::observe::metrics as registry;
@@ -156,7 +158,7 @@ fn in_words(question: &Question, base: f64, pair: &Pair) -> String {
 fn sorted<'a>(effects: impl Iterator<Item = &'a Effect>) -> Vec<&'a Effect> {
     let size = |effect: &Effect| effect.change.map_or(-1.0, |change| change.mean.abs());
     let mut sorted: Vec<&Effect> = effects.collect();
-    sorted.sort_by(|a, b| size(b).total_cmp(&size(a)));
+    sorted.cold_sort_by(|a, b| size(b).total_cmp(&size(a)));
     sorted
 }
 
@@ -257,7 +259,7 @@ pub fn write(
     command: &str,
     plain: bool,
 ) -> Result<PathBuf, FindError> {
-    let told = format!("{asked:?} {}", serde_json::to_string(&question.base).unwrap_or_default());
+    let told = format!("{asked:?} {}", encode::json(&question.base).unwrap_or_default());
     let metric = &metrics::metric(question.metric).name;
     let dir = store.dir.join("answers").join(format!("sensitivity-{metric}-{}", &hash(told.as_bytes())[..8]));
     let figures = [Kind::Lever, Kind::Doubt].map(|kind| tornado(question, found, kind));

@@ -3,11 +3,11 @@
 //! **Source** the interface `Vm` of forge-std. Signatures are deterministic (RFC 6979) and have a low `s`, as Foundry's do.
 
 use super::users::{Accounts, address_of};
+use crate::kernel::sorted::SortedMap;
 use alloy_dyn_abi::DynSolValue;
 use alloy_primitives::{I256, address, hex, keccak256};
 use k256::ecdsa::SigningKey;
 use parallel_evm::{Address, B256, Bytes, HostContract, U256};
-use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 pub(super) const ADDRESS: Address = address!("0x7109709ECfa91a80626fF3989D68f67F5b1DD12D");
@@ -82,7 +82,7 @@ impl HostContract for Cheatcodes<'_> {
     }
 
     fn call(&self, input: &[u8]) -> Result<Bytes, Bytes> {
-        static BY_SELECTOR: LazyLock<BTreeMap<Vec<u8>, &str>> = LazyLock::new(|| {
+        static BY_SELECTOR: LazyLock<SortedMap<Vec<u8>, &str>> = LazyLock::new(|| {
             SIGNATURES.map(|signature| (keccak256(signature)[..4].to_vec(), signature)).into()
         });
         let (selector, arguments) = input.split_at(input.len().min(4));

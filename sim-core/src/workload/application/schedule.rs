@@ -3,6 +3,7 @@
 use crate::execution::block_time::BlockTimer;
 use crate::execution::trace::BlockTrace;
 use crate::execution::virtual_cores::Conflicts;
+use crate::kernel::cold_sort::ColdSort;
 use serde::{Deserialize, Serialize};
 
 /// The most transactions in a picture.
@@ -53,7 +54,7 @@ pub(super) fn first(trace: &BlockTrace, timer: &BlockTimer, cores: u32) -> Vec<S
     let mut all: Vec<Scheduled> =
         (0..).zip(schedule.start_ps.iter().zip(&schedule.finish_ps)).map(scheduled).collect();
     let mut by_start: Vec<&mut Scheduled> = all.iter_mut().collect();
-    by_start.sort_by_key(|own| own.span_ps);
+    by_start.cold_sort_by_key(|own| own.span_ps);
     let mut free_from_ps: Vec<u64> = Vec::new();
     for own in by_start {
         let core = free_from_ps.iter().position(|ps| *ps <= own.span_ps[0]).unwrap_or(free_from_ps.len());

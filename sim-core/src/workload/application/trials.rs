@@ -5,6 +5,7 @@ use super::environment::{Environment, NextBlock, Site};
 use super::reasons::{OUT_OF_GAS, reason};
 use super::users::Accounts;
 use crate::execution::state::WorldState;
+use crate::kernel::sorted::SortedMap;
 use crate::workload::economy::{Call, GAS_MARGIN_PERCENT};
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{KECCAK256_EMPTY, keccak256};
@@ -12,7 +13,6 @@ use parallel_evm::{
     AccountChange, AccountInfo, Address, B256, Block, Bytecode, Bytes, ExecuteError, Executor, PreState,
     Receipt, StateDelta, StateError, TrialOptions, TxEnv, TxKind, U256,
 };
-use std::collections::BTreeMap;
 
 /// The gas that a generator may use for one transaction.
 const GENERATOR_GAS: u64 = 100_000_000;
@@ -20,7 +20,7 @@ const GENERATOR_GAS: u64 = 100_000_000;
 pub(super) const UNKNOWN_GAS: u64 = 500_000;
 
 /// What generators have stored since the set-up.
-pub(super) type Memory = BTreeMap<(Address, U256), U256>;
+pub(super) type Memory = SortedMap<(Address, U256), U256>;
 
 /// The rules under which a transaction is tried.
 #[derive(Clone, Copy)]

@@ -11,10 +11,11 @@ use super::users::deployer;
 use crate::execution::block_time::BlockTimer;
 use crate::execution::builder::ExecutedBlock;
 use crate::execution::virtual_cores::{bounds, stretch};
+use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use alloy_primitives::keccak256;
 use parallel_evm::{Address, Location, U256};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// Conflicts that are kept of each block, and that are reported.
 const KEPT: usize = 32;
@@ -129,8 +130,8 @@ pub(crate) struct Usage {
     serial_ps: u64,
     path_ps: u64,
     /// The times of these records are in ps too.
-    calls: BTreeMap<usize, CallRecord>,
-    conflicts: BTreeMap<Location, Conflict>,
+    calls: SortedMap<usize, CallRecord>,
+    conflicts: SortedMap<Location, Conflict>,
     schedule: Vec<Shown>,
 }
 
@@ -156,7 +157,7 @@ struct Conflict {
     writes: u64,
     chain_ps: u64,
     /// `None`: a built-in kind of transaction.
-    writers: BTreeSet<Option<usize>>,
+    writers: SortedSet<Option<usize>>,
 }
 
 impl Usage {
@@ -205,9 +206,9 @@ impl Usage {
         }
         let mut chains: Vec<(u32, u64)> =
             (0..).zip(bounds::chains_by_location_ps(&work)).filter(|(_, ps)| *ps > 0).collect();
-        chains.sort_by_key(|(_, ps)| std::cmp::Reverse(*ps));
+        chains.cold_sort_by_key(|(_, ps)| std::cmp::Reverse(*ps));
         chains.truncate(KEPT);
-        let mut kept: BTreeMap<u32, Conflict> = chains
+        let mut kept: SortedMap<u32, Conflict> = chains
             .into_iter()
             .map(|(location, chain_ps)| (location, Conflict { chain_ps, ..Conflict::default() }))
             .collect();
@@ -273,7 +274,7 @@ impl Usage {
             ..call.clone()
         };
         let mut worst: Vec<(&Location, &Conflict)> = self.conflicts.iter().collect();
-        worst.sort_by_key(|(_, conflict)| std::cmp::Reverse(conflict.chain_ps));
+        worst.cold_sort_by_key(|(_, conflict)| std::cmp::Reverse(conflict.chain_ps));
         worst.truncate(REPORTED);
         let awaited = self.schedule.iter().filter_map(|own| Some(*own.depends_on.as_ref()?.1));
         let names = Names::new(application, worst.iter().map(|(location, _)| **location).chain(awaited));
@@ -311,16 +312,16 @@ impl Usage {
 /// Names for some locations.
 struct Names<'a> {
     application: &'a Deployed,
-    accounts: BTreeMap<Address, String>,
+    accounts: SortedMap<Address, String>,
     /// Slots that are entries of a mapping: its slot, and the key.
-    entries: BTreeMap<U256, (U256, String)>,
+    entries: SortedMap<U256, (U256, String)>,
 }
 
 impl<'a> Names<'a> {
     fn new(application: &'a Deployed, locations: impl Iterator<Item = Location>) -> Self {
         let users = (0..application.accounts().min(KEYS))
             .map(|index| (application.user(index), format!("user {index}")));
-        let mut accounts: BTreeMap<_, _> = users.collect();
+        let mut accounts: SortedMap<_, _> = users.collect();
         accounts
             .extend([(deployer(), "deployer".to_owned()), (FEE_RECIPIENT, "the fee recipient".to_owned())]);
         // Where an address has several names, the scenario's contracts come last and win, because they have the storage layout.
@@ -340,16 +341,16 @@ impl<'a> Names<'a> {
             Location::Slot(_, slot) => Some(slot).filter(|slot| slot.bit_len() > 64),
             _ => None,
         };
-        let wanted: BTreeSet<U256> = locations.filter_map(hashed).collect();
+        let wanted: SortedSet<U256> = locations.filter_map(hashed).collect();
         let declared = application
             .plan()
             .all_contracts()
             .flat_map(|contract| &contract.variables)
             .map(|(slot, _)| *slot);
-        let mappings: BTreeSet<U256> =
+        let mappings: SortedSet<U256> =
             (0..MAPPINGS).map(U256::from).chain(declared).filter(|_| !wanted.is_empty()).collect();
         let keys = accounts.iter().map(|(address, name)| (address.into_word().into(), name.clone()));
-        let mut entries = BTreeMap::new();
+        let mut entries = SortedMap::new();
         for (key, name) in keys.chain((0..KEYS).map(|n| (U256::from(n), n.to_string()))) {
             for mapping in &mappings {
                 let slot: U256 =

@@ -1,11 +1,11 @@
 //! The accounts of an application's users.
 
 use crate::chain::account::{AccountKind, address};
+use crate::kernel::sorted::SortedMap;
 use k256::elliptic_curve::BatchNormalize;
 use k256::elliptic_curve::sec1::ToEncodedPoint;
 use k256::{AffinePoint, ProjectivePoint};
 use parallel_evm::Address;
-use std::collections::BTreeMap;
 
 /// The account that deploys the contracts.
 pub(super) fn deployer() -> Address {
@@ -22,7 +22,7 @@ pub(super) fn address_of(key: &AffinePoint) -> Address {
 pub(super) struct Accounts {
     /// User `i` has the private key `i + 1`.
     with_keys: Vec<Address>,
-    keys: BTreeMap<Address, u64>,
+    keys: SortedMap<Address, u64>,
 }
 
 impl Accounts {

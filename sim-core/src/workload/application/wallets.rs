@@ -9,9 +9,10 @@ use super::environment::NextBlock;
 use super::trials::{Memory, Rules, UNKNOWN_GAS, cause, transaction};
 use crate::execution::state::WorldState;
 use crate::kernel::random::{Purpose, draw};
+use crate::kernel::sorted::SortedMap;
 use crate::workload::economy::Call;
 use parallel_evm::{Address, B256, ExecuteError, StateDelta};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// A user with more pending transactions keeps its former view when the head changes, so that a backlog costs no quadratic time.
@@ -52,12 +53,12 @@ struct View {
 #[derive(Clone)]
 pub(crate) struct Wallets {
     application: Arc<Deployed>,
-    wallets: BTreeMap<u32, Wallet>,
+    wallets: SortedMap<u32, Wallet>,
     /// The number of wallets at which the idle ones are forgotten.
     tidy_at: usize,
     memory: Memory,
     /// The most that calls have needed, by their position in the plan and their selector.
-    gas_limits: BTreeMap<(usize, Option<[u8; 4]>), u64>,
+    gas_limits: SortedMap<(usize, Option<[u8; 4]>), u64>,
     /// Why the run cannot go on.
     pub failure: Option<String>,
 }

@@ -13,10 +13,10 @@ use crate::chain::mempool::TxIx;
 use crate::chain::tree::BlockIx;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw, uniform_below};
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::net::fabric::Fabric;
 use crate::net::items::Slot;
 use crate::workload::params::Delivery;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The entity of the draws that say which accounts are censored, and that of the members' choices.
 const CENSORED: u64 = u64::MAX - 59;
@@ -38,7 +38,7 @@ pub(super) struct Censorship {
     /// The builder of the next block, and the share that it censors.
     pub next: Option<(NodeId, u64)>,
     /// By slot.
-    lists: BTreeMap<u32, Vec<List>>,
+    lists: SortedMap<u32, Vec<List>>,
 }
 
 fn is_among(seed: u64, sender: u32, share_ppm: u64) -> bool {
@@ -115,7 +115,7 @@ impl Users {
             !fabric.items().is_current(list.item, list.generation) || fabric.has(builder, list.item)
         };
         let lists = self.censorship.lists.get(&(slot - 1)).into_iter().flatten().filter(has);
-        let listed: BTreeSet<TxIx> = lists.flat_map(|list| list.transactions.iter().copied()).collect();
+        let listed: SortedSet<TxIx> = lists.flat_map(|list| list.transactions.iter().copied()).collect();
         move |tx, sender| [listed.contains(&tx), is_among(seed, sender, share_ppm)]
     }
 }

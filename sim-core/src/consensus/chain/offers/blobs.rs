@@ -198,7 +198,7 @@ impl Offers {
 
     /// Forgets the arrivals of a closed block's blobs. Returns their p50 and p95, as ns after `start`.
     pub(in super::super) fn close(&mut self, ix: BlockIx, start: SimTime) -> [Option<u64>; 2] {
-        self.awaited.extract_if((ix, NodeId(0))..=(ix, NodeId(u32::MAX)), |_, _| true).for_each(drop);
+        self.awaited.remove_range((ix, NodeId(0))..=(ix, NodeId(u32::MAX)));
         self.given.retain(|(block, _)| *block != ix);
         self.verification.iter_mut().for_each(|own| own.close(ix));
         percentiles(self.complete.remove(&ix).unwrap_or_default().into_iter(), start, [500, 950])

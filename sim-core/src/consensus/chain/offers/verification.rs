@@ -16,8 +16,8 @@ use crate::consensus::chain::Context;
 use crate::consensus::verifiers::Verifiers;
 use crate::execution::host::ChainTimer;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
-use std::collections::BTreeMap;
 
 /// How many of the columns that it keeps a node has received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,12 +49,12 @@ struct Open {
 pub(crate) struct Verification {
     plan: DataColumnsPlan,
     verifiers: Verifiers,
-    open: BTreeMap<BlockIx, Open>,
+    open: SortedMap<BlockIx, Open>,
 }
 
 impl Verification {
     pub fn new(plan: DataColumnsPlan, verifiers: Verifiers) -> Self {
-        Self { plan, verifiers, open: BTreeMap::new() }
+        Self { plan, verifiers, open: SortedMap::new() }
     }
 
     /// The node publishes columns with so many blobs.

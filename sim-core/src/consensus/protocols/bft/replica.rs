@@ -12,7 +12,7 @@
 use crate::consensus::signers::Signers;
 use crate::consensus::voting_rules::{Optimistic, Quorums, VotesTo, VotingRules};
 use crate::kernel::ids::NodeId;
-use std::collections::BTreeMap;
+use crate::kernel::sorted::SortedMap;
 
 /// Votes of views this far before the current one no longer count, even if nothing has become final.
 const VIEWS_KEPT: u32 = 64;
@@ -88,7 +88,7 @@ pub(super) struct Setting<'a> {
     /// Whether blocks whose votes a failed leader took along are proposed again.
     pub recovers: bool,
     /// By view. A node reads only those for which it holds the proposal, a vote or a certificate.
-    pub links: &'a BTreeMap<u32, Link>,
+    pub links: &'a SortedMap<u32, Link>,
     /// Whether this node leads a view.
     pub leads: &'a dyn Fn(u32) -> bool,
     pub steps: &'a mut Vec<Step>,
@@ -109,7 +109,7 @@ struct View {
     either: Signers,
     skips: Signers,
     /// The skipping stake by the view in which it had voted last.
-    tips: BTreeMap<u32, u64>,
+    tips: SortedMap<u32, u64>,
 }
 
 #[derive(Clone, Debug)]
@@ -126,7 +126,7 @@ pub(super) struct Replica {
     floor: u32,
     /// How often a turn has followed a skip since the last final block.
     pub failures: u32,
-    views: BTreeMap<u32, View>,
+    views: SortedMap<u32, View>,
 }
 
 impl Replica {
@@ -141,7 +141,7 @@ impl Replica {
             expired: 0,
             floor: 1,
             failures: 0,
-            views: BTreeMap::new(),
+            views: SortedMap::new(),
         }
     }
 
@@ -392,7 +392,7 @@ impl Replica {
 
     /// The latest proposal that may have been certified, judging by the skip votes of a view.
     fn recoverable(&self, cx: &Setting<'_>, view: u32) -> Option<u32> {
-        let mut support: BTreeMap<u32, (u64, u32)> = BTreeMap::new();
+        let mut support: SortedMap<u32, (u64, u32)> = SortedMap::new();
         // What rests on less than the highest certificate cannot have got one later.
         for (tip, stake) in self.views[&view].tips.range(self.high + 1..).filter(|_| cx.recovers) {
             if cx.links[tip].parent >= self.high {
@@ -499,3 +499,6 @@ impl Replica {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -9,7 +9,7 @@
 use crate::chain::tree::BlockIx;
 use crate::consensus::chain::two_thirds;
 use crate::kernel::ids::NodeId;
-use std::collections::{BTreeMap, BTreeSet};
+use crate::kernel::sorted::{SortedMap, SortedSet};
 
 /// What is voted for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -93,13 +93,13 @@ pub struct Replica {
     /// The first view that no certificate and no complaints of two thirds have ended. Who has voted goes ahead of it.
     since: Turn,
     /// Views from there on that it has given up.
-    given_up: BTreeSet<u32>,
+    given_up: SortedSet<u32>,
     led: u32,
     high: Ballot,
     last: Ballot,
     /// The stake behind each ballot.
-    votes: BTreeMap<Ballot, u64>,
-    complaints: BTreeMap<u32, BTreeMap<NodeId, (Complaint, u64)>>,
+    votes: SortedMap<Ballot, u64>,
+    complaints: SortedMap<u32, SortedMap<NodeId, (Complaint, u64)>>,
 }
 
 impl Replica {
@@ -110,12 +110,12 @@ impl Replica {
             view: 0,
             spent: 0,
             since: Turn::FIRST,
-            given_up: BTreeSet::new(),
+            given_up: SortedSet::new(),
             led: 0,
             high: Ballot::GENESIS,
             last: Ballot::GENESIS,
-            votes: BTreeMap::new(),
-            complaints: BTreeMap::new(),
+            votes: SortedMap::new(),
+            complaints: SortedMap::new(),
         }
     }
 
@@ -198,7 +198,7 @@ impl Replica {
     fn turn_after(&self, view: u32, total: u64) -> Turn {
         let complaints = || self.complaints[&view].values();
         let justify = complaints().map(|(c, _)| c.high).max().expect("somebody complained");
-        let mut support: BTreeMap<BlockIx, (u64, Ballot)> = BTreeMap::new();
+        let mut support: SortedMap<BlockIx, (u64, Ballot)> = SortedMap::new();
         for (complaint, stake) in complaints() {
             let last = complaint.last;
             // What rests on less than the latest certificate cannot have got one later.

@@ -4,6 +4,7 @@ use super::super::Run;
 use super::super::facts::percent;
 use super::Limit;
 use super::stalls::{online_share, undecoded_on};
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math::{ln, normal_cdf, normal_quantile};
 use crate::observe::measure::counts;
 use crate::observe::outages::Outages;
@@ -184,7 +185,7 @@ fn late_clients(run: &Run<'_>) -> String {
     };
     let mut clients: Vec<(f64, String)> =
         plan.nodes.clients.iter().filter_map(|(client, _)| late(&client.name)).collect();
-    clients.sort_by(|a, b| b.0.total_cmp(&a.0).then_with(|| a.1.cmp(&b.1)));
+    clients.cold_sort_by(|a, b| b.0.total_cmp(&a.0).then_with(|| a.1.cmp(&b.1)));
     let words: Vec<String> =
         clients.iter().take(3).map(|(late, name)| format!("{name} {}", percent(*late))).collect();
     if words.is_empty() { String::new() } else { format!("; late votes of {}", words.join(", ")) }

@@ -5,6 +5,7 @@ use super::super::facts::percent;
 use super::Limit;
 use super::chain::key;
 use crate::consensus::beacon::Layout;
+use crate::kernel::cold_sort::ColdSort;
 use crate::observe::format::{count, duration};
 use crate::observe::latency::Milestone;
 use crate::observe::measure::ArmSummary;
@@ -99,7 +100,7 @@ pub(crate) fn verification_overload(plan: &Model, summary: &ArmSummary) -> Optio
         ((work_ns * 1e6 / (f64::from((class.cores / 2).max(1)) * class.speed_ppm as f64)) as u64, *weight)
     });
     let mut classes: Vec<(u64, u64)> = classes.collect();
-    classes.sort_unstable();
+    classes.cold_sort();
     let mut half = classes.iter().map(|(_, weight)| weight).sum::<u64>().div_ceil(2);
     let (median_ns, _) = classes.into_iter().find(|(_, weight)| {
         half = half.saturating_sub(*weight);

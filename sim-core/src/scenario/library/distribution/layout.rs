@@ -4,6 +4,7 @@ use super::super::columns::{has, terms};
 use super::super::sheet::{Sheet, width};
 use super::Quantity;
 use super::unit::names_a_time;
+use crate::kernel::cold_sort::ColdSort;
 use crate::net::separated::ParseError;
 use std::collections::BTreeSet;
 
@@ -83,7 +84,7 @@ fn is_consecutive(numbers: &[f64]) -> bool {
 /// Whether numbers look like those of slots or blocks: large, different and within 10 % of each other.
 fn is_serial(numbers: &[f64]) -> bool {
     let mut sorted = numbers.to_vec();
-    sorted.sort_by(f64::total_cmp);
+    sorted.cold_sort_by(f64::total_cmp);
     matches!(sorted[..], [first, .., last] if first >= SERIAL_MIN && last < first * 1.1)
         && sorted.windows(2).all(|own| own[0] < own[1])
 }

@@ -1,6 +1,7 @@
 //! Which contract of a scenario is the library that an artifact refers to. Solidity identifies a library by its file and its name.
 
 use super::ContractSpec;
+use crate::kernel::cold_sort::ColdSort;
 use crate::scenario::library::{Artifact, Qualified};
 use std::collections::BTreeMap;
 
@@ -53,7 +54,7 @@ impl<'a> Linker<'a> {
             .iter()
             .filter_map(|(spec, own)| Some(((rank(spec, *own)?, spec.name != name), *spec)));
         let mut ranked: Vec<_> = ranked.collect();
-        ranked.sort_by_key(|(rank, _)| *rank);
+        ranked.cold_sort_by_key(|(rank, _)| *rank);
         let found: &'a ContractSpec = match ranked[..] {
             [] => return Err(format!("the library `{name}` is not linked: no contract is `{whole}`")),
             [(best, one), (next, other), ..] if best == next => {

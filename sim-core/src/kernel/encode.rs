@@ -1,0 +1,27 @@
+//! Writes values as JSON or RON.
+//!
+//! A derived `Serialize` is compiled again for every serialiser that meets it, and a plan has over a hundred types. Behind these
+//! trait objects, each type is compiled once.
+
+use erased_serde::Serialize;
+use ron::ser::PrettyConfig;
+
+pub(crate) fn json(value: &dyn Serialize) -> serde_json::Result<String> {
+    serde_json::to_string(value)
+}
+
+pub(crate) fn pretty_json(value: &dyn Serialize) -> serde_json::Result<String> {
+    serde_json::to_string_pretty(value)
+}
+
+pub(crate) fn json_value(value: &dyn Serialize) -> serde_json::Result<serde_json::Value> {
+    serde_json::to_value(value)
+}
+
+pub(crate) fn ron(value: &dyn Serialize) -> ron::Result<String> {
+    ron::to_string(value)
+}
+
+pub(crate) fn pretty_ron(value: &dyn Serialize, style: PrettyConfig) -> ron::Result<String> {
+    ron::ser::to_string_pretty(value, style)
+}
