@@ -9,12 +9,14 @@ import lightcone
 import polars
 import pytest
 
+RELEASES = ["283972c", "edf2b83", "d97e6862"]
+
 
 @pytest.fixture
 def compat(capsys: pytest.CaptureFixture[str]) -> Path:
     data = os.environ.get("LIGHTCONE_DATA")
-    if data is None or not all(Path(data, "compat", release).is_dir() for release in ["283972c", "edf2b83"]):
-        reason = "no compat/283972c or compat/edf2b83 in LIGHTCONE_DATA"
+    if data is None or not all(Path(data, "compat", release).is_dir() for release in RELEASES):
+        reason = "no folders of releases in LIGHTCONE_DATA/compat"
         with capsys.disabled():
             print(f"skipped: {reason}")
         pytest.skip(reason)
@@ -42,6 +44,8 @@ def test_the_script_of_the_second_release_runs_unchanged(
         "283972c/results/slot",
         "edf2b83/results/mainnet",
         "edf2b83/results/rollups",
+        "d97e6862/results/economy",
+        "d97e6862/results/voting",
     ],
 )
 def test_stored_runs_keep_their_values(compat: Path, name: str) -> None:
@@ -71,3 +75,13 @@ def test_the_sweep_and_the_optimum_of_the_third_release_keep_their_values(compat
     best = limits.table("limits", "polars")
     assert (best["best"].item(), best["action_cost_gwei"].item()) == (5, pytest.approx(536714.655598))
     assert limits.table("values", "polars")["value"].to_list() == [2, 3, 4, 5]
+
+
+def test_the_sweep_and_the_limit_of_the_fourth_release_keep_their_values(compat: Path) -> None:
+    sweep = compat / "d97e6862/sweep"
+    runs, stored = lightcone.Sweep(sweep).table("runs", "polars"), polars.read_parquet(sweep / "runs.parquet")
+    assert runs.height == 8
+    assert runs["full_share"].null_count() == 0
+    assert runs.select(stored.columns).equals(stored)
+    limits = lightcone.Limits(compat / "d97e6862/find/answers/network.latency_scale-f03cb370")
+    assert limits.table("limits", "polars")["limit_x"].item() == pytest.approx(6.46, abs=0.005)

@@ -19,3 +19,8 @@ mod release;
 mod shards;
 mod sweep;
 mod user_metrics;
+
+/// The size of a sample: `large` with `LIGHTCONE_SAMPLES=large`, as in `.ci/full`, and `small` otherwise.
+fn sample<T>(small: T, large: T) -> T {
+    if std::env::var_os("LIGHTCONE_SAMPLES").is_some_and(|size| size == "large") { large } else { small }
+}

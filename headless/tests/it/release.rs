@@ -1,13 +1,14 @@
 //! Files of all releases keep working: scenario and sweep files are checked and run, result folders are compared, and
 //! sweep folders are merged and reported. [`values`] checks that they keep their values, and [`reruns`] that the
-//! latest release's inputs still give its digests.
+//! later releases' inputs still give their results.
 //!
-//! The files in `tests/release` come from the first release, those in `tests/release/second` from the second. They are
-//! never written again. Larger ones, and those of the third release, are found in `$LIGHTCONE_DATA/compat`.
+//! The files in `tests/release` come from the first release, and those in its folders `second` and `fourth` from these
+//! releases. They are never written again. Larger ones, and those of the third release, are found in `$LIGHTCONE_DATA/compat`.
 
 mod reruns;
 mod values;
 
+use crate::sample;
 use sim_core::observe::read_results;
 use sim_core::scenario::{Changes, Scenario};
 use sim_core::simulation::Simulation;
@@ -23,6 +24,10 @@ const ENGINE: &str = "4019c3ea697bf09c";
 
 fn own(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/release").join(name)
+}
+
+fn fourth() -> PathBuf {
+    own("fourth")
 }
 
 /// What was kept of the release outside of the project; `None`, and said, where there is nothing.
@@ -76,10 +81,9 @@ fn scenario_files_run_and_say_what_scripts_read() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
-fn shipped_scenarios_of_the_release_are_sound_and_run_in_small() {
-    let Some(folder) = kept("scenarios") else { return };
-    for file in files(&folder) {
+fn shipped_scenarios_of_releases_are_sound_and_run_in_small() {
+    let first = kept("scenarios").into_iter().flat_map(|folder| files(&folder)).step_by(sample(6, 1));
+    for file in first.chain([fourth().join("scenarios/quickstart.ron")]) {
         assert!(fine("check {}", &[&file]).contains("\nfine"), "{}", file.display());
         let mut set = vec!["run.blocks=1", "run.warm_up=0", "nodes.count=40"];
         // Seconds of these would still take minutes.
@@ -98,32 +102,26 @@ fn shipped_scenarios_of_the_release_are_sound_and_run_in_small() {
 }
 
 #[test]
-fn shipped_scenarios_and_sweeps_of_the_second_release_are_accepted() {
-    assert_accepted("283972c/scenarios");
-}
-
-#[test]
-fn shipped_scenarios_and_sweeps_of_the_third_release_are_accepted() {
-    assert_accepted("edf2b83/scenarios");
-}
-
-fn assert_accepted(name: &str) {
-    let Some(folder) = kept(name) else { return };
-    for file in files(&folder) {
-        Scenario::load(&file).unwrap_or_else(|e| panic!("{e}"));
-    }
-    for file in files(&folder.join("sweeps")) {
-        Sweep::load(&file, &SweepChanges::default()).unwrap_or_else(|e| panic!("{e}"));
+fn shipped_scenarios_and_sweeps_of_every_release_are_accepted() {
+    let external = ["scenarios", "283972c/scenarios", "edf2b83/scenarios", "d97e6862/scenarios"];
+    for folder in external.into_iter().filter_map(kept).chain([fourth().join("scenarios")]) {
+        for file in files(&folder) {
+            Scenario::load(&file).unwrap_or_else(|e| panic!("{e}"));
+        }
+        for file in files(&folder.join("sweeps")) {
+            Sweep::load(&file, &SweepChanges::default()).unwrap_or_else(|e| panic!("{e}"));
+        }
     }
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn sweep_files_run_from_plan_to_report() {
     let results = tempfile::tempdir().unwrap();
     let small = "--set nodes.count=30 --set run.blocks=2 --set run.warm_up=1 --replications 1";
     let mut sweeps = vec![own("one-run-a-point.ron"), own("in-pairs.ron")];
-    sweeps.extend(kept("scenarios/sweeps").map_or_else(Vec::new, |folder| files(&folder)));
+    sweeps.extend(
+        kept("scenarios/sweeps").iter().flat_map(|folder| files(folder)).rev().take(sample(1, usize::MAX)),
+    );
     for file in sweeps {
         let out = results.path().join(file.file_stem().unwrap());
         let call = |verb: &str| fine(&format!("sweep {verb} {{}} --out {{}} {small}"), &[&file, &out]);

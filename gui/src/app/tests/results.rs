@@ -54,7 +54,6 @@ fn a_result_folder_is_opened_compared_and_reproduced() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn two_folders_are_compared_under_their_names() {
     let (one, other) = (results("one"), results("other"));
     let mut window = window("two-results.ron", SMALL);
@@ -109,17 +108,20 @@ fn a_folder_with_a_damaged_summary_says_so() {
 
 #[test]
 fn the_folders_of_all_releases_open_with_their_figures() {
-    let Some(compat) = std::env::var_os("LIGHTCONE_DATA").map(|data| PathBuf::from(data).join("compat"))
-    else {
-        let _ = writeln!(std::io::stderr(), "skipped: the folders of releases need LIGHTCONE_DATA");
-        return;
-    };
+    let own = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../headless/tests/release");
+    let mut folders = ["result", "second/result", "fourth/results/small"].map(|name| own.join(name)).to_vec();
+    let external =
+        ["results/bridges", "283972c/results/monad", "edf2b83/results/rollups", "d97e6862/results/economy"];
+    match std::env::var_os("LIGHTCONE_DATA") {
+        Some(data) => folders.extend(external.map(|name| PathBuf::from(&data).join("compat").join(name))),
+        None => {
+            _ = writeln!(std::io::stderr(), "skipped: the larger folders of releases need LIGHTCONE_DATA")
+        }
+    }
     let (mut window, _home) = super::experiments::start_page();
     let context = window.ctx.clone();
-    for (number, folder) in
-        ["results/bridges", "283972c/results/monad", "edf2b83/results/rollups"].into_iter().enumerate()
-    {
-        window.state_mut().open_results(&compat.join(folder), &context);
+    for (number, folder) in folders.iter().enumerate() {
+        window.state_mut().open_results(folder, &context);
         until(&mut window, "it is read", |app| app.results.folders.len() == number + 1);
         super::sweep::until_shown(&mut window, "Figure: ");
         super::answers::screenshot(&mut window, &format!("release-{number}"));

@@ -1,24 +1,35 @@
-//! The extension program of release 0.3.0 runs unchanged, and gives the digests that it gave then.
+//! The extension programs of releases 0.3.0 and 0.4.0 run unchanged, and give the digests that they gave then.
 
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
-/// The program's scenarios; `None`, with a note, if the test data lack them.
-fn scenarios() -> Option<PathBuf> {
-    let data = std::env::var_os("LIGHTCONE_DATA").map(PathBuf::from);
-    let folder = data.map(|data| data.join("compat/edf2b83/extension/scenarios"));
-    let folder = folder.filter(|folder| folder.is_dir());
-    if folder.is_none() {
+const TODAY: &str = env!("CARGO_BIN_EXE_example-extensions");
+
+/// A release's program; `None`, with a note, if the test data lack its sources.
+fn released(release: &str, program: &'static str) -> Option<&'static str> {
+    let sources = format!("compat/{release}/extension");
+    let is_built =
+        std::env::var_os("LIGHTCONE_DATA").is_some_and(|data| Path::new(&data).join(&sources).is_dir());
+    if !is_built {
         // The test harness would capture `eprintln!`.
-        let _ = writeln!(std::io::stderr(), "skipped: no compat/edf2b83/extension in LIGHTCONE_DATA");
+        let _ = writeln!(std::io::stderr(), "skipped: no {sources} in LIGHTCONE_DATA");
     }
-    folder
+    is_built.then_some(program)
 }
 
-/// Runs `COMMAND FILE --out OUT`, with `path=value` changes, and returns its output.
-fn program(command: &[&str], file: &Path, out: &Path, set: &[&str]) -> String {
-    let mut program = Command::new(env!("CARGO_BIN_EXE_released-extensions"));
+fn third() -> Option<&'static str> {
+    released("edf2b83", env!("CARGO_BIN_EXE_third-release"))
+}
+
+fn fourth() -> Option<&'static str> {
+    released("d97e6862", env!("CARGO_BIN_EXE_fourth-release"))
+}
+
+/// Runs `PROGRAM COMMAND FILE --out OUT`, with `path=value` changes, and returns its output. Both releases shipped today's files.
+fn output(program: &str, command: &[&str], file: &str, out: &Path, set: &[&str]) -> String {
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios").join(file);
+    let mut program = Command::new(program);
     program.args(command).arg(file).arg("--out").arg(out);
     let output = program.args(set.iter().flat_map(|change| ["--set", change])).output().expect("it starts");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
@@ -26,37 +37,42 @@ fn program(command: &[&str], file: &Path, out: &Path, set: &[&str]) -> String {
 }
 
 #[test]
-fn all_four_extensions_give_the_digests_of_the_release() {
-    let Some(folder) = scenarios() else { return };
-    // Serial, because the costs of parallel execution have been corrected since.
-    let others = [
-        "run.blocks=3",
-        "network.gossip=PushPull()",
-        "workload=HotAccount(share: 0.5)",
-        "execution.algorithm=Serial",
+fn all_four_extensions_give_the_digests_of_their_release() {
+    let protocols: &[&str] = &["run.blocks=10"];
+    let others: &[&str] = &["run.blocks=3", "network.gossip=PushPull()", "workload=HotAccount(share: 0.5)"];
+    // The costs of parallel execution have been corrected since the third release.
+    let serial = &[others, &["execution.algorithm=Serial"]].concat()[..];
+    // Those of Simplex and Minimmit, from the programs as built at their releases.
+    let of_third = [
+        (protocols, ["133a68024ed5a3a6c28561359101ecf0", "70060ecc43d908d3a5fe45cc2dca9e78"]),
+        (serial, ["4db8dd956661e7dd6b5661bc8787cdc9", "cdb878515fc0c4a857d7ed14a1c59a7e"]),
     ];
-    // Those of Simplex and Minimmit, from the program as built at `edf2b83`.
-    for (set, digests) in [
-        (&["run.blocks=10"][..], ["133a68024ed5a3a6c28561359101ecf0", "70060ecc43d908d3a5fe45cc2dca9e78"]),
-        (&others, ["4db8dd956661e7dd6b5661bc8787cdc9", "cdb878515fc0c4a857d7ed14a1c59a7e"]),
-    ] {
-        let home = tempfile::tempdir().expect("a folder");
-        let out = home.path().join("run");
-        program(&["run", "--quiet", "--no-probes"], &folder.join("minimmit.ron"), &out, set);
-        let records = sim_core::read_results(&out).expect("it opens").records;
-        let found: Vec<String> = records.iter().map(|record| record.digest.to_string()).collect();
-        assert_eq!(found, digests, "{set:?}");
+    let of_fourth = [
+        (protocols, ["133a68024ed5a3a6c28561359101ecf0", "7abc1d624236cf2297e314fb841b9fc7"]),
+        (others, ["f2e50dda32404c9e3ca8c674df14ba89", "f83e613a552551ed566f0403e2f1c945"]),
+    ];
+    // Today's example still has the protocols of the fourth release.
+    for (program, runs) in [(third(), of_third), (fourth().or(Some(TODAY)), of_fourth)] {
+        let Some(program) = program else { continue };
+        for (set, digests) in runs {
+            let home = tempfile::tempdir().expect("a folder");
+            let out = home.path().join("run");
+            output(program, &["run", "--quiet", "--no-probes"], "minimmit.ron", &out, set);
+            let records = sim_core::read_results(&out).expect("it opens").records;
+            let found: Vec<String> = records.iter().map(|record| record.digest.to_string()).collect();
+            assert_eq!(found, digests, "{program}: {set:?}");
+        }
     }
 }
 
 #[test]
-fn its_sweep_runs_and_merges() {
-    let Some(folder) = scenarios() else { return };
-    let home = tempfile::tempdir().expect("a folder");
-    let (file, out) = (folder.join("protocols.ron"), home.path().join("sweep"));
-    let sweep = |verb| {
-        program(&["sweep", verb, "--replications", "2"], &file, &out, &["run.blocks=2", "nodes.count=16"])
-    };
-    assert!(sweep("run").contains(" 0 failed"));
-    assert!(sweep("merge").contains("4 runs of 2 points merged"));
+fn their_sweep_runs_and_merges() {
+    for program in [third(), fourth().or(Some(TODAY))].into_iter().flatten() {
+        let home = tempfile::tempdir().expect("a folder");
+        let (out, small) = (home.path().join("sweep"), ["run.blocks=2", "nodes.count=16"]);
+        let sweep =
+            |verb| output(program, &["sweep", verb, "--replications", "2"], "protocols.ron", &out, &small);
+        assert!(sweep("run").contains(" 0 failed"));
+        assert!(sweep("merge").contains("4 runs of 2 points merged"));
+    }
 }

@@ -1,36 +1,124 @@
-//! The inputs of the third release still give what it stored.
+//! The inputs of the third and fourth releases still give what those stored.
 //!
-//! Only a corrected result may change a digest. The changelog then lists it, and the comparison here narrows to the values that
-//! the correction leaves alone. That is the case for rollups, whose tips and block limits have been corrected, and for
-//! ePBS, whose builders withheld the payloads of blocks that had won.
+//! Every stored key metric must stay within a band. Only a corrected result may leave it. The changelog then lists the correction,
+//! and the test names the metrics that it concerns, or sets the keys that the changelog gives for the former behaviour.
 
 use super::values::{json, tables};
-use super::{fine, kept};
+use super::{fine, fourth, kept};
+use serde_json::Value;
+use sim_core::observe::metrics::{Metric, Prominence, REGISTRY, Unit};
 use sim_core::observe::read_results;
 use sim_core::observe::record::RunRecord;
 use std::fs;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
-fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
-    fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path())
+/// The move from which the changelog has to give a cause, relative to the stored value.
+const BAND: f64 = 0.1;
+/// A share near zero may also move by this much, which is about one vote or transaction in these small runs.
+const SHARE_BAND: f64 = 0.005;
+
+/// The keys that the changelog of 0.4.0 gives for the former `mainnet-glamsterdam`.
+const THIRD_MAINNET: [&str; 11] = [
+    "network.redundant=Simulated",
+    "execution.algorithm=Serial",
+    "chain.blob_pool.providers=1",
+    "chain.blob_pool.cells=false",
+    "chain.data_columns=None",
+    "chain.relays.private=0",
+    "chain.relays.cutoff=12s",
+    "chain.attestations.import=400ms",
+    "chain.attestations.import_p90=1.5",
+    "chain.attestations.signing=0s",
+    "chain.epochs.first_block=0s",
+];
+
+fn key_metrics() -> impl Iterator<Item = &'static Metric> {
+    REGISTRY.iter().filter(|metric| metric.prominence == Prominence::Key)
+}
+
+/// A line for each stored value that has left its band or has no number any more.
+fn departures(
+    values: impl Iterator<Item = (String, &'static Metric, Option<f64>, Option<f64>)>,
+) -> Vec<String> {
+    let stored: Vec<_> =
+        values.filter_map(|(place, metric, then, now)| Some((place, metric, then?, now))).collect();
+    assert!(stored.len() >= 15, "only {} values were stored", stored.len());
+    let describe = |(place, metric, then, now): (String, &Metric, f64, Option<f64>)| {
+        let band = f64::max(BAND * then.abs(), if metric.unit == Unit::Share { SHARE_BAND } else { 0.0 });
+        let is_within = now.is_some_and(|now| (now - then).abs() <= band);
+        (!is_within).then(|| format!("{place}: {} was {then}, is {now:?}", metric.name))
+    };
+    stored.into_iter().filter_map(describe).collect()
 }
 
 /// The stored results of a scenario and those of running it again, in a folder that has to be kept.
-fn run_again(name: &str, changes: &str) -> Option<(TempDir, [PathBuf; 2])> {
-    let (release, home) = (kept("edf2b83")?, tempfile::tempdir().unwrap());
+fn run_again(release: &Path, name: &str, set: &[&str]) -> (TempDir, [PathBuf; 2]) {
+    let home = tempfile::tempdir().unwrap();
     let again = home.path().join(name);
+    let changes: String = set.iter().map(|change| format!(" --set {change}")).collect();
     fine(
         &format!("run {{}} --quiet --no-probes --out {{}}{changes}"),
         &[&release.join(format!("{name}.ron")), &again],
     );
-    Some((home, [release.join("results").join(name), again]))
+    (home, [release.join("results").join(name), again])
+}
+
+/// The departures of two result folders, each beginning with the name of its arm.
+fn departures_of_runs(folders: &[PathBuf; 2]) -> Vec<String> {
+    let [stored, now] = folders.each_ref().map(|folder| json(&folder.join("summary.json")));
+    let [stored, now] = [&stored, &now].map(|summary| summary["arms"].as_array().unwrap());
+    assert!(stored.iter().map(|arm| &arm["name"]).eq(now.iter().map(|arm| &arm["name"])));
+    departures(stored.iter().zip(now).flat_map(|(stored, now)| {
+        key_metrics().map(move |metric| {
+            let value = |arm: &Value| arm["metrics"][metric.name].as_f64();
+            (stored["name"].as_str().unwrap().to_owned(), metric, value(stored), value(now))
+        })
+    }))
 }
 
 #[test]
-fn a_run_with_the_mechanisms_of_mainnet_has_the_stored_proposals_and_no_missed_payload() {
-    // The preset of that release delivered redundant messages.
-    let Some((_home, folders)) = run_again("mainnet", " --set network.redundant=Simulated") else { return };
+fn runs_give_the_stored_key_metrics() {
+    let mut runs = vec![(fourth(), "small")];
+    runs.extend(kept("edf2b83").map(|release| (release, "rollups")));
+    runs.extend(
+        kept("d97e6862").into_iter().flat_map(|release| [(release.clone(), "economy"), (release, "voting")]),
+    );
+    for (release, name) in runs {
+        let (_home, folders) = run_again(&release, name, &[]);
+        assert_eq!(departures_of_runs(&folders), [""; 0], "{}", folders[0].display());
+        let [stored, now] = folders.map(|folder| tables(&folder));
+        for column in ["nodes.region", "nodes.stake", "blocks.proposer", "trips.started_ns"] {
+            assert_eq!(now.get(column), stored.get(column), "{name}: {column}");
+        }
+    }
+}
+
+#[test]
+fn a_changed_run_leaves_the_bands() {
+    let (_home, folders) = run_again(&fourth(), "small", &["network.latency_scale=1.5"]);
+    let departures = departures_of_runs(&folders);
+    assert!(departures.iter().any(|line| line.starts_with("base: arrived_p95_ms was ")), "{departures:?}");
+}
+
+#[test]
+fn mainnet_of_the_third_release_differs_only_where_payloads_were_withheld() {
+    let Some(release) = kept("edf2b83") else { return };
+    let (_home, folders) = run_again(&release, "mainnet", &THIRD_MAINNET);
+    // In the arm `tcp`, builders withheld the payloads of late blocks that had won. That delayed users and saved traffic.
+    let corrected = [
+        "empty_share",
+        "verified_p50_ms",
+        "user_included_p50_ms",
+        "user_included_p95_ms",
+        "goodput_bps",
+        "received_bps",
+        "uplink_utilisation",
+    ];
+    let mut departures = departures_of_runs(&folders);
+    departures.retain(|line| !corrected.iter().any(|name| line.starts_with(&format!("tcp: {name} "))));
+    assert_eq!(departures, [""; 0]);
+
     let [stored, now] = folders.map(|folder| read_results(&folder).unwrap().records);
     let measured =
         |record: &RunRecord| record.blocks.iter().filter(|block| block.measured).cloned().collect::<Vec<_>>();
@@ -48,37 +136,75 @@ fn a_run_with_the_mechanisms_of_mainnet_has_the_stored_proposals_and_no_missed_p
 }
 
 #[test]
-fn a_run_with_rollups_has_the_stored_nodes_and_demand() {
-    let Some((_home, folders)) = run_again("rollups", "") else { return };
-    let [stored, now] = folders.map(|folder| tables(&folder));
-    for column in ["nodes.region", "nodes.stake", "blocks.proposer", "trips.started_ns"] {
-        assert_eq!(now[column], stored[column], "{column}");
+fn sweeps_give_the_stored_points_seeds_and_key_metrics() {
+    for release in [Some(fourth()), kept("edf2b83"), kept("d97e6862")].into_iter().flatten() {
+        let home = tempfile::tempdir().unwrap();
+        let again = home.path().join("sweep");
+        fine("sweep run {} --quiet --out {}", &[&release.join("grid.ron"), &again]);
+        fine("sweep merge {}", &[&again]);
+        let (stored, now) = (tables(&release.join("sweep")), tables(&again));
+        for column in ["runs.point", "runs.replication", "runs.seed"] {
+            assert_eq!(now[column], stored[column], "{column}");
+        }
+        let values = key_metrics().flat_map(|metric| {
+            let column = format!("runs.{}", metric.name);
+            let rows = stored.get(&column).into_iter().flatten().zip(&now[&column]).enumerate();
+            rows.map(move |(row, (then, now))| {
+                (format!("run {row}"), metric, then.parse().ok(), now.parse().ok())
+            })
+        });
+        assert_eq!(departures(values), [""; 0], "{}", release.display());
     }
 }
 
 #[test]
-fn the_sweep_has_the_stored_points_and_seeds() {
-    let Some(release) = kept("edf2b83") else { return };
-    let home = tempfile::tempdir().unwrap();
-    let again = home.path().join("sweep");
-    fine("sweep run {} --quiet --out {}", &[&release.join("grid.ron"), &again]);
-    fine("sweep merge {}", &[&again]);
-    let (stored, now) = (tables(&release.join("sweep")), tables(&again));
-    for column in ["runs.point", "runs.replication", "runs.seed"] {
-        assert_eq!(now[column], stored[column], "{column}");
+fn searches_find_the_stored_limit_or_optimum() {
+    let latency = "network.latency_scale=1..16 {} --no-gains";
+    let searches = [
+        (
+            Some(fourth()),
+            "small.ron",
+            format!("{latency} --until verified_p50_ms<=500ms --replications 2 --precision 20%"),
+        ),
+        (kept("d97e6862"), "voting.ron", format!("{latency} --until final_p50_ms<=2s --set compare=[]")),
+        (
+            kept("edf2b83"),
+            "rollups.ron",
+            "rollups.0.count=2..5 {} --minimize action_cost --replications 2".to_owned(),
+        ),
+    ];
+    for (release, scenario, arguments) in searches {
+        let Some(release) = release else { continue };
+        let again = tempfile::tempdir().unwrap();
+        fine(&format!("find {arguments} --quiet --out {{}}"), &[&release.join(scenario), again.path()]);
+        let [stored, now] = [&release.join("find"), again.path()].map(|folder| {
+            let answer = fs::read_dir(folder.join("answers")).unwrap().next().unwrap().unwrap().path();
+            let limit = json(&answer.join("answers.json"))["places"][0]["limit"].take();
+            limit.as_str().unwrap().trim_end_matches('x').parse::<f64>().unwrap()
+        });
+        assert!((now / stored - 1.0).abs() <= BAND, "{scenario}: {stored}, now {now}");
     }
 }
 
 #[test]
-fn the_search_finds_the_stored_optimum() {
-    let Some(release) = kept("edf2b83") else { return };
-    let home = tempfile::tempdir().unwrap();
-    let (stored, again) = (release.join("find"), home.path().join("find"));
-    let find = "find rollups.0.count=2..5 {} --minimize action_cost --replications 2 --quiet --out {}";
-    fine(find, &[&release.join("rollups.ron"), &again]);
-    let best = |folder: &Path| {
-        let answer = entries(&folder.join("answers")).next().unwrap();
-        json(&answer.join("answers.json"))["places"][0]["limit"].as_str().unwrap().to_owned()
-    };
-    assert_eq!(best(&again), best(&stored));
+fn a_link_holds_the_scenario_from_which_it_was_made() {
+    for (release, scenario) in [(Some(fourth()), "small.ron"), (kept("d97e6862"), "voting.ron")] {
+        let Some(release) = release else { continue };
+        let home = tempfile::tempdir().unwrap();
+        let (link, saved) =
+            (fs::read_to_string(release.join("link.txt")).unwrap(), home.path().join("saved.ron"));
+        fine(&format!("new {{}} --from {}", link.trim()), &[&saved]);
+        assert_eq!(fs::read_to_string(saved).unwrap(), fs::read_to_string(release.join(scenario)).unwrap());
+    }
+}
+
+#[test]
+fn calls_meet_the_code_and_the_storage_of_forked_state() {
+    // A call that increments a stored 7 pays 2,900 gas for the write; on an empty slot it would pay 20,000.
+    for release in [Some(fourth()), kept("d97e6862")].into_iter().flatten() {
+        let (_home, [_, again]) = run_again(&release, "fork", &[]);
+        let metrics = json(&again.join("summary.json"))["arms"][0]["metrics"].take();
+        assert_eq!(metrics["call_gas"], 26_076.0, "{}", release.display());
+        assert_eq!(metrics["call_revert_share"], 0.0);
+    }
 }

@@ -81,7 +81,8 @@ fn changes(source: &Path, stored: &Values, now: &Values, exempt: &[&str]) -> Str
 #[test]
 fn merging_a_stored_sweep_reproduces_its_tables() {
     let mut found = String::new();
-    for stored in folders(&["in-pairs", "second/sweep"], &["sweep", "283972c/sweep", "edf2b83/sweep"]) {
+    let external = ["sweep", "283972c/sweep", "edf2b83/sweep", "d97e6862/sweep"];
+    for stored in folders(&["in-pairs", "second/sweep", "fourth/sweep"], &external) {
         let home = tempfile::tempdir().unwrap();
         let sweep = home.path().join("sweep");
         copy(&stored, &sweep);
@@ -112,9 +113,11 @@ fn a_result_folder_that_is_read_and_written_again_keeps_its_values() {
         "283972c/results/monad",
         "edf2b83/results/mainnet",
         "edf2b83/results/rollups",
+        "d97e6862/results/economy",
+        "d97e6862/results/voting",
     ];
     let mut found = String::new();
-    for stored in folders(&["result", "second/result"], &external) {
+    for stored in folders(&["result", "second/result", "fourth/results/small"], &external) {
         let read = read_results(&stored).unwrap_or_else(|e| panic!("{e}"));
         let home = tempfile::tempdir().unwrap();
         let again = home.path().join("again");
@@ -140,9 +143,13 @@ fn arrays_in_the_manifest_and_the_summary_keep_their_order() {
 
 #[test]
 fn answers_of_find_keep_their_values_and_their_scenarios_load() {
-    let external =
-        ["283972c/find/answers/consensus.payload-07a43059", "edf2b83/find/answers/rollups.0.count-faca1ef1"];
-    for stored in folders(&["second/limits"], &external) {
+    let external = [
+        "283972c/find/answers/consensus.payload-07a43059",
+        "edf2b83/find/answers/rollups.0.count-faca1ef1",
+        "d97e6862/find/answers/network.latency_scale-f03cb370",
+    ];
+    for stored in folders(&["second/limits", "fourth/find/answers/network.latency_scale-2c608f5d"], &external)
+    {
         let read = find::kept::Kept::read(&stored).unwrap();
         let now = leaves(&serde_json::to_value(&read).unwrap());
         assert_eq!(changes(&stored, &leaves(&json(&stored.join("answers.json"))), &now, &[]), "");
