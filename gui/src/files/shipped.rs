@@ -21,7 +21,6 @@ mod tests {
     use std::path::Path;
 
     #[test]
-    #[ignore = "slow; run by .ci/full"]
     fn what_comes_with_the_program_can_be_run_or_says_what_it_needs() {
         assert!(Shipped::named(FIRST).is_some());
         for shipped in all().chain([TEMPLATE]) {

@@ -1,18 +1,13 @@
-//! The scenarios in `faults/edf2b83/contracts` of the test data, each against its known right result.
+//! The scenarios in `tests/applications`, each against its known right result.
+//!
+//! The artifacts are the output of solc 0.8.28 for the sources beside them. `Big.json`, `Truffle.json` and the state dumps were written directly.
 
 use serde_json::Value;
 use std::path::PathBuf;
 use std::process::Command;
 
-/// The folder of the scenarios; `None` without the test data.
-fn folder() -> Option<PathBuf> {
-    let folder =
-        std::env::var_os("LIGHTCONE_DATA").map(|data| PathBuf::from(data).join("faults/edf2b83/contracts"));
-    let folder = folder.filter(|folder| folder.is_dir());
-    if folder.is_none() {
-        eprintln!("skipped: LIGHTCONE_DATA has no faults/edf2b83/contracts");
-    }
-    folder
+fn scenario(name: &str) -> PathBuf {
+    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join(format!("tests/applications/{name}.ron"))
 }
 
 /// What a command prints, and its `summary.json` if it writes one.
@@ -20,7 +15,7 @@ fn lightcone(command: &[&str], name: &str, options: &[&str]) -> (String, Value) 
     let out = tempfile::tempdir().unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
         .args(command)
-        .arg(folder().unwrap().join(format!("{name}.ron")))
+        .arg(scenario(name))
         .args(options)
         .args(["--quiet", "--out", "out"])
         .current_dir(out.path())
@@ -41,7 +36,6 @@ fn run_with(name: &str, options: &[&str]) -> (String, Value) {
 
 #[test]
 fn calls_use_the_gas_that_they_use_in_anvil_and_none_reverts() {
-    let Some(_) = folder() else { return };
     // The ranges allow for first calls, which differ from later ones, and for the number of zero bytes in addresses.
     for (name, prefix, gas) in [
         ("inner-call", "", 139_249.0..139_250.0),
@@ -68,7 +62,6 @@ fn calls_use_the_gas_that_they_use_in_anvil_and_none_reverts() {
 
 #[test]
 fn blocks_hold_what_the_real_chains_hold() {
-    let Some(_) = folder() else { return };
     for (name, metric, expected) in [
         ("rollup-gas-limit", "rollup_served_share", 0.999..1.001),
         ("rollup-data", "rollup_tx_per_second", 9.0..12.0),
@@ -79,7 +72,7 @@ fn blocks_hold_what_the_real_chains_hold() {
     }
     // Monad counts gas limits. Its blocks are counted, because their intervals vary in so short a run.
     let mut export = Command::new(env!("CARGO_BIN_EXE_lightcone"));
-    let exported = export.arg("export").arg(folder().unwrap().join("monad-gas-limit.ron")).output().unwrap();
+    let exported = export.arg("export").arg(scenario("monad-gas-limit")).output().unwrap();
     let exported: Value = serde_json::from_slice(&exported.stdout).unwrap();
     let blocks = exported["chains"][0]["blocks"].as_array().unwrap();
     assert_eq!(blocks.iter().map(|block| block["transactions"].as_array().unwrap().len()).max(), Some(150));
@@ -87,7 +80,6 @@ fn blocks_hold_what_the_real_chains_hold() {
 
 #[test]
 fn messages_name_the_cause() {
-    let Some(_) = folder() else { return };
     for (name, words) in [
         ("coinbase", "chain is on `ether balance of the fee recipient`"),
         ("large-contract", "its code has 30000 bytes, and the limit is 24576 (EIP-170)"),
@@ -103,7 +95,6 @@ fn messages_name_the_cause() {
 
 #[test]
 fn find_counts_successful_calls_or_carries_the_warnings_of_its_runs() {
-    let Some(_) = folder() else { return };
     let find = |set: &[&str]| {
         let options =
             [&["--until", "user_included_p95 <= 4 s", "--replications", "2", "--precision", "10 %"], set]

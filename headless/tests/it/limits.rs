@@ -1,5 +1,6 @@
 //! `find`: from a question to an answer, a folder and an exit code.
 
+use crate::sample;
 use std::path::Path;
 use std::process::{Command, Output};
 
@@ -29,11 +30,13 @@ fn find(folder: &Path, question: &[&str]) -> Output {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_limit_is_told_and_kept_and_asking_again_runs_nothing() {
     let folder = tempfile::tempdir().unwrap();
-    let question =
-        ["chain.gas_limit", "--until", "accepted_p95 <= 4 s", "--along", "execution.speed=0.1x,0.2x"];
+    // The limits of slow machines are small blocks, which are cheap to find.
+    let small =
+        ["execution.speed=0.01x,0.02x", "--set", "workload=Fill(Storage)", "--set", "chain.gas_limit=5 Mgas"];
+    let along = sample(&small[..], &["execution.speed=0.1x,0.2x"]);
+    let question = [&["chain.gas_limit", "--until", "accepted_p95 <= 4 s", "--along"], along].concat();
     let told = |output: Output| {
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         String::from_utf8(output.stdout).unwrap()
@@ -107,13 +110,21 @@ fn large_blocks_draw_a_warning_and_the_range_over_network_models_is_given_on_req
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_limit_has_a_range_over_network_models() {
     let folder = tempfile::tempdir().unwrap();
-    let output = find(
-        folder.path(),
-        &["chain.gas_limit", "--until", "accepted_p95 <= 2 s", "--no-gains", "--network-models"],
-    );
+    let small = [
+        "chain.gas_limit=1 Mgas..60 Mgas",
+        "--until",
+        "accepted_p95 <= 1 s",
+        "--precision",
+        "20 %",
+        "--set",
+        "workload=Fill(Calldata)",
+        "--set",
+        "chain.gas_limit=10 Mgas",
+    ];
+    let question = sample(&small[..], &["chain.gas_limit", "--until", "accepted_p95 <= 2 s"]);
+    let output = find(folder.path(), &[question, &["--no-gains", "--network-models"]].concat());
     let text = String::from_utf8(output.stdout).unwrap();
     assert!(text.contains("Over 6 network models, the limit ranges from"), "{text}");
 }

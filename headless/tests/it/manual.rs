@@ -62,7 +62,6 @@ fn the_command_reference_is_what_help_prints() {
 
 #[test]
 #[cfg(unix)]
-#[ignore = "slow; run by .ci/full"]
 fn the_tutorial_runs_and_ends_with_a_figure_that_has_intervals() {
     let tutorial = fs::read_to_string(page("tutorial.md")).expect("the page");
     let blocks = tutorial.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next());

@@ -35,7 +35,7 @@ fn transfer(folder: &Path) {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
+#[ignore = "measures the host for half a minute; run by .ci/full"]
 fn a_machine_is_measured_and_scenarios_take_its_prices() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();

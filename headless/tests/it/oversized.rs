@@ -37,7 +37,6 @@ const GAS: &str = "chain.gas_limit=1000 Ggas";
 const MEMORY: &str = "of memory are needed";
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_huge_gas_limit_makes_only_what_fits_into_a_block() {
     let (code, text) = limited("run", &[GAS, "workload=Fill(Calls)"]);
     assert!(code == Some(0) && text.contains("(`chain.size_limit`, 8 MiB)"), "{text}");

@@ -103,7 +103,6 @@ fn calls_that_start_together_make_every_run_once_and_give_the_answer_of_one_call
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_call_takes_over_the_runs_of_one_that_was_killed() {
     for bench in benches() {
         let [mut killed, other] = [(); 2].map(|()| bench.start("out", &["--jobs", "2"]));
@@ -130,7 +129,6 @@ fn a_call_killed_before_it_marked_the_folder_does_not_block_it() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn parts_in_folders_of_their_own_are_brought_together() {
     for bench in benches() {
         let all = made(&bench.fine("alone", &[]));
@@ -147,7 +145,6 @@ fn parts_in_folders_of_their_own_are_brought_together() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_stored_failure_stands_until_it_is_retried_or_another_folder_has_the_run() {
     for bench in benches() {
         bench.fine("out", &[]);
@@ -170,7 +167,6 @@ fn a_stored_failure_stands_until_it_is_retried_or_another_folder_has_the_run() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn the_parts_of_a_job_file_make_all_runs_and_its_last_command_answers() {
     for bench in benches() {
         bench.fine("alone", &[]);

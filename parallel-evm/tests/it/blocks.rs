@@ -1,9 +1,9 @@
-//! Real main-net blocks: gas, logs and receipts must be those of the chain, whatever the engine.
+//! Recorded blocks: gas, logs and receipts must be those of the chain, whatever the engine.
 
 use crate::data;
 
 use parallel_evm::{BlockAccessList, BlockOutput, Executor, PreState, access_list, evm_block};
-use std::{collections::BTreeMap, num::NonZeroUsize};
+use std::{collections::BTreeMap, num::NonZeroUsize, path::Path};
 
 /// Blocks of no chain, with the gas that other executions of them used.
 const SYNTHETIC: [(&str, u64); 4] = [
@@ -14,10 +14,11 @@ const SYNTHETIC: [(&str, u64); 4] = [
 ];
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn every_block_yields_what_the_chain_recorded_from_every_engine() {
-    let Some(folder) = data::part("blocks") else { return };
-    let files = evm_block::list(folder).unwrap();
+    let mut files = evm_block::list(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/blocks")).unwrap();
+    assert!(!files.is_empty());
+    let mainnet = data::part("blocks").into_iter().flat_map(|folder| evm_block::list(folder).unwrap());
+    files.extend(mainnet.step_by(crate::sample(8, 1)));
     let mut forks: BTreeMap<String, usize> = BTreeMap::new();
     let (mut transactions, mut roots) = (0, 0);
     for path in &files {

@@ -18,3 +18,8 @@ mod system_entries;
 mod data;
 mod traps;
 mod work;
+
+/// The size of a sample: `large` with `LIGHTCONE_SAMPLES=large`, as in `.ci/full`, and `small` otherwise.
+fn sample<T>(small: T, large: T) -> T {
+    if std::env::var_os("LIGHTCONE_SAMPLES").is_some_and(|size| size == "large") { large } else { small }
+}

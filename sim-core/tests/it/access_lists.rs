@@ -12,7 +12,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn access_lists_are_about_as_large_as_their_blocks() {
     let folder = std::env::var_os("LIGHTCONE_DATA").map(|root| PathBuf::from(root).join("blocks"));
     let Some(folder) = folder.filter(|folder| folder.is_dir()) else {

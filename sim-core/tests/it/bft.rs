@@ -1,4 +1,5 @@
-//! Agreement by leaders in turn: its rules under silence, partitions and random delays; its times in closed form.
+//! Rotating-leader BFT: its times in closed form, and the released `rules` under silence, partitions and random delays. The engine's
+//! own rules meet the same network in `bft/replica/tests.rs`.
 
 use crate::common;
 
@@ -35,7 +36,6 @@ struct Few {
     blocks: Vec<(Proposal, usize)>,
     known: Vec<BTreeSet<usize>>,
     finals: Vec<usize>,
-    certified: BTreeSet<usize>,
 }
 
 impl Few {
@@ -53,7 +53,6 @@ impl Few {
             blocks: vec![(genesis, 0)],
             known: vec![BTreeSet::from([0]); nodes],
             finals: vec![0; nodes],
-            certified: BTreeSet::new(),
         };
         for node in few.silent..nodes {
             let mut steps = Vec::new();
@@ -173,7 +172,6 @@ impl Few {
     }
 
     fn learn(&mut self, node: usize, certified: Ballot) {
-        self.certified.insert(certified.block.index());
         if certified.after + 1 == certified.view {
             let sealed = self.blocks[certified.block.index()].1;
             if !self.is_on(sealed, self.finals[node]) {
@@ -197,7 +195,7 @@ impl Few {
 }
 
 #[test]
-fn nobody_disagrees_and_everybody_goes_on_whatever_the_network_does() {
+fn under_the_released_rules_nobody_disagrees_and_everybody_goes_on() {
     for seed in 0..crate::common::sample(300, 3_000) {
         for recovers in [false, true] {
             let few = Few::run(seed, recovers);
@@ -209,21 +207,6 @@ fn nobody_disagrees_and_everybody_goes_on_whatever_the_network_does() {
             assert!(least > 0, "seed {seed}, {recovers}: nothing became final after the network had healed");
         }
     }
-}
-
-#[test]
-#[ignore = "slow; run by .ci/full"]
-fn what_was_certified_is_never_lost_where_leaders_recover_it() {
-    let lost = |recovers: bool| {
-        let lost = |seed: &u64| {
-            let few = Few::run(*seed, recovers);
-            let last = few.finals.iter().copied().max().unwrap_or(0);
-            few.certified.iter().any(|block| !few.agree(*block, last))
-        };
-        (0..2_000).filter(lost).count()
-    };
-    assert_eq!(lost(true), 0);
-    assert!(lost(false) > 0, "without it, some are: else this shows nothing");
 }
 
 fn uniform(slot: &str, more: &str) -> RunRecord {

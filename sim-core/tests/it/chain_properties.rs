@@ -1,5 +1,6 @@
 //! Pools, trees and sizes: what must hold for every input.
 
+use crate::common::{own_blocks, test_data};
 use parallel_evm::evm_block;
 use proptest::prelude::*;
 use sim_core::chain::account::{AccountKind, address};
@@ -271,24 +272,16 @@ fn an_evicted_transaction_takes_its_successors_along() {
     assert_eq!((pool.len(), pool.dropped()), (2, 2));
 }
 
-/// A line that is seen even if the test passes: not `eprintln!`, which the test harness would hide.
-fn note(line: &str) {
-    use std::io::Write;
-    let _ = writeln!(std::io::stderr(), "{line}");
-}
-
 /// 1 of 128 signatures has a shorter `r` or `s` (1 of 256 each); the rest must agree to the byte.
 #[test]
 fn sizes_of_recorded_transactions_agree() {
-    let Some(folder) = std::env::var_os("LIGHTCONE_DATA").map(|root| PathBuf::from(root).join("blocks"))
-    else {
-        note("skipped: LIGHTCONE_DATA not set");
-        return;
-    };
-    if !folder.is_dir() {
-        note(&format!("skipped: {} is no folder", folder.display()));
-        return;
+    assert_sizes_agree(own_blocks(), 24, 0.1);
+    if let Some(folder) = test_data("blocks") {
+        assert_sizes_agree(folder, 10_000, 0.012);
     }
+}
+
+fn assert_sizes_agree(folder: PathBuf, count_min: u32, shorter_share_max: f64) {
     let (mut compared, mut exact, mut shorter) = (0_u32, 0_u32, 0_u32);
     for file in evm_block::list(folder).unwrap() {
         let loaded = evm_block::read(&file).unwrap();
@@ -299,7 +292,10 @@ fn sizes_of_recorded_transactions_agree() {
             shorter += u32::from((1..=2).contains(&(ours as u32 - recorded)));
         }
     }
-    assert!(compared > 10_000, "{compared}");
+    assert!(compared >= count_min, "{compared}");
     assert_eq!(exact + shorter, compared, "only signatures may make a difference");
-    assert!(f64::from(shorter) / f64::from(compared) < 0.012, "{shorter} of {compared} are shorter");
+    assert!(
+        f64::from(shorter) / f64::from(compared) < shorter_share_max,
+        "{shorter} of {compared} are shorter"
+    );
 }

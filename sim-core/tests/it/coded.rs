@@ -44,16 +44,24 @@ fn everybody_sends_about_as_much_as_the_publisher_and_two_hops_are_enough() {
 
 #[test]
 fn nobody_waits_for_datagrams_of_a_time_when_lines_were_slow() {
-    for seed in [1, 2, 3] {
+    const SECOND: u64 = 1_000_000_000;
+    // The payload of slot 2 is revealed at 28 s. The links recover before the next block, or only after its payload.
+    for (seed, repair_s) in [1, 2, 3].into_iter().flat_map(|seed| [(seed, 35), (seed, 47)]) {
         let text = format!(
             "(version: 1, base: \"ethereum-2026\", seed: {seed}, run: (blocks: 8, warm_up: 1), nodes: (count: 60, stake: \
              ByHardware({{\"datacenter\": 0, \"home-staker\": 1}})), network: (protocols: (Payload: Coded(redundancy: 2))), \
              consensus: Slots(payload: Later(block: \"100 kB\", reveal: \"4 s\")), execution: (pipeline: AfterVoting), \
              workload: Users(rate: \"20 tx/s\"), interventions: [(at: \"27 s\", change: Bandwidth(factor: 0.003, of: \
-             All)), (at: \"47 s\", change: Bandwidth(factor: 1, of: All))])"
+             All)), (at: \"{repair_s} s\", change: Bandwidth(factor: 1, of: All))])"
         );
-        // The block of slot 3 loses if it builds on the payload that the slow links hold up.
-        assert!(finished(&text).blocks.iter().all(|block| block.canonical || block.slot == 3), "seed {seed}");
+        let blocks = finished(&text).blocks;
+        // On working links, a payload reaches all nodes in a quarter of a second.
+        for block in &blocks {
+            let free_ns = (block.slot_start_ns + 4 * SECOND).max(repair_s * SECOND);
+            let last_ns = block.slot_start_ns + block.arrival_quantiles_ns[3].expect("it came");
+            assert!(last_ns < free_ns + SECOND / 2, "seed {seed}, slot {}: {last_ns}", block.slot);
+        }
+        assert!(repair_s > 36 || blocks.iter().all(|block| block.canonical), "seed {seed}");
     }
 }
 

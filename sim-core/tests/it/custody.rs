@@ -66,7 +66,6 @@ fn blobs_in_every_pool_are_not_waited_for() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn columns_spread_alike_in_one_partition_or_several() {
     for links in [LinkDiscipline::Fifo, LinkDiscipline::FairShare] {
         let mut plan = with_blobs(50, 500_000);
@@ -76,7 +75,6 @@ fn columns_spread_alike_in_one_partition_or_several() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn stake_by_hardware_is_shared_within_a_class() {
     let mut plan = plan(50);
     let names: Vec<String> = plan.nodes.hardware.iter().map(|(class, _)| class.name.clone()).collect();

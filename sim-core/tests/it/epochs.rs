@@ -32,7 +32,6 @@ fn a_checkpoint_is_final_after_two_epochs_and_the_blocks_behind_it_with_the_next
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn finality_stops_without_two_thirds_and_returns_with_them() {
     let lag = |percent: u32| {
         let outage = format!(

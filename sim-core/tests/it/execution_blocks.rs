@@ -1,6 +1,6 @@
 //! Builder, recorded blocks and cost profiles, on real executions.
 
-use crate::common::staged;
+use crate::common::{staged, test_data};
 use parallel_evm::contracts::erc20;
 use parallel_evm::evm_block::{self, LoadedBlock};
 use parallel_evm::{
@@ -21,26 +21,10 @@ use sim_core::execution::trace::{BlockTrace, TxTrace};
 use sim_core::execution::virtual_cores::{block_stm, bounds};
 use sim_core::kernel::math;
 use sim_core::scenario::plan::{Algorithm, ExecutionPlan, Pipeline};
-use std::path::PathBuf;
 use std::sync::{Arc, Barrier};
 
-/// A line that is seen even if the test passes: not `eprintln!`, which the test harness would hide.
-fn note(line: &str) {
-    use std::io::Write;
-    let _ = writeln!(std::io::stderr(), "{line}");
-}
-
 fn recorded() -> Option<Vec<LoadedBlock>> {
-    let Some(folder) = std::env::var_os("LIGHTCONE_DATA").map(|root| PathBuf::from(root).join("blocks"))
-    else {
-        note("skipped: LIGHTCONE_DATA not set");
-        return None;
-    };
-    if !folder.is_dir() {
-        note(&format!("skipped: {} is no folder", folder.display()));
-        return None;
-    }
-    let files = evm_block::list(folder).unwrap();
+    let files = evm_block::list(test_data("blocks")?).unwrap();
     Some(files.iter().map(|file| evm_block::read(file).unwrap()).collect())
 }
 

@@ -86,7 +86,6 @@ fn zero_may_be_the_limit() {
 
 /// The median jumps where half of the nodes are slow. With a bound near the top of the jump, the interpolated share lies beyond it.
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn the_interval_covers_the_limit_although_the_interpolated_value_fails() {
     let dir = tempfile::tempdir().expect("a folder");
     // At 30 %, the jump is so near the neighbour that holds that no value between them is confirmed.
@@ -145,7 +144,6 @@ fn assert_doubles(values: &[f64], what: &str) {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn where_nothing_else_binds_the_limit_is_work_over_speed_and_bytes_over_bandwidth() {
     let folder = tempfile::tempdir().expect("a folder");
     let slow = FULL.replace("SPEED", "0.01x");
@@ -167,7 +165,6 @@ fn where_nothing_else_binds_the_limit_is_work_over_speed_and_bytes_over_bandwidt
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn what_binds_at_a_limit_also_binds_the_blocks_of_a_run_there() {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("scenario.ron");
@@ -194,7 +191,6 @@ fn what_binds_at_a_limit_also_binds_the_blocks_of_a_run_there() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn an_answer_depends_on_neither_threads_nor_what_is_there() {
     let [first, second] = [(); 2].map(|()| tempfile::tempdir().expect("a folder"));
     let scenario = FULL.replace("SPEED", "0.02x");
@@ -224,7 +220,6 @@ fn neighbours_are_as_near_as_was_asked_for() {
 
 /// A deadline can be no later than its slot: there the search turns round.
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_value_that_the_scenario_refuses_ends_the_search_on_that_side_only() {
     let folder = tempfile::tempdir().expect("a folder");
     let scenario = FULL.replace("SPEED", "0.1x");

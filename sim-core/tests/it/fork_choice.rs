@@ -277,8 +277,21 @@ fn after_a_partition_a_proposer_builds_locally_while_the_builders_lack_its_branc
 
 #[test]
 fn a_restored_node_is_no_recovery_from_a_partition_that_lasts() {
-    let changes = r#"interventions=[(at: "13 s", change: Kill(Node(1))), (at: "25 s", change: Restore(All)),
-        (at: "61 s", change: Partition(Nodes(share: 0.5)))]"#;
-    let recovery = metrics::find("finality_recovery_ms").expect("a metric");
-    assert_eq!(recovery.read(&measure::summarise(&run(&[changes]))).number(), None);
+    let recovery = |later: &str| {
+        let changes = format!(
+            r#"interventions=[(at: "13 s", change: Kill(Node(1))), (at: "25 s", change: Restore(All)), {later}]"#
+        );
+        metrics::find("finality_recovery_ms")
+            .expect("a metric")
+            .read(&measure::summarise(&with_epochs(&[&changes, "run.blocks=32"])))
+    };
+    // Without the partition, the first checkpoint after the repair is that of slot 8, and is final at the end of slot 23.
+    assert_within(
+        recovery("").number().expect("it recovers"),
+        24.0 * SLOT_MS - 25_000.0 - SLOT_MS,
+        25.0 * SLOT_MS - 25_000.0,
+    );
+    // The last fault is never repaired, so there is no moment from which to count.
+    let lasting = recovery(r#"(at: "61 s", change: Partition(Nodes(share: 0.5)))"#);
+    assert_eq!(lasting, metrics::Value::Missing(metrics::Missing::NotApplicable));
 }

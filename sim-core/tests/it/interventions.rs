@@ -325,7 +325,6 @@ fn a_long_outage_outlasts_the_blocks_that_are_kept_open() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn each_change_does_what_it_says() {
     let base = || plan(50);
     let with = |changes: &[(u64, Change)]| {

@@ -29,7 +29,6 @@ fn plans() -> Vec<Plan> {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_run_side_by_side_has_the_digest_it_has_in_an_experiment() {
     let plans = plans();
     let monitor = Monitor::new(plans.len());
@@ -95,7 +94,6 @@ fn equal_runs_do_not_part() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_run_that_takes_transactions_from_an_earlier_one_is_the_run_it_would_be_alone() {
     let mut base = plan(40);
     let WorkloadPlan::Users(users) = &mut base.chains[0].workload else { panic!("a plan with users") };

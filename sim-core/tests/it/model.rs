@@ -1,9 +1,9 @@
 //! The model, and its conversion to and from the released plan.
 
 use sim_core::scenario::plan::{
-    ConsensusPlan, FeeMarketPlan, FeesPlan, Fork, LinkDiscipline, NakamotoPlan, StakePlan, WorkloadPlan,
+    ConsensusPlan, FeeMarketPlan, FeesPlan, Fork, LinkDiscipline, NakamotoPlan, StakePlan,
 };
-use sim_core::{Changes, Library, Model, Monitor, Plan, Scenario, Simulation, run_models, run_paired};
+use sim_core::{Changes, Library, Model, Monitor, Plan, Scenario, Simulation, run_models};
 use std::num::NonZeroUsize;
 use std::path::Path;
 
@@ -75,12 +75,20 @@ fn a_part_of_a_plan_can_be_assigned_to_a_model() {
 }
 
 #[test]
-fn models_run_as_their_plans_do() {
-    let scenario =
-        scenario("ethereum-2026", r#"workload: Empty, compare: [("slow", {"network.latency_scale": "2x"})]"#);
-    assert_eq!(scenario.model().chains[0].workload, WorkloadPlan::Empty);
-    let of_models = run_models(&scenario.models(), NonZeroUsize::MIN, &Monitor::new(2)).unwrap();
-    let of_plans = run_paired(&scenario.base, &scenario.arms, NonZeroUsize::MIN, &Monitor::new(2)).unwrap();
-    assert_ne!(of_models[0].digest, of_models[1].digest);
-    assert!(of_models.iter().map(|run| &run.digest).eq(of_plans.iter().map(|run| &run.digest)));
+fn models_run_with_the_fields_that_a_program_has_assigned() {
+    let keys = r#"workload: Users(rate: "2 tx/s", accounts: 50)"#;
+    let base = scenario("ethereum-2026", keys).model();
+    let (mut far, mut forked) = (base.clone(), base.clone());
+    far.network.latency_scale_ppm = 2_000_000;
+    forked.chains[0].limits.fork = Fork::Amsterdam;
+    let records = run_models(&[base, far, forked], NonZeroUsize::MIN, &Monitor::new(3)).unwrap();
+    // The same three, each written as a scenario and run alone.
+    let alone = ["", ", network: (latency_scale: 2)", ", chain: (fork: Amsterdam)"].map(|change| {
+        let mut simulation =
+            Simulation::new(scenario("ethereum-2026", &format!("{keys}{change}")).base).unwrap();
+        simulation.run().unwrap();
+        simulation.finish().digest
+    });
+    assert!(alone[0] != alone[1] && alone[0] != alone[2], "{alone:?}");
+    assert_eq!(records.into_iter().map(|record| record.digest).collect::<Vec<_>>(), alone);
 }

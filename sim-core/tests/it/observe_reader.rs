@@ -13,7 +13,6 @@ use sim_core::scenario::plan::*;
 use sim_core::simulation::Simulation;
 use sim_core::simulation::experiment::{Monitor, run_paired};
 use std::fs;
-use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
@@ -104,7 +103,6 @@ const FLEETS: [&str; 2] = [
 ];
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn rollups_and_bridges_come_back_with_the_same_answer_and_figures() {
     for fleet in FLEETS {
         let plan = fleet_support::parse(8, fleet).unwrap();
@@ -129,17 +127,9 @@ fn rollups_and_bridges_come_back_with_the_same_answer_and_figures() {
 
 #[test]
 fn folders_of_the_first_release_open_whole() {
-    // Seen even if the test passes: `eprintln!` is hidden.
-    let skipped = |why: &str| _ = writeln!(std::io::stderr(), "skipped: {why}");
-    let Some(data) = std::env::var_os("LIGHTCONE_DATA").map(PathBuf::from) else {
-        return skipped("LIGHTCONE_DATA not set");
-    };
-    for name in ["quickstart", "bridges"] {
-        let folder = data.join("compat/results").join(name);
-        if !folder.is_dir() {
-            skipped(&format!("{} is no folder", folder.display()));
-            continue;
-        }
+    let own = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../headless/tests/release/result");
+    let external = |name| Some((name, crate::common::test_data(&format!("compat/results/{name}"))?));
+    for (name, folder) in ["quickstart", "bridges"].into_iter().filter_map(external).chain([("small", own)]) {
         let read = read_results(&folder).unwrap_or_else(|error| panic!("{error}"));
         let has_rollups = read.records.iter().any(|run| !run.rollups.transactions.is_empty());
         assert_eq!(has_rollups, name == "bridges");

@@ -39,7 +39,6 @@ fn of_blocks(record: &RunRecord) -> impl Iterator<Item = (&NodeBlockRecord, &Blo
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn who_votes_before_executing_is_in_time_although_execution_takes_most_of_the_slot() {
     let before = run(busy(0.7, Pipeline::BeforeVoting));
     assert!(missed(&before) > 0.9, "{}", missed(&before));
@@ -58,7 +57,6 @@ fn who_votes_before_executing_is_in_time_although_execution_takes_most_of_the_sl
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn finality_does_not_depend_on_the_speed_of_execution_if_it_is_deferred_until_machines_fall_behind() {
     let finals = |share_of_slot: f64, pipeline| {
         let record = run(busy(share_of_slot, pipeline));
@@ -77,7 +75,6 @@ fn finality_does_not_depend_on_the_speed_of_execution_if_it_is_deferred_until_ma
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_vote_waits_for_the_state_it_depends_on_and_for_nothing_else() {
     for (pipeline, back) in [(Pipeline::AfterVoting, 1), (DEFERRED, 3)] {
         let record = run(busy(0.3, pipeline));
@@ -187,7 +184,6 @@ fn whoever_is_late_proposes_once() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn the_parts_of_every_time_add_up() {
     for pipeline in [Pipeline::BeforeVoting, Pipeline::AfterVoting, DEFERRED] {
         let record = run(busy(0.15, pipeline));

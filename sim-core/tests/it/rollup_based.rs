@@ -69,7 +69,6 @@ fn what_people_send_is_on_the_l1_with_the_next_slot() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_lost_block_of_the_l1_takes_its_batches_with_it_and_their_transactions_come_again() {
     // A network too slow for its blocks and blobs: some blocks of the L1 lose.
     let slow = [

@@ -170,7 +170,6 @@ fn whole_blobs_are_everywhere_and_nobody_asks_for_them() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn whoever_gets_no_answer_asks_somebody_else() {
     let fleet = "preset: \"zk-realtime\", demand: (rate: \"4 tx/s\"), derivers: 8, followers: 0, proof: Off, \
                  batch: (max_delay: \"12 s\", compression: 5)";
@@ -201,7 +200,6 @@ fn whoever_gets_no_answer_asks_somebody_else() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn what_a_lost_block_of_the_l1_held_is_not_derived_from_it() {
     // A network too slow for its blocks and blobs: some blocks of the L1 lose.
     let slow = ["network.bandwidth=0.15x", "chain.slot=1 s", "chain.attest_by=400 ms", "run.blocks=60"];
@@ -218,7 +216,6 @@ fn what_a_lost_block_of_the_l1_held_is_not_derived_from_it() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn partitions_change_nothing_and_shared_blobs_are_derived_too() {
     let fleet = "count: 20, preset: \"op-like\", demand: (rate: \"20 tx/s\"), sequencers: 2, derivers: 2, proof: Off, \
                  batch: (max_delay: \"10 s\", compression: 5, sharing: true)";

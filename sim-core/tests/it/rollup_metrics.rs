@@ -239,7 +239,6 @@ fn a_journey_is_one_action_however_many_transactions_it_takes() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn the_cheapest_number_of_rollups_follows_what_waiting_costs() {
     let fleet = format!("followers: 0, {}", speed_for(0.075));
     // One sequencer is overloaded. Each further rollup pays for blobs of its own, and shortens the queue.
@@ -326,7 +325,6 @@ fn an_overloaded_sequencer_executes_its_capacity_however_long_its_blocks_are() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn tables_give_a_rate_in_the_unit_of_their_column() {
     let (field, until) = ("rollups.0.demand.rate=2 tx/s..40 tx/s", "rollup_tx_per_second >= 10 tx/s");
     let (_dir, store, _, question) = ask("", field, &[until], &Extras::default(), &[]).expect("a question");

@@ -29,7 +29,6 @@ fn run(plan: Result<Plan, String>) -> RunRecord {
 
 /// The demand is more than four blobs per slot, and a block holds three.
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn an_overloaded_rollup_posts_the_lesser_of_its_window_and_the_blob_limit() {
     let blobs = ["chain.blobs.target=2", "chain.blobs.max=3", "chain.blobs.max_per_transaction=3"];
     for (batch, expected) in [("in_flight: 2", 2.0 / 3.0), ("in_flight: 8", 1.0), ("in_flight: 1", 1.0 / 3.0)]
@@ -58,7 +57,6 @@ fn batches_of_orphaned_blocks_are_included_again_in_nonce_order() {
 
 /// Batches of two blobs leave a third, and further rollups add nothing.
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn one_rollup_fills_all_blobs_and_more_rollups_post_no_more() {
     let blobs = ["chain.blobs.target=2", "chain.blobs.max=3", "rollups.0.batch.max_blobs=2", "run.blocks=4"];
     for count in ["rollups.0.count=1", "rollups.0.count=3"] {
@@ -101,7 +99,6 @@ fn blob_gas_starts_at_a_sixteenth_of_the_base_fee() {
 
 /// Base in summer 2026: a transaction every 72 s in the median, with six blobs filled to 96 % (aubury.org), at about 113 tx/s.
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn the_base_preset_posts_at_the_measured_cadence() {
     let fleet = r#"preset: "base-like", proof: Off, followers: 0, demand: (rate: "113 tx/s")"#;
     let record = run(crate::fleet_support::parse(21, fleet));

@@ -102,7 +102,6 @@ fn what_traders_gain_pools_lose_and_what_is_paid_is_received() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn equal_plans_give_equal_digests_in_one_two_or_three_partitions() {
     let mut plan = parse(&fleet(3, THREE, "0.02 gwei")).unwrap();
     plan.run.blocks = 5;
@@ -163,7 +162,6 @@ fn mistakes_are_one_message_with_their_place() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn transactions_of_a_sender_arrive_in_their_order_and_are_in_the_next_block() {
     let one = "searchers: (count: 1, window: \"10 s\")";
     let record = run(parse(&fleet(1, one, "0.002 gwei")).unwrap());

@@ -167,7 +167,6 @@ fn all_rollups_have_their_blocks_at_the_same_time() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn partitions_change_nothing_and_neither_does_a_checkpoint() {
     let whole = assert_partition_invariant(plan(EXECUTION, ""));
     let mut simulation = Simulation::new(whole.plan.clone()).expect("a sound plan");

@@ -92,7 +92,6 @@ fn assert_near(summary: &ArmSummary, name: &str, expected: f64, tolerance: f64) 
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn views_that_are_slower_than_the_slot_all_finish() {
     let file = File::new(&format!("run: (blocks: 40, warm_up: 0), {FOUR_NODES}"));
     let summary = file.summary(&["network.latency_scale=15"]);
@@ -111,7 +110,6 @@ fn views_that_are_slower_than_the_slot_all_finish() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_slot_that_no_view_can_keep_is_reported_as_achieved() {
     let file = File::new(&format!(r#"run: (blocks: 200, warm_up: 3), chain: (slot: "10 ms"), {FOUR_NODES}"#));
     let answer = analyse(&file.runs(&[])).answer.headline;
@@ -123,7 +121,6 @@ fn a_slot_that_no_view_can_keep_is_reported_as_achieved() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn the_last_mined_blocks_get_their_confirmations() {
     let file = File::new(&format!("run: (blocks: 30, warm_up: 5), {MINERS}, {FOUR_NODES}"));
     for seed in 1..=20 {

@@ -21,8 +21,8 @@ const REVERTING: &str = r#"(version: 1, base: "ethereum-2026", run: (blocks: 2, 
     workload: Users(rate: "4 tx/s", accounts: 20, application: (
         contracts: [(name: "c", artifact: "counter.json")], calls: [(to: "c", call: "f")])))"#;
 
-/// A contract whose first call succeeds, and whose later ones loop until they run out of gas.
-const COUNTER: &str = r#"{"bytecode": "0x600c8060093d393df35b5f545f5760015f55000000",
+/// A contract whose first call succeeds, and whose later ones run out of gas on a terabyte of memory.
+const COUNTER: &str = r#"{"bytecode": "0x600c8060093d393df35f5460281b515060015f5500",
     "abi": [{"type": "function", "name": "f", "inputs": [], "outputs": [], "stateMutability": "nonpayable"}]}"#;
 
 fn options() -> RunOptions<'static> {

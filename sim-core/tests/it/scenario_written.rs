@@ -29,7 +29,6 @@ fn assert_repeats(plan: &Plan, whose: &str) {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_plan_written_out_as_a_file_asks_for_the_same_run() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios");
     let mut files: Vec<PathBuf> =
@@ -343,7 +342,6 @@ fn assert_plain(lines: &[String]) {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn every_key_is_told_by_its_name_with_its_value_as_written() {
     let texts = scenarios();
     let plans: Vec<Plan> = texts.iter().map(|text| base(text)).collect();

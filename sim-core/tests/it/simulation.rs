@@ -86,7 +86,9 @@ fn varied() -> Vec<Plan> {
     held_up.network.connections = connections;
     let mut lossy = shared.clone();
     lossy.network.connections = connections;
-    vec![plan(60), flood, cautious, forking(), gossiped, shared, both_ends, held_up, lossy]
+    let mut plans = vec![plan(60), flood, cautious, forking(), gossiped, shared, both_ends, held_up, lossy];
+    plans.iter_mut().for_each(common::shorten_calls);
+    plans
 }
 
 #[test]
@@ -108,7 +110,6 @@ fn a_small_chain_becomes_final_everywhere() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn the_parts_of_every_time_add_up_to_the_nanosecond() {
     for (number, plan) in varied().into_iter().enumerate() {
         let record = run(plan);
@@ -128,20 +129,19 @@ fn the_parts_of_every_time_add_up_to_the_nanosecond() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn the_number_of_partitions_does_not_change_a_result() {
     for plan in varied() {
-        let digests = [1, 2, 3, 8].map(|partitions| {
+        let digest = |partitions: &_| {
             let mut plan = plan.clone();
-            plan.run.partitions = partitions;
+            plan.run.partitions = *partitions;
             run(plan).digest
-        });
+        };
+        let digests: Vec<String> = common::sample(&[1, 3][..], &[1, 2, 3, 8]).iter().map(digest).collect();
         assert!(digests.iter().all(|d| *d == digests[0]), "{digests:?}");
     }
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn repeating_threads_and_observation_do_not_change_a_result() {
     let digest = run(plan(40)).digest;
     assert_eq!(run(plan(40)).digest, digest);

@@ -15,7 +15,9 @@ fn varied() -> Vec<Plan> {
     cautious.network.forward = ForwardRule::AfterExecution;
     let mut slow = plan(50);
     slow.network.bandwidth_scale_ppm = 150_000;
-    vec![plan(60), cautious, slow, broadcast(80, 8, 50_000)]
+    let mut plans = vec![plan(60), cautious, slow, broadcast(80, 8, 50_000)];
+    plans.iter_mut().for_each(common::shorten_calls);
+    plans
 }
 
 fn taken(simulation: &Simulation, observer: &mut Observer, request: &Request) -> Snapshot {
@@ -25,7 +27,6 @@ fn taken(simulation: &Simulation, observer: &mut Observer, request: &Request) ->
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn being_watched_changes_nothing() {
     for plan in varied() {
         let mut unwatched = Simulation::new(plan.clone()).unwrap();
@@ -46,7 +47,6 @@ fn being_watched_changes_nothing() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_snapshot_agrees_with_the_record_of_the_run() {
     for plan in varied() {
         let executes = matches!(plan.chains[0].consensus, ConsensusPlan::Slots(_));
@@ -87,7 +87,6 @@ fn a_snapshot_agrees_with_the_record_of_the_run() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn the_way_of_a_block_has_no_gaps_and_ends_when_the_node_has_executed_it() {
     for plan in varied() {
         let executes = matches!(plan.chains[0].consensus, ConsensusPlan::Slots(_));
@@ -154,7 +153,6 @@ fn crowded() -> Simulation {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn looking_at_links_and_groups_changes_nothing() {
     for plan in varied() {
         let mut unwatched = Simulation::new(plan.clone()).unwrap();

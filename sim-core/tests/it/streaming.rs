@@ -49,7 +49,6 @@ fn assert_same(streamed: &RunRecord, kept: &RunRecord) {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_base_and_an_arm_with_its_blocks_give_the_same_records_when_they_stream() {
     let (folder, plan) = (tempfile::tempdir().expect("a folder"), small(&[]));
     let [streamed, kept] = [Some(folder.path()), None].map(|to| run(&plan, &Resources::default(), to));

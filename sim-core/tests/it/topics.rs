@@ -63,7 +63,6 @@ fn a_topic_can_spread_in_another_way_than_the_rest() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_topic_that_spreads_like_the_rest_changes_nothing() {
     let plain = run(&slots("gossip: Gossipsub()"));
     let same = run(&slots("gossip: Gossipsub(), protocols: { \"Votes\": Gossipsub(history_length: 6) }"));

@@ -37,7 +37,6 @@ impl Study for Small {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn every_page_of_a_study_is_generated_and_its_scenarios_load() {
     let lab = repository();
     let studies = all(&lab).unwrap();

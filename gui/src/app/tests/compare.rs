@@ -46,7 +46,6 @@ fn go(window: &mut Harness<'_, App>, at_ns: u64) {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn compared_arms_stand_on_one_clock_and_have_the_digests_they_have_without_the_window() {
     let mut window = compared("compare.ron");
     let scenario = window.state().session.opened.as_ref().expect("it is open").scenario.clone();
@@ -81,7 +80,6 @@ fn compared_arms_stand_on_one_clock_and_have_the_digests_they_have_without_the_w
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_name_shows_that_run_in_the_other_panels_and_numbers_have_differences() {
     let mut window = compared("names.ron");
     go(&mut window, 9_000_000_000);
@@ -106,7 +104,6 @@ fn a_name_shows_that_run_in_the_other_panels_and_numbers_have_differences() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn the_first_difference_is_found_and_all_clocks_go_there() {
     let mut window = compared("difference.ron");
     window.get_by_label("First difference of 10x EVM").click();
@@ -130,7 +127,6 @@ fn the_first_difference_is_found_and_all_clocks_go_there() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn after_the_comparison_everything_is_as_it_was_and_undo_still_works() {
     let mut window = window("aside.ron", &arms());
     paused(&mut window);

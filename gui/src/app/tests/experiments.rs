@@ -78,7 +78,6 @@ fn finished<'w>(window: &'w mut Harness<'_, App>) -> &'w View {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_exported() {
     let (mut window, folder) = start_page();
     window.get_by_label_contains("How many rollups does a demand of 10,000 tx/s").click();

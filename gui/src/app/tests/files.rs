@@ -56,7 +56,6 @@ pub(super) fn drop_on(window: &mut Harness<'_, App>, path: &Path) {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_run_that_was_changed_is_saved_and_replays_from_the_file_to_the_same_digest() {
     let mut window = window("saved.ron", SMALL);
     let path = file("saved.ron", SMALL);
@@ -137,7 +136,6 @@ fn running_from_the_start_keeps_the_interventions_that_were_made() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_broken_file_is_shown_with_its_problem_at_the_line_and_can_be_mended_and_run() {
     let mut window = window("sound.ron", SMALL);
     idle(&mut window);
@@ -165,7 +163,6 @@ fn a_broken_file_is_shown_with_its_problem_at_the_line_and_can_be_mended_and_run
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_problem_appears_while_it_is_written_and_the_field_is_explained() {
     let mut window = window("typed.ron", SMALL);
     paused(&mut window);
@@ -292,7 +289,6 @@ fn what_needs_more_than_the_machine_has_is_refused_and_what_ran_goes_on() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_panic_in_the_simulation_is_a_message_and_the_work_can_go_on() {
     let mut window = window("panic.ron", SMALL);
     paused(&mut window);
@@ -311,7 +307,6 @@ fn a_panic_in_the_simulation_is_a_message_and_the_work_can_go_on() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_new_scenario_is_saved_where_the_dialog_says_and_replaces_nothing_unasked() {
     let mut window = window("before.ron", SMALL);
     paused(&mut window);
@@ -366,7 +361,6 @@ fn a_file_that_another_program_has_changed_is_not_replaced_unasked() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn unsaved_work_of_a_window_that_is_gone_is_offered_and_goes_on() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let mine = SMALL.replace("seed: 3", "seed: 4");
@@ -401,7 +395,6 @@ fn unsaved_work_of_a_window_that_is_gone_is_offered_and_goes_on() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn every_command_is_in_the_palette_and_the_keys_are_listed() {
     let mut window = window("keys.ron", SMALL);
     paused(&mut window);

@@ -86,7 +86,6 @@ fn brushed_nodes_are_compared_with_the_rest_everywhere() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn every_plot_has_its_numbers_beside_it() {
     let mut window = on_its_way("numbers.ron");
     for title in [
@@ -142,7 +141,6 @@ fn all_plots_are_written_as_drawings_and_numbers() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_node_is_found_in_the_tree_and_in_the_network() {
     let mut window = on_its_way("tree.ron");
     for (tab, image) in [("Tree", "Block propagation by sender"), ("Network", "Network topology")] {

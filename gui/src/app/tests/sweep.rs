@@ -90,7 +90,6 @@ fn a_dropped_sweep_opens_with_its_failed_runs_and_their_reasons() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn points_that_make_no_grid_are_listed_and_can_be_run() {
     let folder = sweep_of("one-by-one", "design: OneAtATime, ");
     let mut window = window("open-points.ron", SMALL);
@@ -122,7 +121,6 @@ fn what_is_no_sweep_is_a_message_and_the_window_goes_on() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_map_of_limits_is_opened_and_the_scenario_at_a_limit_is_run() {
     use sim_core::sweep::find::{Asked, Progress, Question, answer, page};
     let scenario = file("limits-base.ron", SMALL);

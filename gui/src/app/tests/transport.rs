@@ -9,7 +9,6 @@ fn still(window: &mut Harness<'_, App>) {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn the_keys_play_pause_and_step_by_events_and_blocks() {
     let mut window = window("keys-of-time.ron", SMALL);
     paused(&mut window);
@@ -52,7 +51,6 @@ fn the_keys_play_pause_and_step_by_events_and_blocks() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn speeds_go_from_a_thousandth_to_no_limit_by_keys_and_slider() {
     let mut window = window("speeds.ron", SMALL);
     paused(&mut window);
@@ -101,7 +99,6 @@ fn at_a_thousandth_of_real_time_little_happens_and_without_a_limit_much() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn every_knob_is_an_intervention_with_its_time_in_the_text_and_can_be_taken_back() {
     let mut window = window("knobs.ron", SMALL);
     // So high that all knobs are in sight.

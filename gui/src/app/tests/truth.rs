@@ -34,7 +34,6 @@ fn finished(window: &mut Harness<'_, App>) {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn throughput_and_verdict_of_a_broken_chain_are_those_of_the_report() {
     let mut window = window("broken-chain.ron", BROKEN);
     finished(&mut window);
@@ -143,7 +142,6 @@ fn interventions_that_the_file_brought_can_be_taken_back_and_made_again() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn blocks_that_were_computed_stay_on_the_timeline_after_going_back() {
     let mut window = window("ahead.ron", SMALL);
     paused(&mut window);
@@ -177,7 +175,6 @@ fn a_change_after_the_end_is_offered_earlier() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn the_first_difference_names_the_event_and_the_settings() {
     let arms =
         SMALL.replace("workload:", "compare: [(\"10x EVM\", { \"execution.speed\": 10.0 })],\n  workload:");

@@ -8,8 +8,9 @@ mod ranges;
 mod recorded;
 mod witness;
 
+use crate::sample;
 use node::{Answer, Node};
-use recorded::{answer_from, recorded, rpc_block, traces};
+use recorded::{CALLS, TRANSFER, answer_from, own, recorded, rpc_block, traces};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::{Command, Output};
@@ -134,11 +135,13 @@ fn refused(node: &Node, number: &str, code: i32) -> String {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn recorded_blocks_are_imported_with_and_without_a_tracer() {
     // Frontier, Spurious Dragon, Byzantium and London (both with a block hash), the merge, Cancun.
-    for name in ["46147", "4330482", "5526571", "15537393", "15752489", "19426587", "19933122"] {
-        let Some(file) = recorded(name) else { continue };
+    let mainnet = ["46147", "4330482", "5526571", "15537393", "15752489", "19426587", "19933122"];
+    let mainnet = sample(&["46147", "15537393", "19933122"][..], &mainnet)
+        .iter()
+        .filter_map(|name| Some((*name, recorded(name)?)));
+    for (name, file) in mainnet.chain([(CALLS, own(CALLS))]) {
         let block = rpc_block(&file);
         let recorded_size = file["block_size_bytes"].clone();
         // Before Shanghai there were none; then the record says null.
@@ -170,7 +173,7 @@ fn recorded_blocks_are_imported_with_and_without_a_tracer() {
 
 #[test]
 fn a_tracer_that_misleads_is_done_without() {
-    let Some(file) = recorded("19933122") else { return };
+    let file = own(CALLS);
     let block = rpc_block(&file);
     let traces = traces(&file);
     // The first is missing, so that later states pass for earlier ones.
@@ -181,16 +184,20 @@ fn a_tracer_that_misleads_is_done_without() {
             "debug_traceBlockByNumber" => Answer::Result(told.clone()),
             _ => answer_from(&file, &block, method, params),
         });
-        imported(&node, "19933122");
+        imported(&node, CALLS);
     }
 }
 
 #[test]
 fn a_node_that_lies_is_found_out() {
-    let Some(file) = recorded("19933122") else { return };
+    let file = own(CALLS);
     type Lie = fn(&mut Value, &mut Value);
     let lies: [(&str, Lie); 10] = [
-        ("withdrawals' root", |_, block| block["withdrawals"][3]["amount"] = json!("0x5")),
+        ("withdrawals' root", |_, block| {
+            let address = block["miner"].clone();
+            block["withdrawals"] =
+                json!([{ "index": "0x1", "validatorIndex": "0x1", "address": address, "amount": "0x5" }]);
+        }),
         ("it reports 1 uncles", |_, block| block["uncles"] = json!([block["hash"]])),
         ("hashes to", |_, block| block["transactions"][0]["nonce"] = json!("0x5")),
         ("is signed by", |_, block| {
@@ -223,8 +230,8 @@ fn a_node_that_lies_is_found_out() {
             }
             answer_from(&file, &block, method, params)
         });
-        let message = refused(&node, "19933122", 1);
-        assert!(message.contains("block 19933122") && message.contains(says), "{says}: {message}");
+        let message = refused(&node, CALLS, 1);
+        assert!(message.contains(&format!("block {CALLS}")) && message.contains(says), "{says}: {message}");
     }
 }
 
@@ -271,7 +278,7 @@ fn an_answer_without_end_is_not_read_to_its_end() {
 
 #[test]
 fn a_request_is_repeated_while_the_node_is_busy_but_not_forever() {
-    let Some(file) = recorded("46147") else { return };
+    let file = own(TRANSFER);
     let block = rpc_block(&file);
     for (busy, fine) in [(1, true), (2, false)] {
         let (file, block) = (file.clone(), block.clone());
@@ -281,20 +288,21 @@ fn a_request_is_repeated_while_the_node_is_busy_but_not_forever() {
             _ => answer_from(&file, &block, method, params),
         });
         if fine {
-            imported(&node, "46147");
+            imported(&node, TRANSFER);
         } else {
-            let message = refused(&node, "46147", 1);
+            let message = refused(&node, TRANSFER, 1);
             assert!(message.contains("HTTP status 503 (busy), tried 2 times"), "{message}");
         }
     }
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_node_that_fails_in_the_middle_leaves_nothing_behind() {
-    let Some(file) = recorded("46147") else { return };
+    let file = own(TRANSFER);
     let block = rpc_block(&file);
-    for method_that_fails in ["eth_getBalance", "eth_getTransactionCount", "eth_getCode"] {
+    for method_that_fails in
+        ["eth_getCode", "eth_getBalance", "eth_getTransactionCount"].into_iter().take(sample(1, 3))
+    {
         for answer in
             [|| Answer::Never, || Answer::Broken, || Answer::Raw(200, "{}"), || Answer::Result(json!("zz"))]
                 as [fn() -> Answer; 4]
@@ -304,7 +312,7 @@ fn a_node_that_fails_in_the_middle_leaves_nothing_behind() {
                 method if method == method_that_fails => answer(),
                 _ => answer_from(&file, &block, method, params),
             });
-            let message = refused(&node, "46147", 1);
+            let message = refused(&node, TRANSFER, 1);
             assert!(message.contains(method_that_fails), "{message}");
         }
     }

@@ -7,7 +7,23 @@ use serde_json::{Map, Value, json};
 use std::io::Write;
 use std::path::PathBuf;
 
-/// A recorded block as its file holds it, or `None` without the data.
+/// Our own blocks: one with a single transfer, and one with calls that depend on each other.
+pub const TRANSFER: &str = "20000003";
+pub const CALLS: &str = "20000004";
+
+/// One of our own blocks as its file holds it.
+pub fn own(name: &str) -> Value {
+    let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../parallel-evm/tests/blocks");
+    let file = std::fs::File::open(folder.join(format!("{name}.json.gz"))).unwrap();
+    let mut file: Value = serde_json::from_reader(flate2::read::GzDecoder::new(file)).unwrap();
+    // Requests name addresses without the checksum's capitals.
+    let accounts = file["pre_state"].as_object().unwrap().iter();
+    file["pre_state"] =
+        accounts.map(|(address, account)| (address.to_lowercase(), account.clone())).collect();
+    file
+}
+
+/// A block of mainnet as its file holds it, or `None` without the data.
 pub fn recorded(name: &str) -> Option<Value> {
     let skipped = |why: &str| {
         // Not by a print macro: the test harness would swallow it.

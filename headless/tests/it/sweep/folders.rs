@@ -42,7 +42,6 @@ fn other_peoples_folders_are_left_alone() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_changed_sweep_is_told_apart_from_the_one_in_the_folder_and_nothing_is_overwritten() {
     let bench = Bench::new(SWEEP);
     bench.fine("run", "out", &["--shard", "1/8"]);

@@ -153,7 +153,6 @@ fn a_full_disk_ends_the_call_with_a_message_and_nothing_half_written() {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_sweep_over_the_network_executes_each_distinct_block_once() {
     let scenario = "(version: 1, base: \"ethereum-2026\", seed: 1, run: (blocks: 3, warm_up: 1), nodes: (count: 30), \
                     workload: Users(rate: \"40 tx/s\"))";

@@ -82,10 +82,9 @@ fn mixed(seed: u64) -> RandomBlock {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn random_blocks_of_both_worlds_yield_the_same_from_every_engine() {
-    let (mut calls, mut aborts) = (0, 0);
-    for seed in 0..300 {
+    let (blocks, mut calls, mut aborts) = (crate::sample(30, 300), 0, 0);
+    for seed in 0..blocks {
         let mut random = mixed(seed);
         random.settle_for(Executor::serial().with_programs(true));
         let serial = Executor::serial().with_programs(true).execute(&random.block, &random.state).unwrap();
@@ -107,7 +106,7 @@ fn random_blocks_of_both_worlds_yield_the_same_from_every_engine() {
             assert!(report.reads.iter().all(within), "block {seed}");
         }
     }
-    assert!(calls > 300 && aborts > 0, "{calls} calls of programs, {aborts} aborts");
+    assert!(u64::from(calls) > blocks && aborts > 0, "{calls} calls of programs, {aborts} aborts");
 }
 
 #[test]

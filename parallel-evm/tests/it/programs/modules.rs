@@ -52,10 +52,10 @@ fn config() -> Config {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_random_module_does_the_same_from_every_engine() {
     let (mut programs, mut ended, mut paid) = (0, 0, 0);
-    for seed in 0..200_u64 {
+    let modules = crate::sample(40, 200_u64);
+    for seed in 0..modules {
         let mut choices = vec![0; 4_096];
         let mut block = keccak256(seed.to_be_bytes());
         for part in choices.chunks_mut(32) {
@@ -73,5 +73,8 @@ fn a_random_module_does_the_same_from_every_engine() {
             Err(reason) => assert!(!reason.to_string().is_empty()),
         }
     }
-    assert!(programs > 100 && ended > 0 && paid > 100, "{programs} programs, {ended} ended, {paid} did much");
+    assert!(
+        programs > modules / 2 && ended > 0 && paid > modules / 2,
+        "{programs} programs, {ended} ended, {paid} did much"
+    );
 }

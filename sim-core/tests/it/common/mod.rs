@@ -8,10 +8,28 @@ pub use partitions::assert_partition_invariant;
 use sim_core::execution::profile;
 use sim_core::net::data;
 use sim_core::scenario::plan::*;
+use std::io::Write;
+use std::path::PathBuf;
 
 /// The size of a sample: `large` with `LIGHTCONE_SAMPLES=large`, as in `.ci/full`, and `small` otherwise.
 pub fn sample<T>(small: T, large: T) -> T {
     if std::env::var_os("LIGHTCONE_SAMPLES").is_some_and(|size| size == "large") { large } else { small }
+}
+
+/// A folder of the test data; `None`, with a note, if it is not there.
+pub fn test_data(name: &str) -> Option<PathBuf> {
+    let folder = std::env::var_os("LIGHTCONE_DATA").map(|data| PathBuf::from(data).join(name));
+    let folder = folder.filter(|folder| folder.is_dir());
+    if folder.is_none() {
+        // The test harness would capture `eprintln!`.
+        let _ = writeln!(std::io::stderr(), "skipped: no {name} in LIGHTCONE_DATA");
+    }
+    folder
+}
+
+/// The folder of the recorded blocks that are in the repository.
+pub fn own_blocks() -> PathBuf {
+    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../parallel-evm/tests/blocks")
 }
 
 /// A small network of `nodes` nodes with people on it.
@@ -50,6 +68,13 @@ pub fn plan(nodes: u32) -> Plan {
         interventions: Vec::new(),
         rollups: Vec::new(),
         chains: vec![chain("main")],
+    }
+}
+
+/// For a small sample, shortens the loops of a plan's calls, which take most of its CPU time.
+pub fn shorten_calls(plan: &mut Plan) {
+    if let WorkloadPlan::Users(users) = &mut plan.chains[0].workload {
+        users.compute_iterations = sample(20, users.compute_iterations);
     }
 }
 

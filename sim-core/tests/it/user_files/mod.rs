@@ -14,7 +14,7 @@ mod tables;
 
 use sim_core::scenario::plan::{Plan, TopologyPlan};
 use sim_core::scenario::{Changes, Scenario};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// A folder with files and a scenario of a few nodes.
 struct Desk(tempfile::TempDir);
@@ -220,35 +220,22 @@ fn the_examples_of_the_manual_are_read() {
     }
 }
 
-/// Small inputs that once went wrong, beside the recorded data.
+/// Small inputs that once went wrong.
 #[test]
 fn known_faults_give_their_right_result() {
-    let Some(root) = std::env::var_os("LIGHTCONE_DATA").map(PathBuf::from) else {
-        use std::io::Write;
-        // Not `eprintln!`, which the test harness would hide.
-        let _ = writeln!(std::io::stderr(), "skipped: LIGHTCONE_DATA not set");
-        return;
-    };
-    let load = |scenario: &str, set: &str| {
-        let set = if set.is_empty() { Vec::new() } else { vec![set.to_owned()] };
-        let changes = Changes { set, ..Changes::default() };
-        Scenario::load_with(root.join("faults").join(scenario), &changes).map_err(|e| e.to_string())
-    };
-    for (file, edges) in [
-        ("edges-networkx.edgelist", vec![(0, 1), (0, 3), (1, 2), (2, 3)]),
-        ("edges-gephi.csv", vec![(0, 1), (1, 2), (2, 3)]),
-        ("edges-bom.csv", vec![(0, 1), (1, 2), (2, 3)]),
-    ] {
-        let scenario = load("edges.ron", &format!("network.topology=File(\"{file}\")"));
-        let plan = scenario.unwrap_or_else(|e| panic!("{e}")).base;
-        assert_eq!(plan.network.topology, TopologyPlan::Given { name: file.to_owned(), edges });
+    let desk = Desk::new();
+    assert_eq!(desk.edges("0 1 {}\n1 2 {}\n2 3 {}\n3 0 {}\n", 4), Ok(vec![(0, 1), (0, 3), (1, 2), (2, 3)]));
+    let gephi = "Source,Target,Type,Id,Label,Weight\n0,1,Undirected,0,,1.0\n1,2,Undirected,1,,1.0\n2,3,Undirected,2,,1.0\n";
+    for content in [gephi, "\u{feff}from,to\n0,1\n1,2\n2,3\n"] {
+        assert_eq!(desk.edges(content, 4), Ok(vec![(0, 1), (1, 2), (2, 3)]), "{content}");
     }
-    let from_one =
-        load("edges.ron", "network.topology=File(\"edges-from-one.csv\")").expect_err("4 of 4 from 0");
+    let from_one = desk.edges("1,2\n2,3\n3,4\n", 4).expect_err("4 of 4 from 0");
     assert!(from_one.contains("count from 1"), "{from_one}");
-    assert!(load("edges-typo.ron", "").expect_err("the letter O").contains("edges-typo.csv:1:1: `O`"));
-    assert!(load("pings.ron", "").expect_err("round trips?").contains("RoundTrip(\"pings.csv\")"));
+    let typo = desk.edges("O,1\n1,2\n2,3\n3,4\n4,5\n5,0\n", 6).expect_err("the letter O is no heading");
+    assert!(typo.contains("edges:1:1: `O`"), "{typo}");
     let pings =
-        load("pings.ron", "network.latency=RoundTrip(\"pings.csv\")").unwrap_or_else(|e| panic!("{e}"));
-    assert_eq!(pings.base.network.latency.one_way_ns[0], [200_000, 106_000_000, 133_000_000]);
+        ",London,Tokyo,Sydney\nLondon,0.4,212.0,266.0\nTokyo,212.4,0.5,104.2\nSydney,265.8,104.0,0.3\n";
+    assert_eq!(desk.round_trips(pings).expect("a table")[0], [200_000, 106_000_000, 133_000_000]);
+    let unsaid = desk.load(r#"nodes: (regions: "even"), network: (latency: "pings.csv")"#, &[]);
+    assert!(unsaid.expect_err("round trips?").contains("RoundTrip(\"pings.csv\")"));
 }

@@ -41,7 +41,6 @@ fn mutate(original: &[u8], seed: u64) -> Vec<u8> {
 }
 
 #[test]
-#[ignore = "slow; run by .ci/full"]
 fn a_damaged_file_gives_a_valid_network_or_an_error_that_names_it() {
     let nodes = "nodes: (from: \"mutant.csv\"), network: (topology: FullMesh)";
     let graph = "nodes: (from: \"mutant.csv\"), network: (topology: File(\"mutant.csv\"))";
@@ -59,7 +58,7 @@ fn a_damaged_file_gives_a_valid_network_or_an_error_that_names_it() {
         ("nodes: (hardware: \"mutant.csv\")", b"class,mbps,cores,share\nhome,25,4,1\nrack,1 Gbit/s,8,2\n"),
     ] {
         let (mut read, mut refused) = (0, 0);
-        for seed in 0..500 {
+        for seed in 0..crate::common::sample(150, 500) {
             match desk.put("mutant.csv", mutate(original, seed)).network(lines) {
                 Ok(network) => {
                     let count = network.regions.len().max(3) as u32;
