@@ -82,7 +82,7 @@ const QUICK: &[Pin] = &[
     ("reality-mainnet-columns", "3 blobs: first to last column", 20.01),
     ("reality-mainnet-columns", "20 blobs against one: all columns", 133.2),
     ("mainnet-slots", "predicted: arrival before 2.0 s, wrong head", 0.03509),
-    ("mainnet-slots", "predicted: arrival later, wrong head", 2.945),
+    ("mainnet-slots", "fitted: arrival later, wrong head", 2.945),
     ("mainnet-blobs", "predicted: traffic of a supernode, 14 blobs", 19.77),
     ("mainnet-finality", "predicted: a rollup's transaction, median", 18.69),
     ("attestation-bundles", "two thirds in aggregates after 8 s, median", 550.7),

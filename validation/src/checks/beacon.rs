@@ -1,6 +1,7 @@
 //! The preset `mainnet` against measurements of Ethereum's slots.
 //!
-//! Each row says whether it is an input, was fitted, or is predicted. Only predicted rows are evidence.
+//! Each row says whether it is an input, was fitted, or is predicted. Only predicted rows are evidence. A measurement to which any
+//! version of the model was fitted stays fitted, so a new prediction needs new data.
 
 use super::reality::within;
 use crate::check::{Check, Effort, Finding, Row};
@@ -159,8 +160,9 @@ fn by_arrival(blocks: &[&BlockRecord], effort: Effort, sample: &str) -> Vec<Row>
         }
         let missed =
             mean(own().map(|block| 100.0 * (1.0 - block.timely_stake as f64 / block.total_stake as f64)));
+        let role = if to.is_finite() { "predicted" } else { "fitted" };
         rows.push(Row::new(
-            format!("predicted: arrival {name}, wrong head"),
+            format!("{role}: arrival {name}, wrong head"),
             missed,
             within(wrong, 0.4),
             "%",
@@ -184,7 +186,7 @@ fn slots(effort: Effort) -> Result<Finding> {
         ("input: publication, p90", "published_p90_ms", 2_510.0, 0.4, "ms"),
         ("input: blobs per block", "blobs_per_block", 4.9, 0.25, ""),
         ("fitted: gas per second", "gas_per_second", 2.5e6, 0.25, "gas/s"),
-        ("predicted: attestations, median", "attested_p50_ms", 2_916.0, 0.25, "ms"),
+        ("fitted: attestations, median", "attested_p50_ms", 2_916.0, 0.25, "ms"),
         ("predicted: attestations, p95", "attested_p95_ms", 4_971.0, 0.4, "ms"),
     ] {
         let values = records.iter().map(|record| metric(record, name)).collect::<Result<Vec<_>>>()?;
@@ -198,7 +200,7 @@ fn slots(effort: Effort) -> Result<Finding> {
     let missed =
         run(nodes, slots, 1, &["chain.publication.missed=1", "workload=Empty", "chain.demand=None"])?;
     for (name, percentile, measured, share) in [("two thirds", 1, 640.0, 0.25), ("95 %", 2, 1_572.0, 0.4)] {
-        let case = format!("fitted: missed slot, {name} of the attestations");
+        let case = format!("fitted after a miss: missed slot, {name} of the attestations");
         rows.push(Row::new(
             case,
             after_deadline_ms(&missed, percentile),
