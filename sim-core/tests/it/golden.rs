@@ -1,16 +1,19 @@
-//! Golden runs: a reduced variant of every shipped scenario with its arms, one test each; and what `check` estimates.
+//! Golden runs: a reduced variant of every preset and shipped scenario, one test each; and what `check` estimates.
 //!
-//! A digest changes when the behaviour of the simulator does, and the metrics beside it show by how much. If that was
+//! A digest changes when the behaviour of the simulator does, and the [`key_metrics`] show by how much. If that was
 //! meant, say so in the changelog and write the new lines with
 //! `LIGHTCONE_BLESS=1 cargo test --workspace --profile checked --test it golden::`.
 
+mod key_metrics;
+
 use crate::common::sample;
+use sim_core::observe::outcome::metric_of;
 use sim_core::observe::record::RunRecord;
-use sim_core::observe::{analyse, metrics};
 use sim_core::scenario::plan::ConsensusPlan;
-use sim_core::scenario::{Changes, Scenario};
+use sim_core::scenario::{Changes, Library, Scenario, presets};
 use sim_core::simulation::cost;
 use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::summarise;
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::num::NonZeroUsize;
@@ -19,8 +22,7 @@ use std::sync::{Mutex, PoisonError};
 
 /// What every scenario is reduced to.
 const SMALL: [&str; 3] = ["nodes.count=60", "run.blocks=3", "run.warm_up=1"];
-/// The metrics that stand beside a digest.
-const METRICS: [&str; 3] = ["verified_p95_ms", "final_p50_ms", "gas_per_second"];
+const THREADS: NonZeroUsize = NonZeroUsize::new(2).expect("not zero");
 /// Scenarios with expensive arms. Only their first arm runs, except with large samples.
 const EXPENSIVE: [&str; 10] = [
     "bandwidth-wall",
@@ -131,8 +133,57 @@ golden! {
     worst_precompiles: ["chain.gas_limit=\"20 Mgas\""],
 }
 
+/// A test for each preset, with its further reductions.
+macro_rules! presets {
+    ($($name:ident: [$($set:literal),* $(,)?],)*) => {
+        mod preset {
+            pub const NAMES: &[&str] = &[$(stringify!($name)),*];
+            $(#[test] fn $name() { super::check_preset(&stringify!($name).replace('_', "-"), &[$($set),*]); })*
+        }
+    };
+}
+
+presets! {
+    aptos: ["nodes.count=30", "run.blocks=24"],
+    broadcast: [],
+    bsc: ["nodes.count=21", "run.blocks=16"],
+    ethereum_2026: [],
+    glamsterdam: [],
+    hotstuff: ["run.blocks=12"],
+    mainnet: ["workload.accounts=300"],
+    mainnet_glamsterdam: ["workload.accounts=300"],
+    monad: ["run.blocks=12"],
+    rollups_2026: ["workload.accounts=300", r#"economy.demand.rate="40 tx/s""#, "economy.demand.accounts=200"],
+    solana_alpenglow: ["nodes.count=30", "run.blocks=16"],
+}
+
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("a workspace").to_path_buf()
+}
+
+/// Whether the golden files are being written again. The checks of whole files then wait for the next run.
+fn is_blessing() -> bool {
+    std::env::var_os("LIGHTCONE_BLESS").is_some()
+}
+
+fn reduced(further: &[&str]) -> Changes {
+    Changes { set: SMALL.iter().chain(further).map(ToString::to_string).collect(), ..Changes::default() }
+}
+
+/// The records of a scenario's arms, and a line for each key metric that differs from the table.
+fn run_and_compare(run: &str, scenario: &Scenario, is_whole: bool) -> (Vec<RunRecord>, Vec<String>) {
+    let monitor = Monitor::new(1 + scenario.arms.len());
+    let records = run_paired(&scenario.base, &scenario.arms, THREADS, &monitor).expect("it runs");
+    let arms: Vec<_> = records.iter().map(summarise).collect();
+    let moves = key_metrics::differences(run, metric_of(scenario.answer, &scenario.base), &arms, is_whole);
+    (records, moves)
+}
+
+fn check_preset(name: &str, further: &[&str]) {
+    let text = format!(r#"(version: 1, base: "{name}")"#);
+    let scenario = Scenario::parse(&text, Path::new("preset.ron"), &Library::default(), &reduced(further));
+    let (_, moves) = run_and_compare(&format!("preset {name}"), &scenario.expect("a sound preset"), true);
+    assert!(moves.is_empty(), "key metrics have moved:\n{}", moves.join("\n"));
 }
 
 fn check(name: &str, further: &[&str]) {
@@ -142,33 +193,27 @@ fn check(name: &str, further: &[&str]) {
         return std::io::stderr().write_all(notice.as_bytes()).expect("a notice");
     }
     let path = root().join("scenarios").join(format!("{name}.ron"));
-    let set = SMALL.iter().chain(further).map(ToString::to_string).collect();
-    let mut scenario =
-        Scenario::load_with(&path, &Changes { set, ..Changes::default() }).expect("a sound scenario");
-    let is_whole =
-        !EXPENSIVE.contains(&name) || sample(false, true) || std::env::var_os("LIGHTCONE_BLESS").is_some();
+    let mut scenario = Scenario::load_with(&path, &reduced(further)).expect("a sound scenario");
+    let is_whole = !EXPENSIVE.contains(&name) || sample(false, true) || is_blessing();
     if !is_whole {
         scenario.arms.truncate(1);
     }
-    let monitor = Monitor::new(1 + scenario.arms.len());
-    let threads = NonZeroUsize::new(2).expect("not zero");
-    let records = run_paired(&scenario.base, &scenario.arms, threads, &monitor).expect("it runs");
+    let (records, moves) = run_and_compare(name, &scenario, is_whole);
     if name == RECORDED {
         let mut blocks = records.iter().flat_map(|record| &record.blocks);
         assert!(blocks.all(|block| block.verified_header == Some(true)), "a header does not match");
     }
-    let line = |arm| {
-        let figures = METRICS.map(|name| metrics::find(name).expect("a metric").text(&arm));
-        format!("{name} | {} | {} | {}", arm.name, arm.digest, figures.join(" | "))
-    };
-    let lines: Vec<String> = analyse(&records).arms.into_iter().map(line).collect();
-    let stored = golden_lines(name, &lines);
-    assert_eq!(lines, stored[..if is_whole { stored.len() } else { lines.len() }], "behaviour has changed");
+    let line = |record: &RunRecord| format!("{name} | {} | {}", record.plan.name, record.digest);
+    let lines: Vec<String> = records.iter().map(line).collect();
+    let stored = stored_lines("golden.txt", name, &lines);
+    assert!(moves.is_empty(), "key metrics have moved:\n{}", moves.join("\n"));
+    let compared = if is_whole { stored.len() } else { lines.len() };
+    assert_eq!(lines, stored[..compared], "behaviour has changed, but no key metric has moved");
     if !is_whole {
         return;
     }
 
-    let estimate = cost::estimate(&scenario.base, &scenario.arms, threads, &|| 0).expect("a sound scenario");
+    let estimate = cost::estimate(&scenario.base, &scenario.arms, THREADS, &|| 0).expect("a sound scenario");
     let events: u64 = records.iter().map(events_as_planned).sum();
     let within_a_half = events * 2 / 3..=events * 3 / 2;
     assert!(within_a_half.contains(&estimate.events), "{} estimated, {events} events", estimate.events);
@@ -184,16 +229,16 @@ fn events_as_planned(record: &RunRecord) -> u64 {
     (record.events as f64 * planned_ns as f64 / record.end_ns as f64) as u64
 }
 
-/// The stored lines of a scenario, after replacing them with `now` if that is asked for.
-fn golden_lines(name: &str, now: &[String]) -> Vec<String> {
+/// The lines of a run in a file of `sim-core/tests`, after replacing them with `now` if that is asked for.
+fn stored_lines(file: &str, name: &str, now: &[String]) -> Vec<String> {
     static FILE: Mutex<()> = Mutex::new(());
     let _held = FILE.lock().unwrap_or_else(PoisonError::into_inner);
-    let file = root().join("sim-core/tests/golden.txt");
-    let stored = std::fs::read_to_string(&file).expect("golden.txt");
+    let file = root().join("sim-core/tests").join(file);
+    let stored = std::fs::read_to_string(&file).expect("a golden file");
     let scenario_of = |line: &str| line.split(" | ").next().unwrap_or_default().to_owned();
     let (own, mut others): (Vec<_>, Vec<_>) =
         stored.lines().map(str::to_owned).partition(|line| scenario_of(line) == name);
-    if std::env::var_os("LIGHTCONE_BLESS").is_none() {
+    if !is_blessing() {
         return own;
     }
     others.extend_from_slice(now);
@@ -203,10 +248,16 @@ fn golden_lines(name: &str, now: &[String]) -> Vec<String> {
 }
 
 #[test]
-fn every_shipped_scenario_has_a_golden_run() {
+fn every_preset_and_shipped_scenario_has_a_golden_run() {
     let files = std::fs::read_dir(root().join("scenarios")).expect("scenarios");
     let name =
         |file: std::fs::DirEntry| Some(file.file_name().to_str()?.strip_suffix(".ron")?.replace('-', "_"));
     let shipped: BTreeSet<String> = files.flatten().filter_map(name).collect();
     assert_eq!(shipped, NAMES.iter().map(ToString::to_string).collect());
+    let presets: BTreeSet<String> = presets::all().map(|preset| preset.name.replace('-', "_")).collect();
+    assert_eq!(presets, preset::NAMES.iter().map(ToString::to_string).collect());
+    let runs = shipped.into_iter().chain(presets.iter().map(|name| format!("preset {name}")));
+    if !is_blessing() {
+        assert_eq!(key_metrics::runs(), runs.map(|name| name.replace('_', "-")).collect());
+    }
 }
