@@ -47,12 +47,18 @@ sources_hash() {
   } | sha256sum | cut -c1-16
 }
 
+# Sets `cpu_s` to the CPU time of all finished child processes, in whole seconds. A subshell would not see them.
+read_cpu_time() {
+  times >"$scratch/times"
+  cpu_s="$(tr , . <"$scratch/times" | awk -F '[ms ]+' 'NR == 2 { printf "%d", 60 * ($1 + $3) + $2 + $4 }')"
+}
+
 list_steps() {
   for name in "${names[@]}"; do printf '%-12s %s\n' "$name" "${descriptions[$name]}"; done
 }
 
 run_steps() {
-  local chosen=() failed=() skipped=() summary="" hash="" restart=false name
+  local chosen=() failed=() skipped=() summary="" hash="" restart=false total_cpu_s=0 cpu_s name
   for name in "$@"; do
     case "$name" in
       --list) list_steps; return ;;
@@ -70,19 +76,27 @@ run_steps() {
   trap 'exit 130' INT
 
   for name in "${chosen[@]}"; do
-    local passed="$logs/$name.passed" from=$SECONDS status result
-    if ! $restart && [ -n "$hash" ] && [ "$(cat "$passed" 2>/dev/null)" = "$hash" ]; then
-      summary+="$(printf '%-12s %8s  passed earlier on the same sources' "$name" '')"$'\n'
+    local passed="$logs/$name.passed" from=$SECONDS from_cpu_s status result
+    if ! $restart && [ -n "$hash" ] && [ "$(cat "$passed" 2>/dev/null)" = "$hash" ] && [ -s "$logs/$name.cpu" ]; then
+      cpu_s="$(cat "$logs/$name.cpu")"
+      total_cpu_s=$((total_cpu_s + cpu_s))
+      summary+="$(printf '%-13s %8s %6d s of CPU time  passed earlier on the same sources' "$name" '' "$cpu_s")"$'\n'
       continue
     fi
     rm -f "$passed"
     printf '\n== %s: %s\n' "$name" "${descriptions[$name]}"
     scratch="$(mktemp -d)"
+    read_cpu_time
+    from_cpu_s=$cpu_s
     # Not in a condition, where bash would ignore `set -e` inside the step.
     set +e
     (set -e; "step_${name//-/_}") 2>&1 | tee "$logs/$name.log"
     status=${PIPESTATUS[0]}
     set -e
+    read_cpu_time
+    cpu_s=$((cpu_s - from_cpu_s))
+    total_cpu_s=$((total_cpu_s + cpu_s))
+    echo "$cpu_s" >"$logs/$name.cpu"
     rm -rf "$scratch"
     if [ "$status" -ne 0 ]; then
       result="FAILED; see $logs/$name.log"
@@ -95,10 +109,10 @@ run_steps() {
       echo "$hash" >"$passed"
     fi
     printf '== %s took %d s\n' "$name" $((SECONDS - from))
-    summary+="$(printf '%-12s %6d s  %s' "$name" $((SECONDS - from)) "$result")"$'\n'
+    summary+="$(printf '%-13s %6d s %6d s of CPU time  %s' "$name" $((SECONDS - from)) "$cpu_s" "$result")"$'\n'
   done
 
-  printf '\n%s\n' "$summary"
+  printf '\n%s%-13s %8s %6d s of CPU time\n\n' "$summary" total '' "$total_cpu_s"
   if [ ${#failed[@]} -gt 0 ]; then
     echo "$script: FAILED after $SECONDS s: ${failed[*]}"
     exit 1

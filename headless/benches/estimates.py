@@ -2,14 +2,19 @@
 
 Each scenario runs with all its arms and one seed, without probes, on one thread. The exit code is 1 if an estimate is
 off by more than a factor of three. `check` times short trial runs by the wall clock, so use an idle machine.
+
+With `--keep`, each scenario runs as a user would run it, and its output and results are kept for other checks.
+Only if that took further seeds or probes is it run a second time without them.
 """
 
 import argparse
 import os
+import queue
 import re
 import subprocess
 import tempfile
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -18,6 +23,7 @@ FACTOR = 3
 COST = re.compile(r"on 1 thread of this machine: .* events, ([\d.]+) (MiB|GiB) of memory, (a|[\d,]+) (\w+)$", re.M)
 MIB = {"MiB": 1, "GiB": 1024}
 SECONDS = {"second": 1, "s": 1, "min": 60, "h": 3600}
+FURTHER_RUNS = "more for further seeds and probes"
 NO_DATA = "LIGHTCONE_DATA is not set"
 
 
@@ -29,15 +35,15 @@ class Cost:
     peak_mib: float
 
 
-def use_one_core() -> None:
-    """Confines this process to one core, because `check` assumes a thread for each."""
-    os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
+def on_core(core: int, command: Sequence[str]) -> list[str]:
+    """A command that is confined to one core, because `check` assumes a thread for each."""
+    return ["taskset", "--cpu-list", str(core), *command]
 
 
-def estimate(program: Path, scenario: Sequence[str]) -> Cost | None:
+def estimate(program: Path, scenario: Sequence[str], core: int) -> Cost | None:
     """What `check` expects, or None if the scenario needs recorded data that are missing."""
     command = [str(program), "check", *scenario]
-    done = subprocess.run(command, capture_output=True, text=True, check=False, preexec_fn=use_one_core)
+    done = subprocess.run(on_core(core, command), capture_output=True, text=True, check=False)
     if NO_DATA in done.stderr:
         return None
     found = COST.search(done.stdout)
@@ -48,16 +54,26 @@ def estimate(program: Path, scenario: Sequence[str]) -> Cost | None:
     return Cost(count * SECONDS[time_unit], float(memory) * MIB[memory_unit])
 
 
-def measure(program: Path, scenario: Sequence[str]) -> Cost:
-    """What `run` takes."""
-    command = [str(program), "run", *scenario, "--quiet", "--no-probes", "--threads", "1", "--replications", "1"]
-    with tempfile.TemporaryDirectory() as folder:
-        process = subprocess.Popen([*command, "--out", f"{folder}/out"], stdout=subprocess.DEVNULL)
+def run(program: Path, arguments: Sequence[str], out: Path) -> Cost:
+    """What `run` takes on one thread. Its output is written beside the results, to `OUT.txt`."""
+    command = [str(program), "run", *arguments, "--quiet", "--threads", "1", "--out", str(out)]
+    with Path(f"{out}.txt").open("w", encoding="utf-8") as printed:
+        process = subprocess.Popen(command, stdout=printed)
         _, status, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)
     if process.returncode != 0:
         raise SystemExit(f"failed: {' '.join(command)}")
     return Cost(usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024)
+
+
+def measure(program: Path, scenario: Sequence[str], kept: Path | None) -> Cost:
+    """What one seed of all arms takes."""
+    if kept:
+        cost = run(program, scenario, kept)
+        if FURTHER_RUNS not in Path(f"{kept}.txt").read_text(encoding="utf-8"):
+            return cost
+    with tempfile.TemporaryDirectory() as folder:
+        return run(program, [*scenario, "--no-probes", "--replications", "1"], Path(folder, "out"))
 
 
 def compare(name: str, expected: Cost, measured: Cost) -> bool:
@@ -80,6 +96,8 @@ def main() -> None:
     parser.add_argument("program", type=Path, metavar="LIGHTCONE", help="the program, best a release build")
     parser.add_argument("names", nargs="*", metavar="NAME", help="scenarios or their files; by default all shipped")
     parser.add_argument("--set", action="append", default=[], metavar="PATH=VALUE", help="change each scenario")
+    parser.add_argument("--keep", type=Path, metavar="FOLDER", help="keep the output and results of whole runs here")
+    parser.add_argument("--jobs", type=int, default=1, help="scenarios at a time, each on a core of its own")
     arguments = parser.parse_args()
     names = arguments.names or sorted(file.stem for file in SCENARIOS.glob("*.ron"))
     changes = [word for change in arguments.set for word in ("--set", change)]
@@ -87,15 +105,27 @@ def main() -> None:
         f"{'scenario':<34}{'estimated s':>12}{'measured s':>12}{'ratio':>7}"
         f"{'estimated MiB':>15}{'measured MiB':>14}{'ratio':>7}"
     )
-    misses = []
-    for name in names:
+    cores = sorted(os.sched_getaffinity(0))[: arguments.jobs]
+    idle: queue.SimpleQueue[int] = queue.SimpleQueue()
+    for core in cores:
+        idle.put(core)
+
+    def is_missed(name: str) -> bool:
         shipped = SCENARIOS / f"{name}.ron"
         scenario = [str(shipped) if shipped.is_file() else name, *changes]
-        expected = estimate(arguments.program, scenario)
+        core = idle.get()
+        try:
+            expected = estimate(arguments.program, scenario, core)
+        finally:
+            idle.put(core)
         if expected is None:
             print(f"{name:<34}skipped: {NO_DATA}")
-        elif not compare(name, expected, measure(arguments.program, scenario)):
-            misses.append(name)
+            return False
+        kept = arguments.keep and arguments.keep / Path(name).stem
+        return not compare(name, expected, measure(arguments.program, scenario, kept))
+
+    with ThreadPoolExecutor(len(cores)) as pool:
+        misses = [name for name, missed in zip(names, pool.map(is_missed, names), strict=True) if missed]
     if misses:
         raise SystemExit(f"off by more than a factor of {FACTOR}: {', '.join(misses)}")
 

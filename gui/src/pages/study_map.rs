@@ -17,7 +17,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>) {
     let tokens = cx.tokens;
     heading(ui, tokens, "When does faster execution end fragmentation?");
     let text = "The stored results of the study fragmentation: the effective number of rollups and the cost per action, by execution \
-                speed. Click a cell to watch it.";
+                speed. They hold only for identical rollups with equal shares and a bridge fee of 0.06 %. Click a cell to watch it.";
     note(ui, tokens.faint, text);
     let small = |text: String| RichText::new(text).size(size::SMALL).color(tokens.faint);
     ui.horizontal_wrapped(|ui| {

@@ -53,8 +53,11 @@ const WIDE_TYPES: [(&str, &str, usize); 3] = [
     ("gui", "App", 7),
 ];
 
+/// The most tests that only `.ci/full` runs. None of them may state an invariant.
+const IGNORED_MAX: usize = 30;
+
 /// What README and `.ci/run` agree to call the tests.
-const TEST_COMMAND: &str = "cargo test --workspace --profile checked --test it --test cli";
+const TEST_COMMAND: &str = "cargo test --workspace --profile checked";
 
 // ---------------------------------------------------------------------------------------------------------
 // Reading the tree.
@@ -584,6 +587,16 @@ fn sources_are_short_and_finished() {
 }
 
 #[test]
+fn few_tests_are_ignored() {
+    let count = |path: &String| code_only(&read(path)).matches("#[ignore").count();
+    let ignored: usize = rust_files().iter().map(count).sum();
+    assert!(
+        (1..=IGNORED_MAX).contains(&ignored),
+        "{ignored} tests are ignored, {IGNORED_MAX} allowed: give a slow one a small `sample` instead"
+    );
+}
+
+#[test]
 fn unfinished_or_unrepeatable_code_is_found() {
     let found = |path: &str, text: &str| forbidden(path, text).len();
     // Put together here, so that this file passes its own rule.
@@ -740,8 +753,12 @@ fn the_root_documents_agree() {
     }
     assert!(missing.is_empty(), "missing:{missing}");
     let (readme, ci) = (read("README.md"), read(".ci/run"));
-    assert!(readme.contains(TEST_COMMAND), "README.md does not give the command `{TEST_COMMAND}`");
-    assert!(ci.contains(TEST_COMMAND), ".ci/run does not run `{TEST_COMMAND}`");
+    assert!(
+        readme.lines().any(|line| line == TEST_COMMAND),
+        "README.md does not give the command `{TEST_COMMAND}`"
+    );
+    let whole = format!("{TEST_COMMAND} --no-fail-fast");
+    assert!(ci.lines().any(|line| line.trim() == whole), ".ci/run does not run `{TEST_COMMAND}`");
     let architecture = read("ARCHITECTURE.md");
     for module in ORDER {
         assert!(architecture.contains(&format!("`{module}`")), "ARCHITECTURE.md does not name `{module}`");

@@ -102,9 +102,19 @@ fn an_arm_is_added_in_the_form_and_a_wrong_value_keeps_its_text() {
     assert!(arms.len() == 2 && arms[1] > arms[0], "{arms:?}");
 }
 
-/// `LIGHTCONE_PRINTED` is a folder with what the command printed, and `LIGHTCONE_SCENARIOS` can list some of the scenarios.
+/// The GUI repeats the runs of a scenario for which the command took at most this long, s.
+const REPEATED_S: f64 = 10.0;
+
+/// The wall-clock time in the command's line `5 runs, 100 events, 1.5 s`.
+fn seconds(printed: &str) -> f64 {
+    let after = printed.split_once(" events, ").expect("the command counts its events").1;
+    after.split(' ').next().and_then(|number| number.parse().ok()).expect("a time")
+}
+
+/// `LIGHTCONE_PRINTED` is a folder with what the command printed and wrote, and `LIGHTCONE_SCENARIOS` can list some of the scenarios.
+/// The plans determine the results, so where they are equal and expensive, the GUI opens the command's results.
 #[test]
-#[ignore = "runs every scenario; the step `answers` of .ci/full"]
+#[ignore = "needs the runs of every scenario; the step `answers` of .ci/full"]
 fn every_shipped_scenario_has_the_headline_and_the_table_that_the_command_prints() {
     let outputs =
         std::env::var_os("LIGHTCONE_PRINTED").expect("LIGHTCONE_PRINTED names the command's outputs");
@@ -123,7 +133,16 @@ fn every_shipped_scenario_has_the_headline_and_the_table_that_the_command_prints
         let output = Path::new(&outputs).join(own.name).with_extension("txt");
         let printed = std::fs::read_to_string(output).expect("the step `scenarios` has run it");
         let context = window.ctx.clone();
-        crate::command::Command::AnswerShipped(position).run(window.state_mut(), &context);
+        let folder = Path::new(&outputs).join(own.name);
+        let manifest = sim_core::observe::reader::read_manifest(&folder).expect("the command's results");
+        let scenario =
+            crate::files::check::check(own.text, Path::new(own.name)).scenario.expect("it is sound");
+        assert!(scenario.plans().eq(manifest.arms.iter().map(|arm| &arm.plan)), "{}: other plans", own.name);
+        if seconds(&printed) <= REPEATED_S {
+            crate::command::Command::AnswerShipped(position).run(window.state_mut(), &context);
+        } else {
+            window.state_mut().open_results(&folder, &context);
+        }
         let summary = &answered(&mut window).summary;
         let (headline, rows) = (summary.answer.bottleneck.clone(), summary.table.cells.clone());
         assert!(words(&printed).contains(&words(&headline)), "{}: {headline}\n{printed}", own.name);
