@@ -54,11 +54,11 @@ def estimate(program: Path, scenario: Sequence[str], core: int) -> Cost | None:
     return Cost(count * SECONDS[time_unit], float(memory) * MIB[memory_unit])
 
 
-def run(program: Path, arguments: Sequence[str], out: Path) -> Cost:
+def run(program: Path, arguments: Sequence[str], out: Path, core: int) -> Cost:
     """What `run` takes on one thread. Its output is written beside the results, to `OUT.txt`."""
     command = [str(program), "run", *arguments, "--quiet", "--threads", "1", "--out", str(out)]
     with Path(f"{out}.txt").open("w", encoding="utf-8") as printed:
-        process = subprocess.Popen(command, stdout=printed)
+        process = subprocess.Popen(on_core(core, command), stdout=printed)
         _, status, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)
     if process.returncode != 0:
@@ -66,14 +66,14 @@ def run(program: Path, arguments: Sequence[str], out: Path) -> Cost:
     return Cost(usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024)
 
 
-def measure(program: Path, scenario: Sequence[str], kept: Path | None) -> Cost:
+def measure(program: Path, scenario: Sequence[str], kept: Path | None, core: int) -> Cost:
     """What one seed of all arms takes."""
     if kept:
-        cost = run(program, scenario, kept)
+        cost = run(program, scenario, kept, core)
         if FURTHER_RUNS not in Path(f"{kept}.txt").read_text(encoding="utf-8"):
             return cost
     with tempfile.TemporaryDirectory() as folder:
-        return run(program, [*scenario, "--no-probes", "--replications", "1"], Path(folder, "out"))
+        return run(program, [*scenario, "--no-probes", "--replications", "1"], Path(folder, "out"), core)
 
 
 def compare(name: str, expected: Cost, measured: Cost) -> bool:
@@ -116,13 +116,13 @@ def main() -> None:
         core = idle.get()
         try:
             expected = estimate(arguments.program, scenario, core)
+            if expected is None:
+                print(f"{name:<34}skipped: {NO_DATA}")
+                return False
+            kept = arguments.keep and arguments.keep / Path(name).stem
+            return not compare(name, expected, measure(arguments.program, scenario, kept, core))
         finally:
             idle.put(core)
-        if expected is None:
-            print(f"{name:<34}skipped: {NO_DATA}")
-            return False
-        kept = arguments.keep and arguments.keep / Path(name).stem
-        return not compare(name, expected, measure(arguments.program, scenario, kept))
 
     with ThreadPoolExecutor(len(cores)) as pool:
         misses = [name for name, missed in zip(names, pool.map(is_missed, names), strict=True) if missed]
