@@ -141,7 +141,7 @@ fn a_large_payload_is_faster_in_parts() {
         let last = record.blocks.iter().map(|block| block.arrival_quantiles_ns[2].expect("it came"));
         last.sum::<u64>() / 4_000_000
     };
-    // Chunks are forwarded before the whole has arrived, and a node needs only an eighth as much of the columns. These still cross a
+    // Chunks are forwarded before the whole has arrived, and a node's columns are an eighth of the payload. These still cross a
     // mesh, to which the publisher sends several copies, whereas an erasure-coded chunk is sent once and takes two hops.
     let ways = ["Gossipsub()", "Chunks()", "Columns()", "Coded(redundancy: 2)"].map(p95);
     assert!(ways.is_sorted_by(|a, b| a > b), "{ways:?}");

@@ -88,8 +88,9 @@ fn runs_give_the_stored_key_metrics() {
         let (_home, folders) = run_again(&release, name, &[]);
         assert_eq!(departures_of_runs(&folders), [""; 0], "{}", folders[0].display());
         let [stored, now] = folders.map(|folder| tables(&folder));
-        for column in ["nodes.region", "nodes.stake", "blocks.proposer", "trips.started_ns"] {
-            assert_eq!(now.get(column), stored.get(column), "{name}: {column}");
+        let trips = (name == "rollups").then_some("trips.started_ns");
+        for column in ["nodes.region", "nodes.stake", "blocks.proposer"].into_iter().chain(trips) {
+            assert_eq!(now[column], stored[column], "{name}: {column}");
         }
     }
 }
