@@ -170,6 +170,7 @@ impl Dissemination for External {
         let (mut mesh, degree) =
             (Mesh::new(fabric.topology(), fabric.seed()), self.instances.0.mesh_degree());
         mesh.form(|_| degree);
+        mesh.complete(degree);
         for (node, own) in (0..).zip(&mut self.meshes) {
             own.extend(mesh.peers(node).iter().copied().map(NodeId));
             own.sort_unstable();

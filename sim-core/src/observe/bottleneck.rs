@@ -18,6 +18,8 @@ use super::precision::{ADVISED_MAX, Observation, Pairs};
 use super::record::Resource;
 use super::saturation::{self, RollupBottleneck};
 use crate::kernel::cold_sort::ColdSort;
+use crate::records::record::Part;
+use crate::records::verdict::Verdict;
 use crate::scenario::metrics::MetricDefinition;
 use crate::scenario::model::{AsModel, Model};
 use crate::scenario::plan::Plan;
@@ -272,6 +274,42 @@ pub const NONE: &str = "none";
 /// The `resource` if the effect that would decide is not significant.
 pub const UNRESOLVED: &str = "unresolved";
 
+/// The resource that binds most blocks, unless those are the fast ones: then the one that takes the most time.
+fn largest_part(verdict: &Verdict) -> Option<Resource> {
+    /// One of five resources takes at least this share of the time.
+    const LEAST_SHARE: f64 = 0.2;
+    let (leader, _) = verdict.leader()?;
+    if verdict.time_share[leader as usize] >= LEAST_SHARE {
+        return Some(leader);
+    }
+    Resource::ALL
+        .into_iter()
+        .zip(verdict.time_share)
+        .max_by(|a, b| a.1.total_cmp(&b.1))
+        .map(|(resource, _)| resource)
+}
+
+/// Whether blocks spend more time in the consensus client than in execution. Both count as the resource "execution", and a wait
+/// for cores that are mostly idle is the client's.
+fn waits_for_import(plan: &Model, base: &ArmSummary) -> bool {
+    plan.chains.iter().any(|chain| chain.epochs().is_some())
+        && base.execution_utilisation < 0.25
+        && mean_ns(base, &[Part::CpuWait]) > mean_ns(base, &[Part::Build, Part::Execution])
+}
+
+/// Whether blocks wait at uplinks for longer than all uplinks together are busy per block. They then wait behind messages that a
+/// congestion window holds back, which takes round trips and no bandwidth.
+fn waits_for_windows(plan: &Model, base: &ArmSummary) -> bool {
+    let busy_ns = base.uplink_utilisation * base.nodes as f64 * base.end_ns as f64;
+    plan.network.transport.is_some()
+        && mean_ns(base, &[Part::QueueUp, Part::Sharing]) * base.blocks_measured as f64 > busy_ns
+}
+
+/// The mean time that these parts add until a block is verified, ns.
+fn mean_ns(base: &ArmSummary, parts: &[Part]) -> f64 {
+    parts.iter().filter_map(|part| base.mean_breakdown_ns.get(part.name())).sum()
+}
+
 impl Default for Bottleneck {
     fn default() -> Self {
         let (metric, resource) = (metrics::HEADLINE, NONE.to_owned());
@@ -375,7 +413,15 @@ impl Bottleneck {
                     shares.filter(|(resource, share)| *resource != Resource::Protocol && *share > 0.0);
                 others.max_by(|a, b| a.1.total_cmp(&b.1)).and_then(|(resource, _)| of_resource(resource))
             }
-            (Scope::Chain, _) => base.verdict.leader().and_then(|(resource, _)| of_resource(resource)),
+            (Scope::Chain, _) => largest_part(&base.verdict).and_then(of_resource),
+        };
+        let is_of_delay = metric.scope == Scope::Chain && !depends_on_capacity(metric);
+        let lever = match lever {
+            Some(Lever::Execution) if is_of_delay && waits_for_import(plan, base) => {
+                Some(Lever::Attestations)
+            }
+            Some(Lever::Bandwidth) if is_of_delay && waits_for_windows(plan, base) => Some(Lever::Latency),
+            other => other,
         };
         // No resource makes up for nodes that are down.
         let is_of_outage =

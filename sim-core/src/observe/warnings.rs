@@ -10,7 +10,7 @@ use super::record::{Ending, RunRecord};
 pub(super) use crate::records::warnings::block_limits;
 use crate::records::warnings::{CONFLICTING_FINALITY, LOST_DEMAND, OTHER_BLOCKS, of_record};
 pub use crate::records::warnings::{RunWarning, RunWarningKind};
-use crate::scenario::plan::{GossipPlan, WorkloadPlan};
+use crate::scenario::plan::{Change, GossipPlan, WorkloadPlan};
 use RunWarningKind as Kind;
 
 /// All warnings of a run: those in its record, then those about its summary.
@@ -150,7 +150,7 @@ fn of_chains(record: &RunRecord, chains: &[ChainSummary]) -> Vec<RunWarning> {
             ));
         }
         if let WorkloadPlan::Opaque(own) = &plan.workload
-            && record.plan.interventions.is_empty()
+            && !record.plan.interventions.iter().any(|made| changes_load(&made.change))
             && chain.transactions_per_second * 1e3 < 0.9 * own.rate_milli_tps as f64
         {
             let message = format!(
@@ -174,4 +174,12 @@ fn of_chains(record: &RunRecord, chains: &[ChainSummary]) -> Vec<RunWarning> {
         }
     }
     warnings
+}
+
+/// Whether users send another number of transactions from then on.
+fn changes_load(change: &Change) -> bool {
+    match change.unscoped() {
+        Change::Load { factor_ppm } => *factor_ppm != 1_000_000,
+        other => matches!(other, Change::Kill { .. } | Change::Churn { .. }),
+    }
 }

@@ -9,6 +9,7 @@ use super::rows::is_broadcast;
 use super::stats::{Distribution, Sample};
 use super::tally::BlockTally;
 use super::verdict::groups;
+use crate::scenario::model::ChainModel;
 use crate::scenario::model::Model;
 
 /// How far a block has got at a node.
@@ -138,7 +139,7 @@ impl<'a> Latencies<'a> {
             [] => self.of_rows(milestone, outages),
             tallies => self.of_tallies(tallies, milestone, outages.is_some()),
         };
-        if milestone == Milestone::Final { self.of_finality(times) } else { times }
+        if milestone == Milestone::Final { self.of_finality(times, |_| true) } else { times }
     }
 
     fn timed(self, milestone: Milestone) -> Vec<Timed<'a>> {
@@ -229,14 +230,15 @@ impl<'a> Latencies<'a> {
 
     /// From submission until the including block is final.
     pub fn users_final(self) -> Distribution {
-        self.of_finality(self.users(|tx| tx.final_ns))
+        self.of_finality(self.users(|tx| tx.final_ns), |chain| chain.workload.has_users())
     }
 
-    fn of_finality(self, times: Distribution) -> Distribution {
+    /// `has_samples` tells the chains that the times can come from.
+    fn of_finality(self, times: Distribution, has_samples: fn(&ChainModel) -> bool) -> Distribution {
         let mut chains = (0..self.record.plan.chains.len() as u32)
             .filter(|own| self.chain.is_none_or(|chain| chain == *own));
         let model = self.record.model();
-        if chains.any(|chain| stops_early(&model, chain)) {
+        if chains.any(|chain| has_samples(&model.chains[chain as usize]) && stops_early(&model, chain)) {
             without_percentiles_if_censored(times)
         } else {
             times

@@ -190,7 +190,7 @@ pub enum Part {
     Sharing = 14,
     /// With congestion control: waiting for the window, the pacer and retransmissions.
     Congestion = 15,
-    /// The node had the block and idle cores, and waited for an ancestor to arrive or to be fetched.
+    /// The node had the block and idle cores, and waited for an ancestor to arrive or to be fetched, or a payload for its block.
     MissingParent = 16,
 }
 

@@ -35,16 +35,18 @@ pub struct Verdict {
 }
 
 impl Verdict {
-    /// The resource that binds most blocks (the first of equals) and its share of blocks; `None` without
-    /// blocks.
+    /// The resource that binds most blocks and its share of blocks; `None` without blocks. Of equals, it is the one that takes
+    /// the most time.
     pub fn leader(&self) -> Option<(Resource, f64)> {
-        let mut best: Option<(Resource, u64)> = None;
-        for (&resource, &bound) in Resource::ALL.iter().zip(&self.bound_blocks) {
-            if bound > 0 && best.is_none_or(|(_, most)| bound > most) {
-                best = Some((resource, bound));
+        let mut best: Option<(Resource, (u64, f64))> = None;
+        for (resource, rank) in
+            Resource::ALL.into_iter().zip(self.bound_blocks.into_iter().zip(self.time_share))
+        {
+            if rank.0 > 0 && best.is_none_or(|(_, most)| rank > most) {
+                best = Some((resource, rank));
             }
         }
-        best.map(|(resource, bound)| (resource, bound as f64 / self.blocks as f64))
+        best.map(|(resource, (bound, _))| (resource, bound as f64 / self.blocks as f64))
     }
 }
 

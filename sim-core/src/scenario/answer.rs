@@ -204,6 +204,13 @@ pub fn named(name: &str) -> Result<&'static str, String> {
     named_among(name, &[])
 }
 
+/// The result of [`named`] without the search for a similar name, which is slow.
+pub(super) fn built_in(name: &str) -> Option<&'static str> {
+    let wanted = words(name);
+    let exact = NAMES.iter().find(|metric| **metric == name);
+    exact.or_else(|| NAMES.iter().find(|metric| words(metric) == wanted)).copied()
+}
+
 /// Like [`named`], among the built-in metrics and the `defined` ones.
 ///
 /// # Errors

@@ -41,6 +41,26 @@ pub(super) fn if_written(context: &Context<'_>, path: &str, why: &str) {
     }
 }
 
+/// Says that no run comes to use these values, if somebody wrote one of them for this scenario. They may still show in a table.
+pub(super) fn if_unreached(context: &Context<'_>, path: &str, why: &str) {
+    if has_written(context, path) && !denies(&context.warnings.borrow(), &context.full(path)) {
+        context.warn(path, WarningKind::Unreachable.message(why));
+    }
+}
+
+/// Says why a value hardly matters, if somebody wrote it for this scenario.
+pub(super) fn if_minor(context: &Context<'_>, path: &str, why: &str) {
+    if context.written(path) && !denies(&context.warnings.borrow(), &context.full(path)) {
+        context.warn(path, why);
+    }
+}
+
+/// Whether somebody wrote this key, or one inside it.
+fn has_written(context: &Context<'_>, path: &str) -> bool {
+    let inner = context.tree.find(path).map_or(&[][..], |group| group.entries());
+    context.written(path) || inner.iter().any(|entry| has_written(context, &format!("{path}.{}", entry.key)))
+}
+
 /// Whether a warning says that this key, or a group around it, has no effect.
 fn denies(warnings: &[Warning], path: &str) -> bool {
     let is_within =

@@ -236,7 +236,7 @@ impl Builder<'_> {
             _ => None,
         };
         state.set_building(&chain.building, self.machines.payload_builders(plan, index), opaque);
-        state.loses_blocks = plan.network.loses_blocks();
+        state.loses_blocks = plan.network.loses_blocks(chain.consensus.contents_topic());
     }
 
     /// How the host executes blocks, which changes no result.

@@ -3,6 +3,7 @@
 use super::world::World;
 use crate::gossip::Dissemination;
 use crate::kernel::digest::{Digest, DigestFold};
+use crate::kernel::ids::NodeId;
 use crate::records::record::{RollupsRecord, RunRecord};
 
 fn absorb<const N: usize>(fold: &mut DigestFold, words: [u64; N]) {
@@ -22,6 +23,13 @@ pub(super) fn of_outcome<D: Dissemination>(world: &World<D>, record: &RunRecord)
         .skip(record.nodes.len())
         .for_each(|follower| fold.absorb(follower.value()));
     fold.absorb(record.end_ns);
+    // A node of a halted chain has no event that would show its outage.
+    for node in 0..record.nodes.len() as u32 {
+        let down_ns = world.fabric.down_ns(NodeId(node), 0, record.end_ns);
+        if down_ns > 0 {
+            absorb(&mut fold, [node.into(), down_ns]);
+        }
+    }
     chains(&mut fold, record);
     rollup_transactions(&mut fold, record);
     rollups(&mut fold, &record.rollups);

@@ -7,7 +7,9 @@
 //! twice its share of a block's gas. So a proposer has the best of everything except the last moments, and
 //! what was only in a block that lost is sent again.
 //!
-//! **Leaves out.** Acknowledgements: what a proposer has already is sent to it again.
+//! **Leaves out.** Acknowledgements: what a proposer has already is sent to it again. Limits on resending: Agave retries every 2 s,
+//! and Monad after five blocks and at most three times, so waits after a failed leader are too short here. Both forward at once, which
+//! a short `workload.bundle` approaches, to two leaders of four slots each (Agave) or to three (Monad).
 //!
 //! **Source.** Direct forwarding to leaders is what Solana's and Monad's RPC nodes do; gossip of every
 //! transaction to everybody is what Ethereum's do.

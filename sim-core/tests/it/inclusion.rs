@@ -37,8 +37,8 @@ fn every_preset_meets_the_closed_form() {
             "aptos" => (&[], 50.0, 0.0),
             "monad" => (&[], 300.0, 0.0),
             "solana-alpenglow" => (&[], 400.0, 0.0),
-            // The round trip to the builder, and a quarter more.
-            "bsc" => (&[], 450.0, 25.0),
+            // The proposer stops taking bids before its block is due.
+            "bsc" => (&[], 450.0, 35.0),
             "hotstuff" => (&[], 1_000.0, 0.0),
             "ethereum-2026" => (&[], 12_000.0, 0.0),
             // The payload is revealed at the attestation deadline.
@@ -52,6 +52,17 @@ fn every_preset_meets_the_closed_form() {
         };
         assert_closed_form(preset.name, set, interval_ms, until_published_ms);
     }
+}
+
+/// Builders push their bids, so the way to them adds nothing: with ways of 40 ms, a round trip would add 80 ms.
+#[test]
+fn a_distant_builder_does_not_delay_users() {
+    let wait_ms = |bids: &str| {
+        let set = ["network.latency_scale=4", "workload.rate=100 tx/s", bids];
+        number(&summary_of(&IDLE.replace("PRESET", "bsc"), &set), "wait_ms")
+    };
+    let added_ms = wait_ms("chain.bids=(builders: 2)") - wait_ms("chain.bids=None");
+    assert!((added_ms - 35.0).abs() < 15.0, "{added_ms} ms");
 }
 
 #[test]

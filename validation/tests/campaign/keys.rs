@@ -4,6 +4,7 @@
 //! keys whose names begin like that.
 
 mod schema;
+mod stresses;
 mod trace;
 mod values;
 
@@ -28,157 +29,11 @@ const ROUND: u64 = 1_000;
 /// Keys that say how runs are made or shown, and so must not change one.
 const OUTSIDE_THE_RUN: [&str; 4] = ["answer", "metrics", "run.partitions", "run.replications"];
 
-/// Conditions under which a small run reaches its limits and timeouts, each for the keys that begin with a prefix. A key that
-/// matters under one of them has an effect in the model, and only a run can tell whether it is reached. Changes that a
-/// scenario refuses are left out. A number in angle brackets is for slots of 2 s, and grows with longer ones.
-const STRESSES: [(&str, &[&str]); 17] = [
-    // Some blocks are late enough to be reorged.
-    (
-        "consensus.boost",
-        &[
-            r#"interventions=[(at: "0 s", change: Behave(of: Nodes(share: 0.3), publishes_late: "<1300> ms"))]"#,
-            "run.blocks=16",
-        ],
-    ),
-    // The votes for a block are lost on their way to both leaders.
-    (
-        "consensus.recovers",
-        &[
-            r#"interventions=[(at: "<4005> ms", change: Partition(Nodes(share: 0.5))), (at: "<8000> ms", change: Heal)]"#,
-            "network.latency_scale=1",
-        ],
-    ),
-    // A block is on time, and its payload is not.
-    (
-        "consensus.payload.",
-        &[
-            r#"interventions=[(at: "<4500> ms", change: Latency(<70>)), (at: "<5500> ms", change: Latency(1))]"#,
-        ],
-    ),
-    // Swaps move the prices apart, so that users bridge.
-    (
-        "economy.bridges.",
-        &[
-            "interventions=[]",
-            r#"economy.demand.rate="60 tx/s""#,
-            r#"economy.demand.mix={"swap": 1}"#,
-            r#"economy.value.median="1 eth""#,
-            "run.blocks=4",
-        ],
-    ),
-    // Blobs are missing from the blobpools, so that their columns are sent.
-    ("chain.blobs.", &["interventions=[]", "chain.blob_pool.private=0.5"]),
-    ("chain.data_columns.", &["interventions=[]", "chain.blob_pool.private=0.5"]),
-    // Execution falls behind.
-    (
-        "execution.",
-        &[
-            "interventions=[]",
-            "execution.speed=0.001",
-            r#"workload.rate="60 tx/s""#,
-            r#"chain.gas_limit="10 Mgas""#,
-            "run.blocks=12",
-        ],
-    ),
-    // Messages are large, and links are congested and lose packets.
-    (
-        "network.",
-        &[
-            "interventions=[]",
-            "workload=Fill(Calldata)",
-            r#"chain.gas_limit="30 Mgas""#,
-            r#"consensus.payload="500 kB""#,
-            r#"chains.0.consensus.payload="500 kB""#,
-            r#"consensus.vote="100 kB""#,
-            r#"chains.0.consensus.vote="100 kB""#,
-            "network.bandwidth=0.01",
-            "network.connections.loss=0.05",
-        ],
-    ),
-    // Large messages fill the buffers, because no loss or long round trip slows their senders.
-    (
-        "network.",
-        &[
-            "interventions=[]",
-            "workload=Fill(Calldata)",
-            r#"chain.gas_limit="30 Mgas""#,
-            r#"consensus.payload="500 kB""#,
-            "network.bandwidth=0.01",
-            "network.connections.loss=0",
-            "network.latency_scale=1",
-        ],
-    ),
-    // A node fetches large blocks, which are streams also where blocks are datagrams and nobody votes.
-    (
-        "network.",
-        &[
-            r#"interventions=[(at: "<2500> ms", change: Kill(Node(1))), (at: "<12000> ms", change: Restore(All))]"#,
-            "chain.batches=None",
-            "workload=Fill(Calldata)",
-            "network.bandwidth=0.01",
-            "run.blocks=16",
-        ],
-    ),
-    // Nodes have more neighbours than their mesh holds.
-    (
-        "network.gossip.",
-        &["interventions=[]", "nodes.from=None", "nodes.count=24", "network.connections.loss=0.05"],
-    ),
-    // Votes need several round trips, also where blocks are datagrams.
-    ("network.", &["interventions=[]", r#"consensus.vote="100 kB""#]),
-    // A rollup's blocks reach limits other than that on gas.
-    (
-        "rollups.",
-        &["interventions=[]", r#"rollups.0.demand.rate="60 tx/s""#, r#"economy.demand.rate="60 tx/s""#],
-    ),
-    // Messages are late, so that chains fork and views time out.
-    (
-        "",
-        &[
-            "interventions=[]",
-            "network.latency_scale=<100>",
-            "network.jitter=LogNormal(p90: 4)",
-            "run.blocks=16",
-        ],
-    ),
-    // Single blocks are late in a network that is otherwise healthy.
-    (
-        "",
-        &[
-            "nodes.from=None",
-            "nodes.count=8",
-            "network.connections.loss=0",
-            "network.latency_scale=1",
-            r#"interventions=[(at: "<6000> ms", change: Latency(<120>)), (at: "<6500> ms", change: Latency(1)),
-            (at: "<12000> ms", change: Latency(<120>)), (at: "<12500> ms", change: Latency(1))]"#,
-            "run.blocks=10",
-        ],
-    ),
-    // Blocks and queues are full.
-    (
-        "",
-        &[
-            "interventions=[]",
-            "network.latency_scale=1",
-            r#"workload.rate="60 tx/s""#,
-            r#"rollups.0.demand.rate="60 tx/s""#,
-            r#"economy.demand.rate="60 tx/s""#,
-            r#"rollups.0.gas_limit="500 kgas""#,
-            "run.blocks=8",
-        ],
-    ),
-    // Nodes fail and return.
-    (
-        "",
-        &[
-            r#"interventions=[(at: "<2500> ms", change: Kill(Node(1))), (at: "<60000> ms", change: Restore(All))]"#,
-            "run.blocks=16",
-        ],
-    ),
-];
+/// The last field of a key that only turns a warning off.
+const SILENCES: &str = ".may_revert";
 
-/// Seeds that each stress is tried with, because some keys matter only after a rare sequence of proposers.
-const STRESS_SEEDS: u64 = 4;
+/// Keys that say when the solver gives up. Small economies converge at once, so `tests/it/economy.rs` has one that does not.
+const OF_THE_SOLVER: [&str; 2] = ["economy.equilibrium.iterations", "economy.equilibrium.tolerance"];
 
 /// The beginning of the names of the keys to examine in full, if it is given.
 fn wanted() -> Option<String> {
@@ -264,6 +119,9 @@ impl<'a> Bench<'a> {
         let mut is_default = !key.is_set;
         let mut is_warned = is_named(&base, key);
         for value in values::nearby(key, &accepts).into_iter().chain(later) {
+            if key.text.as_ref() == Some(&value) {
+                continue;
+            }
             let scenario = changed(&value).expect("it was accepted");
             is_warned |= is_named(&scenario, key);
             let denial = denial(&scenario, key).cloned();
@@ -290,9 +148,10 @@ impl<'a> Bench<'a> {
                 }
                 first_idle.get_or_insert(other);
             } else if own.differs(&mut other) {
-                return match own.has_only_digest_of(&other) {
-                    true => Err(format!("`{}` changes the metrics, but not the digest", key.set_to(&value))),
-                    false => Ok(()),
+                let unseen = own.metrics_beyond_digest(&other);
+                return match unseen.is_empty() {
+                    true => Ok(()),
+                    false => Err(format!("`{}` changes {unseen:?}, but not the digest", key.set_to(&value))),
                 };
             }
             is_default &= !is_other_plan;
@@ -302,29 +161,26 @@ impl<'a> Bench<'a> {
         if tried.len() <= usize::from(is_default) {
             return Ok(());
         }
-        let stresses = || STRESSES.iter().filter(|(prefix, _)| key.path.starts_with(prefix));
-        let matters = |seed| stresses().any(|(_, stress)| self.matters_under(stress, seed, key, &extremes));
-        if is_warned || (0..STRESS_SEEDS).any(matters) {
+        if is_warned
+            || OF_THE_SOLVER.contains(&key.path.as_str())
+            || stresses::any(key, self.slot_ms, |stress| self.matters_under(stress, key, &extremes))
+        {
             return Ok(());
         }
         Err(format!("`{}` changes nothing and draws no warning, with any of {tried:?}", key.set_to("..")))
     }
 
-    fn scaled(&self, change: &str) -> String {
-        let piece = |(index, text): (usize, &str)| match index % 2 {
-            0 => text.to_owned(),
-            _ => (text.parse::<u64>().expect("a number") * (self.slot_ms / 2_000).max(1)).to_string(),
-        };
-        change.split(['<', '>']).enumerate().map(piece).collect()
-    }
-
-    fn matters_under(&self, stress: &[&str], seed: u64, key: &Key, values: &[String]) -> bool {
+    /// Changes that the scenario refuses are left out.
+    fn matters_under(&self, stress: Vec<String>, key: &Key, values: &[String]) -> bool {
         let mut set = key.setup.clone();
-        set.push(format!("seed={seed}"));
-        for change in stress.iter().map(|own| self.scaled(own)) {
-            let is_same_key = change.split('=').next().is_some_and(|path| is_within(&key.path, path));
-            if !is_same_key && self.load(&set, std::slice::from_ref(&change)).is_ok() {
-                set.push(change);
+        // Some changes are valid only together.
+        if self.load(&set, &stress).is_ok() {
+            set.extend(stress);
+        } else {
+            for change in stress {
+                if self.load(&set, std::slice::from_ref(&change)).is_ok() {
+                    set.push(change);
+                }
             }
         }
         let mut own = self.trace(self.load(&set, &[]).expect("each change was accepted"));
@@ -360,6 +216,7 @@ fn sample(folder: &Path) -> (BTreeMap<u64, Vec<Key>>, BTreeSet<String>) {
         }
         let mut keys = keys_of(&case, folder);
         keys.retain(|key| !OUTSIDE_THE_RUN.iter().any(|outer| is_within(&key.path, outer)));
+        keys.retain(|key| !key.path.ends_with(SILENCES));
         keys.retain(|key| wanted.as_ref().is_none_or(|wanted| key.name.starts_with(wanted)));
         names.extend(keys.iter().filter(|_| numbers.contains(&number)).map(|key| key.name.clone()));
         let mut keys: Vec<(u64, Key)> = (0..).map(split_mix(number)).zip(keys).collect();

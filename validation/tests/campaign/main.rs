@@ -14,7 +14,7 @@ mod text;
 
 use case::Case;
 use sim_core::simulation::Resources;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
@@ -38,7 +38,15 @@ fn is_thorough() -> bool {
 }
 
 fn numbered(number: u64, folder: &Path) -> Case {
-    COVERING.get(number as usize).cloned().unwrap_or_else(|| Case::random(number, folder))
+    /// Drawing a case resolves a dozen scenarios, and several tests need it.
+    static DRAWN: Mutex<BTreeMap<u64, Case>> = Mutex::new(BTreeMap::new());
+    let drawn = || DRAWN.lock().expect("no panic");
+    let known = COVERING.get(number as usize).cloned().or_else(|| drawn().get(&number).cloned());
+    known.unwrap_or_else(|| {
+        let case = Case::random(number, folder);
+        drawn().insert(number, case.clone());
+        case
+    })
 }
 
 /// Registers the extensions that scenarios name, and returns a folder with their tables.

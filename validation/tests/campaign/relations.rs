@@ -137,12 +137,13 @@ impl Trial<'_> {
         !self.case.has_any(STRESSES)
             && !self.case.has_timing_games()
             && !self.case.sends_blobs_at_the_margin()
+            && !self.case.needs_repairs()
     }
 
     /// Messages arrive long before any deadline. Views wait for them, so long rounds are no fault under a timeout of eight slots.
     fn has_slack(&self) -> bool {
         let is_patient = self.has_views() && self.consensus().votes_by_ns() >= Some(8 * self.slot_ns());
-        self.is_unstressed() || self.case.has("long rounds") && is_patient
+        self.is_unstressed() || self.case.has("long rounds") && is_patient && !self.case.needs_repairs()
     }
 
     /// No node fails, and every chain has slack.

@@ -21,6 +21,9 @@ const IDLE_PER_SLOT: u64 = 4;
 
 const PUBLICATIONS: [&str; 3] = [r#"at: "100 ms""#, r#"margin: "450 ms""#, r#"measured: "times.csv""#];
 
+/// With one chunk per peer, all four peers of a node may send it the same one, and it then waits 1 s for the repair.
+const RLNC: [&str; 2] = ["Rlnc(chunks: 2, peers: 4)", "Rlnc(chunks: 2, peers: 4, per_peer: 2)"];
+
 const VOTING_RULES: [&str; 5] = [
     "optimistic: Always, growth: 1.2",
     "pipelined: true, votes_to: BothLeaders, paced_votes: true, recovers: true",
@@ -48,10 +51,10 @@ pub fn write_tables(folder: &Path) {
     let rows = format!("us-east-1,{LATENCY_MS},{ATLANTIC_MS}\neu-central-1,{ATLANTIC_MS},{LATENCY_MS}\n");
     write("atlantic.csv", &format!(",us-east-1,eu-central-1\n{rows}"));
     write("times.csv", "percentile,ms\n0,0\n100,150\n");
-    // A counter.
+    // A counter whose gas also depends on the lengths of the block's number, its time and the chain's id.
     write(
         "state.json",
-        r#"{ "0x00000000000000000000000000000000000000c0": { "code": "0x5f546001015f55", "storage": { "0x0": "0x1" } } }"#,
+        r#"{ "0x00000000000000000000000000000000000000c0": { "code": "0x5f546001015f554360020a4260020a4660020a", "storage": { "0x0": "0x1" } } }"#,
     );
     write("Orders.json", include_str!("../../../sim-core/tests/contracts/Orders.json"));
     write("Handler.json", include_str!("../../../sim-core/tests/contracts/Handler.json"));
@@ -100,6 +103,10 @@ impl Case {
         self.has("relays")
             && self.variant(&PUBLICATIONS).starts_with("margin")
             && self.preset().1.chains[0].blobs.is_some()
+    }
+
+    pub fn needs_repairs(&self) -> bool {
+        self.has("network coding") && self.variant(&RLNC) == RLNC[0]
     }
 
     fn names_regions(&self) -> bool {
@@ -217,7 +224,7 @@ impl Writer<'_> {
             "pulled chunks" => "Chunks(chunks: 4, push: 1)",
             "mesh announce" => "MeshAnnounce(mesh: 4)",
             "preamble" => r#"Preamble(mesh: 4, threshold: "1 kB")"#,
-            "network coding" => "Rlnc(chunks: 2, peers: 4)",
+            "network coding" => case.variant(&RLNC),
             _ => "PushPull()",
         };
         if !gossip.is_empty() {

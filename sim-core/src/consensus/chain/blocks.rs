@@ -401,7 +401,9 @@ impl Chain {
         ix: BlockIx,
     ) {
         self.payloads.iter_mut().for_each(|payloads| payloads.wait(node, ix));
-        if !self.ledger.is_verified(self.ledger.get(ix).built_on, node) {
+        // A payload can overtake its block, or the ancestors of that.
+        if !self.ledger.is_accepted(ix, node) || !self.ledger.is_verified(self.ledger.get(ix).built_on, node)
+        {
             begin_wait(cx!(self, host, now, node), ix);
         }
         self.on_contents(host, now, node, ix);
@@ -585,8 +587,10 @@ impl Chain {
         let needs_proofs =
             || !was_fetched && host.fabric.down_ns(node, block.block.header.slot_start_ns, now.time.0) == 0;
         if !self.proofs.as_mut().is_some_and(|proofs| needs_proofs() && proofs.hold(ix, node)) {
-            self.verified(host, now, node, ix);
+            return self.verified(host, now, node, ix);
         }
+        // Costs may change before the proofs arrive.
+        self.note_running(ix, node, self.executed_in(ix, node, host.fabric.cost_class(node), now.time.0));
     }
 
     /// A node has the state after a block, and the proofs that it needs.

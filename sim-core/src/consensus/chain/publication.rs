@@ -8,7 +8,9 @@
 //! the private order flow. A relay refuses a signature that arrives after its cutoff, and the block never appears.
 //!
 //! With a [`BidsPlan`], the proposer takes the relay's place. It executes the builder's block before it signs, or after it has published
-//! it, as in BNB Smart Chain's BEP-675.
+//! it, as in BNB Smart Chain's BEP-675. Builders push their bids, and the proposer appends its own transactions (bsc,
+//! `miner/bid_simulator.go`). So if the builder had the parent in time, the bid is there when the proposer chooses the block's
+//! transactions, and its bytes are sent afterwards. Otherwise the proposer waits for the builder's answer.
 //!
 //! **Leaves out.** Bids and their value; transactions that arrive while the proposer waits; the way of
 //! transactions to builders (they choose from what has reached the proposer); the cutoff for requests, which are all made at the slot's start;
@@ -63,6 +65,8 @@ pub(super) struct Route {
     received: u8,
     /// The builder or the relay did not get the parent in time, or the relay refused the signature.
     is_given_up: bool,
+    /// The bid had arrived when the proposer chose the block's transactions.
+    is_pushed: bool,
 }
 
 /// The publication rule of a chain, and the routes of its open blocks.
@@ -140,7 +144,7 @@ impl Publication {
             None if self.relays.is_empty() => builder,
             None => pick(RELAY, &self.relays)?,
         };
-        Some(Route { builder, relay, received: 0, is_given_up: false })
+        Some(Route { builder, relay, received: 0, is_given_up: false, is_pushed: false })
     }
 
     /// A new block goes through a relay.
@@ -217,9 +221,14 @@ impl Publication {
         clients: Option<&Attestations>,
         ix: BlockIx,
     ) -> Option<Next> {
-        if let Some(&Route { builder, .. }) = self.routes.get(&ix) {
+        if let Some(route) = self.routes.get_mut(&ix) {
+            route.is_pushed = self.bids.is_some() && has_bid_arrived(cx, route.builder, ix);
+            let Route { builder, is_pushed, .. } = *route;
             // Nothing is published before the signature.
             self.send(cx, market, builder, Step::Request, ix, CONTROL_BYTES);
+            if is_pushed {
+                self.on_submission(cx, ix);
+            }
         }
         let delay = (cx.ledger.slot_start(ix) + self.signing(cx, clients, ix)).saturating_since(cx.now.time)
             + SimDuration(cx.core.nodes.behaviour(cx.node).publication_delay_ns);
@@ -290,7 +299,15 @@ impl Publication {
             route.is_given_up = true;
             return None;
         }
-        if step == Step::Submission as u32 && self.bids.is_some_and(|bids| bids.is_executed) {
+        match step == Step::Submission as u32 {
+            true if route.is_pushed => None,
+            true => self.on_submission(cx, ix),
+            false => self.count(cx, ix),
+        }
+    }
+
+    fn on_submission(&mut self, cx: &mut Context<'_>, ix: BlockIx) -> Option<Next> {
+        if self.bids.is_some_and(|bids| bids.is_executed) {
             let (now_ns, duration) = (cx.now.time.0, cx.execution_time(ix));
             let (_, end_ns) = cx.cpu().run(now_ns, duration.0);
             cx.timer_at(cx.node, SimTime(end_ns), ChainTimer::Validated, ix.0);
@@ -355,6 +372,22 @@ impl Publication {
             Next::Publish(ix)
         })
     }
+}
+
+/// The time that a bid of this size takes from its builder to the proposer on idle links, ns.
+pub(super) fn bid_way_ns(fabric: &Fabric, [builder, proposer]: [NodeId; 2], bytes: u64) -> u64 {
+    let [up_ns, _] = fabric.rates_of(builder).transfer_ns(bytes);
+    let [_, down_ns] = fabric.rates_of(proposer).transfer_ns(bytes);
+    fabric.base_latency_ns(builder, proposer) + up_ns.max(down_ns)
+}
+
+/// Whether the builder had the parent's state so long ago that it could execute the block and send it to this node.
+fn has_bid_arrived(cx: &Context<'_>, builder: NodeId, ix: BlockIx) -> bool {
+    let block = cx.ledger.get(ix);
+    let needed_ns = block.durations_ns[cx.fabric.cost_class(builder)]
+        + bid_way_ns(cx.fabric, [builder, cx.node], block.block.size_bytes);
+    cx.ledger.is_verified(block.built_on, builder)
+        && cx.ledger.view(block.built_on, builder).verified_ns + needed_ns < cx.now.time.0
 }
 
 /// The delay that two thirds of the stake do not exceed.

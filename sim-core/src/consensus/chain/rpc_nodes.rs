@@ -1,5 +1,6 @@
 //! A chain as its users' RPC nodes see it: which leaders a transaction can still reach, and whether users still wait.
 
+use super::publication::bid_way_ns;
 use super::{Chain, payload};
 use crate::chain::tree::BlockIx;
 use crate::consensus::Consensus;
@@ -12,6 +13,9 @@ use crate::workload::users::{BACKLOG_BLOCKS, Turn};
 
 /// The number of recent block intervals from which a node estimates the next ones.
 const RECENT_INTERVALS: usize = 4;
+
+/// A proposer takes no more bids this long before its block is due (bsc at 3cf904341, `BidBetterBefore`: 15 ms and 20 ms).
+const BID_CUTOFF_NS: u64 = 35_000_000;
 
 /// What RPC nodes and leaders can tell from a chain's state.
 #[derive(Clone, Copy)]
@@ -34,11 +38,15 @@ impl Outlook<'_> {
     /// the blocks that a node has, so it continues their recent pace, unless the next one is overdue.
     fn last_out_of_reach(&self, fabric: &Fabric, now_ns: u64, node: NodeId, head: BlockIx) -> u32 {
         let (ledger, latest) = (&self.0.ledger, self.0.ledger.id(head).slot);
-        let recent = ledger.tree.ancestors(head).take(RECENT_INTERVALS).filter(|ix| *ix != GENESIS);
+        // The first block follows no round of votes, so its interval says nothing about the pace.
+        let is_paced = |ix: &BlockIx| *ix != GENESIS && ledger.parent(*ix) != GENESIS;
+        let recent = ledger.tree.ancestors(head).take(RECENT_INTERVALS).filter(is_paced);
         let intervals =
             recent.map(|ix| ledger.slot_start(ix).saturating_since(ledger.slot_start(ledger.parent(ix))).0);
-        let Some(interval_ns) = intervals.max().map(|ns| ns.max(self.0.plan.slot_ns)) else { return latest };
-        if now_ns > ledger.accepted_ns(head, node) + 2 * interval_ns {
+        let (count, interval_ns) =
+            intervals.fold((0, self.0.plan.slot_ns), |(count, most), ns| (count + 1, ns.max(most)));
+        // Skipping a leader that could be reached costs a whole interval, so one sample is too few.
+        if count < 2 || now_ns > ledger.accepted_ns(head, node) + 2 * interval_ns {
             return latest;
         }
         let is_too_late = |slot: &u32| {
@@ -87,13 +95,13 @@ impl Outlook<'_> {
         self.0.ledger.tree.ancestors(root).find(|ix| self.0.ledger.is_verified(*ix, node)).unwrap_or(GENESIS)
     }
 
-    /// How long before its slot a leader asks for a block on `parent`, ns. The slot's builder takes transactions for as long as its
-    /// bid can still be on time, judging by that block. Where it waits for none, it starts at once.
+    /// How long before its slot, which starts at `due_ns`, a leader chooses the transactions of a block on `parent`, ns. It takes them
+    /// for as long as the block can still be on time, judging by that parent. Where it waits for none, it starts at once.
     pub(in crate::consensus) fn lead_ns(
         &self,
         fabric: &Fabric,
         (leader, slot): (NodeId, u32),
-        parent: BlockIx,
+        (parent, due_ns): (BlockIx, u64),
     ) -> u64 {
         let Some(bids) = self.0.publication.bids else { return 0 };
         if self.0.opaque.is_none() && !matches!(self.0.source, Source::Users(_)) {
@@ -102,17 +110,16 @@ impl Outlook<'_> {
         let block = self.0.ledger.get(parent);
         let execution_ns =
             |node: NodeId| block.durations_ns.get(fabric.cost_class(node)).copied().unwrap_or(0);
-        let way_ns = |builder: &NodeId| {
-            let [up_ns, _] = fabric.rates_of(*builder).transfer_ns(block.block.size_bytes);
-            let [_, down_ns] = fabric.rates_of(leader).transfer_ns(block.block.size_bytes);
-            fabric.base_latency_ns(leader, *builder)
-                + fabric.base_latency_ns(*builder, leader)
-                + up_ns.max(down_ns)
-        };
-        let route = self.0.publication.route(&self.0.schedule, slot, |node| !fabric.is_down(node));
-        let needed_ns = route.map_or(0, |route| way_ns(&route.builder))
-            + if bids.is_executed { execution_ns(leader) } else { 0 };
         // A margin for jitter and for a larger block.
-        needed_ns + needed_ns / 4
+        let with_margin = |ns: u64| ns + ns / 4;
+        let own_ns = with_margin(if bids.is_executed { execution_ns(leader) } else { 0 }).max(BID_CUTOFF_NS);
+        let route = self.0.publication.route(&self.0.schedule, slot, |node| !fabric.is_down(node));
+        let bid_ns = route.map_or(0, |route| {
+            fabric.base_latency_ns(leader, route.builder)
+                + execution_ns(route.builder)
+                + bid_way_ns(fabric, [route.builder, leader], block.block.size_bytes)
+        });
+        let has_slack = self.0.ledger.accepted_ns(parent, leader) + with_margin(bid_ns) + own_ns <= due_ns;
+        if has_slack { own_ns } else { u64::MAX }
     }
 }

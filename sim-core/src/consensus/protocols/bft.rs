@@ -345,8 +345,11 @@ impl Bft {
     fn wake<D: Dissemination>(&self, at: &mut At<'_, '_, D>) {
         let Some(lead) = &self.nodes[at.node.index()].lead else { return };
         if let Some(due_ns) = self.due_ns(at.chain, at.node, lead) {
-            let lead_ns =
-                Outlook(at.chain).lead_ns(at.host.fabric, (at.node, self.next_slot(lead)), lead.tip);
+            let lead_ns = Outlook(at.chain).lead_ns(
+                at.host.fabric,
+                (at.node, self.next_slot(lead)),
+                (lead.tip, due_ns),
+            );
             let delay_ns = due_ns.saturating_sub(lead_ns).saturating_sub(at.now.time.0);
             at.timer(delay_ns, ViewTimer::Turn, lead.turn.view);
         }
@@ -359,7 +362,8 @@ impl Bft {
             return Ok(());
         };
         let Some(due_ns) = self.due_ns(at.chain, node, &lead) else { return Ok(()) };
-        let lead_ns = Outlook(at.chain).lead_ns(at.host.fabric, (node, self.next_slot(&lead)), lead.tip);
+        let lead_ns =
+            Outlook(at.chain).lead_ns(at.host.fabric, (node, self.next_slot(&lead)), (lead.tip, due_ns));
         if due_ns.saturating_sub(lead_ns) > now_ns {
             // An intervention may have shortened the way of a bid since the timer was set.
             if lead_ns > 0 {

@@ -82,11 +82,52 @@ impl Mesh {
                 }
                 let peer = self.topology.neighbours[edge];
                 if self.degree(peer) < wanted(peer).max(wanted(node)) && !self.members[edge] {
-                    self.set(node, edge, true);
-                    self.set(peer, self.topology.reverse[edge] as usize, true);
+                    self.set_both(node, edge, true);
                 }
             }
         }
+    }
+
+    /// Gives the nodes that found their neighbours' meshes full a place in them, and joins the parts of the mesh. Gossipsub's
+    /// heartbeat does the former and its gossip makes up for the latter; other protocols have neither.
+    pub(in crate::gossip) fn complete(&mut self, degree: u32) {
+        for node in 0..self.topology.nodes() {
+            while self.degree(node) + 2 <= degree && self.step_between(node) {}
+        }
+        let mut parts = petgraph::unionfind::UnionFind::new(self.topology.nodes() as usize);
+        for node in 0..self.topology.nodes() {
+            self.peers(node).iter().for_each(|peer| _ = parts.union(node, *peer));
+        }
+        for node in (0..self.topology.nodes()).filter(|_| degree > 0) {
+            for edge in self.shuffled_edges(node, 0) {
+                if parts.union(node, self.topology.neighbours[edge]) {
+                    self.set_both(node, edge, true);
+                }
+            }
+        }
+    }
+
+    /// Puts the node between two of its neighbours that are each other's peers, which keeps their degrees. False if there are none.
+    fn step_between(&mut self, node: u32) -> bool {
+        let free: Vec<usize> =
+            self.shuffled_edges(node, 0).into_iter().filter(|edge| !self.members[*edge]).collect();
+        let neighbours = &self.topology.neighbours;
+        let found = free.iter().find_map(|first| {
+            let mut shared = self.topology.edge_range(neighbours[*first]).filter(|edge| self.members[*edge]);
+            shared.find_map(|edge| {
+                Some([*first, edge, *free.iter().find(|own| neighbours[**own] == neighbours[edge])?])
+            })
+        });
+        let Some([first, shared, second]) = found else { return false };
+        self.set_both(self.topology.neighbours[first], shared, false);
+        self.set_both(node, first, true);
+        self.set_both(node, second, true);
+        true
+    }
+
+    fn set_both(&mut self, node: u32, edge: usize, member: bool) {
+        self.set(node, edge, member);
+        self.set(self.topology.neighbours[edge], self.topology.reverse[edge] as usize, member);
     }
 
     /// The node's edges in an order that depends on (seed, node, round) only.
@@ -131,6 +172,20 @@ impl Mesh {
 mod tests {
     use super::*;
     use crate::net::params::TopologyPlan;
+
+    #[test]
+    fn a_completed_mesh_leaves_nobody_out() {
+        let topology = Arc::new(Topology::build(&TopologyPlan::FullMesh, 6, |_| 0).expect("a full mesh"));
+        let mut was_left_out = false;
+        for seed in 0..300 {
+            let mut mesh = Mesh::new(&topology, seed);
+            mesh.form(|_| 4);
+            was_left_out |= (0..6).any(|node| mesh.degree(node) == 0);
+            mesh.complete(4);
+            assert!((0..6).all(|node| (3..=4).contains(&mesh.degree(node))), "seed {seed}");
+        }
+        assert!(was_left_out);
+    }
 
     #[test]
     fn announcements_go_to_the_first_of_all_shuffled_neighbours_outside_the_mesh() {

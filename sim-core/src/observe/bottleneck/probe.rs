@@ -147,9 +147,11 @@ impl Lever {
                 vec![&mut own.delay_ns, &mut own.per_mgas_ns]
             }
             (Self::Attestations, BeaconPlan { epochs: Some(own), .. }) => {
-                let (first_block_ns, own) = (&mut own.first_block_ns, &mut own.attestations);
+                let (first_block_ns, transition_ns) = (&mut own.first_block_ns, &mut own.transition_ns);
+                let own = &mut own.attestations;
                 vec![
                     first_block_ns,
+                    transition_ns,
                     &mut own.signing_ns,
                     &mut own.import_ns,
                     &mut own.verify_ns,

@@ -59,10 +59,10 @@ impl NetworkModel {
     }
 
     /// Whether a block may never reach a node although no node fails: its packets can be lost, or an extension carries it.
-    pub(crate) fn loses_blocks(&self) -> bool {
+    pub(crate) fn loses_blocks(&self, contents: Topic) -> bool {
         let has_class_loss = self.transport.is_some_and(|own| own.class_loss.iter().any(Option::is_some));
         let is_lossy = self.connections.loss_ppm > 0 || has_class_loss;
-        [Topic::Block, Topic::Payload].into_iter().any(|topic| match self.gossip_of(topic) {
+        [Topic::Block, contents].into_iter().any(|topic| match self.gossip_of(topic) {
             GossipPlan::Coded(_) => is_lossy,
             other => matches!(other, GossipPlan::External(_)),
         })

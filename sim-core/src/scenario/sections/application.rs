@@ -9,6 +9,7 @@ use crate::scenario::plan::UsersPlan;
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::GasAmount;
+use crate::scenario::warnings::if_minor;
 use crate::scenario::written::group::{Group, flag, quantity, text, whole};
 use crate::workload::application::{
     ApplicationPlan, BroadcastPlan, CallPlan, CodePlan, ContractPlan, Deployed, KEYWORDS, RECEIVE, Site,
@@ -214,6 +215,9 @@ pub(super) fn resolve(
         if own.pending.is_some() && own.generator != Some(true) {
             return Err(context.error(&path("pending"), "only a generator reads the state"));
         }
+        if spec.calls.len() == 1 && own.weight != Some(0) {
+            if_minor(context, &path("weight"), "it is the only call, so every transaction makes it");
+        }
         plan.calls.push(CallPlan {
             ignores_pending: own.pending == Some(false),
             weight: context.between(
@@ -226,6 +230,13 @@ pub(super) fn resolve(
             may_revert: own.may_revert.unwrap_or(false),
             ..resolver.call(&key, (&own.to, &own.call), (&own.args, own.value.as_ref()), own.generator)?
         });
+    }
+    if users.mix.len() == 1 && plan.calls.iter().all(|call| call.arguments.is_empty()) {
+        if_minor(
+            context,
+            &format!("{section}.hot_spot"),
+            "no call takes an argument, so no counterparty is drawn",
+        );
     }
     let deployed =
         Deployed::of(&plan, users, site).map_err(|error| resolver.error(&error.path, error.problem))?;

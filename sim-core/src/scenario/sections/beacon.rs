@@ -285,15 +285,6 @@ pub(super) fn resolve(
     let ConsensusPlan::Slots(slots) = chain.consensus.clone() else {
         KEYS.iter()
             .for_each(|key| if_written(context, &format!("chain.{key}"), "it needs the consensus `Slots`"));
-        if chain.consensus.executes() && context.tree.find("chain.blobs.others").is_none() {
-            for key in ["columns", "subnets", "supernodes"] {
-                if_written(
-                    context,
-                    &format!("chain.blobs.{key}"),
-                    "nobody sends blobs without `chain.blobs.others`",
-                );
-            }
-        }
         return Ok(());
     };
     refuse_empty_groups(context)?;

@@ -40,7 +40,7 @@ pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
     }
     let keeps_half =
         |own: &BlobPlan| matches!(own.sampling, Sampling::Columns(kept) if 2 * u64::from(kept) >= COLUMNS);
-    if beacon.blob_pool.is_some() && chain.blobs.as_ref().is_some_and(keeps_half) {
+    if beacon.blob_pool.is_some() && chain.blobs.as_ref().is_none_or(keeps_half) {
         let why = "every node keeps at least half of the columns, so it fetches whole blobs; lower `chain.blobs.columns`";
         if_written(context, "chain.blob_pool.providers", why);
     }

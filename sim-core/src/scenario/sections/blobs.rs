@@ -4,11 +4,12 @@ use crate::chain::blob::COLUMNS;
 use crate::chain::fee_market::blob::{BlobMarket, SCHEDULES};
 use crate::scenario::error::ScenarioError;
 use crate::scenario::limits;
-use crate::scenario::model::{ChainModel, NetworkModel, NodesModel};
+use crate::scenario::model::{ChainModel, FleetModel, NetworkModel, NodesModel};
 use crate::scenario::plan::{BlobPlan, HardwareClass, Sampling};
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Real, Size};
+use crate::scenario::warnings::{Subject, if_minor, if_unreached};
 use crate::scenario::written::group::{Group, real, text, whole};
 use schemars::JsonSchema;
 use serde::de::MapAccess;
@@ -175,6 +176,31 @@ pub(in crate::scenario) fn check(
         }
     }
     Ok(())
+}
+
+pub(super) fn warnings(context: &Context<'_>, Subject { chain, fleets, .. }: Subject<'_>) {
+    let Some(plan) = &chain.blobs else { return };
+    let pool = chain.beacon.as_ref().and_then(|beacon| beacon.blob_pool.as_ref());
+    let has_others = plan.others > 0 || pool.is_some_and(|pool| pool.blobs.is_some());
+    let has_batches = fleets.iter().any(FleetModel::posts_blobs);
+    if !has_others && !has_batches {
+        for key in ["chain.blobs", "chain.data_columns", "chain.blob_pool"] {
+            if_unreached(
+                context,
+                key,
+                "nobody sends blobs; set `chain.blobs.others`, or add rollups that post them",
+            );
+        }
+    } else if !has_others {
+        if_minor(
+            context,
+            "chain.blob_pool.per_transaction",
+            "only rollups send blobs, and `batch.max_blobs` limits theirs",
+        );
+    } else if !has_batches {
+        let why = "no rollup posts blobs, so this only bounds `chain.blob_pool.per_transaction`";
+        if_minor(context, "chain.blobs.max_per_transaction", why);
+    }
 }
 
 /// The rules of a schedule, with the first price at its reserve.

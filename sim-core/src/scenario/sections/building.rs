@@ -67,6 +67,10 @@ pub(super) fn resolve(
         if_written(context, "chain.build_time", "these blocks are not filled up to a gas limit");
         own.build_time_ns = None;
     }
+    if !has_blocks {
+        if_written(context, "chain.build_time", "`Broadcast` has no blocks");
+        own.build_time_ns = None;
+    }
     if chain.workload == WorkloadPlan::Empty {
         if_written(context, "chain.slices", "blocks are empty");
         if context.written("chain.bids.executed") {

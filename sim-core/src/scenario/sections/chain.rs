@@ -19,7 +19,7 @@ use crate::scenario::plan::{
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::units::{Duration, GasAmount, Price, Size};
-use crate::scenario::warnings::{Subject, broadcasts, if_written};
+use crate::scenario::warnings::{Subject, broadcasts, if_minor, if_unreached, if_written};
 use crate::scenario::written::group::{Group, choice, quantity, whole};
 use crate::scenario::{consensus, limits, merge};
 use schemars::JsonSchema;
@@ -253,8 +253,8 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, subject: Subject<'_>)
         idle(&["chain.gas_limit", "chain.gas_counted", "chain.size_limit", "chain.transaction_limit"], why);
         idle(&["execution.pipeline"], why);
         idle(&execution::COST_KEYS, why);
-        if context.written("chain.blobs") && chain.blobs.is_some() {
-            context.warn("chain.blobs", "with Broadcast no blobs or columns are sent");
+        if chain.blobs.is_some() {
+            if_unreached(context, "chain.blobs", "with Broadcast no blobs or columns are sent");
         }
         if context.written("consensus.interval") {
             idle(&["chain.slot"], "Broadcast has its own interval");
@@ -267,11 +267,14 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, subject: Subject<'_>)
     consensus::warnings(context, &chain.consensus);
     if matches!(chain.workload, WorkloadPlan::Opaque(_)) {
         let why = "opaque transactions are not executed, and pay no fees";
-        idle(
-            &["chain.gas_limit", "chain.gas_counted", "chain.base_fee", "chain.fee_market", "chain.fork"],
-            why,
-        );
+        idle(&["chain.gas_counted", "chain.fee_market", "chain.fork"], why);
         idle(&execution::COST_KEYS, why);
+        for key in ["chain.gas_limit", "chain.base_fee"] {
+            if_minor(context, key, &format!("{why}, so only a number in the blocks' headers changes"));
+        }
+        for key in ["execution.pipeline.blocks", "chain.build_ahead"] {
+            if_minor(context, key, "opaque transactions take no time to execute");
+        }
         return;
     }
     if subject.is_empty() {
@@ -280,6 +283,12 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, subject: Subject<'_>)
             idle(&["chain.fee_market"], "blocks are empty, so no fees are paid");
         }
         idle(&["chain.gas_counted", "chain.size_limit", "chain.transaction_limit"], "blocks are empty");
+        if_minor(context, "chain.build_ahead", "blocks are empty, so building them takes hardly any time");
+        if_minor(
+            context,
+            "consensus.payload.access_lists",
+            "blocks are empty, and so are their access lists",
+        );
         if context.written("chain.gas_limit") {
             context.warn("chain.gas_limit", "blocks are empty, so only a number in their headers changes");
         }
@@ -290,13 +299,16 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, subject: Subject<'_>)
     if matches!(chain.workload, WorkloadPlan::Fill(_) | WorkloadPlan::Fused(_)) {
         idle(&["chain.fee_market"], "blocks are filled regardless of fees");
     }
-    if matches!(chain.workload, WorkloadPlan::External(_)) && subject.fleets.is_empty() {
-        idle(&["chain.fee_market"], "an extension's blocks all have the base fee `chain.base_fee`");
+    if matches!(chain.workload, WorkloadPlan::External(_)) {
+        let tell = if subject.fleets.is_empty() { if_written } else { if_unreached };
+        tell(context, "chain.fee_market", "an extension's blocks all have the base fee `chain.base_fee`");
+        if_minor(context, "chain.gas_counted", "an extension chooses the transactions of its blocks itself");
     }
     if chain.block_limits() != chain.limits {
         idle(&["chain.size_limit"], "the `block` of `CalldataAt` takes its place");
     }
     fork_warnings(context, chain);
+    blobs::warnings(context, subject);
     execution::warnings(context, subject);
     workload::warnings(context, subject);
     super::beacon_warnings::warnings(context, subject);

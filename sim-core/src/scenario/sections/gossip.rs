@@ -7,6 +7,7 @@ use crate::scenario::estimate::parts::parted;
 use crate::scenario::library::duration;
 use crate::scenario::limits;
 use crate::scenario::model::{ChainModel, Model};
+use crate::scenario::plan::StakePlan;
 use crate::scenario::plan::{
     AnnouncePlan, BuildingPlan, ChunksPlan, CodedPlan, ColumnsPlan, CompactPlan, ConsensusPlan, Delivery,
     GossipPlan, GossipsubPlan, Pushing, Sampling, Topic, TopologyPlan, Unasked, WorkloadPlan,
@@ -14,6 +15,7 @@ use crate::scenario::plan::{
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Real, Size};
+use crate::scenario::warnings::if_minor;
 use crate::scenario::warnings::{if_written, outages};
 use crate::scenario::written::group::{Group, choice, flag, names, quantity, real, whole, with};
 use schemars::JsonSchema;
@@ -629,6 +631,13 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
                        `chain.blobs.columns: 0` sends them whole";
         context.warn("network.protocols.Blobs", message);
     }
+    if plan.nodes.stake == StakePlan::Equal {
+        if_minor(
+            context,
+            "network.gossip.by_stake",
+            "`nodes.stake` is Equal, so all validators relay equally anyway",
+        );
+    }
     compact(context, plan);
     losses(context, plan);
 }
@@ -709,6 +718,10 @@ fn without_items(plan: &Model, topic: Topic) -> Option<&'static str> {
             (slots().any(|slots| slots.inclusion_lists.is_some()), "there are no inclusion lists")
         }
         Topic::Votes => (slots().count() > 0, "no votes are broadcast"),
+        Topic::Transactions if plan.chains.iter().any(|chain| chain.building.batches.is_some()) => (
+            plan.chains.iter().any(|chain| gossips(chain) && chain.building.batches.is_none()),
+            "`chain.batches` go directly to every node",
+        ),
         Topic::Transactions => {
             (plan.chains.iter().any(gossips), "no transactions are gossiped; see `workload.delivery`")
         }

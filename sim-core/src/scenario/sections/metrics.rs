@@ -114,11 +114,11 @@ fn check_name(name: &str, earlier: &[MetricDefinition]) -> Result<(), String> {
             shorten(name)
         ));
     }
-    match answer::named(name) {
-        Ok(built_in) if built_in == name => {
+    match answer::built_in(name) {
+        Some(built_in) if built_in == name => {
             Err(format!("`{name}` is a built-in metric; choose another name"))
         }
-        Ok(built_in) => {
+        Some(built_in) => {
             Err(format!("`{name}` already means the built-in metric `{built_in}`; choose another name"))
         }
         _ if RESERVED.contains(&name) => {

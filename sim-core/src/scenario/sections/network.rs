@@ -552,8 +552,8 @@ fn bypassed(context: &Context<'_>, plan: &Model) {
         );
     }
     let sends_only_blocks = |chain: &ChainModel| {
-        let has_no_votes = broadcasts(chain) || chain.consensus.confirmations().is_some();
-        has_no_votes && is_plain(chain) && chain.workload.users().is_none()
+        let is_mined = chain.consensus.confirmations().is_some();
+        is_plain(chain) && (broadcasts(chain) || is_mined && chain.workload.users().is_none())
     };
     // Nodes that return fetch whole blocks, except under `Broadcast`.
     let is_return =

@@ -34,6 +34,7 @@ use crate::scenario::plan::{
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Factor, GasAmount, Price, Real, Size, TxRate};
+use crate::scenario::warnings::if_minor;
 use crate::scenario::warnings::if_written;
 use crate::scenario::written::group::{Group, choice, flag, numbers, quantity, real, text, whole, with};
 use schemars::JsonSchema;
@@ -234,9 +235,9 @@ pub struct BatchSpec {
     pub tip: Option<Price>,
     /// Interval at which the tip doubles until the batch is included. Allowed: 1 s to 30 days.
     pub tip_doubles: Option<Duration>,
-    /// Backlog of executed but unposted bytes above which blocks are throttled; 0 means never.
+    /// Backlog of executed but unposted bytes, before compression, above which blocks are throttled; 0 means never.
     pub throttle_at: Option<Size>,
-    /// Bytes of transactions in a throttled block. Default: "21 kB".
+    /// Bytes of transactions in a throttled block, before compression. Default: "21 kB".
     pub throttle_block: Option<Size>,
     /// Batches of several rollups of a sequencer node share blobs.
     pub sharing: Option<bool>,
@@ -895,6 +896,11 @@ fn idle_keys(context: &Context<'_>, index: usize, fleet: &FleetModel) {
         for field in ["batch.max_delay", "batch.target_blobs", "batch.throttle_at", "batch.throttle_block"] {
             idle(field, "a based rollup posts one batch in every slot");
         }
+        if_minor(
+            context,
+            &format!("rollups.{index}.sequencers"),
+            "the L1's proposers sequence a based rollup",
+        );
     } else if fleet.batcher.throttle.is_none() {
         idle("batch.throttle_block", "blocks are never throttled; set `batch.throttle_at`");
     }
@@ -910,8 +916,14 @@ fn idle_keys(context: &Context<'_>, index: usize, fleet: &FleetModel) {
     if fleet.count == 1 {
         idle("shares", "the fleet has one rollup, which gets all demand");
     }
-    if fleet.travellers.is_empty() && fleet.demand.mix.iter().all(|(kind, _)| *kind != TxKind::Swap) {
-        idle("costs.worth_eth", "nobody swaps or pays for a bridge");
+    if fleet.demand.mix.iter().all(|(kind, _)| *kind != TxKind::Swap) {
+        let is_free = |kind: &BridgeKind| matches!(kind, BridgeKind::Interop | BridgeKind::VerifiedInterop);
+        if fleet.travellers.is_empty() {
+            idle("costs.worth_eth", "nobody swaps or pays for a bridge");
+        } else if fleet.bridges.iter().all(|bridge| is_free(&bridge.kind)) {
+            let why = "only travellers' swaps need it, because interop has no fee";
+            if_minor(context, &format!("rollups.{index}.costs.worth_eth"), why);
+        }
     }
 }
 
@@ -982,6 +994,9 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
         workload::users_warnings(context, &demand, &fleet.demand, !fleet.travellers.is_empty());
         if !super::execution::Executor::of(fleet).uses_cores(plan) {
             if_written(context, &format!("rollups.{index}.execution.cores"), "Serial uses one core");
+            for role in ["sequencer", "follower"] {
+                if_minor(context, &format!("rollups.{index}.{role}.cores"), "Serial uses one core");
+            }
         }
         let calls = |kind: &TxKind| fleet.demand.mix.iter().any(|(own, _)| own == kind);
         let is_called = |kind: &TxKind| calls(kind) || *kind == TxKind::Erc20 && calls(&TxKind::Swap);

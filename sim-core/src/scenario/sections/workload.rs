@@ -1,6 +1,7 @@
 //! `workload`: the keys, and how they are resolved, written back, described and warned about.
 
 use super::application::{self, ApplicationSpec};
+use crate::chain::fork::Fork;
 use crate::kernel::cold_sort::ColdSort;
 use crate::scenario::describe::kind_name;
 use crate::scenario::error::ScenarioError;
@@ -14,6 +15,7 @@ use crate::scenario::plan::{
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Factor, Price, Real, Size, TxRate};
+use crate::scenario::warnings::if_minor;
 use crate::scenario::warnings::{Subject, if_written};
 use crate::scenario::written::group::{Group, choice, list, names, quantity, real, text, whole, with};
 use crate::workload::application::Site;
@@ -672,6 +674,9 @@ pub(super) fn in_wasm(kinds: &[TxKind]) -> String {
 pub(super) fn warnings(context: &Context<'_>, Subject { plan, chain, .. }: Subject<'_>) {
     let Some(users) = chain.workload.users() else { return };
     users_warnings(context, "workload", users, false);
+    if users.mix.iter().all(|(kind, _)| *kind == TxKind::Transfer) && chain.limits.fork == Fork::Osaka {
+        if_minor(context, "chain.gas_counted", "a transfer uses its whole gas limit, so both are the same");
+    }
     let is_default = context.tree.find("workload.bundle").is_none();
     if users.delivery == Delivery::Gossip && is_default && users.bundle_ns >= chain.consensus.interval_ns() {
         let message = "gossip sends a bundle every 1 s by default, which adds 500 ms to every wait; set `workload.bundle`";

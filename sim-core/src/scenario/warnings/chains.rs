@@ -25,6 +25,9 @@ pub(in crate::scenario) fn of_all(tree: &Node, first: &[Warning], further: &[Vec
             let is_repeated = first.iter().any(|known| known.path == key && known.message == warning.message);
             if !inherits(index, key) || !is_idle(warning) && !is_repeated {
                 kept.push(warning.clone());
+            } else if is_idle(warning) && denies(first, key) && !is_needed(key) && !denies(&kept, key) {
+                // The first chain has no use for the whole group, and the others have none for this key of it.
+                kept.push(Warning { path: key.to_owned(), ..warning.clone() });
             }
         }
     }

@@ -128,7 +128,9 @@ impl<D: Dissemination> World<D> {
                 (chain.remaining_ns() / 2).max(protocol.interval_ns()).max(protocol.drain_ns() / 8)
             }
             ChainState::Broadcast(broadcast) if broadcast.is_unfinished(&self.fabric, self.now.0) => {
-                protocol.drain_ns() / 3
+                // Beside a chain with long timeouts, it waits no longer than it would alone.
+                let patience_ns = 2 * broadcast.last_ns() + protocol.drain_ns() + protocol.stall_ns();
+                if self.chains.len() == 1 || self.now.0 < patience_ns { protocol.drain_ns() / 3 } else { 0 }
             }
             _ => 0,
         }

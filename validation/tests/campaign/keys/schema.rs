@@ -31,6 +31,8 @@ pub struct Key {
     pub value: Option<Node>,
     /// Whether the scenario's text sets it.
     pub is_set: bool,
+    /// What the text has there.
+    pub text: Option<String>,
     /// The changes that write out the choices around it, which `--set` needs to reach it.
     pub setup: Vec<String>,
     /// The choices between the path and the value, as in `Kill(Node(@))`.
@@ -50,6 +52,7 @@ impl Key {
             name: if field.parse::<usize>().is_ok() { self.name.clone() } else { join(&self.name, field) },
             value: value.cloned(),
             is_set: text.find(&path).is_some(),
+            text: text.find(&path).map(Node::to_ron),
             pattern: "@".to_owned(),
             setup: self.setup.clone(),
             takes: Type::Flag,
@@ -66,6 +69,7 @@ pub fn keys(text: &Node, written: &Node) -> Vec<Key> {
         takes: Type::Flag,
         value: Some(written.clone()),
         is_set: true,
+        text: None,
         setup: Vec::new(),
         pattern: String::new(),
     };

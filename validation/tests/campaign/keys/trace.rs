@@ -9,7 +9,25 @@ use sim_core::simulation::{Resources, Simulation};
 /// Runs are compared at this interval of simulated time.
 const STEP_NS: u64 = 500_000_000;
 /// An extreme value can make a run very long. It is compared only up to this many events.
-const EVENTS_MAX: u64 = 200_000;
+const EVENTS_MAX: u64 = 600_000;
+
+/// The beginnings of the metrics whose formulas take a value from the plan, so that the same events give another result.
+const READ_THE_PLAN: &[&str] = &[
+    // The time on a link is split among its causes by what the link could have done.
+    "mean_propagation_ms",
+    "mean_uplink_sharing_ms",
+    // The lower bound is that of the plan's machines, and the turns are those of its schedule.
+    "times_physics",
+    "turns_measured",
+    // It counts from the intervention's time.
+    "finality_recovery_ms",
+    // They multiply or divide by a price or a capacity.
+    "action_cost_gwei",
+    "action_waiting_cost_gwei",
+    "economy_surplus_gwei",
+    "data_layer_load",
+    "rollup_gas_limit_per_second",
+];
 
 /// The state of a run after a step.
 #[derive(Clone, PartialEq)]
@@ -44,14 +62,17 @@ impl<'a> Trace<'a> {
             .is_some_and(|(a, b)| a != b)
     }
 
-    /// Whether both runs have finished with the same digest, and with other values.
-    pub fn has_only_digest_of(&self, other: &Self) -> bool {
-        match (self.marks.last(), other.marks.last()) {
-            (Some(Mark::Finished(a, own)), Some(Mark::Finished(b, other))) => {
-                a == b && own.metrics != other.metrics
-            }
-            _ => false,
-        }
+    /// The metrics that differ although both runs have finished with the same digest, apart from those that may.
+    pub fn metrics_beyond_digest(&self, other: &Self) -> Vec<String> {
+        let (Some(Mark::Finished(a, own)), Some(Mark::Finished(b, other))) =
+            (self.marks.last(), other.marks.last())
+        else {
+            return Vec::new();
+        };
+        let differing =
+            own.metrics.iter().filter(|(name, value)| a == b && other.metrics.get(*name) != Some(value));
+        let may_differ = |name: &String| READ_THE_PLAN.iter().any(|start| name.starts_with(start));
+        differing.map(|(name, _)| name.to_string()).filter(|name| !may_differ(name)).collect()
     }
 
     /// Whether the simulation cannot be set up.

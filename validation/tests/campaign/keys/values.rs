@@ -7,6 +7,8 @@ use sim_core::scenario::tree::{Node, Span, Value};
 
 /// A name that nothing has. Its refusal lists the names that exist.
 const UNKNOWN: &str = "Zzz";
+/// The endings of the keys that choose among regions or fleets.
+const SUBSETS: [&str; 3] = [".region", ".regions", ".between"];
 /// The most names or choices that are tried.
 const NAMES_MAX: usize = 4;
 /// Extreme values are at most this far from the scenario's. Counts stay closer, because they take memory.
@@ -33,6 +35,7 @@ pub fn extremes(key: &Key, accepts: Accepts<'_>) -> Vec<String> {
     let own = key.value.as_ref().map(Node::to_ron).unwrap_or_default();
     let others = match &key.takes {
         Type::Number(kind) => return bounds(key, *kind, accepts),
+        Type::Flag if own.is_empty() && key.is_set => vec![true.to_string(), false.to_string()],
         Type::Flag => vec![(own != "true").to_string()],
         Type::Choice(all) => {
             let name = |value: &str| value.split('(').next().map(str::to_owned);
@@ -41,6 +44,13 @@ pub fn extremes(key: &Key, accepts: Accepts<'_>) -> Vec<String> {
         Type::Name(pattern) => match accepts(&pattern.replace('@', UNKNOWN)) {
             // A label.
             Ok(()) => Vec::new(),
+            // By default these take all regions or fleets, and there is only one.
+            Err(error)
+                if error.details().allowed.len() == 1
+                    && SUBSETS.iter().any(|end| key.path.ends_with(end)) =>
+            {
+                Vec::new()
+            }
             Err(error) => {
                 let names = error.details().allowed.iter().filter(|name| !is_only(key.value.as_ref(), name));
                 names.map(|name| pattern.replace('@', name)).collect()
@@ -64,7 +74,8 @@ fn bounds(key: &Key, kind: NumberKind, accepts: Accepts<'_>) -> Vec<String> {
     let own = own_number(key, kind);
     let is_valid = |value: u64| accepts(&written(kind, value)).is_ok();
     let usual = own.filter(|own| *own > 0).unwrap_or_else(|| example(kind));
-    let Some(valid) = own.or([usual, usual / 100, usual * 100].into_iter().find(|own| is_valid(*own))) else {
+    let examples = || [usual, usual / 100, usual * 100].into_iter().find(|own| is_valid(*own));
+    let Some(valid) = own.filter(|own| *own > 0).or_else(examples).or(own) else {
         return Vec::new();
     };
     let reach = if kind == NumberKind::Whole { COUNT_REACH } else { QUANTITY_REACH };

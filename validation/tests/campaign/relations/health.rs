@@ -30,12 +30,37 @@ fn all_chains_cover_the_measured_time(trial: &Trial<'_>) -> Checked {
         let has_stalled =
             record.measurements[own as usize].ending == Ending::Stalled && case.has("long rounds");
         // The longest round takes three delays of 1.2 s for an announced block, and one for the votes.
+        // Each leader that fails costs a timeout of eight slots, and up to three in a row are allowed for.
+        let slots = 4 + if trial.has_faulty_nodes() { 3 * 8 } else { 0 };
         ensure!(
-            has_stalled || Some(last_ns + 4 * case.feature_slot_ms() * 1_000_000) >= last_measured_ns,
+            has_stalled || Some(last_ns + slots * case.feature_slot_ms() * 1_000_000) >= last_measured_ns,
             "chain {own} stopped at {last_ns} ns"
         );
     }
     Ok(true)
+}
+
+/// Whether a block's blobs cannot be on time if the slowest uplink has to send them to all other nodes.
+fn has_too_many_blobs(trial: &Trial<'_>, block: &BlockRecord) -> bool {
+    /// A blob with its erasure coding.
+    const BLOB_BITS: f64 = 2.0 * 131_072.0 * 8.0;
+    let (record, nodes) = (&trial.record, &trial.model.nodes);
+    let slowest_bps =
+        record.nodes.iter().map(|node| nodes.hardware[node.class as usize].0.up_bps).min().unwrap_or(1);
+    let of_slot =
+        record.rollups.blob_blocks.iter().find(|own| (own.chain, own.slot) == (block.chain, block.slot));
+    let bits = f64::from(of_slot.map_or(0, |own| own.blobs)) * BLOB_BITS * f64::from(nodes.count - 1);
+    let due_ns =
+        block.slot_start_ns + trial.model.chains[block.chain as usize].consensus.votes_by_ns().unwrap_or(0);
+    bits > 0.0 && block.published_ns + (bits * 1e9 / slowest_bps as f64) as u64 > due_ns
+}
+
+/// Whether a measured block missed votes, and did so only because of its blobs.
+fn only_blobs_cost_votes(trial: &Trial<'_>) -> bool {
+    let late = || {
+        trial.record.blocks.iter().filter(|block| block.measured && block.timely_stake < block.total_stake)
+    };
+    late().count() > 0 && late().all(|block| has_too_many_blobs(trial, block))
 }
 
 /// Whether another miner found a block at nearly the same time.
@@ -61,14 +86,15 @@ fn a_healthy_chain_loses_nothing(trial: &Trial<'_>) -> Checked {
     let censored = if trial.awaits_finality() { 0 } else { summary.to_final.censored };
     ensure!(summary.to_final.missing == censored, "{:?}", summary.to_final);
     ensure!(
-        summary.votes_timely == summary.votes_due,
+        summary.votes_timely == summary.votes_due || only_blobs_cost_votes(trial),
         "{} of {} votes",
         summary.votes_timely,
         summary.votes_due
     );
     ensure!(summary.empty_share == 0.0, "payloads were missed");
     let has_rival = |block: &BlockRecord| trial.is_mined() && is_in_a_race(record, block);
-    ensure!(measured(record).all(|block| block.canonical || has_rival(block)), "a block is not canonical");
+    let may_lose = |block: &BlockRecord| has_rival(block) || has_too_many_blobs(trial, block);
+    ensure!(measured(record).all(|block| block.canonical || may_lose(block)), "a block is not canonical");
     let (made, slots) = (measured(record).count() as u32, record.measurements[0].slots());
     ensure!(
         made == slots || trial.is_mined() && measured(record).any(has_rival),

@@ -1,12 +1,14 @@
 //! What a run says about its resources agrees with what they did.
 
 use super::{Checked, Relation, Trial, simulate};
+use sim_core::Model;
 use sim_core::net::message::MessageKind;
 use sim_core::observe::bottleneck::{Bottleneck, first_probes};
-use sim_core::observe::measure::summarise;
+use sim_core::observe::measure::{ArmSummary, summarise};
 use sim_core::observe::metrics;
 use sim_core::observe::record::Part;
 use sim_core::scenario::estimate::estimate;
+use sim_core::scenario::plan::Plan;
 
 pub const RELATIONS: &[Relation] = &[
     ("servers are as busy as their work", servers_are_as_busy_as_their_work),
@@ -67,25 +69,36 @@ fn idle_cores_delay_nothing(trial: &Trial<'_>) -> Checked {
     Ok(true)
 }
 
+/// The consensus clients take half the time.
+fn with_faster_clients(mut model: Model) -> Plan {
+    for epochs in model.chains.iter_mut().filter_map(|chain| chain.beacon.as_mut()?.epochs.as_mut()) {
+        let (client, own) =
+            (&mut epochs.attestations, [&mut epochs.first_block_ns, &mut epochs.transition_ns]);
+        own.into_iter().chain([&mut client.import_ns, &mut client.verify_ns]).for_each(|ns| *ns /= 2);
+    }
+    model.into()
+}
+
 fn a_named_bottleneck_responds_to_its_probe(trial: &Trial<'_>) -> Checked {
     let metric = metrics::find("verified_p50_ms").expect("a metric");
     let named = Bottleneck::estimated(metric, &trial.model, &trial.summary).resource;
     let probe = first_probes(&trial.record.plan).into_iter().find(|probe| probe.name.contains(&named));
+    let probe =
+        probe.or_else(|| (named == "chain.attestations").then(|| with_faster_clients(trial.model.clone())));
     // Latency is named most often.
     let Some(probe) = probe.filter(|_| trial.is_one_of(if named == "latency" { 5 } else { 1 })) else {
         return Ok(false);
     };
     let other = summarise(&simulate(probe, trial.resources)?.finish());
-    // The median of two chains can be a deadline of the slower one, which no resource moves.
-    let values = ["verified_p50_ms", "online_verified_p95_ms"]
-        .map(|name| trial.summary.metrics.metrics[name].zip(other.metrics.metrics[name]));
-    let values: Vec<(f64, f64)> = values.into_iter().take(trial.model.chains.len()).flatten().collect();
-    if values.is_empty() {
-        return Ok(false);
-    }
+    let change = |of: fn(&ArmSummary) -> Option<f64>| {
+        of(&trial.summary).zip(of(&other)).map(|(a, b)| (b / a - 1.0).abs())
+    };
+    let Some(median) = change(|run| run.metrics.metrics["verified_p50_ms"]) else { return Ok(false) };
+    // The median can lie on a time that many nodes share, such as a deadline. The mean cannot, and halving a fifth of it saves 10 %.
+    let mean = change(|run| run.to_verified.mean_ns);
     ensure!(
-        values.iter().any(|(before, after)| (after - before).abs() > 0.01 * before),
-        "before and after twice the {named}: {values:?} ms"
+        median > 0.01 || mean.is_some_and(|mean| mean > 0.03),
+        "twice the {named} moves the median by {median} and the mean by {mean:?}"
     );
     Ok(true)
 }

@@ -88,6 +88,13 @@ pub(super) fn behaviour(
         dropped_ppm: share("drops", spec.drops)?,
         censored_ppm: share("censors", spec.censors)?,
     };
+    if behaviour.skips_proposals && behaviour.publication_delay_ns > 0 {
+        context.warn(&format!("{path}.publishes_late"), "these nodes propose no block that could be late");
+    }
+    if behaviour.skips_votes && behaviour.vote_delay_ns > 0 {
+        context
+            .warn(&format!("{path}.votes_late"), "these nodes cast no vote for a block that could be late");
+    }
     contradiction(&behaviour, plan)
         .map_or(Ok(behaviour), |(key, why)| Err(context.error(&format!("{path}.{key}"), why)))
 }

@@ -169,6 +169,10 @@ pub(super) fn resolve(
             },
         );
     }
+    if is_where && conditions != Selector::default() && !population.select(conditions.into()).contains(&false)
+    {
+        context.warn(path, format!("every node meets the conditions of `Where` with seed {}", plan.seed));
+    }
     Ok(Selector { share, after_ppm, ..conditions }.into())
 }
 

@@ -128,6 +128,12 @@ pub(super) fn written_external(layer: DataLayerModel) -> Node {
         .node()
 }
 
+impl FleetModel {
+    pub(in crate::scenario) fn posts_blobs(&self) -> bool {
+        self.data_layer.is_none() && !matches!(self.batcher.data, DataPlan::Calldata { .. })
+    }
+}
+
 pub(super) fn warnings(context: &Context<'_>, plan: &Model, index: usize) {
     let fleet = &plan.rollups[index];
     let idle = |field: &str, why: &str| if_written(context, &format!("rollups.{index}.{field}"), why);
@@ -141,12 +147,10 @@ pub(super) fn warnings(context: &Context<'_>, plan: &Model, index: usize) {
             idle(&format!("batch.{field}"), "batches go to the external layer");
         }
     }
-    let uses_blobs =
-        |own: &FleetModel| own.data_layer.is_none() && !matches!(own.batcher.data, DataPlan::Calldata { .. });
     let pool = plan.chains[0].beacon.as_ref().and_then(|own| own.blob_pool.as_ref());
     let has_measured = pool.and_then(|own| own.blobs.as_ref()).is_some_and(|own| own.name == MAINNET);
     if has_measured
-        && plan.rollups.iter().position(uses_blobs) == Some(index)
+        && plan.rollups.iter().position(FleetModel::posts_blobs) == Some(index)
         && !context.written("chain.blob_pool.blobs")
     {
         let message = "the preset's blobs are the batches of today's rollups, and these rollups post on top of them. If they stand for \

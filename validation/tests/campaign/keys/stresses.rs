@@ -1,0 +1,375 @@
+//! Conditions under which a small run reaches its limits and timeouts. A key that matters under one of them has an effect in the
+//! model, and only a run can tell whether it is reached.
+
+use super::schema::Key;
+use crate::case::is_within;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+
+/// Seeds that each stress is tried with, because some keys matter only after a rare sequence of proposers.
+const SEEDS: u64 = 4;
+
+/// The keys of a chain. A further chain has them below its own entry.
+const OF_A_CHAIN: [&str; 4] = ["chain.", "consensus", "execution.", "workload"];
+const SECOND_CHAIN: &str = "chains.0.";
+const FIRST_FLEET: &str = "rollups.0.";
+
+const FAST_LINKS: &str = r#"nodes.hardware={"fast": (up: "1 Gbit/s", down: "1 Gbit/s", cores: 4)}"#;
+
+/// Each stress is for the keys that begin with a text, or contain it if that begins with a dot. It is written for the first chain
+/// and the first fleet. `~` stands for the group of the key. A number in angle brackets is for slots of 2 s, and grows with longer ones.
+const STRESSES: &[(&str, &[&str])] = &[
+    // Blocks have enough keys for their state root to take time.
+    (
+        "execution.root_batch",
+        &["interventions=[]", "workload=Fill(Transfers)", r#"chain.gas_limit="60 Mgas""#],
+    ),
+    // Clients read the trie while they execute, so that must be the faster of the two.
+    (
+        "execution.root_batch",
+        &["interventions=[]", "workload=Fill(Transfers)", "execution.cached=0", "execution.prefetch=1024"],
+    ),
+    // Blocks are on time, and few validators confirm them.
+    (
+        "chain.epochs.",
+        &[
+            "interventions=[]",
+            FAST_LINKS,
+            "network.latency_scale=1",
+            "chain.attestations.validators=256",
+            r#"chain.publication=(at: "100 ms", missed: 0)"#,
+            "chain.proofs=None",
+            "run.blocks=16",
+        ],
+    ),
+    // The contract's gas depends on its block.
+    (
+        ".application.",
+        &[
+            "interventions=[]",
+            "~contracts=[]",
+            r#"~state="state.json""#,
+            r#"~calls=[(to: "0x00000000000000000000000000000000000000c0", call: "count()")]"#,
+        ],
+    ),
+    // Views end without a certificate, also twice in a row.
+    (
+        "consensus.",
+        &[r#"interventions=[(at: "0 s", change: Behave(of: All, drops: 0.25))]"#, "run.blocks=30"],
+    ),
+    (
+        "consensus.",
+        &[
+            r#"interventions=[(at: "0 s", change: Behave(of: Nodes(share: 0.5), proposes: false))]"#,
+            "run.blocks=30",
+        ],
+    ),
+    // Round trips limit large messages, because links are fast.
+    (
+        "network.connections.",
+        &[
+            "interventions=[]",
+            FAST_LINKS,
+            "nodes.from=None",
+            "nodes.count=8",
+            "chain.batches=None",
+            "workload=Fill(Calldata)",
+            r#"chain.gas_limit="30 Mgas""#,
+            r#"consensus.payload="500 kB""#,
+            r#"consensus.vote="100 kB""#,
+        ],
+    ),
+    // Some nodes find their neighbours' meshes full.
+    (
+        "network.gossip.mesh_low",
+        &[
+            "interventions=[]",
+            "network.connections.clients=None",
+            "nodes.from=None",
+            "nodes.count=24",
+            "network.topology=RandomRegular(degree: 9)",
+        ],
+    ),
+    // A rollup's blocks are full.
+    (
+        "rollups.0.",
+        &[
+            "interventions=[]",
+            "nodes.from=None",
+            "nodes.count=12",
+            r#"rollups.0.demand.rate="60 tx/s""#,
+            r#"economy.demand.rate="60 tx/s""#,
+            r#"rollups.0.gas_limit="500 kgas""#,
+        ],
+    ),
+    // Demand exceeds one of several gas targets.
+    (".window", &["interventions=[]", r#"economy.demand.rate="60 tx/s""#, r#"~per_second="10 kgas""#]),
+    // Batches are due faster than the L1 includes them.
+    (
+        "rollups.0.batch.in_flight",
+        &[
+            "interventions=[]",
+            r#"rollups.0.demand.rate="10 tx/s""#,
+            r#"economy.demand.rate="10 tx/s""#,
+            r#"rollups.0.block="250 ms""#,
+            r#"rollups.0.batch.max_delay="1 s""#,
+        ],
+    ),
+    // The blob fee is above the maximum of some rollups.
+    (
+        "rollups.0.batch.max_blob_fee_p90",
+        &[
+            "interventions=[]",
+            "nodes.from=None",
+            "nodes.count=12",
+            "economy.equilibrium=Off",
+            "rollups.0.count=6",
+            r#"economy.demand.rate="10 tx/s""#,
+            r#"rollups.0.demand.rate="10 tx/s""#,
+            r#"rollups.0.batch.max_blob_fee="0.002 gwei""#,
+        ],
+    ),
+    // Calldata is cheaper than a blob.
+    (
+        "rollups.0.batch.data",
+        &[
+            "interventions=[]",
+            "chain.blobs.excess=270000000",
+            r#"economy.demand.rate="20 tx/s""#,
+            r#"rollups.0.demand.rate="20 tx/s""#,
+            r#"rollups.0.batch.max_delay="10 s""#,
+        ],
+    ),
+    // A batch needs several blobs.
+    (
+        "rollups.0.batch.",
+        &[
+            "interventions=[]",
+            "nodes.from=None",
+            "nodes.count=8",
+            "rollups.0.count=1",
+            r#"rollups.0.demand.rate="600 tx/s""#,
+            r#"economy.demand.rate="600 tx/s""#,
+            r#"rollups.0.batch.max_delay="20 s""#,
+            "run.blocks=16",
+        ],
+    ),
+    // Columns arrive so slowly that a node has half of them long before all.
+    (
+        "chain.data_columns.reconstruct",
+        &[
+            "interventions=[]",
+            "chain.blob_pool.private=1",
+            "chain.blobs.others=3",
+            "chain.blobs.columns=32",
+            "chain.blobs.supernodes=0.5",
+            "network.bandwidth=0.05",
+        ],
+    ),
+    // Everything is on time.
+    (
+        "",
+        &[
+            "interventions=[]",
+            "nodes.from=None",
+            "nodes.count=8",
+            FAST_LINKS,
+            "network.latency_scale=1",
+            r#"chain.publication=(at: "100 ms", missed: 0)"#,
+            "run.blocks=16",
+        ],
+    ),
+    // Some blocks are late enough to be reorged.
+    (
+        "consensus.boost",
+        &[
+            r#"interventions=[(at: "0 s", change: Behave(of: Nodes(share: 0.3), publishes_late: "<1300> ms"))]"#,
+            "network.latency_scale=1",
+            "run.blocks=16",
+        ],
+    ),
+    // The votes for a block are lost on their way to both leaders.
+    (
+        "consensus.recovers",
+        &[
+            r#"interventions=[(at: "<4005> ms", change: Partition(Nodes(share: 0.5))), (at: "<8000> ms", change: Heal)]"#,
+            "network.latency_scale=1",
+        ],
+    ),
+    // A block is on time, and its payload is not.
+    (
+        "consensus.payload.",
+        &[
+            r#"interventions=[(at: "<4500> ms", change: Latency(<70>)), (at: "<5500> ms", change: Latency(1))]"#,
+            "network.latency_scale=1",
+        ],
+    ),
+    // Swaps move the prices apart, so that users bridge.
+    (
+        "economy.bridges.",
+        &[
+            "interventions=[]",
+            r#"economy.demand.rate="60 tx/s""#,
+            r#"economy.demand.mix={"swap": 1}"#,
+            r#"economy.value.median="1 eth""#,
+            "run.blocks=4",
+        ],
+    ),
+    // Blobs are missing from the blobpools, so that their columns are sent.
+    ("chain.blobs.", &["interventions=[]", "chain.blob_pool.private=0.5"]),
+    ("chain.data_columns.", &["interventions=[]", "chain.blob_pool.private=0.5"]),
+    // Execution falls behind.
+    (
+        "execution.",
+        &[
+            "interventions=[]",
+            "execution.speed=0.001",
+            r#"workload.rate="60 tx/s""#,
+            r#"chain.gas_limit="10 Mgas""#,
+            "run.blocks=12",
+        ],
+    ),
+    // Messages are large, and links are congested and lose packets.
+    (
+        "network.",
+        &[
+            "interventions=[]",
+            "workload=Fill(Calldata)",
+            r#"chain.gas_limit="30 Mgas""#,
+            r#"consensus.payload="500 kB""#,
+            r#"chains.0.consensus.payload="500 kB""#,
+            r#"consensus.vote="100 kB""#,
+            r#"chains.0.consensus.vote="100 kB""#,
+            "network.bandwidth=0.01",
+            "network.connections.loss=0.05",
+        ],
+    ),
+    // Large messages fill the buffers, because no loss or long round trip slows their senders.
+    (
+        "network.",
+        &[
+            "interventions=[]",
+            "workload=Fill(Calldata)",
+            r#"chain.gas_limit="30 Mgas""#,
+            r#"consensus.payload="500 kB""#,
+            "network.bandwidth=0.01",
+            "network.connections.loss=0",
+            "network.latency_scale=1",
+        ],
+    ),
+    // A node fetches large blocks, which are streams also where blocks are datagrams and nobody votes.
+    (
+        "network.",
+        &[
+            r#"interventions=[(at: "<2500> ms", change: Kill(Node(1))), (at: "<12000> ms", change: Restore(All))]"#,
+            "chain.batches=None",
+            "workload=Fill(Calldata)",
+            "network.bandwidth=0.01",
+            "run.blocks=16",
+        ],
+    ),
+    // Nodes have more neighbours than their mesh holds.
+    (
+        "network.gossip.",
+        &["interventions=[]", "nodes.from=None", "nodes.count=24", "network.connections.loss=0.05"],
+    ),
+    // Votes need several round trips, also where blocks are datagrams.
+    ("network.", &["interventions=[]", r#"consensus.vote="100 kB""#]),
+    // A rollup's blocks reach limits other than that on gas.
+    (
+        "rollups.",
+        &["interventions=[]", r#"rollups.0.demand.rate="60 tx/s""#, r#"economy.demand.rate="60 tx/s""#],
+    ),
+    // Messages are late, so that chains fork and views time out.
+    (
+        "",
+        &[
+            "interventions=[]",
+            "network.latency_scale=<100>",
+            "network.jitter=LogNormal(p90: 4)",
+            "run.blocks=16",
+        ],
+    ),
+    // Single blocks are late in a network that is otherwise healthy.
+    (
+        "",
+        &[
+            "nodes.from=None",
+            "nodes.count=8",
+            "network.connections.loss=0",
+            "network.latency_scale=1",
+            r#"interventions=[(at: "<6000> ms", change: Latency(<120>)), (at: "<6500> ms", change: Latency(1)),
+            (at: "<12000> ms", change: Latency(<120>)), (at: "<12500> ms", change: Latency(1))]"#,
+            "run.blocks=10",
+        ],
+    ),
+    // Blocks and queues are full.
+    (
+        "",
+        &[
+            "interventions=[]",
+            "network.latency_scale=1",
+            r#"workload.rate="60 tx/s""#,
+            r#"rollups.0.demand.rate="60 tx/s""#,
+            r#"economy.demand.rate="60 tx/s""#,
+            r#"rollups.0.gas_limit="500 kgas""#,
+            "run.blocks=8",
+        ],
+    ),
+    // Nodes fail and return.
+    (
+        "",
+        &[
+            r#"interventions=[(at: "<2500> ms", change: Kill(Node(1))), (at: "<60000> ms", change: Restore(All))]"#,
+            "run.blocks=16",
+        ],
+    ),
+];
+
+/// Whether `matters` holds under the changes of one of the key's stresses. None of them sets the key itself.
+pub fn any(key: &Key, slot_ms: u64, matters: impl Fn(Vec<String>) -> bool) -> bool {
+    /// How often each stress has shown the effect of a key. It only sets the order in which they are tried.
+    static SUCCESSES: Mutex<BTreeMap<(String, usize), u32>> = Mutex::new(BTreeMap::new());
+    let successes = || SUCCESSES.lock().expect("no panic");
+    let path = key.path.trim_start_matches(SECOND_CHAIN).replacen(fleet_of(key), FIRST_FLEET, 1);
+    let is_for_key =
+        |text: &str| if text.starts_with('.') { path.contains(text) } else { path.starts_with(text) };
+    let mut order: Vec<usize> = (0..STRESSES.len()).filter(|index| is_for_key(STRESSES[*index].0)).collect();
+    order.sort_by_cached_key(|index| {
+        Reverse((successes().get(&(key.name.clone(), *index)).copied(), STRESSES[*index].0.len()))
+    });
+    let changes = |index: usize, seed: u64| {
+        let all = STRESSES[index].1.iter().map(|change| scaled(&beside(key, change), slot_ms));
+        let others =
+            all.filter(|change| change.split('=').next().is_some_and(|set| !is_within(&key.path, set)));
+        others.chain([format!("seed={seed}")]).collect()
+    };
+    let found = (0..SEEDS).find_map(|seed| order.iter().find(|index| matters(changes(**index, seed))));
+    found.inspect(|index| *successes().entry((key.name.clone(), **index)).or_default() += 1).is_some()
+}
+
+/// The beginning of the paths of the key's fleet, or else of the first one.
+fn fleet_of(key: &Key) -> &str {
+    let end = key.path.match_indices('.').nth(1).filter(|_| key.path.starts_with("rollups."));
+    end.map_or(FIRST_FLEET, |(at, _)| &key.path[..=at])
+}
+
+/// A change, moved to the chain, the fleet or the group of the key.
+fn beside(key: &Key, change: &str) -> String {
+    if let Some(rest) = change.strip_prefix('~') {
+        return format!("{}.{rest}", key.path.rsplit_once('.').map_or("", |(group, _)| group));
+    }
+    match key.path.starts_with(SECOND_CHAIN) && OF_A_CHAIN.iter().any(|outer| change.starts_with(outer)) {
+        true => format!("{SECOND_CHAIN}{change}"),
+        false => change.replacen(FIRST_FLEET, fleet_of(key), 1),
+    }
+}
+
+fn scaled(change: &str, slot_ms: u64) -> String {
+    let piece = |(index, text): (usize, &str)| match index % 2 {
+        0 => text.to_owned(),
+        _ => (text.parse::<u64>().expect("a number") * (slot_ms / 2_000).max(1)).to_string(),
+    };
+    change.split(['<', '>']).enumerate().map(piece).collect()
+}
