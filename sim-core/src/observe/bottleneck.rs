@@ -22,6 +22,7 @@ use crate::records::record::Part;
 use crate::records::verdict::Verdict;
 use crate::scenario::metrics::MetricDefinition;
 use crate::scenario::model::{AsModel, Model};
+use crate::scenario::plan::Change;
 use crate::scenario::plan::Plan;
 use probe::{GAS_SATURATED, Lever};
 use serde::Serialize;
@@ -297,11 +298,18 @@ fn waits_for_import(plan: &Model, base: &ArmSummary) -> bool {
         && mean_ns(base, &[Part::CpuWait]) > mean_ns(base, &[Part::Build, Part::Execution])
 }
 
-/// Whether blocks wait at uplinks for longer than all uplinks together are busy per block. They then wait behind messages that a
-/// congestion window holds back, which takes round trips and no bandwidth.
+/// Whether blocks wait at uplinks for longer than the links are busy. They then wait behind messages that a congestion window holds
+/// back, which takes round trips and no bandwidth.
 fn waits_for_windows(plan: &Model, base: &ArmSummary) -> bool {
-    let busy_ns = base.uplink_utilisation * base.nodes as f64 * base.end_ns as f64;
+    /// Allows for nodes that receive more than the mean.
+    const MARGIN: f64 = 4.0;
+    let slowest_bps = plan.nodes.drawn_classes().map(|class| class.down_bps).min().unwrap_or(1) as f64;
+    let downlink = MARGIN * base.received_bps * 1e6 / (slowest_bps * plan.network.bandwidth_scale_ppm as f64);
+    let busy_ns = f64::max(base.uplink_utilisation * base.nodes as f64, downlink) * base.end_ns as f64;
+    let keeps_rates =
+        !plan.interventions.iter().any(|made| matches!(made.change.unscoped(), Change::Bandwidth { .. }));
     plan.network.transport.is_some()
+        && keeps_rates
         && mean_ns(base, &[Part::QueueUp, Part::Sharing]) * base.blocks_measured as f64 > busy_ns
 }
 
@@ -385,6 +393,8 @@ impl Bottleneck {
         let saturated = saturation::of(base).map(|(found, _)| found);
         let is_led_by_protocol =
             base.verdict.leader().is_some_and(|(resource, _)| resource == Resource::Protocol);
+        let is_of_arrival =
+            ["arrived_p", "accepted_p", "verified_p"].iter().any(|stage| metric.name.contains(stage));
         let lever = match (metric.scope, saturated) {
             // A sustained gas limit follows the busiest machine, which it keeps just short of saturation.
             (Scope::Fleet, Some(RollupBottleneck::GasLimit))
@@ -402,7 +412,10 @@ impl Bottleneck {
             }
             (Scope::Fleet, Some(RollupBottleneck::Blobs)) => Some(Lever::Blobs),
             (Scope::Fleet, found) => found.and_then(|found| of_resource(found.resource())),
-            (Scope::Chain, _) if verification_overload(plan, base).is_some() => Some(Lever::Attestations),
+            // Attestations that are verified late cost participation and finality, but hold up no block.
+            (Scope::Chain, _) if !is_of_arrival && verification_overload(plan, base).is_some() => {
+                Some(Lever::Attestations)
+            }
             (Scope::Chain, _) if depends_on_capacity(metric) => cap.or(is_timed.then_some(Lever::Execution)),
             // The waits of nodes that were down count as the protocol's, and are no part of this metric.
             (Scope::Chain, _)

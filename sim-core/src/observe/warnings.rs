@@ -176,10 +176,10 @@ fn of_chains(record: &RunRecord, chains: &[ChainSummary]) -> Vec<RunWarning> {
     warnings
 }
 
-/// Whether users send another number of transactions from then on.
+/// Whether another number of transactions reaches the leaders from then on.
 fn changes_load(change: &Change) -> bool {
     match change.unscoped() {
         Change::Load { factor_ppm } => *factor_ppm != 1_000_000,
-        other => matches!(other, Change::Kill { .. } | Change::Churn { .. }),
+        other => matches!(other, Change::Kill { .. } | Change::Churn { .. } | Change::Partition { .. }),
     }
 }

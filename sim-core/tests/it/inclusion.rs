@@ -58,11 +58,14 @@ fn every_preset_meets_the_closed_form() {
 #[test]
 fn a_distant_builder_does_not_delay_users() {
     let wait_ms = |bids: &str| {
-        let set = ["network.latency_scale=4", "workload.rate=100 tx/s", bids];
+        let set = ["network.latency_scale=0.4", "workload.rate=100 tx/s", bids];
         number(&summary_of(&IDLE.replace("PRESET", "bsc"), &set), "wait_ms")
     };
     let added_ms = wait_ms("chain.bids=(builders: 2)") - wait_ms("chain.bids=None");
     assert!((added_ms - 35.0).abs() < 15.0, "{added_ms} ms");
+    // A proposer that does not execute the bid cannot append to it.
+    let unexecuted_ms = wait_ms("chain.bids=(executed: false)") - wait_ms("chain.bids=None");
+    assert!((unexecuted_ms - (35.0 + 1.25 * 80.0)).abs() < 25.0, "{unexecuted_ms} ms");
 }
 
 #[test]

@@ -170,7 +170,9 @@ fn sweeps_give_the_stored_points_seeds_and_key_metrics() {
             })
         });
         let mut departures = departures(values);
-        departures.retain(|line| !release.ends_with("d97e6862") || !is_of_waiting_users(line));
+        // With the wait, the twelve measured blocks also hold other transactions, and so other gas.
+        let is_corrected = |line: &str| is_of_waiting_users(line) || line.contains(": gas_per_second");
+        departures.retain(|line| !release.ends_with("d97e6862") || !is_corrected(line));
         assert_eq!(departures, [""; 0], "{}", release.display());
     }
 }

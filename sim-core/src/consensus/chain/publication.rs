@@ -10,7 +10,8 @@
 //! With a [`BidsPlan`], the proposer takes the relay's place. It executes the builder's block before it signs, or after it has published
 //! it, as in BNB Smart Chain's BEP-675. Builders push their bids, and the proposer appends its own transactions (bsc,
 //! `miner/bid_simulator.go`). So if the builder had the parent in time, the bid is there when the proposer chooses the block's
-//! transactions, and its bytes are sent afterwards. Otherwise the proposer waits for the builder's answer.
+//! transactions, and its bytes are sent afterwards; other traffic does not delay it. Otherwise the proposer asks the builder and waits
+//! for its answer. It always does so if it signs without executing, and under congestion control or packet loss.
 //!
 //! **Leaves out.** Bids and their value; transactions that arrive while the proposer waits; the way of
 //! transactions to builders (they choose from what has reached the proposer); the cutoff for requests, which are all made at the slot's start;
@@ -222,7 +223,8 @@ impl Publication {
         ix: BlockIx,
     ) -> Option<Next> {
         if let Some(route) = self.routes.get_mut(&ix) {
-            route.is_pushed = self.bids.is_some() && has_bid_arrived(cx, route.builder, ix);
+            route.is_pushed = self.bids.is_some_and(|bids| are_pushed(bids, cx.fabric))
+                && has_bid_arrived(cx, route.builder, ix);
             let Route { builder, is_pushed, .. } = *route;
             // Nothing is published before the signature.
             self.send(cx, market, builder, Step::Request, ix, CONTROL_BYTES);
@@ -378,7 +380,13 @@ impl Publication {
 pub(super) fn bid_way_ns(fabric: &Fabric, [builder, proposer]: [NodeId; 2], bytes: u64) -> u64 {
     let [up_ns, _] = fabric.rates_of(builder).transfer_ns(bytes);
     let [_, down_ns] = fabric.rates_of(proposer).transfer_ns(bytes);
-    fabric.base_latency_ns(builder, proposer) + up_ns.max(down_ns)
+    let latency_ns = fabric.base_latency_ns(builder, proposer);
+    latency_ns + up_ns.max(down_ns).max(fabric.window_ns(bytes, 2 * latency_ns))
+}
+
+/// Whether a proposer can append to a bid, for which it must execute it, and whether [`bid_way_ns`] tells when the bid is there.
+pub(super) fn are_pushed(bids: BidsPlan, fabric: &Fabric) -> bool {
+    bids.is_executed && fabric.transport().is_none() && !fabric.loses_packets()
 }
 
 /// Whether the builder had the parent's state so long ago that it could execute the block and send it to this node.

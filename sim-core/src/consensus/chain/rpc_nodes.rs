@@ -1,6 +1,6 @@
 //! A chain as its users' RPC nodes see it: which leaders a transaction can still reach, and whether users still wait.
 
-use super::publication::bid_way_ns;
+use super::publication::{are_pushed, bid_way_ns};
 use super::{Chain, payload};
 use crate::chain::tree::BlockIx;
 use crate::consensus::Consensus;
@@ -119,7 +119,8 @@ impl Outlook<'_> {
                 + execution_ns(route.builder)
                 + bid_way_ns(fabric, [route.builder, leader], block.block.size_bytes)
         });
-        let has_slack = self.0.ledger.accepted_ns(parent, leader) + with_margin(bid_ns) + own_ns <= due_ns;
-        if has_slack { own_ns } else { u64::MAX }
+        let asked_ns = with_margin(bid_ns) + own_ns;
+        let has_slack = self.0.ledger.accepted_ns(parent, leader) + asked_ns <= due_ns;
+        if has_slack && are_pushed(bids, fabric) { own_ns } else { asked_ns }
     }
 }

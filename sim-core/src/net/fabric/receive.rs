@@ -136,6 +136,13 @@ impl Fabric {
         self.connections.as_ref().is_some_and(|own| own.is_lossy())
     }
 
+    /// The least time that a fixed window lets a message take, ns.
+    pub(crate) fn window_ns(&self, bytes: u64, round_trip_ns: u64) -> u64 {
+        self.connections
+            .as_ref()
+            .map_or(0, |own| own.plan.least_ns(bytes, round_trip_ns, own.plan.slow_start_ns > 0))
+    }
+
     /// Whether its sender has dropped a message, or a datagram was lost on its way. One that stands for several packets is lost as a whole, as often as a single packet.
     #[inline]
     fn is_dropped(&self, event: &Event) -> bool {

@@ -15,8 +15,7 @@ use crate::scenario::plan::{
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Real, Size};
-use crate::scenario::warnings::if_minor;
-use crate::scenario::warnings::{if_written, outages};
+use crate::scenario::warnings::{if_minor, if_written, outages};
 use crate::scenario::written::group::{Group, choice, flag, names, quantity, real, whole, with};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -631,7 +630,10 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
                        `chain.blobs.columns: 0` sends them whole";
         context.warn("network.protocols.Blobs", message);
     }
-    if plan.nodes.stake == StakePlan::Equal {
+    // Without sets, it also rounds each node's share up to whole chunks.
+    if plan.nodes.stake == StakePlan::Equal
+        && matches!(&network.gossip, GossipPlan::Coded(own) if own.set > 0)
+    {
         if_minor(
             context,
             "network.gossip.by_stake",

@@ -5,6 +5,7 @@ mod description;
 pub(super) mod machines;
 mod options;
 mod posting;
+mod warnings;
 
 pub(in crate::scenario) use description::described;
 pub(crate) use machines::written_execution;
@@ -12,6 +13,7 @@ pub use machines::{FleetExecutionSpec, MachinesSpec};
 pub use options::{ChoiceSpec, CostsSpec};
 pub(in crate::scenario) use posting::measured_fees;
 pub use posting::{ExternalSpec, ReplicationSpec};
+pub(in crate::scenario) use warnings::warnings;
 
 use super::bridges::{BridgeSpec, TravellersSpec};
 use super::economy::{self, VenueSpec};
@@ -19,23 +21,19 @@ use super::fees::FeeMarketSpec;
 use super::markets::{MarketSpec, PoolsSpec};
 use super::workload::UsersSpec;
 use super::{bridges, fees, markets, workload};
-use crate::rollup::options::FOLLOWER_MACHINES_MAX;
 use crate::rollup::presets;
-use crate::rollup::presets::{Preset, WITH_WASM};
+use crate::rollup::presets::Preset;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::duration;
 use crate::scenario::limits;
 use crate::scenario::model::{ChainModel, FleetModel, Model, NodesModel, carrier};
 use crate::scenario::plan::{
-    Atomic, BridgeKind, DataPlan, FeeMarketPlan, FeesPlan, FleetOptions, Fork, LatencyTable, OrderPlan,
-    PolicyPlan, PoolsPlan, ProofPlan, RulesPlan, SequencingPlan, SharesPlan, ThrottlePlan, TravellersPlan,
-    TxKind,
+    Atomic, DataPlan, FeeMarketPlan, FeesPlan, FleetOptions, Fork, LatencyTable, OrderPlan, PolicyPlan,
+    PoolsPlan, ProofPlan, RulesPlan, SequencingPlan, SharesPlan, ThrottlePlan, TxKind,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Factor, GasAmount, Price, Real, Size, TxRate};
-use crate::scenario::warnings::if_minor;
-use crate::scenario::warnings::if_written;
 use crate::scenario::written::group::{Group, choice, flag, numbers, quantity, real, text, whole, with};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -887,127 +885,4 @@ fn written_proof(plan: &ProofPlan) -> Node {
         .with("window", quantity(Duration(plan.window_ns)))
         .with("gas", quantity(GasAmount(plan.gas)))
         .choice("On")
-}
-
-/// Warns about the keys of a fleet that its other keys leave without effect.
-fn idle_keys(context: &Context<'_>, index: usize, fleet: &FleetModel) {
-    let idle = |field: &str, why: &str| if_written(context, &format!("rollups.{index}.{field}"), why);
-    if fleet.is_based() {
-        for field in ["batch.max_delay", "batch.target_blobs", "batch.throttle_at", "batch.throttle_block"] {
-            idle(field, "a based rollup posts one batch in every slot");
-        }
-        if_minor(
-            context,
-            &format!("rollups.{index}.sequencers"),
-            "the L1's proposers sequence a based rollup",
-        );
-    } else if fleet.batcher.throttle.is_none() {
-        idle("batch.throttle_block", "blocks are never throttled; set `batch.throttle_at`");
-    }
-    if !fleet.takes_tips() {
-        for field in ["tip", "market.searchers.tip"] {
-            idle(field, "a tip buys nothing unless the order is `PriorityFee`, so nobody offers one");
-        }
-    }
-    if fleet.tip_wei.is_some_and(|tip_wei| tip_wei >= fleet.demand.max_fee_median_wei) {
-        let path = format!("rollups.{index}.tip");
-        context.warn(&path, "most users tip less than this, because it is not below `demand.max_fee`");
-    }
-    if fleet.count == 1 {
-        idle("shares", "the fleet has one rollup, which gets all demand");
-    }
-    if fleet.demand.mix.iter().all(|(kind, _)| *kind != TxKind::Swap) {
-        let is_free = |kind: &BridgeKind| matches!(kind, BridgeKind::Interop | BridgeKind::VerifiedInterop);
-        if fleet.travellers.is_empty() {
-            idle("costs.worth_eth", "nobody swaps or pays for a bridge");
-        } else if fleet.bridges.iter().all(|bridge| is_free(&bridge.kind)) {
-            let why = "only travellers' swaps need it, because interop has no fee";
-            if_minor(context, &format!("rollups.{index}.costs.worth_eth"), why);
-        }
-    }
-}
-
-/// Warns about what rollups cannot do.
-pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
-    let span_ns = plan.end_ns().unwrap_or(u64::MAX);
-    for (index, fleet) in plan.rollups.iter().enumerate() {
-        let batcher = &fleet.batcher;
-        // So many blobs fill by size alone in the run, all rollups together.
-        let sent = u128::from(span_ns) * u128::from(fleet.demand.rate_milli_tps) / 1_000_000_000_000;
-        let each = sent * 110 / u128::from(fleet.count);
-        idle_keys(context, index, fleet);
-        posting::warnings(context, plan, index);
-        for (role, own, count) in [
-            ("sequencer", &fleet.options.sequencer, fleet.sequencers),
-            ("follower", &fleet.options.follower, fleet.follower_machines()),
-        ] {
-            machines::unused_regions(context, &format!("rollups.{index}.{role}"), own, count);
-        }
-        if batcher.max_delay_ns >= span_ns
-            && !fleet.is_based()
-            && !fleet.is_steady
-            && each < u128::from(fleet.full_batch_bytes())
-        {
-            let path = format!("rollups.{index}.batch.max_delay");
-            let delay = Duration(batcher.max_delay_ns);
-            let message =
-                format!("a batch is due after {delay}, which is longer than the run: few or none are posted");
-            context.warn(&path, message);
-        }
-        if !fleet.is_based() && !fleet.options.sequencers_have_stake && !plan.unstakes(fleet) {
-            let message = "sequencers are more than three quarters of the nodes, so they keep their stake; raise `nodes.count`";
-            context.warn(&format!("rollups.{index}.sequencers"), message);
-        }
-        if u64::from(fleet.count) * u64::from(fleet.followers) > u64::from(FOLLOWER_MACHINES_MAX) {
-            let most = thousands(FOLLOWER_MACHINES_MAX.into());
-            let message =
-                format!("a fleet has at most {most} follower machines, so each follows several rollups");
-            context.warn(&format!("rollups.{index}.followers"), message);
-        }
-        let proof_ns = fleet.proof.map_or(0, |proof| proof.latency_ns);
-        if proof_ns >= span_ns {
-            let message = format!("proofs take {}, longer than the run: none is seen", Duration(proof_ns));
-            context.warn(&format!("rollups.{index}.proof"), message);
-        }
-        for (number, bridge) in fleet.bridges.iter().enumerate() {
-            let crossed = |plan: &TravellersPlan| plan.policy.bridge() == Some(number as u32);
-            // Rollups that verify each other execute each other's blocks even without transfers.
-            if !fleet.travellers.iter().any(crossed) && bridge.kind != BridgeKind::VerifiedInterop {
-                let why = format!("no traveller uses the bridge `{}`", bridge.name);
-                let path = format!("rollups.{index}.bridges.{number}");
-                // Relayers take their nodes in turn, so unused ones still move those of later bridges.
-                let has_relayers = |kind: &BridgeKind| matches!(kind, BridgeKind::Intents { .. });
-                if has_relayers(&bridge.kind)
-                    && fleet.bridges[number + 1..].iter().any(|own| has_relayers(&own.kind))
-                {
-                    context.warn(&path, why);
-                } else {
-                    if_written(context, &path, &why);
-                }
-            }
-        }
-        let demand = if fleet.venue.is_some() {
-            "economy.demand".to_owned()
-        } else {
-            format!("rollups.{index}.demand")
-        };
-        workload::users_warnings(context, &demand, &fleet.demand, !fleet.travellers.is_empty());
-        if !super::execution::Executor::of(fleet).uses_cores(plan) {
-            if_written(context, &format!("rollups.{index}.execution.cores"), "Serial uses one core");
-            for role in ["sequencer", "follower"] {
-                if_minor(context, &format!("rollups.{index}.{role}.cores"), "Serial uses one core");
-            }
-        }
-        let calls = |kind: &TxKind| fleet.demand.mix.iter().any(|(own, _)| own == kind);
-        let is_called = |kind: &TxKind| calls(kind) || *kind == TxKind::Erc20 && calls(&TxKind::Swap);
-        let path = format!("{demand}.wasm");
-        if fleet.demand.wasm.iter().any(is_called) && fleet.preset != WITH_WASM {
-            let message =
-                format!("`{}` has no contracts in WASM; they run here as on `{WITH_WASM}`", fleet.preset);
-            context.warn(&path, message);
-        }
-        for field in ["delivery", "bundle"] {
-            if_written(context, &format!("{demand}.{field}"), "gateways send at once");
-        }
-    }
 }

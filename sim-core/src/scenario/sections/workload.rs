@@ -15,8 +15,7 @@ use crate::scenario::plan::{
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Factor, Price, Real, Size, TxRate};
-use crate::scenario::warnings::if_minor;
-use crate::scenario::warnings::{Subject, if_written};
+use crate::scenario::warnings::{Subject, if_minor, if_written};
 use crate::scenario::written::group::{Group, choice, list, names, quantity, real, text, whole, with};
 use crate::workload::application::Site;
 use parallel_evm::Precompile;
