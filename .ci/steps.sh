@@ -14,6 +14,8 @@ target="$(realpath -m "${CARGO_TARGET_DIR:-target}")"
 resumes=false
 # The exit code if nothing failed but something was skipped.
 exit_code_of_skips=0
+# Steps that keep only one core busy. From the first of them on, they run one after another beside the remaining steps.
+in_background=()
 
 if [ -z "${LIGHTCONE_DATA:-}" ] && [ -d ../shared/blocks ]; then LIGHTCONE_DATA="$(cd ../shared && pwd -P)"; fi
 if [ -n "${LIGHTCONE_DATA:-}" ]; then export LIGHTCONE_DATA; fi
@@ -47,18 +49,40 @@ sources_hash() {
   } | sha256sum | cut -c1-16
 }
 
-# Sets `cpu_s` to the CPU time of all finished child processes, in whole seconds. A subshell would not see them.
-read_cpu_time() {
-  times >"$scratch/times"
-  cpu_s="$(tr , . <"$scratch/times" | awk -F '[ms ]+' 'NR == 2 { printf "%d", 60 * ($1 + $3) + $2 + $4 }')"
-}
-
 list_steps() {
   for name in "${names[@]}"; do printf '%-12s %s\n' "$name" "${descriptions[$name]}"; done
 }
 
+is_among() { [[ " ${*:2} " == *" $1 "* ]]; } # NAME NAMES...
+
+# Runs a step, and leaves its log, its time, its CPU time and its result in files. The subshell counts only its own children.
+run_step() (
+  local name="$1" from=$SECONDS status result
+  printf '\n== %s: %s\n' "$name" "${descriptions[$name]}"
+  scratch="$(mktemp -d)"
+  trap 'rm -rf "$scratch"' EXIT
+  # Not in a condition, where bash would ignore `set -e` inside the step.
+  set +e
+  (set -e; "step_${name//-/_}") 2>&1 | tee "$logs/$name.log"
+  status=${PIPESTATUS[0]}
+  set -e
+  times >"$scratch/times"
+  tr , . <"$scratch/times" | awk -F '[ms ]+' 'NR == 2 { printf "%d\n", 60 * ($1 + $3) + $2 + $4 }' >"$logs/$name.cpu"
+  if [ "$status" -ne 0 ]; then
+    result="FAILED; see $logs/$name.log"
+  elif grep -q 'skipped: ' "$logs/$name.log"; then
+    result="$(grep -m 1 -o 'skipped: .*' "$logs/$name.log" | sed -n 1p)"
+  else
+    result=passed
+    echo "$hash" >"$logs/$name.passed"
+  fi
+  printf '== %s took %d s\n' "$name" $((SECONDS - from))
+  echo "$((SECONDS - from)) $result" >"$logs/$name.result"
+)
+
 run_steps() {
-  local chosen=() failed=() skipped=() summary="" hash="" restart=false total_cpu_s=0 cpu_s name
+  local chosen=() due=() aside=() failed=() skipped=() summary="" hash="" restart=false total_cpu_s=0
+  local lane="" name took_s cpu_s result
   for name in "$@"; do
     case "$name" in
       --list) list_steps; return ;;
@@ -72,44 +96,44 @@ run_steps() {
   if $resumes; then hash="$(sources_hash)"; fi
   local logs="$target/ci/${script#.ci/}"
   mkdir -p "$logs"
-  trap 'rm -rf "${scratch:-}"' EXIT
-  trap 'exit 130' INT
+  # A shell without job control keeps Ctrl-C from what runs in the background.
+  trap '[ -z "$lane" ] || kill -- "-$lane" 2>/dev/null; exit 130' INT TERM
 
   for name in "${chosen[@]}"; do
-    local passed="$logs/$name.passed" from=$SECONDS from_cpu_s status result
-    if ! $restart && [ -n "$hash" ] && [ "$(cat "$passed" 2>/dev/null)" = "$hash" ] && [ -s "$logs/$name.cpu" ]; then
-      cpu_s="$(cat "$logs/$name.cpu")"
-      total_cpu_s=$((total_cpu_s + cpu_s))
-      summary+="$(printf '%-13s %8s %6d s of CPU time  passed earlier on the same sources' "$name" '' "$cpu_s")"$'\n'
+    if ! $restart && [ -n "$hash" ] && [ "$(cat "$logs/$name.passed" 2>/dev/null)" = "$hash" ] && [ -s "$logs/$name.cpu" ]; then
+      echo "0 passed earlier on the same sources" >"$logs/$name.result"
       continue
     fi
-    rm -f "$passed"
-    printf '\n== %s: %s\n' "$name" "${descriptions[$name]}"
-    scratch="$(mktemp -d)"
-    read_cpu_time
-    from_cpu_s=$cpu_s
-    # Not in a condition, where bash would ignore `set -e` inside the step.
-    set +e
-    (set -e; "step_${name//-/_}") 2>&1 | tee "$logs/$name.log"
-    status=${PIPESTATUS[0]}
-    set -e
-    read_cpu_time
-    cpu_s=$((cpu_s - from_cpu_s))
-    total_cpu_s=$((total_cpu_s + cpu_s))
-    echo "$cpu_s" >"$logs/$name.cpu"
-    rm -rf "$scratch"
-    if [ "$status" -ne 0 ]; then
-      result="FAILED; see $logs/$name.log"
-      failed+=("$name")
-    elif grep -q 'skipped: ' "$logs/$name.log"; then
-      result="$(grep -m 1 -o 'skipped: .*' "$logs/$name.log" | sed -n 1p)"
-      skipped+=("$name")
-    else
-      result=passed
-      echo "$hash" >"$passed"
+    rm -f "$logs/$name".{passed,result}
+    due+=("$name")
+    if is_among "$name" "${in_background[@]}"; then aside+=("$name"); fi
+  done
+  if [ ${#aside[@]} -eq ${#due[@]} ]; then aside=(); fi
+
+  for name in "${due[@]}"; do
+    if ! is_among "$name" "${aside[@]}"; then
+      run_step "$name"
+    elif [ -z "$lane" ]; then
+      set -m
+      (for name in "${aside[@]}"; do run_step "$name"; done) >"$logs/background.log" 2>&1 &
+      lane=$!
+      set +m
     fi
-    printf '== %s took %d s\n' "$name" $((SECONDS - from))
-    summary+="$(printf '%-13s %6d s %6d s of CPU time  %s' "$name" $((SECONDS - from)) "$cpu_s" "$result")"$'\n'
+  done
+  if [ -n "$lane" ]; then
+    wait "$lane"
+    cat "$logs/background.log"
+  fi
+
+  for name in "${chosen[@]}"; do
+    read -r took_s result <"$logs/$name.result"
+    cpu_s="$(cat "$logs/$name.cpu")"
+    total_cpu_s=$((total_cpu_s + cpu_s))
+    case "$result" in
+      FAILED*) failed+=("$name") ;;
+      skipped*) skipped+=("$name") ;;
+    esac
+    summary+="$(printf '%-13s %6d s %6d s of CPU time  %s' "$name" "$took_s" "$cpu_s" "$result")"$'\n'
   done
 
   printf '\n%s%-13s %8s %6d s of CPU time\n\n' "$summary" total '' "$total_cpu_s"

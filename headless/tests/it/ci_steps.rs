@@ -8,6 +8,7 @@ use std::process::Command;
 /// Three steps. Each leaves a line in `calls`, and the second behaves as `$SECOND` says.
 const SCRIPT: &str = r#"source "$STEPS"
 resumes=true exit_code_of_skips=3
+if [ "$SOURCES" = parallel ]; then in_background=(second); fi
 sources_hash() { echo "$SOURCES"; }
 step first one; step_first() { echo first >>"$CALLS"; }
 step second two; step_second() { eval "$SECOND"; echo second >>"$CALLS"; }
@@ -50,4 +51,14 @@ fn only_steps_that_have_not_passed_are_repeated_and_only_a_complete_run_is_all_g
             "{second} {arguments:?}: {found:?}"
         );
     }
+}
+
+#[test]
+fn a_step_in_the_background_runs_beside_the_next_one_and_can_fail() {
+    let folder = tempfile::tempdir().unwrap();
+    let after_third = r#"timeout 60 sh -c 'until grep -q third "$CALLS"; do sleep 0.05; done'"#;
+    let (code, _, steps) = call(folder.path(), "parallel", after_third, &[]);
+    assert_eq!((code, steps.as_str()), (0, "first third second"));
+    let (code, last, _) = call(folder.path(), "parallel", "false", &["--restart"]);
+    assert!(code == 1 && last.ends_with("second"), "{last}");
 }

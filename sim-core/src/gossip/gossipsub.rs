@@ -430,7 +430,7 @@ impl Dissemination for Gossipsub {
 
     fn publish_parts(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, parts: &[Slot]) {
         let is_pulled = parts.first().is_some_and(|part| self.pushing(fabric, *part).is_some());
-        if !self.client(node).batches && !is_pulled {
+        if !is_pulled && (parts.len() == 1 || !self.client(node).batches) {
             return parts.iter().for_each(|part| self.publish(fabric, now, node, *part));
         }
         let mut copies = Vec::new();

@@ -437,8 +437,12 @@ impl Bottleneck {
             other => other,
         };
         // No resource makes up for nodes that are down.
-        let is_of_outage =
-            base.has_outages() && metric.read(base).missing() == Some(metrics::Missing::Failed);
+        // Where most blocks never reach two thirds of the stake, the others say nothing about a time at all nodes.
+        let is_halted = is_of_arrival
+            && !metric.name.starts_with("online_")
+            && base.verdict.unresolved > base.verdict.blocks;
+        let is_of_outage = base.has_outages()
+            && (is_halted || metric.read(base).missing() == Some(metrics::Missing::Failed));
         // Nor for a censor.
         let filter = metric.definition().and_then(|own| own.filter.as_deref());
         let is_of_censors = filter.is_some_and(|own| own.replace(' ', "").contains("=='censored'"));

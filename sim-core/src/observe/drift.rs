@@ -166,10 +166,16 @@ fn of_rollups(record: &RunRecord) -> Vec<Quantity> {
 /// A warning about the first quantity that drifts, and one if rollups post to an L1 whose base fee has left its stated value.
 pub(super) fn warnings(record: &RunRecord) -> Vec<RunWarning> {
     let model = record.model();
-    let mut changes = model.interventions.iter().skip_while(|made| made.change.restores_the_scenario());
-    let is_changed = changes
-        .any(|made| made.at_ns > record.measurement(0).from_ns && made.at_ns < record.end_ns)
-        || model.chains.iter().filter_map(|chain| chain.workload.users()).any(|users| users.burst.is_some());
+    let is_changed = model.interventions.iter().enumerate().any(|(index, made)| {
+        let earlier = model.interventions[..index].iter().map(|earlier| &earlier.change);
+        made.at_ns > record.measurement(0).from_ns
+            && made.at_ns < record.end_ns
+            && !made.change.is_void_after(earlier)
+    }) || model
+        .chains
+        .iter()
+        .filter_map(|chain| chain.workload.users())
+        .any(|users| users.burst.is_some());
     let chains = (0..model.chains.len()).flat_map(|index| of_chain(record, &model, index));
     let rollups =
         std::iter::once_with(|| of_rollups(record)).take_while(|_| !model.rollups.is_empty()).flatten();

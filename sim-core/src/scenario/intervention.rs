@@ -263,6 +263,16 @@ impl Change {
         }
     }
 
+    /// Whether it leaves everything as it is after the `earlier` changes, because it restores a value that none of them has changed.
+    pub(crate) fn is_void_after<'a>(&self, mut earlier: impl Iterator<Item = &'a Self>) -> bool {
+        let undoes = |other: &Self| match (self.unscoped(), other.unscoped()) {
+            (Self::Restore { .. }, Self::Kill { .. } | Self::Churn { .. })
+            | (Self::Heal, Self::Partition { .. }) => true,
+            (own, other) => std::mem::discriminant(own) == std::mem::discriminant(other),
+        };
+        self.restores_the_scenario() && !earlier.any(|other| undoes(other) && !other.restores_the_scenario())
+    }
+
     /// Whether it changes a deadline, whose bounds depend on other deadlines.
     pub fn is_deadline(&self) -> bool {
         matches!(self, Self::VotesBy { .. } | Self::PayloadDue { .. })

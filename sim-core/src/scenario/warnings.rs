@@ -14,7 +14,7 @@ use super::error::Warning;
 use super::plan::WorkloadPlan;
 use super::resolve::Context;
 use super::sections::{economy, gossip, network, nodes, rollups};
-use super::tree::Value;
+use super::tree::{Entry, Node, Value};
 use crate::scenario::model::{ChainModel, FleetModel, Model};
 
 /// Adds the warnings about one resolved plan, apart from those about the keys of its chains.
@@ -37,7 +37,7 @@ pub(super) fn if_written(context: &Context<'_>, path: &str, why: &str) {
         context.warn(path, WarningKind::NoEffect.message(why));
     } else if !is_known && let Some(group) = context.tree.find(path) {
         // `--set` writes single keys into a group of the preset.
-        group.entries().iter().for_each(|own| if_written(context, &format!("{path}.{}", own.key), why));
+        fields(group).iter().for_each(|own| if_written(context, &format!("{path}.{}", own.key), why));
     }
 }
 
@@ -55,9 +55,17 @@ pub(super) fn if_minor(context: &Context<'_>, path: &str, why: &str) {
     }
 }
 
+/// The fields of a group, also of one that belongs to a choice.
+fn fields(group: &Node) -> &[Entry] {
+    match &group.value {
+        Value::Variant(_, Some(inner)) => inner.entries(),
+        _ => group.entries(),
+    }
+}
+
 /// Whether somebody wrote this key, or one inside it.
 fn has_written(context: &Context<'_>, path: &str) -> bool {
-    let inner = context.tree.find(path).map_or(&[][..], |group| group.entries());
+    let inner = context.tree.find(path).map_or(&[][..], fields);
     context.written(path) || inner.iter().any(|entry| has_written(context, &format!("{path}.{}", entry.key)))
 }
 

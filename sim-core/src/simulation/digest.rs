@@ -4,7 +4,8 @@ use super::world::World;
 use crate::gossip::Dissemination;
 use crate::kernel::digest::{Digest, DigestFold};
 use crate::kernel::ids::NodeId;
-use crate::records::record::{RollupsRecord, RunRecord};
+use crate::records::latency::stops_early;
+use crate::records::record::{Ending, RollupsRecord, RunRecord};
 
 fn absorb<const N: usize>(fold: &mut DigestFold, words: [u64; N]) {
     words.into_iter().for_each(|word| fold.absorb(word));
@@ -38,6 +39,13 @@ pub(super) fn of_outcome<D: Dissemination>(world: &World<D>, record: &RunRecord)
 }
 
 fn chains(fold: &mut DigestFold, record: &RunRecord) {
+    // A run that ends early has no events that would show what it was to measure.
+    for chain in 0..record.plan.chains.len() {
+        let measured = record.measurement(chain);
+        if measured.ending != Ending::Complete {
+            absorb(fold, [measured.last_slot.into(), stops_early(&record.model(), chain as u32).into()]);
+        }
+    }
     for node in &record.nodes {
         absorb(fold, node.sent_bytes);
         absorb(

@@ -311,10 +311,18 @@ impl Users {
         if let Delivery::Leaders { ahead } = self.plan.delivery
             && self.rpcs[rpc].last_leftovers < slot
         {
-            self.rpcs[rpc].last_leftovers = slot;
+            // The chain may have moved on by several slots since the last bundle.
+            let known_slot = std::mem::replace(&mut self.rpcs[rpc].last_leftovers, slot) + ahead;
             let leftovers = self.leftovers(rpc, at);
             let bytes = BUNDLE_BYTES + wire::message_len(leftovers.iter().map(|ix| self.log.get(*ix)));
-            self.send_letter(host, now, rpc, chain, (leftovers, bytes), slot + ahead..=ahead_slot);
+            self.send_letter(
+                host,
+                now,
+                rpc,
+                chain,
+                (leftovers, bytes),
+                known_slot.max(slot) + 1..=ahead_slot,
+            );
         }
         let first = self.log.len();
         while closing_fee_wei.is_none() && self.rpcs[rpc].next_ns() <= now.time.0 {

@@ -253,3 +253,39 @@ fn mechanisms_that_nobody_uses_draw_a_warning() {
     assert!(warns("chain.proofs.prover.speed", &["chain.proofs=(provers: 2, prover: (speed: 2))"]));
     assert!(warns("chain.blobs", &["consensus=Broadcast()", r#"chain.blobs="bpo2""#]));
 }
+
+#[test]
+fn a_key_that_is_set_inside_an_idle_choice_of_the_preset_draws_the_warning() {
+    let text = r#"base: "aptos", nodes: (count: 30), consensus: Broadcast()"#;
+    assert!(idle(text, &["execution.pipeline.blocks=2"]).contains(&"execution.pipeline.blocks".to_owned()));
+    assert!(idle(CODED, &[r#"network.forward.check="5 ms""#]).contains(&"network.forward.check".to_owned()));
+}
+
+#[test]
+fn a_client_costs_time_also_for_opaque_blocks() {
+    let set = ["workload=Opaque()", r#"execution.profile="geth-2026""#];
+    assert_eq!(idle(SMALL, &set), [""; 0]);
+    assert_ne!(run(&parse(SMALL, &set).base).digest, run(&parse(SMALL, &set[..1]).base).digest);
+}
+
+#[test]
+fn keys_that_a_run_hardly_uses_are_named() {
+    let (epochs, users) = ("chain.epochs=(slots: 32)", format!("workload={USERS}"));
+    let second = r#"chains=[(name: "second", consensus: Slots(), workload: Empty)]"#;
+    // A key with a value, the changes under which it draws a warning, and those under which it does not.
+    let rows: [(&str, &[&str], &[&str]); 6] = [
+        (r#"chain.epochs.first_block="1 s""#, &[epochs], &[epochs, "run.blocks=32"]),
+        ("chain.epochs.inactivity_quotient=8", &[epochs, "run.blocks=191"], &[epochs, "run.blocks=192"]),
+        ("chain.fee_market=Windows()", &[&fleet("")], &[&users]),
+        (r#"chain.build_ahead="1 s""#, &[&users, "execution.pipeline=Deferred(blocks: 1)"], &[&users]),
+        (r#"chain.build_ahead="1 s""#, &[&users, "consensus=Bft()", second], &[&users, second]),
+        (r#"nodes.clients={ "geth-2026": 1 }"#, &["consensus=Broadcast()"], &[]),
+    ];
+    for (change, hardly, much) in rows {
+        let key = change.split('=').next().expect("a key");
+        let warns = |set: &[&str]| {
+            parse(SMALL, &[set, &[change]].concat()).warnings.iter().any(|own| own.path == key)
+        };
+        assert!(warns(hardly) && !warns(much), "{change}");
+    }
+}

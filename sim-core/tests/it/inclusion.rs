@@ -1,6 +1,6 @@
 //! How long users wait for a block on an idle chain, against closed forms.
 
-use crate::common::uniform::{number, summary_of, warnings_of};
+use crate::common::uniform::{measured, number, parse, run_text, summary_of, warnings_of};
 use sim_core::scenario::presets;
 
 /// A message takes 10 ms, bundles close every 20 ms, and nothing else takes time.
@@ -102,6 +102,31 @@ fn a_default_bundle_that_outlasts_a_block_and_a_fee_that_no_account_can_pay_draw
 }
 
 /// A quarter of the blocks are full by chance.
+/// Blocks of five transfers every 20 ms, and a backlog of 800 that users left in the first 400 ms.
+const BACKLOG: &str = r#"(version: 1, base: "hotstuff", run: (blocks: 40, warm_up: 30), nodes: (count: 7, regions: "even"),
+    network: (latency: "uniform-100ms", latency_scale: 0.01, jitter: Off, topology: FullMesh),
+    chain: (slot: "20 ms", gas_limit: "110 kgas", fee_market: Eip1559(denominator: 1000000)),
+    workload: Users(rate: "2000 tx/s", accounts: 500, mix: { "transfer": 1 }, bundle: "40 ms"),
+    interventions: [(at: "400 ms", change: Load(0.001))])"#;
+
+#[test]
+fn every_leader_gets_the_backlog_although_two_blocks_pass_between_bundles() {
+    let record = run_text(BACKLOG, &[]);
+    assert_eq!(measured(&record).map(|block| block.transactions).collect::<Vec<_>>(), [5; 40]);
+}
+
+#[test]
+fn bundles_that_miss_leaders_draw_a_warning() {
+    let warns = |set: &[&str]| {
+        parse(BACKLOG, set)
+            .expect("a scenario")
+            .warnings
+            .iter()
+            .any(|own| own.message.contains("leaders in between"))
+    };
+    assert!(warns(&[r#"workload.bundle="41 ms""#]) && !warns(&[]));
+}
+
 #[test]
 fn one_full_block_at_the_end_is_no_backlog() {
     let text = r#"(version: 1, base: "monad", run: (blocks: 24, warm_up: 4), nodes: (count: 12),

@@ -79,3 +79,15 @@ fn two_meshes_are_refused() {
     let error = parse(&slots("protocols: { \"Vote\": Flood }")).map(|_| ()).expect_err("no topic");
     assert!(error.contains("did you mean `Votes`"), "{error}");
 }
+
+#[test]
+fn a_protocol_for_a_topic_without_messages_changes_nothing() {
+    let digest = |protocols: &str| {
+        run(&format!(
+            r#"(version: 1, base: "ethereum-2026", seed: 1, run: (blocks: 6, warm_up: 1), nodes: (count: 22),
+            network: (topology: FullMesh, {protocols}), chain: (blobs: (others: 2, columns: 64, subnets: 4)), workload: Empty)"#
+        ))
+        .digest
+    };
+    assert_eq!(digest("protocols: (Proof: Flood)"), digest(""));
+}

@@ -80,9 +80,7 @@ impl<'a> Bench<'a> {
         let preset = format!(r#"(version: 1, base: "{}")"#, own.preset);
         let template = Template::parse(&preset, Path::new("a.ron"), &Library::default(), Sources::default());
         // A group that the scenario writes replaces the preset's.
-        let path = self.folder.join("case.ron");
-        let inherited =
-            Template::parse(&self.text, &path, &Library::of(&path), Sources::default()).expect("a scenario");
+        let inherited = self.template();
         let is_inherited = [&template.expect("a preset"), &inherited]
             .iter()
             .all(|own| matches!(own.value(&key.path, &[]), Ok(Some(_))));
@@ -98,6 +96,11 @@ impl<'a> Bench<'a> {
             && !own.warnings.iter().chain(&inherited.dormant_keys().expect("a scenario")).any(names)
     }
 
+    fn template(&self) -> Template {
+        let path = self.folder.join("case.ron");
+        Template::parse(&self.text, &path, &Library::of(&path), Sources::default()).expect("a scenario")
+    }
+
     fn load(&self, set: &[String], more: &[String]) -> Result<Scenario, ScenarioError> {
         load(&self.text, self.folder, &[set, more].concat())
     }
@@ -106,9 +109,25 @@ impl<'a> Bench<'a> {
         Trace::new(scenario.base, self.resources)
     }
 
+    /// The key without the changes that write out a choice which the preset has written already. They would override its defaults.
+    fn as_inherited(&self, key: &Key) -> Key {
+        let template = LazyCell::new(|| self.template());
+        let is_written = |change: &String| {
+            let node = change.split('=').next().and_then(|path| template.value(path, &[]).ok()?);
+            node.is_some_and(|node| matches!(node.value, Value::Variant(_, Some(_))))
+        };
+        let mut key = key.clone();
+        key.setup.retain(|change| !is_written(change));
+        key
+    }
+
     /// `own` is the run of the scenario as it is.
     fn examine(&self, key: &Key, own: &mut Trace<'a>) -> Result<(), String> {
+        let key = &self.as_inherited(key);
         let base = self.load(&key.setup, &[]).map_err(|error| format!("{:?}: {error}", key.setup))?;
+        if base.base != *own.plan() {
+            return Err(format!("writing out {:?} changes the plan", key.setup));
+        }
         let changed = |value: &str| self.load(&key.setup, &[key.set_to(value)]);
         let accepts = |value: &str| changed(value).map(drop);
         let extremes = LazyCell::new(|| values::extremes(key, &accepts));

@@ -143,7 +143,16 @@ impl Trial<'_> {
     /// Messages arrive long before any deadline. Views wait for them, so long rounds are no fault under a timeout of eight slots.
     fn has_slack(&self) -> bool {
         let is_patient = self.has_views() && self.consensus().votes_by_ns() >= Some(8 * self.slot_ns());
-        self.is_unstressed() || self.case.has("long rounds") && is_patient && !self.case.needs_repairs()
+        // An announced block takes three delays, and those of the slower group are twice as long.
+        let trips = if self.case.has("announce") { 3 } else { 1 }
+            * if self.case.has("a slower group") { 2 } else { 1 };
+        let is_in_time =
+            self.consensus().votes_by_ns().is_none_or(|ns| trips * self.case.latency_ms() * 1_000_000 < ns);
+        self.is_unstressed() && is_in_time
+            || self.case.has("long rounds")
+                && is_patient
+                && !self.case.needs_repairs()
+                && !self.case.pulls_too_late()
     }
 
     /// No node fails, and every chain has slack.

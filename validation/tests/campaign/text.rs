@@ -109,6 +109,12 @@ impl Case {
         self.has("network coding") && self.variant(&RLNC) == RLNC[0]
     }
 
+    /// Whether the round trip of `long rounds`, which is 1.2 slots, outlasts gossipsub's cache of six heartbeats. Then no request for
+    /// a chunk is answered.
+    pub fn pulls_too_late(&self) -> bool {
+        self.has("pulled chunks") && self.slot_ms() * 12 / 10 > 6 * 700
+    }
+
     fn names_regions(&self) -> bool {
         !self.preset().1.rollups.is_empty() && self.feature_of("based rollups").is_empty()
     }

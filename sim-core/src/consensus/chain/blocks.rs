@@ -159,6 +159,8 @@ impl Chain {
                     draft.durations_ns[host.fabric.cost_class(node)],
                 )
             };
+        // A block that waits for its time of publication leaves no other trace of its building.
+        host.fabric.witness(node, end_ns);
         let after = draft.after;
         let block = LedgerBlock {
             transactions: draft.transactions,

@@ -1,16 +1,25 @@
 //! The keys of [`super::beacon`] that the rest of a plan leaves with little or no effect.
 
+use super::execution::Executor;
 use crate::chain::blob::COLUMNS;
-use crate::scenario::plan::{AttestationsPlan, BlobPlan, Sampling};
+use crate::scenario::plan::{AttestationsPlan, BlobPlan, EpochsPlan, Sampling, WorkloadPlan};
 use crate::scenario::resolve::Context;
-use crate::scenario::warnings::{Subject, if_written};
+use crate::scenario::warnings::{Subject, if_minor, if_written};
 
 pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
     let Subject { plan, chain, .. } = subject;
     let Some(beacon) = chain.beacon.as_ref() else { return };
+    let executor = Executor::of_chain(subject);
     let paths = ["chain.relays.builder", "chain.relays.relay", "chain.proofs.prover"];
     for (path, (count, machines)) in paths.into_iter().zip(beacon.services()) {
         super::rollups::machines::unused_regions(context, path, &machines, count);
+        if matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_)) {
+            for key in ["cores", "speed"] {
+                if_minor(context, &format!("{path}.{key}"), "no transaction is executed");
+            }
+        } else if beacon.epochs.is_none() && !executor.uses_cores(plan) {
+            if_minor(context, &format!("{path}.cores"), "Serial uses one core");
+        }
     }
     if beacon.proofs.is_some() && subject.is_empty() && chain.blobs.is_none() {
         if_written(context, "chain.proofs.per_mgas", "blocks are empty");
@@ -44,11 +53,36 @@ pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
         let why = "every node keeps at least half of the columns, so it fetches whole blobs; lower `chain.blobs.columns`";
         if_written(context, "chain.blob_pool.providers", why);
     }
+    if let Some(epochs) = &beacon.epochs {
+        short_run(context, epochs, plan.last_slot_of(chain));
+        let aggregators = epochs.attestations.aggregator_hardware.as_ref();
+        if plan.nodes.drawn_classes().all(|class| Some(&class.name) == aggregators) {
+            if_minor(context, "chain.attestations.aggregator_hardware", "all validators have this hardware");
+        }
+    }
     if let Some((layout, epochs)) = chain.layout().zip(beacon.epochs.as_ref()) {
         let fewest = AttestationsPlan { subnets_per_node: 1, ..epochs.attestations.clone() };
         let key = "chain.attestations.subnets_per_node";
         if layout.subnets_per_node(&fewest, plan.nodes.count) == layout.subnets && context.written(key) {
             context.warn(key, "with so few nodes or subnets, every node subscribes to all of them");
         }
+    }
+}
+
+/// Warns about the keys of epochs that matter only after the `last_slot` that is measured.
+fn short_run(context: &Context<'_>, epochs: &EpochsPlan, last_slot: u32) {
+    /// The previous epoch must be more than `MIN_EPOCHS_TO_INACTIVITY_PENALTY`, which is four, after the final one.
+    const FIRST_LEAKING_EPOCH: u32 = 6;
+    let keys = [
+        ("transition", 1, "the first epoch boundary"),
+        ("first_block", 1, "the first epoch boundary"),
+        ("inactivity_quotient", FIRST_LEAKING_EPOCH, "an inactivity leak could begin"),
+    ];
+    for (key, epoch, what) in keys.into_iter().filter(|(_, epoch, _)| last_slot < epoch * epochs.slots) {
+        let why = format!(
+            "the measured slots end before {what}; raise `run.blocks` beyond {}, or lower `chain.epochs.slots`",
+            epoch * epochs.slots
+        );
+        if_minor(context, &format!("chain.epochs.{key}"), &why);
     }
 }

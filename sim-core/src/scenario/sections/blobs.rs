@@ -192,11 +192,8 @@ pub(super) fn warnings(context: &Context<'_>, Subject { chain, fleets, .. }: Sub
             );
         }
     } else if !has_others {
-        if_minor(
-            context,
-            "chain.blob_pool.per_transaction",
-            "only rollups send blobs, and `batch.max_blobs` limits theirs",
-        );
+        let why = "only simulated rollups send blobs, and these go straight to the proposers; see `chain.blobs.others`";
+        if_unreached(context, "chain.blob_pool", why);
     } else if !has_batches {
         let why = "no rollup posts blobs, so this only bounds `chain.blob_pool.per_transaction`";
         if_minor(context, "chain.blobs.max_per_transaction", why);

@@ -6,7 +6,7 @@ use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::{BidsPlan, BuildingPlan, Delivery, ForwardRule, Pipeline, WorkloadPlan};
 use crate::scenario::resolve::Context;
 use crate::scenario::units::Duration;
-use crate::scenario::warnings::if_written;
+use crate::scenario::warnings::{if_minor, if_written};
 use crate::scenario::written::group::{Group, choice, flag, quantity, whole};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -47,10 +47,11 @@ pub(super) fn resolve(
         (&mut chain.building, matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_)));
     // So do those that a further chain may have inherited.
     let yields = |key: &str, why: &str| {
-        if !context.prefix.is_empty() {
+        let is_inherited = !context.written(key) || !context.prefix.is_empty();
+        if is_inherited {
             if_written(context, key, why);
         }
-        !context.written(key) || !context.prefix.is_empty()
+        is_inherited
     };
     let has_blocks = chain.consensus.executes();
     if !(chain.workload.has_users() && has_blocks) && yields("chain.batches", "this chain has no users") {
@@ -72,10 +73,7 @@ pub(super) fn resolve(
         own.build_time_ns = None;
     }
     if chain.workload == WorkloadPlan::Empty {
-        if_written(context, "chain.slices", "blocks are empty");
-        if context.written("chain.bids.executed") {
-            context.warn("chain.bids.executed", "blocks are empty, so executing them takes hardly any time");
-        }
+        if_minor(context, "chain.bids.executed", "blocks are empty, so executing them takes hardly any time");
     }
     if let (Some(_), WorkloadPlan::Users(users)) = (own.batches, &mut chain.workload) {
         if users.delivery != Delivery::Gossip && context.written("workload.delivery") {

@@ -15,7 +15,7 @@ use crate::scenario::error::ScenarioError;
 use crate::scenario::model::{ChainModel, Model, NodesModel};
 use crate::scenario::plan::{
     Algorithm, BatchOrder, BlockLimits, BuildingPlan, ConsensusPlan, FeeMarketPlan, FillPlan, Fork,
-    GasCounted, LatencyTable, WorkloadPlan,
+    GasCounted, LatencyTable, Pipeline, WorkloadPlan,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::units::{Duration, GasAmount, Price, Size};
@@ -265,32 +265,48 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, subject: Subject<'_>)
         return;
     }
     consensus::warnings(context, &chain.consensus);
+    if matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_)) {
+        if_minor(
+            context,
+            "chain.build_ahead",
+            "no transaction is executed, so building a block takes hardly any time",
+        );
+        for key in ["consensus.payload.access_lists", "consensus.payload.access_list_apart"] {
+            if_minor(context, key, "no transaction is executed, so access lists are empty");
+        }
+    } else if matches!(chain.execution.pipeline, Pipeline::Deferred { .. }) {
+        if_minor(
+            context,
+            "chain.build_ahead",
+            "with deferred execution, a proposer builds without executing",
+        );
+    }
     if matches!(chain.workload, WorkloadPlan::Opaque(_)) {
         let why = "opaque transactions are not executed, and pay no fees";
         idle(&["chain.gas_counted", "chain.fee_market", "chain.fork"], why);
-        idle(&execution::COST_KEYS, why);
+        execution::without_transactions(context, subject, why);
         for key in ["chain.gas_limit", "chain.base_fee"] {
             if_minor(context, key, &format!("{why}, so only a number in the blocks' headers changes"));
         }
-        for key in ["execution.pipeline.blocks", "chain.build_ahead"] {
-            if_minor(context, key, "opaque transactions take no time to execute");
-        }
-        return;
+        if_minor(context, "execution.pipeline.blocks", "opaque transactions take no time to execute");
+        blobs::warnings(context, subject);
+        return super::beacon_warnings::warnings(context, subject);
     }
     if subject.is_empty() {
         // The price of blobs follows the base fee.
         if chain.blobs.is_none() {
             idle(&["chain.fee_market"], "blocks are empty, so no fees are paid");
         }
-        idle(&["chain.gas_counted", "chain.size_limit", "chain.transaction_limit"], "blocks are empty");
-        if_minor(context, "chain.build_ahead", "blocks are empty, so building them takes hardly any time");
-        if_minor(
-            context,
-            "consensus.payload.access_lists",
-            "blocks are empty, and so are their access lists",
+        idle(
+            &["chain.gas_counted", "chain.size_limit", "chain.transaction_limit", "chain.slices"],
+            "blocks are empty",
         );
         if context.written("chain.gas_limit") {
             context.warn("chain.gas_limit", "blocks are empty, so only a number in their headers changes");
+        }
+    } else if chain.workload == WorkloadPlan::Empty {
+        for key in ["chain.gas_counted", "chain.slices"] {
+            if_minor(context, key, "blocks hold only the rollups' batches");
         }
     } else if matches!(chain.workload, WorkloadPlan::Blocks(_)) {
         let why = "recorded blocks bring their own gas limit and base fee";
@@ -299,10 +315,27 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, subject: Subject<'_>)
     if matches!(chain.workload, WorkloadPlan::Fill(_) | WorkloadPlan::Fused(_)) {
         idle(&["chain.fee_market"], "blocks are filled regardless of fees");
     }
+    if chain.workload == WorkloadPlan::Fill(FillPlan::Transfers) {
+        if_minor(context, "chain.gas_counted", "a transfer uses its whole gas limit, so both are the same");
+    }
     if matches!(chain.workload, WorkloadPlan::External(_)) {
         let tell = if subject.fleets.is_empty() { if_written } else { if_unreached };
         tell(context, "chain.fee_market", "an extension's blocks all have the base fee `chain.base_fee`");
         if_minor(context, "chain.gas_counted", "an extension chooses the transactions of its blocks itself");
+    }
+    if chain.workload.users().is_none() && !matches!(chain.fee_market, FeeMarketPlan::Eip1559(_)) {
+        if_minor(
+            context,
+            "chain.fee_market",
+            "this market needs `Users`; without them, the base fee follows EIP-1559",
+        );
+    }
+    if chain.initial_base_fee_wei == 0 {
+        if_minor(
+            context,
+            "chain.fee_market.denominator",
+            "`chain.base_fee` is 0, from where the base fee rises by 1 wei per block",
+        );
     }
     if chain.block_limits() != chain.limits {
         idle(&["chain.size_limit"], "the `block` of `CalldataAt` takes its place");

@@ -15,7 +15,7 @@ use crate::scenario::plan::{MarketPlan, TxKind, UsersPlan};
 use crate::scenario::resolve::Context;
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Factor, Price, Real, Share, TxRate};
-use crate::scenario::warnings::if_written;
+use crate::scenario::warnings::{if_minor, if_written};
 use crate::scenario::written::group::{Group, choice, flag, list, names, quantity, real, text, whole};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -571,7 +571,11 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
         }
     }
     if economy.equilibrium.is_some() {
-        if_written(context, "chain.blobs.excess", "the equilibrium sets the first blob fee");
+        if_minor(
+            context,
+            "chain.blobs.excess",
+            "the equilibrium sets the first blob fee, so only its search starts from this",
+        );
     }
     if first.market.is_none() {
         for field in ["market", "swap_value", "equilibrium.liquidity"] {

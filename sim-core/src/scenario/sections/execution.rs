@@ -271,19 +271,23 @@ pub(super) const COST_KEYS: [&str; 9] = [
     "execution.root_batch",
 ];
 
+/// Warns about the keys of a chain whose blocks have no transaction to execute. Clients still have a fixed cost for every block.
+pub(super) fn without_transactions(context: &Context<'_>, subject: Subject<'_>, why: &str) {
+    let (plan, executor) = (subject.plan, Executor::of_chain(subject));
+    let has_fixed_cost = plan.chains.iter().any(|chain| plan.nodes.run_clients(&chain.execution.profile));
+    let is_needed = |key: &str| match key {
+        "execution.speed" => executor.has(is_client),
+        "execution.profile" => has_fixed_cost && executor.clients.is_empty(),
+        _ => false,
+    };
+    COST_KEYS.into_iter().filter(|key| !is_needed(key)).for_each(|key| if_written(context, key, why));
+}
+
 pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
     let Subject { plan, chain, fleets } = subject;
-    let own = Executor { execution: &chain.execution, clients: &plan.nodes.clients };
+    let own = Executor::of_chain(subject);
     if subject.is_empty() {
-        let idle = |key: &str| if_written(context, key, "blocks are empty");
-        // Clients have a fixed cost for every block.
-        let has_fixed_cost = plan.chains.iter().any(|chain| plan.nodes.run_clients(&chain.execution.profile));
-        let is_needed = |key: &str| match key {
-            "execution.speed" => own.has(is_client),
-            "execution.profile" => has_fixed_cost && own.clients.is_empty(),
-            _ => false,
-        };
-        COST_KEYS.into_iter().filter(|key| !is_needed(key)).for_each(idle);
+        without_transactions(context, subject, "blocks are empty");
         // A block with proofs counts as executed only once they have arrived.
         let is_immediate =
             !own.has(is_client) && chain.beacon.as_ref().is_none_or(|own| own.proofs.is_none());
@@ -301,7 +305,9 @@ pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
     let needs = |key: &str, why: &str, is_used: &dyn Fn(Executor<'_>) -> bool| {
         let heirs =
             (0..).zip(fleets).filter(|(index, _)| !context.written(&format!("rollups.{index}.{key}")));
-        if !heirs.map(|(_, fleet)| Executor::of(fleet)).chain([own]).any(is_used) {
+        // Of empty blocks, only the clients' fixed cost remains.
+        let of_chain = (chain.workload != WorkloadPlan::Empty || key == "execution.profile").then_some(own);
+        if !heirs.map(|(_, fleet)| Executor::of(fleet)).chain(of_chain).any(is_used) {
             if_written(context, key, why);
         }
     };
@@ -329,6 +335,10 @@ pub(super) struct Executor<'a> {
 }
 
 impl<'a> Executor<'a> {
+    pub fn of_chain(Subject { plan, chain, .. }: Subject<'a>) -> Self {
+        Self { execution: &chain.execution, clients: &plan.nodes.clients }
+    }
+
     pub fn of(fleet: &'a FleetModel) -> Self {
         Self { execution: &fleet.execution, clients: &[] }
     }

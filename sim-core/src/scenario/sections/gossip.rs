@@ -612,11 +612,10 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
         let path = format!("network.protocols.{topic:?}");
         if own.mesh().is_some() && !needs_mesh || matches!(own, GossipPlan::External(_)) {
             context.warn(&path, format!("{why}: only this protocol's own control messages are sent"));
-        } else if network.counts_redundant
-            || matches!(network.gossip, GossipPlan::Direct | GossipPlan::Coded(_))
-                && !network.skips_neighbours()
+        } else if matches!(network.gossip, GossipPlan::Direct | GossipPlan::Coded(_))
+            && !network.skips_neighbours()
         {
-            // The approximation, and whether nodes set timers for forwarding, depend on which protocols there are.
+            // Whether nodes set timers for forwarding depends on which protocols there are.
             context.warn(&path, why);
         } else {
             if_written(context, &path, why);
@@ -736,7 +735,7 @@ fn without_items(plan: &Model, topic: Topic) -> Option<&'static str> {
     (!is_sent).then_some(why)
 }
 
-fn gossips(chain: &ChainModel) -> bool {
+pub(super) fn gossips(chain: &ChainModel) -> bool {
     chain.workload.users().is_some_and(|users| users.delivery == Delivery::Gossip)
 }
 

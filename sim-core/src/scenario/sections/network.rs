@@ -9,13 +9,12 @@ use crate::scenario::library::{Latencies, duration};
 use crate::scenario::limits;
 use crate::scenario::model::{ChainModel, Model, NetworkModel, NodesModel, carrier};
 use crate::scenario::plan::{
-    Change, ConsensusPlan, ForwardRule, GossipPlan, JitterPlan, LatencyTable, LinkDiscipline, Topic,
-    TopologyPlan,
+    Change, ForwardRule, GossipPlan, JitterPlan, LatencyTable, LinkDiscipline, Topic, TopologyPlan,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Factor, Real};
-use crate::scenario::warnings::{broadcasts, if_written};
+use crate::scenario::warnings::{broadcasts, if_minor, if_written};
 use crate::scenario::written::group::{Group, choice, quantity, real, text, whole, with};
 use schemars::JsonSchema;
 use serde::de::{MapAccess, Visitor};
@@ -501,11 +500,15 @@ pub(in crate::scenario) fn described(plan: &Model) -> String {
 pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
     connections::warnings(context, plan);
     let mut protocols = plan.network.protocols.iter().map(|(_, own)| own).chain([&plan.network.gossip]);
-    if plan.network.counts_redundant
-        && plan.chains.iter().all(|chain| chain.beacon.as_ref().is_none_or(|own| own.blob_pool.is_none()))
-        && !protocols.any(|own| matches!(own.carrier(), GossipPlan::Gossipsub(_)))
-    {
-        if_written(context, "network.redundant", "nothing is sent by gossipsub");
+    if !protocols.any(|own| matches!(own.carrier(), GossipPlan::Gossipsub(_))) {
+        if plan.chains.iter().all(|chain| chain.beacon.as_ref().is_none_or(|own| own.blob_pool.is_none())) {
+            if_written(context, "network.redundant", "nothing is sent by gossipsub");
+        }
+        if_minor(
+            context,
+            "network.redundant",
+            "nothing is sent by gossipsub, so this applies only to announcements of blobs",
+        );
     }
     bypassed(context, plan);
     let broadcasts = plan.chains.iter().any(broadcasts);
@@ -528,25 +531,26 @@ fn bypassed(context: &Context<'_>, plan: &Model) {
         let contents = network.gossip_of_contents(&chain.consensus);
         matches!(contents, GossipPlan::Chunks(_) | GossipPlan::Segments(..) | GossipPlan::Columns(_))
     };
-    if skips_neighbours && network.forward == ForwardRule::AfterExecution {
-        if_written(context, "network.forward", "with `Direct` and `Coded`, no node forwards a whole block");
-    }
-    for key in ["network.forward.check", "network.connections.validation"] {
+    for key in ["network.forward", "network.connections.validation"] {
         if skips_neighbours {
             if_written(context, key, "with `Direct` and `Coded`, no node forwards a whole block");
-        } else if plan.chains.iter().all(is_split) && context.written(key) {
-            context.warn(
+        } else if plan.chains.iter().all(is_split) {
+            let inner = format!("{key}.check");
+            let key = if context.written(&inner) { &inner } else { key };
+            if_minor(
+                context,
                 key,
                 "chunks and columns are forwarded at once, so this delays only blocks that are not split",
             );
         }
     }
-    let is_extension = |chain: &ChainModel| matches!(chain.consensus, ConsensusPlan::External(_));
-    if plan.chains.iter().all(is_extension)
+    let gossips_only_blocks =
+        |chain: &ChainModel| chain.consensus.slots().is_none() && !gossip::gossips(chain);
+    if plan.chains.iter().all(gossips_only_blocks)
         && network.protocols.iter().any(|(topic, _)| *topic == Topic::Block)
-        && context.written("network.gossip")
     {
-        context.warn(
+        if_minor(
+            context,
             "network.gossip",
             "blocks have a protocol of their own, so this applies only to whatever else is gossiped",
         );

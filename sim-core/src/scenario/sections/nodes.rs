@@ -12,7 +12,7 @@ use crate::scenario::plan::{ClientPlan, HardwareClass, LatencyTable, PlacedPlan,
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{BitRate, Factor, Real};
-use crate::scenario::warnings::if_written;
+use crate::scenario::warnings::{broadcasts, if_minor, if_written};
 use crate::scenario::written::group::{Group, choice, names, numbers, quantity, real, text, whole, with};
 use schemars::JsonSchema;
 use serde::de::MapAccess;
@@ -319,14 +319,12 @@ fn place(
     }
     if !table.machines.is_empty() {
         let drawn = machines(context, plan, &placed, &table.machines)?;
-        let mut classes: BTreeMap<(Machine, u32), u16> = BTreeMap::new();
+        // A name says all about its machine, and the table of nodes refers to a class by it.
+        let mut classes: BTreeMap<String, u16> = BTreeMap::new();
         let mut mix: Vec<(HardwareClass, u64)> = Vec::new();
         for (machine, drawn) in table.machines.iter().zip(drawn) {
-            let own = &plan.hardware[drawn as usize].0;
-            // Where the table says everything, the scenario's machines make no difference.
-            let whole = [machine.up_bps, machine.down_bps, machine.speed_ppm].iter().all(Option::is_some);
-            let key = (*machine, if whole && machine.cores.is_some() { 0 } else { drawn });
-            let class = match classes.get(&key) {
+            let hardware = machine_of(context, machine, &plan.hardware[drawn as usize].0, file)?;
+            let class = match classes.get(&hardware.name) {
                 Some(class) => *class,
                 None if mix.len() >= MACHINES_MAX => {
                     let problem =
@@ -335,8 +333,8 @@ fn place(
                 }
                 None => {
                     let class = mix.len() as u16;
-                    classes.insert(key, class);
-                    mix.push((machine_of(context, machine, own, file)?, 0));
+                    classes.insert(hardware.name.clone(), class);
+                    mix.push((hardware, 0));
                     class
                 }
             };
@@ -716,6 +714,9 @@ pub(in crate::scenario) fn described(plan: &Model) -> String {
 }
 
 pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
+    if plan.chains.iter().all(broadcasts) && plan.rollups.is_empty() {
+        if_minor(context, "nodes.clients", "with Broadcast there are no blocks to execute");
+    }
     if let StakePlan::Given(list) = &plan.nodes.stake
         && list.len() > plan.nodes.count as usize
     {

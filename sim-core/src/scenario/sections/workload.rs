@@ -681,6 +681,16 @@ pub(super) fn warnings(context: &Context<'_>, Subject { plan, chain, .. }: Subje
         let message = "gossip sends a bundle every 1 s by default, which adds 500 ms to every wait; set `workload.bundle`";
         context.warn("workload.delivery", message);
     }
+    if let Delivery::Leaders { ahead } = users.delivery
+        && users.bundle_ns > chain.consensus.interval_ns().saturating_mul(ahead.into())
+    {
+        let message = format!(
+            "bundles go to the next {ahead} leaders every {}, so the leaders in between get no transactions unless blocks take longer than \
+             planned; lower `workload.bundle`",
+            Duration(users.bundle_ns)
+        );
+        context.warn(if is_default { "chain.slot" } else { "workload.bundle" }, message);
+    }
     if let Some(burst) = &users.burst {
         let end_ns = plan.end_ns().unwrap_or(u64::MAX);
         if burst.from_ns >= end_ns {
@@ -711,8 +721,13 @@ pub(super) fn users_warnings(context: &Context<'_>, section: &str, users: &Users
     if !has(&[TxKind::Erc20, TxKind::Swap, TxKind::Mint, TxKind::Compute]) {
         idle("instances", "the mix calls no token, pool, collection or compute contract");
     }
-    if users.mix.iter().all(|(kind, _)| kind.is_fitted_mix()) && !has_travellers {
-        idle("hot_spot", "the mainnet-like and rollup-like mixes have a popularity of their own");
+    if users.mix.iter().all(|(kind, _)| kind.is_fitted_mix()) {
+        let tell = if has_travellers { if_minor } else { if_written };
+        tell(
+            context,
+            &format!("{section}.hot_spot"),
+            "the mainnet-like and rollup-like mixes have a popularity of their own",
+        );
     }
     if users.instances == 1 && !has(&[TxKind::Transfer, TxKind::Erc20, TxKind::Application]) {
         idle("hot_spot", "there is one instance of everything");

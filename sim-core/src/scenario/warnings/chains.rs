@@ -23,11 +23,18 @@ pub(in crate::scenario) fn of_all(tree: &Node, first: &[Warning], further: &[Vec
         for warning in own {
             let key = warning.path.get(prefix(index).len() + 1..).unwrap_or_default();
             let is_repeated = first.iter().any(|known| known.path == key && known.message == warning.message);
-            if !inherits(index, key) || !is_idle(warning) && !is_repeated {
+            // If the first chain has no use for a value, what the others say of it is all that there is to say.
+            let at_top = Warning { path: key.to_owned(), ..warning.clone() };
+            if !inherits(index, key) {
                 kept.push(warning.clone());
+            } else if !is_idle(warning) && !is_repeated {
+                kept.push(if denies(first, key) && !kept.contains(&at_top) {
+                    at_top
+                } else {
+                    warning.clone()
+                });
             } else if is_idle(warning) && denies(first, key) && !is_needed(key) && !denies(&kept, key) {
-                // The first chain has no use for the whole group, and the others have none for this key of it.
-                kept.push(Warning { path: key.to_owned(), ..warning.clone() });
+                kept.push(at_top);
             }
         }
     }

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 
 /// Seeds that each stress is tried with, because some keys matter only after a rare sequence of proposers.
-const SEEDS: u64 = 4;
+const SEEDS: u64 = 6;
 
 /// The keys of a chain. A further chain has them below its own entry.
 const OF_A_CHAIN: [&str; 4] = ["chain.", "consensus", "execution.", "workload"];
@@ -16,6 +16,29 @@ const SECOND_CHAIN: &str = "chains.0.";
 const FIRST_FLEET: &str = "rollups.0.";
 
 const FAST_LINKS: &str = r#"nodes.hardware={"fast": (up: "1 Gbit/s", down: "1 Gbit/s", cores: 4)}"#;
+
+/// Everything is on time.
+const ON_TIME: &[&str] = &[
+    "interventions=[]",
+    "nodes.from=None",
+    "nodes.count=8",
+    FAST_LINKS,
+    "network.latency_scale=1",
+    r#"chain.publication=(at: "100 ms", missed: 0)"#,
+    "run.blocks=16",
+];
+
+/// A batch needs several blobs.
+const LARGE_BATCHES: &[&str] = &[
+    "interventions=[]",
+    "nodes.from=None",
+    "nodes.count=8",
+    "rollups.0.count=1",
+    r#"rollups.0.demand.rate="600 tx/s""#,
+    r#"economy.demand.rate="600 tx/s""#,
+    r#"rollups.0.batch.max_delay="20 s""#,
+    "run.blocks=16",
+];
 
 /// Each stress is for the keys that begin with a text, or contain it if that begins with a dot. It is written for the first chain
 /// and the first fleet. `~` stands for the group of the key. A number in angle brackets is for slots of 2 s, and grows with longer ones.
@@ -41,6 +64,27 @@ const STRESSES: &[(&str, &[&str])] = &[
             r#"chain.publication=(at: "100 ms", missed: 0)"#,
             "chain.proofs=None",
             "run.blocks=16",
+        ],
+    ),
+    // Finality stalls for several epochs.
+    (
+        "chain.epochs.inactivity_quotient",
+        &[
+            r#"interventions=[(at: "0 s", change: Behave(of: Nodes(share: 0.5), votes: false))]"#,
+            "chain.epochs.slots=2",
+            "chain.epochs.until_final=false",
+            "run.blocks=30",
+        ],
+    ),
+    // Executing a block takes longer than its proposer waits.
+    (
+        "chain.build_ahead",
+        &[
+            "interventions=[]",
+            "workload=Fill(Transfers)",
+            "execution.speed=0.01",
+            "chain.publication=None",
+            "chain.relays=None",
         ],
     ),
     // The contract's gas depends on its block.
@@ -141,20 +185,27 @@ const STRESSES: &[(&str, &[&str])] = &[
             r#"rollups.0.batch.max_delay="10 s""#,
         ],
     ),
-    // A batch needs several blobs.
+    ("rollups.0.batch.", LARGE_BATCHES),
+    ("chain.blobs.max_per_transaction", LARGE_BATCHES),
+    // The blobs in a node's pool are ready before their columns are verified.
     (
-        "rollups.0.batch.",
-        &[
-            "interventions=[]",
-            "nodes.from=None",
-            "nodes.count=8",
-            "rollups.0.count=1",
-            r#"rollups.0.demand.rate="600 tx/s""#,
-            r#"economy.demand.rate="600 tx/s""#,
-            r#"rollups.0.batch.max_delay="20 s""#,
-            "run.blocks=16",
-        ],
+        "chain.data_columns.extend",
+        &["interventions=[]", "chain.blob_pool.private=0", r#"chain.data_columns.verify="100 ms""#],
     ),
+    // Batches are posted within the run.
+    (
+        "rollups.0.derivers",
+        &["interventions=[]", r#"economy.demand.rate="20 tx/s""#, r#"rollups.0.batch.max_delay="<4000> ms""#],
+    ),
+    // Every user is served, so that the cost of an action is known.
+    ("rollups.0.costs.", &["interventions=[]", "workload=Empty", r#"rollups.0.demand.rate="1 tx/s""#]),
+    // Stake requires more columns than every node keeps anyway.
+    (
+        "chain.data_columns.smallest_stake_eth",
+        &["chain.blobs.columns=4", "chain.blobs.subnets=32", "chain.blobs.supernodes=0"],
+    ),
+    // Some region has several nodes.
+    (".rpc_nodes_per_region", &["interventions=[]", "nodes.from=None", "nodes.count=40"]),
     // Columns arrive so slowly that a node has half of them long before all.
     (
         "chain.data_columns.reconstruct",
@@ -167,19 +218,8 @@ const STRESSES: &[(&str, &[&str])] = &[
             "network.bandwidth=0.05",
         ],
     ),
-    // Everything is on time.
-    (
-        "",
-        &[
-            "interventions=[]",
-            "nodes.from=None",
-            "nodes.count=8",
-            FAST_LINKS,
-            "network.latency_scale=1",
-            r#"chain.publication=(at: "100 ms", missed: 0)"#,
-            "run.blocks=16",
-        ],
-    ),
+    // Nothing but `ON_TIME`, or another seed.
+    ("", &[]),
     // Some blocks are late enough to be reorged.
     (
         "consensus.boost",
@@ -330,23 +370,32 @@ const STRESSES: &[(&str, &[&str])] = &[
 /// Whether `matters` holds under the changes of one of the key's stresses. None of them sets the key itself.
 pub fn any(key: &Key, slot_ms: u64, matters: impl Fn(Vec<String>) -> bool) -> bool {
     /// How often each stress has shown the effect of a key. It only sets the order in which they are tried.
-    static SUCCESSES: Mutex<BTreeMap<(String, usize), u32>> = Mutex::new(BTreeMap::new());
+    static SUCCESSES: Mutex<BTreeMap<(String, usize, bool), u32>> = Mutex::new(BTreeMap::new());
     let successes = || SUCCESSES.lock().expect("no panic");
     let path = key.path.trim_start_matches(SECOND_CHAIN).replacen(fleet_of(key), FIRST_FLEET, 1);
     let is_for_key =
         |text: &str| if text.starts_with('.') { path.contains(text) } else { path.starts_with(text) };
-    let mut order: Vec<usize> = (0..STRESSES.len()).filter(|index| is_for_key(STRESSES[*index].0)).collect();
-    order.sort_by_cached_key(|index| {
-        Reverse((successes().get(&(key.name.clone(), *index)).copied(), STRESSES[*index].0.len()))
+    // The slow links or long rounds of a case can keep a stress from its goal, so each is also tried where everything is on time.
+    let applicable = (0..STRESSES.len()).filter(|index| is_for_key(STRESSES[*index].0));
+    let mut order: Vec<(usize, bool)> =
+        applicable.flat_map(|index| [(index, true), (index, false)]).collect();
+    order.sort_by_cached_key(|&(index, is_on_time)| {
+        Reverse((successes().get(&(key.name.clone(), index, is_on_time)).copied(), STRESSES[index].0.len()))
     });
-    let changes = |index: usize, seed: u64| {
-        let all = STRESSES[index].1.iter().map(|change| scaled(&beside(key, change), slot_ms));
+    let changes = |(index, is_on_time): (usize, bool), seed: u64| {
+        let first = if is_on_time { ON_TIME } else { &[] };
+        let all = first.iter().chain(STRESSES[index].1).map(|change| scaled(&beside(key, change), slot_ms));
         let others =
             all.filter(|change| change.split('=').next().is_some_and(|set| !is_within(&key.path, set)));
         others.chain([format!("seed={seed}")]).collect()
     };
-    let found = (0..SEEDS).find_map(|seed| order.iter().find(|index| matters(changes(**index, seed))));
-    found.inspect(|index| *successes().entry((key.name.clone(), **index)).or_default() += 1).is_some()
+    let found =
+        (0..SEEDS).find_map(|seed| order.iter().copied().find(|stress| matters(changes(*stress, seed))));
+    found
+        .inspect(|(index, is_on_time)| {
+            *successes().entry((key.name.clone(), *index, *is_on_time)).or_default() += 1
+        })
+        .is_some()
 }
 
 /// The beginning of the paths of the key's fleet, or else of the first one.

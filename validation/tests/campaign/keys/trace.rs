@@ -51,6 +51,10 @@ impl<'a> Trace<'a> {
         Self { plan, resources, simulation: None, marks: Vec::new() }
     }
 
+    pub fn plan(&self) -> &Plan {
+        &self.plan
+    }
+
     /// Whether the digests or the metrics differ.
     pub fn differs(&mut self, other: &mut Self) -> bool {
         if self.plan == other.plan {

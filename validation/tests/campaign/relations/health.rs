@@ -40,19 +40,29 @@ fn all_chains_cover_the_measured_time(trial: &Trial<'_>) -> Checked {
     Ok(true)
 }
 
-/// Whether a block's blobs cannot be on time if the slowest uplink has to send them to all other nodes.
-fn has_too_many_blobs(trial: &Trial<'_>, block: &BlockRecord) -> bool {
-    /// A blob with its erasure coding.
-    const BLOB_BITS: f64 = 2.0 * 131_072.0 * 8.0;
+/// The time in which the slowest uplink sends one copy of the blobs of a slot to all other nodes, ns.
+pub(super) fn blobs_ns(trial: &Trial<'_>, chain: u32, slot: u32) -> Option<u64> {
+    const BLOB_BITS: u64 = 131_072 * 8;
     let (record, nodes) = (&trial.record, &trial.model.nodes);
-    let slowest_bps =
-        record.nodes.iter().map(|node| nodes.hardware[node.class as usize].0.up_bps).min().unwrap_or(1);
-    let of_slot =
-        record.rollups.blob_blocks.iter().find(|own| (own.chain, own.slot) == (block.chain, block.slot));
-    let bits = f64::from(of_slot.map_or(0, |own| own.blobs)) * BLOB_BITS * f64::from(nodes.count - 1);
+    let slowest_bps = record.nodes.iter().map(|node| nodes.hardware[node.class as usize].0.up_bps).min()?;
+    let of_slot = record.rollups.blob_blocks.iter().find(|own| (own.chain, own.slot) == (chain, slot))?;
+    let bits = u64::from(of_slot.blobs) * BLOB_BITS * u64::from(nodes.count - 1);
+    Some((bits as f64 * 1e9 / slowest_bps as f64) as u64)
+}
+
+pub(super) fn has_blob_pool(trial: &Trial<'_>, chain: u32) -> bool {
+    trial.model.chains[chain as usize].beacon.as_ref().is_some_and(|beacon| beacon.blob_pool.is_some())
+}
+
+/// Whether a block's blobs cannot be on time if the slowest uplink has to send them to all other nodes. Erasure coding doubles
+/// them, and a blobpool sends those of the next slot meanwhile.
+fn has_too_many_blobs(trial: &Trial<'_>, block: &BlockRecord) -> bool {
+    let of_slot = |slot: u32| blobs_ns(trial, block.chain, slot).unwrap_or(0);
+    let busy_ns =
+        2 * of_slot(block.slot) + if has_blob_pool(trial, block.chain) { of_slot(block.slot + 1) } else { 0 };
     let due_ns =
         block.slot_start_ns + trial.model.chains[block.chain as usize].consensus.votes_by_ns().unwrap_or(0);
-    bits > 0.0 && block.published_ns + (bits * 1e9 / slowest_bps as f64) as u64 > due_ns
+    busy_ns > 0 && block.published_ns + busy_ns > due_ns
 }
 
 /// Whether a measured block missed votes, and did so only because of its blobs.
@@ -96,8 +106,18 @@ fn a_healthy_chain_loses_nothing(trial: &Trial<'_>) -> Checked {
     let may_lose = |block: &BlockRecord| has_rival(block) || has_too_many_blobs(trial, block);
     ensure!(measured(record).all(|block| block.canonical || may_lose(block)), "a block is not canonical");
     let (made, slots) = (measured(record).count() as u32, record.measurements[0].slots());
+    // The blobs of one slot can still fill the uplink when the next proposer's signature is due at its relay.
+    let is_crowded_out =
+        |slot: u32| measured(record).any(|block| block.slot + 1 == slot && has_too_many_blobs(trial, block));
+    let refused = record.slots.iter().filter(|own| {
+        own.chain == 0
+            && own.relay.is_some()
+            && is_crowded_out(own.slot)
+            && measured(record).all(|block| block.slot != own.slot)
+    });
     ensure!(
-        made == slots || trial.is_mined() && measured(record).any(has_rival),
+        (made..=made + refused.count() as u32).contains(&slots)
+            || trial.is_mined() && measured(record).any(has_rival),
         "{made} blocks in {slots} slots"
     );
     let served = summary.metrics.metrics["rollup_served_share"];

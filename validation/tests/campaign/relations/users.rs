@@ -1,5 +1,6 @@
 //! What becomes of the users' transactions, and how long they wait.
 
+use super::health::{blobs_ns, has_blob_pool};
 use super::{Checked, Relation, Trial};
 use sim_core::observe::record::{BlockRecord, Group, TransactionRecord};
 use sim_core::scenario::plan::WorkloadPlan;
@@ -82,6 +83,8 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
     // Builders of bids stop early enough to execute their block, send it, and have it executed again.
     let ways =
         2 + 2 * u64::from(chain.building.batches.is_some()) + 2 * u64::from(chain.building.bids.is_some());
+    // A cold connection first needs the round trip of its handshake.
+    let ways = ways + 2 * u64::from(trial.model.network.transport.is_some_and(|transport| transport.is_cold));
     let executions =
         record.node_blocks.iter().map(|row| row.executing_ns).filter(|_| chain.building.bids.is_some());
     let executed_ns = 2 * executions.max().unwrap_or(0);
@@ -91,14 +94,27 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
             record.slots.iter().any(|own| own.chain == 0 && own.slot == block.slot && own.builder.is_some());
         is_relayed || chain.beacon.as_ref().is_none_or(|own| own.relays.is_none())
     };
+    // A bundle waits at its uplink behind the blobs that the blobpool is sending for the same slot.
+    let pooled_ns =
+        |block: &BlockRecord| blobs_ns(trial, 0, block.slot).filter(|_| has_blob_pool(trial, 0)).unwrap_or(0);
     let mut due = trial.due_transactions();
     due.retain(|tx| tx.group != Some(Group::Censored));
     for tx in &due {
         let ready_ns = tx.submitted_ns + bundle_ns + ways * way_ns + executed_ns;
-        let first = blocks().filter(sees_all).find(|block| block.slot_start_ns >= ready_ns);
+        let first =
+            blocks().filter(sees_all).find(|block| block.slot_start_ns >= ready_ns + pooled_ns(block));
         let own = tx.block.map(|at| &record.blocks[at as usize]);
+        // A transaction in a block that loses a race is sent again only after its RPC node has left that branch.
+        let may_have_lost = |first: &BlockRecord| {
+            let is_between = |ns: u64| (tx.submitted_ns..first.slot_start_ns).contains(&ns);
+            trial.is_mined()
+                && record
+                    .blocks
+                    .iter()
+                    .any(|block| block.chain == 0 && !block.canonical && is_between(block.published_ns))
+        };
         ensure!(
-            first.is_none_or(|first| own.is_some_and(|own| own.slot <= first.slot)),
+            first.is_none_or(|first| may_have_lost(first) || own.is_some_and(|own| own.slot <= first.slot)),
             "one of {} ns is in slot {:?}, although slot and start were {:?}, and a way takes {way_ns} ns",
             tx.submitted_ns,
             own.map(|own| own.slot),

@@ -91,6 +91,12 @@ pub(super) fn behaviour(
     if behaviour.skips_proposals && behaviour.publication_delay_ns > 0 {
         context.warn(&format!("{path}.publishes_late"), "these nodes propose no block that could be late");
     }
+    if behaviour.skips_proposals && behaviour.censored_ppm > 0 {
+        context.warn(
+            &format!("{path}.censors"),
+            "these nodes propose no block that could leave out a transaction",
+        );
+    }
     if behaviour.skips_votes && behaviour.vote_delay_ns > 0 {
         context
             .warn(&format!("{path}.votes_late"), "these nodes cast no vote for a block that could be late");

@@ -4,7 +4,7 @@ use super::{machines, posting};
 use crate::rollup::options::FOLLOWER_MACHINES_MAX;
 use crate::rollup::presets::WITH_WASM;
 use crate::scenario::model::{FleetModel, Model};
-use crate::scenario::plan::{BridgeKind, TravellersPlan, TxKind};
+use crate::scenario::plan::{BridgeKind, SequencingPlan, TravellersPlan, TxKind};
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::sections::execution::Executor;
 use crate::scenario::sections::workload;
@@ -23,6 +23,7 @@ fn idle_keys(context: &Context<'_>, index: usize, fleet: &FleetModel) {
             &format!("rollups.{index}.sequencers"),
             "the L1's proposers sequence a based rollup",
         );
+        idle("staked", "the L1's proposers sequence a based rollup");
     } else if fleet.batcher.throttle.is_none() {
         idle("batch.throttle_block", "blocks are never throttled; set `batch.throttle_at`");
     }
@@ -35,8 +36,16 @@ fn idle_keys(context: &Context<'_>, index: usize, fleet: &FleetModel) {
         let path = format!("rollups.{index}.tip");
         context.warn(&path, "most users tip less than this, because it is not below `demand.max_fee`");
     }
+    if fleet.fanout.is_none_or(|fanout| fanout >= fleet.followers) {
+        let why = "followers pass on no blocks; see `fanout`";
+        if_minor(context, &format!("rollups.{index}.follower.up"), why);
+    }
     if fleet.count == 1 {
         idle("shares", "the fleet has one rollup, which gets all demand");
+        if matches!(fleet.rules.sequencing, SequencingPlan::Shared { .. }) {
+            let why = "a sequencer is shared only within its fleet, which has one rollup";
+            if_minor(context, &format!("rollups.{index}.sequencing"), why);
+        }
     }
     if fleet.demand.mix.iter().all(|(kind, _)| *kind != TxKind::Swap) {
         let is_free = |kind: &BridgeKind| matches!(kind, BridgeKind::Interop | BridgeKind::VerifiedInterop);
