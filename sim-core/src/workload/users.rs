@@ -92,6 +92,7 @@ pub struct Users {
     /// Next nonces after the last draft.
     drafted: Nonces,
     drafted_height: u64,
+    drafted_slot: u32,
     drafted_full_in_a_row: u64,
     /// By block: what its transactions paid, in their order.
     paid: BTreeMap<BlockIx, Arc<[Paid]>>,
@@ -150,6 +151,9 @@ pub(crate) struct Turn {
 /// So many full blocks in a row mean a backlog. Fewer happen by chance on a chain that keeps up.
 pub(crate) const BACKLOG_BLOCKS: u64 = 4;
 
+/// An RPC node takes at most this many slots after its head to have blocks that it has not seen yet. The others were missed.
+const LAG_MAX_SLOTS: u32 = 4;
+
 impl Left {
     fn has_backlog(&self) -> bool {
         self.full_in_a_row >= BACKLOG_BLOCKS.min(self.height).max(1)
@@ -160,6 +164,7 @@ impl Left {
 #[derive(Clone)]
 struct Left {
     height: u64,
+    slot: u32,
     /// The number of blocks in a row, up to it, that had no room for more transactions.
     full_in_a_row: u64,
     world: WorldState,
@@ -213,7 +218,8 @@ impl Users {
             Hot { mix_position, instance, to: call.to, touches: call.touches }
         });
         let market = Arc::new(MarketState::flat(setup.base_fee_wei));
-        let left = Left { height: 0, full_in_a_row: 0, world: genesis, nonces: Nonces::default(), market };
+        let left =
+            Left { height: 0, slot: 0, full_in_a_row: 0, world: genesis, nonces: Nonces::default(), market };
         let declares = setup.market.market().keyed_by() == Some(KeyedBy::AccessList);
         Self {
             sent: vec![0; economy.people() as usize],
@@ -237,6 +243,7 @@ impl Users {
             states: BTreeMap::from([(BlockIx(0), left)]),
             drafted: Nonces::default(),
             drafted_height: 0,
+            drafted_slot: 0,
             drafted_full_in_a_row: 0,
             paid: BTreeMap::new(),
             usage: BTreeMap::new(),
@@ -313,7 +320,10 @@ impl Users {
         {
             // The chain may have moved on by several slots since the last bundle.
             let known_slot = std::mem::replace(&mut self.rpcs[rpc].last_leftovers, slot) + ahead;
-            let leftovers = self.leftovers(rpc, at);
+            // The leaders after the node's head take the best transactions first, and the last one still has to fill its block.
+            let head_slot = self.states.get(&at.head).map_or(slot, |left| left.slot);
+            let blocks = ahead + slot.saturating_sub(head_slot).min(LAG_MAX_SLOTS);
+            let leftovers = self.leftovers(rpc, at, blocks.max(2).into());
             let bytes = BUNDLE_BYTES + wire::message_len(leftovers.iter().map(|ix| self.log.get(*ix)));
             self.send_letter(
                 host,
@@ -363,8 +373,8 @@ impl Users {
     /// What an RPC node still waits to see included and could be: what the branch of its head does not hold,
     /// so that transactions of a block lost to a fork are sent again. A sender's transactions count in the
     /// order of nonces, up to the first that cannot pay, and each is worth the least tip of those up to it;
-    /// best first, as far as the node's share of two blocks goes and the market would admit them.
-    fn leftovers(&mut self, rpc: usize, at: Standpoint) -> Vec<TxIx> {
+    /// best first, as far as the node's share of so many `blocks` goes and the market would admit them.
+    fn leftovers(&mut self, rpc: usize, at: Standpoint, blocks: u128) -> Vec<TxIx> {
         let plan = Arc::clone(&self.market);
         let prices = self.prices_after(at.head).map(Arc::clone).unwrap_or_default();
         let (market, keyed_by) = (plan.market(), plan.market().keyed_by());
@@ -412,7 +422,7 @@ impl Users {
         pending.truncate(kept);
         offers.sort_unstable();
         let share = |limit: u64| {
-            u64::try_from(u128::from(limit) * 2 * u128::from(*share_ppm) / 1_000_000).unwrap_or(u64::MAX)
+            u64::try_from(u128::from(limit) * blocks * u128::from(*share_ppm) / 1_000_000).unwrap_or(u64::MAX)
         };
         let (most, block) = (share(gas_limit), self.limiter.room);
         let mut room = Room { bytes: share(block.bytes), transactions: share(block.transactions), ..block };

@@ -106,13 +106,16 @@ fn a_default_bundle_that_outlasts_a_block_and_a_fee_that_no_account_can_pay_draw
 const BACKLOG: &str = r#"(version: 1, base: "hotstuff", run: (blocks: 40, warm_up: 30), nodes: (count: 7, regions: "even"),
     network: (latency: "uniform-100ms", latency_scale: 0.01, jitter: Off, topology: FullMesh),
     chain: (slot: "20 ms", gas_limit: "110 kgas", fee_market: Eip1559(denominator: 1000000)),
-    workload: Users(rate: "2000 tx/s", accounts: 500, mix: { "transfer": 1 }, bundle: "40 ms"),
+    workload: Users(rate: "2000 tx/s", accounts: 500, mix: { "transfer": 1 }, bundle: "30 ms"),
     interventions: [(at: "400 ms", change: Load(0.001))])"#;
 
 #[test]
-fn every_leader_gets_the_backlog_although_two_blocks_pass_between_bundles() {
-    let record = run_text(BACKLOG, &[]);
-    assert_eq!(measured(&record).map(|block| block.transactions).collect::<Vec<_>>(), [5; 40]);
+fn a_backlog_fills_every_block_until_it_has_drained() {
+    // Two blocks pass between some bundles; bundles are sent as a slot begins, before its block has arrived; they go far ahead.
+    for set in ["seed=1", r#"workload.bundle="5 ms""#, "workload.delivery=Leaders(5)"] {
+        let record = run_text(BACKLOG, &[set]);
+        assert_eq!(measured(&record).map(|block| block.transactions).collect::<Vec<_>>(), [5; 40], "{set}");
+    }
 }
 
 #[test]
@@ -124,7 +127,7 @@ fn bundles_that_miss_leaders_draw_a_warning() {
             .iter()
             .any(|own| own.message.contains("leaders in between"))
     };
-    assert!(warns(&[r#"workload.bundle="41 ms""#]) && !warns(&[]));
+    assert!(warns(&[r#"workload.bundle="40 ms""#]) && !warns(&[]));
 }
 
 #[test]

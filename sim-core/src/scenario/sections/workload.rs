@@ -682,10 +682,10 @@ pub(super) fn warnings(context: &Context<'_>, Subject { plan, chain, .. }: Subje
         context.warn("workload.delivery", message);
     }
     if let Delivery::Leaders { ahead } = users.delivery
-        && users.bundle_ns > chain.consensus.interval_ns().saturating_mul(ahead.into())
+        && users.bundle_ns >= chain.consensus.interval_ns().saturating_mul(ahead.into())
     {
         let message = format!(
-            "bundles go to the next {ahead} leaders every {}, so the leaders in between get no transactions unless blocks take longer than \
+            "bundles go to the next {ahead} leaders every {}, so leaders in between may get no transactions unless blocks take longer than \
              planned; lower `workload.bundle`",
             Duration(users.bundle_ns)
         );

@@ -216,7 +216,7 @@ impl Users {
         for transaction in built.transactions.iter().map(|ix| self.log.get(*ix)) {
             nonces.include(transaction.sender, transaction.nonce);
         }
-        (self.drafted, self.drafted_height) = (nonces, header.height.into());
+        (self.drafted, self.drafted_height, self.drafted_slot) = (nonces, header.height.into(), request.slot);
         let reached = self.limit_reached(&built, terms);
         let gas_limit = built.used.gas_limit;
         let is_full = reached.is_some() || terms.market.metered(&built.used) >= gas_limit - gas_limit / 10;
@@ -331,6 +331,7 @@ impl Users {
             ix,
             Left {
                 height: self.drafted_height,
+                slot: self.drafted_slot,
                 full_in_a_row: self.drafted_full_in_a_row,
                 world,
                 nonces,
