@@ -86,6 +86,8 @@ pub(crate) enum Channel {
     Builder,
     /// The API calls of a proposer.
     Proposer,
+    /// Users' transactions on their way to a leader or a sequencer.
+    Users,
 }
 
 /// A message sent straight to one node, outside the dissemination protocol, and what happened to it.

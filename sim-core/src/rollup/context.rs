@@ -10,7 +10,7 @@ use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
 use crate::kernel::time::SimDuration;
 use crate::net::fabric::Fabric;
-use crate::net::message::MessageKind;
+use crate::net::message::{Channel, MessageKind};
 
 /// A [`Host`] without its type parameter.
 pub(super) trait Machines {
@@ -88,7 +88,8 @@ impl<'a> Context<'a> {
         round: u64,
     ) {
         let chain = self.core.config.chain;
-        self.machines.fabric().send_direct(self.now, from, to, kind, bytes, chain, content, round);
+        let channel = if kind == MessageKind::Transactions { Channel::Users } else { Channel::PeerToPeer };
+        self.machines.fabric().send_to(self.now, [from, to], (kind, bytes), [chain, content], round, channel);
     }
 
     /// Queues a block on the CPU of a sequencer or a follower. `durations` holds its time by hardware class, ns.

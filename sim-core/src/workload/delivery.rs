@@ -1,11 +1,11 @@
 //! How transactions get from the RPC nodes that took them to the proposers that may include them.
 //!
-//! **Captures.** `Gossip`: a bundle is an item like any other and reaches every node. `Leaders`: a bundle goes
-//! straight to the proposers of the next slots that it can still reach (their schedule is public). Whenever the chain has moved
-//! on, an RPC node also sends the proposers that have come into view what it took earlier, is not in a block on the branch of
-//! its head, and could still be included at that head's base fee (nonces in order), best payers first, up to
-//! its share of the blocks from its head to that proposer's: at least two, and at most four that it has not seen. So a proposer
-//! has the best of everything except the last moments, and what was only in a block that lost is sent again.
+//! **Captures.** `Gossip`: a bundle is an item like any other and reaches every node. `Leaders`: a bundle goes straight to the
+//! proposers of the next slots that it can still reach (their schedule is public), on connections that gossip does not use.
+//! Whenever the chain has moved on, an RPC node also sends the proposers that have come into view what it took earlier, is not in
+//! a block on the branch of its head, and could still be included at that head's base fee (nonces in order), best payers first,
+//! up to its share of the blocks from its head to that proposer's: at least two, and at most four that it has not seen. So a
+//! proposer has the best of everything except the last moments, and what was only in a block that lost is sent again.
 //!
 //! **Leaves out.** Acknowledgements: what a proposer has already is sent to it again. Limits on resending: Agave retries every 2 s,
 //! and Monad after five blocks and at most three times, so waits after a failed leader are too short here. Both forward at once, which

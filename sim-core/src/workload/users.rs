@@ -49,7 +49,7 @@ use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::Empirical;
 use crate::kernel::time::SimDuration;
-use crate::net::message::MessageKind;
+use crate::net::message::{Channel, MessageKind};
 use arrivals::{Hot, Rpc, Samplers, Waiting};
 use precedent::BundleSizes;
 use std::collections::{BTreeMap, BTreeSet};
@@ -482,8 +482,8 @@ impl Users {
             if to == from {
                 self.deliveries.arrived(letter);
             } else {
-                let (kind, round) = (MessageKind::Transactions, first ^ u64::from(slot) << 20);
-                host.fabric.send_direct(now, from, to, kind, bytes, chain, letter, round);
+                let (message, round) = ((MessageKind::Transactions, bytes), first ^ u64::from(slot) << 20);
+                host.fabric.send_to(now, [from, to], message, [chain, letter], round, Channel::Users);
             }
         }
     }

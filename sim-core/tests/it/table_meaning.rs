@@ -139,3 +139,13 @@ fn flashblocks_share_the_limit_of_a_throttled_block() {
     let [split, whole] = ["rollups.0.flashblock=200 ms", "rollups.0.flashblock=2 s"].map(rate);
     assert!(whole < 120.0 && (split / whole - 1.0).abs() < 0.05, "{split} and {whole}");
 }
+
+/// A client's fixed cost per block enters the lower bound, divided by the cores.
+#[test]
+fn cores_of_an_empty_chain_are_said_to_have_no_effect_only_without_a_client() {
+    let warnings = |preset: &str| {
+        warnings_of(&format!(r#"(version: 1, base: "{preset}")"#), &["workload=Empty", "execution.cores=4"])
+    };
+    assert!(warnings("hotstuff").contains("execution.cores: has no effect"));
+    assert!(warnings("bsc").contains("execution.cores: blocks are empty, so only the lower bound"));
+}

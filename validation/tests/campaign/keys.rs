@@ -125,9 +125,16 @@ impl<'a> Bench<'a> {
     fn examine(&self, key: &Key, own: &mut Trace<'a>) -> Result<(), String> {
         let key = &self.as_inherited(key);
         let base = self.load(&key.setup, &[]).map_err(|error| format!("{:?}: {error}", key.setup))?;
-        if base.base != *own.plan() {
+        // Further chains inherit what is written for the first, but not its defaults.
+        let mut alone = base.base.clone();
+        if key.path.starts_with("chain.") {
+            alone.chains.splice(1.., own.plan().chains[1..].iter().cloned());
+        }
+        if alone != *own.plan() {
             return Err(format!("writing out {:?} changes the plan", key.setup));
         }
+        let mut inherited = (base.base != alone).then(|| self.trace(base.clone()));
+        let own = inherited.as_mut().unwrap_or(own);
         let changed = |value: &str| self.load(&key.setup, &[key.set_to(value)]);
         let accepts = |value: &str| changed(value).map(drop);
         let extremes = LazyCell::new(|| values::extremes(key, &accepts));

@@ -1,8 +1,9 @@
 //! A seeded campaign over combinations of features. It checks relations that need no expected value.
 //!
 //! The first cases cover every pair of features, and later ones are random. `LIGHTCONE_CAMPAIGN=3000` runs more cases, and
-//! `LIGHTCONE_CAMPAIGN=17..18` only those numbers; both give every case every check. A failure prints its number and its scenario. To cover a new feature, add it to
-//! `features.rs` and its keys to `text.rs`, and run with `LIGHTCONE_BLESS=1`. A case that has found a fault goes into `regressions.ron`.
+//! `LIGHTCONE_CAMPAIGN=17..18` only those numbers; both give every case every check. A failure prints its number and its
+//! scenario, as an entry for `regressions.ron`. To cover a new feature, add it to `features.rs` and its keys to `text.rs`, and
+//! run with `LIGHTCONE_BLESS=1`.
 
 mod case;
 mod features;
@@ -74,7 +75,7 @@ fn check_all<Name: Ord + Send>(
             match catch_unwind(AssertUnwindSafe(|| check(&case, &resources))).unwrap_or_else(panicked) {
                 Ok(names) => checked.lock().expect("no panic").extend(names),
                 Err(problem) => {
-                    eprintln!("case {} {:?}:\n{problem}\n{}", case.number, case.features, case.text());
+                    eprintln!("case {}:\n{problem}\n{}", case.number, regressions::entry(&case));
                     failed.lock().expect("no panic").insert(case.number);
                 }
             }

@@ -46,6 +46,18 @@ impl Stored {
     }
 }
 
+/// A case as `regressions.ron` stores it.
+pub fn entry(case: &Case) -> String {
+    let Case { number, nodes, blocks, slow_node, failing, outage_ms: [from, to], features, .. } = case;
+    let fields = format!(
+        "number: {number}, nodes: {nodes}, blocks: {blocks}, slow_node: {slow_node:?}, failing: {failing}"
+    );
+    let text = case.text();
+    format!(
+        "  (\n    {fields}, outage_ms: ({from}, {to}),\n    features: {features:?},\n    text: r#\"{text}\"#,\n  ),"
+    )
+}
+
 pub fn cases() -> Vec<Case> {
     let entries: Vec<Entry> = ron::from_str(include_str!("regressions.ron")).expect("a list of cases");
     let case = |Entry { number, nodes, blocks, slow_node, failing, outage_ms, features, text }: Entry| {

@@ -405,8 +405,8 @@ impl Chain {
     }
 
     /// Whether the measured blocks of a chain on a clock need a further slot, asked at the start of `slot`. They do if
-    /// one is final nowhere, if one takes longer than the quiet slots at the end would give it, or if the next proposer
-    /// would leave out the last payload.
+    /// one is final nowhere, if one takes longer than the quiet slots at the end would give it, or if some node
+    /// would leave out the last payload. A pause would withhold the votes that keep that payload in the chain.
     pub(crate) fn needs_another_slot(&self, activity: Activity<'_>, slot: u32) -> bool {
         let next = slot.max(self.last_slot + 1);
         let awaited = self.epochs().and_then(|own| Some((own.awaited_slot?, own.plan.finality_slots())));
@@ -426,12 +426,10 @@ impl Chain {
         }
         let is_late = |own: u32| own + DRAIN_INTERVALS as u32 <= slot || own < slot && own > final_slot;
         let head = self.canonical_head();
-        let proposer = self.schedule.proposer(slot);
         let is_left_out = slot > self.last_slot
-            && !self.core.nodes.is_down(proposer)
             && self.is_measured(self.ledger.id(head).slot)
             && self.ledger.get(head).payload.is_some_and(|payload| payload.published_ns > 0)
-            && self.execution_parent(proposer, head) != head;
+            && self.core.nodes.ids().any(|node| self.execution_parent(node, head) != head);
         is_left_out || self.unfinished_slots(activity).any(is_late)
     }
 

@@ -11,7 +11,7 @@ use crate::scenario::plan::{
 use crate::scenario::resolve::Context;
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Factor, Real};
-use crate::scenario::warnings::{Subject, if_written};
+use crate::scenario::warnings::{Subject, if_minor, if_written};
 use crate::scenario::written::group::{Group, choice, quantity, real, text, whole};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -278,9 +278,15 @@ pub(super) fn without_transactions(context: &Context<'_>, subject: Subject<'_>, 
     let is_needed = |key: &str| match key {
         "execution.speed" => executor.has(is_client),
         "execution.profile" => has_fixed_cost && executor.clients.is_empty(),
+        "execution.cores" => executor.has(is_client),
         _ => false,
     };
     COST_KEYS.into_iter().filter(|key| !is_needed(key)).for_each(|key| if_written(context, key, why));
+    if_minor(
+        context,
+        "execution.cores",
+        &format!("{why}, so only the lower bound behind `times_physics` changes"),
+    );
 }
 
 pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {

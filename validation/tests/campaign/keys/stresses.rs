@@ -321,6 +321,10 @@ const STRESSES: &[(&str, &[&str])] = &[
         "rollups.",
         &["interventions=[]", r#"rollups.0.demand.rate="60 tx/s""#, r#"economy.demand.rate="60 tx/s""#],
     ),
+    // The same beside an L1 with room for the batches, without which there is no equilibrium.
+    ("rollups.", &["interventions=[]", r#"economy.demand.rate="60 tx/s""#, r#"chain.gas_limit="60 Mgas""#]),
+    // Late nodes publish later than a bid can arrive.
+    (".change.of", &[r#"~publishes_late="<500> ms""#]),
     // Messages are late, so that chains fork and views time out.
     (
         "",
