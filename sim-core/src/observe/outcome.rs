@@ -162,7 +162,8 @@ impl Estimate {
     }
 }
 
-/// The interval that follows a relative change. It is written with ± if its ends are nearly as far from the change.
+/// The interval that follows a relative change. It is written with ± if its ends are nearly as far from the change, unless
+/// that would make it include zero.
 fn spread_text(relative: f64, ends: Option<[Option<f64>; 2]>) -> String {
     /// The share of its width by which the two sides may differ.
     const NEARLY: f64 = 0.1;
@@ -174,9 +175,11 @@ fn spread_text(relative: f64, ends: Option<[Option<f64>; 2]>) -> String {
         Some(_) => return " (no bounds)".to_owned(),
     };
     let half = (relative - low).max(high - relative);
+    let is_skewed = half >= 0.0095 && (low + high - 2.0 * relative).abs() > NEARLY * (high - low);
+    let hides_sign = low * high > 0.0 && half > relative.abs();
     match half {
         _ if half < 1e-9 => String::new(),
-        _ if half >= 0.0095 && (low + high - 2.0 * relative).abs() > NEARLY * (high - low) => {
+        _ if is_skewed || hides_sign => {
             format!(" ({} to {})", change(low), change(high))
         }
         _ if change(relative).starts_with('x') => format!(" ± {half:.1}"),
@@ -406,6 +409,12 @@ mod tests {
         assert_eq!(cells[3][2], "+5 % (no bounds) (not significant)");
         // 100 / (200 + 248) - 1.
         assert_eq!(cells[4][2], "-50 % (-78 % or more) (not significant)");
+    }
+
+    #[test]
+    fn an_interval_that_excludes_zero_is_not_printed_as_one_that_includes_it() {
+        assert_eq!(spread_text(0.85, Some([Some(0.02), Some(1.77)])), " (+2 % to +177 %)");
+        assert_eq!(spread_text(0.85, Some([Some(0.12), Some(1.62)])), " ± 77 %");
     }
 
     #[test]

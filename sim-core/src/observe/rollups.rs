@@ -106,7 +106,7 @@ pub fn fleets(run: &RunRecord) -> Vec<FleetSummary<'_>> {
 pub fn data_cost_wei(run: &RunRecord, chain: u32) -> f64 {
     let posted = run.rollups.batches.iter().filter(|b| b.chain == chain && b.slot.is_some());
     // The table `batches` stores gwei as a float, which rounds large costs. A stored result must have the same sum.
-    let as_stored = |wei: f64| (wei / 1e9 * 1e9).round();
+    let as_stored = |wei: f64| (wei / 1e9 * 1e9).round_ties_even();
     posted.map(|b| as_stored(b.cost_wei as f64) / f64::from(b.shared_by.max(1))).sum()
 }
 

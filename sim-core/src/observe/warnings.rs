@@ -31,15 +31,10 @@ fn of_summary(record: &RunRecord, summary: &ArmSummary) -> Vec<RunWarning> {
     let mut warnings = Vec::new();
     if record.blocks.is_empty() {
         warnings.push(RunWarning::new(Kind::NothingMeasured, "The run produced no block."));
-    } else if summary.blocks_measured == 0 && !record.plan.interventions.is_empty() {
-        warnings.push(RunWarning::new(
-            Kind::NothingMeasured,
-            "No block came after the warm-up, so nothing was measured.",
-        ));
     } else if summary.blocks_measured == 0 {
         warnings.push(RunWarning::new(
             Kind::NothingMeasured,
-            "All blocks are in the warm-up, so nothing was measured.",
+            "No block came after the warm-up, so nothing was measured.",
         ));
     } else if summary.blocks_canonical == 0 {
         warnings.push(RunWarning::new(Kind::NothingMeasured, "No measured block is on the canonical chain."));

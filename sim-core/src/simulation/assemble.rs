@@ -209,8 +209,11 @@ impl Builder<'_> {
                     .with_payloads(payloads)
                     .with_protocol(protocol);
                 let [first_subnet, _] = self.first_subnets[index as usize];
-                let gas_market =
-                    if let FeeMarketPlan::Eip1559(own) = chain.fee_market { own } else { Default::default() };
+                let gas_market = match (&chain.workload, &chain.fee_market) {
+                    (WorkloadPlan::Fill(_) | WorkloadPlan::Fused(_) | WorkloadPlan::External(_), _) => None,
+                    (_, FeeMarketPlan::Eip1559(own)) => Some(*own),
+                    _ => Some(Default::default()),
+                };
                 let offers =
                     |blobs| Offers::new(blobs).with_subnets_from(first_subnet).with_gas_market(gas_market);
                 state.offers = chain.blobs.clone().map(offers).map(Box::new);

@@ -271,6 +271,24 @@ fn a_late_last_payload_is_missed_like_the_others() {
 }
 
 #[test]
+fn a_dead_node_adds_one_slot_for_the_last_payload_and_does_not_stall_the_chain() {
+    let payload = r#"consensus.payload=Later(due: "1200 ms", votes: "1600 ms", committee: 64, builders: 0)"#;
+    let sections = "run: (blocks: 3, warm_up: 0), workload: Empty, execution: (pipeline: AfterVoting), nodes: (count: 20)";
+    let file = File::new(&format!("{sections}, {SLOTS}"));
+    let run = |events: &str| file.runs(&[payload, &format!("interventions=[{events}]")]).remove(0);
+    // Slot 3 starts at 6 s, and its payload is revealed 600 ms later.
+    let dies = r#"(at: "6300 ms", change: Kill(Node(7)))"#;
+    let silent = r#"(at: "7900 ms", change: Behave(of: All, proposes: false))"#;
+    let healthy = run("");
+    for events in [dies.to_owned(), format!("{dies}, {silent}")] {
+        let record = run(&events);
+        assert_eq!(record.measurements[0].ending, Ending::Complete, "{events}");
+        assert_eq!(record.end_ns, healthy.end_ns + 2_000_000_000, "{events}");
+        assert_eq!(summarise(&record).empty_share, 0.0, "{events}");
+    }
+}
+
+#[test]
 fn a_faster_chain_is_measured_for_as_long_as_a_slower_one_and_has_its_own_answer() {
     let second = r#"chains: [(name: "proofs", consensus: Broadcast(interval: "500 ms", payload: "1 kB"))]"#;
     let records =

@@ -100,7 +100,9 @@ impl Limits {
                 find::warnings(&own.notes).chain(doubts.map(|note| RunWarning::from_stored(note))).collect(),
             )
         };
-        let warnings = serious(&of_runs(&answers.iter().map(of_answer).collect::<Vec<_>>()));
+        let mut warnings = of_runs(&answers.iter().map(of_answer).collect::<Vec<_>>());
+        warnings.extend(question.warnings().iter().map(|text| RunWarning::from_stored(text)));
+        let warnings = serious(&warnings);
         Ok(format!(
             "{}\nEach cell gives the limit of `{}` for `{}`, its 95 % confidence interval over {} seeds, and the bottleneck. \
              The scenario is `{}`{changes}.{warnings}",

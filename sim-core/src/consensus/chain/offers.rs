@@ -146,7 +146,8 @@ pub struct Offers {
     given: SortedSet<(BlockIx, NodeId)>,
     /// The first of the network's subnets that carry this chain's columns.
     first_subnet: u32,
-    gas_market: Eip1559,
+    /// Without it, every block has the same base fee.
+    gas_market: Option<Eip1559>,
     /// Without it, columns take no work.
     pub(crate) verification: Option<Verification>,
 }
@@ -167,7 +168,7 @@ impl Offers {
             complete: SortedMap::new(),
             given: SortedSet::new(),
             first_subnet: 0,
-            gas_market: Eip1559::MAINNET,
+            gas_market: Some(Eip1559::MAINNET),
             verification: None,
         }
     }
@@ -177,14 +178,14 @@ impl Offers {
         Self { first_subnet: first, ..self }
     }
 
-    /// The same, where gas is priced with these parameters.
-    pub(crate) fn with_gas_market(self, gas_market: Eip1559) -> Self {
+    /// The same, where gas is priced with these parameters, or at a fixed base fee.
+    pub(crate) fn with_gas_market(self, gas_market: Option<Eip1559>) -> Self {
         Self { gas_market, ..self }
     }
 
     /// The base fee after a parent, unless it is that of Ethereum's parameters, by which empty blocks are priced.
     pub(super) fn own_base_fee_wei(&self, ledger: &Ledger, parent: BlockIx) -> Option<u64> {
-        (self.gas_market != Eip1559::MAINNET).then(|| self.next_prices(ledger, parent).0)
+        (self.gas_market != Some(Eip1559::MAINNET)).then(|| self.next_prices(ledger, parent).0)
     }
 
     /// What a block holds.
@@ -256,7 +257,8 @@ impl Offers {
         let (header, fees) = (&ledger.get(parent).block.header, &ledger.get(parent).fees);
         // Where gas limits count, the market meters more than is used.
         let gas = header.gas_used.max(fees.metered_gas + self.contents(parent).gas());
-        let base_fee = self.gas_market.next_base_fee(header.base_fee_wei, gas, header.gas_limit);
+        let moved = self.gas_market.map(|own| own.next_base_fee(header.base_fee_wei, gas, header.gas_limit));
+        let base_fee = moved.unwrap_or(header.base_fee_wei);
         (base_fee, self.plan.market.fee_wei(self.next_excess(ledger, parent)))
     }
 

@@ -426,10 +426,13 @@ impl Chain {
         }
         let is_late = |own: u32| own + DRAIN_INTERVALS as u32 <= slot || own < slot && own > final_slot;
         let head = self.canonical_head();
+        let head_slot = self.ledger.id(head).slot;
+        // A node that is down does not catch up, so it is no reason for a second further slot.
+        let counts = |node: &NodeId| slot == head_slot + 1 || !self.core.nodes.is_down(*node);
         let is_left_out = slot > self.last_slot
-            && self.is_measured(self.ledger.id(head).slot)
+            && self.is_measured(head_slot)
             && self.ledger.get(head).payload.is_some_and(|payload| payload.published_ns > 0)
-            && self.core.nodes.ids().any(|node| self.execution_parent(node, head) != head);
+            && self.core.nodes.ids().filter(counts).any(|node| self.execution_parent(node, head) != head);
         is_left_out || self.unfinished_slots(activity).any(is_late)
     }
 

@@ -23,6 +23,7 @@ pub(super) struct Outgoing {
 
 /// The channel is kept in the two highest bits of a connection's number.
 const CHANNEL_SHIFT: u32 = 30;
+const _: () = assert!((Channel::Users as u32) < 1 << (u32::BITS - CHANNEL_SHIFT), "the last channel fits");
 
 impl Outgoing {
     /// Its connection among those of its sender. The peer-to-peer one has the receiver's number.

@@ -16,7 +16,7 @@ use crate::kernel::prefetch::prefetch;
 use crate::kernel::time::SimDuration;
 use crate::net::connections::PACKET_BYTES;
 
-/// A duplicate that waits longer for its downlink is delivered, so that an overloaded link receives no more than its rate.
+/// A duplicate that waits longer for either link is delivered, so that an overloaded link carries no more than its rate.
 pub(super) const BACKLOG_MAX: SimDuration = SimDuration::from_secs(1);
 
 /// The view across nodes that a fabric gives where redundant messages are counted.

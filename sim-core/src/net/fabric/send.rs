@@ -2,6 +2,7 @@
 
 use super::history::window_bps;
 use super::outgoing::{NEXT, Outgoing, Route, shared_ns, spread};
+use super::redundant::BACKLOG_MAX;
 use super::{
     CONTROL_BYTES, Direct, Fabric, List, MessageKind, NodeId, Queueing, Sharing, Slot, class, transfer_ns,
     wire,
@@ -191,7 +192,7 @@ impl Fabric {
             lines.send_ahead(from, now_ns, message.line_ns, finish_ns);
         }
         self.nodes[from].up_free_ns = finish_ns;
-        self.leave(&message, [start_ns, finish_ns], None);
+        self.leave(&message, now_ns, [start_ns, finish_ns], None);
     }
 
     /// Schedules what a node's streams need.
@@ -245,7 +246,7 @@ impl Fabric {
         }
         self.expect(node, now_ns);
         for (message, start_ns) in &ended {
-            self.leave(message, [*start_ns, now_ns], controlled);
+            self.leave(message, now_ns, [*start_ns, now_ns], controlled);
         }
         ended.clear();
         self.ended = ended;
@@ -349,9 +350,16 @@ impl Fabric {
 
     /// A message's last bit leaves the uplink at `finish_ns`; its first left at `start_ns`. `controlled`: see
     /// [`Ended`](super::max_min::Ended).
-    fn leave(&mut self, message: &Outgoing, [start_ns, finish_ns]: [u64; 2], controlled: Option<[u64; 3]>) {
+    fn leave(
+        &mut self,
+        message: &Outgoing,
+        now_ns: u64,
+        [start_ns, finish_ns]: [u64; 2],
+        controlled: Option<[u64; 3]>,
+    ) {
         let Outgoing { from, to, aux, payload, .. } = *message;
-        let is_counted = self.redundancy().is_some_and(|own| own.count_duplicate(message));
+        let is_counted = finish_ns - now_ns <= BACKLOG_MAX.0
+            && self.redundancy().is_some_and(|own| own.count_duplicate(message));
         if is_counted && message.bytes <= PACKET_BYTES {
             return;
         }

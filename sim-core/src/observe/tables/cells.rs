@@ -200,7 +200,8 @@ impl<T: Integer, const PER: u128> Value for Scaled<T, PER> {
     }
 
     fn load(cell: Cell) -> Result<Self, Fault> {
-        let real = Option::<f64>::load(cell)?.map(|real| (real * PER as f64).round());
+        // Rounding halves to even gives the same integer however often it is stored and loaded.
+        let real = Option::<f64>::load(cell)?.map(|real| (real * PER as f64).round_ties_even());
         T::from_real(real).map(Self).ok_or(Fault::Null)
     }
 }

@@ -334,8 +334,11 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, subject: Subject<'_>)
         if_minor(context, "chain.gas_counted", "a transfer uses its whole gas limit, so both are the same");
     }
     if matches!(chain.workload, WorkloadPlan::External(_)) {
-        let tell = if subject.fleets.is_empty() { if_written } else { if_unreached };
-        tell(context, "chain.fee_market", "an extension's blocks all have the base fee `chain.base_fee`");
+        if_written(
+            context,
+            "chain.fee_market",
+            "an extension's blocks all have the base fee `chain.base_fee`",
+        );
         if_minor(context, "chain.gas_counted", "an extension chooses the transactions of its blocks itself");
     }
     if chain.workload.users().is_none() && !matches!(chain.fee_market, FeeMarketPlan::Eip1559(_)) {

@@ -568,8 +568,14 @@ fn bypassed(context: &Context<'_>, plan: &Model) {
         && plan.chains.iter().all(sends_only_blocks)
         && !fetches
     {
-        let of_streams =
-            ["links", "connections.buffer", "connections.cold", "connections.tcp", "connections.warm"];
+        let of_streams = [
+            "links",
+            "connections.buffer",
+            "connections.cold",
+            "connections.tcp",
+            "connections.transport",
+            "connections.warm",
+        ];
         for key in of_streams.map(|key| format!("network.{key}")).iter().filter(|key| context.written(key)) {
             context.warn(
                 key,

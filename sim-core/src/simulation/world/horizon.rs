@@ -11,6 +11,7 @@
 //! | `Broadcast` | the run continues as long as payloads are in flight | never |
 //!
 //! Further blocks also follow while users wait for measured transactions that such blocks would take, and one for based rollups.
+//! Under ePBS, one follows if any node lacks the last payload.
 //! All chains keep producing blocks while any of them is being measured. No run goes beyond [`Model::latest_end_ns`].
 
 use super::{ChainState, World};

@@ -185,6 +185,16 @@ const STRESSES: &[(&str, &[&str])] = &[
             r#"rollups.0.batch.max_delay="10 s""#,
         ],
     ),
+    // A throttled block holds only a transaction or two.
+    (
+        "rollups.0.batch.throttle_at",
+        &[
+            "interventions=[]",
+            r#"economy.demand.rate="60 tx/s""#,
+            r#"rollups.0.demand.rate="60 tx/s""#,
+            r#"~throttle_block="200 B""#,
+        ],
+    ),
     ("rollups.0.batch.", LARGE_BATCHES),
     ("chain.blobs.max_per_transaction", LARGE_BATCHES),
     // The blobs in a node's pool are ready before their columns are verified.

@@ -99,7 +99,8 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
     let ways = ways + 2 * u64::from(trial.model.network.transport.is_some_and(|transport| transport.is_cold));
     let executions =
         record.node_blocks.iter().map(|row| row.executing_ns).filter(|_| chain.building.bids.is_some());
-    let executed_ns = 2 * executions.max().unwrap_or(0);
+    // A proposer takes no bids in the last 35 ms before its slot.
+    let bidding_ns = executions.max().map_or(0, |ns| 2 * ns + 35_000_000);
     // A proposer who builds its own block lacks the private transactions.
     let sees_all = |block: &&BlockRecord| {
         let is_relayed =
@@ -112,7 +113,7 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
     let mut due = trial.due_transactions();
     due.retain(|tx| tx.group != Some(Group::Censored));
     for tx in &due {
-        let ready_ns = tx.submitted_ns + bundle_ns + ways * way_ns + executed_ns;
+        let ready_ns = tx.submitted_ns + bundle_ns + ways * way_ns + bidding_ns;
         let first =
             blocks().filter(sees_all).find(|block| block.slot_start_ns >= ready_ns + pooled_ns(block));
         let own = tx.block.map(|at| &record.blocks[at as usize]);
