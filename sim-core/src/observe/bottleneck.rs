@@ -19,7 +19,6 @@ use super::record::Resource;
 use super::saturation::{self, RollupBottleneck};
 use crate::kernel::cold_sort::ColdSort;
 use crate::records::record::Part;
-use crate::records::verdict::Verdict;
 use crate::scenario::metrics::MetricDefinition;
 use crate::scenario::model::{AsModel, Model};
 use crate::scenario::plan::Change;
@@ -275,13 +274,15 @@ pub const NONE: &str = "none";
 /// The `resource` if the effect that would decide is not significant.
 pub const UNRESOLVED: &str = "unresolved";
 
-/// The resource that binds most blocks, unless those are the fast ones: then the one that takes the most time.
-fn largest_part(verdict: &Verdict) -> Option<Resource> {
-    /// One of five resources takes at least this share of the time.
-    const LEAST_SHARE: f64 = 0.2;
-    let (leader, _) = verdict.leader()?;
-    if verdict.time_share[leader as usize] >= LEAST_SHARE {
-        return Some(leader);
+/// The resource that binds most blocks, unless those are the fast ones: then the one that takes the most time. A median does not
+/// follow the slow blocks, so it gets the resource of the block nearest to it.
+fn largest_part(metric: &Metric, base: &ArmSummary) -> Option<Resource> {
+    let verdict = &base.verdict;
+    if !verdict.is_led_by_fast_blocks() {
+        return verdict.leader().map(|(leader, _)| leader);
+    }
+    if let Some(resource) = base.metrics.at_median.filter(|_| metric.name.contains("_p50")) {
+        return Some(resource);
     }
     Resource::ALL
         .into_iter()
@@ -435,7 +436,7 @@ impl Bottleneck {
                     shares.filter(|(resource, share)| *resource != Resource::Protocol && *share > 0.0);
                 others.max_by(|a, b| a.1.total_cmp(&b.1)).and_then(|(resource, _)| of_resource(resource))
             }
-            (Scope::Chain, _) => largest_part(&base.verdict).and_then(of_resource),
+            (Scope::Chain, _) => largest_part(metric, base).and_then(of_resource),
         };
         let is_of_delay = metric.scope == Scope::Chain && !depends_on_capacity(metric);
         let lever = match lever {

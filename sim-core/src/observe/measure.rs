@@ -295,6 +295,8 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         summary.rollups = RollupSummary::of(&fleets);
     }
     summary.metrics.online = latencies.online();
+    let median_ns = summary.to_verified.p50_ns.filter(|_| summary.verdict.is_led_by_fast_blocks());
+    summary.metrics.at_median = median_ns.and_then(|ns| super::verdict::bottleneck_near(record, ns));
     let of_defined;
     (summary.metrics.defined, of_defined) = rows::measure(record);
     summary.metrics = MetricValues::of(&summary);

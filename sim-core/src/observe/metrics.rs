@@ -315,15 +315,18 @@ pub struct MetricValues {
     /// The source of the metrics that the scenario defines, in its order.
     #[serde(skip)]
     pub(super) defined: Vec<Measured>,
+    /// The source of the estimated bottleneck of a median, if fast and slow blocks have different ones.
+    #[serde(skip)]
+    pub(super) at_median: Option<super::record::Resource>,
 }
 
 impl MetricValues {
     /// Reads all metrics of a run.
     pub fn of(summary: &ArmSummary) -> Self {
-        let Self { online, defined, .. } = summary.metrics.clone();
+        let Self { online, defined, at_median, .. } = summary.metrics.clone();
         let all = REGISTRY.iter().chain(defined.iter().map(|own| at(own.position)));
         let values = Self::among(summary, all);
-        Self { online, defined, ..values }
+        Self { online, defined, at_median, ..values }
     }
 
     pub(super) fn among<'a>(summary: &ArmSummary, metrics: impl Iterator<Item = &'a Metric> + Clone) -> Self {

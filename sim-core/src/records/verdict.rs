@@ -51,6 +51,13 @@ impl Verdict {
 }
 
 impl Verdict {
+    /// Whether the resource that binds most blocks binds the fast ones, while others take most of the time.
+    pub(crate) fn is_led_by_fast_blocks(&self) -> bool {
+        /// One of five resources takes at least this share of the time.
+        const LEAST_SHARE: f64 = 0.2;
+        self.leader().is_some_and(|(leader, _)| self.time_share[leader as usize] < LEAST_SHARE)
+    }
+
     /// What binds once the resource that binds most blocks takes so many times less time; `None` if nothing else takes
     /// much. Times are those of the closing nodes: another node may close a block by then.
     pub fn next(&self) -> Option<(Resource, f64)> {
@@ -117,6 +124,17 @@ pub fn groups(record: &RunRecord) -> impl Iterator<Item = &[NodeBlockRecord]> {
 /// Bottleneck of one block given its node-blocks; `None` as in [`Verdict::unresolved`].
 pub fn block_bottleneck(record: &RunRecord, of_block: &[NodeBlockRecord]) -> Option<Resource> {
     closing_node(record, of_block).and_then(|nb| bottleneck(&nb.to_verified))
+}
+
+/// The bottleneck of the block whose time is nearest to `ns`, by their ratio.
+pub(crate) fn bottleneck_near(record: &RunRecord, ns: u64) -> Option<Resource> {
+    let closing =
+        at_nodes(record).filter(|(block, _)| counts(block)).filter_map(|(_, nodes)| nodes.closing_ns(record));
+    let ratio = |sums: &[u64; 5]| {
+        let own: u64 = sums.iter().sum();
+        own.max(ns) as f64 / own.min(ns).max(1) as f64
+    };
+    closing.min_by(|a, b| ratio(a).total_cmp(&ratio(b))).and_then(largest)
 }
 
 /// The verdict of a run.

@@ -87,6 +87,17 @@ fn deferred_execution_takes_the_most_time_and_is_not_the_bottleneck_of_finality(
 }
 
 #[test]
+fn the_estimate_for_a_median_follows_the_many_fast_blocks_and_that_for_a_p95_the_slow_ones() {
+    let second = r#"chains=[(name: "many", consensus: Broadcast(interval: "1 s", payload: "1 kB"))]"#;
+    for (metric, resource) in [("verified_p50_ms", "latency"), ("verified_p95_ms", "execution")] {
+        let scenario = with(&[second, "execution.speed=0.002", &format!("answer={metric:?}")]);
+        let named = [Probing::Never, Probing::Always]
+            .map(|probing| run(&scenario, probing).analysis.bottleneck.resource);
+        assert_eq!(named, [resource; 2], "{metric}");
+    }
+}
+
+#[test]
 fn probes_and_replications_change_no_record_and_reuse_arms() {
     let arms = r#"compare=[("faster", { "network.latency": "0.5x" })]"#;
     let once = with(&["network.latency_scale=1", arms]);
