@@ -114,9 +114,7 @@ struct Reached {
 }
 
 fn has_bound(plan: &Model, block: &BlockRecord) -> bool {
-    let chain = plan.chains.get(block.chain as usize);
-    plan.interventions.iter().all(|made| made.change.restores_the_scenario())
-        && chain.is_some_and(|own| own.consensus.clock().payload.is_none() && own.beacon.is_none())
+    plan.chains.get(block.chain as usize).is_some_and(|chain| plan.has_lower_bound(chain))
 }
 
 /// Where a node is, what it runs on, and its stake.

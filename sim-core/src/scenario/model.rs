@@ -115,6 +115,13 @@ impl Model {
         is_wanted(fleet) && all * 4 <= u64::from(self.nodes.count) * 3
     }
 
+    /// Whether a chain's blocks have the lower bound that `times_physics` compares them with.
+    pub(crate) fn has_lower_bound(&self, chain: &ChainModel) -> bool {
+        self.interventions.iter().all(|made| made.change.restores_the_scenario())
+            && chain.consensus.clock().payload.is_none()
+            && chain.beacon.is_none()
+    }
+
     /// The last measured slot of a chain.
     pub(crate) fn last_slot_of(&self, chain: &ChainModel) -> u32 {
         let (warm_up, blocks) = self.slots_of(chain);

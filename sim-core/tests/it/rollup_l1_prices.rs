@@ -1,8 +1,9 @@
 //! Batches are priced by their L1's own base fees and gas rules.
 
 use sim_core::observe::analyse;
-use sim_core::scenario::{Changes, Scenario};
+use sim_core::scenario::{Changes, Scenario, WarningKind};
 use std::path::Path;
+use tempfile::TempDir;
 
 fn write_block(folder: &Path, name: &str, base_fee_wei: u64) {
     let [from, to] = ["c1", "d2"].map(|byte| format!("0x{}", byte.repeat(20)));
@@ -17,11 +18,19 @@ fn write_block(folder: &Path, name: &str, base_fee_wei: u64) {
     std::fs::write(folder.join(name), block.to_string()).expect("a file");
 }
 
-/// The slot and the cost of every posted batch, and whether a warning says that the fee drifts.
-fn batches(workload: &str, set: &[&str]) -> (Vec<(u32, u128)>, bool) {
+/// A scenario beside two recorded blocks with base fees of 3 and 4 gwei, which last as long as the folder.
+fn beside_blocks(text: &str, set: &[&str]) -> (Scenario, TempDir) {
     let folder = tempfile::tempdir().expect("a folder");
     write_block(folder.path(), "a.json", 3_000_000_000);
     write_block(folder.path(), "b.json", 4_000_000_000);
+    let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
+    let file = folder.path().join("mine.ron");
+    std::fs::write(&file, text).expect("a file");
+    (Scenario::load_with(&file, &changes).unwrap_or_else(|error| panic!("{error}")), folder)
+}
+
+/// The slot and the cost of every posted batch, and whether a warning says that the fee drifts.
+fn batches(workload: &str, set: &[&str]) -> (Vec<(u32, u128)>, bool) {
     // By default, the first blob price follows from `chain.base_fee`.
     let text = format!(
         r#"(version: 1, seed: 29, run: (blocks: 6, warm_up: 0), nodes: (count: 12), network: (topology: FullMesh),
@@ -29,11 +38,8 @@ fn batches(workload: &str, set: &[&str]) -> (Vec<(u32, u128)>, bool) {
             rollups: [Fleet(preset: "op-like", followers: 0, proof: Off, batch: (max_delay: "4 s"),
                 demand: (rate: "2 tx/s", accounts: 100, mix: {{ "transfer": 1 }}))])"#
     );
-    let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
-    let file = folder.path().join("mine.ron");
-    std::fs::write(&file, text).expect("a file");
-    let scenario = Scenario::load_with(&file, &changes);
-    let record = crate::fleet_support::run(scenario.unwrap_or_else(|error| panic!("{error}")).base);
+    let (scenario, _folder) = beside_blocks(&text, set);
+    let record = crate::fleet_support::run(scenario.base);
     let posted = record.rollups.batches.iter().filter_map(|batch| Some((batch.slot?, batch.cost_wei)));
     let posted = posted.collect();
     (posted, analyse(&[record]).arms[0].warnings.concat().contains("base fee went from"))
@@ -48,6 +54,41 @@ fn neither_the_fee_market_nor_the_stated_base_fee_changes_what_batches_cost() {
             assert_eq!(batches(workload, &[change]), plain, "{workload} with {change}");
         }
     }
+}
+
+#[test]
+fn an_economy_beside_recorded_blocks_expects_their_mean_base_fee() {
+    let text = r#"(version: 1, run: (blocks: 2, warm_up: 0), nodes: (count: 6), network: (topology: FullMesh),
+        chain: (slot: "12 s", blobs: (excess: 0), base_fee: "1 gwei", gas_limit: "30 Mgas"), workload: Blocks(["a.json", "b.json"]),
+        economy: (demand: (rate: "2 tx/s", accounts: 100), equilibrium: Solve()),
+        rollups: [Fleet(followers: 0, proof: Off, batch: (max_delay: "10 s"))])"#;
+    let (scenario, _folder) = beside_blocks(text, &[]);
+    // Both keys still reach the rollups.
+    for key in ["chain.base_fee", "chain.gas_limit"] {
+        let kinds: Vec<_> =
+            scenario.warnings.iter().filter(|own| own.path == key).map(|own| own.kind()).collect();
+        assert_eq!(kinds, [WarningKind::Other], "{key}");
+    }
+    let metrics = sim_core::summarise(&crate::fleet_support::run(scenario.base)).metrics.metrics;
+    // EIP-7918: a sixteenth of 3.5 gwei, up to one step of the price.
+    let fee_gwei = metrics["equilibrium_blob_fee_gwei"].expect("an equilibrium");
+    assert!((fee_gwei / (3.5 / 16.0) - 1.0).abs() < 0.001, "{fee_gwei}");
+}
+
+#[test]
+fn a_batch_or_proof_that_fits_no_block_draws_a_warning() {
+    let warned = |gas_limit: &str| -> Vec<String> {
+        let text = format!(
+            r#"(version: 1, chain: (gas_limit: "{gas_limit}", fork: Amsterdam), workload: Empty,
+                rollups: [Fleet(proof: On(latency: "1 s", gas: "1 Mgas"), batch: (data: Calldata("120 kB")))])"#
+        );
+        let warnings = beside_blocks(&text, &[]).0.warnings.into_iter();
+        warnings.filter(|own| own.message.contains("is never included")).map(|own| own.path).collect()
+    };
+    // A full batch takes 15,000 + 64 * 120,000 = 7,695,000 gas.
+    assert_eq!(warned("15390 kgas"), [""; 0]);
+    assert_eq!(warned("15389 kgas"), ["rollups.0.batch.data"]);
+    assert_eq!(warned("1999 kgas"), ["rollups.0.batch.data", "rollups.0.proof"]);
 }
 
 #[test]

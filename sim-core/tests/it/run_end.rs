@@ -287,6 +287,13 @@ fn a_dead_or_partitioned_node_adds_one_slot_for_the_last_payload_and_does_not_st
         assert_eq!(record.end_ns, healthy.end_ns + 2_000_000_000, "{events}");
         assert_eq!(summarise(&record).empty_share, 0.0, "{events}");
     }
+    // If it is the last proposer, nobody gets the payload.
+    let last = healthy.blocks.iter().rfind(|block| block.measured).expect("a block").proposer;
+    let record = run(&format!(r#"(at: "6300 ms", change: Partition(Node({last}))), {silent}"#));
+    assert_eq!(
+        (record.measurements[0].ending, record.end_ns),
+        (Ending::Complete, healthy.end_ns + 2_000_000_000)
+    );
 }
 
 #[test]

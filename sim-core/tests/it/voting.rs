@@ -6,6 +6,7 @@ use crate::common::uniform::{
 };
 use crate::common::{draw, sample};
 use sim_core::observe::record::{Ending, RunRecord};
+use sim_core::scenario::Warning;
 use sim_core::summarise;
 
 const MINIMMIT: &str = r#"rounds: 1, quorum: "40 %", finality: "80 %""#;
@@ -213,6 +214,22 @@ fn quorums_that_need_not_intersect_draw_a_warning_and_do_split_the_chain() {
         "{warnings}"
     );
     assert!(!is_safe(&run(&set)));
+}
+
+#[test]
+fn a_rotation_warns_of_the_leaders_that_finality_needs_in_a_row() {
+    for (rules, needed) in [
+        ("pipelined: true, rounds: 3, votes_to: Leader", Some(3)),
+        ("pipelined: true, rounds: 3, votes_to: NextLeader", Some(4)),
+        ("pipelined: true, rounds: 2, votes_to: NextLeader", Some(3)),
+        ("pipelined: true, rounds: 2", None),
+        ("rounds: 3", None),
+    ] {
+        let set = voting(&format!("{rules}, rotation: true"));
+        let warnings = scenario(&[&set]).expect("it is allowed").warnings;
+        let said = |own: &Warning| own.message.strip_prefix("finality needs ")?[..1].parse::<u32>().ok();
+        assert_eq!(warnings.iter().find_map(said), needed, "{rules}");
+    }
 }
 
 #[test]

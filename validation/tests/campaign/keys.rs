@@ -166,7 +166,10 @@ impl<'a> Bench<'a> {
                 let mut bare = bare.and_then(Result::ok).map(|own| self.trace(own));
                 let reference =
                     bare.as_mut().or(if is_own_idle { Some(&mut *own) } else { first_idle.as_mut() });
-                if reference.is_some_and(|reference| reference.differs(&mut other)) && !other.is_refused() {
+                let is_admitted = |metric: &str| message.contains(&format!("behind `{metric}` changes"));
+                if reference.is_some_and(|reference| reference.differs_beyond(&mut other, is_admitted))
+                    && !other.is_refused()
+                {
                     return Err(format!(
                         "`{}` changes the results despite \"{message}\"",
                         key.set_to(&value)

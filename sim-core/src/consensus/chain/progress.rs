@@ -427,11 +427,14 @@ impl Chain {
         let is_late = |own: u32| own + DRAIN_INTERVALS as u32 <= slot || own < slot && own > final_slot;
         let head = self.canonical_head();
         let head_slot = self.ledger.id(head).slot;
-        // A node that is down or cut off does not catch up, so it is no reason for a second further slot.
+        // A node that is down or cut off does not catch up, and a payload that the committee has denied stays out. Neither is a
+        // reason for a second further slot.
+        let is_denied = self.payloads.as_ref().is_some_and(|payloads| payloads.is_denied(head));
         let proposer = self.schedule.proposer(head_slot);
         let is_cut_off = |node: NodeId| activity.fabric.were_apart_since([proposer, node], activity.now_ns);
-        let counts =
-            |node: &NodeId| slot == head_slot + 1 || !(self.core.nodes.is_down(*node) || is_cut_off(*node));
+        let counts = |node: &NodeId| {
+            slot == head_slot + 1 || !(is_denied || self.core.nodes.is_down(*node) || is_cut_off(*node))
+        };
         let is_left_out = slot > self.last_slot
             && self.is_measured(head_slot)
             && self.ledger.get(head).payload.is_some_and(|payload| payload.published_ns > 0)

@@ -42,8 +42,8 @@ pub struct ChainRulesSpec {
     /// The gas of a transaction that counts towards `chain.gas_limit`, moves the base fee and is paid for. Recorded blocks and
     /// rollups count gas used. Default: Used; Limit in the preset `monad`.
     pub gas_counted: Option<GasCounted>,
-    /// The hard fork whose gas schedule and block gas accounting apply. Recorded blocks keep their own, and rollups have
-    /// their own `fork`. Default: Osaka; Amsterdam in the preset `glamsterdam`.
+    /// The hard fork whose gas schedule and block gas accounting apply. Recorded blocks keep their own. Rollups have
+    /// their own `fork`, but their batches follow this one. Default: Osaka; Amsterdam in the preset `glamsterdam`.
     pub fork: Option<Fork>,
     /// Maximum size of a block: its RLP length before compression, without blobs and block-level access list. It holds for
     /// every workload. Allowed: 1 kB to 1 GB; `None` lifts it to 1 GB. Default: "8 MiB" (EIP-7934); "1.5 MB" in the preset
@@ -316,7 +316,22 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, subject: Subject<'_>)
         }
     } else if matches!(chain.workload, WorkloadPlan::Blocks(_)) {
         let why = "recorded blocks bring their own gas limit and base fee";
-        idle(&["chain.gas_limit", "chain.gas_counted", "chain.base_fee", "chain.fee_market"], why);
+        match subject.fleets.is_empty() {
+            true => idle(&["chain.gas_limit"], why),
+            false => {
+                if_minor(context, "chain.gas_limit", &format!("limits only the rollups' batches: {why}"))
+            }
+        }
+        idle(&["chain.gas_counted", "chain.fee_market"], why);
+    }
+    if chain.workload.recorded().is_some() {
+        let why = "recorded blocks bring their own base fee";
+        match chain.blobs {
+            Some(_) => {
+                if_minor(context, "chain.base_fee", &format!("sets at most the first price of blobs: {why}"))
+            }
+            None => idle(&["chain.base_fee"], why),
+        }
     }
     if !subject.fleets.is_empty() {
         for key in ["chain.size_limit", "chain.transaction_limit"] {

@@ -333,7 +333,14 @@ pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
     if !chain.has_programs() && !fleets.iter().any(|fleet| fleet.has_programs()) {
         if_written(context, "execution.wasm", "no contract is a program in WASM: see `workload.wasm`");
     }
-    needs("execution.cores", "Serial uses one core", &|own| own.uses_cores(plan));
+    // The lower bound spreads a block over these cores, whatever the algorithm.
+    let why = match plan.has_lower_bound(chain) {
+        true => {
+            "Serial uses one core, so the run is the same; only the lower bound behind `times_physics` changes"
+        }
+        false => "Serial uses one core",
+    };
+    needs("execution.cores", why, &|own| own.uses_cores(plan));
 }
 
 /// How a chain or a fleet executes its blocks.

@@ -227,8 +227,11 @@ pub(in crate::scenario) fn written(rules: &VotingRules, plan: &BftPlan) -> Node 
 
 /// The working leaders in a row that finality needs, if a fixed order can keep them apart for good.
 fn leaders_in_a_row(rules: &VotingRules) -> Option<u32> {
-    (rules.rotates && rules.votes_to == VotesTo::NextLeader && rules.views_per_window() == 1)
-        .then(|| rules.rounds + 1)
+    let views = if rules.is_pipelined { rules.rounds } else { 1 };
+    let needed = views + u32::from(rules.votes_to == VotesTo::NextLeader);
+    // Keeping two apart takes half of the leaders.
+    let can_be_prevented = needed > 2 || needed == 2 && rules.offline_ppm() >= 500_000;
+    (rules.rotates && rules.views_per_window() == 1 && can_be_prevented).then_some(needed)
 }
 
 /// What the rules add to the description of `Bft`.

@@ -39,6 +39,13 @@ fn own_blobs(fleet: &FleetModel, slot_s: f64) -> f64 {
     })
 }
 
+/// The mean base fee of a chain whose workload brings its own, wei.
+fn mean_given_fee_wei(chain: &ChainState) -> Option<f64> {
+    let ChainState::Blocks(chain) = chain else { return None };
+    let fees = chain.source.given_base_fees_wei();
+    (!fees.is_empty()).then(|| fees.iter().map(|wei| *wei as f64).sum::<f64>() / fees.len() as f64)
+}
+
 impl Builder<'_> {
     /// How the rollups of the fleet at a position start, if they are venues.
     pub(super) fn venue_start(&self, position: usize) -> Option<VenueStart> {
@@ -71,7 +78,8 @@ impl Builder<'_> {
             start,
             l1: L1Terms {
                 slot_s,
-                base_fee_wei: l1.initial_base_fee_wei as f64,
+                base_fee_wei: mean_given_fee_wei(&chains[fleet.l1 as usize])
+                    .unwrap_or(l1.initial_base_fee_wei as f64),
                 blobs: l1.blobs.clone()?,
                 other_blobs,
                 others_pay_wei: others.map(|own| own.batcher.max_blob_fee_median_wei).min(),

@@ -66,6 +66,17 @@ impl<'a> Trace<'a> {
             .is_some_and(|(a, b)| a != b)
     }
 
+    /// Whether they differ in more than the metrics that are admitted.
+    pub fn differs_beyond(&mut self, other: &mut Self, is_admitted: impl Fn(&str) -> bool) -> bool {
+        let differs = self.differs(other);
+        let last = |trace: &Self| {
+            let Some(Mark::Finished(digest, mut values)) = trace.marks.last().cloned() else { return None };
+            values.metrics.retain(|name, _| !is_admitted(name));
+            Some((digest, values))
+        };
+        differs && last(self).is_none_or(|own| Some(own) != last(other))
+    }
+
     /// The metrics that differ although both runs have finished with the same digest, apart from those that may.
     pub fn metrics_beyond_digest(&self, other: &Self) -> Vec<String> {
         let (Some(Mark::Finished(a, own)), Some(Mark::Finished(b, other))) =

@@ -10,7 +10,7 @@ use crate::scenario::resolve::Context;
 use crate::scenario::sections::chain::ChainRulesSpec;
 use crate::scenario::sections::fees::{Eip1559Spec, FeeMarketSpec};
 use crate::scenario::tree::Node;
-use crate::scenario::units::{BitRate, Duration, Price, Size};
+use crate::scenario::units::{BitRate, Duration, GasAmount, Price, Size};
 use crate::scenario::warnings::if_written;
 use crate::scenario::written::group::{Group, quantity};
 use schemars::JsonSchema;
@@ -134,6 +134,27 @@ impl FleetModel {
     }
 }
 
+/// Warns about transactions that no block of the L1 has room for.
+fn oversized(context: &Context<'_>, l1: &ChainModel, fleet: &FleetModel, index: usize) {
+    let batch_gas = match fleet.batcher.data {
+        DataPlan::Calldata { max_bytes } | DataPlan::Cheaper { max_bytes } if fleet.data_layer.is_none() => {
+            l1.limits.fork.data_gas(max_bytes.into(), 0)
+        }
+        _ => 0,
+    };
+    let proof_gas = fleet.proof.map_or(0, |own| own.gas);
+    for (field, what, gas) in [("batch.data", "a full batch", batch_gas), ("proof", "a proof", proof_gas)] {
+        if gas > l1.gas_limit / 2 {
+            let (gas, limit) = (GasAmount(gas), GasAmount(l1.gas_limit));
+            let message = format!(
+                "{what} takes {gas} on the L1, where rollups get at most half of `chain.gas_limit` ({limit}), so it is never \
+                 included and holds up what follows it"
+            );
+            context.warn(&format!("rollups.{index}.{field}"), message);
+        }
+    }
+}
+
 pub(super) fn warnings(context: &Context<'_>, plan: &Model, index: usize) {
     let fleet = &plan.rollups[index];
     let idle = |field: &str, why: &str| if_written(context, &format!("rollups.{index}.{field}"), why);
@@ -147,6 +168,7 @@ pub(super) fn warnings(context: &Context<'_>, plan: &Model, index: usize) {
             idle(&format!("batch.{field}"), "batches go to the external layer");
         }
     }
+    oversized(context, &plan.chains[0], fleet, index);
     let pool = plan.chains[0].beacon.as_ref().and_then(|own| own.blob_pool.as_ref());
     let has_measured = pool.and_then(|own| own.blobs.as_ref()).is_some_and(|own| own.name == MAINNET);
     if has_measured
