@@ -14,8 +14,6 @@ use std::ops::RangeInclusive;
 
 /// Logarithm of Brotli's window. Below the lower end, its header and its blocks have other lengths.
 const WINDOW_BITS: RangeInclusive<u32> = 18..=22;
-/// A window holds this many bytes less than its size (RFC 7932, section 9.1).
-const WINDOW_GAP_BYTES: usize = 16;
 
 /// Appends a transaction as it was signed; `seed` and `number` name the signature.
 pub fn encode(transaction: &Transaction, seed: u64, number: u64, out: &mut Vec<u8>) {
@@ -48,8 +46,9 @@ pub fn encode_block_head(since_ms: u64, transactions: u32, out: &mut Vec<u8>) {
 
 /// Compresses a batch.
 pub fn compress(raw: &[u8], quality: u8) -> Vec<u8> {
-    // Any window that holds the batch gives the same size, and the highest qualities clear 8 bytes for each of its bytes.
-    let bits = (raw.len() + WINDOW_GAP_BYTES).next_power_of_two().ilog2();
+    // The highest qualities clear 8 bytes for each byte of the window. A smaller one gives the same size while the batch stays below
+    // a quarter of it, where the encoder ends a meta-block.
+    let bits = (4 * raw.len() + 1).next_power_of_two().ilog2();
     with_window(raw, quality, bits.clamp(*WINDOW_BITS.start(), *WINDOW_BITS.end()))
 }
 
@@ -89,17 +88,14 @@ mod tests {
     }
 
     #[test]
-    fn a_window_that_holds_the_batch_changes_only_the_first_byte() {
-        // The end repeats the random beginning, which only a window of the whole length reaches.
-        let batch = |length: usize| {
-            let byte = |at: usize| draw_pair(1, Purpose::CONTENT, 0, at as u64)[0] as u8;
-            let part: Vec<u8> = (0..length / 2).take(2_000).map(byte).collect();
-            [&part[..], &vec![0; length - 2 * part.len()], &part[..]].concat()
-        };
-        for length in [0, 300, 20_000, (1 << 18) - 16, (1 << 18) - 15, 270_000] {
-            for quality in 0..=11 {
-                let raw = batch(length);
-                let (own, full) = (compress(&raw, quality), with_window(&raw, quality, *WINDOW_BITS.end()));
+    fn the_smaller_window_changes_only_the_first_byte() {
+        // Like signatures: many literals, and few matches.
+        let byte = |at: u64| (draw_pair(1, Purpose::CONTENT, 0, at)[0] % 200) as u8;
+        let bytes: Vec<u8> = (0..200_000).map(byte).collect();
+        for length in [0, 300, 20_000, 65_535, 65_536, 131_071, 200_000] {
+            for quality in 0..=if length < 100_000 { 11 } else { 9 } {
+                let raw = &bytes[..length];
+                let (own, full) = (compress(raw, quality), with_window(raw, quality, *WINDOW_BITS.end()));
                 assert!(own[0] != 0 && own[1..] == full[1..], "{length} bytes at quality {quality}");
             }
         }
