@@ -20,6 +20,7 @@ mod prices;
 mod shell;
 mod task;
 mod terminal;
+mod wrap;
 
 use failure::Failure;
 use std::io::Write;
@@ -37,7 +38,7 @@ pub fn main(name: &str) -> ExitCode {
         Ok(task) => task,
         Err(error) => return args::refuse(&error),
     };
-    let mut out = Shown::new(std::io::stdout().lock(), task.leaves_files());
+    let mut out = wrap::Wrapped::new(Shown::new(std::io::stdout().lock(), task.leaves_files()), task.width());
     let done = commands::execute(task, &mut out).and_then(|()| out.flush().map_err(Failure::from));
     match done {
         Ok(()) | Err(Failure::ReaderGone) => ExitCode::SUCCESS,

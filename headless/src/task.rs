@@ -1,5 +1,6 @@
 //! The arguments as meant: what is to be done.
 
+use crate::wrap;
 use sim_core::scenario::Changes;
 use sim_core::scenario::describe::Notation;
 use sim_core::scenario::shipped::Kind;
@@ -89,6 +90,19 @@ impl Task {
                 matches!(task, SweepTask::Run(_) | SweepTask::Merge(_) | SweepTask::Report(_))
             }
             _ => false,
+        }
+    }
+
+    /// The width at which its output wraps. Scripts, files and links never do.
+    pub fn width(&self) -> Option<usize> {
+        match self {
+            Self::List { .. } => wrap::terminal_width().or(Some(wrap::LIST_WIDTH)),
+            Self::Check(CheckTask { resolved: None, .. })
+            | Self::Diff(_)
+            | Self::Explain { .. }
+            | Self::Sweep(SweepTask::Plan(_) | SweepTask::Status(_)) => wrap::terminal_width(),
+            Self::New { .. } => None,
+            _ => wrap::terminal_width().filter(|_| self.leaves_files()),
         }
     }
 

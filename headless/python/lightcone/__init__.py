@@ -3,9 +3,10 @@
     import lightcone
 
     run = lightcone.run("quickstart", set={"nodes.count": 300})
-    run.answer                # what limits this chain, in words
-    run.table("blocks")       # a polars or pandas frame
-    run.plot("time-breakdown")  # shown in a notebook
+    run.sentence         # the answer
+    run.estimates()      # means over the seeds with confidence intervals, as a polars or pandas frame
+    run.table("blocks")  # a table of the first seed
+    run.plot()           # the report's first figure, shown in a notebook
 
 This package calls the bundled `lightcone` command and produces the same result folders.
 """

@@ -86,6 +86,10 @@ class _Folder:
     path: Path
     """The folder."""
 
+    sentence: str = ""
+    """The answer in one sentence, over all seeds. Empty in the folders of earlier releases."""
+    _figures: tuple[str, ...] = ()
+
     def _check(self) -> None:
         """Raises an error if the folder's contents have been replaced."""
 
@@ -123,13 +127,38 @@ class _Folder:
         self._check()
         return library.read_parquet(self._file("table", name, self.tables, self.path / f"{name}.parquet"))
 
-    def plot(self, name: str) -> Plot:
-        """Loads a plot by name."""
+    def plot(self, name: str | None = None) -> Plot:
+        """Loads a plot by name, or the report's first."""
         self._check()
+        name = next(iter([*self._figures, *self.plots]), "") if name is None else name
         return Plot(self._file("plot", name, self.plots, self.path / "plots" / f"{name}.svg"))
 
     def _warning_lines(self) -> list[str]:
         return [f"warning: {message}" for message in dict.fromkeys(warning.message for warning in self.warnings)]
+
+    def _show(self, shown: dict[str, Any]) -> None:
+        self.sentence, self._figures = shown.get("sentence", ""), tuple(shown.get("figures", ()))
+
+    def _html(self, opening: str, table: list[list[str]]) -> str:
+        """A notebook's display: the answer, its table, the warnings, the first figure and a link to the report."""
+        rows = (
+            "".join(f"<{tag}>{html.escape(cell)}</{tag}>" for cell in row)
+            for row, tag in zip(table, ["th", *["td"] * len(table)], strict=False)
+        )
+        report = html.escape(self.report.as_posix())
+        try:
+            figure = self.plot().svg if self._figures else ""
+        except (InputError, KeyError):
+            # The folder has been moved or replaced.
+            figure = ""
+        return "".join(
+            [
+                f"<p><b>{html.escape(opening)}</b></p>",
+                f"<table>{''.join(f'<tr>{row}</tr>' for row in rows)}</table>" if table else "",
+                *(f"<p>{html.escape(line)}</p>" for line in self._warning_lines()),
+                f'{figure}<p><a href="{report}" target="_blank">{report}</a></p>',
+            ]
+        )
 
     def _file(self, what: str, name: str, names: list[str], path: Path) -> Path:
         if name not in names:
@@ -145,9 +174,9 @@ class Run(_Folder):
         self.path = Path(path)
         manifest = self._read("manifest.json")
         self.summary: dict[str, Any] = self._read("summary.json")
-        """Statistics of every arm, and the differences between arms."""
+        """The contents of `summary.json`. Its `arms` and `comparisons` hold the first seed only; see `estimates`."""
         self.answer: str = "\n".join(filter(None, (self.summary["answer"][part] for part in ("headline", "detail"))))
-        """The bottleneck and the main results, as text."""
+        """The bottleneck and the main results of the first seed only, as text; see `sentence`."""
         self.bottleneck: dict[str, Any] | None = self.summary.get("bottleneck")
         """The bottleneck: its `resource`, whether it was `measured`, and more. `None` for earlier releases' folders."""
         self.digest: str = manifest["digest"]
@@ -159,8 +188,44 @@ class Run(_Folder):
         self.metrics: dict[str, dict[str, float | None]] = {
             arm["name"]: arm.get("metrics", {}) for arm in self.summary["arms"]
         }
-        """Every metric by arm and name; `None` where it has no value. Empty in the folders of earlier releases."""
+        """Every metric of the first seed only, by arm and name; see `estimates`.
+
+        It is `None` where it has no value. Empty in the folders of earlier releases.
+        """
         self._digests = [arm["digest"] for arm in manifest["arms"]]
+        self._shown: dict[str, Any] = self.summary.get("shown", {})
+        self._show(self._shown)
+
+    @overload
+    def estimates(self, frames: Literal["polars"]) -> "polars.DataFrame": ...
+    @overload
+    def estimates(self, frames: Literal["pandas"]) -> "pandas.DataFrame": ...
+    @overload
+    def estimates(self, frames: None = None) -> Any: ...  # noqa: ANN401
+    def estimates(self, frames: Frames | None = None) -> Any:
+        """The table of the answer as a data frame, with a row for each arm and metric, the scenario's metric first.
+
+        `mean` is over all `seeds`, and `low` and `high` are the ends of its 95 % confidence interval. `difference` is
+        the paired difference from the base in the metric's unit, and `change` is the same as a share of the base's
+        mean. Their intervals are in the columns that end in `_low` and `_high`. `missing` says why there is no mean.
+        """
+        table = self.summary.get("table")
+        if table is None:
+            raise InputError(f"{self.path} is from the first release, which stored one seed; use `metrics`")
+        rows = [
+            {"arm": arm["arm"], "metric": metric, "seeds": len(table["seeds"]), **_estimate(arm["estimates"][column])}
+            for column, metric in enumerate(table["metrics"])
+            for arm in table["arms"]
+        ]
+        return _library(frames).DataFrame({name: [row[name] for row in rows] for name in rows[0]})
+
+    def _warning_lines(self) -> list[str]:
+        if "warnings" not in self._shown:
+            return super()._warning_lines()
+        return [f"warning: {message}" for message in self._shown["warnings"]]
+
+    def _opening(self) -> str:
+        return self.sentence or f"With the first seed: {self.answer}"
 
     @property
     def warnings(self) -> list[Caveat]:
@@ -183,13 +248,41 @@ class Run(_Folder):
             raise InputError(f"{self.path} holds another run by now; this one was moved, or deleted with --overwrite")
 
     def __repr__(self) -> str:
-        """The answer, its warnings and the path of the report."""
-        return "\n".join([self.answer, *self._warning_lines(), str(self.report)])
+        """The answer, its table, its warnings and the path of the report."""
+        table: list[list[str]] = self._shown.get("table", [])
+        widths = [max(map(len, column)) for column in zip(*table, strict=True)]
+        rows = ("  ".join(map(str.ljust, row, widths)).rstrip() for row in table)
+        return "\n".join([self._opening(), *rows, *self._warning_lines(), str(self.report)])
 
     def _repr_html_(self) -> str:
-        answer = "".join(f"<p>{html.escape(line)}</p>" for line in [*self.answer.splitlines(), *self._warning_lines()])
-        report = html.escape(self.report.as_posix())
-        return f'{answer}<p><a href="{report}" target="_blank">{report}</a></p>'
+        return self._html(self._opening(), self._shown.get("table", []))
+
+
+def _estimate(stored: dict[str, Any]) -> dict[str, Any]:
+    """The columns of an estimate in `summary.json`."""
+
+    def around(middle: float | None, half: float | None) -> tuple[float | None, float | None]:
+        return (None, None) if middle is None or half is None else (middle - half, middle + half)
+
+    mean, difference = stored["mean"], stored["difference"]
+    # Earlier releases stored only symmetric intervals.
+    low, high = (stored["low"], stored["high"]) if "low" in stored else around(mean, stored["half_width"])
+    least, most = around(difference, stored["difference_half_width"])
+    change_low, change_high = stored.get("relative_ends") or (None, None)
+    has_change = mean is not None and difference is not None and mean > difference
+    return {
+        "mean": mean,
+        "low": low,
+        "high": high,
+        "difference": difference,
+        "difference_low": least,
+        "difference_high": most,
+        "change": difference / (mean - difference) if has_change else None,
+        "change_low": change_low,
+        "change_high": change_high,
+        "significant": stored["significant"],
+        "missing": stored["missing"],
+    }
 
 
 class Limits(_Folder):
@@ -206,11 +299,16 @@ class Limits(_Folder):
         """The search question, as text."""
         self.places: list[dict[str, Any]] = kept["places"]
         """The result for every arm and every value of `along`."""
+        self._show({**kept, "figures": ["optimum" if "optimum" in self.plots else "limits"]})
 
     def __repr__(self) -> str:
-        """The question and one line per result."""
+        """The answer, the question and one line per result."""
         found = (f"{', '.join([place['arm'], *place['values']])}: {place['told']}" for place in self.places)
-        return "\n".join([self.question, *found])
+        return "\n".join(filter(None, [self.sentence, self.question, *found]))
+
+    def _repr_html_(self) -> str:
+        rows = [[", ".join([place["arm"], *place["values"]]), place["told"]] for place in self.places]
+        return self._html(self.sentence or self.question, [["search", "result"], *rows])
 
 
 class Sweep(_Folder):
@@ -221,7 +319,12 @@ class Sweep(_Folder):
         self.path = Path(path)
         if not (self.path / "points.parquet").is_file():
             raise InputError(f"{self.path} has no merged sweep; `lightcone sweep merge` makes the tables")
+        summary = self.path / "summary.json"
+        self._show(json.loads(summary.read_text(encoding="utf-8"))["shown"] if summary.is_file() else {})
 
     def __repr__(self) -> str:
-        """The sweep's path and its warnings."""
-        return "\n".join([f"<Sweep {self.path}>", *self._warning_lines()])
+        """The sweep's path, its answer and its warnings."""
+        return "\n".join(filter(None, [f"<Sweep {self.path}>", self.sentence, *self._warning_lines()]))
+
+    def _repr_html_(self) -> str:
+        return self._html(self.sentence or f"Sweep {self.path}", [])

@@ -34,6 +34,23 @@ def test_a_run_has_its_answer_tables_and_plots() -> None:
     assert "results/quickstart/report.html" in run._repr_html_()
 
 
+@pytest.mark.parametrize("frames", ["polars", "pandas"])
+def test_estimates_are_the_means_over_the_seeds_that_the_table_shows(frames: Literal["polars", "pandas"]) -> None:
+    arms: dict[str, dict[str, lightcone.Value]] = {"<far>": {"network.latency": "2x"}}
+    run = lightcone.run("quickstart", set=TINY, compare=arms, probes=False, quiet=True)
+    frame = run.estimates(frames)
+    base, far = ({name: list(frame[name])[row] for name in frame.columns} for row in (0, 1))
+    assert (base["metric"], base["seeds"], far["arm"], far["significant"]) == ("verified_p95_ms", 3, "<far>", True)
+    assert base["low"] < base["mean"] < base["high"]
+    assert base["mean"] != run.metrics["base"]["verified_p95_ms"]
+    assert far["change"] == pytest.approx(far["mean"] / base["mean"] - 1)
+    assert far["change_low"] < far["change"] < far["change_high"]
+    assert f"is {base['mean']:.0f} ms" in run.sentence and f"+{100 * far['change']:.0f} %" in run.sentence
+    shown = run._repr_html_()
+    assert "<td>&lt;far&gt;</td>" in shown and run.plot("changes").svg in shown and "<far>" not in shown
+    assert repr(run).startswith(run.sentence)
+
+
 def test_a_preset_has_the_digest_of_a_scenario_that_only_names_it() -> None:
     Path("mine.ron").write_text('(version: 1, base: "broadcast")', encoding="utf-8")
     small: dict[str, lightcone.Value] = {"nodes.count": 30, "run.blocks": 2, "run.replications": 1}
@@ -117,6 +134,8 @@ def test_a_sweep_of_a_scenario_is_run_once_and_found_again(capfd: pytest.Capture
     runs = sweep.table("runs")
     assert len(runs) == 8 and set(runs["execution.cores"]) == {"1", "8"}
     assert sweep.report.is_file() and sweep.plots
+    assert "over all 4 points: " in sweep.sentence and "network.gossip" in sweep.sentence
+    assert sweep.plot().svg in sweep._repr_html_()
     files = {file: file.stat().st_mtime_ns for file in sweep.path.glob("runs/*/*")}
     again = lightcone.sweep("quickstart", axes=axes, set=TINY, replications=2)
     assert again.path == sweep.path
@@ -140,7 +159,7 @@ def test_a_metric_is_minimised_and_others_are_reported_there() -> None:
         replications=2,
         quiet=True,
     )
-    assert best.places[0]["limit"] == "0.5x"
+    assert best.places[0]["limit"] == "0.5x" and "minimises arrived_p50_ms is 0.5x" in best.sentence
     row = best.table("limits", "polars").row(0, named=True)
     assert row["best_x"] == 0.5
     assert 0 < row["arrived_p50_ms"] < row["final_p50_ms"]

@@ -52,7 +52,7 @@ pub struct CompareArgs {
     #[arg(long, value_name = "N", default_value = "10")]
     replications: NonZeroU32,
     /// Number of pairs to run in parallel; never changes a result [default: all cores]
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", visible_alias = "threads")]
     jobs: Option<NonZeroUsize>,
     /// Folder for the report; must be empty or contain an earlier comparison [default: results/compare]
     #[arg(long, value_name = "DIR")]

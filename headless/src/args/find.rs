@@ -81,7 +81,7 @@ impl FindArgs {
 #[derive(Debug, Args)]
 pub struct RunsArgs {
     /// Number of parallel runs; never changes a result [default: all cores; 1 per shard with --emit]
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", visible_alias = "threads")]
     jobs: Option<NonZeroUsize>,
     /// Folder for runs and results of `find` and `sensitivity`; stored runs are reused [default: results/find/NAME]
     #[arg(long, value_name = "DIR")]

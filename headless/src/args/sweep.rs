@@ -18,7 +18,7 @@ pub enum SweepCommand {
         #[command(flatten)]
         target: TargetArgs,
         /// Number of parallel runs; never changes a result [default: all cores]
-        #[arg(long, value_name = "N")]
+        #[arg(long, value_name = "N", visible_alias = "threads")]
         jobs: Option<NonZeroUsize>,
         /// Run only shard I of N: the points whose index modulo N is I - 1
         #[arg(long, value_name = "I/N", value_parser = Shard::parse)]

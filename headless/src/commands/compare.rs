@@ -16,7 +16,7 @@ use std::io::Write;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
-    let [a, b] = [side::load(&task.sides[0], out)?, side::load(&task.sides[1], out)?];
+    let ((a, metric), b) = (side::load_with_metric(&task.sides[0], out)?, side::load(&task.sides[1], out)?);
     side::affordable(&a)?;
     side::affordable(&b)?;
     let (store, moved) = page::open(&task.out, [&a, &b]).map_err(|e| of_folder(&e))?;
@@ -37,9 +37,10 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
         ExperimentError::Setup { .. } => Failure::BadInput(error.to_string()),
         _ => Failure::Failed(error.to_string()),
     })?;
+    writeln!(out, "{}\n", found.sentence(metric))?;
     table(&found, out)?;
     super::warn(&found.warnings(&store, [&a, &b]), out)?;
-    let page = page::write_plots(&task.out, [&a, &b], &found, &task.command_line, task.plain_plots)
+    let page = page::write_about(&task.out, [&a, &b], (&found, metric), &task.command_line, task.plain_plots)
         .map_err(|e| of_folder(&e))?;
     Ok(writeln!(out, "report {}", page.display())?)
 }

@@ -4,16 +4,19 @@ use crate::failure::Failure;
 use sim_core::execution::profile;
 use sim_core::net::data;
 use sim_core::rollup::presets as rollup_presets;
-use sim_core::scenario::shipped::{Kind, Shipped};
+use sim_core::scenario::shipped::{Kind, Shipped, Topic};
 use sim_core::scenario::{presets, question_of, reader};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 pub fn list(dir: Option<&Path>, out: &mut dyn Write) -> Result<(), Failure> {
     writeln!(out, "Built-in scenarios: `lightcone run NAME`")?;
-    shipped(Kind::Scenario, out)?;
+    for topic in Topic::all() {
+        writeln!(out, "\n {}", topic.title())?;
+        shipped(&topic.scenarios(), out)?;
+    }
     writeln!(out, "\nBuilt-in sweeps: `lightcone sweep run NAME`")?;
-    shipped(Kind::Sweep, out)?;
+    shipped(Kind::Sweep.shipped(), out)?;
     writeln!(out)?;
     let folder = dir.unwrap_or(Path::new("scenarios"));
     match (scenario_files(folder), dir) {
@@ -57,12 +60,9 @@ pub fn list(dir: Option<&Path>, out: &mut dyn Write) -> Result<(), Failure> {
 }
 
 /// What comes with the program, each with its question.
-pub fn shipped(kind: Kind, out: &mut dyn Write) -> io::Result<()> {
-    let widest = kind.shipped().iter().map(|shipped| shipped.name.len()).max().unwrap_or(0);
-    // The one to begin with stands first.
-    let (first, rest): (Vec<Shipped>, Vec<Shipped>) =
-        kind.shipped().iter().partition(|shipped| shipped.name == "quickstart");
-    for shipped in first.into_iter().chain(rest) {
+fn shipped(listed: &[Shipped], out: &mut dyn Write) -> io::Result<()> {
+    let widest = listed.iter().map(|shipped| shipped.name.len()).max().unwrap_or(0);
+    for shipped in listed {
         writeln!(out, "  {:widest$}  {}", shipped.name, shipped.question().unwrap_or_default())?;
     }
     Ok(())

@@ -62,8 +62,9 @@ pub fn execute(task: Task, out: &mut dyn Write) -> Result<(), Failure> {
 /// The most warnings about runs that follow an answer.
 const WARNINGS_SHOWN: usize = 5;
 
-/// Prints the first of some warnings about runs.
+/// Prints the first of some warnings about runs. Remarks are left to the report.
 fn warn(warnings: &[RunWarning], out: &mut dyn Write) -> std::io::Result<()> {
+    let warnings: Vec<&RunWarning> = warnings.iter().filter(|own| !own.kind.is_remark()).collect();
     warnings.iter().take(WARNINGS_SHOWN).try_for_each(|warning| writeln!(out, "warning: {warning}"))?;
     if warnings.len() > WARNINGS_SHOWN {
         writeln!(out, "The report has all {} warnings.", warnings.len())?;

@@ -1,6 +1,5 @@
 //! `new`: a scenario or sweep to start from.
 
-use super::list;
 use crate::failure::Failure;
 use crate::new_file;
 use crate::shell::quoted;
@@ -22,7 +21,8 @@ pub fn new(file: Option<&Path>, from: Option<&str>, out: &mut dyn Write) -> Resu
         if from.is_none() {
             out.flush()?;
             // Beside the text, which may go into a file.
-            starting_points(&mut terminal::stderr())?;
+            let hint = "This is the commented template. `--from NAME` copies a scenario or sweep of `lightcone list` instead.";
+            writeln!(terminal::stderr(), "\n{hint}")?;
         }
         return Ok(());
     };
@@ -55,15 +55,4 @@ fn named(name: &str) -> Result<(Kind, Shipped), Failure> {
             "--from {name}: no built-in scenario or sweep has that name{meant}\n  help: `lightcone list` shows their names"
         ))
     })
-}
-
-/// What there is to start from.
-fn starting_points(out: &mut dyn Write) -> Result<(), Failure> {
-    writeln!(
-        out,
-        "\nThis is the commented template. `lightcone new FILE --from NAME` copies one of these instead:"
-    )?;
-    list::shipped(Kind::Scenario, out)?;
-    list::shipped(Kind::Sweep, out)?;
-    Ok(())
 }

@@ -3,7 +3,7 @@
 use super::check::affordable;
 use crate::failure::Failure;
 use crate::task::RunTask;
-use crate::terminal;
+use crate::{terminal, wrap};
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use signal_hook::consts::SIGINT;
 use sim_core::observe::report::warnings;
@@ -31,6 +31,9 @@ const REDRAW: Duration = Duration::from_millis(100);
 const STEPS: u64 = 1_000;
 /// The most limits that are printed for arms other than the base.
 const LIMITS_SHOWN: usize = 3;
+/// What the line `Bottleneck:` means for a metric that has none.
+const NO_DIRECTION: &str =
+    "Neither more nor less of this metric is better, so this only names what moves it, not a limit.";
 
 pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     let mut scenario = Scenario::load_with(&task.file, &task.changes)?;
@@ -92,13 +95,15 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     let placed = place_results(&destination, &records, &analysis, &report, earlier)
         .map_err(|e| Failure::Failed(e.to_string()))?;
     let seconds = started.elapsed().as_secs_f64();
+    writeln!(out, "{}\n", analysis.sentence(&report.meta.question))?;
+    answer(&analysis, &ranges, &slots::figures(&records[0], &analysis.arms[0]), task.details, out)?;
     let events: u64 = records.iter().map(|r| r.events).sum();
     let further = match runs - records.len() {
         0 => String::new(),
         more => format!(", with {more} more for further seeds and probes"),
     };
     let noun = if records.len() == 1 { "run" } else { "runs" };
-    writeln!(out, "{} {noun}, {events} events, {seconds:.1} s{further}", records.len())?;
+    writeln!(out, "\n{} {noun}, {events} events, {seconds:.1} s{further}", records.len())?;
     if records.iter().any(|r| r.blocks.iter().any(|b| b.recorded.is_some())) {
         writeln!(out, "{}", recorded_line(&records[0]))?;
     }
@@ -108,7 +113,6 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     told(&destination, &placed, earlier == Earlier::Keep, out)?;
     writeln!(out, "digest {}", records[0].digest)?;
     writeln!(out, "report {}", placed.path.join("report.html").display())?;
-    answer(&analysis, &ranges, &slots::figures(&records[0], &analysis.arms[0]), task.details, out)?;
     report.partial.map_or(Ok(()), |partial| Err(Failure::Interrupted(format!("interrupted. {partial}"))))
 }
 
@@ -150,7 +154,8 @@ fn answer(
     out: &mut dyn Write,
 ) -> std::io::Result<()> {
     let Analysis { answer, table, .. } = analysis;
-    writeln!(out, "\n{}\n{}\n\n{table}\n", table.subject().unwrap_or_default(), table.precision())?;
+    let width = wrap::terminal_width().unwrap_or(u16::MAX.into());
+    writeln!(out, "{table:width$}\n\n{}\n{}\n", table.subject().unwrap_or_default(), table.precision())?;
     if !ranges.is_empty() {
         writeln!(out, "{}\n", ranges.join("\n"))?;
     }
@@ -172,7 +177,9 @@ fn answer(
     if details {
         writeln!(out, "{answer}")?;
     } else {
-        writeln!(out, "{}\n  {}", answer.bottleneck, answer.evidence)?;
+        // Scripts read this line, so it stays where the metric has no bottleneck.
+        let evidence = if analysis.has_bottleneck() { &answer.evidence } else { NO_DIRECTION };
+        writeln!(out, "{}\n  {evidence}", answer.bottleneck)?;
         let base = analysis.arms.first().map(|base| &base.name);
         let (of_base, of_others): (Vec<_>, Vec<_>) =
             analysis.found.limits.iter().partition(|limit| limit.arms.first() == base);
@@ -180,8 +187,7 @@ fn answer(
         writeln!(out, "In the base{seed}:")?;
         let limits = of_base.iter().map(|limit| limit.sentence(limit.arms.len()));
         let shows_finality = !slots.is_empty()
-            || table.metrics.iter().any(|name| name.contains("final"))
-            || analysis.arms.iter().any(|arm| arm.rollups.is_some());
+            || table.metrics.first().is_some_and(|name| name.contains("final") || name.contains("proven"));
         let finality = (shows_finality && !answer.finality.is_empty()).then(|| answer.finality.clone());
         for sentence in answer.base.iter().cloned().chain(limits).chain(finality) {
             writeln!(out, "  {sentence}")?;
@@ -193,7 +199,7 @@ fn answer(
             writeln!(out, "  {}", limit.sentence(analysis.arms.len()))?;
         }
     }
-    let warnings = warnings::told(analysis);
+    let [warnings, remarks] = warnings::with_remarks(analysis);
     let shown = if details { warnings.len() } else { super::WARNINGS_SHOWN };
     for warning in warnings.iter().take(shown) {
         writeln!(out, "warning: {warning}")?;
@@ -201,7 +207,7 @@ fn answer(
     if warnings.len() > shown {
         writeln!(out, "The report and `--details` have all {} warnings.", warnings.len())?;
     }
-    Ok(())
+    remarks.iter().filter(|_| details).try_for_each(|remark| writeln!(out, "note: {remark}"))
 }
 
 /// Which columns of the scenario's node tables and topology files were read as what, a line for each file.

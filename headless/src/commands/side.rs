@@ -5,13 +5,21 @@ use crate::memory;
 use crate::task::SideTask;
 use sim_core::compare::Side;
 use sim_core::compare::side::SideError;
-use sim_core::observe::reader::read_manifest;
+use sim_core::observe::metrics::Metric;
+use sim_core::observe::outcome::metric_of;
+use sim_core::observe::reader::{read_manifest, read_table};
 use sim_core::scenario::estimate::estimate;
 use sim_core::scenario::{Changes, Scenario};
 use std::io::Write;
 
 /// Reads one side.
 pub fn load(task: &SideTask, out: &mut dyn Write) -> Result<Side, Failure> {
+    load_with_metric(task, out).map(|(side, _)| side)
+}
+
+/// Reads one side, and the metric that its scenario is about.
+pub fn load_with_metric(task: &SideTask, out: &mut dyn Write) -> Result<(Side, &'static Metric), Failure> {
+    let answer;
     let source = task.path.display().to_string();
     let runs = if task.path.is_dir() {
         let manifest = read_manifest(&task.path).map_err(|e| Failure::BadInput(e.to_string()))?;
@@ -23,6 +31,8 @@ pub fn load(task: &SideTask, out: &mut dyn Write) -> Result<Side, Failure> {
         if !task.set.is_empty() {
             writeln!(out, "note: --set does not apply to finished results: {source} is used unchanged")?;
         }
+        let table = manifest.arms.first().and_then(|base| read_table(&task.path, &base.plan));
+        answer = table.and_then(|table| table.metrics.first().copied());
         manifest.arms.into_iter().map(|arm| (arm.plan, Some(arm.digest))).collect()
     } else {
         let changes = Changes { set: task.set.clone(), ..Changes::default() };
@@ -30,9 +40,12 @@ pub fn load(task: &SideTask, out: &mut dyn Write) -> Result<Side, Failure> {
         for warning in &scenario.warnings {
             writeln!(out, "warning: {source}: {warning}")?;
         }
+        answer = scenario.answer;
         std::iter::once(scenario.base).chain(scenario.arms).map(|plan| (plan, None)).collect()
     };
-    Side::of(&source, runs, task.arm.as_deref()).map_err(|e| Failure::BadInput(e.to_string()))
+    let side = Side::of(&source, runs, task.arm.as_deref()).map_err(|e| Failure::BadInput(e.to_string()))?;
+    let metric = metric_of(answer, side.plan());
+    Ok((side, metric))
 }
 
 /// Refuses a side that cannot be run on this machine.

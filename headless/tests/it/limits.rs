@@ -42,8 +42,9 @@ fn a_limit_is_told_and_kept_and_asking_again_runs_nothing() {
         String::from_utf8(output.stdout).unwrap()
     };
     let first = told(find(folder.path(), &question));
-    assert_eq!(first.matches("base, execution.speed 0.").count(), 2, "{first}");
+    assert_eq!(first.matches("\n  base, execution.speed 0.").count(), 2, "{first}");
     assert!(first.contains("up to ") && first.contains("bottleneck: "), "{first}");
+    assert!(first.starts_with("The highest chain.gas_limit with which the "), "{first}");
     let again = told(find(folder.path(), &question));
     assert!(again.contains("\n0 runs made"), "{again}");
     let page = first.lines().find_map(|line| line.strip_prefix("report ")).unwrap();

@@ -322,7 +322,7 @@ fn whatever_is_shipped_can_be_started_from() {
     let call = |args: &[&str]| told(called_in(folder.path(), args));
     let (code, _, points) = call(&["new"]);
     assert!(
-        code == Some(0) && points.contains("\n  quickstart ") && points.contains("--from NAME"),
+        code == Some(0) && points.contains("`lightcone list`") && points.contains("--from NAME"),
         "{points}"
     );
     let (code, text, _) = call(&["new", "my chain.ron", "--from", "quickstart"]);

@@ -42,12 +42,7 @@ fn a_run_answers_with_one_and_reports_all() {
     let text = printed(folder.path(), 0, "run|a.ron|--replications|2|--probes|--out|out");
     assert_has(
         &text,
-        &[
-            "Metric: slowest_ms, the maximum of",
-            "fast_share",
-            "100 % (63 % to 100 %)",
-            "Effect on slowest_ms",
-        ],
+        &["Metric: slowest_ms, the maximum of", "fast_share", "100 % (63 to 100 %)", "Effect on slowest_ms"],
     );
     let read = |file: &str| fs::read_to_string(folder.path().join("out").join(file)).unwrap();
     let summary: serde_json::Value = serde_json::from_str(&read("summary.json")).unwrap();

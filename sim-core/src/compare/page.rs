@@ -5,6 +5,8 @@ use super::replications::{Replicated, Row, STEPS, mean_distribution};
 use super::side::Side;
 use crate::kernel::encode;
 use crate::observe::format::three_digits;
+use crate::observe::metrics::Metric;
+use crate::observe::outcome::metric_of;
 use crate::observe::place::move_aside;
 use crate::observe::plot::bars::Rows;
 use crate::observe::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
@@ -141,6 +143,20 @@ pub fn write_plots(
     command: &str,
     plain: bool,
 ) -> Result<PathBuf, StoreError> {
+    write_about(dir, sides, (found, metric_of(None, sides[0].plan())), command, plain)
+}
+
+/// Like [`write_plots`], with the metric that the page's first sentence is about.
+///
+/// # Errors
+/// It cannot be written.
+pub fn write_about(
+    dir: &Path,
+    sides: [&Side; 2],
+    (found, metric): (&Replicated, &Metric),
+    command: &str,
+    plain: bool,
+) -> Result<PathBuf, StoreError> {
     check_destination(dir)?;
     let figures = figures(found);
     write_files(dir, &figures, plain)?;
@@ -162,7 +178,13 @@ pub fn write_plots(
     let page = dir.join("report.html");
     let warnings = found.warnings(&Store { dir: dir.to_owned() }, sides);
     crate::sweep::warnings::write(dir, &warnings)?;
-    write_whole(&page, html(sides, found, &figures, &warnings, command).as_bytes())?;
+    let (sentence, names) = (found.sentence(metric), figures.iter().map(|own| &own.name).collect::<Vec<_>>());
+    let shown = serde_json::json!({ "sentence": sentence, "figures": names, "table": found.cells(metric) });
+    write_whole(
+        &dir.join("summary.json"),
+        format!("{:#}\n", serde_json::json!({ "shown": shown })).as_bytes(),
+    )?;
+    write_whole(&page, html(sides, (found, &sentence), &figures, &warnings, command).as_bytes())?;
     Ok(page)
 }
 
@@ -226,15 +248,19 @@ fn relative(found: &Replicated) -> Option<Figure> {
     }
     let title = "What changes, relative to A".to_owned();
     let mut canvas =
-        Canvas::new(&title, &format!("Mean paired difference over A's mean, %{}", intervals(found)));
-    let labels: Vec<String> = rows.iter().map(|(row, _)| named(row.metric)).collect();
+        Canvas::column(&title, &format!("Mean paired difference over A's mean, %{}", intervals(found)));
+    let labels: Vec<String> =
+        rows.iter().map(|(row, _)| crate::observe::metrics::at(row.metric).label.to_owned()).collect();
     let plot = Rows::around_zero(&mut canvas, &labels, all, 0.5, "difference (% of A)");
     let mut table = DataTable::new(["metric", "difference_percent", "low_percent", "high_percent"]);
     for (n, (row, relative)) in rows.iter().enumerate() {
         let colour = if row.is_clear() { theme::series_colour(1) } else { theme::AXIS };
         let [middle, low, high] = relative.map(|share| share.map(percent));
         if let Some(middle) = middle {
-            plot.estimate(&mut canvas.svg, plot.middle(n), middle, low.zip(high), colour);
+            // An end that the seeds do not bound gets an arrowhead.
+            let interval = (low.unwrap_or(f64::NEG_INFINITY), high.unwrap_or(f64::INFINITY));
+            let interval = (row.difference.interval.n > 1).then_some(interval);
+            plot.estimate(&mut canvas.svg, plot.middle(n), middle, interval, colour);
         }
         let name = metrics::metric(row.metric).name.clone();
         table.push(vec![Cell::Text(name), Cell::maybe(middle), Cell::maybe(low), Cell::maybe(high)]);
@@ -261,13 +287,13 @@ fn distributions(found: &Replicated) -> Option<Figure> {
     let all = found.pairs.iter().flat_map(|p| p.runs.iter().flat_map(|r| r.verified_ms.iter().copied()));
     let title = "Time until verified, over nodes and blocks".to_owned();
     let mut canvas =
-        Canvas::new(&title, "Thin: every pair's runs; thick: the mean of their quantiles over the pairs");
+        Canvas::column(&title, "Thin: every pair's runs; thick: the mean of their quantiles over the pairs");
     let legend = [0, 1].map(|side| {
         LegendItem::new(found.labels[side].clone(), theme::series_colour(side), Swatch::Line(""))
     });
     canvas.legend(&legend);
     let y = Scale::Linear { low: 0.0, high: 100.0 };
-    let panel = Panel::below(&mut canvas, 300.0, Scale::log_around(all), y);
+    let panel = Panel::below(&mut canvas, 220.0, Scale::log_around(all), y);
     panel.draw_y(&mut canvas.svg, "% of nodes and blocks");
     panel.draw_x(&mut canvas.svg, "ms since slot start");
     let curve = |list: &[f64]| -> Vec<Option<(f64, f64)>> {
@@ -308,7 +334,7 @@ fn parts(found: &Replicated) -> Option<Figure> {
         return None;
     }
     let title = "Where the time until verified goes".to_owned();
-    let mut canvas = Canvas::new(
+    let mut canvas = Canvas::column(
         &title,
         &format!("Mean of each part over nodes, blocks and pairs, ms{}", intervals(found)),
     );
@@ -351,7 +377,7 @@ fn parts(found: &Replicated) -> Option<Figure> {
 
 fn html(
     sides: [&Side; 2],
-    found: &Replicated,
+    (found, sentence): (&Replicated, &str),
     figures: &[Figure],
     warnings: &[RunWarning],
     command: &str,
@@ -376,6 +402,7 @@ fn html(
     );
     let body = html! {
         h1 { "A: " (a) span.rest { "B: " (b) } }
+        p.answer { (sentence) }
         p.detail {
             (pairs) ". Both runs of a pair draw from the same seed; " (contents) ". Engine " (ENGINE) ", seeds from " (found.seed) "."
         }

@@ -4,7 +4,9 @@
 use super::side::Side;
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math::sqrt;
+use crate::observe::format::visible;
 use crate::observe::metrics as registry;
+use crate::observe::outcome::Estimate;
 use crate::observe::precision::{Bounds, Observation, Pairs, has_t_interval, least_relative, range};
 use crate::observe::report::warnings::of_runs;
 use crate::observe::warnings::{RunWarning, RunWarningKind};
@@ -115,6 +117,56 @@ impl Replicated {
             [found[1], found[2]] = ends.map(|end| end.is_finite().then_some(end));
         }
         Some(found)
+    }
+
+    /// The estimates of a metric on both sides, over the pairs in which both have it. The second has the difference.
+    fn estimates(&self, metric: &registry::Metric) -> [Estimate; 2] {
+        let (before, after) = observations(&self.pairs, metric);
+        let of = |own, base| Estimate::of_observations(metric, Some(own), base);
+        [of(&before, None), of(&after, Some(&before))]
+    }
+
+    /// What the comparison says about a metric, in one sentence.
+    pub fn sentence(&self, metric: &registry::Metric) -> String {
+        let ([a, b], label) = (self.labels.each_ref().map(|own| visible(own)), metric.label);
+        let Some(row) = self.rows.iter().find(|row| row.metric == metric.position()) else {
+            return format!("The {label} has no value on both sides of any pair.");
+        };
+        let [before, after] = self.estimates(metric);
+        let change = match (after.significant, after.change_text(metric)) {
+            (_, text) if text == "none" => format!("the same with \"{b}\""),
+            (Some(false), _) => format!("\"{b}\" does not change it significantly"),
+            (found, text) => {
+                let doubt = if found.is_none() { " (one seed, so it may be noise)" } else { "" };
+                format!("the change is {text}, to {} with \"{b}\"{doubt}", metric.format(row.means[1].mean))
+            }
+        };
+        format!("The {label} is {} with \"{a}\", and {change}{}.", before.text(metric), self.among(row))
+    }
+
+    /// In how many pairs a metric has values, unless it has them in all.
+    fn among(&self, row: &Row) -> String {
+        match row.difference.interval.n {
+            known if known < self.pairs.len() => format!(", in {known} of {} pairs", self.pairs.len()),
+            _ => String::new(),
+        }
+    }
+
+    /// A table in words, headings first: the `main` metric, then the key figures and the other metrics that differ.
+    pub(super) fn cells(&self, main: &registry::Metric) -> Vec<[String; 4]> {
+        let differs = |row: &Row| row.difference.interval.mean != 0.0 || row.difference.effect.is_some();
+        let mut rows: Vec<&Row> =
+            self.rows.iter().filter(|row| row.metric == main.position() || differs(row)).collect();
+        let is_detail = |row: &Row| registry::at(row.metric).prominence != registry::Prominence::Key;
+        rows.cold_sort_by_key(|row| (row.metric != main.position(), is_detail(row)));
+        let cells = rows.into_iter().map(|row| {
+            let metric = registry::at(row.metric);
+            let [before, after] = self.estimates(metric);
+            let change = after.change_text(metric) + &self.among(row);
+            [metric.label.to_owned(), before.text(metric), after.text(metric), change]
+        });
+        let [a, b] = self.labels.clone();
+        [["metric".to_owned(), a, b, "change".to_owned()]].into_iter().chain(cells).collect()
     }
 
     /// The warnings of its runs, which [`replicate_in`] has stored in `store`, the most serious first.

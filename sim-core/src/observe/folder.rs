@@ -167,7 +167,9 @@ fn fill(
     let as_json = |name: &str, text: serde_json::Result<String>| {
         text.map_err(|source| OutputError::Json { path: dir.join(name), source })
     };
-    let summary = as_json("summary.json", json::marked_summary(analysis, meta, report.partial.as_deref()))?;
+    let shown = figures::chosen(records, &analysis.table, &figures).iter().map(|own| own.name).collect();
+    let summary =
+        as_json("summary.json", json::marked_summary(analysis, meta, report.partial.as_deref(), shown))?;
     let manifest = as_json("manifest.json", json::marked_manifest(records, meta, report.partial.as_deref()))?;
     let html = report::page(records, analysis, report, &figures);
     for (name, text) in [

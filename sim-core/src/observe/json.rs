@@ -5,6 +5,7 @@
 use super::analysis::Analysis;
 use super::folder::ReportMeta;
 use super::record::{Measurement, MeshRecord, MessageKind, RunRecord, TopologyStats};
+use super::report::warnings;
 use super::verdict;
 use crate::kernel::encode;
 use crate::scenario::plan::Plan;
@@ -25,8 +26,21 @@ struct Summary<'a> {
     verdict_definition: &'static str,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     scenario_warnings: &'a [String],
+    first_seed_only: [&'static str; 5],
+    shown: Shown,
     #[serde(flatten)]
     analysis: &'a Analysis,
+}
+
+/// What the report begins with, for programs that show it again.
+#[derive(Serialize)]
+struct Shown {
+    sentence: String,
+    /// Row by row, the headings first.
+    table: Vec<Vec<String>>,
+    warnings: Vec<String>,
+    /// The names of its figures in `plots`.
+    figures: Vec<&'static str>,
 }
 
 #[derive(Serialize)]
@@ -74,16 +88,23 @@ struct ManifestArm<'a> {
 /// # Errors
 /// When a value cannot be represented in JSON.
 pub fn summary(analysis: &Analysis, meta: &ReportMeta) -> serde_json::Result<String> {
-    marked_summary(analysis, meta, None)
+    marked_summary(analysis, meta, None, Vec::new())
 }
 
-/// The same, saying what is missing from a `partial` result.
+/// The same, saying what is missing from a `partial` result, and which `figures` the report shows.
 pub(super) fn marked_summary(
     analysis: &Analysis,
     meta: &ReportMeta,
     partial: Option<&str>,
+    figures: Vec<&'static str>,
 ) -> serde_json::Result<String> {
+    let ([of_runs, _], mut table) = (warnings::with_remarks(analysis), analysis.table.cells());
+    table[0] = analysis.table.headings();
+    let warnings =
+        partial.map(str::to_owned).into_iter().chain(meta.warnings.iter().cloned()).chain(of_runs).collect();
     pretty(&Summary {
+        first_seed_only: ["answer", "arms", "comparisons", "findings", "limits"],
+        shown: Shown { sentence: analysis.sentence(&meta.question), table, warnings, figures },
         format: FORMAT,
         scenario: &meta.scenario_name,
         question: &meta.question,

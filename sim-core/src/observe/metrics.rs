@@ -16,7 +16,7 @@ mod statistic;
 
 use super::burst::GroupFaring;
 use super::economy::EconomySummary;
-use super::format::{duration, percent, prefixed, three_digits};
+use super::format::{Scaled, duration, percent, three_digits};
 use super::latency::{Milestone, OnlineLatencies};
 use super::measure::ArmSummary;
 use super::physics::Physics;
@@ -128,7 +128,7 @@ pub struct Metric {
     pub scope: Scope,
     /// Where it is shown.
     pub prominence: Prominence,
-    /// Its heading in human-readable tables.
+    /// Its name in words, for headings, axes and sentences.
     pub label: &'static str,
     /// Its definition.
     pub meaning: &'static str,
@@ -200,11 +200,42 @@ impl Metric {
             {
                 format!("{number:.2e}")
             }
-            Unit::Milliseconds => duration((number.max(0.0) * 1e6).round() as u64),
+            Unit::Milliseconds if number < 1e6 => duration((number.max(0.0) * 1e6).round() as u64),
             Unit::Share => percent(number),
-            Unit::Number | Unit::PerSecond => three_digits(number),
-            Unit::Gwei => format!("{} gwei", three_digits(number)),
-            Unit::GasPerSecond | Unit::BitsPerSecond => format!("{}{}", prefixed(number), self.unit.symbol()),
+            Unit::Number | Unit::PerSecond if number.abs() < 1e3 => three_digits(number),
+            _ => self.scaled(number).text(number),
+        }
+    }
+
+    /// Formats a mean with the ends of its confidence interval, in one unit: `1.3 ± 0.5 ETH`, `550 ms (457 to 803 ms)`.
+    pub fn format_interval(&self, mean: f64, ends: Option<[f64; 2]>) -> String {
+        match ends.filter(|[low, high]| high - low > 1e-6 * mean.abs()) {
+            Some(ends) => self.scaled(if mean == 0.0 { ends[1] } else { mean }).interval(mean, ends),
+            None => self.format(mean),
+        }
+    }
+
+    /// The unit that suits values of this size.
+    pub(crate) fn scaled(&self, size: f64) -> Scaled {
+        const TIMES: [(f64, f64, &str); 7] = [
+            (2.0, 86.4e6, "days"),
+            (2.0, 3.6e6, "h"),
+            (1e3 / 60.0, 60e3, "min"),
+            (1.0, 1e3, "s"),
+            (1.0, 1.0, "ms"),
+            (1.0, 1e-3, "µs"),
+            (1.0, 1e-6, "ns"),
+        ];
+        const ETHER: [(f64, f64, &str); 3] = [(1e-3, 1e9, "ETH"), (1e-3, 1.0, "gwei"), (1.0, 1e-9, "wei")];
+        const PREFIXES: [(f64, f64, &str); 5] =
+            [(1.0, 1e12, "T"), (1.0, 1e9, "G"), (1.0, 1e6, "M"), (1.0, 1e3, "k"), (1.0, 1.0, "")];
+        let size = if size == 0.0 { 1.0 } else { size };
+        match self.unit {
+            Unit::Milliseconds => Scaled::among(size, &TIMES, ""),
+            Unit::Gwei => Scaled::among(size, &ETHER, ""),
+            Unit::GasPerSecond | Unit::BitsPerSecond => Scaled::among(size, &PREFIXES, self.unit.symbol()),
+            Unit::Share => Scaled { size: 0.01, symbol: "%".to_owned() },
+            Unit::Number | Unit::PerSecond => Scaled::among(size, &[], ""),
         }
     }
 
@@ -456,4 +487,25 @@ fn burst(summary: &ArmSummary, group: Group) -> Option<&GroupFaring> {
 fn included_share(summary: &ArmSummary) -> Value {
     let Distribution { samples, missing, .. } = summary.user_included;
     (samples > 0).then(|| (samples - missing) as f64 / samples as f64).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_and_its_interval_have_one_unit_that_suits_them() {
+        let text =
+            |name: &str, mean: f64, ends: [f64; 2]| find(name).unwrap().format_interval(mean, Some(ends));
+        let around = |name: &str, mean: f64, half: f64| text(name, mean, [mean - half, mean + half]);
+        assert_eq!(around("action_cost_gwei", 1_286_252_197.0, 453_173_146.0), "1.3 ± 0.5 ETH");
+        assert_eq!(around("action_cost_gwei", 26_039.2, 120.0), "26,039 ± 120 gwei");
+        assert_eq!(around("mean_execution_ms", 66.2, 0.797), "66.2 ± 0.8 ms");
+        assert_eq!(around("mean_execution_ms", 12.0, 0.004), "12.000 ± 0.004 ms");
+        assert_eq!(around("gas_per_second", 1_666_667.0, 0.0), "1.67 Mgas/s");
+        assert_eq!(around("proven_p50_ms", 604_800e3, 0.0), "7.00 days");
+        assert_eq!(around("stale_share", 0.997, 0.002), "99.7 ± 0.2 %");
+        assert_eq!(text("stale_share", 0.0, [0.0, 0.116]), "0 % (0 to 12 %)");
+        assert_eq!(text("verified_p95_ms", 950.0, [857.0, 1_203.0]), "950 ms (857 to 1203 ms)");
+    }
 }

@@ -40,6 +40,7 @@ pub mod markets;
 mod rollup_summary;
 pub mod rollups;
 pub mod saturation;
+pub(crate) mod sentence;
 pub mod slots;
 pub mod tables;
 pub mod trades;

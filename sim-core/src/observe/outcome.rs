@@ -1,6 +1,6 @@
 //! The table of an answer: for every arm, the scenario's metric and a few others, with confidence intervals over the seeds.
 
-use super::format::{change, visible};
+use super::format::{change, points, visible};
 use super::inference::{Interval, Intervals, mean};
 use super::measure::ArmSummary;
 use super::metrics::{self, HEADLINE, Metric, Missing, ROLLUP_HEADLINE, Unit, Value};
@@ -98,22 +98,40 @@ pub struct Estimate {
     pub relative_ends: Option<[Option<f64>; 2]>,
 }
 
+/// A difference from the base.
+pub(crate) struct Change {
+    /// Whether it is a share of the base's mean. Otherwise it has the metric's unit.
+    pub is_relative: bool,
+    pub size: f64,
+    /// The ends of its confidence interval, if it has one. An end is `None` if the seeds do not bound it.
+    pub ends: Option<[Option<f64>; 2]>,
+}
+
 impl Estimate {
     /// The estimate of a metric from an arm's runs, seed by seed, and its difference from those of a `base`.
     pub fn of(metric: &Metric, runs: &[Values], base: Option<&[Values]>) -> Self {
+        let (after, before) =
+            (Observation::of_runs(metric, runs), base.and_then(|base| Observation::of_runs(metric, base)));
+        let missing = runs.iter().filter_map(|run| value_in(run, metric).missing()).max();
+        Self { missing, ..Self::of_observations(metric, after.as_deref(), before.as_deref()) }
+    }
+
+    /// The same from the metric's observations, which are paired by position.
+    pub(crate) fn of_observations(
+        metric: &Metric,
+        after: Option<&[Observation]>,
+        before: Option<&[Observation]>,
+    ) -> Self {
         let mut intervals = Intervals::new(CONFIDENCE);
-        let after = Observation::of_runs(metric, runs);
-        let before = base.and_then(|base| Observation::of_runs(metric, base));
-        let own = after.as_ref().and_then(|after| Bounds::of(metric, after, &mut intervals));
-        let pairs =
-            before.as_ref().zip(after.as_ref()).map(|(before, after)| Pairs { metric, before, after });
+        let own = after.and_then(|after| Bounds::of(metric, after, &mut intervals));
+        let pairs = before.zip(after).map(|(before, after)| Pairs { metric, before, after });
         let difference: Option<Interval> =
             pairs.and_then(|pairs| Some(pairs.difference(&mut intervals)?.interval));
         let relative_ends = pairs.and_then(|pairs| pairs.relative_ends(&mut intervals));
         Self {
             mean: own.map(|own| own.mean),
             half_width: own.and_then(|own| own.reach()),
-            missing: runs.iter().filter_map(|run| value_in(run, metric).missing()).max(),
+            missing: None,
             difference: difference.map(|own| own.mean),
             difference_half_width: difference.and_then(|own| own.half),
             significant: difference.and_then(|own| Some(own.mean.abs() > own.half?)),
@@ -123,40 +141,52 @@ impl Estimate {
         }
     }
 
-    /// The value with its interval: `420 ms ± 12.0 ms`, or `0 % (0 % to 12 %)`.
+    /// The value with its interval: `420 ± 12 ms`, or `0 % (0 to 12 %)`.
     pub fn text(&self, metric: &Metric) -> String {
         let Some(mean) = self.mean else {
             return self.missing.map_or("", |reason| metric.word(reason)).to_owned();
         };
-        Bounds::between(mean, self.low.zip(self.high).map(Into::into)).text(|value| metric.format(value))
+        metric.format_interval(mean, self.low.zip(self.high).map(Into::into))
+    }
+
+    /// The difference from the base, as it is shown; `None` if there is no base to compare with.
+    pub(crate) fn change(&self, metric: &Metric) -> Option<Change> {
+        let (difference, half) = (self.difference?, self.difference_half_width.filter(|half| *half > 0.0));
+        let (base, interval) = (self.mean? - difference, Interval { n: 0, mean: difference, half });
+        let ends = |bounds: Bounds| bounds.ends.map(|ends| ends.map(Some));
+        if metric.unit == Unit::Share || base <= 0.0 {
+            return Some(Change {
+                is_relative: false,
+                size: difference,
+                ends: ends(Bounds::of_difference(metric, &interval)),
+            });
+        }
+        // Earlier releases stored only the interval of the difference.
+        let stored = || ends(Bounds::of_relative_difference(metric, &interval, base));
+        Some(Change { is_relative: true, size: difference / base, ends: self.relative_ends.or_else(stored) })
     }
 
     /// The difference from the base, relative to it or, for shares, in percentage points; empty if there is no base to compare with.
     pub fn change_text(&self, metric: &Metric) -> String {
-        let Some((mean, difference)) = self.mean.zip(self.difference) else { return String::new() };
-        let base = mean - difference;
-        let half = self.difference_half_width.filter(|half| *half > 0.0);
-        if difference == 0.0 && half.is_none() {
+        let Some(Change { is_relative, size, ends }) = self.change(metric) else { return String::new() };
+        if size == 0.0 && self.difference_half_width.is_none_or(|half| half <= 0.0) {
             return "none".to_owned();
         }
-        let interval = Interval { n: 0, mean: difference, half };
-        let text = if metric.unit == Unit::Share {
-            let spread = match (Bounds::of_difference(metric, &interval).asymmetric_ends(), half) {
-                (Some([low, high]), _) => format!(" ({:+.1} to {:+.1})", low * 100.0, high * 100.0),
-                (None, half) => half.map_or(String::new(), |half| format!(" ± {:.1}", half * 100.0)),
-            };
-            format!("{:+.1}{spread} points", difference * 100.0)
-        } else if base > 0.0 {
-            // Earlier releases stored only the interval of the difference.
-            let stored =
-                || Bounds::of_relative_difference(metric, &interval, base).ends.map(|ends| ends.map(Some));
-            format!(
-                "{}{}",
-                change(difference / base),
-                spread_text(difference / base, self.relative_ends.or_else(stored))
-            )
+        let both = ends.and_then(|[low, high]| Some([low?, high?]));
+        let text = if is_relative {
+            format!("{}{}", change(size), spread_text(size, ends))
+        } else if metric.unit == Unit::Share {
+            let spread = both.map_or(String::new(), |[low, high]| {
+                match (low + high - 2.0 * size).abs() > 1e-6 * (high - low) {
+                    true => format!(" ({} to {})", points(low), points(high)),
+                    false => format!(" ± {}", points(high - size).trim_start_matches('+')),
+                }
+            });
+            format!("{}{spread} points", points(size))
+        } else if size < 0.0 && both.is_none() {
+            format!("-{}", metric.format(-size))
         } else {
-            format!("{}{}", if difference < 0.0 { '-' } else { '+' }, metric.format(difference.abs()))
+            format!("{}{}", if size < 0.0 { "" } else { "+" }, metric.format_interval(size, both))
         };
         if self.significant == Some(false) { format!("{text} (not significant)") } else { text }
     }
@@ -183,7 +213,8 @@ fn spread_text(relative: f64, ends: Option<[Option<f64>; 2]>) -> String {
         _ => change(end),
     };
     match half {
-        _ if half < 1e-9 => String::new(),
+        // Fieller's square root makes rounding errors this large.
+        _ if half < 1e-6 => String::new(),
         _ if is_skewed || hides_sign => format!(" ({} to {})", end(low), end(high)),
         _ if change(relative).starts_with('x') => format!(" ± {half:.1}"),
         _ if half < 0.0095 => format!(" ± {:.1} %", half * 100.0),
@@ -331,9 +362,14 @@ impl Outcome {
             .or_else(|| metrics::find(name))
     }
 
+    /// The scenario's own metric.
+    pub(crate) fn main_metric(&self) -> Option<&'static Metric> {
+        self.metric(self.metrics.first()?)
+    }
+
     /// What the first metric is, as a sentence.
     pub fn subject(&self) -> Option<String> {
-        let metric = self.metric(self.metrics.first()?)?;
+        let metric = self.main_metric()?;
         Some(format!("Metric: {}, the {}.", metric.name, metric.meaning.trim_start_matches("the ")))
     }
 
@@ -347,6 +383,15 @@ impl Outcome {
                 "The values are means over {seeds} seeds, with 95 % confidence intervals after ± or in parentheses."
             ),
         }
+    }
+
+    /// The first row of [`Outcome::cells`] in words, without identifiers.
+    pub fn headings(&self) -> Vec<String> {
+        let words = |(column, name): (usize, String)| match self.metric(&name).filter(|_| column > 0) {
+            Some(metric) => metric.label.to_owned(),
+            None => name,
+        };
+        self.cells().swap_remove(0).into_iter().enumerate().map(words).collect()
     }
 
     /// The table as text, row by row, the headings first.
@@ -368,15 +413,32 @@ impl Outcome {
 }
 
 impl std::fmt::Display for Outcome {
-    /// The table in aligned columns.
+    /// The table in aligned columns. Those that exceed the format's width follow in further tables, beside the arms' names.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let rows = self.cells();
-        let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
-        let line = |row: &Vec<String>| {
-            let padded = row.iter().enumerate().map(|(column, cell)| format!("  {cell:0$}", width(column)));
-            padded.collect::<String>().trim_end().to_owned()
+        let width = |column: usize| 2 + rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0);
+        let mut tables = vec![vec![0]];
+        for column in 1..rows[0].len() {
+            let fits = |last: &&mut Vec<usize>| {
+                last.len() == 1
+                    || f.width().is_none_or(|most| {
+                        last.iter().chain([&column]).map(|own| width(*own)).sum::<usize>() <= most
+                    })
+            };
+            match tables.last_mut().filter(fits) {
+                Some(last) => last.push(column),
+                None => tables.push(vec![0, column]),
+            }
+        }
+        let table = |columns: &Vec<usize>| {
+            let line = |row: &Vec<String>| {
+                let padded =
+                    columns.iter().map(|column| format!("  {:1$}", row[*column], width(*column) - 2));
+                padded.collect::<String>().trim_end().to_owned()
+            };
+            rows.iter().map(line).collect::<Vec<_>>().join("\n")
         };
-        f.write_str(&rows.iter().map(line).collect::<Vec<_>>().join("\n"))
+        f.write_str(&tables.iter().map(table).collect::<Vec<_>>().join("\n\n"))
     }
 }
 
@@ -406,12 +468,23 @@ mod tests {
         .map(|(name, numbers)| (name.to_owned(), runs(metric, &numbers)));
         // t(0.975, 2) = 4.303. The deviations are 100 for the base, and 1 and 20 for the differences.
         let cells = Outcome::about(metric, &[1, 2, 3], &arms).cells();
-        assert_eq!(cells[1], ["base", "200 ms (0 ns to 448 ms)", ""]);
+        assert_eq!(cells[1], ["base", "200 ms (0 to 448 ms)", ""]);
         // The base's mean may be near zero, so a constant difference may be any share of it.
         assert_eq!(cells[2][2], "-10 % (-100 % to -5 %)");
         assert_eq!(cells[3][2], "+5 % (no bounds) (not significant)");
         // 100 / (200 + 248) - 1.
         assert_eq!(cells[4][2], "-50 % (-78 % or more) (not significant)");
+    }
+
+    #[test]
+    fn columns_that_do_not_fit_follow_in_another_table() {
+        let metric = metrics::find("mean_build_ms").unwrap();
+        let arms =
+            [("base", 100.0), ("slow", 150.0)].map(|(name, value)| (name.to_owned(), runs(metric, &[value])));
+        let table = Outcome::of(&[metric], &[1], &arms);
+        assert_eq!(format!("{table:39}"), table.to_string());
+        let expected = "  arm   mean_build_ms\n  base  100 ms\n  slow  150 ms\n\n  arm   change from base\n  base\n  slow  +50 %";
+        assert_eq!(format!("{table:38}"), expected);
     }
 
     #[test]

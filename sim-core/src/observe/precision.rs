@@ -112,6 +112,11 @@ pub(crate) fn is_of_blocks(metric: &Metric) -> bool {
     matches!(sampling(metric).0, Sampling::Counted | Sampling::PerBlock) && metric.scope == Scope::Chain
 }
 
+/// Whether a metric is a p90, p95, p99 or maximum.
+pub(crate) fn is_tail(metric: &Metric) -> bool {
+    sampling(metric).0 == Sampling::Tail
+}
+
 /// Whether a metric's interval follows from the variance between seeds alone.
 pub(crate) fn has_t_interval(metric: &Metric) -> bool {
     sampling(metric).0 == Sampling::Smooth
@@ -315,11 +320,6 @@ impl Bounds {
             ends: ends.map(|ends| ends.map(relative)),
             t_half: t_half.map(relative),
         }
-    }
-
-    /// A mean with known ends.
-    pub(super) fn between(mean: f64, ends: Option<[f64; 2]>) -> Self {
-        Self { n: 0, mean, ends, t_half: None }
     }
 
     /// The plain t interval over the same seeds, which is too narrow for rare events and tails.

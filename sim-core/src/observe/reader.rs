@@ -168,8 +168,7 @@ pub fn read_manifest(dir: &Path) -> Result<Manifest, ReadError> {
 /// Reads the bottleneck's verdict and evidence from a folder's summary. They cannot be derived from the records, because the
 /// tables omit the probes. Returns `None` if they are absent, as in folders of earlier releases.
 pub fn read_bottleneck(dir: &Path) -> Option<[String; 2]> {
-    let summary: serde_json::Value =
-        serde_json::from_str(&fs::read_to_string(dir.join("summary.json")).ok()?).ok()?;
+    let summary = read_summary(dir)?;
     let text = |field: &str| summary["answer"][field].as_str().map(str::to_owned);
     Some([text("bottleneck")?, text("evidence")?])
 }
@@ -177,9 +176,16 @@ pub fn read_bottleneck(dir: &Path) -> Option<[String; 2]> {
 /// The answer's table as it was printed, with the scenario's metric and all seeds. `None` if the folder has none, as those of the
 /// first release.
 pub fn read_table(dir: &Path, base: &Plan) -> Option<Outcome> {
-    let mut summary: serde_json::Value =
-        serde_json::from_str(&fs::read_to_string(dir.join("summary.json")).ok()?).ok()?;
-    Outcome::stored(summary.get_mut("table")?.take(), base)
+    Outcome::stored(read_summary(dir)?.get_mut("table")?.take(), base)
+}
+
+/// The sentence with which a folder's report begins; `None` in the folders of release 0.4.0 and earlier.
+pub fn read_sentence(dir: &Path) -> Option<String> {
+    read_summary(dir)?["shown"]["sentence"].as_str().map(str::to_owned)
+}
+
+fn read_summary(dir: &Path) -> Option<serde_json::Value> {
+    serde_json::from_str(&fs::read_to_string(dir.join("summary.json")).ok()?).ok()
 }
 
 /// Reads a result folder.

@@ -1,22 +1,108 @@
 //! Numbers as people read them: three significant digits, a unit, thousands separators. Texts as they were typed,
 //! wherever they are shown.
 
+use crate::kernel::math::log10;
 use maud::{Markup, html};
 use std::borrow::Cow;
 
 /// Three significant digits without an exponent: `1.42`, `14.2`, `142`, `1420`.
 pub fn three_digits(value: f64) -> String {
-    let size = value.abs();
-    if size == 0.0 {
-        "0".to_owned()
-    } else if size < 0.1 {
-        format!("{value:.4}")
-    } else if size < 9.995 {
-        format!("{value:.2}")
-    } else if size < 99.95 {
-        format!("{value:.1}")
+    match value.abs() {
+        0.0 => "0".to_owned(),
+        ..0.1 => fixed(value, 4),
+        ..9.995 => fixed(value, 2),
+        ..99.95 => fixed(value, 1),
+        _ => fixed(value, 0),
+    }
+}
+
+/// A number with so many decimals, and without a sign if it is rounded to zero.
+fn fixed(value: f64, decimals: usize) -> String {
+    let text = format!("{value:.decimals$}");
+    text.strip_prefix('-').filter(|size| size.bytes().all(|b| b"0.".contains(&b))).unwrap_or(&text).to_owned()
+}
+
+/// The same with thousands separators from five digits on.
+fn grouped(value: f64, decimals: usize) -> String {
+    match value.abs() {
+        9_999.5..1e18 if decimals == 0 => {
+            format!("{}{}", if value < 0.0 { "-" } else { "" }, count(value.abs().round() as u64))
+        }
+        _ => fixed(value, decimals),
+    }
+}
+
+/// The decimals that give a number so many significant digits.
+fn decimals(value: f64, digits: u8) -> usize {
+    if value == 0.0 {
+        0
     } else {
-        format!("{value:.0}")
+        (f64::from(digits) - 1.0 - log10(value.abs() * 1.0005).floor()).clamp(0.0, 12.0) as usize
+    }
+}
+
+/// A difference of shares in percentage points, with its sign: `+18.7`, `-0.04`, `0.0`.
+pub(crate) fn points(difference: f64) -> String {
+    match difference.abs() * 100.0 {
+        ..0.0005 => "0.0".to_owned(),
+        size => format!("{:+.*}", decimals(size, 1).max(1), difference * 100.0),
+    }
+}
+
+/// A unit that suits the size of some values, such as `ms` or `Mgas/s`.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Scaled {
+    /// Its size in the unit of the values.
+    pub size: f64,
+    /// Its symbol; empty for plain numbers.
+    pub symbol: String,
+}
+
+impl Scaled {
+    /// The first of these units, the largest first, of which `value` has at least the given amount; otherwise the last.
+    pub fn among(value: f64, units: &[(f64, f64, &str)], suffix: &str) -> Self {
+        let fits = units.iter().find(|(least, size, _)| value.abs() >= 0.9995 * least * size);
+        let (_, size, symbol) = fits.or(units.last()).copied().unwrap_or((0.0, 1.0, ""));
+        Self { size, symbol: format!("{symbol}{suffix}") }
+    }
+
+    /// The name of an axis in this unit.
+    pub fn axis(&self, name: &str) -> String {
+        if self.symbol.is_empty() { name.to_owned() } else { format!("{name} ({})", self.symbol) }
+    }
+
+    fn digits(&self) -> u8 {
+        if ["%", "points"].contains(&self.symbol.as_str()) { 2 } else { 3 }
+    }
+
+    fn after(&self, number: String) -> String {
+        if self.symbol.is_empty() { number } else { format!("{number} {}", self.symbol) }
+    }
+
+    /// A value in this unit, without the symbol.
+    pub fn number(&self, value: f64) -> String {
+        grouped(value / self.size, decimals(value / self.size, self.digits()))
+    }
+
+    /// The same with the symbol.
+    pub fn text(&self, value: f64) -> String {
+        self.after(self.number(value))
+    }
+
+    /// A mean and its interval in this one unit: `1.3 ± 0.5 ETH`, or `550 ms (457 to 803 ms)` if it is not symmetric.
+    pub fn interval(&self, mean: f64, [low, high]: [f64; 2]) -> String {
+        let [mean, low, high] = [mean, low, high].map(|value| value / self.size);
+        let reach = (mean - low).max(high - mean);
+        // The Particle Data Group's rule: two digits of an error up to 354, and one above.
+        let of_reach = decimals(reach / 3.55, 1);
+        let usual = if mean == 0.0 { of_reach } else { decimals(mean, self.digits()) };
+        if (low + high - 2.0 * mean).abs() > 1e-6 * (high - low) {
+            let [mean, low, high] =
+                [mean, low, high].map(|value| grouped(value, usual.max(decimals(reach, 1))));
+            return format!("{} ({low} to {})", self.after(mean), self.after(high));
+        }
+        let shown = usual.min(of_reach).max(decimals(mean, 2)).max(decimals(reach, 1));
+        self.after(format!("{} ± {}", grouped(mean, shown), grouped(reach, shown)))
     }
 }
 
@@ -81,7 +167,7 @@ pub fn percent(share: f64) -> String {
     let value = share * 100.0;
     let size = value.abs();
     if size == 0.0 || size >= 9.95 || (size - size.round()).abs() < 0.005 {
-        format!("{:.0} %", value)
+        format!("{} %", fixed(value, 0))
     } else if size < 0.05 {
         "< 0.1 %".to_owned()
     } else {
@@ -173,6 +259,12 @@ mod tests {
         assert_eq!(duration_or_never(None), "never");
         assert_eq!(signed_duration(-380_000_000), "-380 ms");
         assert_eq!(signed_duration(0), "0 ns");
+    }
+
+    #[test]
+    fn nothing_is_printed_as_a_negative_zero() {
+        assert_eq!([three_digits(-1e-9), percent(-0.0), percent(-1e-9)], ["0.0000", "0 %", "0 %"]);
+        assert_eq!([-1e-9, -0.0004, 0.187].map(points), ["0.0", "-0.04", "+18.7"]);
     }
 
     #[test]

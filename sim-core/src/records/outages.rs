@@ -47,6 +47,11 @@ impl Outages {
         self.0.is_empty()
     }
 
+    /// Every outage: its node, its start and its end, which is `u64::MAX` if it lasts.
+    pub fn all(&self) -> impl Iterator<Item = (u32, [u64; 2])> {
+        self.0.iter().flat_map(|(node, spans)| spans.iter().map(|span| (*node, *span)))
+    }
+
     /// The first moment from `ns` on at which a node was down.
     pub fn next_down_ns(&self, node: u32, ns: u64) -> Option<u64> {
         let [from_ns, _] = self.0.get(&node)?.iter().find(|[_, until_ns]| *until_ns > ns)?;

@@ -19,6 +19,12 @@ pub fn describe(plan: &impl AsModel) -> Vec<(String, String)> {
     ];
     for chain in &plan.chains {
         lines.push((format!("chain {}", chain.name), chain::described(chain)));
+        if chain.consensus.slots().is_some() && chain.epochs().is_none() {
+            lines.push((
+                "  finality".to_owned(),
+                "single-slot, not Ethereum's two epochs; the preset `mainnet` has those".to_owned(),
+            ));
+        }
         lines.push(("  fees".to_owned(), fees::described(&chain.fee_market)));
         lines.push(("  execution".to_owned(), execution::described(plan, chain)));
         lines.push(("  workload".to_owned(), workload::described(chain)));

@@ -58,8 +58,8 @@ impl Preset {
     fn scenario_text(&self) -> String {
         let name = self.name;
         format!(
-            "// Question: how does the preset `{name}` perform?\n\
-             // Keys that you add replace the preset's. `lightcone check FILE --resolved` prints all of them.\n\
+            "// Question: how does the preset {name} perform?\n\
+             // Keys that you add replace the preset's.\n\
              (\n  version: 1,\n  base: \"{name}\",\n)\n"
         )
     }

@@ -64,6 +64,46 @@ impl Shipped {
     }
 }
 
+/// A group of the shipped scenarios, as `lightcone list` and the GUI's start page show them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Topic(&'static str);
+
+impl Topic {
+    const FIRST: Self = Self("To begin with");
+    const ROLLUPS: Self = Self("Rollups, liquidity and bridges");
+    const CHAINS: Self = Self("What limits a chain");
+    const MAINNET: Self = Self("Ethereum as measured");
+    /// The scenarios of the first topic, in their order.
+    const LEADING: [&str; 4] = ["quickstart", "newcomer", "fragmentation", "how-fast"];
+
+    /// All topics, in the order in which they are listed.
+    pub fn all() -> impl Iterator<Item = Self> {
+        [Self::FIRST, Self::ROLLUPS, Self::CHAINS, Self::MAINNET].into_iter()
+    }
+
+    /// Its heading.
+    pub fn title(self) -> &'static str {
+        self.0
+    }
+
+    /// Its scenarios.
+    pub fn scenarios(self) -> Vec<Shipped> {
+        let topic = |own: &Shipped| {
+            let file = reader::read(own.text, 0).ok()?;
+            Some(match file.get("base").and_then(|base| base.as_text()) {
+                _ if Self::LEADING.contains(&own.name) => Self::FIRST,
+                _ if file.get("rollups").or(file.get("economy")).is_some() => Self::ROLLUPS,
+                Some(base) if base.starts_with("mainnet") => Self::MAINNET,
+                _ => Self::CHAINS,
+            })
+        };
+        let mut scenarios: Vec<Shipped> = Shipped::all().filter(|own| topic(own) == Some(self)).collect();
+        scenarios.cold_sort_by_key(|own| Self::LEADING.iter().position(|name| *name == own.name));
+        scenarios
+    }
+}
+
 /// What is asked for by a path or a name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {

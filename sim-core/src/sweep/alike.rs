@@ -164,6 +164,19 @@ pub fn alike_bounds(
     metric: usize,
     intervals: &mut Intervals,
 ) -> Alike<Bounds> {
+    let Alike { intervals: seeds, points, over } = alike_seeds(sweep, groups, varied, metric);
+    let intervals =
+        seeds.into_iter().map(|own| Bounds::of(registry::get(metric)?, &own?, intervals)).collect();
+    Alike { intervals, points, over }
+}
+
+/// The observations behind [`alike_bounds`]: those of each group, by replication.
+pub(super) fn alike_seeds(
+    sweep: &Sweep,
+    groups: &[Vec<&PointRuns>],
+    varied: &[usize],
+    metric: usize,
+) -> Alike<Vec<Observation>> {
     let others: Vec<usize> = (0..sweep.axes.len()).filter(|axis| !varied.contains(axis)).collect();
     let keyed: Vec<Vec<Keyed<'_>>> = groups
         .iter()
@@ -186,16 +199,16 @@ pub fn alike_bounds(
         .collect();
     let most = runs.iter().flatten().map(Vec::len).min().unwrap_or(0);
     let complete: Vec<usize> = (0..most).filter(|r| runs.iter().flatten().all(|p| p[*r].is_some())).collect();
-    let mut of_group = |runs: &Vec<Vec<Option<Observation>>>| {
+    let of_group = |runs: &Vec<Vec<Option<Observation>>>| {
         let averaged =
             |r: &usize| Observation::averaged(&runs.iter().filter_map(|p| p[*r]).collect::<Vec<_>>());
         let seeds: Vec<Observation> = match (runs.as_slice(), &over) {
             ([own], Over::Nothing) => own.iter().copied().flatten().collect(),
             _ => complete.iter().filter_map(averaged).collect(),
         };
-        Bounds::of(registry::get(metric)?, &seeds, intervals)
+        (!seeds.is_empty()).then_some(seeds)
     };
-    let intervals = runs.iter().map(&mut of_group).collect();
+    let intervals = runs.iter().map(of_group).collect();
     Alike { intervals, points: kept.iter().map(Vec::len).collect(), over }
 }
 

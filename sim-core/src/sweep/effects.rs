@@ -10,7 +10,7 @@ use crate::observe::metrics as registry;
 use crate::observe::precision::{Bounds, Observation, Pairs, unpaired_difference};
 
 /// Values of an axis shown one by one; with more, they are put into ranges.
-const VALUES_SHOWN: usize = 12;
+pub(super) const VALUES_SHOWN: usize = 12;
 /// Resamples behind an index's interval.
 const RESAMPLES: u64 = 1_000;
 

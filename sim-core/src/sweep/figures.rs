@@ -2,27 +2,33 @@
 //! coordinates. What is drawn and the table beside it come from the same numbers.
 
 mod differences;
+mod heat;
 mod indices;
+
+pub use heat::heat_map;
 
 use super::alike::{Levels, alike_bounds, grouped};
 use super::axis::Axis;
 use super::effects::{Effect, bounded_effects};
-use super::grid::{Grid, NAMES_MAX};
+use super::grid::NAMES_MAX;
 use super::load::Sweep;
 use super::merge::Merged;
 use super::metrics;
+use super::sentence::varies;
 use super::stats::{Intervals, mean};
 use super::store::{StoreError, io_error, write_whole};
 use super::tables::CONFIDENCE;
 use crate::kernel::cold_sort::ColdSort;
-use crate::observe::format::{render, three_digits};
+use crate::observe::format::{Scaled, render};
+use crate::observe::metrics as registry;
 use crate::observe::plot::bars::Rows;
-use crate::observe::plot::canvas::{Canvas, LegendItem, MARGIN, Panel, Swatch};
+use crate::observe::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use crate::observe::plot::scale::Scale;
-use crate::observe::plot::svg::{Anchor, TextStyle};
+use crate::observe::plot::svg::{Anchor, Svg, TextStyle};
 use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::plot::theme;
 use crate::observe::precision::Bounds;
+use crate::observe::report::FIGURES_MAX;
 use crate::observe::report::section::Section;
 use std::borrow::Cow;
 use std::fs;
@@ -88,6 +94,32 @@ pub fn all(sweep: &Sweep, merged: &Merged) -> Vec<Figure> {
     figures
 }
 
+/// The figures that a report shows: the most informative one of each metric that varies, and at most eight.
+pub(super) fn chosen<'a>(sweep: &Sweep, merged: &Merged, figures: &'a [Figure]) -> Vec<&'a Figure> {
+    let of_metric = |metric: &usize| best(sweep, *metric, figures).filter(|_| varies(merged, *metric));
+    sweep.drawn.iter().filter_map(of_metric).take(FIGURES_MAX).collect()
+}
+
+/// The figure that says most about a metric.
+pub fn best<'a>(sweep: &Sweep, metric: usize, figures: &'a [Figure]) -> Option<&'a Figure> {
+    let kinds = match sweep.axes.len() {
+        ..=2 => ["indices", "heat", "lines", "differences"],
+        _ => ["indices", "effects", "tornado", "differences"],
+    };
+    let name = &metrics::metric(metric).name;
+    kinds.into_iter().find_map(|kind| figures.iter().find(|own| own.name == format!("{kind}-{name}")))
+}
+
+/// A metric's name in words.
+fn label(metric: usize) -> &'static str {
+    registry::at(metric).label
+}
+
+/// The unit that suits these values of a metric.
+fn unit_of(metric: usize, values: impl IntoIterator<Item = f64>) -> Scaled {
+    registry::at(metric).scaled(values.into_iter().map(f64::abs).fold(0.0, f64::max))
+}
+
 /// A caption with what it says of intervals, or that there are none.
 fn with_intervals(caption: &str, intervals: &str, replicated: bool) -> String {
     format!("{caption}{}", if replicated { intervals } else { "; no intervals: one replication" })
@@ -102,75 +134,6 @@ pub fn named(metric: usize) -> String {
 
 fn axis_name(axis: &Axis) -> String {
     if axis.unit.is_empty() { axis.name.clone() } else { format!("{} ({})", axis.name, axis.unit) }
-}
-
-/// Mean of a metric over the first two axes; `None` where they do not span a grid.
-pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
-    if sweep.axes.len() < 2 {
-        return None;
-    }
-    let (grid, bounds) = Grid::with_bounds(sweep, merged, metric);
-    let (rows, columns) = (&grid.rows, &grid.columns);
-    let (low, high) = grid.ends()?;
-    let full = grid.known() >= 0.5;
-    if rows.len() < 2 || columns.len() < 2 || rows.len().max(columns.len()) > NAMES_MAX || !full {
-        return None;
-    }
-    let title = format!("{} over {} and {}", named(metric), sweep.axes[0].name, sweep.axes[1].name);
-    let mut canvas = Canvas::new(
-        &title,
-        &format!("{}; dark is low, light is high", grid.over.told(merged.is_replicated())),
-    );
-    let left = MARGIN + 150.0;
-    let (width, height) = ((theme::WIDTH - MARGIN - left) / columns.len() as f64, 40.0);
-    let top = canvas.top + 26.0;
-    canvas.svg.text((MARGIN, top - 8.0), TextStyle::NOTE, &sweep.axes[0].name);
-    let [first, second] = [0, 1].map(|axis: usize| sweep.axes[axis].name.as_str());
-    let mut table = DataTable::new([first, second, &named(metric), "low", "high", "replications", "points"]);
-    for (y, row) in rows.iter().enumerate() {
-        let from_top = top + y as f64 * height;
-        canvas.svg.text((left - 10.0, from_top + 25.0), TextStyle::LABEL.at(Anchor::End), row);
-        for (x, column) in columns.iter().enumerate() {
-            let from_left = left + x as f64 * width;
-            let interval = bounds[y * columns.len() + x];
-            table.push(vec![
-                Cell::Text(row.clone()),
-                Cell::Text(column.clone()),
-                Cell::maybe(interval.map(|i| i.mean)),
-                Cell::maybe(interval.and_then(|i| i.low())),
-                Cell::maybe(interval.and_then(|i| i.high())),
-                interval.map_or(Cell::Empty, |i| Cell::Int(i.n as u64)),
-                Cell::Int(grid.fields[y][x].points.len() as u64),
-            ]);
-            let Some(value) = interval.map(|i| i.mean) else { continue };
-            let share = if high > low { (value - low) / (high - low) } else { 0.5 };
-            let tip = format!("{row}, {column}: {}", three_digits(value));
-            canvas.svg.rect(
-                (from_left, from_top, width - 1.5, height - 1.5),
-                &theme::sequential(share),
-                &tip,
-            );
-            let colour = if share > 0.55 { theme::INK } else { theme::BACKGROUND };
-            let style = TextStyle::LABEL.at(Anchor::Middle).colour(colour);
-            canvas.svg.text((from_left + width / 2.0, from_top + 25.0), style, &three_digits(value));
-        }
-    }
-    let bottom = top + rows.len() as f64 * height;
-    for (x, column) in columns.iter().enumerate() {
-        let middle = left + (x as f64 + 0.5) * width;
-        canvas.svg.text((middle, bottom + 18.0), TextStyle::LABEL.at(Anchor::Middle), column);
-    }
-    let middle = left + width * columns.len() as f64 / 2.0;
-    canvas.svg.text((middle, bottom + 38.0), TextStyle::NOTE.at(Anchor::Middle), &sweep.axes[1].name);
-    canvas.top = bottom + 44.0;
-    Some(Figure {
-        name: format!("heat-{}", metrics::metric(metric).name),
-        svg: canvas.finish(8.0, &title),
-        title,
-        see: "If the colour changes along one axis only, only that parameter matters. If a border is diagonal, one parameter \
-             can compensate for the other.".into(),
-        table,
-    })
 }
 
 /// A metric along the last axis with numbers, one line for each value of the axis before it.
@@ -233,10 +196,12 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Interval
     } else {
         Scale::Linear { low: least, high: most }
     };
-    let title = format!("{} along {}", named(metric), sweep.axes[x_axis].name);
+    let title = format!("The {} along {}", label(metric), sweep.axes[x_axis].name);
+    let unit = unit_of(metric, [lowest, highest]);
     let replicated = merged.is_replicated();
     let averaged = found.over.told(replicated);
-    let mut canvas = Canvas::new(&title, &with_intervals(&averaged, ", with 95 % t-intervals", replicated));
+    let mut canvas =
+        Canvas::column(&title, &with_intervals(&averaged, ", with 95 % confidence intervals", replicated));
     let legend: Vec<LegendItem> = names
         .iter()
         .enumerate()
@@ -246,12 +211,14 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Interval
         })
         .collect();
     canvas.legend(&legend);
-    let panel = Panel::below(&mut canvas, 300.0, x, Scale::including_zero(lowest, highest));
-    panel.draw_y(&mut canvas.svg, &named(metric));
+    let panel =
+        Panel::below(&mut canvas, 220.0, x, Scale::including_zero(lowest / unit.size, highest / unit.size));
+    panel.draw_y(&mut canvas.svg, &unit.axis(label(metric)));
     panel.draw_x(&mut canvas.svg, &axis_name(&sweep.axes[x_axis]));
     for (n, line) in drawn.iter().enumerate() {
         let colour = theme::series_colour(n);
-        let points: Vec<Option<(f64, f64)>> = line.iter().map(|p| p.map(|(x, i)| (x, i.mean))).collect();
+        let points: Vec<Option<(f64, f64)>> =
+            line.iter().map(|p| p.map(|(x, i)| (x, i.mean / unit.size))).collect();
         crate::observe::plot::line::draw(
             &mut canvas.svg,
             &panel,
@@ -261,11 +228,7 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Interval
             theme::series_dash(n),
         );
         for (x, i) in line.iter().flatten() {
-            let at = panel.px(*x);
-            if let (Some(low), Some(high)) = (i.low(), i.high()) {
-                canvas.svg.line((at, panel.py(low)), (at, panel.py(high)), colour, 1.2, "");
-            }
-            canvas.svg.circle((at, panel.py(i.mean)), 3.0, colour, 1.0, &three_digits(i.mean));
+            estimate(&mut canvas.svg, &panel, *x, i, &unit, colour);
         }
     }
     Some(Figure {
@@ -285,33 +248,48 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Interval
     })
 }
 
+/// Draws a mean at `x` with its confidence interval, in a panel whose vertical axis has this unit.
+pub(super) fn estimate(svg: &mut Svg, panel: &Panel, x: f64, own: &Bounds, unit: &Scaled, colour: &str) {
+    if let Some(ends) = own.ends {
+        panel.interval_up(svg, panel.px(x), ends.map(|end| end / unit.size), colour);
+    }
+    svg.circle((panel.px(x), panel.py(own.mean / unit.size)), 3.5, colour, 1.0, &unit.text(own.mean));
+}
+
 /// Main effects of all axes, one panel each.
 fn multiples(sweep: &Sweep, merged: &Merged, metric: usize, effects: &[Effect<Bounds>]) -> Figure {
-    let title = format!("Main effects on {}", named(metric));
+    let title = format!("Main effects on the {}", label(metric));
     let by = "Mean by value of one axis, over all values of the others";
-    let mut canvas = Canvas::new(&title, &with_intervals(by, "; 95 % intervals", merged.is_replicated()));
+    let mut canvas = Canvas::column(&title, &with_intervals(by, "; 95 % intervals", merged.is_replicated()));
     let highest = effects.iter().map(|e| e.interval.high().unwrap_or(e.interval.mean)).fold(0.0, f64::max);
-    let y = Scale::including_zero(effects.iter().map(|e| e.interval.mean).fold(0.0, f64::min), highest);
+    let lowest = effects.iter().map(|e| e.interval.mean).fold(0.0, f64::min);
+    let unit = unit_of(metric, [lowest, highest]);
+    let y = Scale::including_zero(lowest / unit.size, highest / unit.size);
     let axes: Vec<usize> = (0..sweep.axes.len()).collect();
-    for row in axes.chunks(3) {
-        let panels = Panel::row(&mut canvas, 3, 150.0, Scale::Linear { low: -0.5, high: 0.5 }, y);
+    for row in axes.chunks(2) {
+        let panels = Panel::row(&mut canvas, 2, 110.0, Scale::Linear { low: -0.5, high: 0.5 }, y);
         for (axis, panel) in row.iter().zip(panels) {
             let own: Vec<&Effect<Bounds>> = effects.iter().filter(|e| e.axis == *axis).collect();
             let panel = Panel { x: Scale::Linear { low: -0.5, high: own.len() as f64 - 0.5 }, ..panel };
-            panel.draw_y(&mut canvas.svg, &named(metric));
+            panel.draw_y(&mut canvas.svg, &unit.symbol);
             panel.draw_floor(&mut canvas.svg, &sweep.axes[*axis].name);
-            let crowded = own.len() > 6;
-            for (n, effect) in own.iter().enumerate() {
-                let (at, i) = (panel.px(n as f64), effect.interval);
-                if let (Some(low), Some(high)) = (i.low(), i.high()) {
-                    canvas.svg.line((at, panel.py(low)), (at, panel.py(high)), theme::INK, 1.2, "");
-                }
-                let tip = format!("{}: {}", effect.level, three_digits(i.mean));
-                canvas.svg.circle((at, panel.py(i.mean)), 3.5, theme::series_colour(*axis), 1.0, &tip);
-                if !crowded || n == 0 || n + 1 == own.len() {
-                    let label = theme::shortened(&effect.level, theme::TICK_SIZE, 90.0);
-                    canvas.svg.text((at, panel.bottom() + 16.0), TextStyle::NOTE.at(Anchor::Middle), &label);
-                }
+            // The last value is named before those in between, which may find no room.
+            for (n, effect) in
+                own.iter().enumerate().cycle().skip(own.len().saturating_sub(1)).take(own.len())
+            {
+                estimate(
+                    &mut canvas.svg,
+                    &panel,
+                    n as f64,
+                    &effect.interval,
+                    &unit,
+                    theme::series_colour(*axis),
+                );
+                let (at, name) = (
+                    (panel.px(n as f64), panel.bottom() + 16.0),
+                    theme::shortened(&effect.level, theme::TICK_SIZE, 90.0),
+                );
+                canvas.svg.optional_text(at, TextStyle::NOTE.at(Anchor::Middle), &name);
             }
         }
     }
@@ -338,7 +316,7 @@ fn multiples(sweep: &Sweep, merged: &Merged, metric: usize, effects: &[Effect<Bo
 
 /// How far the mean moves along each axis, the widest first.
 fn tornado(sweep: &Sweep, metric: usize, effects: &[Effect<Bounds>]) -> Figure {
-    let title = format!("Sensitivity of {}", named(metric));
+    let title = format!("Sensitivity of the {}", label(metric));
     let range = |axis: usize| {
         let means = || effects.iter().filter(|e| e.axis == axis).map(|e| e.interval.mean);
         (means().fold(f64::MAX, f64::min), means().fold(f64::MIN, f64::max))
@@ -349,16 +327,17 @@ fn tornado(sweep: &Sweep, metric: usize, effects: &[Effect<Bounds>]) -> Figure {
         .collect();
     rows.cold_sort_by(|a, b| (b.2 - b.1).total_cmp(&(a.2 - a.1)).then(a.0.cmp(&b.0)));
     let mut canvas =
-        Canvas::new(&title, "Lowest to highest mean along each axis, over all values of the others");
+        Canvas::column(&title, "Lowest to highest mean along each axis, over all values of the others");
     let (low, high) = rows.iter().fold((f64::MAX, f64::MIN), |(l, h), r| (l.min(r.1), h.max(r.2)));
-    let room = ((high - low) * 0.05).max(high.abs() * 1e-3).max(1e-9);
-    let scale = Scale::Linear { low: low - room, high: high + room };
+    let unit = unit_of(metric, [low, high]);
+    let room = if high > low { ((high - low) * 0.05).max(high.abs() * 1e-3) } else { unit.size };
+    let scale = Scale::Linear { low: (low - room) / unit.size, high: (high + room) / unit.size };
     let labels: Vec<String> = rows.iter().map(|(axis, ..)| sweep.axes[*axis].name.clone()).collect();
-    let plot = Rows::new(&mut canvas, &labels, 30.0, scale, &named(metric));
+    let plot = Rows::new(&mut canvas, &labels, 30.0, scale, &unit.axis(label(metric)));
     let mut table = DataTable::new(["axis", "lowest mean", "highest mean", "range"]);
     for (n, (axis, from, to)) in rows.iter().enumerate() {
-        let (a, b) = (plot.panel.px(*from), plot.panel.px(*to));
-        let tip = format!("{} to {}", three_digits(*from), three_digits(*to));
+        let (a, b) = (plot.panel.px(from / unit.size), plot.panel.px(to / unit.size));
+        let tip = format!("{} to {}", unit.text(*from), unit.text(*to));
         canvas.svg.rect((a, plot.middle(n) - 10.0, (b - a).max(1.5), 20.0), theme::series_colour(3), &tip);
         table.push(vec![
             Cell::Text(sweep.axes[*axis].name.clone()),
@@ -383,14 +362,16 @@ fn parallel(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
     if sweep.axes.len() < 3 || lines.len() > LINES_MAX || lines.is_empty() {
         return None;
     }
-    let title = format!("All points: {}", named(metric));
-    let mut canvas = Canvas::new(&title, "One line per point; the last axis and the colour show the metric");
+    let title = format!("All points: the {}", label(metric));
+    let mut canvas =
+        Canvas::column(&title, "One line per point; the last axis and the colour show the metric");
     let all: Vec<Levels> = (0..sweep.axes.len()).map(|axis| Levels::new(sweep, axis, usize::MAX)).collect();
     let (low, high) = lines.iter().fold((f64::MAX, f64::MIN), |(l, h), (_, v)| (l.min(*v), h.max(*v)));
     let share = |value: f64| if high > low { (value - low) / (high - low) } else { 0.5 };
-    let (top, height) = (canvas.top + 30.0, 280.0);
-    let each = (theme::WIDTH - 2.0 * MARGIN - 80.0) / sweep.axes.len() as f64;
-    let px = |n: usize| MARGIN + 40.0 + each * n as f64;
+    let (top, height) = (canvas.top + 20.0, 200.0);
+    let each = canvas.svg.inner_width() / (sweep.axes.len() + 1) as f64;
+    let (left, style) = (canvas.svg.edges().0, TextStyle::NOTE.at(Anchor::Middle));
+    let px = |n: usize| left + each * (n as f64 + 0.5);
     let py = |share: f64| top + (1.0 - share) * height;
     let mut table = DataTable::new(sweep.axes.iter().map(axis_name).chain([named(metric)]));
     for (point, value) in &lines {
@@ -407,21 +388,17 @@ fn parallel(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
         table.push(row);
         canvas.svg.polyline(&path, &theme::sequential(share(*value)), 1.2, "");
     }
-    for (axis, levels) in all.iter().enumerate() {
-        let labels = &levels.names;
+    let ends =
+        |own: &Levels| [own.names.first(), own.names.last()].map(|name| name.cloned().unwrap_or_default());
+    let of_metric = (label(metric), [low, high].map(|value| metrics::written(metric, value)));
+    let axes = sweep.axes.iter().map(|axis| axis.name.as_str()).zip(all.iter().map(ends)).chain([of_metric]);
+    for (axis, (name, ends)) in axes.enumerate() {
         canvas.svg.line((px(axis), top), (px(axis), top + height), theme::AXIS, 1.0, "");
-        let name = theme::shortened(&sweep.axes[axis].name, theme::TICK_SIZE, each - 8.0);
-        canvas.svg.text((px(axis), top - 10.0), TextStyle::NOTE.at(Anchor::Middle), &name);
-        for (label, y) in [(labels.first(), top + height + 16.0), (labels.last(), top - 24.0)] {
-            let label = label.map_or("", String::as_str);
-            canvas.svg.text((px(axis), y), TextStyle::NOTE.at(Anchor::Middle).halo(), label);
+        for (end, y) in ends.iter().zip([top + height + 16.0, top - 6.0]) {
+            canvas.svg.text((px(axis), y), style, &theme::shortened(end, style.size, each - 4.0));
         }
+        canvas.svg.paragraph((px(axis), top + height + 34.0), style.colour(theme::INK), name, each - 4.0);
     }
-    let last = px(sweep.axes.len());
-    canvas.svg.line((last, top), (last, top + height), theme::AXIS, 1.0, "");
-    canvas.svg.text((last, top - 10.0), TextStyle::NOTE.at(Anchor::Middle), &three_digits(high));
-    canvas.svg.text((last, top + height + 16.0), TextStyle::NOTE.at(Anchor::Middle), &three_digits(low));
-    canvas.top = top + height + 24.0;
     Some(Figure {
         name: format!("parallel-{}", metrics::metric(metric).name),
         svg: canvas.finish(8.0, &title),

@@ -12,7 +12,7 @@
 //! * [`engines`], `asked`: runs of other engine versions. `pairing`: common random numbers.
 //! * [`find`]: a parameter's maximum or minimum under conditions. [`sensitivity`]: a metric's sensitivity and uncertainty.
 //! * [`merge`](mod@merge): selects the runs that count. [`alike`]: selects comparable runs.
-//! * [`stats`], [`effects`], [`grid`], [`tables`], [`figures`], [`report`]: analysis and output.
+//! * [`stats`], [`effects`], [`grid`], [`tables`], [`figures`], [`sentence()`], [`report`]: analysis and output.
 //!
 //! May import all lower modules; only programs import it. Invariants: no result depends on the order of runs, the number of
 //! processes or threads, other files in the folder, or host time; a run file is never overwritten by another result; no partly
@@ -42,6 +42,7 @@ pub mod run;
 mod run_file;
 pub(crate) mod runner;
 pub mod sensitivity;
+mod sentence;
 pub mod spec;
 pub mod stats;
 pub mod store;
@@ -53,4 +54,5 @@ pub use engines::{Maker, Whose};
 pub use load::{Design, Point, Replications, Sweep, SweepChanges};
 pub use merge::{Merged, merge, merge_of};
 pub use run::{RunOptions, Shard, SweepProgress, run};
+pub use sentence::{main_metric, sentence};
 pub use store::Store;

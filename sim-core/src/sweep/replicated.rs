@@ -35,10 +35,23 @@ pub enum Probing {
 
 /// Whether the probes of a base are cheap over this many seeds. It depends on the plan alone, not on the machine.
 pub fn is_cheap(base: &Plan, seeds: u32) -> bool {
-    let shares_blocks =
-        base.rollups.is_empty() && base.chains.iter().all(|chain| chain.workload.users().is_some());
-    let run_s = cpu_s(base, shares_blocks);
-    run_s * bottleneck::first_probes(base).len() as f64 * f64::from(seeds) <= CHEAP_S
+    probes_cpu_s(base) * f64::from(seeds) <= CHEAP_S
+}
+
+fn shares_blocks(plan: &Plan) -> bool {
+    plan.rollups.is_empty() && plan.chains.iter().all(|chain| chain.workload.users().is_some())
+}
+
+fn probes_cpu_s(base: &Plan) -> f64 {
+    cpu_s(base, shares_blocks(base)) * bottleneck::first_probes(base).len() as f64
+}
+
+/// A rough estimate of the CPU time of a scenario's arms and seeds, with the probes that run unasked, s. It depends on the plans alone.
+pub fn estimated_cpu_s(scenario: &Scenario) -> f64 {
+    let arms: f64 = scenario.arms.iter().map(|arm| cpu_s(arm, shares_blocks(arm))).sum();
+    let probes =
+        if is_cheap(&scenario.base, scenario.replications) { probes_cpu_s(&scenario.base) } else { 0.0 };
+    (cpu_s(&scenario.base, false) + arms + probes) * f64::from(scenario.replications)
 }
 
 /// The runs of a scenario.
@@ -79,6 +92,26 @@ pub fn run_hosted(
     hosting: &Hosting,
     monitor: &Monitor,
 ) -> Result<Replicated, ExperimentError> {
+    run_reporting(scenario, probing, hosting, monitor, None)
+}
+
+/// Like [`run_hosted`]. It calls `so_far` with the table of the finished runs: after the base, after the arms, and after each
+/// further seed.
+///
+/// # Errors
+/// As [`run_hosted`].
+pub fn run_reporting(
+    scenario: &Scenario,
+    probing: Probing,
+    hosting: &Hosting,
+    monitor: &Monitor,
+    so_far: Option<&dyn Fn(&Outcome)>,
+) -> Result<Replicated, ExperimentError> {
+    let metric = metric_of(scenario.answer, &scenario.base);
+    let table = |arms: &[Arm]| {
+        let seeds: Vec<u64> = (0..arms[0].1.len() as u32).map(|n| seed_of(&scenario.base, n)).collect();
+        Outcome::about(metric, &seeds, arms)
+    };
     let is_probed = probing == Probing::Always
         || probing == Probing::IfCheap && is_cheap(&scenario.base, scenario.replications);
     let (threads, is_repeated) = (hosting.threads, is_probed || !scenario.arms.is_empty());
@@ -88,6 +121,9 @@ pub fn run_hosted(
     let mut missing = Vec::new();
     if !monitor.runs[0].done.load(Ordering::Relaxed) {
         missing.push(measured_part(&record).ok_or(ExperimentError::Cancelled)?);
+    }
+    if let Some(so_far) = so_far.filter(|_| !scenario.arms.is_empty()) {
+        so_far(&table(&[(record.plan.name.clone(), vec![measured(&record).0])]));
     }
     let mut records = vec![record];
     for (plan, outcome) in scenario.arms.iter().zip(base.each_arm(&scenario.arms, threads, monitor)) {
@@ -101,7 +137,7 @@ pub fn run_hosted(
     let mut analysis = analyse(&records);
     let mut arms: Vec<Arm> =
         analysis.arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])).collect();
-    let metric = metric_of(scenario.answer, &scenario.base);
+    so_far.inspect(|so_far| so_far(&table(&arms)));
     let mut runs = records.len();
 
     // An arm that is the same run as a probe is not made twice.
@@ -171,6 +207,7 @@ pub fn run_hosted(
         probes = probes
             .and_then(|probes| add_seed(probes, &chosen, replication, |plans| values(&base, plans, &known)));
         arms.iter_mut().zip(own).for_each(|((_, runs), values)| runs.push(values));
+        so_far.inspect(|so_far| so_far(&table(&arms)));
     }
     let reopened = probes
         .as_deref()
@@ -183,9 +220,9 @@ pub fn run_hosted(
         });
     }
     runs += again.len();
-    let seeds: Vec<u64> = (0..arms[0].1.len() as u32).map(|n| seed_of(&scenario.base, n)).collect();
-    if seeds.len() < scenario.replications as usize {
-        missing.push(format!("the results have {} of {} seeds", seeds.len(), scenario.replications));
+    let seeds = arms[0].1.len();
+    if seeds < scenario.replications as usize {
+        missing.push(format!("the results have {seeds} of {} seeds", scenario.replications));
     }
     let found = match probes {
         Ok(probes) if is_probed => Bottleneck::measured(metric, &arms[0].1, &probes),
@@ -207,9 +244,9 @@ pub fn run_hosted(
             Bottleneck::estimated(metric, &scenario.base, &analysis.arms[0])
         }
     };
-    analysis.conclude(Outcome::about(metric, &seeds, &arms), found);
+    analysis.conclude(table(&arms), found);
     let partial = (!missing.is_empty()).then(|| format!("This result is partial: {}.", missing.join("; ")));
-    Ok(Replicated { records, analysis, arms, runs: runs + seeds.len().saturating_sub(1), partial })
+    Ok(Replicated { records, analysis, arms, runs: runs + seeds.saturating_sub(1), partial })
 }
 
 /// Adds a run with the seed of a replication to the `chosen` probes.

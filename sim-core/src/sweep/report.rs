@@ -6,16 +6,18 @@ use super::figures::{self, Figure};
 use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
 use super::metrics;
+use super::sentence::{main_metric, sentence};
 use super::store::{Outcome, Store, StoreError, write_whole};
-use crate::observe::format::three_digits;
+use crate::observe::format::prose;
 use crate::observe::report::{document, section, warnings};
+use crate::scenario::notes::Notes;
 use maud::{Markup, html};
 use std::path::PathBuf;
 
 /// Runs listed in the page; all are in the tables.
 const LISTED: usize = 1_000;
 
-/// Writes `report.html` and `plots/` into the sweep's folder; returns the page's path.
+/// Writes `report.html`, `summary.json` and `plots/` into the sweep's folder; returns the page's path.
 ///
 /// # Errors
 /// The folder cannot be written.
@@ -35,26 +37,39 @@ pub fn write_plots(
 ) -> Result<PathBuf, StoreError> {
     let figures = figures::all(sweep, merged);
     figures::write_files(&store.dir, &figures, plain)?;
+    let sentence =
+        main_metric(sweep, merged).map(|metric| sentence(sweep, merged, metric)).unwrap_or_default();
+    let shown: Vec<&str> =
+        figures::chosen(sweep, merged, &figures).iter().map(|own| own.name.as_str()).collect();
+    let summary = serde_json::json!({ "shown": { "sentence": sentence, "figures": shown } });
+    write_whole(&store.dir.join("summary.json"), format!("{summary:#}\n").as_bytes())?;
     let page = store.dir.join("report.html");
-    write_whole(&page, html(sweep, merged, store, &figures).as_bytes())?;
+    write_whole(&page, html(sweep, merged, store, &sentence, &figures).as_bytes())?;
     Ok(page)
 }
 
-fn html(sweep: &Sweep, merged: &Merged, store: &Store, figures: &[Figure]) -> String {
-    let (question, comment) =
-        sweep.comment.split_first().map_or(("", &[][..]), |(first, rest)| (first, rest));
-    let failed = merged.failed();
+fn html(sweep: &Sweep, merged: &Merged, store: &Store, sentence: &str, figures: &[Figure]) -> String {
+    let Notes { question, paragraphs } = Notes::of(&sweep.comment.join("\n"));
+    let (failed, shown) = (merged.failed(), figures::chosen(sweep, merged, figures));
+    let (remarks, warnings): (Vec<_>, Vec<_>) =
+        super::warnings::of_sweep(sweep, merged).into_iter().partition(|own| own.kind.is_remark());
+    let others = figures.iter().filter(|own| shown.iter().all(|figure| figure.name != own.name));
     let body = html! {
-        h1 { (question) span.rest { (comment.join("\n")) } }
+        h1 { @if question.is_empty() { "Sweep " (sweep.name) } @else { (question) } }
+        p.answer { (prose(sentence)) }
         p.detail {
             (format!("{:?}", sweep.design)) " design, " (sweep.points.len()) " points, " (merged.runs()) " runs, "
             (merged.missing.len()) " missing, " (failed.len()) " failed. Engine " (merged.made_by().to_string())
             ", sweep seed " (sweep.seed) "."
         }
-        (warnings::markup(&super::warnings::of_sweep(sweep, merged)))
-        @for note in notes(sweep, merged) { p.detail { (note) } }
-        nav { "Figures: " @for figure in figures { a href={ "#" (figure.name) } { (figure.title) } " " } }
-        (section::numbered(figures, &format!("Sweep {}, seed {}.", sweep.name, sweep.seed)))
+        (warnings::markup(&warnings))
+        @for note in notes(sweep, merged) { p.detail { (prose(&note)) } }
+        (section::numbered(shown.iter().copied(), &format!("Sweep {}, seed {}.", sweep.name, sweep.seed)))
+        (section::links(others.map(|own| (own.name.as_str(), own.title.as_str()))))
+        @if !paragraphs.is_empty() || !remarks.is_empty() {
+            h2 { "Notes" }
+            @for text in paragraphs.into_iter().chain(remarks.into_iter().map(|own| own.message)) { p.note { (text) } }
+        }
         @if matches!(sweep.design, Design::SobolIndices(_)) {
             @for &metric in sweep.drawn.iter().filter(|metric| sobol_indices(sweep, merged, **metric).is_empty()) {
                 p { "No Sobol indices of " (metrics::metric(metric).name) ": a point has no value of it." }
@@ -149,7 +164,7 @@ fn run_list(sweep: &Sweep, merged: &Merged, store: &Store) -> Markup {
                     @let report = format!("reports/{}/report.html", run.key);
                     tr {
                         td { (point) } td { (sweep.points[point].describe(&sweep.axes)) } td { (replication) }
-                        @for &metric in &sweep.drawn { td { (value(&run.outcome, metric).map_or_else(String::new, three_digits)) } }
+                        @for &metric in &sweep.drawn { td { (value(&run.outcome, metric).map_or_else(String::new, |value| metrics::written(metric, value))) } }
                         td { @if store.dir.join(&report).is_file() { a href=(report) { "report" } } @else { code { "--seed " (run.seed) } } }
                     }
                 } }

@@ -331,7 +331,10 @@ fn the_page_begins_with_the_limit_and_plots_the_metric() {
     let folder = fs::read_dir(dir.path().join("find/answers")).unwrap().next().unwrap().unwrap().path();
     let page = fs::read_to_string(folder.join("report.html")).unwrap();
     assert!(page.find("up to ").unwrap() < page.find("<svg").unwrap());
-    assert!(page.contains("arrived_p50_ms against consensus.payload") && !page.contains("do not quote"));
+    assert!(
+        page.contains("median time to receive a block against consensus.payload")
+            && !page.contains("do not quote")
+    );
 
     let narrow = format!("{:.0} B..{:.0} B", limit / 1.03, limit * 1.03);
     let notes = noisy(dir.path(), &narrow, 1, 3).notes;

@@ -7,7 +7,9 @@
 mod key_metrics;
 
 use crate::common::sample;
-use sim_core::observe::outcome::metric_of;
+use crate::figure_layout;
+use sim_core::observe::figures;
+use sim_core::observe::outcome::{Outcome, metric_of, values_of};
 use sim_core::observe::record::RunRecord;
 use sim_core::scenario::plan::ConsensusPlan;
 use sim_core::scenario::{Changes, Library, Scenario, presets};
@@ -174,12 +176,19 @@ fn reduced(further: &[&str]) -> Changes {
     Changes { set: SMALL.iter().chain(further).map(ToString::to_string).collect(), ..Changes::default() }
 }
 
-/// The records of a scenario's arms, and a line for each key metric that differs from the table.
+/// The records of a scenario's arms, and a line for each key metric that differs from the table. Their figures must be
+/// legible.
 fn run_and_compare(run: &str, scenario: &Scenario, is_whole: bool) -> (Vec<RunRecord>, Vec<String>) {
     let monitor = Monitor::new(1 + scenario.arms.len());
     let records = run_paired(&scenario.base, &scenario.arms, THREADS, &monitor).expect("it runs");
     let arms: Vec<_> = records.iter().map(summarise).collect();
-    let moves = key_metrics::differences(run, metric_of(scenario.answer, &scenario.base), &arms, is_whole);
+    let metric = metric_of(scenario.answer, &scenario.base);
+    let moves = key_metrics::differences(run, metric, &arms, is_whole);
+    let values: Vec<_> = arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])).collect();
+    let figures = figures::about(&records, &Outcome::about(metric, &[scenario.base.seed], &values));
+    let faults: Vec<String> =
+        figures.iter().flat_map(|own| figure_layout::faults(own.name, &own.svg)).collect();
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
     (records, moves)
 }
 

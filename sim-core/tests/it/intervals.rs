@@ -204,7 +204,7 @@ fn nominal_95_percent_intervals_of_simulated_shares_and_tails_cover_the_truth() 
 #[test]
 fn thirty_blocks_without_an_event_print_an_upper_bound() {
     let table = run(WITHHOLDING, &["seed=3"], Probing::Never).analysis.table;
-    assert_eq!(table.cells()[1][1], "0 % (0 % to 12 %)");
+    assert_eq!(table.cells()[1][1], "0 % (0 to 12 %)");
     assert!((table.arms[0].estimates[0].high.expect("a bound") - 0.116).abs() < 0.001);
 }
 

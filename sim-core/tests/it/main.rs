@@ -29,6 +29,7 @@ mod execution_schedules;
 mod execution_state;
 mod fee_markets;
 mod faults_combine;
+mod figure_layout;
 mod find;
 mod fleet_support;
 mod generators;

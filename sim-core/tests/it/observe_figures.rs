@@ -154,6 +154,25 @@ fn the_report_is_one_page_that_loads_nothing() {
     assert!(!page.contains("a <b>") && page.contains("a &lt;b&gt; &amp;"));
 }
 
+#[test]
+fn the_report_begins_with_the_changes_and_links_the_figures_that_it_leaves_out() {
+    let mut records = arms();
+    records.iter_mut().flat_map(|run| &mut run.nodes).for_each(|node| node.votes_timely = node.votes_due);
+    let analysis = analyse(&records);
+    let all = figures::about(&records, &analysis.table);
+    let shown: Vec<&str> =
+        figures::chosen(&records, &analysis.table, &all).iter().map(|own| own.name).collect();
+    assert_eq!((&shown[..2], shown.len()), (&["changes", "time-breakdown"][..], 8));
+    let p95 = |arm: usize| analysis.arms[arm].to_verified.p95_ns.unwrap() as f64;
+    let Cell::Num(drawn) = all[0].table.rows[0][1] else { panic!("the first arm has a change") };
+    assert!((drawn - 100.0 * (p95(1) / p95(0) - 1.0)).abs() < 1e-9, "{drawn}");
+    let page = report::html(&records, &analysis, &meta(), &all);
+    assert_eq!(page.matches("<figure>").count(), 8);
+    assert!(page.contains("<li><a href=\"plots/missed-votes.svg\">"));
+    let votes = [named(&all, "missed-votes").clone()];
+    assert!(figures::chosen(&records, &analysis.table, &votes).is_empty(), "no vote is missed");
+}
+
 /// Many arms with long names, many slots, every third node observed: what strains a layout.
 fn crowded() -> Vec<RunRecord> {
     let base = Shape { nodes: 40, blocks: 220, observed_every: 3, execution: 9_000, ..Shape::default() };
@@ -180,7 +199,10 @@ fn crowded_figures_stay_whole() {
     let records = crowded();
     let figures = figures::all(&records);
     assert_eq!(figures.len(), 9);
-    figures.iter().for_each(|figure| assert_well_formed(figure.name, &figure.svg));
+    for figure in figures::about(&records, &analyse(&records).table) {
+        assert_well_formed(figure.name, &figure.svg);
+        assert_eq!(crate::figure_layout::faults(figure.name, &figure.svg), [""; 0]);
+    }
     let options = WriteOptions { overwrite: true, ..WriteOptions::default() };
     write_results(&dir, &records, &analyse(&records), &meta(), &options).unwrap();
 }

@@ -84,7 +84,7 @@ fn plots_for_a_paper_have_no_titles_and_the_others_do() {
         titled.contains(&format!(">{}</text>", parts.title))
             && !bare.contains(&format!(">{}</text>", parts.title))
     );
-    assert!(!bare.contains("font-family") && bare.contains("width=\"178mm\""));
+    assert!(!bare.contains("font-family") && bare.contains("width=\"88mm\""));
 }
 
 /// What `text-stays-text.ron` of the collected faults does, on the way to the files.

@@ -124,8 +124,8 @@ fn an_idle_rollup_confirms_within_its_block_time() {
     let figures: Vec<String> = metrics::key_figures(std::slice::from_ref(&summary))
         .map(|own| own.label_among(std::slice::from_ref(&summary)))
         .collect();
-    assert_eq!(figures[0], "p95 to soft confirmation");
-    assert!(figures.contains(&"L1: transactions per second".to_owned()), "{figures:?}");
+    assert_eq!(figures[0], "p95 time to soft confirmation");
+    assert!(figures.contains(&"L1: number of transactions per second".to_owned()), "{figures:?}");
 }
 
 #[test]

@@ -223,3 +223,29 @@ fn text_from_the_sweep_file_and_from_failed_runs_stays_text_in_the_page() {
     assert!(!page.contains("<script") && !page.contains('\u{1b}'));
     assert!(page.contains("replication 0: &lt;script&gt;\\u{1b}</li>") && page.contains("<b>Figure 1. "));
 }
+
+#[test]
+fn the_sentence_names_the_strongest_effects_first_and_says_which_are_not_significant() {
+    let (sweep, metric) = (cube(""), metrics::position(METRIC).expect("a metric"));
+    // Twice the latency adds a half, twice the bandwidth saves a tenth, and more nodes gain and lose in turn.
+    let merged = made_up(&sweep, |at, r| {
+        let noise =
+            if at[0] == "30" { [1.1, 0.9, 1.0].get(r as usize)? } else { [1.0; 3].get(r as usize)? };
+        Some(Some(
+            100.0 * noise * if at[1] == "2x" { 0.9 } else { 1.0 } * if at[2] == "2x" { 1.5 } else { 1.0 },
+        ))
+    });
+    assert_eq!(
+        sim_core::sweep::sentence(&sweep, &merged, metric),
+        "The p95 time to receive a block ranges from 90.0 ms to 150 ms over all 8 points: network.latency from 1x to 2x changes it by \
+         +50 %, network.bandwidth from 1x to 2x changes it by -10 % and nodes.count has no significant effect."
+    );
+    for figure in figures::all(&sweep, &merged) {
+        assert_eq!(crate::figure_layout::faults(&figure.name, &figure.svg), [""; 0]);
+    }
+    let constant = made_up(&sweep, |at, r| (r < 2).then_some((at != ["20", "1x", "1x"]).then_some(5.0)));
+    assert_eq!(
+        sim_core::sweep::sentence(&sweep, &constant, metric),
+        "The p95 time to receive a block is 5.00 ms at the 7 of 8 points at which it has a value."
+    );
+}

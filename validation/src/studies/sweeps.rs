@@ -76,7 +76,7 @@ impl Swept {
         let mut rows = vec![[String::new()].into_iter().chain(headings).collect::<Vec<_>>()];
         for metric in shown {
             let text = |point: &PointRuns| match point.bounds(metric, &mut Intervals::new(0.95)) {
-                Some(own) => own.text(|value| metrics::written(metric, value)),
+                Some(own) => sim_core::observe::metrics::at(metric).format_interval(own.mean, own.ends),
                 None => "no value".to_owned(),
             };
             for points in merged.points.chunks(last.values.len()) {

@@ -12,7 +12,7 @@ use sim_core::scenario::units::Factor;
 use sim_core::sweep::find::figures::{answer_in_words, asked, open_in_words};
 use sim_core::sweep::find::kept::Kept;
 use sim_core::sweep::find::optimum::optimise;
-use sim_core::sweep::find::{Question, Reading, answer_with, page};
+use sim_core::sweep::find::{Question, Reading, answer_with, page, sentence};
 use sim_core::sweep::network_models;
 use std::io::Write;
 
@@ -46,7 +46,7 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
         Ok(answers)
     })?;
     let Some(Finished { store, answer: answers, counts }) = finished else { return Ok(()) };
-    writeln!(out, "{}", asked(&question))?;
+    writeln!(out, "{}\n\n{}", sentence::of_limits(&question, &answers), asked(&question))?;
     for answer in &answers {
         writeln!(out, "  {}: {}", question.place(&answer.cell), answer_in_words(&question, answer))?;
         details(answer.limit.as_ref().map_or(&[], |limit| &limit.shown), &answer.notes, answers.len(), out)?;
@@ -82,7 +82,7 @@ fn optimum(task: &FindTask, question: &Question, out: &mut dyn Write) -> Result<
     let finished = runs
         .make(Unit::Limits, out, |store, options, progress| optimise(question, store, options, progress))?;
     let Some(Finished { store, answer: optima, counts }) = finished else { return Ok(()) };
-    writeln!(out, "{}", asked(question))?;
+    writeln!(out, "{}\n\n{}", sentence::of_optima(question, &optima), asked(question))?;
     for own in &optima {
         writeln!(out, "  {}: {}", question.place(&own.cell), own.in_words(question))?;
         details(own.winner().map_or(&[], |best| &best.shown), &own.notes, optima.len(), out)?;
@@ -103,7 +103,7 @@ fn optimum(task: &FindTask, question: &Question, out: &mut dyn Write) -> Result<
 fn details(shown: &[Reading], notes: &[String], answers: usize, out: &mut dyn Write) -> std::io::Result<()> {
     shown.iter().try_for_each(|reading| writeln!(out, "    {reading}"))?;
     notes.iter().try_for_each(|note| match RunWarning::from_tagged(note) {
-        Some(warning) if answers > 1 && !warning.kind.is_serious() => Ok(()),
+        Some(warning) if warning.kind.is_remark() || answers > 1 && !warning.kind.is_serious() => Ok(()),
         Some(warning) => writeln!(out, "    warning: {warning}"),
         None => writeln!(out, "    {note}"),
     })

@@ -12,7 +12,7 @@ use crate::task::{MergeTask, SweepReportTask, SweepTarget, SweepTask};
 use sim_core::sweep::load::Sweep;
 use sim_core::sweep::merge::{MergeError, Merged, merge_of};
 use sim_core::sweep::store::{Store, StoreError};
-use sim_core::sweep::{Maker, report, tables, warnings};
+use sim_core::sweep::{Maker, main_metric, report, sentence, tables, warnings};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
@@ -178,6 +178,9 @@ fn write_report(task: &SweepReportTask, out: &mut dyn Write) -> Result<(), Failu
     let sweep = load(target, out)?;
     let store = Store::open_for(&target.out, &sweep).map_err(of_store)?;
     let merged = merged(&sweep, std::slice::from_ref(&store), target, out)?;
+    if let Some(metric) = main_metric(&sweep, &merged) {
+        writeln!(out, "{}\n", sentence(&sweep, &merged, metric))?;
+    }
     if !merged.is_complete() {
         writeln!(
             out,

@@ -101,7 +101,9 @@ fn points_of_a_file_that_does_not_say_are_paired_but_for_version_1_with_replicat
         assert!(bench.fine(verb, "old", &[]).contains(line), "{verb}");
     }
     let page = fs::read_to_string(bench.path("old/report.html")).unwrap();
-    assert!(page.contains("points are not paired") && page.contains("of independent runs"));
+    assert!(page.contains("points are not paired"));
+    let mut plots = fs::read_dir(bench.path("old/plots")).unwrap().map(|own| own.unwrap().path());
+    assert!(plots.any(|own| fs::read_to_string(own).unwrap().contains("of independent runs")));
     // Without replications there is nothing that independent numbers could average out.
     assert!(!bench.fine("run", "one", &["--replications", "1"]).contains("not paired"));
     bench.fine("merge", "one", &["--replications", "1"]);

@@ -7,6 +7,7 @@ use crate::kernel::sorted::SortedMap;
 use crate::observe::format::count;
 use crate::observe::measure::{counts, is_broadcast};
 use crate::observe::metrics;
+use crate::observe::outages::Outages;
 use crate::observe::record::RunRecord;
 use crate::observe::stats::Sample;
 use crate::scenario::plan::{Change, Plan, Scope};
@@ -52,6 +53,36 @@ fn caught_up(run: &RunRecord) -> Sample {
         last.into_values()
     });
     times.collect()
+}
+
+/// Each time at which it changes, ns, with the number of nodes that are down and the number that are back but behind. A node is
+/// behind until it has executed the canonical blocks that were published while it was down; only observed nodes count.
+pub fn down_and_behind(run: &RunRecord) -> Vec<(u64, [u32; 2])> {
+    let outages = Outages::of(run);
+    let mut rows: SortedMap<u32, Vec<[u64; 2]>> = outages.all().map(|(node, _)| (node, Vec::new())).collect();
+    for nb in run.node_blocks.iter() {
+        let block = run.blocks.get(nb.block as usize);
+        if let Some((own, block)) = rows.get_mut(&nb.node).zip(block)
+            && block.canonical
+            && !is_broadcast(run, block.chain)
+        {
+            own.push([block.published_ns, nb.verified_ns.or(nb.late_ns).unwrap_or(u64::MAX)]);
+        }
+    }
+    let mut changes: Vec<(u64, [i32; 2])> = Vec::new();
+    for (node, [from_ns, until_ns]) in outages.all() {
+        let missed = rows.get(&node).into_iter().flatten().filter(|[ns, _]| (from_ns..until_ns).contains(ns));
+        let done_ns = missed.map(|[_, done_ns]| *done_ns).fold(until_ns, u64::max);
+        changes.extend([(from_ns, [1, 0]), (until_ns, [-1, 1]), (done_ns, [0, -1])]);
+    }
+    changes.retain(|(ns, _)| *ns < u64::MAX);
+    changes.cold_sort_by_key(|(ns, _)| *ns);
+    let mut counts = [0; 2];
+    let step = |together: &[(u64, [i32; 2])]| {
+        together.iter().for_each(|(_, [down, behind])| counts = [counts[0] + down, counts[1] + behind]);
+        (together[0].0, counts.map(i32::unsigned_abs))
+    };
+    changes.chunk_by(|a, b| a.0 == b.0).map(step).collect()
 }
 
 /// The longest time in which no measured block became final at half of the nodes, ns.

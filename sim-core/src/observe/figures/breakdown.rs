@@ -7,7 +7,7 @@ use crate::observe::format;
 use crate::observe::latency::timed_node_blocks;
 use crate::observe::measure::{mean_breakdown, to_verified_ns};
 use crate::observe::plot::bars::{Piece, Row, stacked_rows};
-use crate::observe::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
+use crate::observe::plot::canvas::{Canvas, LegendItem, PANEL_LEFT, Panel, Swatch};
 use crate::observe::plot::scale::{Scale, TimeUnit};
 use crate::observe::plot::svg::{Anchor, TextStyle};
 use crate::observe::plot::table::{Cell, DataTable};
@@ -67,8 +67,8 @@ pub fn by_arm(records: &[RunRecord]) -> Option<Figure> {
         "From the start of the slot until a node has verified the block, by cause",
         &["arm", "pairs"],
         bars,
-        "The longest segment is the largest part of the delay, which need not be the bottleneck. If `around p95` has a \
-         different longest segment than `around p50`, slow nodes are delayed by a different cause than typical nodes.",
+        "The longest segment is the largest part of the delay, which need not be the bottleneck. If the bar around p95 has a \
+         different longest segment than that around p50, slow nodes are delayed by a different cause than typical nodes.",
         HOW,
     )
 }
@@ -98,7 +98,7 @@ pub fn by_region(records: &[RunRecord]) -> Option<Figure> {
     let all: Vec<Vec<[Bar; 2]>> = all.into_iter().map(sorted).collect();
     let (unit, parts) = shown(all.iter().flatten().flatten())?;
     let table = table(&heads, all.iter().flatten().flatten(), &parts, unit);
-    let mut canvas = Canvas::new(title, "Every run; means, the base's slowest region first");
+    let mut canvas = Canvas::column(title, "Every run; means, the base's slowest region first");
     canvas.legend(&part_legend(&parts));
     let most = all.iter().flatten().map(|pair| pair[0].total()).fold(0.0, f64::max) / unit.ns as f64;
     let rows = all.iter().map(Vec::len).max().unwrap_or(0);
@@ -112,19 +112,17 @@ pub fn by_region(records: &[RunRecord]) -> Option<Figure> {
         x,
         Scale::Linear { low: 0.0, high: 1.0 },
     );
-    let across = unit_text(unit);
-    for (n, (panel, pairs)) in grid.panels.iter().zip(&all).enumerate() {
+    grid.labels(&mut canvas.svg, &unit_text(unit));
+    for (panel, pairs) in grid.panels.iter().zip(&all) {
         // Room for the regions' names.
-        let names = 64.0;
+        let names = 44.0;
         let panel = Panel { left: panel.left + names, width: panel.width - names, ..panel.clone() };
-        let last = n + 2 >= all.len();
-        panel.draw_x(&mut canvas.svg, if last { &across } else { "" });
-        let (at, style) = ((panel.left, panel.top - 8.0), TextStyle::NOTE.bold().colour(theme::INK));
-        canvas.svg.text(at, style, &records[n].plan.name);
+        panel.draw_x(&mut canvas.svg, "");
         for (row, [mean, _]) in pairs.iter().enumerate() {
             let y = panel.top + row as f64 * ROW;
-            let label = TextStyle { size: 10.0, ..TextStyle::NOTE.at(Anchor::End) };
-            canvas.svg.text((panel.left - 6.0, y + ROW - 3.5), label, &mean.names[1]);
+            let label = TextStyle { size: 11.0, ..TextStyle::NOTE.at(Anchor::End) };
+            let name = theme::shortened(&mean.names[1], label.size, names + PANEL_LEFT - 8.0);
+            canvas.svg.text((panel.left - 6.0, y + ROW - 3.5), label, &name);
             let mut sum = 0.0;
             for part in &parts {
                 let value = mean.mean[*part as usize] / unit.ns as f64;
@@ -151,7 +149,7 @@ pub fn by_region(records: &[RunRecord]) -> Option<Figure> {
 }
 
 /// Height of a region's row where every run has a panel.
-const ROW: f64 = 12.0;
+const ROW: f64 = 13.0;
 
 /// The regions of a run with their mean totals.
 fn regions_of(run: &RunRecord) -> Vec<(f64, [Bar; 2])> {
@@ -250,7 +248,7 @@ fn figure(
             group_start: bar.first,
         }
     };
-    let mut canvas = Canvas::new(title, subtitle);
+    let mut canvas = Canvas::column(title, subtitle);
     canvas.legend(&part_legend(&parts));
     stacked_rows(&mut canvas, &bars.iter().map(row).collect::<Vec<Row>>(), &unit_text(unit));
     Some(Figure {

@@ -44,10 +44,10 @@ pub fn journeys(records: &[RunRecord]) -> Option<Figure> {
         }
     }
     let subtitle = "Share of journeys (%) by time from the start until the user learns of completion";
-    let mut canvas = Canvas::new("How long journeys take", subtitle);
+    let mut canvas = Canvas::column("How long journeys take", subtitle);
     canvas.legend(&grid::legend(records));
     let x = Scale::log_around([seconds(least.max(1)), seconds(most.max(2))].into_iter());
-    let height = if kinds.len() > 1 { 400.0 } else { 240.0 };
+    let height = if kinds.len() > 1 { 240.0 } else { 200.0 };
     let grid = Grid::new(&mut canvas, kinds.clone(), height, x, Scale::Linear { low: 0.0, high: 100.0 });
     grid.axes(&mut canvas.svg, "journeys (%)", "time (s)");
     for (panel, kind) in grid.panels.iter().zip(&kinds) {
@@ -110,7 +110,7 @@ pub fn inventories(records: &[RunRecord]) -> Option<Figure> {
             bridges.push(inventory.bridge);
         }
     }
-    let mut canvas = Canvas::new(
+    let mut canvas = Canvas::column(
         "Relayer liquidity",
         "As a share of total pool liquidity, summed over rollups and tokens",
     );

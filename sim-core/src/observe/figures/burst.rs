@@ -75,7 +75,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         records.iter().filter_map(|record| Some((record, burst::summarise(record)?))).collect();
     let (first, _) = arms.first()?;
     let (plan, slot_ns, last_slot) = burst::burst_of(first)?;
-    let mut canvas = Canvas::new(
+    let mut canvas = Canvas::column(
         "Who pays for a burst of demand",
         &format!(
             "Median price paid, by time of submission; the burst lasts from {} to {} s",

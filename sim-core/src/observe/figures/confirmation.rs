@@ -66,13 +66,13 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let whose = whose(records, "Every run");
     let by = if several { "" } else { ", by the user's region" };
     let subtitle = format!("{whose}; from transaction submission{by}");
-    let mut canvas = Canvas::new("How long users wait", &subtitle);
+    let mut canvas = Canvas::column("How long users wait", &subtitle);
     let item = |(n, curve): &(usize, &Curve)| {
         LegendItem::new(&curve.name, theme::series_colour(*n), Swatch::Line(theme::series_dash(*n)))
     };
     canvas.legend(&if several { legend(records) } else { drawn.iter().map(item).collect() });
     let x = Scale::from_zero(unit.of(shown));
-    let panels = Panel::row(&mut canvas, 2, 280.0, x, Scale::Linear { low: 0.0, high: 100.0 });
+    let panels = [0; 2].map(|_| Panel::below(&mut canvas, 150.0, x, Scale::Linear { low: 0.0, high: 100.0 }));
     for (which, (panel, label)) in panels.iter().zip(["included", "final"]).enumerate() {
         panel.draw_y(&mut canvas.svg, &format!("transactions {label} (%)"));
         panel.draw_x(&mut canvas.svg, &format!("time since submission ({})", unit.name));
@@ -88,7 +88,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     Some(Figure {
         name: "confirmation",
         title: "How long users wait".to_owned(),
-        see: "Waiting for the next slot adds a delay that is uniform over one slot. If the left panel has a long tail, the \
+        see: "Waiting for the next slot adds a delay that is uniform over one slot. If the upper panel has a long tail, the \
              mempool was full or transactions were outbid. If a curve ends below 100 %, some transactions had not reached that \
              stage when the run ended."
             .to_owned(),

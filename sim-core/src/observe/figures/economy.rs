@@ -18,11 +18,14 @@ const POINTS_MAX: u64 = 300;
 /// By step of time: the highest base fee, wei, and when it was paid, ns.
 type Steps = SortedMap<u64, (u64, u64)>;
 
-fn legend(names: impl Iterator<Item = impl Into<String>>) -> Vec<LegendItem> {
-    names
-        .enumerate()
-        .map(|(n, name)| LegendItem::new(name, theme::series_colour(n), Swatch::Square))
-        .collect()
+fn legend(names: impl Iterator<Item = (impl Into<String>, usize)>) -> Vec<LegendItem> {
+    names.map(|(name, colour)| LegendItem::new(name, theme::series_colour(colour), Swatch::Square)).collect()
+}
+
+/// The position of a rollup's colour, the same in every figure: that among the run's rollups, after the L1's.
+fn colour_of(run: &RunRecord, chain: u32, rollup: u32) -> usize {
+    let earlier = run.plan.rollups.iter().take((chain as usize).saturating_sub(run.plan.chains.len()));
+    1 + earlier.map(|fleet| fleet.count as usize).sum::<usize>() + rollup as usize
 }
 
 /// Each venue's share of the actions and of the liquidity, arm by arm.
@@ -37,13 +40,15 @@ pub fn shares(records: &[RunRecord]) -> Option<Figure> {
         "queue (s)",
         "bottleneck",
     ]);
-    let (mut names, mut rows) = (Vec::new(), Vec::new());
+    let (mut names, mut rows) = (Vec::<(String, usize)>::new(), Vec::new());
     for run in records.iter().filter(|run| !run.rollups.venues.is_empty()) {
         let mut pieces = [Vec::new(), Vec::new()];
         for venue in VenueView::all(run) {
             let (name, own) = (venue.name(), venue.record);
-            names.extend((!names.contains(&name)).then(|| name.clone()));
-            let colour = theme::series_colour(names.iter().position(|known| *known == name)?);
+            if names.iter().all(|(known, _)| *known != name) {
+                names.push((name.clone(), colour_of(run, own.chain, own.rollup)));
+            }
+            let colour = theme::series_colour(names.iter().find(|(known, _)| *known == name)?.1);
             for (pieces, share) in pieces.iter_mut().zip([venue.share().unwrap_or(0.0), own.liquidity_share])
             {
                 pieces.push(Piece {
@@ -79,8 +84,8 @@ pub fn shares(records: &[RunRecord]) -> Option<Figure> {
     }
     rows.first()?;
     let title = "Where users and liquidity are";
-    let mut canvas = Canvas::new(title, "Share of each venue");
-    canvas.legend(&legend(names.iter()));
+    let mut canvas = Canvas::column(title, "Share of each venue");
+    canvas.legend(&legend(names.into_iter()));
     stacked_rows(&mut canvas, &rows, "share (%)");
     Some(Figure {
         name: "venue-shares",
@@ -131,8 +136,8 @@ pub fn regions(records: &[RunRecord]) -> Option<Figure> {
     }
     rows.first()?;
     let title = "What an action costs, by region";
-    let mut canvas = Canvas::new(title, &format!("Mean without pool fees; {}", drawn.plan.name));
-    canvas.legend(&legend(PARTS.into_iter()));
+    let mut canvas = Canvas::column(title, &format!("Mean without pool fees; {}", drawn.plan.name));
+    canvas.legend(&legend(PARTS.into_iter().zip(0..)));
     stacked_rows(&mut canvas, &rows, "cost per action (gwei)");
     Some(Figure {
         name: "costs-by-region",
@@ -148,7 +153,7 @@ pub fn regions(records: &[RunRecord]) -> Option<Figure> {
 /// The base fees of the busiest rollups over time, if any of them moves.
 pub fn base_fees(records: &[RunRecord]) -> Option<Figure> {
     let (mut series, mut moves) = (Vec::new(), false);
-    for run in records {
+    for (arm, run) in records.iter().enumerate() {
         let step_ns = (run.end_ns / POINTS_MAX).max(1);
         // By rollup, with the number of its transactions.
         let mut fees: SortedMap<(u32, u32), (u64, Steps)> = SortedMap::new();
@@ -166,7 +171,14 @@ pub fn base_fees(records: &[RunRecord]) -> Option<Figure> {
             let name = economy::name(run, chain, rollup);
             let name = if records.len() > 1 { format!("{}: {name}", run.plan.name) } else { name };
             let points = steps.into_values().map(|(wei, ns)| [ns as f64 / 1e9, wei as f64 / 1e9]);
-            series.push(Series::line(series.len(), points).named(name));
+            // Dashes tell the arms of several rollups apart.
+            let is_alone = run.plan.rollups.iter().map(|fleet| u64::from(fleet.count)).sum::<u64>() == 1;
+            let style = match records.len() {
+                2.. if is_alone => arm,
+                ..=theme::DASHES => colour_of(run, chain, rollup) % theme::COLOURS + arm * theme::COLOURS,
+                _ => series.len(),
+            };
+            series.push(Series::line(style, points).named(name));
         }
     }
     let chart =
@@ -177,7 +189,7 @@ pub fn base_fees(records: &[RunRecord]) -> Option<Figure> {
         title: title.to_owned(),
         see: "A base fee rises while a rollup uses more gas than its target, and falls back to its minimum otherwise.".to_owned(),
         how: "The highest base fee that a transaction paid in each short interval, for the rollups with the most transactions.".to_owned(),
-        svg: chart.svg(title, "Per unit of gas", 260.0),
+        svg: chart.svg(title, "Per unit of gas", 200.0),
         table: chart.table(),
     })
 }

@@ -55,8 +55,10 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     }
 
     let whose = whose(records, "Every run");
-    let mut canvas =
-        Canvas::new("Gas and the base fee", &format!("{whose}; blocks on the canonical chain, gas in Mgas"));
+    let mut canvas = Canvas::column(
+        "Gas and the base fee",
+        &format!("{whose}; blocks on the canonical chain, gas in Mgas"),
+    );
     let mut above = vec![
         LegendItem::new("gas used", BAR, Swatch::Square),
         LegendItem::new("gas limit", theme::LIMIT, Swatch::Line("5 4")),

@@ -1,8 +1,8 @@
 //! Small multiples: a panel a run, all of one shape and one scale, so that runs are compared at a glance.
 
-use crate::observe::plot::canvas::{Canvas, LegendItem, MARGIN, PANEL_LEFT, Panel, Swatch};
+use crate::observe::plot::canvas::{Canvas, LegendItem, PANEL_LEFT, Panel, Swatch};
 use crate::observe::plot::scale::Scale;
-use crate::observe::plot::svg::{Svg, TextStyle};
+use crate::observe::plot::svg::{Anchor, Svg, TextStyle};
 use crate::observe::plot::theme;
 use crate::observe::record::RunRecord;
 
@@ -12,6 +12,11 @@ const HEAD: f64 = 28.0;
 const FOOT: f64 = 26.0;
 /// Space below the last row for the name of the horizontal axis.
 const LABEL: f64 = 16.0;
+
+/// The style of a panel's name.
+pub(super) const NAME: TextStyle = TextStyle::NOTE.bold().colour(theme::INK);
+/// The least width of a panel with its ticks.
+const NARROWEST: f64 = 200.0;
 
 /// Panels in rows.
 pub struct Grid {
@@ -32,7 +37,7 @@ pub fn columns(panels: usize) -> usize {
 impl Grid {
     /// A panel for every name below everything drawn; takes the room it needs. One alone is as high as `alone`, others are half of that.
     pub fn new(canvas: &mut Canvas, names: Vec<String>, alone: f64, x: Scale, y: Scale) -> Self {
-        let columns = columns(names.len());
+        let columns = columns(names.len()).min((canvas.svg.inner_width() / NARROWEST) as usize);
         Self::with_columns(canvas, names, columns, if columns == 1 { alone } else { alone / 2.0 }, x, y)
     }
 
@@ -45,34 +50,45 @@ impl Grid {
         x: Scale,
         y: Scale,
     ) -> Self {
-        let each = (theme::WIDTH - 2.0 * MARGIN) / columns as f64;
-        let row = HEAD + height + FOOT;
+        let each = canvas.svg.inner_width() / columns as f64;
+        let head = HEAD + names.iter().map(|name| NAME.extra_height(name, each - 14.0)).fold(0.0, f64::max);
+        let (top, row) = (canvas.free_top(), head + height + FOOT);
         let panel = |n: usize| Panel {
-            left: MARGIN + each * (n % columns) as f64 + PANEL_LEFT,
-            top: canvas.top + HEAD + row * (n / columns) as f64,
+            left: canvas.svg.edges().0 + each * (n % columns) as f64 + PANEL_LEFT,
+            top: top + head + row * (n / columns) as f64,
             width: each - PANEL_LEFT - 14.0,
             height,
             x,
             y,
         };
         let panels: Vec<Panel> = (0..names.len()).map(panel).collect();
-        canvas.top += row * names.len().div_ceil(columns) as f64 + LABEL;
+        canvas.top = top + row * names.len().div_ceil(columns) as f64 + LABEL;
         Self { panels, names }
     }
 
     /// Draws axes and names; `vertical` says what goes up, `across` what goes along the last row.
     pub fn axes(&self, svg: &mut Svg, vertical: &str, across: &str) {
-        let last = self.panels.last().map_or(0.0, |panel| panel.top);
-        let alone = self.panels.len() == 1;
-        for (panel, name) in self.panels.iter().zip(&self.names) {
-            panel.draw_y(svg, if alone { vertical } else { "" });
-            panel.draw_x(svg, if panel.top == last { across } else { "" });
-            if !alone {
-                let name = theme::shortened(name, theme::TICK_SIZE, panel.width + PANEL_LEFT);
-                let at = (panel.left - PANEL_LEFT + 6.0, panel.top - 12.0);
-                svg.text(at, TextStyle::NOTE.bold().colour(theme::INK), &name);
-            }
+        if let [only] = &self.panels[..] {
+            only.draw_y(svg, vertical);
+            return only.draw_x(svg, across);
         }
+        for panel in &self.panels {
+            panel.draw_y(svg, "");
+            panel.draw_x(svg, "");
+        }
+        self.labels(svg, across);
+    }
+
+    /// Draws the name of each panel, and that of the horizontal axis once below them.
+    pub(super) fn labels(&self, svg: &mut Svg, across: &str) {
+        for (panel, name) in self.panels.iter().zip(&self.names) {
+            let width = panel.width + PANEL_LEFT;
+            let at = (panel.left - PANEL_LEFT + 6.0, panel.top - 12.0 - NAME.extra_height(name, width));
+            svg.paragraph(at, NAME, name, width);
+        }
+        let (bottom, width) = (self.panels.last().map_or(0.0, Panel::bottom), svg.inner_width());
+        let at = (svg.edges().0 + width / 2.0, bottom + 36.0);
+        svg.paragraph(at, TextStyle::NOTE.at(Anchor::Middle), across, width);
     }
 }
 

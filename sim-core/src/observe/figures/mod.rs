@@ -7,6 +7,8 @@ mod arms;
 pub mod breakdown;
 pub mod bridges;
 pub mod burst;
+mod changes;
+mod choice;
 pub mod confirmation;
 pub mod economy;
 pub mod gas;
@@ -19,6 +21,8 @@ pub mod roofline;
 pub mod timeline;
 pub mod votes;
 pub mod welfare;
+
+pub use choice::chosen;
 
 use super::answer::Subject;
 use super::answer::blocks::Blocks;
@@ -109,10 +113,10 @@ fn of_metric(metric: &Metric) -> Option<&'static str> {
 }
 
 /// [All figures](all), led by the one that shows the first metric of an answer's table. Those show the first seed, so the
-/// arms with their confidence intervals come before them.
+/// arms' changes and their values, with confidence intervals, come before them.
 pub fn about(records: &[RunRecord], outcome: &Outcome) -> Vec<Figure> {
     let mut figures = all(records);
-    let wanted = outcome.metrics.first().and_then(|name| of_metric(outcome.metric(name)?));
+    let wanted = outcome.main_metric().and_then(of_metric);
     let own = figures.iter().position(|figure| Some(figure.name) == wanted);
     if let Some(at) = own {
         figures[..=at].rotate_right(1);
@@ -122,7 +126,15 @@ pub fn about(records: &[RunRecord], outcome: &Outcome) -> Vec<Figure> {
     if has_intervals || own.is_none() && outcome.arms.len() > 1 {
         figures.splice(0..0, arms::figure(outcome));
     }
+    figures.splice(0..0, changes::figure(outcome));
     figures
+}
+
+impl Figure {
+    /// Whether it shows all seeds, and not only the first.
+    pub(crate) fn covers_all_seeds(&self) -> bool {
+        [changes::NAME, arms::NAME].contains(&self.name)
+    }
 }
 
 /// Whether the figures of the chain itself are beside the question: it carries rollups and nothing else.

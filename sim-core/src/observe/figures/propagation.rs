@@ -11,8 +11,6 @@ use crate::observe::record::{BlockRecord, NodeBlockRecord, RunRecord};
 use crate::observe::stats::Sample;
 
 const ARRIVED_DASH: &str = "5 3";
-/// Runs that have a colour of their own.
-const COLOURS: usize = 10;
 
 /// The figure; `None` without measured blocks.
 pub fn figure(records: &[RunRecord]) -> Option<Figure> {
@@ -47,13 +45,13 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     }
 
     // With so many runs that colours repeat, dashes tell runs apart and each stage needs a panel of its own.
-    let apart = records.len() > COLOURS;
+    let apart = records.len() > theme::COLOURS;
     let subtitle = if apart {
         "Share of nodes that hold the block, and that have executed it"
     } else {
         "Share of nodes that hold the block (dashed) and have executed it (solid)"
     };
-    let mut canvas = Canvas::new("How fast a block reaches the nodes", subtitle);
+    let mut canvas = Canvas::column("How fast a block reaches the nodes", subtitle);
     let mut legend = grid::legend(records);
     for (label, dash) in [("arrived", ARRIVED_DASH), ("verified", "")] {
         if !apart && curves.iter().any(|(_, stage, _)| *stage == label) {
@@ -68,7 +66,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
             continue;
         }
         let (x, y) = (Scale::from_zero(unit.of(shown)), Scale::Linear { low: 0.0, high: 100.0 });
-        let panel = Panel::below(&mut canvas, if apart { 220.0 } else { 320.0 }, x, y);
+        let panel = Panel::below(&mut canvas, if apart { 160.0 } else { 220.0 }, x, y);
         let what = if apart {
             format!("nodes where it has {} (%)", stages[0])
         } else {

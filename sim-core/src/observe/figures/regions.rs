@@ -2,15 +2,15 @@
 //! small one each, in the same colours.
 
 use super::Figure;
-use super::grid::{columns, whose};
+use super::grid::{NAME, whose};
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math::sqrt;
 use crate::observe::format;
 use crate::observe::latency::timed_node_blocks;
-use crate::observe::plot::canvas::{Canvas, MARGIN};
+use crate::observe::plot::canvas::Canvas;
 use crate::observe::plot::map::{self, Place};
 use crate::observe::plot::scale::TimeUnit;
-use crate::observe::plot::svg::{Svg, TextStyle};
+use crate::observe::plot::svg::Svg;
 use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::plot::theme;
 use crate::observe::record::RunRecord;
@@ -87,7 +87,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         ),
         latitude: region.at[0],
         longitude: region.at[1],
-        radius: 4.0 + 13.0 * sqrt(region.nodes as f64 / largest),
+        radius: 3.0 + 7.0 * sqrt(region.nodes as f64 / largest),
         colour: median(region).map_or_else(|| theme::GRID.to_owned(), |ns| theme::sequential(share(ns))),
     };
     let places = |run: &Vec<Region>| -> Vec<Place> {
@@ -99,19 +99,19 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let whose = whose(records, "Every run");
     let subtitle =
         format!("{whose}; area of a circle: nodes, colour: median arrival since the start of the slot");
-    let mut canvas = Canvas::new("When blocks reach the regions", &subtitle);
+    let mut canvas = Canvas::column("When blocks reach the regions", &subtitle);
     map::colour_bar(&mut canvas, "median arrival", &format::duration(least), &format::duration(most));
     if runs.len() == 1 {
         map::draw(&mut canvas, &places(&runs[0]));
     } else {
-        let columns = columns(runs.len());
-        let width = (theme::WIDTH - 2.0 * MARGIN) / columns as f64 - 10.0;
-        let row = 28.0 + small_height(width);
+        let (columns, width) = (2, canvas.svg.inner_width() / 2.0 - 10.0);
+        let extra = |run: &RunRecord| NAME.extra_height(&run.plan.name, width);
+        let head = 28.0 + records.iter().map(extra).fold(0.0, f64::max);
+        let row = head + small_height(width);
         for (n, (run, regions)) in records.iter().zip(&runs).enumerate() {
-            let left = MARGIN + (width + 10.0) * (n % columns) as f64;
-            let top = canvas.top + 28.0 + row * (n / columns) as f64;
-            let name = theme::shortened(&run.plan.name, theme::TICK_SIZE, width);
-            canvas.svg.text((left, top - 7.0), TextStyle::NOTE.bold().colour(theme::INK), &name);
+            let left = canvas.svg.edges().0 + (width + 10.0) * (n % columns) as f64;
+            let top = canvas.top + head + row * (n / columns) as f64;
+            canvas.svg.paragraph((left, top - 7.0 - extra(run)), NAME, &run.plan.name, width);
             small(&mut canvas.svg, (left, top), width, &places(regions));
         }
         canvas.top += row * runs.len().div_ceil(columns) as f64 + 8.0;
@@ -154,6 +154,6 @@ fn small(svg: &mut Svg, (left, top): (f64, f64), width: f64, places: &[Place]) {
             top + (NORTH - place.latitude.clamp(SOUTH, NORTH)) * scale,
         );
         let tip = format!("{}: {}", place.name, place.note);
-        svg.circle(at, (place.radius * 0.6).max(3.0), &place.colour, 0.95, &tip);
+        svg.circle(at, (place.radius * 0.7).max(2.5), &place.colour, 0.95, &tip);
     }
 }

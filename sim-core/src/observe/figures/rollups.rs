@@ -51,7 +51,7 @@ pub fn labels(records: &[RunRecord]) -> Option<Figure> {
     }
     let whose = grid::whose(records, "Every run");
     let subtitle = format!("{whose}; share of transactions (%) by time since submission, at the user's node");
-    let mut canvas = Canvas::new("What users of rollups wait for", &subtitle);
+    let mut canvas = Canvas::column("What users of rollups wait for", &subtitle);
     // Labels that nobody got, such as proofs where there are none, have no line.
     let shown = LABELS.into_iter().chain([DERIVED]).enumerate().filter(|(_, label)| {
         all.iter()
@@ -108,7 +108,7 @@ pub fn blobs(records: &[RunRecord]) -> Option<Figure> {
             ]);
         }
     }
-    let mut canvas = Canvas::new("Blobs and their price", "Blocks on the L1's canonical chain");
+    let mut canvas = Canvas::column("Blobs and their price", "Blocks on the L1's canonical chain");
     canvas.legend(&grid::legend(records));
     let chart = |y: Axis, value: fn(&BlobBlockRecord) -> f64| {
         let lines = arms.iter().enumerate();
@@ -186,7 +186,7 @@ pub fn scale(records: &[RunRecord]) -> Option<Figure> {
     }
     points.cold_sort_by(|a, b| a.0.total_cmp(&b.0));
     let mut canvas =
-        Canvas::new("What the number of rollups changes", "One point per arm; same demand in all");
+        Canvas::column("What the number of rollups changes", "One point per arm; same demand in all");
     canvas.legend(&[
         LegendItem::new("used", theme::series_colour(3), Swatch::Dot),
         LegendItem::new("with a batch on the L1", theme::series_colour(1), Swatch::Dot),
@@ -211,7 +211,7 @@ pub fn scale(records: &[RunRecord]) -> Option<Figure> {
         let x = upper.px(same[0].0 as f64).clamp(upper.left + 40.0, upper.right() - 40.0);
         for (row, (_, name)) in same.iter().enumerate() {
             let y = upper.bottom() - 8.0 - 13.0 * (row as f64 + 3.0 * (n % 2) as f64);
-            canvas.svg.text((x, y), TextStyle::NOTE.at(Anchor::Middle).halo(), name);
+            canvas.svg.optional_text((x, y), TextStyle::NOTE.at(Anchor::Middle).halo(), name);
         }
     }
     Some(Figure {

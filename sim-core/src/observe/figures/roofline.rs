@@ -59,7 +59,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
 
     // Pace in Mbit/s of something that takes so many ns per byte.
     let pace = |ns_per_byte: f64| 8e3 / ns_per_byte;
-    let mut canvas = Canvas::new(
+    let mut canvas = Canvas::column(
         "Roofline: network time versus execution time",
         "Each dot is a block; left of a ridge the network takes longer, right of it execution",
     );
@@ -91,7 +91,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let x = Scale::log_around(dots.iter().map(|d| d.intensity).chain(ridges.into_iter().flatten()));
     let roofs = ridges.into_iter().flatten().map(|ns| pace(ns) * 2.0);
     let y = Scale::log_around(dots.iter().filter_map(|d| d.pace).chain(roofs));
-    let panel = Panel::below(&mut canvas, 330.0, x, y);
+    let panel = Panel::below(&mut canvas, 240.0, x, y);
 
     let ((left, right), (floor, ceiling)) = (x.ends(), y.ends());
     if let Some(ridge) = network.or(machine) {
@@ -99,10 +99,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         canvas.svg.rect((panel.left, panel.top, at - panel.left, panel.height), "#eef5fb", "");
         canvas.svg.rect((at, panel.top, panel.right() - at, panel.height), "#fdf3e9", "");
     }
-    panel.draw_y(
-        &mut canvas.svg,
-        "pace of a block: its bytes over the time from publication to verified by 95 % (Mbit/s)",
-    );
+    panel.draw_y(&mut canvas.svg, "bytes over the time until 95 % have verified them (Mbit/s)");
     panel.draw_x(&mut canvas.svg, "execution per byte on the wire (ns/byte)");
     // The execution roof, cut at the panel's edges.
     let (from, to) = (left.max(8e3 / ceiling), right.min(8e3 / floor));
@@ -143,18 +140,18 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         let text = format!("{label}: {} ns/byte", format::three_digits(ridge));
         let near_end = panel.right() - at < theme::text_width(&text, theme::TICK_SIZE) + 10.0;
         let (anchor, shift) = if near_end { (Anchor::End, -6.0) } else { (Anchor::Start, 6.0) };
-        canvas.svg.text((at + shift, y), TextStyle::NOTE.at(anchor).halo(), &text);
+        canvas.svg.optional_text((at + shift, y), TextStyle::NOTE.at(anchor).halo(), &text);
     }
     if let Some(ridge) = network.or(machine) {
         let (at, y) = (panel.px(ridge), panel.bottom() - 10.0);
         let style = TextStyle::NOTE.bold().halo();
         if at - panel.left > 120.0 {
             let colour = theme::resource_colour(Resource::Uplink);
-            canvas.svg.text((panel.left + 8.0, y), style.colour(colour), "network dominates");
+            canvas.svg.optional_text((panel.left + 8.0, y), style.colour(colour), "network dominates");
         }
         if panel.right() - at > 120.0 {
             let style = style.at(Anchor::End).colour(theme::resource_colour(Resource::Execution));
-            canvas.svg.text((panel.right() - 8.0, y), style, "execution dominates");
+            canvas.svg.optional_text((panel.right() - 8.0, y), style, "execution dominates");
         }
     }
     Some(Figure {

@@ -80,7 +80,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let whose = whose(records, "Every run");
     let subtitle =
         format!("{whose}; time since the start of the slot ({}), each bar starts there", unit.name);
-    let mut canvas = Canvas::new("What happens in a slot", &subtitle);
+    let mut canvas = Canvas::column("What happens in a slot", &subtitle);
     let mut legend: Vec<LegendItem> =
         STAGES.iter().map(|&(label, colour)| LegendItem::new(label, colour, Swatch::Square)).collect();
     if all().all(|b| b.verified_quantiles_ns[2].is_none()) {
@@ -97,7 +97,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     }
     canvas.legend(&legend);
     let x = Scale::Linear { low: f64::from(first) - 0.7, high: f64::from(last) + 0.7 };
-    let grid = Grid::new(&mut canvas, names(records), 300.0, x, Scale::from_zero(unit.of(shown)));
+    let grid = Grid::new(&mut canvas, names(records), 220.0, x, Scale::from_zero(unit.of(shown)));
     grid.axes(&mut canvas.svg, &format!("time since the start of the slot ({})", unit.name), "slot");
     for (panel, (run, blocks)) in grid.panels.iter().zip(&runs) {
         let limits = limits(run, longest);
@@ -107,7 +107,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
             canvas.svg.line((panel.left, y), (panel.right(), y), theme::LIMIT, 1.2, "5 4");
             if records.len() == 1 {
                 let style = TextStyle::NOTE.at(Anchor::End).colour(theme::LIMIT).halo();
-                canvas.svg.text((panel.right() - 2.0, y - 5.0), style, label);
+                canvas.svg.optional_text((panel.right() - 2.0, y - 5.0), style, label);
             }
         }
     }
@@ -136,7 +136,7 @@ fn draw(svg: &mut Svg, panel: &Panel, blocks: &[&BlockRecord], warm_up: u32, uni
         let to = panel.px(f64::from(end) + 0.5);
         svg.rect((panel.left, panel.top, to - panel.left, panel.height), theme::SHADE, "warm-up");
         if to - panel.left > 54.0 {
-            svg.text((panel.left + 5.0, panel.top + 14.0), TextStyle::NOTE, "warm-up");
+            svg.optional_text((panel.left + 5.0, panel.top + 14.0), TextStyle::NOTE, "warm-up");
         }
     }
     let (low, high) = panel.x.ends();

@@ -57,7 +57,7 @@ pub fn costs(records: &[RunRecord]) -> Option<Figure> {
     let all = || arms.iter().flat_map(|(_, points, _)| points.iter().copied());
     all().next()?;
     let subtitle = "Median by size of the swap; relative to the pool price just before";
-    let mut canvas = Canvas::new("What a swap costs", subtitle);
+    let mut canvas = Canvas::column("What a swap costs", subtitle);
     canvas.legend(&grid::legend(records));
     let x = Scale::log_around(all().map(|(size, _)| size));
     let x = Axis::fixed("size of the swap, as a share of total liquidity", "", x);
@@ -65,11 +65,11 @@ pub fn costs(records: &[RunRecord]) -> Option<Figure> {
         Series::line(n, points.iter().map(|(size, cost)| [*size, cost * 100.0]))
     };
     let without_gas = arms.iter().map(|(n, points, _)| line(*n, points));
-    Chart::new(x.clone(), Axis::log("cost", "%"), without_gas).draw(&mut canvas, 260.0);
+    Chart::new(x.clone(), Axis::log("cost", "%"), without_gas).draw(&mut canvas, 170.0);
     let with_gas =
         Chart::new(x, Axis::log("cost with gas", "%"), arms.iter().map(|(n, _, points)| line(*n, points)));
     if !with_gas.is_empty() {
-        with_gas.draw(&mut canvas, 260.0);
+        with_gas.draw(&mut canvas, 170.0);
     }
     Some(Figure {
         name: "trade-costs",
@@ -134,7 +134,8 @@ pub fn mispricing(records: &[RunRecord]) -> Option<Figure> {
         }
     }
     let most = arms.iter().filter_map(|(_, sample)| sample.percentile(990)).max()?;
-    let mut canvas = Canvas::new("Price deviation", "Pools of all rollups relative to the reference price");
+    let mut canvas =
+        Canvas::column("Price deviation", "Pools of all rollups relative to the reference price");
     canvas.legend(&grid::legend(records));
     let percent = |ppb: u64| ppb as f64 / 1e7;
     let x = Axis::fixed("deviation from the reference price", "%", Scale::from_zero(percent(most)));

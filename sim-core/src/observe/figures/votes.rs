@@ -11,9 +11,6 @@ use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::plot::theme;
 use crate::observe::record::{NodeRecord, RunRecord};
 
-/// Bars of more runs than this need the page's whole width.
-const BESIDE: usize = 6;
-
 /// Groups of nodes by one property: their names, and what part of their due votes each run missed, %.
 struct Groups {
     /// As in the table.
@@ -103,7 +100,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         }
     }
 
-    let mut canvas = Canvas::new("Who misses votes", "Share of due votes that were missed or late");
+    let mut canvas = Canvas::column("Who misses votes", "Share of due votes that were missed or late");
     let item = |(n, name): (usize, String)| LegendItem::new(name, theme::series_colour(n), Swatch::Square);
     if records.len() > 1 {
         canvas.legend(&names(records).into_iter().enumerate().map(item).collect::<Vec<LegendItem>>());
@@ -111,23 +108,18 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let shares = || all.iter().flat_map(|by| &by.groups).flat_map(|(_, shares)| shares.iter().flatten());
     let y = Scale::from_zero(shares().fold(0.1, |most: f64, share| most.max(*share)));
     let x = Scale::Linear { low: 0.0, high: 1.0 };
-    let panels: Vec<Panel> = if records.len() <= BESIDE {
-        Panel::row(&mut canvas, all.len(), 240.0, x, y)
-    } else {
-        all.iter().map(|_| Panel::below(&mut canvas, 200.0, x, y)).collect()
-    };
-    for (panel, Groups { floor, groups, .. }) in panels.iter().zip(&all) {
+    for Groups { floor, groups, .. } in &all {
+        let panel = &Panel::below(&mut canvas, 150.0, x, y);
         panel.draw_y(&mut canvas.svg, "missed or late votes (%)");
         let (names, values): (Vec<String>, Vec<Vec<Option<f64>>>) = groups.iter().cloned().unzip();
         let tip =
             |g: usize, s: usize, value: f64| format!("{}, {}: {value:.2} %", records[s].plan.name, names[g]);
         grouped_columns(&mut canvas.svg, panel, &names, &values, &tip);
         panel.draw_floor(&mut canvas.svg, "");
-        // Crowded names take two lines, and the title stands below both.
-        let at = (panel.left + panel.width / 2.0, panel.bottom() + 44.0);
+        // Names may wrap.
+        let at = (panel.left + panel.width / 2.0, canvas.svg.text_bottom() + 16.0);
         canvas.svg.text(at, TextStyle::NOTE.at(Anchor::Middle), floor);
     }
-    canvas.top += 8.0;
     let slope =
         if equal { "" } else { "; if the share falls with stake, the parameters disadvantage small stakers" };
     let deciles = if equal {

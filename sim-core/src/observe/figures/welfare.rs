@@ -56,8 +56,8 @@ pub fn block_space(records: &[RunRecord]) -> Option<Figure> {
     if bars.is_empty() {
         return None;
     }
-    let subtitle = "Gas of the rollups' blocks and fees for it; the number is the searchers' share";
-    let mut canvas = Canvas::new("Who uses the block space, and who pays for it", subtitle);
+    let subtitle = "Gas of the rollups' blocks, and the fees for it";
+    let mut canvas = Canvas::column("Who uses the block space, and who pays for it", subtitle);
     let legend = Party::ALL.iter().enumerate();
     let legend =
         legend.map(|(n, party)| LegendItem::new(party.name(), theme::series_colour(n), Swatch::Square));
@@ -90,7 +90,7 @@ fn pair(name: &str, welfare: &Welfare) -> [Row; 2] {
                 tip: format!("{}: {}", party.name(), percent(share(*party))),
             })
             .collect(),
-        end: percent(share(Party::Searcher)),
+        end: format!("searchers {}", percent(share(Party::Searcher))),
         group_start,
     };
     [

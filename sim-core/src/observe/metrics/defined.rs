@@ -38,7 +38,7 @@ pub fn defined(definition: &MetricDefinition) -> &'static Metric {
         better: definition.better,
         scope: if definition.describes_rollups() { Scope::Fleet } else { Scope::Chain },
         prominence: Prominence::Key,
-        label: &definition.name,
+        label: interned(&in_words(&definition.name)),
         meaning: interned(&definition.meaning()),
         reader: Reader::Defined { definition, position },
     };
@@ -57,6 +57,11 @@ pub fn defined(definition: &MetricDefinition) -> &'static Metric {
     entries.by_position.extend([&*metric, size]);
     entries.by_definition.insert(definition, metric);
     metric
+}
+
+/// A metric's name as words, without an ending that is the symbol of a unit.
+fn in_words(name: &str) -> String {
+    ["_ms", "_gwei", "_bps"].iter().find_map(|unit| name.strip_suffix(unit)).unwrap_or(name).replace('_', " ")
 }
 
 /// The metric at a position, built-in or defined.

@@ -1,6 +1,6 @@
 //! Bars: stacked along a row, or grouped over named columns.
 
-use super::canvas::{Canvas, MARGIN, Panel};
+use super::canvas::{Canvas, PANEL_FOOT, Panel};
 use super::scale::Scale;
 use super::svg::{Anchor, Svg, TextStyle};
 use super::theme;
@@ -30,37 +30,46 @@ pub struct Row {
     pub group_start: bool,
 }
 
+/// The style of the labels to the left of rows.
+pub(crate) const ROW_LABEL: TextStyle = TextStyle::LABEL.at(Anchor::End);
+
+/// The width at which the labels of rows wrap.
+pub(crate) fn label_width<'a>(canvas: &Canvas, labels: impl Iterator<Item = &'a String>) -> f64 {
+    let widest = labels.map(|label| theme::text_width(label, theme::TEXT_SIZE)).fold(40.0, f64::max);
+    widest.min(0.36 * canvas.svg.inner_width())
+}
+
 /// Draws horizontal stacked bars below everything on the page.
 pub fn stacked_rows(canvas: &mut Canvas, rows: &[Row], axis: &str) {
     const BAR: f64 = 20.0;
     const STEP: f64 = 26.0;
     const GAP: f64 = 10.0;
-    let names = rows.iter().map(|r| theme::text_width(&r.label, theme::TEXT_SIZE)).fold(40.0, f64::max);
+    let names = label_width(canvas, rows.iter().map(|row| &row.label));
+    let step = |row: &Row| STEP.max(ROW_LABEL.extra_height(&row.label, names) + 18.0);
     let ends = rows.iter().map(|r| theme::text_width(&r.end, theme::TEXT_SIZE)).fold(20.0, f64::max);
     let total = |r: &Row| r.pieces.iter().map(|p| p.value).sum::<f64>();
     let most = rows.iter().map(total).fold(0.0, f64::max);
     let groups = rows.iter().skip(1).filter(|r| r.group_start).count() as f64;
-    let names = names.min(250.0);
-    let left = MARGIN + names + 10.0;
+    let (left, right) = (canvas.svg.edges().0 + names + 10.0, canvas.svg.edges().1);
     let panel = Panel {
         left,
-        top: canvas.top + 10.0,
-        width: theme::WIDTH - MARGIN - ends - 12.0 - left,
-        height: rows.len() as f64 * STEP + groups * GAP + 4.0,
+        top: canvas.free_top() + 10.0,
+        width: right - ends - 8.0 - left,
+        height: rows.iter().map(step).sum::<f64>() + groups * GAP + 4.0,
         x: Scale::Linear { low: 0.0, high: if most > 0.0 { most * 1.001 } else { 1.0 } },
         y: Scale::Linear { low: 0.0, high: 1.0 },
     };
-    for tick in panel.x.ticks(6.0) {
+    for tick in panel.x_ticks() {
         let x = panel.px(tick.at);
         canvas.svg.line((x, panel.top), (x, panel.bottom()), theme::GRID, 1.0, "");
     }
-    let mut y = panel.top + 3.0;
+    let mut top = panel.top;
     for (i, row) in rows.iter().enumerate() {
         if i > 0 && row.group_start {
-            y += GAP;
+            top += GAP;
         }
-        let label = theme::shortened(&row.label, theme::TEXT_SIZE, names + 1.0);
-        canvas.svg.text((left - 10.0, y + 14.5), TextStyle::LABEL.at(Anchor::End), &label);
+        let y = top + (step(row) - BAR) / 2.0;
+        canvas.svg.centred_paragraph((left - 10.0, y + BAR / 2.0), ROW_LABEL, &row.label, names);
         let mut sum = 0.0;
         for piece in &row.pieces {
             let (from, to) = (panel.px(sum), panel.px(sum + piece.value));
@@ -70,7 +79,7 @@ pub fn stacked_rows(canvas: &mut Canvas, rows: &[Row], axis: &str) {
             sum += piece.value;
         }
         canvas.svg.text((panel.px(sum) + 7.0, y + 14.5), TextStyle::LABEL, &row.end);
-        y += STEP;
+        top += step(row);
     }
     panel.draw_x(&mut canvas.svg, axis);
     canvas.top = panel.bottom() + 44.0;
@@ -84,20 +93,21 @@ pub(crate) struct Rows {
 }
 
 impl Rows {
-    /// Draws the labels and the axis below everything on the canvas. `step` is the height of a row.
+    /// Draws the labels and the axis below everything on the canvas. `step` is the least height of a row.
     pub(crate) fn new(canvas: &mut Canvas, labels: &[String], step: f64, x: Scale, axis: &str) -> Self {
-        let widest = labels
-            .iter()
-            .map(|label| theme::text_width(label, theme::TEXT_SIZE))
-            .fold(40.0, f64::max)
-            .min(280.0);
-        let panel = Panel::below(canvas, step * labels.len().max(1) as f64, x, Scale::from_zero(1.0));
-        let left = MARGIN + widest + 10.0;
-        let rows = Self { panel: Panel { left, width: panel.right() - left, ..panel }, step };
+        let width = label_width(canvas, labels.iter());
+        let step =
+            labels.iter().map(|label| ROW_LABEL.extra_height(label, width) + 20.0).fold(step, f64::max);
+        let (left, right) = (canvas.svg.edges().0 + width + 10.0, canvas.svg.edges().1 - 14.0);
+        let (top, height) = (canvas.free_top() + 8.0, step * labels.len().max(1) as f64);
+        let rows = Self {
+            panel: Panel { left, top, width: right - left, height, x, y: Scale::from_zero(1.0) },
+            step,
+        };
+        canvas.top = top + height + PANEL_FOOT;
         rows.panel.draw_x(&mut canvas.svg, axis);
         for (row, label) in labels.iter().enumerate() {
-            let label = theme::shortened(label, theme::TEXT_SIZE, widest);
-            canvas.svg.text((left - 10.0, rows.middle(row) + 4.0), TextStyle::LABEL.at(Anchor::End), &label);
+            canvas.svg.centred_paragraph((left - 10.0, rows.middle(row)), ROW_LABEL, label, width);
         }
         rows
     }
@@ -140,7 +150,7 @@ impl Rows {
         colour: &str,
     ) {
         if let Some((low, high)) = interval {
-            svg.line((self.panel.px(low), y), (self.panel.px(high), y), colour, 2.0, "");
+            self.panel.interval_across(svg, y, [low, high], colour);
         }
         svg.circle((self.panel.px(value), y), 4.0, colour, 1.0, &three_digits(value));
     }
@@ -156,8 +166,6 @@ pub fn grouped_columns(
     tip: &dyn Fn(usize, usize, f64) -> String,
 ) {
     let each = panel.width / groups.len().max(1) as f64;
-    // Names too long for their place go up and down in turn.
-    let crowded = groups.iter().any(|g| theme::text_width(g, theme::TICK_SIZE) > each - 4.0);
     for (g, (name, bars)) in groups.iter().zip(values).enumerate() {
         let bar = (each * 0.76 / bars.len().max(1) as f64).min(46.0);
         let middle = panel.left + (g as f64 + 0.5) * each;
@@ -173,11 +181,10 @@ pub fn grouped_columns(
                 }
                 None => {
                     let style = TextStyle::NOTE.at(Anchor::Middle);
-                    svg.text((x + bar / 2.0, panel.bottom() - 3.0), style, "–");
+                    svg.optional_text((x + bar / 2.0, panel.bottom() - 3.0), style, "–");
                 }
             }
         }
-        let down = if crowded && g % 2 == 1 { 13.0 } else { 0.0 };
-        svg.text((middle, panel.bottom() + 16.0 + down), TextStyle::NOTE.at(Anchor::Middle), name);
+        svg.paragraph((middle, panel.bottom() + 16.0), TextStyle::NOTE.at(Anchor::Middle), name, each - 4.0);
     }
 }

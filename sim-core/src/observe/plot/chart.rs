@@ -307,7 +307,7 @@ impl Chart {
 
     /// A whole SVG document of this chart and its legend.
     pub fn svg(&self, title: &str, subtitle: &str, height: f64) -> String {
-        let mut canvas = Canvas::new(title, subtitle);
+        let mut canvas = Canvas::column(title, subtitle);
         canvas.legend(&self.legend());
         self.draw(&mut canvas, height);
         canvas.finish(8.0, subtitle)

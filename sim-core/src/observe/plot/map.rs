@@ -1,6 +1,6 @@
 //! A world map: equirectangular, a graticule, circles with names that keep out of each other's way.
 
-use super::canvas::{Canvas, MARGIN};
+use super::canvas::Canvas;
 use super::svg::{Anchor, TextStyle};
 use super::theme;
 
@@ -25,10 +25,10 @@ const NORTH: f64 = 80.0;
 const SOUTH: f64 = -60.0;
 
 /// Draws the map below everything on the page. Places keep their given order in drawing; names are placed
-/// greedily: right, left, above, below, then further out with a leader line.
+/// greedily: right, left, above, below, then further out with a leader line. A name without room is left to its tooltip.
 pub fn draw(canvas: &mut Canvas, places: &[Place]) {
-    let (left, top) = (MARGIN, canvas.top + 12.0);
-    let width = theme::WIDTH - 2.0 * MARGIN;
+    let (left, top) = (canvas.svg.edges().0, canvas.top + 12.0);
+    let width = canvas.svg.inner_width();
     let scale = width / 360.0;
     let height = (NORTH - SOUTH) * scale;
     let at = |latitude: f64, longitude: f64| {
@@ -39,10 +39,9 @@ pub fn draw(canvas: &mut Canvas, places: &[Place]) {
         let longitude = -180.0 + 30.0 * f64::from(step);
         canvas.svg.line(at(NORTH, longitude), at(SOUTH, longitude), "#dfe4e9", 1.0, "");
     }
-    for (latitude, label) in [(60.0, "60° N"), (30.0, "30° N"), (0.0, "equator"), (-30.0, "30° S")] {
+    for latitude in [60.0, 30.0, 0.0, -30.0] {
         let (from, to) = (at(latitude, -180.0), at(latitude, 180.0));
         canvas.svg.line(from, to, if latitude == 0.0 { "#c4ccd4" } else { "#dfe4e9" }, 1.0, "");
-        canvas.svg.text((from.0 + 4.0, from.1 - 3.0), TextStyle { size: 10.0, ..TextStyle::NOTE }, label);
     }
 
     // Boxes already taken: (left, top, right, bottom).
@@ -55,8 +54,8 @@ pub fn draw(canvas: &mut Canvas, places: &[Place]) {
     }
     for (i, place) in places.iter().enumerate() {
         let (x, y) = at(place.latitude, place.longitude);
-        let w = theme::text_width(&place.name, 12.0).max(theme::text_width(&place.note, 10.5));
-        let (h, r) = (25.0, place.radius);
+        let w = theme::text_width(&place.name, 13.0).max(theme::text_width(&place.note, 11.0));
+        let (h, r) = (26.0, place.radius);
         let free = |b: &(f64, f64, f64, f64)| {
             let inside = b.0 >= left && b.2 <= left + width && b.1 >= top && b.3 <= top + height;
             let clear = taken
@@ -65,9 +64,7 @@ pub fn draw(canvas: &mut Canvas, places: &[Place]) {
                 .all(|(j, t)| j == i || b.2 <= t.0 || b.0 >= t.2 || b.3 <= t.1 || b.1 >= t.3);
             inside && clear
         };
-        let (label, leader) = label_boxes(x, y, w, h, r)
-            .find(|(b, _)| free(b))
-            .unwrap_or(((x + r + 4.0, y - h / 2.0, x + r + 4.0 + w, y + h / 2.0), false));
+        let Some((label, leader)) = label_boxes(x, y, w, h, r).find(|(b, _)| free(b)) else { continue };
         if leader {
             let edge = (x.clamp(label.0, label.2), y.clamp(label.1, label.3));
             canvas.svg.line((x, y), edge, theme::AXIS, 1.0, "");
@@ -81,7 +78,7 @@ pub fn draw(canvas: &mut Canvas, places: &[Place]) {
         );
         canvas.svg.text(
             (tx, label.1 + 23.0),
-            TextStyle { size: 10.5, ..TextStyle::NOTE }.at(anchor),
+            TextStyle { size: 11.0, ..TextStyle::NOTE }.at(anchor),
             &place.note,
         );
         taken.push(label);
@@ -113,7 +110,7 @@ fn label_boxes(x: f64, y: f64, w: f64, h: f64, r: f64) -> impl Iterator<Item = (
 
 /// Draws a horizontal colour bar with both ends' labels.
 pub fn colour_bar(canvas: &mut Canvas, label: &str, low: &str, high: &str) {
-    let (x, y, width) = (MARGIN, canvas.top + 6.0, 180.0);
+    let (x, y, width) = (canvas.svg.edges().0, canvas.top + 6.0, canvas.svg.inner_width() * 0.22);
     let start = x + theme::text_width(label, theme::TEXT_SIZE) + 12.0;
     canvas.svg.text((x, y + 11.0), TextStyle::LABEL, label);
     let low_at = start + theme::text_width(low, theme::TICK_SIZE) + 6.0;

@@ -7,6 +7,7 @@
 pub mod bars;
 pub mod canvas;
 mod chart;
+pub(crate) mod contour;
 pub mod line;
 pub mod map;
 pub mod plain;

@@ -3,10 +3,11 @@
 use super::svg::{HEADING, HEADING_END};
 use super::theme;
 
-/// Where a page without its heading begins, user units.
-const TOP: f64 = 58.0;
-/// Width of the text of a page, mm: what a plot takes unless told otherwise. Its text is then 7.5 points high.
-const WIDTH_MM: f64 = 178.0;
+/// The widths of a paper's text and of one of its columns, mm. A plot's labels are then 7.5 and 7 points high.
+const PAGE_MM: f64 = 178.0;
+const COLUMN_MM: f64 = 88.0;
+/// The height of a heading that does not state it, user units.
+const HEADING_HEIGHT: f64 = 58.0;
 
 /// A plot taken apart. Texts are escaped as they are in the document, for HTML as for XML.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,7 +16,7 @@ pub struct Plain {
     pub title: String,
     /// What is shown.
     pub subtitle: String,
-    /// The drawing without them: no background, no font of its own, as wide as a page's text.
+    /// The drawing without them: no background, no font of its own, as wide as a paper's column or page.
     pub svg: String,
 }
 
@@ -23,20 +24,28 @@ pub struct Plain {
 pub fn plain(svg: &str) -> Option<Plain> {
     let (before, rest) = svg.split_once(HEADING)?;
     let (heading, after) = rest.split_once(HEADING_END)?;
-    let mut texts = heading.lines().map(|line| {
-        let text = line.strip_suffix("</text>").and_then(|line| line.split_once('>'));
-        text.map_or("", |(_, text)| text).to_owned()
+    let (group, texts) = heading.split_once(">\n")?;
+    let mut texts = texts.split_terminator("</text>\n").map(|text| {
+        let (tag, content) = text.split_once('>').unwrap_or_default();
+        attribute(tag, "aria-label").unwrap_or(content).to_owned()
     });
     let (open, described) = before.split_once("<title>")?;
-    let height: f64 = open.split_once(" height=\"")?.1.split_once('"')?.0.parse().ok()?;
+    let number = |tag: &str, name: &str| attribute(tag, name)?.parse::<f64>().ok();
+    let top = number(group, "data-height").unwrap_or(HEADING_HEIGHT);
+    let (width, height) = (number(open, "width")?, number(open, "height")? - top);
     let described = described.split_once("</desc>")?.0;
-    let (width, height) = (theme::WIDTH, height - TOP);
+    let width_mm = if width < theme::WIDTH { COLUMN_MM } else { PAGE_MM };
     let svg = format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 {TOP} {width} {height}\" width=\"{WIDTH_MM}mm\" \
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 {top} {width} {}\" width=\"{width_mm}mm\" \
          height=\"{:.1}mm\" role=\"img\">\n<title>{described}</desc>\n{after}",
-        WIDTH_MM * height / width,
+        (height * 100.0).round() / 100.0,
+        width_mm * height / width,
     );
     Some(Plain { title: texts.next()?, subtitle: texts.next()?, svg })
+}
+
+fn attribute<'a>(tag: &'a str, name: &str) -> Option<&'a str> {
+    Some(tag.split_once(&format!(" {name}=\""))?.1.split_once('"')?.0)
 }
 
 /// The same plot for a paper; a document that is not ours stays as it is.
@@ -65,5 +74,19 @@ mod tests {
         assert!(plain.svg.contains("<title>Time &lt; 2 s</title>\n<desc>Bars.</desc>"), "{}", plain.svg);
         assert!(!plain.svg.contains("By arm") && !plain.svg.contains("font-family"), "{}", plain.svg);
         assert_eq!(without_heading("<svg/>"), "<svg/>");
+    }
+
+    #[test]
+    fn a_wrapped_heading_is_read_whole_and_the_plot_is_as_wide_as_a_column() {
+        let (title, subtitle) = ("A long title ".repeat(8), "and <more> ".repeat(12));
+        let canvas = Canvas::column(&title, &subtitle);
+        let top = canvas.top - 4.0;
+        let plain = plain(&canvas.finish(8.0, "")).expect("a document of ours");
+        assert_eq!((plain.title, plain.subtitle), (title, "and &lt;more&gt; ".repeat(12)));
+        assert!(
+            top > 58.0 && plain.svg.contains(&format!("viewBox=\"0 {top} 460 12\" width=\"88mm\"")),
+            "{}",
+            plain.svg
+        );
     }
 }

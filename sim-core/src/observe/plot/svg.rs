@@ -6,7 +6,7 @@ use crate::observe::format::escape;
 use std::fmt::Write;
 
 /// Around title and subtitle.
-pub(super) const HEADING: &str = "<g class=\"heading\">\n";
+pub(super) const HEADING: &str = "<g class=\"heading\"";
 pub(super) const HEADING_END: &str = "</g>\n";
 
 /// Where a text is anchored.
@@ -69,10 +69,38 @@ impl TextStyle {
     }
 }
 
+/// The distance between two lines of text, in font sizes.
+const LEADING: f64 = 1.15;
+
+impl TextStyle {
+    fn width(self, text: &str) -> f64 {
+        theme::text_width(text, self.measured_size())
+    }
+
+    /// Bold letters are wider.
+    fn measured_size(self) -> f64 {
+        if self.bold { self.size * 1.07 } else { self.size }
+    }
+
+    /// The height that the lines after the first take if a text is wrapped at `width`.
+    pub(crate) fn extra_height(self, text: &str, width: f64) -> f64 {
+        (theme::wrapped(text, self.measured_size(), width).len() - 1) as f64 * self.size * LEADING
+    }
+}
+
 /// A growing document.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Svg {
     body: String,
+    width: f64,
+    /// The left, top, right and bottom edge of every text.
+    texts: Vec<[f64; 4]>,
+}
+
+impl Default for Svg {
+    fn default() -> Self {
+        Self::new(theme::WIDTH)
+    }
 }
 
 /// A coordinate to 1/100, without trailing zeros.
@@ -82,6 +110,26 @@ fn n(value: f64) -> String {
 }
 
 impl Svg {
+    pub(super) fn new(width: f64) -> Self {
+        Self { body: String::new(), width, texts: Vec::new() }
+    }
+
+    /// The left and the right edge of what is drawn.
+    pub(crate) fn edges(&self) -> (f64, f64) {
+        let margin = if self.width < theme::WIDTH { MARGIN / 2.0 } else { MARGIN };
+        (margin, self.width - margin)
+    }
+
+    /// The width between them.
+    pub(crate) fn inner_width(&self) -> f64 {
+        self.edges().1 - self.edges().0
+    }
+
+    /// The lower edge of the lowest text.
+    pub(crate) fn text_bottom(&self) -> f64 {
+        self.texts.iter().map(|[.., bottom]| *bottom).fold(0.0, f64::max)
+    }
+
     /// A filled rectangle; `tip` is shown on hovering.
     pub fn rect(&mut self, (x, y, width, height): (f64, f64, f64, f64), fill: &str, tip: &str) {
         let (x, y, width, height) = (n(x), n(y), n(width.max(0.0)), n(height.max(0.0)));
@@ -129,8 +177,66 @@ impl Svg {
         self.close("circle", tip);
     }
 
-    /// A line of text.
-    pub fn text(&mut self, (x, y): (f64, f64), style: TextStyle, text: &str) {
+    /// A line of text. It is moved sideways if it would leave the page.
+    pub fn text(&mut self, at: (f64, f64), style: TextStyle, text: &str) {
+        self.lines(at, style, text, &[text.to_owned()]);
+    }
+
+    /// A line of text that the figure can do without: it is left out if it would touch another. Returns whether it was drawn.
+    pub(crate) fn optional_text(&mut self, at: (f64, f64), style: TextStyle, text: &str) -> bool {
+        const GAP: f64 = 3.0;
+        let (_, [left, top, right, bottom]) = self.place(at, style, style.width(text), 1);
+        let is_apart = |other: &[f64; 4]| {
+            other[0] > right + GAP || other[2] < left - GAP || other[1] > bottom || other[3] < top
+        };
+        let is_free = right - left <= self.width && self.texts.iter().all(is_apart);
+        if is_free {
+            self.text(at, style, text);
+        }
+        is_free
+    }
+
+    /// A text wrapped at `width`, whose first line is at `at`. Returns the height of its further lines.
+    pub(crate) fn paragraph(&mut self, at: (f64, f64), style: TextStyle, text: &str, width: f64) -> f64 {
+        self.lines(at, style, text, &theme::wrapped(text, style.measured_size(), width));
+        style.extra_height(text, width)
+    }
+
+    /// The same, with its middle at the height of `at`.
+    pub(crate) fn centred_paragraph(&mut self, (x, y): (f64, f64), style: TextStyle, text: &str, width: f64) {
+        self.paragraph(
+            (x, y + 0.33 * style.size - style.extra_height(text, width) / 2.0),
+            style,
+            text,
+            width,
+        );
+    }
+
+    /// The anchor of a text that stays on the page, and its edges.
+    fn place(&self, (x, y): (f64, f64), style: TextStyle, width: f64, lines: usize) -> (f64, [f64; 4]) {
+        let before = match style.anchor {
+            Anchor::Start => 0.0,
+            Anchor::Middle => width / 2.0,
+            Anchor::End => width,
+        };
+        let left = (x - before).min(self.width - 2.0 - width).max(2.0);
+        let last = y + (lines - 1) as f64 * style.size * LEADING;
+        (left + before, [left, y - 0.78 * style.size, left + width, last + 0.22 * style.size])
+    }
+
+    fn lines(&mut self, (x, y): (f64, f64), style: TextStyle, whole: &str, lines: &[String]) {
+        let width = lines.iter().map(|line| style.width(line)).fold(0.0, f64::max);
+        let (x, edges) = self.place((x, y), style, width, lines.len());
+        self.texts.extend((width > 0.0).then_some(edges));
+        let span = |(row, line): (usize, &String)| {
+            let y = y + row as f64 * style.size * LEADING;
+            format!("<tspan x=\"{}\" y=\"{}\">{}</tspan>", n(x), n(y), escape(line))
+        };
+        // The label keeps a wrapped text in one piece for screen readers and searches.
+        let (label, content) = match lines {
+            [only] => (String::new(), escape(only)),
+            _ => (format!(" aria-label=\"{}\"", escape(whole)), lines.iter().enumerate().map(span).collect()),
+        };
         let anchor = match style.anchor {
             Anchor::Start => "",
             Anchor::Middle => " text-anchor=\"middle\"",
@@ -147,27 +253,33 @@ impl Svg {
         let weight = if style.bold { " font-weight=\"600\"" } else { "" };
         let _ = writeln!(
             self.body,
-            "<text x=\"{}\" y=\"{}\" font-size=\"{}\" fill=\"{}\"{anchor}{weight}{halo}>{}</text>",
+            "<text x=\"{}\" y=\"{}\" font-size=\"{}\" fill=\"{}\"{anchor}{weight}{halo}{label}>{content}</text>",
             n(x),
             n(y),
             n(style.size),
             style.colour,
-            escape(text)
         );
     }
 
-    /// Title and subtitle at the head of the page; [`plain`](super::plain) finds them again.
-    pub(super) fn heading(&mut self, title: &str, subtitle: &str) {
-        let style = TextStyle { size: theme::TITLE_SIZE, ..TextStyle::LABEL.bold() };
-        self.body.push_str(HEADING);
-        self.text((MARGIN, 30.0), style, title);
-        self.text((MARGIN, 51.0), TextStyle::LABEL.colour(theme::FAINT_INK), subtitle);
+    /// Title and subtitle at the head of the page; [`plain`](super::plain) finds them again. Returns their height.
+    pub(super) fn heading(&mut self, title: &str, subtitle: &str) -> f64 {
+        let (left, width, is_page) = (self.edges().0, self.inner_width(), self.width >= theme::WIDTH);
+        let (size, baselines) =
+            if is_page { (theme::TITLE_SIZE, [30.0, 51.0]) } else { (15.0, [22.0, 40.0]) };
+        let large = TextStyle { size, ..TextStyle::LABEL.bold() };
+        let small = if is_page { TextStyle::LABEL.colour(theme::FAINT_INK) } else { TextStyle::NOTE };
+        let second = baselines[1] + large.extra_height(title, width);
+        let height = (second + small.extra_height(subtitle, width) + 7.0).round();
+        let _ = writeln!(self.body, "{HEADING} data-height=\"{height}\">");
+        self.paragraph((left, baselines[0]), large, title, width);
+        self.paragraph((left, second), small, subtitle, width);
         self.body.push_str(HEADING_END);
+        height
     }
 
     /// The whole document of the given height; `description` is read by screen readers.
     pub fn finish(self, height: f64, title: &str, description: &str) -> String {
-        let (width, height) = (n(theme::WIDTH), n(height));
+        let (width, height) = (n(self.width), n(height));
         format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" width=\"{width}\" \
              height=\"{height}\" role=\"img\" font-family=\"{}\">\n<title>{}</title>\n<desc>{}</desc>\n\

@@ -1,7 +1,7 @@
 //! Colours, sizes and fonts.
 //!
-//! Colours keep apart under the common colour-vision deficiencies: arms and regions are Paul Tol's "muted"
-//! scheme led by near-black, resources are one hue each (blue, violet, green, orange, grey) and the parts of
+//! Colours keep apart under the common colour-vision deficiencies: arms, rollups and regions have Okabe and Ito's
+//! scheme led by near-black, in the order that the GUI uses; resources are one hue each (blue, violet, green, orange, grey) and the parts of
 //! a resource differ in lightness, so that a stack still reads in greyscale. Lines also differ by dash.
 
 use crate::observe::record::{Part, Resource};
@@ -22,8 +22,10 @@ pub const SHADE: &str = "#f3f5f7";
 pub const LIMIT: &str = "#b3261e";
 /// Fonts, most wanted first.
 pub const FONT: &str = "Inter, 'Helvetica Neue', Arial, 'DejaVu Sans', sans-serif";
-/// Width of every figure, user units.
+/// Width of a figure that spans a page, user units.
 pub const WIDTH: f64 = 880.0;
+/// Width of a figure for one column of a paper, or for a phone.
+pub(crate) const COLUMN_WIDTH: f64 = 460.0;
 /// Size of a figure's title.
 pub const TITLE_SIZE: f64 = 18.0;
 /// Size of labels.
@@ -31,9 +33,12 @@ pub const TEXT_SIZE: f64 = 13.0;
 /// Size of tick labels.
 pub const TICK_SIZE: f64 = 12.0;
 
-const SERIES: [&str; 10] =
-    [INK, "#cc6677", "#117733", "#4477aa", "#ddaa33", "#882255", "#44aa99", "#999933", "#aa4499", "#88ccee"];
-const DASHES: [&str; 3] = ["", "7 3", "2 3"];
+/// The numbers of colours and of dash patterns for series.
+pub(crate) const COLOURS: usize = 10;
+pub(crate) const DASHES: usize = 3;
+const SERIES: [&str; COLOURS] =
+    [INK, "#e69f00", "#56b4e9", "#009e73", "#cc79a7", "#e5d630", "#d55e00", "#0072b2", "#882255", "#999999"];
+const PATTERNS: [&str; DASHES] = ["", "7 3", "2 3"];
 
 /// Colour of the n-th arm or region.
 pub fn series_colour(n: usize) -> &'static str {
@@ -42,7 +47,7 @@ pub fn series_colour(n: usize) -> &'static str {
 
 /// Dash pattern of the n-th arm or region: changes when colours start to repeat.
 pub fn series_dash(n: usize) -> &'static str {
-    DASHES[n / SERIES.len() % DASHES.len()]
+    PATTERNS[n / COLOURS % DASHES]
 }
 
 /// Colour of a resource.
@@ -128,9 +133,44 @@ pub fn shortened(text: &str, size: f64, width: f64) -> String {
     format!("{}…{}", ends[0].trim_end(), ends[1].trim_start())
 }
 
+/// The most lines of a wrapped text.
+const LINES_MAX: usize = 6;
+
+/// The lines of a text that is at most `width` wide. Only a text of more than [`LINES_MAX`] lines is shortened.
+pub(crate) fn wrapped(text: &str, size: f64, width: f64) -> Vec<String> {
+    let (mut lines, mut rest) = (Vec::new(), text.trim());
+    while lines.len() + 1 < LINES_MAX {
+        let mut used = 0.0;
+        let overflows = |(_, c): &(usize, char)| {
+            used += text_width(c.encode_utf8(&mut [0; 4]), size);
+            used > width + 1e-6
+        };
+        let Some((end, _)) = rest.char_indices().find(overflows).filter(|(end, _)| *end > 0) else { break };
+        let is_gap = |at: &usize| rest.as_bytes()[*at] == b' ' && !rest[*at..].starts_with(" %");
+        // A key is broken after one of its parts.
+        let after_part = || rest[..end].rfind(['.', '_', '-']).map(|at| at + 1);
+        let at = (1..=end).rev().find(is_gap).or_else(after_part).unwrap_or(end);
+        lines.push(rest[..at].trim_end().to_owned());
+        rest = rest[at..].trim_start();
+    }
+    lines.push(shortened(rest, size, width + 1e-6));
+    lines
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_wrapped_text_keeps_its_words_and_its_percentages_whole() {
+        assert_eq!(
+            wrapped("incumbent has room for 10 % more", 13.0, 160.0),
+            ["incumbent has room for", "10 % more"]
+        );
+        assert_eq!(wrapped("rollups.0.execution.speed", 13.0, 130.0), ["rollups.0.execution.", "speed"]);
+        assert_eq!(wrapped(&"é".repeat(1_000), 13.0, 100.0).len(), LINES_MAX);
+        assert_eq!(wrapped("", 13.0, 100.0), [""]);
+    }
 
     #[test]
     fn long_texts_are_shortened_to_fit() {

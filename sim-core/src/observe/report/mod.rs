@@ -16,7 +16,8 @@ pub use document::document;
 pub(crate) use document::file_link;
 
 use super::analysis::Analysis;
-use super::figures::Figure;
+use super::answer::facts::capital;
+use super::figures::{Figure, chosen};
 use super::folder::ReportMeta;
 use super::format::{count, percent, prose};
 use super::plot::theme;
@@ -27,6 +28,9 @@ use crate::scenario::notes::Notes;
 use crate::scenario::written;
 use maud::{Markup, html};
 use section::Section;
+
+/// The most figures on a page.
+pub(crate) const FIGURES_MAX: usize = 8;
 
 /// What is said beside the numbers, and how plots are drawn. A [`ReportMeta`] becomes one with `into`.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -83,15 +87,19 @@ pub fn html(records: &[RunRecord], analysis: &Analysis, meta: &ReportMeta, figur
 pub fn page(records: &[RunRecord], analysis: &Analysis, report: &Report, figures: &[Figure]) -> String {
     let meta = &report.meta;
     let notes = Notes::of(&meta.question);
-    let warnings: Vec<String> = meta.warnings.iter().cloned().chain(warnings::told(analysis)).collect();
-    let conditions = conditions(records, report);
-    let mut sections =
-        (1..).zip(figures).map(|(number, own)| Section::from(own).markup(Some(number), &conditions));
+    let [of_runs, remarks] = warnings::with_remarks(analysis);
+    let warnings: Vec<String> = meta.warnings.iter().cloned().chain(of_runs).collect();
+    let shown = chosen(records, &analysis.table, figures);
+    let mut sections = (1..).zip(&shown).map(|(number, own)| {
+        let seeds = if own.covers_all_seeds() { analysis.table.seeds.len() } else { 1 };
+        Section::from(*own).markup(Some(number), &conditions(records, report, seeds))
+    });
     let body = html! {
         (heading(report, &notes))
+        p.answer { (prose(&analysis.sentence(&meta.question))) }
         (table(analysis, warnings.len()))
         (sections.next().unwrap_or_default())
-        (contents(figures, !warnings.is_empty()))
+        (contents(&shown, !warnings.is_empty()))
         (answer(analysis))
         @if let Some(base) = analysis.arms.first().filter(|base| base.verdict.blocks > 0 && base.rollups.is_none()) {
             (bottleneck_shares(&base.verdict))
@@ -104,11 +112,13 @@ pub fn page(records: &[RunRecord], analysis: &Analysis, report: &Report, figures
         (key_figures::markup(analysis))
         (slot_figures(records, analysis))
         (calls::markup(records))
-        @if !notes.paragraphs.is_empty() {
-            h2 id="notes" { "Notes in the scenario file" }
+        @if !notes.paragraphs.is_empty() || !remarks.is_empty() {
+            h2 id="notes" { "Notes" }
             @for paragraph in &notes.paragraphs { p.note { (paragraph) } }
+            @for remark in &remarks { p.note { (prose(&capital(remark.trim_end_matches('.')))) "." } }
         }
         @for section in sections { (section) }
+        (section::links(figures.iter().filter(|own| !shown.contains(own)).map(|own| (own.name, own.title.as_str()))))
         (configuration(records, meta))
     };
     document(&meta.scenario_name, &meta.scenario_name, body)
@@ -141,14 +151,13 @@ fn heading(report: &Report, notes: &Notes) -> Markup {
     }
 }
 
-/// The bottleneck and the table of arms, which leave room for the metric's figure on the first screen.
-fn table(Analysis { answer, table, .. }: &Analysis, warnings: usize) -> Markup {
+/// The table of arms, which leaves room for the first figure on the first screen.
+fn table(Analysis { table, .. }: &Analysis, warnings: usize) -> Markup {
     let rows = table.cells();
     html! {
-        p.answer { (prose(if answer.bottleneck.is_empty() { &answer.headline } else { &answer.bottleneck })) }
         @if !table.metrics.is_empty() {
             div.scroll { table.arms {
-                thead { tr { @for heading in &rows[0] { th { (heading) } } } }
+                thead { tr { @for (name, words) in rows[0].iter().zip(table.headings()) { th title=(name) { (words) } } } }
                 tbody { @for row in &rows[1..] { tr { @for cell in row { td { (cell) } } } } }
             } }
         }
@@ -158,7 +167,7 @@ fn table(Analysis { answer, table, .. }: &Analysis, warnings: usize) -> Markup {
     }
 }
 
-fn contents(figures: &[Figure], has_warnings: bool) -> Markup {
+fn contents(figures: &[&Figure], has_warnings: bool) -> Markup {
     html! {
         nav aria-label="Contents" {
             b { "Contents" }
@@ -175,13 +184,14 @@ fn contents(figures: &[Figure], has_warnings: bool) -> Markup {
     }
 }
 
-/// The evidence for the bottleneck, and the sentences about the base. The arms in words are folded away.
-fn answer(Analysis { answer, table, .. }: &Analysis) -> Markup {
+/// The bottleneck with its evidence, and the sentences about the base. The arms in words are folded away.
+fn answer(analysis: &Analysis) -> Markup {
+    let Analysis { answer, table, .. } = analysis;
     html! {
         h2 id="answer" { "The answer in words" }
         @if let Some(subject) = table.subject() { p.small { (prose(&subject)) " " (prose(&table.precision())) } }
-        p.more { (prose(&answer.evidence)) }
-        @if table.seeds.len() > 1 { p.changed { "The figures and everything below describe the first seed." } }
+        @if analysis.has_bottleneck() { p.more { (prose(&answer.bottleneck)) " " (prose(&answer.evidence)) } }
+        @if table.seeds.len() > 1 { p.changed { "Everything below describes the first seed." } }
         @for text in answer.base.iter().chain(&answer.limits).chain(&answer.beyond) { p.more { (prose(text)) } }
         @if !answer.finality.is_empty() { p.more { (prose(&answer.finality)) } }
         @if !answer.arms.is_empty() {
@@ -240,7 +250,7 @@ fn bottleneck_shares(verdict: &Verdict) -> Markup {
 }
 
 /// What every caption ends with, so that it can stand alone.
-fn conditions(records: &[RunRecord], Report { meta, partial, .. }: &Report) -> String {
+fn conditions(records: &[RunRecord], Report { meta, partial, .. }: &Report, means_of: usize) -> String {
     let blocks = |record: &RunRecord| match (partial, record.measurement(0)) {
         (Some(_), own) => own.last_slot + 1 - own.first_slot,
         (None, _) => record.plan.run.blocks,
@@ -254,7 +264,10 @@ fn conditions(records: &[RunRecord], Report { meta, partial, .. }: &Report) -> S
     };
     let seeds = || records.iter().map(|record| record.plan.seed);
     let one_seed = seeds().all(|seed| Some(seed) == seeds().next());
-    let seed = seeds().next().filter(|_| one_seed).map_or_else(String::new, |seed| format!(", seed {seed}"));
+    let seed = seeds().next().filter(|_| one_seed).map_or_else(String::new, |seed| match means_of {
+        0 | 1 => format!(", seed {seed}"),
+        _ => format!(", {means_of} seeds from {seed}"),
+    });
     format!(
         "Lightcone {}, {}: {} nodes, {} blocks{seed}{}.",
         meta.version,

@@ -73,6 +73,19 @@ pub(crate) fn numbered<'a>(
     html! { @for (number, section) in (1..).zip(sections) { (section.into().markup(Some(number), conditions)) } }
 }
 
+/// Links to the plots that a page leaves out, given their names and titles.
+pub(crate) fn links<'a>(plots: impl Iterator<Item = (&'a str, &'a str)>) -> Markup {
+    let plots: Vec<_> = plots.collect();
+    html! {
+        @if !plots.is_empty() {
+            details {
+                summary { "Further figures, as files" }
+                ul.files { @for (name, title) in plots { li { a href={ "plots/" (name) ".svg" } { (title) } } } }
+            }
+        }
+    }
+}
+
 fn sentence(text: &str) -> String {
     match text.chars().next_back() {
         None => String::new(),

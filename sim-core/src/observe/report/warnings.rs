@@ -3,6 +3,8 @@
 use crate::kernel::cold_sort::ColdSort;
 use crate::observe::analysis::Analysis;
 use crate::observe::format::prose;
+use crate::observe::measure::ArmSummary;
+use crate::observe::precision::is_tail;
 use crate::observe::warnings::{RunWarning, RunWarningKind};
 use maud::{Markup, html};
 use std::fmt::Write;
@@ -18,7 +20,26 @@ pub fn told(analysis: &Analysis) -> Vec<String> {
     together(&analysis.arms.iter().map(|arm| (arm.name.clone(), arm.typed_warnings())).collect::<Vec<_>>())
 }
 
-/// The same for runs of which several have one name, such as the seeds of a sweep's point. A warning says how many runs have it.
+/// [`told`] in two parts: the warnings, and the remarks that no reader has to check. An arm has one warning about undelivered blocks,
+/// and one about a small sample only if the answer is a tail percentile.
+pub fn with_remarks(analysis: &Analysis) -> [Vec<String>; 2] {
+    let is_of_tail = analysis.table.main_metric().is_none_or(is_tail);
+    let split = |arm: &ArmSummary| {
+        let all = arm.typed_warnings();
+        // The last one says what undelivered blocks do to the metrics.
+        let undelivered = all.iter().rfind(|own| own.kind == RunWarningKind::Undelivered).cloned();
+        let (warnings, remarks) = all.into_iter().partition(|own| match own.kind {
+            RunWarningKind::Undelivered => Some(own) == undelivered.as_ref(),
+            RunWarningKind::SmallSample => is_of_tail,
+            kind => !kind.is_remark(),
+        });
+        ((arm.name.clone(), warnings), (arm.name.clone(), remarks))
+    };
+    let (warnings, remarks): (Vec<Warned>, Vec<Warned>) = analysis.arms.iter().map(split).unzip();
+    [together(&warnings), together(&remarks)]
+}
+
+/// Like [`told`], for runs of which several have one name, such as the seeds of a sweep's point. A warning says how many runs have it.
 pub fn of_runs(runs: &[Warned]) -> Vec<RunWarning> {
     let is_one_place = runs.iter().all(|(name, _)| *name == runs[0].0);
     let warning = |shared: &Shared<'_>| {

@@ -102,6 +102,11 @@ impl RunWarningKind {
     pub fn is_serious(self) -> bool {
         self <= Self::Other
     }
+
+    /// Whether it only restates what the scenario or its preset specifies. Reports list such remarks among their notes.
+    pub fn is_remark(self) -> bool {
+        matches!(self, Self::Extrapolated | Self::Unpaired)
+    }
 }
 
 impl Serialize for RunWarningKind {

@@ -255,7 +255,14 @@ pub(in crate::scenario) fn described(plan: &Model, chain: &ChainModel) -> String
     } else {
         clients.iter().map(client).collect::<Vec<_>>().join(", ")
     };
-    format!("{on}, speed {}, costs by {prices}", Factor(execution.speed_ppm))
+    let (measured, of_hardware) =
+        (execution.profile.measured_cores, plan.nodes.drawn_classes().map(|class| class.cores).max());
+    let beyond =
+        match execution.algorithm != Algorithm::Serial && execution.cores.or(of_hardware) > Some(measured) {
+            true => format!(" (measured on {measured} cores, and extrapolated beyond)"),
+            false => String::new(),
+        };
+    format!("{on}, speed {}, costs by {prices}{beyond}", Factor(execution.speed_ppm))
 }
 
 /// The keys that decide how long transactions take.

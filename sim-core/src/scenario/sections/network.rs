@@ -492,7 +492,7 @@ pub(in crate::scenario) fn described(plan: &Model) -> String {
         "latencies {} at {}, jitter p90 {}; bandwidth {}{transport}; {topology}; {gossip}; {forward}{counted}",
         network.latency.name,
         Factor(network.latency_scale_ppm),
-        Factor(network.jitter.p90_ppm),
+        Factor((network.jitter.p90_ppm + 500) / 1_000 * 1_000),
         Factor(network.bandwidth_scale_ppm)
     )
 }

@@ -1,11 +1,10 @@
 //! What each point does to a metric, against the first point of the design.
 
-use super::{Figure, named, with_intervals};
+use super::{Figure, label, unit_of, with_intervals};
 use crate::kernel::cold_sort::ColdSort;
 use crate::observe::metrics as registry;
 use crate::observe::plot::bars::Rows;
-use crate::observe::plot::canvas::{Canvas, MARGIN};
-use crate::observe::plot::svg::TextStyle;
+use crate::observe::plot::canvas::Canvas;
 use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::plot::theme;
 use crate::observe::precision::Bounds;
@@ -36,7 +35,7 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Int
         drawn.truncate(DRAWN);
         drawn.cold_sort_by_key(|(point, _)| *point);
     }
-    let title = format!("Differences in {} from point 0", named(metric));
+    let title = format!("Differences in the {} from point 0", label(metric));
     let kind = match sweep.random_numbers {
         RandomNumbers::Common => "of runs with common random numbers",
         RandomNumbers::Independent => "of independent runs",
@@ -48,22 +47,32 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Int
     };
     let replicated = merged.is_replicated();
     let caption = with_intervals(&format!("Difference {kind}"), ", mean with 95 % CI", replicated);
-    let mut canvas = Canvas::new(&title, &(caption + &cut));
-    let reference = format!("Point 0: {}", sweep.points[first.point].describe(&sweep.axes));
-    let reference = theme::shortened(&reference, theme::TICK_SIZE, theme::WIDTH - 2.0 * MARGIN);
-    canvas.svg.text((MARGIN, canvas.top + 12.0), TextStyle::NOTE, &reference);
-    canvas.top += 14.0;
+    let mut canvas = Canvas::column(&title, &(caption + &cut));
+    canvas.note(&format!("Point 0: {}", sweep.points[first.point].describe(&sweep.axes)));
     let bounds = |d: &Difference| Bounds::of_difference(registry::at(metric), &d.interval);
     let ends = |d: &Difference| {
         let i = bounds(d);
         [i.low().unwrap_or(i.mean), i.high().unwrap_or(i.mean)]
     };
     let labels: Vec<String> = drawn.iter().map(|(point, _)| short(sweep, *point)).collect();
-    let axis = format!("difference in {}", named(metric));
-    let rows = Rows::around_zero(&mut canvas, &labels, drawn.iter().flat_map(|(_, d)| ends(d)), 1e-9, &axis);
+    let unit = unit_of(metric, drawn.iter().flat_map(|(_, d)| ends(d)));
+    let scaled = |d: &Difference| ends(d).map(|end| end / unit.size);
+    let rows = Rows::around_zero(
+        &mut canvas,
+        &labels,
+        drawn.iter().flat_map(|(_, d)| scaled(d)),
+        0.01,
+        &unit.axis("difference"),
+    );
     for (n, (_, d)) in drawn.iter().enumerate() {
         let (i, colour) = (bounds(d), if is_clear(d) { theme::series_colour(1) } else { theme::AXIS });
-        rows.estimate(&mut canvas.svg, rows.middle(n), i.mean, i.low().zip(i.high()), colour);
+        rows.estimate(
+            &mut canvas.svg,
+            rows.middle(n),
+            i.mean / unit.size,
+            i.ends.map(|_| scaled(d).into()),
+            colour,
+        );
     }
     let mut table =
         DataTable::new(["point", "values", "difference", "low", "high", "replications", "effect size"]);

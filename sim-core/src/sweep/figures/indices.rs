@@ -1,6 +1,6 @@
 //! First and total Sobol indices of a metric, axis by axis.
 
-use super::{Figure, named};
+use super::{Figure, label};
 use crate::observe::plot::bars::Rows;
 use crate::observe::plot::canvas::{Canvas, LegendItem, Swatch};
 use crate::observe::plot::scale::Scale;
@@ -18,9 +18,9 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
     if found.is_empty() {
         return None;
     }
-    let title = format!("Sobol indices of {}", named(metric));
+    let title = format!("Sobol indices of the {}", label(metric));
     let mut canvas =
-        Canvas::new(&title, "Share of the variance over the swept ranges, with 95 % bootstrap intervals");
+        Canvas::column(&title, "Share of the variance over the swept ranges, with 95 % bootstrap intervals");
     let (first, total) = (theme::series_colour(3), theme::series_colour(1));
     canvas.legend(&[
         LegendItem::new("first order: this axis alone", first, Swatch::Dot),

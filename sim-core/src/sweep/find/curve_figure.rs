@@ -1,14 +1,14 @@
 //! The figure of a condition's metric against the values that a search tried.
 
-use super::figures::{axis, column_unit};
+use super::figures::{axis, column_unit, with_unit};
 use super::question::Question;
 use super::{Answer, Reading};
+use crate::observe::metrics as registry;
 use crate::observe::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use crate::observe::plot::scale::Scale;
 use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::plot::{line, theme};
-use crate::sweep::figures::Figure;
-use crate::sweep::metrics;
+use crate::sweep::figures::{Figure, estimate};
 
 /// The most searches that are drawn. The table has all of them.
 const DRAWN: usize = 6;
@@ -16,9 +16,9 @@ const DRAWN: usize = 6;
 /// The figure of the condition at this position in `until`.
 pub(super) fn figure(question: &Question, answers: &[Answer], condition: usize) -> Figure {
     let (bound, metric) = (question.until[condition].limit, question.until[condition].metric);
-    let metrics::Metric { name, unit, .. } = metrics::metric(metric);
-    let title = format!("{name} against {}", question.path);
-    let mut canvas = Canvas::new(
+    let metric = registry::at(metric);
+    let title = format!("The {} against {}", metric.label, question.path);
+    let mut canvas = Canvas::column(
         &title,
         &format!("Mean over {} seeds, with 95 % confidence intervals", question.replications),
     );
@@ -30,32 +30,35 @@ pub(super) fn figure(question: &Question, answers: &[Answer], condition: usize) 
             Swatch::Line(theme::series_dash(n)),
         )
     };
-    canvas.legend(&drawn.iter().enumerate().map(item).collect::<Vec<_>>());
+    let marks = [("bound", theme::LIMIT, "4 4"), ("limit", theme::FAINT_INK, "2 3")];
+    let marks = marks.map(|(name, colour, dash)| LegendItem::new(name, colour, Swatch::Line(dash)));
+    let searches = drawn.iter().enumerate().map(item).filter(|_| answers.len() > 1);
+    canvas.legend(&searches.chain(marks).collect::<Vec<_>>());
     let tried = || drawn.iter().flat_map(|answer| &answer.tried);
     let (x_unit, x_scale) = question.unit_for(tried().map(|(value, _)| *value).min().unwrap_or(1) as f64);
     let means = || tried().filter_map(|(_, readings)| Some(readings[condition].value.ok()?.mean));
-    let y = Scale::including_zero(means().fold(bound, f64::min), means().fold(bound, f64::max));
+    let (low, high) = (means().fold(bound, f64::min), means().fold(bound, f64::max));
+    let unit = metric.scaled(high.max(-low));
     let x = axis(&x_unit, tried().map(|(value, _)| *value as f64 / x_scale));
-    let panel = Panel::below(&mut canvas, 300.0, x, y);
-    let labelled = |name: &str, unit: &str| match unit {
-        "" | "-" => name.to_owned(),
-        _ => format!("{name} ({unit})"),
-    };
-    panel.draw_y(&mut canvas.svg, &labelled(name, unit));
-    panel.draw_x(&mut canvas.svg, &labelled(&question.path, &x_unit));
-    canvas.svg.line((panel.left, panel.py(bound)), (panel.right(), panel.py(bound)), theme::INK, 1.0, "4 4");
+    let panel =
+        Panel::below(&mut canvas, 220.0, x, Scale::including_zero(low / unit.size, 1.1 * high / unit.size));
+    panel.draw_y(&mut canvas.svg, &unit.axis(metric.label));
+    panel.draw_x(&mut canvas.svg, &with_unit(&question.path, &x_unit));
+    let y = panel.py(bound / unit.size);
+    canvas.svg.line((panel.left, y), (panel.right(), y), theme::LIMIT, 1.2, "4 4");
     for (n, answer) in drawn.iter().enumerate() {
         let colour = theme::series_colour(n);
         let points = answer
             .tried
             .iter()
             .map(|(value, readings)| Some((*value as f64 / x_scale, readings[condition].bounds?)));
-        let means: Vec<_> = points.clone().map(|point| point.map(|(x, own)| (x, own.mean))).collect();
+        let means: Vec<_> =
+            points.clone().map(|point| point.map(|(x, own)| (x, own.mean / unit.size))).collect();
         line::draw(&mut canvas.svg, &panel, &means, colour, 2.0, theme::series_dash(n));
-        for (x, own) in points.flatten() {
-            let at = |y: Option<f64>| (panel.px(x), panel.py(y.unwrap_or(own.mean)));
-            canvas.svg.line(at(own.low()), at(own.high()), colour, 1.0, "");
-            canvas.svg.circle(at(None), 3.5, colour, 1.0, &metrics::written(metric, own.mean));
+        points.flatten().for_each(|(x, own)| estimate(&mut canvas.svg, &panel, x, &own, &unit, colour));
+        if let Ok(limit) = &answer.limit {
+            let x = panel.px(question.ends(limit).0 / x_scale);
+            canvas.svg.line((x, panel.top), (x, panel.bottom()), colour, 1.2, "2 3");
         }
     }
     let more = if answers.len() > DRAWN {
@@ -65,7 +68,7 @@ pub(super) fn figure(question: &Question, answers: &[Answer], condition: usize) 
     };
     Figure {
         name: format!("metric-{}", condition + 1),
-        see: format!("The limit is where a curve crosses the dashed bound. Gaps mark values at which the metric is missing.{more}").into(),
+        see: format!("The limit is where a curve crosses the dashed bound. Gaps mark values at which the metric is missing, and an arrowhead marks an interval that goes on.{more}").into(),
         svg: canvas.finish(8.0, &title),
         title,
         table: table(question, answers, condition),

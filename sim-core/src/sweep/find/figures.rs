@@ -4,7 +4,8 @@ use super::question::{Push, Question};
 use super::{Answer, Limit, Open, Reading, Tried};
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math;
-use crate::observe::plot::canvas::{Canvas, LegendItem, MARGIN, Panel, Swatch};
+use crate::observe::plot::bars::{ROW_LABEL, Rows, label_width};
+use crate::observe::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use crate::observe::plot::scale::Scale;
 use crate::observe::plot::svg::{Anchor, TextStyle};
 use crate::observe::plot::table::{Cell, DataTable};
@@ -18,8 +19,6 @@ use crate::sweep::metrics;
 
 /// Height of a row of a map or a list.
 const ROW: f64 = 44.0;
-/// Width reserved for row labels.
-const NAMES: f64 = 150.0;
 
 /// The kind of the bottleneck, in a word.
 pub fn binding(limit: &Limit) -> &'static str {
@@ -150,7 +149,7 @@ pub fn figure(question: &Question, answers: &[Answer]) -> Figure {
         None => format!("No limit of {}", asked(question)),
     };
     let of_seeds = format!("Mean over {} seeds; coloured by bottleneck", question.replications);
-    let mut canvas = Canvas::new(&title, &of_seeds);
+    let mut canvas = Canvas::column(&title, &of_seeds);
     let resources = [
         ("execution", Resource::Execution),
         ("bandwidth", Resource::Uplink),
@@ -197,11 +196,13 @@ pub fn axis(unit: &str, values: impl Iterator<Item = f64>) -> Scale {
         Scale::Log { low, high } if unit.is_empty() && low < 1.0 && values.iter().all(|own| *own >= 1.0) => {
             Scale::Log { low: 0.8, high }
         }
+        // A narrow logarithmic axis has hardly any ticks.
+        Scale::Log { low, high } if high <= 5.0 * low && !unit.is_empty() => Scale::Linear { low, high },
         scale => scale,
     }
 }
 
-fn with_unit(name: &str, unit: &str) -> String {
+pub(super) fn with_unit(name: &str, unit: &str) -> String {
     if unit.is_empty() { name.to_owned() } else { format!("{name} ({unit})") }
 }
 
@@ -215,33 +216,44 @@ fn list(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
     let least = limits().map(|limit| limit.ends().0).fold(f64::MAX, f64::min);
     let (unit, scale) = question.unit_for(least);
     let x = axis(&unit, ends.map(|value| value / scale));
-    let height = ROW * answers.len() as f64;
-    let panel = Panel::below(canvas, height, x, Scale::Linear { low: 0.0, high: 1.0 });
-    let left = MARGIN + NAMES + 60.0;
-    let panel = Panel { left, width: theme::WIDTH - 2.0 * MARGIN - left, ..panel };
-    panel.draw_x(&mut canvas.svg, &with_unit(&question.path, &unit));
-    for (n, answer) in answers.iter().enumerate() {
-        let y = panel.top + ROW * (n as f64 + 0.5);
+    let name = |answer: &Answer| {
         let values = answer.cell.values.iter().map(|value| value.label.as_str());
-        let names: Vec<&str> =
-            std::iter::once(question.arms[answer.cell.arm].name.as_str()).chain(values).collect();
-        let name = theme::shortened(&names.join(", "), theme::TEXT_SIZE, NAMES + 50.0);
-        canvas.svg.text((left - 10.0, y + 4.0), TextStyle::LABEL.at(Anchor::End), &name);
+        std::iter::once(question.arms[answer.cell.arm].name.as_str())
+            .chain(values)
+            .collect::<Vec<_>>()
+            .join(", ")
+    };
+    let rows = Rows::new(
+        canvas,
+        &answers.iter().map(name).collect::<Vec<_>>(),
+        ROW,
+        x,
+        &with_unit(&question.path, &unit),
+    );
+    let panel = &rows.panel;
+    for (n, answer) in answers.iter().enumerate() {
+        let y = rows.middle(n) + 4.0;
         match &answer.limit {
             Ok(limit) => {
                 let (value, low, high) = question.ends(limit);
                 if let (Some(low), Some(high)) = (low, high) {
-                    let at = |value: f64| (panel.px(value / scale), y);
-                    canvas.svg.line(at(low), at(high), colour(limit), 1.5, "");
+                    panel.interval_across(&mut canvas.svg, y, [low / scale, high / scale], colour(limit));
                 }
                 let at = (panel.px(value / scale), y);
                 canvas.svg.circle(at, 6.0, colour(limit), 1.0, binding(limit));
                 let label = question.written(value);
-                canvas.svg.text((at.0, y - 10.0), TextStyle::NOTE.at(Anchor::Middle).halo(), &label);
+                let x = at.0.max(panel.left + theme::text_width(&label, theme::TICK_SIZE) / 2.0);
+                canvas.svg.text((x, y - 10.0), TextStyle::NOTE.at(Anchor::Middle).halo(), &label);
             }
             Err(open) => {
-                let words = theme::shortened(&open_in_words(question, open), theme::TICK_SIZE, panel.width);
-                canvas.svg.text((panel.left, y + 4.0), TextStyle::NOTE, &words);
+                let words =
+                    theme::shortened(&open_in_words(question, open), theme::TICK_SIZE, 2.4 * panel.width);
+                canvas.svg.centred_paragraph(
+                    (panel.left, rows.middle(n)),
+                    TextStyle::NOTE,
+                    &words,
+                    panel.width,
+                );
             }
         }
     }
@@ -270,8 +282,8 @@ fn lines(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
         Scale::spanning(sizes())
     };
     let y = Scale::spanning(limits().map(|limit| limit.ends().0 / scale));
-    let panel = Panel::below(canvas, 340.0, x, y);
-    panel.draw_y(&mut canvas.svg, &format!("{} ({unit})", question.path));
+    let panel = Panel::below(canvas, 240.0, x, y);
+    panel.draw_y(&mut canvas.svg, &with_unit(&question.path, &unit));
     let along =
         if axis.unit.is_empty() { axis.name.clone() } else { format!("{} ({})", axis.name, axis.unit) };
     panel.draw_x(&mut canvas.svg, &along);
@@ -285,8 +297,12 @@ fn lines(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
         for (answer, point) in answers.iter().zip(points) {
             if let (Ok(limit), Some((x, y))) = (&answer.limit, point) {
                 if let (_, Some(low), Some(high)) = question.ends(limit) {
-                    let at = |value: f64| (panel.px(x), panel.py(value / scale));
-                    canvas.svg.line(at(low), at(high), colour(limit), 1.0, "");
+                    panel.interval_up(
+                        &mut canvas.svg,
+                        panel.px(x),
+                        [low / scale, high / scale],
+                        colour(limit),
+                    );
                 }
                 let tip = format!("{}: {}", question.arms[arm].name, in_words(question, limit));
                 canvas.svg.circle((panel.px(x), panel.py(y)), 6.0, colour(limit), 1.0, &tip);
@@ -299,15 +315,21 @@ fn lines(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
 fn maps(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
     let [up, right] = [&question.along[0], &question.along[1]];
     let (rows, columns) = (up.values.len(), right.values.len());
-    let left = MARGIN + NAMES;
-    let width = (theme::WIDTH - MARGIN - left) / columns as f64;
+    let names = label_width(canvas, up.values.iter().map(|value| &value.label));
+    let (margin, left) = (canvas.svg.edges().0, canvas.svg.edges().0 + names + 10.0);
+    let (width, whole) = ((canvas.svg.edges().1 - left) / columns as f64, canvas.svg.inner_width());
     for (arm, answers) in answers.chunks(rows * columns).enumerate() {
         if question.arms.len() > 1 {
             canvas.top += 24.0;
-            canvas.svg.text((MARGIN, canvas.top), TextStyle::LABEL.bold(), &question.arms[arm].name);
+            canvas.svg.paragraph(
+                (margin, canvas.top),
+                TextStyle::LABEL.bold(),
+                &question.arms[arm].name,
+                whole,
+            );
         }
-        canvas.svg.text((MARGIN, canvas.top + 20.0), TextStyle::NOTE, &up.name);
-        let top = canvas.top + 28.0;
+        canvas.note(&up.name);
+        let top = canvas.top + 4.0;
         let at =
             |row: usize, column: usize| (left + width * column as f64, top + ROW * (rows - 1 - row) as f64);
         let binds = |row: usize, column: usize| {
@@ -315,7 +337,7 @@ fn maps(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
         };
         for row in 0..rows {
             let (x, y) = at(row, 0);
-            canvas.svg.text((x - 10.0, y + 27.0), TextStyle::LABEL.at(Anchor::End), &up.values[row].label);
+            canvas.svg.centred_paragraph((x - 10.0, y + ROW / 2.0), ROW_LABEL, &up.values[row].label, names);
             for column in 0..columns {
                 let (x, y) = at(row, column);
                 let (fill, label, tip) = match &answers[row * columns + column].limit {
@@ -332,8 +354,8 @@ fn maps(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
                 };
                 canvas.svg.rect((x, y, width - 1.0, ROW - 1.0), fill, &tip);
                 let style = TextStyle::LABEL.at(Anchor::Middle).colour(theme::BACKGROUND);
-                let label = theme::shortened(&label, theme::TEXT_SIZE, width - 4.0);
-                canvas.svg.text((x + width / 2.0, y + 27.0), style, &label);
+                let label = theme::shortened(&label, theme::TEXT_SIZE, 2.0 * (width - 4.0));
+                canvas.svg.centred_paragraph((x + width / 2.0, y + ROW / 2.0), style, &label, width - 4.0);
             }
         }
         // Where what binds changes.
@@ -352,11 +374,20 @@ fn maps(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
         let bottom = top + ROW * rows as f64;
         for (column, value) in right.values.iter().enumerate() {
             let middle = left + width * (column as f64 + 0.5);
-            canvas.svg.text((middle, bottom + 16.0), TextStyle::LABEL.at(Anchor::Middle), &value.label);
+            canvas.svg.paragraph(
+                (middle, bottom + 16.0),
+                TextStyle::LABEL.at(Anchor::Middle),
+                &value.label,
+                width - 4.0,
+            );
         }
         let middle = left + width * columns as f64 / 2.0;
-        canvas.svg.text((middle, bottom + 34.0), TextStyle::NOTE.at(Anchor::Middle), &right.name);
-        canvas.top = bottom + 40.0;
+        canvas.svg.text(
+            (middle, canvas.svg.text_bottom() + 16.0),
+            TextStyle::NOTE.at(Anchor::Middle),
+            &right.name,
+        );
+        canvas.top = canvas.free_top();
     }
 }
 

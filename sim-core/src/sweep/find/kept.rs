@@ -8,7 +8,7 @@ use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::encode;
 use crate::observe::record::Resource;
 use crate::observe::saturation::RollupBottleneck;
-use crate::observe::warnings::RunWarning;
+use crate::observe::warnings::{RunWarning, RunWarningKind};
 use crate::scenario::model::Model;
 use crate::scenario::plan::{Plan, TopologyPlan};
 use crate::scenario::{Changes, Library, Scenario, ScenarioError, WarningKind, written};
@@ -27,6 +27,9 @@ pub struct Kept {
     format: String,
     /// The question.
     pub question: String,
+    /// The answer in one sentence; empty in the folders of release 0.4.0 and earlier.
+    #[serde(default)]
+    pub sentence: String,
     /// Fields along which the limit was looked for.
     pub along: Vec<String>,
     /// What was found, arm by arm; the last field varies fastest.
@@ -101,11 +104,14 @@ impl<'a> Found<'a> {
 pub(super) fn write<'a>(
     dir: &Path,
     question: &Question,
+    sentence: String,
     answers: impl Iterator<Item = Found<'a>>,
 ) -> Result<Vec<Place>, FindError> {
     let scenarios = dir.join("scenarios");
     fs::create_dir_all(&scenarios).map_err(io_error("create", &scenarios))?;
-    let (mut places, mut warnings) = (Vec::new(), Vec::new());
+    let of_question =
+        question.warnings().into_iter().map(|text| RunWarning::new(RunWarningKind::Other, text));
+    let (mut places, mut warnings): (_, Vec<_>) = (Vec::new(), of_question.collect());
     for (n, Found { cell, value, mut told, shown, binds, notes }) in answers.enumerate() {
         shown.iter().for_each(|reading| told += &format!("; {reading}"));
         super::caveats(notes).for_each(|note| told += &format!(". {}", note.trim_end_matches('.')));
@@ -142,8 +148,13 @@ pub(super) fn write<'a>(
     }
     warnings.cold_sort_by_key(|warning| warning.kind);
     crate::sweep::warnings::write(dir, &warnings)?;
-    let kept =
-        Kept { format: FORMAT.to_owned(), question: asked(question), along: question.along_names(), places };
+    let kept = Kept {
+        format: FORMAT.to_owned(),
+        question: asked(question),
+        sentence,
+        along: question.along_names(),
+        places,
+    };
     let text = encode::pretty_json(&kept).expect("texts can be written");
     write_whole(&dir.join(FILE), (text + "\n").as_bytes())?;
     Ok(kept.places)

@@ -31,6 +31,7 @@ mod optimum_page;
 pub mod page;
 pub mod question;
 mod reading;
+pub mod sentence;
 mod steady;
 
 pub use question::{Asked, Extras, Question};

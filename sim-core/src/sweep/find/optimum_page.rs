@@ -2,17 +2,18 @@
 
 use super::kept::{self, Found};
 use super::optimum::{Candidate, Optimum};
-use super::page::{self, introduction, sections};
+use super::page::{self, method, sections};
 use super::question::{Asked, Cell as Place, Question};
 use super::reading::Reading;
 use super::{FindError, figures};
+use crate::observe::metrics as registry;
 use crate::observe::plot::scale::Scale;
 use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::plot::{Axis, Chart, Colour, Mark, Series};
 use crate::observe::report::{document, file_link};
+use crate::sweep::Store;
 use crate::sweep::figures::{Figure, write_files};
 use crate::sweep::store::write_whole;
-use crate::sweep::{Store, metrics};
 use maud::html;
 use std::path::PathBuf;
 
@@ -44,14 +45,17 @@ pub fn write_optimum(
         binds: None,
         notes: &own.notes,
     });
-    let places = kept::write(&dir, question, found)?;
+    let sentence = super::sentence::of_optima(question, optima);
+    let places = kept::write(&dir, question, sentence.clone(), found)?;
     page::write_question(&dir, question, asked, command)?;
     let detail = format!(
         "{} runs per value, with the same seeds for all. The 95 % confidence intervals follow ± or stand in parentheses.",
         question.replications
     );
     let body = html! {
-        (introduction(&figures[0].title, &detail, question.seed, command))
+        h1 { (figures[0].title) }
+        p.answer { (sentence) }
+        (method(&detail, question.seed, command))
         ul { @for place in &places { li { b { (place.name(&question.along_names())) ": " } (place.told) } } }
         (sections(&figures, question.replications, question.seed))
         p.files { (file_link("limits.csv")) ", " (file_link("values.csv")) }
@@ -123,13 +127,17 @@ fn figure(question: &Question, optima: &[Optimum]) -> Figure {
     let mut table = table_with(question, [format!("value{unit}"), "feasible".to_owned()]);
     let least = optima.iter().flat_map(|own| &own.candidates).map(|own| own.value).min().unwrap_or(1);
     let (axis_unit, axis_scale) = question.unit_for(least as f64);
-    let mut series = Vec::new();
+    let metric = registry::at(goal_metric(question));
+    let means =
+        optima.iter().flat_map(|own| &own.candidates).filter_map(|own| Some(own.goal.bounds?.mean.abs()));
+    let (y_unit, mut series) = (metric.scaled(means.fold(0.0, f64::max)), Vec::new());
     for (n, optimum) in optima.iter().enumerate() {
         let feasible = || optimum.candidates.iter().filter(|own| own.is_feasible);
-        let point = |own: &Candidate| Some([own.value as f64 / axis_scale, own.goal.value.ok()?.mean]);
+        let point =
+            |own: &Candidate| Some([own.value as f64 / axis_scale, own.goal.value.ok()?.mean / y_unit.size]);
         let bar = |own: &Candidate| {
             let ends = own.goal.bounds.map_or([None; 2], |interval| [interval.low(), interval.high()]);
-            let [low, high] = ends.map(|end| Some([own.value as f64 / axis_scale, end?]));
+            let [low, high] = ends.map(|end| Some([own.value as f64 / axis_scale, end? / y_unit.size]));
             [low, high, None]
         };
         let name = names(question, &optimum.cell).collect::<Vec<_>>().join(", ");
@@ -141,15 +149,14 @@ fn figure(question: &Question, optima: &[Optimum]) -> Figure {
             table.push(row(question, &optimum.cell, cells, Some(own)));
         }
     }
-    let metric = metrics::metric(goal_metric(question));
-    let y = Axis::including_zero(&metric.name, "");
+    let y = Axis::including_zero(y_unit.axis(metric.label), "");
     let x =
         if axis_unit.is_empty() { question.path.clone() } else { format!("{} ({axis_unit})", question.path) };
     let title = figures::asked(question);
     let subtitle = format!("Mean over {} seeds, with 95 % confidence intervals", question.replications);
     let tried = optima.iter().flat_map(|own| &own.candidates).map(|own| own.value as f64 / axis_scale);
     let x = if least == 0 { Axis::fixed(x, "", Scale::spanning(tried)) } else { Axis::log(x, "") };
-    let svg = Chart::new(x, y, series).svg(&title, &subtitle, 300.0);
+    let svg = Chart::new(x, y, series).svg(&title, &subtitle, 220.0);
     let see = "The dot is the best value. Values at which a condition fails, or the metric has no value, are only in the table.";
     Figure { name: "optimum".to_owned(), title, see: see.into(), svg, table }
 }

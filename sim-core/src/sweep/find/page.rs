@@ -5,9 +5,9 @@
 //! DIR/answers/NAME/              the page and its files, one folder for each question
 //! ```
 
-use super::figures::{BOTTLENECK, NOTES, WORDS, answer_in_words, caveat, figure, in_words, table};
+use super::figures::{BOTTLENECK, NOTES, WORDS, answer_in_words, figure, table};
 use super::question::{Asked, Question};
-use super::{Answer, FindError, curve_figure, kept};
+use super::{Answer, FindError, curve_figure, kept, sentence};
 use crate::observe::format::prose;
 use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::report::{document, file_link, section};
@@ -71,7 +71,12 @@ pub fn write(
     let figures: Vec<Figure> = [figure(question, answers)].into_iter().chain(curves).collect();
     write_files(&dir, &figures, plain)?;
     write_table(&dir, "limits", &table(question, answers), question)?;
-    kept::write(&dir, question, answers.iter().map(|answer| kept::Found::of(question, answer)))?;
+    kept::write(
+        &dir,
+        question,
+        sentence::of_limits(question, answers),
+        answers.iter().map(|answer| kept::Found::of(question, answer)),
+    )?;
     write_question(&dir, question, asked, command)?;
     let page = dir.join("report.html");
     write_whole(&page, html(question, answers, &figures, command).as_bytes())?;
@@ -165,7 +170,7 @@ fn html(question: &Question, answers: &[Answer], figures: &[Figure], command: &s
     let title = &figures[0].title;
     let body = html! {
         h1 { (title) }
-        @if let [Answer { limit: Ok(limit), .. }] = answers { p.answer { (caveat(&answers[0].notes)) (in_words(question, limit)) } }
+        p.answer { (prose(&sentence::of_limits(question, answers))) }
         dl.more { @for answer in answers {
             dt { (question.place(&answer.cell)) }
             dd {
@@ -186,7 +191,7 @@ pub(in crate::sweep) fn introduction(title: &str, detail: &str, seed: u64, comma
     html! { h1 { (title) } (method(detail, seed, command)) }
 }
 
-fn method(detail: &str, seed: u64, command: &str) -> Markup {
+pub(super) fn method(detail: &str, seed: u64, command: &str) -> Markup {
     html! {
         p.detail { (detail) " Engine " (ENGINE) ", seeds from " (seed) "." }
         pre { (command) }

@@ -44,10 +44,11 @@ impl Reading {
 
 impl fmt::Display for Reading {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (name, written) =
-            (&metrics::metric(self.metric).name, |value| metrics::written(self.metric, value));
+        let name = &metrics::metric(self.metric).name;
         match (self.bounds, self.value) {
-            (Some(own), _) => write!(f, "{name} = {}", own.text(written)),
+            (Some(own), _) => {
+                write!(f, "{name} = {}", registry::at(self.metric).format_interval(own.mean, own.ends))
+            }
             (None, value) => {
                 write!(
                     f,

@@ -182,7 +182,7 @@ fn tornado(question: &Question, found: &Sensitivity, kind: Kind) -> Figure {
              different largest part of the delay than the first row, that finding depends on the parameter.",
         ),
     };
-    let mut canvas = Canvas::new(&title, "Difference from the base, mean with 95 % confidence intervals");
+    let mut canvas = Canvas::column(&title, "Difference from the base, mean with 95 % confidence intervals");
     let (clear, grey) = (theme::series_colour(1), theme::AXIS);
     canvas.legend(&[
         LegendItem::new("clear", clear, Swatch::Dot),

@@ -1,0 +1,86 @@
+//! What each arm changes in the scenario's metric, paired by seed.
+
+use super::Figure;
+use crate::observe::format::Scaled;
+use crate::observe::metrics::Unit;
+use crate::observe::outcome::{Change, Outcome};
+use crate::observe::plot::bars::Rows;
+use crate::observe::plot::canvas::Canvas;
+use crate::observe::plot::scale::Scale;
+use crate::observe::plot::svg::{Anchor, TextStyle};
+use crate::observe::plot::table::{Cell, DataTable};
+use crate::observe::plot::theme;
+
+pub(super) const NAME: &str = "changes";
+/// An interval is cut where it passes the changes by this multiple of their range, so that it does not hide them.
+const REACH: f64 = 1.5;
+
+/// The figure of a table's first metric; `None` if no arm can be compared with the base.
+pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
+    let (metric, (base, arms)) = (outcome.main_metric()?, outcome.arms.split_first()?);
+    let changes: Vec<Option<Change>> = arms.iter().map(|row| row.estimates[0].change(metric)).collect();
+    let known = || changes.iter().flatten();
+    let extent = |[low, high]: [f64; 2], value: f64| [low.min(value), high.max(value)];
+    let [least, most] = known().map(|own| own.size).fold([0.0; 2], extent);
+    let unit = match (known().next()?.is_relative, metric.unit) {
+        (true, _) => Scaled { size: 0.01, symbol: "%".to_owned() },
+        (false, Unit::Share) => Scaled { size: 0.01, symbol: "points".to_owned() },
+        (false, _) => metric.scaled(most.max(-least)),
+    };
+    let reach = if most > least { REACH * (most - least) } else { f64::INFINITY };
+    let ends = known().filter_map(|own| own.ends).flatten().flatten();
+    let [low, high] = ends
+        .map(|end| end.clamp(least - reach, most + reach))
+        .fold([least, most], extent)
+        .map(|end| end / unit.size);
+    let margin = if high > low { 0.06 * (high - low) } else { 1.0 };
+
+    let title = format!("Change in the {}", metric.label);
+    let has_intervals = known().any(|own| own.ends.is_some());
+    let intervals = if has_intervals { ", with 95 % confidence intervals" } else { "" };
+    let mut canvas =
+        Canvas::column(&title, &format!("Against {} in the base{intervals}", base.estimates[0].text(metric)));
+    let labels: Vec<String> = arms.iter().map(|row| row.arm.clone()).collect();
+    let scale = Scale::Linear { low: low - margin, high: high + margin };
+    let rows = Rows::new(&mut canvas, &labels, 36.0, scale, &unit.axis("change from the base"));
+    rows.rule(&mut canvas.svg, 0.0, theme::AXIS);
+    let mut table =
+        DataTable::new(["arm".to_owned(), unit.axis("change"), "low".to_owned(), "high".to_owned()]);
+    for (at, (row, change)) in arms.iter().zip(&changes).enumerate() {
+        let (own, y, style) = (&row.estimates[0], rows.middle(at), TextStyle::NOTE.at(Anchor::Middle).halo());
+        let [low, high] =
+            change.as_ref().and_then(|own| own.ends).unwrap_or_default().map(|end| Some(end? / unit.size));
+        let size = change.as_ref().map(|own| own.size / unit.size);
+        table.push(
+            [Cell::Text(row.arm.clone())].into_iter().chain([size, low, high].map(Cell::maybe)).collect(),
+        );
+        let (text, baseline) = match change {
+            Some(change) => {
+                (format!("{}{}", if change.size > 0.0 { "+" } else { "" }, unit.text(change.size)), y - 4.0)
+            }
+            None => (own.text(metric), y + 4.0),
+        };
+        let half = theme::text_width(&text, style.size) / 2.0;
+        canvas.svg.text(
+            (rows.panel.px(size.unwrap_or(0.0)).max(rows.panel.left + half), baseline),
+            style,
+            &text,
+        );
+        if let Some((size, change)) = size.zip(change.as_ref()) {
+            let interval =
+                change.ends.map(|_| (low.unwrap_or(f64::NEG_INFINITY), high.unwrap_or(f64::INFINITY)));
+            let colour =
+                if own.significant == Some(false) { theme::AXIS } else { theme::series_colour(at + 1) };
+            rows.estimate(&mut canvas.svg, y + 5.0, size, interval, colour);
+        }
+    }
+    let see = match outcome.seeds.len() {
+        0 | 1 => "With one seed, a small change may be noise.",
+        _ => {
+            "Each arm is compared with the base seed by seed. Grey changes are not significant, and an arrowhead marks an interval \
+              that goes on."
+        }
+    };
+    let svg = canvas.finish(8.0, &title);
+    Some(Figure { name: NAME, see: see.to_owned(), how: outcome.subject()?, svg, title, table })
+}

@@ -1,0 +1,188 @@
+//! The answer of a run in one sentence, with which the terminal, the report, the GUI and Python begin.
+
+use super::analysis::Analysis;
+use super::answer::facts::capital;
+use super::bottleneck::{Bottleneck, NONE};
+use super::format::visible;
+use super::metrics::{Better, Metric};
+use super::outcome::{Estimate, Outcome, Row};
+use crate::scenario::notes::Notes;
+
+/// The words by which a question asks for the bottleneck.
+const ASKING: [&str; 3] = ["bottleneck", "what limits", "what stops"];
+
+/// A change in the other direction is named if it is at least this share of the largest.
+const OPPOSED: f64 = 0.5;
+
+impl Analysis {
+    /// The answer in one sentence: the metric, its value in the base, and the largest significant change among the arms. It
+    /// begins with the bottleneck if the question in `comment`, the scenario's header, asks for that.
+    pub fn sentence(&self, comment: &str) -> String {
+        sentence(&self.table, &self.bottleneck, comment).unwrap_or_else(|| self.answer.headline.clone())
+    }
+
+    /// Whether its metric can have a bottleneck. One without a better direction, such as a market share, cannot.
+    pub fn has_bottleneck(&self) -> bool {
+        self.table.main_metric().is_some_and(|metric| metric.better != Better::Neither)
+    }
+}
+
+fn sentence(table: &Outcome, bottleneck: &Bottleneck, comment: &str) -> Option<String> {
+    let (metric, (base, arms)) = (table.main_metric()?, table.arms.split_first()?);
+    let own = &base.estimates[0];
+    let value =
+        format!("{} {}", if own.mean.is_some() { "is" } else { "has no value" }, in_words(metric, own));
+    let result = match (arms, own.mean) {
+        ([], _) => value,
+        (_, Some(_)) => format!("{value} in the base, and {}", changes(metric, arms)),
+        (_, None) => format!("{value} in the base, {}", without_base(metric, arms)),
+    };
+    let question = Notes::of(comment).question.to_lowercase();
+    let is_asked = metric.better != Better::Neither && ASKING.iter().any(|words| question.contains(words));
+    let opening = match (bottleneck.measured, bottleneck.resource == NONE) {
+        _ if !is_asked => String::new(),
+        (true, false) => format!("the bottleneck is {}: ", bottleneck.name()),
+        (true, true) => "no resource is the bottleneck: ".to_owned(),
+        (false, false) => format!("the estimated bottleneck is {}: ", bottleneck.name()),
+        // That nothing is saturated does not show that nothing would help.
+        (false, true) => String::new(),
+    };
+    Some(capital(&format!("{opening}the {} {result}.", metric.label)))
+}
+
+/// A value with its interval, or in parentheses why there is none.
+fn in_words(metric: &Metric, estimate: &Estimate) -> String {
+    if estimate.mean.is_some() { estimate.text(metric) } else { format!("({})", estimate.text(metric)) }
+}
+
+fn quoted(row: &Row) -> String {
+    format!("\"{}\"", visible(&row.arm))
+}
+
+/// The largest difference that is significant, or that comes from one seed. The first of equal ones counts.
+pub(crate) fn largest<T>(
+    candidates: impl Iterator<Item = T>,
+    estimate: impl Fn(&T) -> &Estimate,
+) -> Option<T> {
+    let size = |own: &T| estimate(own).difference.map_or(0.0, f64::abs);
+    let counting = candidates.filter(|own| estimate(own).significant != Some(false) && size(own) > 0.0);
+    counting.reduce(|best, own| if size(&own) > size(&best) { own } else { best })
+}
+
+/// What the arms do to a metric that has a value in the base. An arm without a value is never passed over.
+fn changes(metric: &Metric, arms: &[Row]) -> String {
+    let (valued, lost): (Vec<&Row>, Vec<&Row>) = arms.iter().partition(|row| row.estimates[0].mean.is_some());
+    let others = if lost.is_empty() { "" } else { " other" };
+    let change = match largest(valued.iter(), |row| &row.estimates[0]) {
+        Some(row) => {
+            let own = &row.estimates[0];
+            let (which, doubt) = match (own.significant, arms.len()) {
+                (Some(_), 1) => ("", ""),
+                (Some(_), _) => (" largest significant", ""),
+                (None, 1) => ("", " (one seed, so it may be noise)"),
+                (None, _) => (" largest", " (one seed, so it may be noise)"),
+            };
+            let (text, value) = (own.change_text(metric), metric.format(own.mean.unwrap_or_default()));
+            // The largest change alone would hide that another arm does nearly as much the other way.
+            let ratio = |other: &Row| other.estimates[0].difference.zip(own.difference).map(|(a, b)| a / b);
+            let opposed = valued.iter().filter(|other| ratio(other).is_some_and(|ratio| ratio <= -OPPOSED));
+            let but = largest(opposed, |other| &other.estimates[0]).map_or_else(String::new, |other| {
+                format!(", whereas {} gives {}", quoted(other), other.estimates[0].change_text(metric))
+            });
+            format!("the{which} change is {text}, to {value} with {}{but}{doubt}", quoted(row))
+        }
+        None if valued.iter().all(|row| row.estimates[0].difference == Some(0.0)) => {
+            format!("no{others} arm changes it")
+        }
+        None => format!("no{others} arm changes it significantly"),
+    };
+    let Some((first, more)) = lost.split_first() else { return change };
+    let more = match more.len() {
+        0 => String::new(),
+        1 => " and one more arm".to_owned(),
+        count => format!(" and {count} more arms"),
+    };
+    let lacking =
+        format!("has no value {} with {}{more}", in_words(metric, &first.estimates[0]), quoted(first));
+    if valued.is_empty() { lacking } else { format!("{lacking}; {change}") }
+}
+
+/// The best arm of a metric that has no value in the base.
+fn without_base(metric: &Metric, arms: &[Row]) -> String {
+    let sign = if metric.better == Better::More { -1.0 } else { 1.0 };
+    let valued = arms.iter().filter_map(|row| Some((sign * row.estimates[0].mean?, row)));
+    match valued.min_by(|a, b| a.0.total_cmp(&b.0)) {
+        Some((_, row)) => format!("but is {} with {}", row.estimates[0].text(metric), quoted(row)),
+        None => "nor in any arm".to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::observe::metrics::{self, Missing, Value};
+
+    /// The sentence of arms with these values by seed. A negative one is censored.
+    fn of(name: &str, question: &str, arms: &[(&str, &[f64])]) -> String {
+        let metric = metrics::find(name).unwrap();
+        let run = |number: &f64| {
+            let mut values = vec![Value::Missing(Missing::NotApplicable); metrics::REGISTRY.len()];
+            values[metric.position()] =
+                if *number < 0.0 { Value::Missing(Missing::Censored) } else { Value::Number(*number) };
+            values
+        };
+        let arms: Vec<_> =
+            arms.iter().map(|(name, own)| ((*name).to_owned(), own.iter().map(run).collect())).collect();
+        let mut bottleneck = Bottleneck::default();
+        (bottleneck.resource, bottleneck.measured) = ("latency".to_owned(), true);
+        sentence(&Outcome::of(&[metric], &[], &arms), &bottleneck, &format!("Question: {question}")).unwrap()
+    }
+
+    #[test]
+    fn a_larger_change_that_is_not_significant_is_passed_over() {
+        let (base, noisy) = (("base", &[99.0, 100.0, 101.0][..]), ("noisy", &[100.0, 200.0, 300.0][..]));
+        // t(0.975, 2) / sqrt(3) = 2.48, and each seed loses a tenth.
+        assert_eq!(
+            of("mean_build_ms", "", &[base, noisy, ("fast", &[89.1, 90.0, 90.9])]),
+            "The mean build time is 100 ± 2 ms in the base, and the largest significant change is -10 %, to 90.0 ms with \"fast\"."
+        );
+        assert!(
+            of("mean_build_ms", "", &[base, noisy])
+                .ends_with("in the base, and no arm changes it significantly.")
+        );
+    }
+
+    #[test]
+    fn one_seed_and_missing_values_are_named() {
+        let said = |values: [f64; 3]| {
+            let arms: Vec<(&str, &[f64])> = ["base", "a", "b"].into_iter().zip(values.chunks(1)).collect();
+            of("mean_build_ms", "", &arms).replace("The mean build time ", "")
+        };
+        assert_eq!(
+            said([100.0, -1.0, 50.0]),
+            "is 100 ms in the base, and has no value (censored) with \"a\"; the largest change is -50 %, to 50.0 ms with \"b\" \
+             (one seed, so it may be noise)."
+        );
+        assert_eq!(
+            said([-1.0, 70.0, 50.0]),
+            "has no value (censored) in the base, but is 50.0 ms with \"b\"."
+        );
+        assert!(
+            said([100.0, 160.0, 50.0])
+                .contains("+60 %, to 160 ms with \"a\", whereas \"b\" gives -50 % (one")
+        );
+        assert!(!said([100.0, 160.0, 80.0]).contains("whereas"));
+        assert_eq!(said([100.0; 3]), "is 100 ms in the base, and no arm changes it.");
+    }
+
+    #[test]
+    fn the_bottleneck_leads_only_if_it_is_asked_for_and_the_metric_has_one() {
+        let base = [("base", &[0.5][..])];
+        assert_eq!(
+            of("stale_share", "What limits it?", &base),
+            "The bottleneck is latency: the share of stale blocks is 50 %."
+        );
+        assert_eq!(of("stale_share", "how many are stale?", &base), "The share of stale blocks is 50 %.");
+        assert_eq!(of("uncle_share", "what limits it?", &base), "The share of uncles is 50 %.");
+    }
+}

@@ -1,0 +1,71 @@
+//! The answer of a search in one sentence.
+
+use super::figures::{asked, caveat, in_words, open_in_words};
+use super::optimum::Optimum;
+use super::question::{Cell, Question};
+use super::{Answer, Limit};
+use crate::observe::answer::facts::capital;
+use crate::observe::bottleneck::NONE;
+use crate::observe::metrics as registry;
+use crate::observe::saturation::RollupBottleneck;
+
+/// The limit with its interval and its bottleneck, or the lowest and the highest of several limits.
+pub fn of_limits(question: &Question, answers: &[Answer]) -> String {
+    let condition = |own: &super::condition::Condition| {
+        let (metric, side) = (registry::at(own.metric), if own.is_most { "most" } else { "least" });
+        format!("the {} is at {side} {}", metric.label, metric.format(own.limit))
+    };
+    let conditions: Vec<String> = question.until.iter().map(condition).collect();
+    let subject = format!("{} with which {}", question.path, conditions.join(" and "));
+    let found: Vec<(&Answer, &Limit)> =
+        answers.iter().filter_map(|own| Some((own, own.limit.as_ref().ok()?))).collect();
+    let Some((first, limit)) = found.first() else {
+        let why = answers.first().and_then(|own| own.limit.as_ref().err()).filter(|_| answers.len() == 1);
+        let why = why.map_or_else(String::new, |open| format!(": {}", open_in_words(question, open)));
+        return format!("The search found no limit of {subject}{}.", why.trim_end_matches('.'));
+    };
+    let (end, bottleneck) = (if limit.is_greatest { "highest" } else { "lowest" }, limit.bottleneck_name());
+    let result = if answers.len() > 1 {
+        let values = found.iter().map(|(own, limit)| (limit.ends().0, &own.cell, in_words(question, limit)));
+        among(question, values.collect(), answers.len())
+    } else if limit.of_rollups == Some(RollupBottleneck::Nothing) {
+        "is 1".to_owned()
+    } else if bottleneck == NONE {
+        format!("is {}", in_words(question, limit))
+    } else {
+        format!("is {}, and the bottleneck there is {bottleneck}", in_words(question, limit))
+    };
+    let doubted = found.iter().find(|(own, _)| own.caveats().next().is_some());
+    let doubt = if doubted.is_some() { "; read the caveats before quoting this" } else { "" };
+    capital(&format!("{}the {end} {subject} {result}{doubt}.", caveat(&first.notes)))
+}
+
+/// The best value, or the lowest and the highest of several.
+pub fn of_optima(question: &Question, optima: &[Optimum]) -> String {
+    let best = |own: &Optimum| own.winner().map(|best| best.value as f64);
+    let values: Vec<_> =
+        optima.iter().filter_map(|own| Some((best(own)?, &own.cell, question.written(best(own)?)))).collect();
+    match optima {
+        _ if values.is_empty() => format!("The search found no {}.", asked(question)),
+        [only] => format!("The {} is {}.", asked(question), only.in_words(question)),
+        _ => format!("The {} {}.", asked(question), among(question, values, optima.len())),
+    }
+}
+
+/// The range of the values that some of so many searches found, each given with its cell and in words.
+fn among(question: &Question, values: Vec<(f64, &Cell, String)>, searches: usize) -> String {
+    let low = values.iter().min_by(|a, b| a.0.total_cmp(&b.0));
+    let high = values.iter().rev().max_by(|a, b| a.0.total_cmp(&b.0));
+    let [low, high] = [low, high].map(|own| {
+        own.map_or_else(String::new, |(_, cell, words)| format!("{words} for \"{}\"", question.place(cell)))
+    });
+    let open = match searches - values.len() {
+        0 => String::new(),
+        open => format!(", and {open} of the {searches} searches found none"),
+    };
+    match values.len() {
+        1 => format!("is {low}{open}"),
+        _ if low == high => format!("is {low}, and the same for the others{open}"),
+        _ => format!("ranges from {low} to {high}{open}"),
+    }
+}
