@@ -10,7 +10,6 @@ mod tests;
 mod transport;
 
 use crate::command::Command;
-use crate::experiments::Experiment;
 use crate::export::{self, Form, Pictures};
 use crate::files::Files;
 use crate::layout::{self, Layout};
@@ -165,18 +164,13 @@ impl App {
     pub fn open_results(&mut self, folder: &Path, context: &Context) {
         let context = context.clone();
         self.results.open(folder, move || context.request_repaint());
-        self.show_results("results");
+        self.turn_to(Page::Results);
     }
 
-    /// Reads a finished sweep, in the background.
+    /// Reads a finished sweep, search or comparison, in the background.
     pub fn open_sweep(&mut self, folder: &Path) {
-        self.session.wanted_sweep = Some(folder.to_owned());
-        self.show_results("sweep");
-    }
-
-    /// Turns to the page of results, which one of two panels fills.
-    fn show_results(&mut self, panel: &'static str) {
-        self.pages.results_panel = Some(panel);
+        // The page repaints while it is busy.
+        self.results.open_experiment(folder, || ());
         self.turn_to(Page::Results);
     }
 
@@ -188,7 +182,7 @@ impl App {
         }
         let context = context.clone();
         self.results.make(self.files.source(), move || context.request_repaint());
-        self.show_results("results");
+        self.turn_to(Page::Results);
     }
 
     /// Takes a picture of the window.
@@ -223,7 +217,7 @@ impl App {
         self.session.update(context.input(|i| i.stable_dt), &mut self.notices);
         self.results.update(&mut self.notices);
         self.update_files(&context);
-        self.pages.experiments.iter_mut().for_each(Experiment::update);
+        self.pages.update(&mut self.results);
         let (is_live, generation) = (self.pages.shown == Page::Live, self.session.generation());
         let chosen = self.session.selection.clone();
         let mut commands = Command::pressed(&context, self.palette.is_open() || !is_live);

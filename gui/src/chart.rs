@@ -9,7 +9,6 @@ use egui_plot::{
 };
 use sim_core::observe::plot::scale::Scale;
 use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Series};
-use sim_core::observe::precision::Bounds;
 
 /// Room for a tick label on the horizontal and on the vertical axis, points.
 const TICK_SPACING: [f32; 2] = [56.0, 26.0];
@@ -126,16 +125,6 @@ impl<'a> ChartView<'a> {
         shown.response.widget_info(|| WidgetInfo::labeled(Role::Image, true, name));
         (shown.inner, shown.response)
     }
-}
-
-/// The n-th curve of means over `x`: a line, its points, and their confidence intervals. A missing mean leaves a gap.
-pub fn with_intervals(n: usize, name: &str, points: &[(f64, Option<Bounds>)]) -> [Series; 3] {
-    let means = || points.iter().map(|(x, own)| own.map(|own| [*x, own.mean]));
-    let bars = points.iter().flat_map(|(x, own)| {
-        [own.and_then(|own| own.low()), own.and_then(|own| own.high()), None].map(|y| Some([*x, y?]))
-    });
-    let dots = Series::new(Mark::Dots, Colour::Nth(n), means()).size(3.0).named(name).unlisted();
-    [Series::line(n, means()).named(name), dots, Series::line(n, bars).size(1.0)]
 }
 
 fn draw(plot: &mut PlotUi<'_>, tokens: &Tokens, series: &Series, [x, y]: [Scale; 2]) {

@@ -1,13 +1,12 @@
 //! Comparisons, sweeps and searches for a limit, each on a thread of its own.
 //!
 //! - `setup`: what the user asks. `task`: the same as files and a command line.
-//! - `run`: makes the runs with the library code of that command. `outcome`: its result, as it is shown and exported.
+//! - `run`: makes the runs with the library code of that command.
 //! - `study_map`: the stored map of the main study.
 //!
 //! Must never be true: that an experiment's command gives another result than the GUI, or that a part of a result is shown as
 //! the whole.
 
-pub mod outcome;
 mod run;
 pub mod setup;
 pub mod study_map;
@@ -16,8 +15,9 @@ pub mod task;
 pub use run::{Progress, run};
 
 use crate::job::Job;
-use outcome::Outcome;
+use crate::results::outcome::Outcome;
 use setup::Setup;
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use task::{Inputs, Source, Task};
 
@@ -31,8 +31,8 @@ pub enum State {
     Failed(String),
     /// A browser cannot store its runs, so it is left to its command, which reads these files.
     NeedsCommand(Inputs),
-    /// It is finished.
-    Done(Box<Outcome>),
+    /// It is finished: its folder, and its answer in one sentence.
+    Done(PathBuf, String),
 }
 
 /// An experiment that has been started.
@@ -76,15 +76,16 @@ impl Experiment {
         self.state = State::Running(Job::start("experiment", wake, work));
     }
 
-    /// Takes in its result, if there is one.
-    pub fn update(&mut self) {
-        let State::Running(outcome) = &self.state else { return };
-        self.state = match outcome.poll() {
-            Some(Ok(Some(outcome))) => State::Done(Box::new(outcome)),
-            Some(Ok(None)) => State::Cancelled,
-            Some(Err(why)) => State::Failed(why),
-            None => return,
+    /// Its result, once.
+    pub fn update(&mut self) -> Option<Outcome> {
+        let State::Running(job) = &self.state else { return None };
+        let ended = job.poll()?;
+        self.state = match &ended {
+            Ok(Some(outcome)) => State::Done(outcome.path.clone(), outcome.sentence.clone()),
+            Ok(None) => State::Cancelled,
+            Err(why) => State::Failed(why.clone()),
         };
+        ended.ok()?
     }
 
     /// Whether its runs are being made.

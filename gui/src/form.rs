@@ -209,6 +209,11 @@ impl Form {
         Ok(())
     }
 
+    /// Writes the question into the header comment.
+    pub fn ask(&mut self, document: &mut Document, question: &str) {
+        self.write(document, text::with_question(document.text(), question));
+    }
+
     /// Whether the last edit can be undone, and whether the last undone one can be redone. Neither may overwrite what has been
     /// written in the editor since.
     pub fn can_step(&self, document: &Document) -> (bool, bool) {

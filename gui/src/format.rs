@@ -60,6 +60,41 @@ pub fn capital(text: &str) -> String {
     chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
 }
 
+/// A text that was written for the terminal: quotation marks for its backticks, and no line break before a per cent sign.
+pub fn prose(text: &str) -> String {
+    let parts = text.split('`').collect::<Vec<_>>();
+    let quoted = |(n, part): (usize, &&str)| {
+        if n % 2 == 1 { format!("\u{201c}{part}\u{201d}") } else { (*part).to_owned() }
+    };
+    // A backtick that is never closed is part of the text.
+    let text =
+        if parts.len() % 2 == 1 { parts.iter().enumerate().map(quoted).collect() } else { text.to_owned() };
+    text.replace(" %", "\u{a0}%")
+}
+
+/// [`prose`] of one of the simulator's messages, with settings in place of command-line flags.
+pub fn advice(text: &str) -> String {
+    const SETTINGS: [(&str, &str); 6] = [
+        ("`--set ", "`"),
+        ("(`--replications ", "(`"),
+        ("`--replications 5`", "raising `run.replications`"),
+        ("`--replications`", "seeds"),
+        ("; `--probes` does that with further runs", ""),
+        (" `--network-models` gives the range.", ""),
+    ];
+    prose(&SETTINGS.into_iter().fold(text.to_owned(), |text, (flag, words)| text.replace(flag, words)))
+}
+
+/// An estimate of CPU time, which is rough.
+pub fn cost(cpu_s: f64) -> String {
+    let (value, unit) = match cpu_s {
+        ..90.0 => (cpu_s, "s"),
+        ..5_400.0 => (cpu_s / 60.0, "min"),
+        _ => (cpu_s / 3_600.0, "h"),
+    };
+    format!("about {} {unit} of CPU time", count(value.round().max(1.0) as u64))
+}
+
 /// Longest name that is shown in full, characters.
 pub const NAME_MAX: usize = 60;
 
@@ -121,6 +156,17 @@ mod tests {
         assert_eq!(message("a\u{7}\n  b\u{1b}[0m"), "a\n  b[0m");
         let long = message(&format!("{}\n{}", "y".repeat(9_000), "z\n".repeat(9_000)));
         assert!(long.chars().count() < 600 && long.lines().count() <= 31, "{}", long.len());
+    }
+
+    #[test]
+    fn messages_for_the_terminal_lose_their_backticks_and_flags() {
+        assert_eq!(
+            advice("Use `--set run.blocks=100` for 1 %."),
+            "Use \u{201c}run.blocks=100\u{201d} for 1\u{a0}%."
+        );
+        assert_eq!(advice("More `--replications` may move it."), "More seeds may move it.");
+        assert_eq!(prose("it`s"), "it`s");
+        assert_eq!([0.2, 600.0].map(cost), ["about 1 s of CPU time", "about 10 min of CPU time"]);
     }
 
     #[test]

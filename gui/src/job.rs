@@ -1,11 +1,12 @@
 //! Work in the background, whose result the GUI polls.
 
+use crate::summary::Table;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim_core::simulation::experiment::Monitor;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::OnceLock;
 use std::sync::mpsc::{Receiver, TryRecvError, channel};
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 #[cfg(not(target_family = "wasm"))]
 mod thread;
@@ -75,9 +76,27 @@ pub trait Runs: Serialize + DeserializeOwned + Send + 'static {
 
 /// The monitor of [`Runs`], which exists once their number is known.
 #[derive(Default)]
-pub struct Watch(OnceLock<Monitor>);
+pub struct Watch(OnceLock<Monitor>, Mutex<Option<Interim>>);
+
+/// What is known of a scenario's runs before they end.
+#[derive(Clone, Default)]
+pub struct Interim {
+    /// Its header comment.
+    pub question: String,
+    /// The estimate of their CPU time, s.
+    pub cpu_s: Option<f64>,
+    /// The table of the finished ones.
+    pub table: Table,
+    /// The seeds in that table, and all.
+    pub seeds: [usize; 2],
+}
 
 impl Watch {
+    /// Publishes what is known so far.
+    pub fn tell(&self, interim: Interim) {
+        *self.1.lock().unwrap_or_else(PoisonError::into_inner) = Some(interim);
+    }
+
     /// Creates the monitor for a number of runs.
     ///
     /// # Errors

@@ -2,7 +2,7 @@
 //!
 //! - `worker`: the thread that owns the simulation, and the frames it publishes.
 //! - `session`: what the window knows of it; `change`: the interventions.
-//! - `compare`: runs side by side; `results`: finished result folders; `sweeps`: finished sweeps; `rollups`: what users
+//! - `compare`: runs side by side; `results`: finished runs, sweeps and searches; `rollups`: what users
 //!   of rollups get; `venues`: the rollups one by one; `job`: work in the background.
 //! - `panels`: the views, one file each, behind one trait; `layout`: where they stand.
 //! - `files`: the scenario as text, opened, edited, saved; what is kept for the case of a crash.
@@ -40,7 +40,6 @@ mod palette;
 mod panels;
 mod results;
 mod rollups;
-mod sweeps;
 mod session;
 mod settings;
 mod summary;

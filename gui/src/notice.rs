@@ -39,8 +39,6 @@ pub enum About {
     Comparison,
     /// Finished result folders.
     Results,
-    /// Finished sweeps.
-    Sweep,
 }
 
 /// A notice.

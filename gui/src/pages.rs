@@ -1,7 +1,7 @@
 //! The pages beside the live run: the start page, the scenario's form with its experiments, and the results.
 //!
 //! - `start`: the shipped questions; `study_map`: the map of the main study.
-//! - `form`, `arms`: the scenario's fields; `setup`: an experiment before it starts; `experiment`: its progress and result.
+//! - `form`, `arms`: the scenario's fields; `setup`: an experiment before it starts; `experiment`: its progress.
 
 mod arms;
 mod experiment;
@@ -15,6 +15,7 @@ use crate::experiments::{Experiment, State};
 use crate::form::Form;
 use crate::layout::Layout;
 use crate::panels::Cx;
+use crate::results::Results;
 use crate::theme::{Tokens, size};
 use eframe::egui::{
     Button, CentralPanel, Frame, Label, Panel, Response, RichText, Role, ScrollArea, TextEdit, Ui, WidgetInfo,
@@ -58,8 +59,6 @@ pub struct Pages {
     pub form: Form,
     /// The experiments that have been started, oldest first.
     pub experiments: Vec<Experiment>,
-    /// The panel that fills the page of results, once a folder has been opened.
-    pub results_panel: Option<&'static str>,
     start: start::Start,
     fields: form::Fields,
     /// The experiment that is being set up, and the number of its document.
@@ -69,6 +68,21 @@ pub struct Pages {
 }
 
 impl Pages {
+    /// Hands finished experiments to the page of results, and turns to it if the user is waiting for them.
+    pub fn update(&mut self, results: &mut Results) {
+        for outcome in self.experiments.iter_mut().filter_map(Experiment::update) {
+            let looked_at = results.shown.clone();
+            results.add(outcome);
+            match self.shown {
+                Page::Results => results.shown = looked_at,
+                Page::Experiments if self.setup.is_none() && !self.shows_text && !self.fields.is_in_use => {
+                    self.shown = Page::Results;
+                }
+                _ => {}
+            }
+        }
+    }
+
     /// Draws the start page or the experiments. The text editor is that of `layout`.
     pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>, layout: &mut Layout) {
         let frame = Frame::new().fill(cx.tokens.panel).inner_margin(size::INSET);
@@ -76,15 +90,17 @@ impl Pages {
             return self.start.show(ui, cx, frame);
         }
         if self.shown == Page::Results {
-            CentralPanel::default()
-                .frame(frame)
-                .show(ui, |ui| layout.show_alone(self.results_panel.unwrap_or("results"), ui, cx));
+            CentralPanel::default().frame(frame).show(ui, |ui| layout.show_alone("results", ui, cx));
             return;
         }
         self.setup.take_if(|(_, number)| *number != cx.files.document.number());
         let width = (ui.available_width() * 0.46).min(680.0);
         Panel::left("form").exact_size(width).resizable(false).frame(frame).show(ui, |ui| {
             if let Some(setup) = self.fields.show(ui, cx, &mut self.form) {
+                let setup = match self.setup.take() {
+                    Some((earlier, _)) => earlier.followed_by(setup),
+                    None => setup,
+                };
                 (self.setup, self.shows_text) = (Some((setup, cx.files.document.number())), false);
             }
         });
@@ -104,12 +120,12 @@ impl Pages {
 
     fn results(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         // A new set-up or experiment appears at the top, so the list starts there again.
-        let top = (self.setup.as_ref().map(|(own, _)| own.kind.title(&own.row)), self.experiments.len());
+        let top = (self.setup.as_ref().map(|(own, _)| own.title()), self.experiments.len());
         ScrollArea::vertical().id_salt(top).auto_shrink(false).show(ui, |ui| {
             self.set_up(ui, cx);
             if self.setup.is_none() && self.experiments.is_empty() {
                 let text = "Change the scenario on the left. Run gives its answer. Compare, Sweep and Limit beside a field \
-                            run in the background, and their results appear here.";
+                            start an experiment, which runs in the background.";
                 ui.add(Label::new(RichText::new(text).color(cx.tokens.faint)).wrap());
             }
             let mut closed = None;
@@ -119,6 +135,12 @@ impl Pages {
                     Some(experiment::Wish::Close) => closed = Some(index),
                     Some(experiment::Wish::Again) => {
                         self.setup = Some((own.setup.clone(), cx.files.document.number()));
+                    }
+                    Some(experiment::Wish::Show(folder)) => {
+                        if cx.results.outcomes.iter().all(|own| own.path != folder) {
+                            cx.results.open_experiment(&folder, || ());
+                        }
+                        (cx.results.shown, self.shown) = (Some(folder), Page::Results);
                     }
                     None => {}
                 }
@@ -140,7 +162,8 @@ impl Pages {
                 None
             }
         };
-        match card(ui, cx.tokens, |ui| setup::show(ui, cx.tokens, setup, &rows, obstacle)) {
+        let run_cpu_s = cx.files.checked().and_then(|own| Some(own.cpu_s?[0]));
+        match card(ui, cx.tokens, |ui| setup::show(ui, cx.tokens, setup, &rows, (obstacle, run_cpu_s))) {
             Some(setup::Wish::Start) => {
                 let source = cx.files.source();
                 let context = ui.ctx().clone();
@@ -168,12 +191,14 @@ fn card<R>(ui: &mut Ui, tokens: &Tokens, contents: impl FnOnce(&mut Ui) -> R) ->
 
 /// A heading that wraps.
 fn heading(ui: &mut Ui, tokens: &Tokens, text: &str) {
-    ui.add(Label::new(RichText::new(text).size(16.0).color(tokens.ink).strong()).wrap());
+    ui.add(
+        Label::new(RichText::new(crate::format::prose(text)).size(16.0).color(tokens.ink).strong()).wrap(),
+    );
 }
 
 /// Small text that wraps.
 fn note(ui: &mut Ui, colour: eframe::egui::Color32, text: &str) -> Response {
-    ui.add(Label::new(RichText::new(text).size(size::SMALL).color(colour)).wrap())
+    ui.add(Label::new(RichText::new(crate::format::prose(text)).size(size::SMALL).color(colour)).wrap())
 }
 
 /// A small button whose name for screen readers says what it belongs to.

@@ -12,14 +12,12 @@ mod editor;
 mod graph;
 mod health;
 mod inspector;
-pub(crate) mod limits;
 mod map;
 mod network;
 mod overlay;
 mod parts;
 mod results;
 mod rollups;
-pub(crate) mod sweep;
 mod throughput;
 mod tree;
 mod users;
@@ -35,7 +33,7 @@ use crate::results::Results;
 use crate::session::Session;
 use crate::settings::Settings;
 use crate::theme::{Tokens, size};
-use eframe::egui::{Label, RichText, Ui};
+use eframe::egui::{RichText, Ui};
 use sim_core::scenario::plan::{Plan, WorkloadPlan};
 
 /// What a panel may see and change.
@@ -128,7 +126,8 @@ pub const REGISTRY: &[Registration] = &[
     plot("overlay", "Overlay", Subject::Any, || Box::<overlay::Overlay>::default()),
     other("differences", "Differences", || Box::<differences::Differences>::default()),
     other("results", "Results", || Box::<results::Results>::default()),
-    other("sweep", "Sweep", || Box::<sweep::Sweep>::default()),
+    // Stored layouts name it; it shows the same page.
+    other("sweep", "Sweep", || Box::<results::Results>::default()),
     other("inspector", "Inspector", || Box::<inspector::Inspector>::default()),
 ];
 
@@ -148,19 +147,6 @@ const fn other(id: &'static str, title: &'static str, make: fn() -> Box<dyn Pane
 /// The registration of a stored name.
 pub fn registered(id: &str) -> Option<&'static Registration> {
     REGISTRY.iter().find(|r| r.id == id)
-}
-
-/// The warnings of finished runs: the first, which is the most serious, and the others on request.
-fn warnings(ui: &mut Ui, tokens: &Tokens, warnings: &[String]) {
-    let show = |ui: &mut Ui, text: &String| {
-        ui.add(Label::new(RichText::new(text).size(size::SMALL).color(tokens.warning)).wrap());
-    };
-    let Some((first, others)) = warnings.split_first() else { return };
-    show(ui, first);
-    if !others.is_empty() {
-        let title = crate::format::plural(others.len() as u64, "more warning");
-        ui.collapsing(title, |ui| others.iter().for_each(|text| show(ui, text)));
-    }
 }
 
 /// Text where a panel has nothing to show yet.

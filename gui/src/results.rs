@@ -1,19 +1,31 @@
 //! Result folders: made as `lightcone run` makes them, read, and run again, each in the background. In a browser,
 //! a folder is only what the GUI shows of one.
 //!
+//! - `outcome`: the folder of an experiment; `sweep`: the points of a sweep.
+//! - `pair`: two runs compared; `figure`: a figure of any of them.
+//!
 //! Must never be true: that the GUI waits for a file, or that it shows another table or bottleneck than the command printed.
+
+mod figure;
+pub mod outcome;
+pub mod pair;
+pub mod sweep;
+
+pub use figure::Figure;
 
 use crate::browser::{browser, instead};
 use crate::experiments::task::{Source, quoted};
 use crate::files::check;
-use crate::job::{Job, Running, Runs, Watch};
+use crate::format;
+use crate::job::{Interim, Job, Running, Runs, Watch};
 use crate::notice::{About, Notices};
-use crate::summary::Summary;
+use crate::summary::{Summary, Table};
+use outcome::Outcome;
+use pair::Delays;
 use serde::{Deserialize, Serialize};
 use sim_core::observe::figures;
 use sim_core::observe::outcome::metric_of;
-use sim_core::observe::plot::table::DataTable;
-use sim_core::observe::reader::{Manifest, read_bottleneck, read_table};
+use sim_core::observe::reader::{Manifest, read_bottleneck, read_sentence, read_table};
 use sim_core::observe::record::RunRecord;
 use sim_core::observe::report::warnings;
 use sim_core::observe::{Analysis, Earlier, ReportMeta, analyse, check_place, place_results, read_results};
@@ -43,20 +55,12 @@ pub struct Folder {
     pub summary: Summary,
     /// The warnings of its scenario and its runs.
     pub warnings: Vec<String>,
-    /// The report's figures, that of the metric first.
+    /// The figures that its report shows.
     pub figures: Vec<Figure>,
+    /// By run.
+    delays: Vec<Delays>,
     /// What running it again showed, by run: the digests are equal.
     pub again: Option<Result<Vec<bool>, String>>,
-}
-
-/// A figure of the report: what the GUI shows of a [`figures::Figure`].
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Figure {
-    pub name: String,
-    pub title: String,
-    pub see: String,
-    pub svg: String,
-    pub table: DataTable,
 }
 
 /// A scenario to be run with its arms, seeds and probes.
@@ -76,12 +80,20 @@ pub struct Reproducing {
 pub struct Results {
     /// In the order in which they were opened.
     pub folders: Vec<Folder>,
-    /// The position of the one that is shown.
-    pub shown: usize,
-    reading: Vec<(PathBuf, Job<Folder>)>,
-    /// With its label and the name of its scenario.
-    making: Option<((String, String), Running<Answering>)>,
+    /// The experiments, likewise.
+    pub outcomes: Vec<Outcome>,
+    /// The path of the one that is shown; `None` for the scenario that is being run, or else the newest.
+    pub shown: Option<PathBuf>,
+    reading: Vec<(PathBuf, Job<Read>)>,
+    /// With the name of its scenario.
+    making: Option<(String, Running<Answering>)>,
     reproducing: Option<(PathBuf, Running<Reproducing>)>,
+}
+
+/// What a folder holds.
+enum Read {
+    Run(Box<Folder>),
+    Experiment(Box<Outcome>),
 }
 
 fn all_cores() -> NonZeroUsize {
@@ -89,29 +101,77 @@ fn all_cores() -> NonZeroUsize {
 }
 
 impl Results {
-    /// Begins to read a folder; `wake` is called from another thread when it is there.
+    /// Begins to read the folder of a run; `wake` is called from another thread when it is there.
     pub fn open(&mut self, path: &Path, wake: impl Fn() + Send + 'static) {
+        self.read(path, wake, |path| Ok(Read::Run(Box::new(Folder::read(path)?))));
+    }
+
+    /// The same for the folder of a sweep, a search or a comparison.
+    pub fn open_experiment(&mut self, path: &Path, wake: impl Fn() + Send + 'static) {
+        self.read(path, wake, |path| Ok(Read::Experiment(Box::new(Outcome::read(path)?))));
+    }
+
+    fn read(
+        &mut self,
+        path: &Path,
+        wake: impl Fn() + Send + 'static,
+        read: fn(&Path) -> Result<Read, String>,
+    ) {
         let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         if self.reading.iter().all(|(own, _)| *own != path) {
-            self.reading.push((path.clone(), Job::start("results", wake, move || Folder::read(&path))));
+            self.reading.push((path.clone(), Job::start("results", wake, move || read(&path))));
         }
+    }
+
+    /// Shows an experiment.
+    pub fn add(&mut self, outcome: Outcome) {
+        self.close(&outcome.path);
+        self.shown = Some(outcome.path.clone());
+        self.outcomes.push(outcome);
+    }
+
+    /// Forgets a folder. Its files stay.
+    pub fn close(&mut self, path: &Path) {
+        self.folders.retain(|own| own.path != path);
+        self.outcomes.retain(|own| own.path != path);
+        self.shown.take_if(|own| own == path);
+    }
+
+    /// The names and paths of all that are open.
+    pub fn tabs(&self) -> Vec<(String, PathBuf)> {
+        let of_runs = self.folders.iter().map(|own| (own.name.clone(), own.path.clone()));
+        of_runs.chain(self.outcomes.iter().map(|own| (own.name(), own.path.clone()))).collect()
+    }
+
+    /// The run that is shown, if it is a run.
+    pub fn shown_folder(&self) -> Option<&Folder> {
+        self.folders.iter().find(|own| Some(&own.path) == self.shown.as_ref())
     }
 
     /// Runs a scenario with its arms, seeds and probes, in place of one that is still running.
     pub fn make(&mut self, source: Source, wake: impl Fn() + Send + 'static) {
-        let name = source.name();
-        let what = format!("Running {}", crate::format::name(&name));
-        self.making = Some(((what, name), Running::start(Answering(source), wake)));
+        (self.making, self.shown) = (Some((source.name(), Running::start(Answering(source), wake))), None);
+    }
+
+    /// What is known so far of the scenario that is being run.
+    pub fn interim(&self) -> Option<Interim> {
+        Some(self.making.as_ref()?.1.interim().unwrap_or_default())
     }
 
     /// What is being done, with the share that is done if that is known.
-    pub fn busy(&self) -> Option<(&str, Option<f32>)> {
-        // The monitor follows the first seed, after which further seeds and probes may come.
-        let share = |done: Option<f32>| done.filter(|share| (0.001..0.999).contains(share));
-        let making = self.making.as_ref().map(|((what, _), own)| (what.as_str(), share(own.share_done())));
+    pub fn busy(&self) -> Option<(String, Option<f32>)> {
+        let making = self.making.as_ref().map(|(name, own)| {
+            // The monitor follows the first seed.
+            let ([done, all], first) = (own.interim().unwrap_or_default().seeds, own.share_done());
+            let share = first.map(|first| first * done.max(1) as f32 / all.max(1) as f32);
+            (format!("Running {}", format::name(name)), share)
+        });
         let reproducing =
-            self.reproducing.as_ref().map(|(_, own)| ("Running again", share(own.share_done())));
-        making.or(reproducing).or((!self.reading.is_empty()).then_some(("Reading the results", None)))
+            || self.reproducing.as_ref().map(|(_, own)| ("Running again".to_owned(), own.share_done()));
+        let reading = || (!self.reading.is_empty()).then(|| ("Reading the results".to_owned(), None));
+        // Probes may follow the last seed.
+        let (what, share) = making.or_else(reproducing).or_else(reading)?;
+        Some((what, share.filter(|share| (0.001..0.999).contains(share))))
     }
 
     /// Runs the plans of a folder again and compares digests.
@@ -129,25 +189,33 @@ impl Results {
     pub fn update(&mut self, notices: &mut Notices) {
         let mut done = Vec::new();
         self.reading.retain(|(_, job)| job.poll().map(|outcome| done.push(outcome)).is_none());
-        self.making.take_if(|((_, name), own)| {
+        self.making.take_if(|(name, own)| {
             let with_help = |reason: String| match browser() {
                 Some(_) if !reason.contains(&instead(name)) => {
                     format!("The run stopped: {reason}. {}", instead(name))
                 }
                 _ => reason,
             };
-            own.poll().map(|outcome| done.push(outcome.map_err(with_help))).is_some()
+            let made = own.poll().map(|made| made.map(|folder| Read::Run(Box::new(folder))));
+            made.map(|made| done.push(made.map_err(with_help))).is_some()
         });
         for outcome in done {
             match outcome {
-                Ok(folder) => {
+                Ok(Read::Run(folder)) => {
                     notices.mended(About::Results);
-                    self.folders.retain(|own| own.path != folder.path);
-                    self.shown = self.folders.len();
-                    self.folders.push(folder);
+                    self.close(&folder.path);
+                    self.shown = Some(folder.path.clone());
+                    self.folders.push(*folder);
+                }
+                Ok(Read::Experiment(outcome)) => {
+                    notices.mended(About::Results);
+                    self.add(*outcome);
                 }
                 Err(reason) => notices.error(About::Results, reason),
             }
+        }
+        if self.shown.is_none() && self.making.is_none() {
+            self.shown = self.tabs().pop().map(|(_, path)| path);
         }
         let Some(outcome) = self.reproducing.as_ref().and_then(|(_, own)| own.poll()) else { return };
         let path = self.reproducing.take().map(|(path, _)| path).unwrap_or_default();
@@ -201,7 +269,14 @@ impl Runs for Answering {
             (hosting.spool, hosting.streams_rollups) =
                 (out.ancestors().skip(1).find(|own| own.is_dir()).map(Path::to_owned), true);
         }
-        let runs = replicated::run_hosted(&scenario, Probing::IfCheap, &hosting, monitor);
+        let tell = |table, done: usize| {
+            let (question, cpu_s) =
+                (scenario.comment.join("\n"), Some(replicated::estimated_cpu_s(&scenario)));
+            watch.tell(Interim { question, cpu_s, table, seeds: [done, scenario.replications as usize] });
+        };
+        tell(Table::default(), 0);
+        let so_far = |table: &sim_core::observe::outcome::Outcome| tell(Table::of(table), table.seeds.len());
+        let runs = replicated::run_reporting(&scenario, Probing::IfCheap, &hosting, monitor, Some(&so_far));
         let runs = runs.map_err(|error| error.to_string())?;
         let meta = ReportMeta {
             scenario_name: source.name(),
@@ -223,21 +298,20 @@ impl Runs for Answering {
 
 impl Folder {
     fn new(path: PathBuf, meta: ReportMeta, records: &[RunRecord], analysis: &Analysis) -> Self {
-        let figure = |own: figures::Figure| {
-            let figures::Figure { name, title, see, svg, table, .. } = own;
-            Figure { name: name.to_owned(), title, see, svg, table }
-        };
+        let all = figures::about(records, &analysis.table);
+        let [warnings, _] = warnings::with_remarks(analysis);
         let (plans, digests) = records.iter().map(|own| (Plan::clone(&own.plan), own.digest.clone())).unzip();
         Self {
             name: path.file_name().unwrap_or_default().to_string_lossy().into_owned(),
             path,
+            summary: Summary::of(analysis, records, &meta.question),
             question: meta.question,
             command: meta.command_line,
             version: meta.version,
             runs: Reproducing { plans, digests },
-            summary: Summary::of(analysis, records),
-            warnings: warnings::told(analysis).into_iter().chain(meta.warnings).collect(),
-            figures: figures::about(records, &analysis.table).into_iter().map(figure).collect(),
+            warnings: warnings.into_iter().chain(meta.warnings).collect(),
+            figures: figures::chosen(records, &analysis.table, &all).into_iter().map(Figure::from).collect(),
+            delays: records.iter().map(Delays::of).collect(),
             again: None,
         }
     }
@@ -254,6 +328,8 @@ impl Folder {
         let Manifest { question, command: command_line, version, warnings, partial, .. } = read.manifest;
         let meta = ReportMeta { question, command_line, version, warnings, ..ReportMeta::default() };
         let mut folder = Self::new(read.path, meta, &read.records, &analysis);
+        // The bottleneck that may lead the sentence was measured by probes, which the records lack.
+        folder.summary.answer.sentence = read_sentence(path).unwrap_or_else(|| analysis.sentence(""));
         folder.warnings.splice(0..0, partial);
         if lacks_table {
             let warning =
@@ -261,6 +337,11 @@ impl Folder {
             folder.warnings.insert(0, warning.to_owned());
         }
         Ok(folder)
+    }
+
+    /// The name of one of its runs among those of other folders.
+    pub fn name_of(&self, run: usize) -> String {
+        format!("{}: {}", format::line(&self.name, 30), format::name(&self.summary.runs[run].name))
     }
 
     /// The scenario it was run from, as the plans say.

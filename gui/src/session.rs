@@ -33,7 +33,6 @@ use sim_core::simulation::snapshot::{
 };
 use sim_core::simulation::{Iteration, Placement};
 use std::collections::BTreeSet;
-use std::path::PathBuf;
 use std::sync::{Arc, LazyLock};
 use terms::Terms;
 use verdict::{Verdict, verdict_since_change};
@@ -187,8 +186,6 @@ pub struct Session {
     pub is_probing: bool,
     probes: Option<Probes>,
     wake: Arc<dyn Fn() + Send + Sync>,
-    /// A sweep's folder that is to be opened.
-    pub wanted_sweep: Option<PathBuf>,
 }
 
 impl Session {
@@ -222,7 +219,6 @@ impl Session {
             returning_from: None,
             whole: Arc::default(),
             seen: Seen::default(),
-            wanted_sweep: None,
         }
     }
 
@@ -509,6 +505,19 @@ impl Session {
         let whole = &self.whole;
         let same = (whole.generation, whole.epoch) == (self.frame.generation, self.frame.epoch);
         Some(&**whole).filter(|_| same && self.is_ready())
+    }
+
+    /// The scenario's metric in the run that is looked at, once it has a value. It says until when, unless the run is over.
+    pub fn main_value(&self) -> Option<String> {
+        let (whole, name) =
+            (self.whole().filter(|own| own.summary.has_answer())?, self.opened.as_ref()?.metric.name);
+        let run = whole.summary.runs.get(self.lane).filter(|run| run.value(name).is_some())?;
+        let until = if whole.finished {
+            String::new()
+        } else {
+            format!(" (until {})", crate::format::clock(whole.at_ns))
+        };
+        Some(format!("{}{until}", run.text(name)))
     }
 
     /// The rollups of the run that is looked at, once it has some.

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::observe::Analysis;
 use sim_core::observe::measure::ArmSummary;
 use sim_core::observe::metrics::{self, Missing};
+use sim_core::observe::outcome::Outcome;
 use sim_core::observe::record::{Resource, RunRecord};
 use sim_core::observe::saturation;
 use sim_core::observe::stats::relative_change;
@@ -24,6 +25,10 @@ pub struct Summary {
 /// An answer in words.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Answer {
+    /// The answer in one sentence.
+    pub sentence: String,
+    /// Whether the metric can have a bottleneck.
+    pub has_bottleneck: bool,
     /// The bottleneck and the main result.
     pub headline: String,
     /// The bottleneck alone.
@@ -41,7 +46,9 @@ pub struct Table {
     pub metrics: Vec<String>,
     /// The rows as the command prints them, the header first.
     pub cells: Vec<Vec<String>>,
-    /// Its subject and its precision.
+    /// The header in words.
+    pub headings: Vec<String>,
+    /// Its precision.
     pub caption: String,
 }
 
@@ -84,26 +91,25 @@ struct Reading {
 }
 
 impl Summary {
-    /// Reduces the analysis of `records`.
-    pub fn of(analysis: &Analysis, records: &[RunRecord]) -> Self {
+    /// Reduces the analysis of `records`. `comment` is the scenario's header, with its question.
+    pub fn of(analysis: &Analysis, records: &[RunRecord], comment: &str) -> Self {
         let Analysis { answer, table, arms, .. } = analysis;
-        let sentences = [&answer.evidence]
+        let sentences = Some(&answer.evidence)
+            .filter(|_| analysis.has_bottleneck())
             .into_iter()
             .chain(&answer.base)
             .chain(&answer.limits)
             .chain([&answer.finality]);
         Self {
             answer: Answer {
+                sentence: analysis.sentence(comment),
+                has_bottleneck: analysis.has_bottleneck(),
                 headline: answer.headline.clone(),
                 bottleneck: answer.bottleneck.clone(),
                 detail: answer.detail.clone(),
                 sentences: sentences.cloned().collect(),
             },
-            table: Table {
-                metrics: table.metrics.iter().map(ToString::to_string).collect(),
-                cells: table.cells(),
-                caption: format!("{} {}", table.subject().unwrap_or_default(), table.precision()),
-            },
+            table: Table::of(table),
             runs: arms.iter().zip(records).map(|(arm, record)| Run::of(arm, record, arms)).collect(),
         }
     }
@@ -111,6 +117,14 @@ impl Summary {
     /// Whether any run has a measured block.
     pub fn has_answer(&self) -> bool {
         self.runs.iter().any(|run| run.blocks_measured > 0)
+    }
+}
+
+impl Table {
+    /// Reduces an answer's table.
+    pub fn of(table: &Outcome) -> Self {
+        let metrics = table.metrics.iter().map(ToString::to_string).collect();
+        Self { metrics, cells: table.cells(), headings: table.headings(), caption: table.precision() }
     }
 }
 

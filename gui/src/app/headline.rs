@@ -1,64 +1,58 @@
-//! What limits the chain and what is wrong with it: over its latest blocks, and beside that over the whole run, in the
-//! report's words.
+//! The status bar of the live run: the answer so far in one sentence, and below it the state of the latest blocks and the
+//! bottleneck. Their details are tooltips, so its height never changes.
 
 use super::App;
 use crate::format::{self, capital};
 use crate::session::health::{Health, RECENT};
 use crate::summary::Run;
 use crate::theme::{Tokens, size};
-use eframe::egui::text::LayoutJob;
-use eframe::egui::{
-    Align, Color32, FontId, Frame, Galley, Id, Label, Layout, Margin, Panel, RichText, Role, Sense, Ui,
-    WidgetInfo, vec2,
-};
+use eframe::egui::{Color32, FontId, Frame, Label, Margin, Panel, RichText, Sense, Ui, vec2};
 use sim_core::observe::metrics::{self, Scope};
 use sim_core::simulation::snapshot::Standing;
-use std::sync::Arc;
 
-/// Least height of the bar.
-const HEIGHT: f32 = 62.0;
-/// Most lines of a headline, and of the text below it.
-const ROWS: usize = 4;
-/// The share of the bar that the whole run takes, whose answer is the longer one.
-const WHOLE: f32 = 0.6;
+/// The height of the bar, and of its sentence, points.
+const HEIGHT: f32 = 48.0;
+const SENTENCE: f32 = 24.0;
 
-/// One of the two.
+/// A finding about the run.
 struct Words {
     colour: Color32,
     /// Of when.
     when: String,
     headline: String,
+    /// Its details.
     text: String,
 }
 
 impl App {
     pub(super) fn headline(&mut self, ui: &mut Ui, tokens: &Tokens) {
-        let (now, whole) = (self.now(tokens), self.whole(tokens));
-        let (wide, share) = (ui.available_width() - 24.0, if whole.is_some() { 1.0 - WHOLE } else { 1.0 });
-        let both = [(Some(now), share), (whole, WHOLE)].into_iter();
-        let both: Vec<_> =
-            both.filter_map(|(words, share)| Some(words?.laid_out(ui, tokens, wide * share - 8.0))).collect();
-        // While time passes the bar only grows, so that the panels do not jump with every block.
-        let needed =
-            both.iter().map(|own| own.headline.size().y + own.text.size().y + 22.0).fold(HEIGHT, f32::max);
-        let id = Id::unique(("headline", self.session.generation(), wide as u32));
-        let height = ui.data_mut(|data| {
-            let height = data.get_temp_mut_or(id, needed);
-            *height = if self.session.frame.playing { height.max(needed) } else { needed };
-            *height
-        });
-        let frame =
-            Frame::new().fill(tokens.window).inner_margin(Margin { left: 12, right: 12, top: 0, bottom: 4 });
-        Panel::top("headline").exact_size(height).frame(frame).show_separator_line(false).show(ui, |ui| {
-            ui.with_layout(Layout::left_to_right(Align::Min), |ui| {
-                for own in both {
-                    let room = vec2(own.width, height - 6.0);
-                    ui.allocate_ui_with_layout(room, Layout::left_to_right(Align::Min), |ui| {
-                        ui.set_width(room.x);
-                        if own.show(ui, tokens, room.y - 8.0) {
-                            self.reveal("health");
-                        }
-                    });
+        let (now, sentence) = (self.now(tokens), self.sentence());
+        let frame = Frame::new().fill(tokens.window).inner_margin(Margin::symmetric(12, 0));
+        Panel::top("headline").exact_size(HEIGHT).frame(frame).show_separator_line(false).show(ui, |ui| {
+            ui.spacing_mut().item_spacing = vec2(6.0, 0.0);
+            ui.spacing_mut().interact_size.y = 16.0;
+            let [lead, details] =
+                sentence.clone().unwrap_or_else(|| [now.headline.clone(), now.text.clone()]);
+            let lead = format::prose(&format::line(&lead, 600));
+            let width =
+                ui.painter().layout_no_wrap(lead.clone(), FontId::proportional(16.0), tokens.ink).size().x;
+            let text = RichText::new(lead).size(if width > ui.available_width() { 12.5 } else { 16.0 });
+            ui.horizontal(|ui| {
+                ui.set_height(SENTENCE);
+                ui.add(Label::new(text.color(tokens.ink)).truncate()).on_hover_text(format::advice(&details));
+            });
+            ui.horizontal(|ui| {
+                if sentence.is_none() {
+                    let text = RichText::new(format::advice(&format::line(&now.text, 600)));
+                    ui.add(Label::new(text.size(size::SMALL).color(tokens.faint)).truncate());
+                } else if [Some(now), self.bottleneck(tokens)]
+                    .iter()
+                    .flatten()
+                    .filter(|own| own.show(ui, tokens))
+                    .count()
+                    > 0
+                {
+                    self.reveal("health");
                 }
             });
         });
@@ -161,44 +155,50 @@ impl App {
         Words { colour, when, headline, text: figures.chain(l1).collect::<Vec<_>>().join(" · ") }
     }
 
-    /// The whole run, as its report begins; `None` until something of it was measured.
-    fn whole(&self, tokens: &Tokens) -> Option<Words> {
-        let whole = self.session.whole().filter(|whole| whole.summary.has_answer())?;
-        let (answer, run) = (&whole.summary.answer, whole.summary.runs.get(self.session.lane())?);
-        let mut facts = vec![format!("{}gas/s on the canonical chain", format::prefixed(run.gas_per_second))];
-        if run.stale_share > 0.0 {
-            facts.push(format!("{} stale blocks", format::percent(run.stale_share)));
-        }
-        if run.missed_votes_share >= 0.01 {
-            facts.push(format!("{} of votes late or missing", format::percent(run.missed_votes_share)));
-        }
-        if run.has_rollups {
-            facts = figures(run, ["rollup_tx_per_second"]).collect();
-        }
-        let metric = self.session.opened.as_ref()?.metric;
-        facts.insert(0, format!("{}: {}", metric.name, run.text(metric.name)));
-        let when = if whole.finished { "whole run, as in the report" } else { "whole run until" };
-        let until = if whole.finished { String::new() } else { format!(" {}", format::clock(whole.at_ns)) };
+    /// The answer of the whole run so far, and its details; `None` until something was measured, and if the run has failed.
+    fn sentence(&self) -> Option<[String; 2]> {
+        let session = &self.session;
+        let whole = session.whole().filter(|whole| whole.summary.has_answer() && session.failed.is_none())?;
+        let (answer, metric) = (&whole.summary.answer, session.opened.as_ref()?.metric);
+        let former =
+            self.files.variation().filter(|_| self.files.document.has_run() && session.comparison.is_none());
+        let sentence = match former.and_then(|own| own.former.as_ref()).zip(session.main_value()) {
+            Some((former, value)) => format!("The {} goes from {former} to {value}.", metric.label),
+            None if whole.finished => answer.sentence.clone(),
+            None => {
+                let rest = answer.sentence.strip_prefix("The ").map(|rest| format!("the {rest}"));
+                format!("Until {}, {}", format::clock(whole.at_ns), rest.as_ref().unwrap_or(&answer.sentence))
+            }
+        };
+        let findings = answer.headline.replacen(&answer.bottleneck, "", 1);
+        Some([sentence, format!("{}\n\n{}", findings.trim_start(), answer.detail)])
+    }
+
+    /// The bottleneck of the whole run, if the metric has one and it is known.
+    fn bottleneck(&self, tokens: &Tokens) -> Option<Words> {
+        let whole = self.session.whole().filter(|whole| whole.summary.answer.has_bottleneck)?;
+        let colour = |resource: Option<_>| resource.map_or(tokens.faint, |own| tokens.resource(own));
         if let Some(found) = self.session.bottleneck() {
+            let (headline, text) = (found.verdict.clone(), found.evidence.clone());
             return Some(Words {
-                colour: found.kind.map_or(tokens.faint, |resource| tokens.resource(resource)),
-                when: format!("{when}{until}; bottleneck measured by probe runs"),
-                headline: found.verdict.clone(),
-                text: format!("{} · {}", facts.join(" · "), found.evidence),
+                colour: colour(found.kind),
+                when: "measured by probe runs".to_owned(),
+                headline,
+                text,
             });
         }
-        let resource =
-            if run.has_rollups { run.saturated.as_ref().map(|own| own.resource) } else { run.leader };
-        let colour = resource.map_or(tokens.faint, |resource| tokens.resource(resource));
+        // That nothing is saturated does not show that nothing would help.
+        let (answer, base) =
+            (&whole.summary.answer, whole.summary.runs.first().filter(|_| whole.has_estimate)?);
         Some(Words {
-            colour,
-            when: format!("{when}{until}"),
-            // That nothing is saturated does not show that nothing would help.
-            headline: match whole.has_estimate {
-                true => answer.headline.clone(),
-                false => answer.headline.replacen(&answer.bottleneck, "Bottleneck: not measured.", 1),
-            },
-            text: format!("{} · {}", facts.join(" · "), answer.detail),
+            colour: colour(if base.has_rollups {
+                base.saturated.as_ref().map(|own| own.resource)
+            } else {
+                base.leader
+            }),
+            when: if whole.summary.runs.len() > 1 { "of the base" } else { "" }.to_owned(),
+            headline: answer.bottleneck.clone(),
+            text: answer.sentences.first().cloned().unwrap_or_default(),
         })
     }
 }
@@ -211,42 +211,16 @@ fn figures<const N: usize>(run: &Run, names: [&str; N]) -> impl Iterator<Item = 
         .map(move |metric| format!("{}: {}", metric.label, run.text(metric.name)))
 }
 
-/// One of the two, wrapped to its width.
-struct LaidOut {
-    words: Words,
-    width: f32,
-    headline: Arc<Galley>,
-    text: Arc<Galley>,
-}
-
 impl Words {
-    fn laid_out(self, ui: &Ui, tokens: &Tokens, width: f32) -> LaidOut {
-        let wrapped = |text: &str, size: f32, colour, rows| {
-            let mut job =
-                LayoutJob::simple(format::line(text, 600), FontId::proportional(size), colour, width - 14.0);
-            job.wrap.max_rows = rows;
-            ui.painter().layout_job(job)
-        };
-        // A long answer is said in smaller letters.
-        let large = Some(wrapped(&self.headline, 16.0, tokens.ink, 1)).filter(|own| !own.elided);
-        let headline = large.unwrap_or_else(|| wrapped(&self.headline, 12.5, tokens.ink, ROWS));
-        LaidOut { width, headline, text: wrapped(&self.text, size::SMALL, tokens.faint, ROWS), words: self }
-    }
-}
-
-impl LaidOut {
-    /// Draws it; whether it was clicked.
-    fn show(self, ui: &mut Ui, tokens: &Tokens, height: f32) -> bool {
-        let Self { words, headline, text, .. } = self;
-        let (mark, _) = ui.allocate_exact_size(vec2(5.0, height), Sense::hover());
-        ui.painter().rect_filled(mark, 2, words.colour);
-        let inner = ui.vertical(|ui| {
-            ui.spacing_mut().item_spacing.y = 0.0;
-            ui.label(RichText::new(&words.when).size(10.5).color(tokens.faint));
-            let headline = ui.add(Label::new(headline).sense(Sense::click()));
-            headline.widget_info(|| WidgetInfo::labeled(Role::Label, true, &words.headline));
-            headline.union(ui.add(Label::new(text).sense(Sense::click()))).clicked()
-        });
-        inner.inner
+    /// Draws it in one line; whether it was clicked.
+    fn show(&self, ui: &mut Ui, tokens: &Tokens) -> bool {
+        let (mark, _) = ui.allocate_exact_size(vec2(9.0, 9.0), Sense::hover());
+        ui.painter().rect_filled(mark, 2, self.colour);
+        let colour = if self.colour == tokens.error { tokens.error } else { tokens.ink };
+        let label = Label::new(RichText::new(&self.headline).size(12.5).color(colour)).sense(Sense::click());
+        let response = ui.add(label.truncate()).on_hover_text(format::advice(&self.text));
+        ui.add(Label::new(RichText::new(&self.when).size(size::SMALL).color(tokens.faint)).truncate());
+        ui.add_space(12.0);
+        response.clicked()
     }
 }

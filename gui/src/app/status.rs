@@ -2,6 +2,7 @@
 
 use super::App;
 use crate::format;
+use crate::pages::Page;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Align, Frame, Layout, Margin, Panel, RichText, Ui};
 
@@ -15,8 +16,16 @@ impl App {
         let panel = Panel::bottom("status").exact_size(HEIGHT).frame(frame).show_separator_line(false);
         panel.show(ui, |ui| {
             ui.with_layout(Layout::right_to_left(Align::Center), |ui| {
-                if self.pages.shown == crate::pages::Page::Live {
+                if self.pages.shown == Page::Live {
                     self.digest(ui, tokens);
+                }
+                let experiment = self.pages.experiments.iter().find(|own| own.is_running());
+                let busy =
+                    self.results.busy().map(|(what, _)| what).filter(|_| self.pages.shown != Page::Results);
+                if let Some(what) =
+                    busy.or_else(|| experiment.map(|own| format!("{} is running", own.setup.title())))
+                {
+                    ui.label(RichText::new(what).size(size::SMALL).color(tokens.accent));
                 }
                 ui.with_layout(Layout::left_to_right(Align::Center), |ui| self.notices.line(ui, tokens));
             });

@@ -1,6 +1,7 @@
 //! The timeline: blocks as they went, those that were computed and lie ahead, interventions, checkpoints; drag to go
-//! anywhere. It zooms, loops a range, and has a lane for each rollup.
+//! anywhere. It zooms, loops a range, and has lanes for nodes that are down and for each rollup.
 
+mod absences;
 mod lanes;
 
 use crate::format;
@@ -30,11 +31,11 @@ const AHEAD: f32 = 0.35;
 /// The shortest time that can be shown, ns.
 const SPAN_MIN_NS: f64 = 1e6;
 
-/// The height of the rollups' lanes, points.
+/// The height of the lanes, points.
 pub fn lanes_height(session: &Session) -> f32 {
     let rollups =
         session.plan().map_or(0, |plan| plan.rollups.iter().map(|fleet| fleet.count as usize).sum());
-    lanes::height(rollups.min(crate::venues::SHOWN_MAX))
+    absences::HEIGHT + lanes::height(rollups.min(crate::venues::SHOWN_MAX))
 }
 
 impl Timeline {
@@ -80,8 +81,17 @@ impl Timeline {
             }
         }
         let font = FontId::proportional(10.5);
+        if let Some((whole, steps)) =
+            session.whole().and_then(|own| Some((own, own.absences.get(session.lane())?)))
+        {
+            let lane = Rect::from_x_y_ranges(
+                track.x_range(),
+                track.bottom() + 1.0..=track.bottom() + absences::HEIGHT,
+            );
+            absences::draw(&painter, tokens, (steps, whole.at_ns), lane, &x);
+        }
         if let Some((whole, venues)) = session.whole().zip(session.venues()) {
-            let below = all.with_min_y(track.bottom() + 1.0);
+            let below = all.with_min_y(track.bottom() + absences::HEIGHT + 1.0);
             let known = [whole.generation, whole.epoch, session.lane() as u64, whole.at_ns];
             self.lanes.draw(&painter, tokens, venues, (known, range, below, tokens.is_dark()), &x);
             painter.rect_filled(below.with_min_x(x(now_ns)), 0, tokens.panel.gamma_multiply(1.0 - AHEAD));

@@ -136,10 +136,12 @@ impl Hosted {
     fn status(&self) -> String {
         let app = &self.app;
         let mut lines: Vec<String> = app.notices.list().iter().map(|own| own.text.clone()).collect();
-        match (app.pages.shown, app.results.folders.get(app.results.shown)) {
+        match (app.pages.shown, app.results.shown_folder()) {
             (Page::Live, _) => lines.extend(app.session.digests().iter().map(|own| format!("digest {own}"))),
             (Page::Results, Some(folder)) => {
-                lines.push(folder.summary.answer.bottleneck.clone());
+                let answer = &folder.summary.answer;
+                lines.push(answer.sentence.clone());
+                lines.extend(answer.has_bottleneck.then(|| answer.bottleneck.clone()));
                 lines.extend(folder.summary.table.cells.iter().map(|row| row.join(" ")));
             }
             _ => {}

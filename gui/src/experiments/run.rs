@@ -1,9 +1,9 @@
 //! Makes the runs of a task and writes its report, with the library calls of the task's command.
 
-use super::outcome::Outcome;
 use super::task::Task;
 use crate::files::check;
 use crate::format;
+use crate::results::outcome::Outcome;
 use crate::worker::available_bytes;
 use sim_core::compare::replications::replicate_in;
 use sim_core::compare::{self, Side};
@@ -61,7 +61,8 @@ impl Progress {
     }
 }
 
-type Ended = Result<Option<Outcome>, Box<dyn Error>>;
+/// The path of the report, unless it was cancelled.
+type Ended = Result<Option<PathBuf>, Box<dyn Error>>;
 
 /// Runs a task on all cores; `None` if it was cancelled first.
 ///
@@ -72,15 +73,21 @@ pub fn run(task: &Task, progress: &Progress) -> Result<Option<Outcome>, String> 
     let clock_s = || started.elapsed().as_secs_f64();
     let jobs = std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN);
     let call = Call { options: RunOptions::new(jobs, &clock_s), progress, command: task.command() };
+    let mut of_scenarios = Vec::new();
     let ended = match task {
         Task::Compare { sides, path, names, replications, out } => {
-            call.compare(sides, (path, names), *replications, out)
+            call.compare(sides, (path, names), (*replications, out), &mut of_scenarios)
         }
         Task::Sweep { file, out } => call.sweep(file, out),
         Task::Find { scenario, asked, out } => call.find(scenario, asked, out),
     };
     // The user has not written the files that an error would quote.
-    ended.map_err(|error| error.downcast_ref().map_or_else(|| error.to_string(), check::in_words))
+    let report =
+        ended.map_err(|error| error.downcast_ref().map_or_else(|| error.to_string(), check::in_words))?;
+    let Some(folder) = report.as_deref().and_then(Path::parent) else { return Ok(None) };
+    let mut outcome = Outcome::read(&std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned()))?;
+    outcome.warnings.append(&mut of_scenarios);
+    Ok(Some(outcome))
 }
 
 struct Call<'a> {
@@ -95,8 +102,7 @@ impl Call<'_> {
         let (store, Progress { limits, runs, .. }) = (find::page::open(out)?, self.progress);
         let answers = find::answer_until_cancelled(&question, &store, &self.options, limits, &runs.cancel)?;
         let Some(answers) = answers else { return Ok(None) };
-        let report = find::page::write(&store, &question, asked, &answers, &self.command, false)?;
-        Ok(Some(Outcome::of_limits(report, &question, &answers)?))
+        Ok(Some(find::page::write(&store, &question, asked, &answers, &self.command, false)?))
     }
 
     fn sweep(&self, file: &Path, out: &Path) -> Ended {
@@ -108,19 +114,18 @@ impl Call<'_> {
         if sweep::run(&sweep, &store, &self.options, &self.progress.runs)?.left > 0 {
             return Ok(None);
         }
-        let opened = crate::sweeps::Opened::read(out)?;
-        let report = sweep::report::write(&opened.sweep, &opened.merged, &store)?;
-        Ok(Some(Outcome::of_sweep(report, opened)))
+        let merged = sweep::merge(&sweep, std::slice::from_ref(&store))?;
+        Ok(Some(sweep::report::write(&sweep, &merged, &store)?))
     }
 
     fn compare(
         &self,
         [a, b]: &[PathBuf; 2],
         (key, names): (&str, &[String; 2]),
-        pairs: u32,
-        out: &Path,
+        (pairs, out): (u32, &Path),
+        warnings: &mut Vec<String>,
     ) -> Ended {
-        let (mut warnings, mut metric) = (Vec::new(), None);
+        let mut answer = None;
         let mut side = |path: &Path, name: &str| -> Result<Side, Box<dyn Error>> {
             // The arms are not run.
             let scenario = Scenario::load_with(
@@ -128,12 +133,14 @@ impl Call<'_> {
                 &Changes { set: vec!["compare=[]".to_owned()], ..Changes::default() },
             )?;
             warnings.extend(scenario.warnings.iter().map(|own| format!("{}: {}", own.path, own.message)));
-            metric = Some(metric_of(scenario.answer, &scenario.base).position());
+            answer = answer.or(scenario.answer);
             let side = Side::of(&format!("{key} = {name}"), vec![(scenario.base, None)], None)?;
             estimate(side.plan()).check(&side.label, available_bytes())?;
             Ok(side)
         };
         let sides = [&side(a, &names[0])?, &side(b, &names[1])?];
+        warnings.sort();
+        warnings.dedup();
         let (store, _) = compare::page::open(out, sides)?;
         let options = RunOptions { retry_failed: true, ..self.options };
         let [wanted, done] = &self.progress.pairs;
@@ -142,15 +149,11 @@ impl Call<'_> {
         let mut count = 0;
         while !self.progress.is_cancelled() {
             count = pairs.min(count + options.jobs.get() as u32);
-            let mut found = replicate_in(&store, sides, count, &options, &AtomicUsize::new(0))??;
+            let found = replicate_in(&store, sides, count, &options, &AtomicUsize::new(0))??;
             done.store(count as usize, Ordering::Relaxed);
             if count == pairs {
-                let report = compare::page::write(out, sides, &found, &self.command)?;
-                found.rows.sort_by_key(|row| Some(row.metric) != metric);
-                warnings.sort();
-                warnings.dedup();
-                warnings.splice(0..0, found.warnings(&store, sides).iter().map(ToString::to_string));
-                return Ok(Some(Outcome::of_comparison(report, names.clone(), found, warnings)));
+                let about = (&found, metric_of(answer, sides[0].plan()));
+                return Ok(Some(compare::page::write_about(out, sides, about, &self.command, false)?));
             }
         }
         Ok(None)

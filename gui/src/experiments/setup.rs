@@ -87,6 +87,8 @@ pub struct Setup {
     pub row: Row,
     /// The other value of a comparison, or the values of a sweep.
     pub values: String,
+    /// The second field of a sweep, with its values.
+    pub second: Option<(Row, String)>,
     /// The ends of a search. Without them, it starts from the scenario's value.
     pub range: [String; 2],
     /// What has to hold at a limit.
@@ -149,6 +151,7 @@ impl Setup {
             kind,
             row: row.clone(),
             values,
+            second: None,
             range,
             until,
             along: Vec::new(),
@@ -166,31 +169,52 @@ impl Setup {
         Some((row, row.shown() == self.row.shown()))
     }
 
-    /// What separates the values of a sweep. Shares and lists have commas of their own.
-    pub fn separator(&self) -> &'static str {
-        if matches!(self.row.shape, Shape::Free(_) | Shape::List(_)) { ";" } else { "," }
+    /// What it does.
+    pub fn title(&self) -> String {
+        let second = self.second.as_ref().map(|(row, _)| format!(" against {}", row.id()));
+        self.kind.title(&self.row) + &second.unwrap_or_default()
     }
 
-    /// The values of a comparison or a sweep, in RON.
+    /// The setup after a click that asks for `next`. A sweep of another field becomes the second axis of a sweep.
+    pub fn followed_by(self, next: Self) -> Self {
+        let adds_axis = [self.kind, next.kind] == [Kind::Sweep; 2] && self.row.path != next.row.path;
+        if adds_axis { Self { second: Some((next.row, next.values)), ..self } } else { next }
+    }
+
+    /// The other value of a comparison, in RON.
     ///
     /// # Errors
-    /// One is not of the field's shape, or there are too few.
-    pub fn ron_values(&self) -> Result<Vec<String>, String> {
-        let typed = match self.kind {
-            Kind::Sweep => value::split(&self.values, self.separator()),
-            _ => vec![self.values.trim()],
-        };
-        match (self.kind, &typed[..]) {
-            (Kind::Compare, [""]) => Err("Enter the value to compare with.".to_owned()),
-            (Kind::Sweep, [] | [_]) => Err("Enter at least two values.".to_owned()),
-            _ => typed.into_iter().map(|own| self.row.ron(own)).collect(),
+    /// It is missing, or not of the field's shape.
+    pub fn other_value(&self) -> Result<String, String> {
+        match self.values.trim() {
+            "" => Err("Enter the value to compare with.".to_owned()),
+            typed => self.row.ron(typed),
         }
+    }
+
+    /// The number of its runs; `None` for a search, which does not know it.
+    pub fn runs(&self) -> Option<usize> {
+        let count = |row: &Row, values: &str| swept(row, values).ok().map(|values| values.len());
+        let points = match self.kind {
+            Kind::Compare => 2,
+            Kind::Sweep => {
+                let across = self.second.as_ref().map_or(Some(1), |(row, values)| count(row, values))?;
+                count(&self.row, &self.values)? * across
+            }
+            Kind::Find => return None,
+        };
+        Some(points * self.seeds as usize)
     }
 
     /// What is wrong with it, as far as can be said without resolving the scenario.
     pub fn problem(&self) -> Option<String> {
-        if self.kind != Kind::Find {
-            return self.ron_values().err();
+        match self.kind {
+            Kind::Compare => return self.other_value().err(),
+            Kind::Sweep => {
+                let of_second = || self.second.as_ref().and_then(|(row, values)| swept(row, values).err());
+                return swept(&self.row, &self.values).err().or_else(of_second);
+            }
+            Kind::Find => {}
         }
         let given = self.range.iter().filter(|end| !end.trim().is_empty());
         if given.clone().count() == 1 {
@@ -201,6 +225,22 @@ impl Setup {
             self.until.iter().filter_map(|bound| Condition::parse_among(&bound.text(), &self.defined).err());
         let empty = self.along.iter().filter(|(_, values)| values.trim().is_empty());
         of_range.chain(of_bounds).chain(empty.map(|(path, _)| format!("Enter values for {path}."))).next()
+    }
+}
+
+/// What separates the values of a sweep. Shares and lists have commas of their own.
+pub fn separator(row: &Row) -> &'static str {
+    if matches!(row.shape, Shape::Free(_) | Shape::List(_)) { ";" } else { "," }
+}
+
+/// The values of one axis of a sweep, in RON.
+///
+/// # Errors
+/// One is not of the field's shape, or there are too few.
+pub fn swept(row: &Row, typed: &str) -> Result<Vec<String>, String> {
+    match &value::split(typed, separator(row))[..] {
+        [] | [_] => Err(format!("Enter at least two values for {}.", row.id())),
+        values => values.iter().map(|own| row.ron(own)).collect(),
     }
 }
 
@@ -227,7 +267,9 @@ fn usual_bounds(rows: &[Row]) -> Vec<Bound> {
 /// Half and twice a number, the other variants of a choice, or the opposite of a flag.
 pub fn proposed(kind: Kind, row: &Row) -> String {
     let around = |numbers: NumberKind| {
-        let Some(own) = row.value.as_ref().and_then(|node| numbers.parse(node).ok()) else {
+        // A factor without a value changes nothing.
+        let of_factor = || Some(1_000_000).filter(|own| numbers.format(*own) == "1x");
+        let Some(own) = row.value.as_ref().map_or_else(of_factor, |node| numbers.parse(node).ok()) else {
             return Vec::new();
         };
         let mut values = vec![own / 2, own, own.saturating_mul(2)];

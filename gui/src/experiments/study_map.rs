@@ -25,6 +25,8 @@ pub struct Cell {
     pub venues: f64,
     /// The cost per action, gwei, if it has a mean.
     pub cost_gwei: Option<f64>,
+    /// The share of the demand that is served.
+    pub served: f64,
 }
 
 /// All cells with an equilibrium, demand by demand and then row by row.
@@ -45,6 +47,7 @@ impl Cell {
             bottleneck: field("bottleneck")?,
             venues: field("effective_venues")?.parse().ok()?,
             cost_gwei: field("economy_cost_gwei")?.parse().ok(),
+            served: field("demand_served_share")?.parse().ok()?,
         })
     }
 

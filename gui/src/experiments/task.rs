@@ -1,12 +1,13 @@
 //! An experiment as the command line would be given it: files and arguments. The GUI runs exactly this.
 
-use super::setup::{Bound, Kind, Setup};
+use super::setup::{Bound, Kind, Setup, swept};
 use crate::browser::browser;
 use crate::files::check;
 use crate::form::{rows, text};
 use serde::{Deserialize, Serialize};
 use sim_core::kernel::digest::DigestFold;
 use sim_core::kernel::{Durability, write_atomically};
+use sim_core::observe::outcome::metric_of;
 use sim_core::scenario::{Changes, Library, Scenario, shipped};
 use sim_core::sweep::find::Asked;
 use sim_core::sweep::find::question::PRECISION_PPM;
@@ -121,12 +122,8 @@ impl Task {
         let (path, replications) = (&setup.row.path, setup.seeds);
         Ok(match setup.kind {
             Kind::Compare => {
-                let changed = text::set(
-                    &source.text,
-                    path,
-                    &setup.ron_values()?.concat(),
-                    &Library::of(&source.reference),
-                )?;
+                let changed =
+                    text::set(&source.text, path, &setup.other_value()?, &Library::of(&source.reference))?;
                 let (other, _) = source.placed(&changed, inputs)?;
                 let out = source
                     .results
@@ -137,13 +134,22 @@ impl Task {
                 Self::Compare { sides: [stored, other], path: path.clone(), names, replications, out }
             }
             Kind::Sweep => {
-                let metrics =
-                    scenario.answer.map(|name| format!("  metrics: [{name:?}],\n")).unwrap_or_default();
+                let axes = [(&setup.row, &setup.values)]
+                    .into_iter()
+                    .chain(setup.second.iter().map(|(row, values)| (row, values)));
+                let axes = axes.map(|(row, values)| {
+                    Ok(format!("    (path: {:?}, values: [{}]),\n", row.path, swept(row, values)?.join(", ")))
+                });
+                let (fields, verb) = match &setup.second {
+                    Some((row, _)) => (format!("{path} and {}", row.path), "do"),
+                    None => (path.clone(), "does"),
+                };
                 let text = format!(
-                    "// Question: how does {path} affect {}?\n(\n  version: 2,\n  scenario: {stored:?},\n  \
-                     axes: [(path: {path:?}, values: [{}])],\n  replications: Fixed({replications}),\n{metrics})\n",
+                    "// Question: how {verb} {fields} affect {}?\n(\n  version: 2,\n  scenario: {stored:?},\n  \
+                     axes: [\n{}  ],\n  replications: Fixed({replications}),\n  metrics: [{:?}],\n)\n",
                     crate::format::name(&source.name()),
-                    setup.ron_values()?.join(", "),
+                    axes.collect::<Result<String, String>>()?,
+                    metric_of(scenario.answer, &scenario.base).name,
                 );
                 let name = source.tagged(&text);
                 let file = source.inputs().join(format!("{name}-sweep.ron"));

@@ -3,10 +3,11 @@
 use crate::browser::{browser, instead};
 use crate::worker::available_bytes;
 use sim_core::scenario::error::Place;
-use sim_core::scenario::estimate::{MEMORY_VARIABLE, TooLarge, estimate};
+use sim_core::scenario::estimate::{MEMORY_VARIABLE, TooLarge, cpu_s, estimate};
 use sim_core::scenario::link::needed_file;
 use sim_core::scenario::plan::Plan;
 use sim_core::scenario::{Changes, Library, Scenario, ScenarioError};
+use sim_core::sweep::replicated::estimated_cpu_s;
 use std::path::Path;
 
 /// Something in a text that is wrong, or to be checked.
@@ -31,6 +32,8 @@ pub struct Problem {
 pub struct Checked {
     /// The scenario, if it can be run here.
     pub scenario: Option<Box<Scenario>>,
+    /// Estimates of the CPU time of one run of its base, and of all its runs, s.
+    pub cpu_s: Option<[f64; 2]>,
     /// The worst first.
     pub problems: Vec<Problem>,
     /// Why it cannot be run, in full.
@@ -79,7 +82,7 @@ pub fn fits(plan: &Plan, path: &Path) -> Result<(), String> {
 fn refused(text: String, path: &Path, mut problems: Vec<Problem>) -> Checked {
     let refusal = Some(format!("{}: {text}", path.display()));
     problems.insert(0, Problem { fatal: true, line: 0, column: 0, path: String::new(), text, meant: None });
-    Checked { scenario: None, problems, refusal }
+    Checked { scenario: None, cpu_s: None, problems, refusal }
 }
 
 /// Reads a text as the file at `path`.
@@ -103,7 +106,12 @@ pub fn check(text: &str, path: &Path) -> Checked {
             text += &in_words(&error);
             let (path, meant) = (details.path.clone(), details.suggestion.clone());
             let problem = Problem { fatal: true, line, column, path, text, meant };
-            return Checked { scenario: None, problems: vec![problem], refusal: Some(error.to_string()) };
+            return Checked {
+                scenario: None,
+                cpu_s: None,
+                problems: vec![problem],
+                refusal: Some(error.to_string()),
+            };
         }
     };
     let mut problems = Vec::new();
@@ -122,7 +130,8 @@ pub fn check(text: &str, path: &Path) -> Checked {
         );
         problems.push(Problem { fatal: false, line: 0, column: 0, path: String::new(), text, meant: None });
     }
-    Checked { scenario: Some(Box::new(scenario)), problems, refusal: None }
+    let cpu_s = Some([cpu_s(&scenario.base, false), estimated_cpu_s(&scenario)]);
+    Checked { scenario: Some(Box::new(scenario)), cpu_s, problems, refusal: None }
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ use crate::app::App;
 use crate::browser::browser;
 use crate::notice::About;
 use crate::pages::Page;
+use crate::results::outcome::COMPARISON;
 use crate::theme::Tokens;
 use eframe::egui::{Context, ViewportCommand};
 use sim_core::scenario::link::{self, Link};
@@ -198,7 +199,8 @@ impl App {
             let checked = super::check::check(text, &reference);
             checked.scenario.map(|own| Model::from(&own.base)).ok_or(checked.refusal.unwrap_or_default())
         };
-        let so_far = self.files.variation().cloned().unwrap_or_else(|| Variation::of(text));
+        let so_far = self.files.variation().cloned();
+        let so_far = so_far.unwrap_or_else(|| Variation::of(text).after_measuring(self.session.main_value()));
         let fleet = self.session.selection.fleet as usize;
         let varied = model(text)
             .and_then(|own| so_far.with(&own, fleet, (setting, doubles), &Library::of(&reference)));
@@ -386,7 +388,7 @@ impl App {
         for folder in folders {
             if folder.join("manifest.json").is_file() {
                 self.open_results(folder, context);
-            } else if folder.join("sweep.json").is_file() || folder.join(kept::FILE).is_file() {
+            } else if ["sweep.json", kept::FILE, COMPARISON].iter().any(|file| folder.join(file).is_file()) {
                 self.open_sweep(folder);
             } else if let Some(answer) = newest_answer(folder) {
                 self.open_sweep(&answer);
@@ -564,6 +566,6 @@ fn newest_answer(folder: &Path) -> Option<PathBuf> {
 
 /// Whether a folder is that of a run, a sweep, a search or one of its answers.
 pub(super) fn holds_results(folder: &Path) -> bool {
-    ["manifest.json", "sweep.json", kept::FILE].iter().any(|file| folder.join(file).is_file())
+    ["manifest.json", "sweep.json", kept::FILE, COMPARISON].iter().any(|file| folder.join(file).is_file())
         || folder.join("answers").is_dir()
 }

@@ -75,6 +75,8 @@ pub struct Variation {
     /// The text without them, and with them.
     pub before: String,
     pub after: String,
+    /// The scenario's metric without them, in words, if the live run had measured it.
+    pub former: Option<String>,
     /// By path: the value, and the change in words.
     changes: BTreeMap<String, [String; 2]>,
 }
@@ -82,7 +84,12 @@ pub struct Variation {
 impl Variation {
     /// None yet.
     pub fn of(text: &str) -> Self {
-        Self { before: text.to_owned(), after: text.to_owned(), changes: BTreeMap::new() }
+        Self { before: text.to_owned(), after: text.to_owned(), former: None, changes: BTreeMap::new() }
+    }
+
+    /// The same with the metric's value before the changes.
+    pub fn after_measuring(self, former: Option<String>) -> Self {
+        Self { former, ..self }
     }
 
     /// The same with a setting doubled or halved. `model` is that of the text with the changes so far.

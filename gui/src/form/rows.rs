@@ -59,6 +59,12 @@ pub fn find<'r>(rows: &'r [Row], path: &str) -> Option<&'r Row> {
     if row.path == path { Some(row) } else { find(&row.children, path) }
 }
 
+/// A path, with the name of the rollup or other item that it lies in: `rollups.1.block (newcomer)`.
+pub fn named(rows: &[Row], path: &str) -> String {
+    let name = path.match_indices('.').find_map(|(end, _)| find(rows, &path[..end])?.given_name());
+    name.map_or_else(|| path.to_owned(), |name| format!("{path} ({name})"))
+}
+
 /// The innermost row on the path of an error, which may include the names of variants.
 pub fn nearest<'r>(rows: &'r [Row], path: &str) -> Option<&'r Row> {
     let mut found: Option<&Row> = None;
@@ -133,6 +139,13 @@ impl Row {
     /// Its name among its siblings.
     pub fn name(&self) -> &str {
         self.within.last().copied().or(self.path.rsplit('.').next()).unwrap_or_default()
+    }
+
+    /// The name that the scenario gives it, if it is an item of a list.
+    pub fn given_name(&self) -> Option<String> {
+        self.name().parse::<usize>().ok()?;
+        let name = all(&self.children).into_iter().find(|own| own.path == format!("{}.name", self.path))?;
+        Some(crate::format::name(&name.shown())).filter(|own| !own.is_empty())
     }
 
     /// Whether a path is its own or lies inside it.

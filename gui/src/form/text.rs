@@ -2,6 +2,7 @@
 
 use super::value;
 use crate::files::check;
+use sim_core::scenario::notes::Notes;
 use sim_core::scenario::overrides::Override;
 use sim_core::scenario::tokens::{is_blank, tokens};
 use sim_core::scenario::tree::{Sources, Span};
@@ -256,6 +257,29 @@ impl Brackets<'_> {
     }
 }
 
+/// The text with another `Question:` in its header comment, or without one if `question` is blank.
+pub fn with_question(text: &str, question: &str) -> String {
+    let lines: Vec<&str> = text.split_inclusive('\n').collect();
+    let header =
+        lines.iter().take_while(|line| line.trim().is_empty() || line.trim_start().starts_with("//")).count();
+    let asked = |end: usize| Notes::of(&reader::head_comment(&lines[..end].concat()).join("\n")).question;
+    let (written, first) =
+        (asked(header), lines[..header].iter().position(|line| line.contains("Question:")));
+    let old = first.map_or(0..0, |first| {
+        first..(first + 1..=header).find(|end| asked(*end) == written).unwrap_or(header)
+    });
+    let words = question.split_whitespace().collect::<Vec<_>>().join(" ");
+    let end = if text.contains("\r\n") { "\r\n" } else { "\n" };
+    let with = |new: &str| [&lines[..old.start].concat(), new, &lines[old.end..].concat()].concat();
+    if words.is_empty() {
+        return with("");
+    }
+    // A long line goes on in the next one, unless an empty line parts them.
+    let tight = with(&format!("// Question: {words}{end}"));
+    let is_whole = Notes::of(&reader::head_comment(&tight).join("\n")).question == words;
+    if is_whole { tight } else { with(&format!("// Question: {words}{end}//{end}")) }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -280,6 +304,18 @@ mod tests {
     fn read(text: &str, set: &[String]) -> Scenario {
         let changes = Changes { set: set.to_vec(), ..Changes::default() };
         Scenario::parse(text, Path::new("a.ron"), &Library::default(), &changes).expect(text)
+    }
+
+    #[test]
+    fn a_question_replaces_all_lines_of_the_old_one_and_no_others() {
+        let long = "is this question so long that it has to be broken at the end of its";
+        let text = format!("// Question: {long}\n// line?\n// Found: yes.\n(version: 1)");
+        assert_eq!(with_question(&text, "why?"), "// Question: why?\n// Found: yes.\n(version: 1)");
+        assert_eq!(with_question(&text, " "), "// Found: yes.\n(version: 1)");
+        assert_eq!(
+            with_question("// Mine.\r\n()", long),
+            format!("// Question: {long}\r\n//\r\n// Mine.\r\n()")
+        );
     }
 
     #[test]

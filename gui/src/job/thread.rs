@@ -1,6 +1,6 @@
 //! Background runs on a thread.
 
-use super::{Job, Runs, Watch};
+use super::{Interim, Job, Runs, Watch};
 use sim_core::simulation::experiment::{Monitor, Progress};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -22,6 +22,11 @@ impl<R: Runs> Running<R> {
     /// Their outcome, once.
     pub fn poll(&self) -> Option<Result<R::Outcome, String>> {
         self.job.poll()
+    }
+
+    /// What they have published so far.
+    pub fn interim(&self) -> Option<Interim> {
+        self.watch.1.lock().ok()?.clone()
     }
 
     /// The share of their simulated time that they have reached, if that is known.

@@ -1,6 +1,6 @@
 //! Background runs in a Web Worker.
 
-use super::Runs;
+use super::{Interim, Runs};
 use crate::browser::channel::Channel;
 use crate::browser::worker::OUTCOME;
 use std::marker::PhantomData;
@@ -19,6 +19,11 @@ impl<R: Runs> Running<R> {
     /// Their outcome, once.
     pub fn poll(&self) -> Option<Result<R::Outcome, String>> {
         self.0.take(OUTCOME).or_else(|| self.0.failure().map(Err))
+    }
+
+    /// Unknown, because the worker sends only its outcome.
+    pub fn interim(&self) -> Option<Interim> {
+        None
     }
 
     /// Unknown: the monitor is in the worker's memory.

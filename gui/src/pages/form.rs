@@ -1,6 +1,6 @@
 //! The scenario's fields, each with its help, its errors and the experiments on it.
 
-use super::{arms, heading, line, main_button, note, small_button};
+use super::{arms, line, main_button, note, small_button};
 use crate::command::Command;
 use crate::experiments::setup::{Kind, Recommended, Setup};
 use crate::form::rows::{self, Row};
@@ -11,8 +11,8 @@ use crate::notice::About;
 use crate::panels::Cx;
 use crate::theme::Tokens;
 use eframe::egui::{
-    Align, Button, CollapsingHeader, Color32, ComboBox, Frame, Key, Label, Layout, Panel, RichText, Role,
-    ScrollArea, Ui, WidgetInfo, vec2,
+    Align, Button, CollapsingHeader, Color32, ComboBox, FontId, Frame, Key, Label, Layout, Panel, RichText,
+    Role, ScrollArea, TextEdit, Ui, WidgetInfo, vec2,
 };
 use sim_core::scenario::notes::Notes;
 use sim_core::scenario::tree::Sources;
@@ -31,7 +31,11 @@ const FOUND_MAX: usize = 40;
 /// What the form remembers between frames.
 #[derive(Default)]
 pub struct Fields {
+    /// Whether something is being typed into it.
+    pub is_in_use: bool,
     search: String,
+    /// The question, while it is being typed.
+    question: Option<String>,
     /// The groups that also show their keys without a value.
     unfolded: BTreeSet<String>,
     /// The row that was last under the pointer or typed into, and its help.
@@ -67,12 +71,13 @@ impl Fields {
                 return None;
             }
         };
-        self.leading.take_if(|(number, _)| *number != document.number());
+        if self.leading.take_if(|(number, _)| *number != document.number()).is_some() {
+            self.question = None;
+        }
         let leading =
             self.leading.get_or_insert_with(|| (document.number(), key_settings(document.text()))).1.clone();
         let notes = Notes::of(&reader::head_comment(document.text()).join("\n"));
-        let question = format::capital(&format::line(&notes.question, 300));
-        heading(ui, tokens, if question.is_empty() { "Scenario" } else { &question });
+        let asked = self.question(ui, &notes.question);
         ui.horizontal(|ui| {
             if ui.add(main_button(tokens, "Run")).on_hover_text("Run the base and all arms").clicked() {
                 cx.commands.push(Command::Answer);
@@ -87,6 +92,12 @@ impl Fields {
                 }
             }
         });
+        let cpu_s = cx.files.checked().and_then(|own| own.cpu_s);
+        note(
+            ui,
+            tokens.faint,
+            &cpu_s.map(|[_, all]| format!("Its runs take {}.", format::cost(all))).unwrap_or_default(),
+        );
         let mut problems: Vec<_> =
             form.refused().map(|(row, why)| (row.id(), tokens.error, why.to_owned())).collect();
         for problem in cx.files.checked().iter().flat_map(|checked| &checked.problems) {
@@ -129,7 +140,9 @@ impl Fields {
         if self.explained != explained {
             ui.ctx().request_repaint();
         }
+        self.is_in_use = ui.ctx().text_edit_focused();
         let document = &mut cx.files.document;
+        asked.into_iter().for_each(|question| form.ask(document, &question));
         form.commit(document, focused.as_deref().filter(|_| wanted.is_none()));
         let edited = edit.map(|(row, edit)| form.edit(document, &row, edit));
         if let Some(Err(why)) = edited.or_else(|| removed_arm.map(|at| form.remove_arm(document, at))) {
@@ -138,6 +151,29 @@ impl Fields {
         let ((kind, row), rows) = (wanted?, form.rows(document).ok()?);
         let row = rows::all(&rows).into_iter().find(|own| own.id() == row.id())?;
         Some(Setup::new(kind, row, document.text(), &rows))
+    }
+
+    /// The question as a heading that can be edited. Returns it when it has been changed.
+    fn question(&mut self, ui: &mut Ui, written: &str) -> Option<String> {
+        let shown = format::capital(&format::line(written, 1_000));
+        let mut typed = self.question.take().unwrap_or_else(|| shown.clone());
+        let edit = TextEdit::multiline(&mut typed)
+            .id_salt("question")
+            .font(FontId::proportional(16.0))
+            .desired_rows(1);
+        let edit = edit.hint_text("What is your question?").return_key(None).frame(Frame::NONE);
+        let response =
+            ui.add(edit.desired_width(f32::INFINITY)).on_hover_text("Click to change the question");
+        response.widget_info(|| WidgetInfo {
+            label: Some("Question".to_owned()),
+            ..WidgetInfo::text_edit(true, &typed, &typed, "")
+        });
+        if response.has_focus() && !ui.input(|input| input.key_pressed(Key::Enter)) {
+            self.question = Some(typed);
+            return None;
+        }
+        response.surrender_focus();
+        (typed != shown && !ui.input(|input| input.key_pressed(Key::Escape))).then_some(typed)
     }
 
     fn help(&self, ui: &mut Ui, tokens: &Tokens) {
@@ -155,7 +191,7 @@ impl Fields {
     }
 }
 
-/// The number of nodes, what the scenario's search and arms vary, and the execution speed.
+/// The number of nodes, what the scenario's search and arms vary, the bandwidth and the execution speed.
 fn key_settings(text: &str) -> Vec<String> {
     let file = reader::read(text, 0).ok();
     let arms = overrides::arms(file.as_ref().and_then(|file| file.get("compare")), &Sources::default());
@@ -165,6 +201,9 @@ fn key_settings(text: &str) -> Vec<String> {
         if !paths.contains(&path) {
             paths.push(path);
         }
+    }
+    if !paths.iter().any(|path| path == "network.bandwidth") {
+        paths.insert(1, "network.bandwidth".to_owned());
     }
     if !paths.iter().any(|path| path.ends_with("execution.speed")) {
         let of_fleet = file.is_some_and(|file| file.find("rollups.0.execution.speed").is_some());
@@ -184,7 +223,7 @@ impl Drawing<'_> {
             let mut found = rows::all(rows);
             found.retain(|row| row.has_field() && (has(&row.path) || has(row.help)));
             found.sort_by_key(|row| !has(&row.path));
-            found.iter().take(FOUND_MAX).for_each(|row| self.field(ui, row, &row.id()));
+            found.iter().take(FOUND_MAX).for_each(|row| self.field(ui, row, &rows::named(rows, &row.id())));
             match found.len() {
                 0 => _ = note(ui, self.tokens.faint, "No setting of this scenario contains this text."),
                 1..=FOUND_MAX => {}
@@ -196,7 +235,7 @@ impl Drawing<'_> {
         ui.push_id("key settings", |ui| {
             for row in leading.iter().filter_map(|path| rows::find(rows, path)) {
                 match row.has_field() {
-                    true => self.field(ui, row, &row.path),
+                    true => self.field(ui, row, &rows::named(rows, &row.path)),
                     false => self.folded(ui, row, |this, ui| this.group(ui, row)),
                 }
             }
@@ -228,7 +267,9 @@ impl Drawing<'_> {
     fn folded(&mut self, ui: &mut Ui, row: &Row, inside: impl FnOnce(&mut Self, &mut Ui)) {
         let problem = self.problems.iter().find(|(id, ..)| row.holds(id.split(' ').next().unwrap_or(id)));
         let colour = problem.map_or(self.tokens.ink, |(_, colour, _)| *colour);
-        let header = CollapsingHeader::new(RichText::new(row.name()).color(colour)).id_salt(row.id());
+        let name =
+            row.given_name().map_or_else(|| row.name().to_owned(), |own| format!("{} ({own})", row.name()));
+        let header = CollapsingHeader::new(RichText::new(name).color(colour)).id_salt(row.id());
         let header = header.show(ui, |ui| inside(self, ui)).header_response;
         header.widget_info(|| WidgetInfo::labeled(Role::Button, true, format!("Settings of {}", row.id())));
         if header.hovered() {

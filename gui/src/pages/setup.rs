@@ -1,10 +1,12 @@
 //! An experiment before it starts: its values, conditions and seeds.
 
 use super::{heading, line, main_button, note, small_button};
-use crate::experiments::setup::{Bound, Kind, Setup, proposed};
+use crate::experiments::setup::{Bound, Kind, Setup, proposed, separator};
 use crate::form::rows::{self, Row};
+use crate::format;
 use crate::theme::Tokens;
 use eframe::egui::{ComboBox, DragValue, Role, Ui, WidgetInfo};
+use sim_core::observe::metrics::at;
 use sim_core::scenario::metrics::MetricDefinition;
 use sim_core::sweep::metrics;
 
@@ -19,15 +21,15 @@ pub enum Wish {
     Close,
 }
 
-/// Draws it. `obstacle` is what keeps the scenario from being used.
+/// Draws it. `obstacle` is what keeps the scenario from being used, and `run_cpu_s` the cost of one run.
 pub fn show(
     ui: &mut Ui,
     tokens: &Tokens,
     setup: &mut Setup,
     rows: &[Row],
-    obstacle: Option<String>,
+    (obstacle, run_cpu_s): (Option<String>, Option<f64>),
 ) -> Option<Wish> {
-    heading(ui, tokens, &setup.kind.title(&setup.row));
+    heading(ui, tokens, &setup.title());
     match setup.kind {
         Kind::Compare => {
             note(
@@ -41,19 +43,20 @@ pub fn show(
                 line(ui, &mut setup.values, "Other value", "", 220.0);
             });
         }
-        Kind::Sweep => {
-            let text = format!(
-                "Runs every value with the same seeds. Separate the values with `{}`.",
-                setup.separator()
-            );
-            note(ui, tokens.faint, &text);
-            line(ui, &mut setup.values, "Values", "", f32::INFINITY);
-        }
+        Kind::Sweep => sweep(ui, tokens, setup),
         Kind::Find => search(ui, tokens, setup, rows),
     }
     let problem = obstacle.or_else(|| setup.problem());
     if let Some(problem) = &problem {
         note(ui, tokens.error, problem);
+    } else if let Some(cpu_s) = run_cpu_s {
+        let text = match setup.runs() {
+            Some(runs) => format!("Its {runs} runs take {}", format::cost(cpu_s * runs as f64)),
+            None => {
+                format!("Each value that is tried takes {}", format::cost(cpu_s * f64::from(setup.seeds)))
+            }
+        };
+        note(ui, tokens.faint, &format!("{text}, if they cost as much as the scenario itself."));
     }
     let buttons = ui.horizontal(|ui| {
         let label = ui.label("Seeds per value");
@@ -63,6 +66,23 @@ pub fn show(
         start.then_some(Wish::Start).or(close.then_some(Wish::Close))
     });
     buttons.inner
+}
+
+fn sweep(ui: &mut Ui, tokens: &Tokens, setup: &mut Setup) {
+    let axis = |ui: &mut Ui, row: &Row, values: &mut String, name: &str| {
+        let marks = if separator(row) == "," { "commas" } else { "semicolons" };
+        note(ui, tokens.faint, &format!("The values of {}, separated by {marks}:", row.id()));
+        line(ui, values, name, "", f32::INFINITY);
+    };
+    axis(ui, &setup.row, &mut setup.values, "Values");
+    let Some((row, values)) = &mut setup.second else {
+        note(ui, tokens.faint, "For a map over two fields, click Sweep beside the second one.");
+        return;
+    };
+    axis(ui, row, values, "Values of the second field");
+    if ui.small_button("Remove the second field").clicked() {
+        setup.second = None;
+    }
 }
 
 fn search(ui: &mut Ui, tokens: &Tokens, setup: &mut Setup, rows: &[Row]) {
@@ -135,14 +155,17 @@ fn search(ui: &mut Ui, tokens: &Tokens, setup: &mut Setup, rows: &[Row]) {
 
 fn condition(ui: &mut Ui, bound: &mut Bound, number: usize, defined: &[MetricDefinition]) {
     let chosen = metrics::metric(bound.metric);
-    let combo =
-        ComboBox::from_id_salt(("metric", number)).selected_text(&chosen.name).width(240.0).height(320.0);
+    let combo = ComboBox::from_id_salt(("metric", number))
+        .selected_text(at(bound.metric).label)
+        .width(300.0)
+        .height(320.0);
     let combo = combo.show_ui(ui, |ui| {
         let mut all: Vec<_> =
-            metrics::positions(defined).into_iter().map(|at| (at, metrics::metric(at))).collect();
-        all.sort_by_key(|(position, metric)| (*position < metrics::count(), &metric.name));
+            metrics::positions(defined).into_iter().map(|position| (position, at(position))).collect();
+        all.sort_by_key(|(position, metric)| (*position < metrics::count(), metric.label));
         for (position, metric) in all {
-            ui.selectable_value(&mut bound.metric, position, &metric.name).on_hover_text(&metric.meaning);
+            ui.selectable_value(&mut bound.metric, position, metric.label)
+                .on_hover_text(format!("{}: {}", metric.name, metric.meaning));
         }
     });
     let name = format!("Metric of condition {number}");

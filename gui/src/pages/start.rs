@@ -2,59 +2,41 @@
 
 use super::{heading, line, note, small_button, study_map};
 use crate::command::Command;
-use crate::files::shipped::{self, FIRST, Shipped};
+use crate::files::check::check;
+use crate::files::shipped::{self, Shipped};
 use crate::format;
 use crate::panels::Cx;
 use eframe::egui::{Button, CentralPanel, Frame, Panel, RichText, ScrollArea, Ui};
-use sim_core::scenario::{presets, reader};
-use std::sync::LazyLock;
+use sim_core::scenario::presets;
+use sim_core::scenario::shipped::Topic;
+use std::sync::{LazyLock, OnceLock};
 
-/// The scenarios that are listed first.
-const LEADING: [&str; 4] = [FIRST, "newcomer", crate::experiments::study_map::SCENARIO, "how-fast"];
-const GROUPS: [&str; 5] = [
-    "To begin with",
-    "Rollups, liquidity and bridges",
-    "What limits a chain",
-    "Ethereum as measured",
-    "Presets",
-];
 /// Recent files that are listed.
 const RECENT: usize = 4;
 
 /// A scenario or a preset.
 struct Entry {
-    /// Its position in [`shipped::all`], and that of its group.
+    /// Its position in [`shipped::all`], and the heading of its group.
     position: u8,
-    group: usize,
-    name: &'static str,
+    group: &'static str,
+    shipped: Shipped,
     question: String,
+    /// The CPU time of its runs in words, once it has been on the screen.
+    cost: OnceLock<String>,
 }
 
 static ENTRIES: LazyLock<Vec<Entry>> = LazyLock::new(|| {
-    let entry = |(position, own): (u8, Shipped)| {
-        let file = reader::read(own.text, 0).ok();
-        let get = |key: &str| file.as_ref().and_then(|file| file.get(key));
-        let base = get("base").and_then(|base| base.as_text()).unwrap_or_default();
-        let preset = presets::named(own.name).filter(|preset| preset.scenario() == own);
-        let group = match () {
-            () if preset.is_some() => 4,
-            () if LEADING.contains(&own.name) => 0,
-            () if get("rollups").or(get("economy")).is_some() => 1,
-            () if base.starts_with("mainnet") => 3,
-            () => 2,
-        };
-        let about =
-            preset.map(|own| own.description().split_inclusive(". ").next().unwrap_or_default().to_owned());
-        Entry {
-            position,
-            group,
-            name: own.name,
-            question: format::capital(&about.or(own.question()).unwrap_or_default()),
-        }
+    let entry = |(group, own, question): (&'static str, Shipped, Option<String>)| {
+        let (position, _) = (0..=u8::MAX).zip(shipped::all()).find(|(_, listed)| *listed == own)?;
+        let question = format::prose(&format::capital(&question.unwrap_or_default()));
+        Some(Entry { position, group, shipped: own, question, cost: OnceLock::new() })
     };
-    let mut all: Vec<Entry> = (0..=u8::MAX).zip(shipped::all()).map(entry).collect();
-    all.sort_by_key(|entry| (entry.group, LEADING.iter().position(|own| *own == entry.name)));
-    all
+    let scenarios = Topic::all()
+        .flat_map(|topic| topic.scenarios().into_iter().map(move |own| (topic.title(), own, own.question())));
+    let presets = presets::all().map(|own| {
+        ("Presets", own.scenario(), own.description().split_inclusive(". ").next().map(str::to_owned))
+    });
+    scenarios.chain(presets).filter_map(entry).collect()
 });
 
 /// The page.
@@ -97,8 +79,9 @@ impl Start {
         });
         ui.separator();
         let wanted = self.search.trim().to_lowercase();
-        let fits =
-            |entry: &&Entry| entry.name.contains(&wanted) || entry.question.to_lowercase().contains(&wanted);
+        let fits = |entry: &&Entry| {
+            entry.shipped.name.contains(&wanted) || entry.question.to_lowercase().contains(&wanted)
+        };
         let found: Vec<&Entry> = ENTRIES.iter().filter(fits).collect();
         ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
             if found.is_empty() {
@@ -106,7 +89,7 @@ impl Start {
             }
             ui.spacing_mut().item_spacing.y = 0.0;
             for group in found.chunk_by(|a, b| a.group == b.group) {
-                ui.label(RichText::new(GROUPS[group[0].group]).color(tokens.accent).strong());
+                ui.label(RichText::new(group[0].group).color(tokens.accent).strong());
                 ui.add_space(2.0);
                 group.iter().for_each(|entry| entry.show(ui, cx));
                 ui.add_space(8.0);
@@ -117,7 +100,7 @@ impl Start {
 
 impl Entry {
     fn show(&self, ui: &mut Ui, cx: &mut Cx<'_>) {
-        let Self { position, name, .. } = *self;
+        let (position, Shipped { name, text: scenario, .. }) = (self.position, self.shipped);
         if ui
             .add(
                 Button::new(RichText::new(&self.question).color(cx.tokens.ink))
@@ -137,7 +120,13 @@ impl Entry {
                     cx.commands.push(command);
                 }
             }
-            note(ui, cx.tokens.faint, name);
+            let named = note(ui, cx.tokens.faint, name).rect;
+            if ui.is_rect_visible(named) {
+                let cost = || {
+                    check(scenario, name.as_ref()).cpu_s.map(|[_, all]| format!("({})", format::cost(all)))
+                };
+                note(ui, cx.tokens.faint, self.cost.get_or_init(|| cost().unwrap_or_default()));
+            }
         });
         ui.add_space(6.0);
     }

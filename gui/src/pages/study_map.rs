@@ -7,6 +7,7 @@ use crate::format;
 use crate::panels::Cx;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Button, Color32, Grid, RichText, Role, Ui, WidgetInfo, vec2};
+use sim_core::observe::metrics;
 use sim_core::observe::record::Resource;
 
 /// Room for the names of rows, points.
@@ -16,7 +17,7 @@ const NAMES: f32 = 110.0;
 pub fn show(ui: &mut Ui, cx: &mut Cx<'_>) {
     let tokens = cx.tokens;
     heading(ui, tokens, "When does faster execution end fragmentation?");
-    let text = "The stored results of the study fragmentation: the effective number of rollups and the cost per action, by execution \
+    let text = "The stored results of the study fragmentation: the effective number of rollups and the share of the demand that is served, by execution \
                 speed. They hold only for identical rollups with equal shares and a bridge fee of 0.06 %. Click a cell to watch it.";
     note(ui, tokens.faint, text);
     let small = |text: String| RichText::new(text).size(size::SMALL).color(tokens.faint);
@@ -55,14 +56,16 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>) {
 }
 
 fn button(ui: &mut Ui, tokens: &Tokens, cell: &Cell, width: f32) -> bool {
-    let cost = cell.cost_gwei.map(|gwei| format!("\n{} \u{b5}ETH", format::three_digits(gwei / 1e3)));
-    let text = RichText::new(format!("{:.1}{}", cell.venues, cost.unwrap_or_default()))
+    let text = RichText::new(format!("{:.1} rollups\n{} served", cell.venues, format::percent(cell.served)))
         .size(size::SMALL)
         .color(tokens.ink);
     let response = ui.add(Button::new(text).min_size(vec2(width, 42.0)).stroke((2.0, kind(tokens, cell).1)));
     let name = format!("{}: {:.1} rollups", cell.place(), cell.venues);
     response.widget_info(|| WidgetInfo::labeled(Role::Button, true, &name));
-    response.on_hover_text(format!("{name}\nBottleneck: {}", cell.bottleneck)).clicked()
+    let cost = cell.cost_gwei.zip(metrics::find("economy_cost_gwei"));
+    let cost =
+        cost.map(|(gwei, metric)| format!("\nAn action costs {}.", metric.format(gwei))).unwrap_or_default();
+    response.on_hover_text(format!("{name}\nBottleneck: {}.{cost}", cell.bottleneck)).clicked()
 }
 
 /// The name and colour of a cell's kind of bottleneck.

@@ -196,9 +196,8 @@ fn title(ui: &mut Ui, cx: &mut Cx<'_>, rect: Rect, lane: usize, chosen: bool) {
     let at = mark.right_center() + vec2(7.0, 0.0);
     let name = painter.text(at, eframe::egui::Align2::LEFT_CENTER, &this.name, font, colour);
     let how = match (lane, this.paired) {
-        (0, _) => "",
-        (_, true) => "same transactions",
-        (_, false) => "different blocks",
+        (1.., true) => "same transactions",
+        _ => "",
     };
     let font = eframe::egui::FontId::proportional(size::SMALL);
     let at = name.right_center() + vec2(10.0, 0.5);

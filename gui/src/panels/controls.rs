@@ -32,8 +32,10 @@ pub struct Controls {
     selection: selection::Selection,
     /// What the probes have measured for each resource, in words.
     probed: Vec<(String, String)>,
-    /// The offer to make a change earlier has been moved into sight.
-    offered: bool,
+    /// The changes that were made, newest first, each with its effect in few words and in full.
+    effects: Vec<(Change, [String; 2])>,
+    /// The scenario's metric in words.
+    metric: &'static str,
 }
 
 /// A slider on a logarithmic scale.
@@ -63,7 +65,12 @@ impl Panel for Controls {
             (Arc::clone(&cx.session.frame), Arc::clone(&opened.model), opened.metric);
         let levels = Levels::at(&plan, &frame.interventions, frame.snapshot.now_ns);
         self.probed = cx.session.bottleneck().iter().flat_map(|own| own.effects.iter().cloned()).collect();
-        let mut made = Vec::new();
+        self.effects = effects(cx.session);
+        self.metric = metric.label;
+        let (mut made, corner) = (Vec::new(), ui.max_rect().right_top());
+        late::show(ui, cx.session, tokens, &plan, corner);
+        // Otherwise the scroll bar covers the values.
+        ui.spacing_mut().scroll.floating_allocated_width = 6.0;
         ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
             ui.spacing_mut().item_spacing.y = 3.0;
             if cx.session.comparison.is_some() {
@@ -75,11 +82,6 @@ impl Panel for Controls {
             if !cx.session.is_ready() {
                 return;
             }
-            late::show(ui, cx.session, tokens, &plan, &mut self.offered);
-            if !self.probed.is_empty() {
-                let text = format!("Below the sliders: what probe runs measured for {}.", metric.name);
-                ui.add(Label::new(RichText::new(text).size(size::SMALL).color(tokens.faint)).wrap());
-            }
             self.network(ui, tokens, &plan, &levels, &mut made);
             ui.add_space(size::GAP);
             self.execution(ui, tokens, &plan, &levels, &mut made);
@@ -89,13 +91,24 @@ impl Panel for Controls {
             ui.add_space(size::GAP);
             self.regions(ui, tokens, &plan, &levels, &mut made);
             ui.add_space(size::GAP);
-            self.node(ui, cx, &frame, &mut made);
             self.selected_nodes(ui, tokens, (&plan, &frame), &mut made);
+            self.node(ui, cx, &frame, &mut made);
             ui.add_space(size::GAP);
             history::show(ui, cx, &plan);
         });
         made.into_iter().for_each(|change| cx.session.apply(change));
     }
+}
+
+/// The changes of a run that are measured, newest first, each with its effect in few words and in full.
+fn effects(session: &Session) -> Vec<(Change, [String; 2])> {
+    let told = |state| match state {
+        State::Running(_) => ["measuring its effect", "Two paired runs measure it."].map(str::to_owned),
+        State::Ended(Ok(effect)) => [effect.brief.clone(), format::capital(&effect.text)],
+        State::Ended(Err(why)) => ["not measured".to_owned(), why.clone()],
+    };
+    let made = session.frame.interventions.iter().rev();
+    made.filter_map(|own| Some((own.change.clone(), told(session.effects.of(own)?)))).collect()
 }
 
 /// The slowest and the fastest uplink with a factor on the scenario's bandwidth.
@@ -106,7 +119,7 @@ fn uplinks(plan: &Plan, factor: f64) -> String {
     match ends.map(|bps| format::bits_per_s((bps.unwrap_or(0) as f64 * factor) as u64).replace(' ', "\u{a0}"))
     {
         [least, most] if least == most => format!("Uplinks: {least}"),
-        [least, most] => format!("Uplinks: {least} to {most}"),
+        [least, most] => format!("Up: {least} to {most}"),
     }
 }
 
@@ -128,10 +141,12 @@ impl Controls {
             whole: false,
             reach: "bandwidth",
         };
-        self.turn(ui, tokens, &knob, made, |f| Change::Bandwidth { of: Scope::All, factor_ppm: to_ppm(f) });
         let factor =
             self.turning.filter(|(name, _)| *name == knob.name).map_or(knob.value, |(_, value)| value);
-        ui.add(Label::new(RichText::new(uplinks(plan, factor)).size(size::SMALL).color(tokens.faint)).wrap());
+        ui.add(
+            Label::new(RichText::new(uplinks(plan, factor)).size(size::SMALL).color(tokens.faint)).truncate(),
+        );
+        self.turn(ui, tokens, &knob, made, |f| Change::Bandwidth { of: Scope::All, factor_ppm: to_ppm(f) });
         let knob = Knob {
             name: "Latency",
             value: ppm(levels.latency_ppm),
@@ -304,7 +319,7 @@ impl Controls {
         shown.response.widget_info(|| WidgetInfo::labeled(eframe::egui::Role::ComboBox, true, "Region"));
         let value = levels.bandwidth_of.get(&region).copied().unwrap_or(levels.bandwidth_ppm);
         let knob = Knob {
-            name: "Bandwidth of the region",
+            name: "Region's bandwidth",
             value: ppm(value),
             range: FACTOR,
             text: &times,
@@ -336,7 +351,7 @@ impl Controls {
                 }
             });
         });
-        let name = "Bandwidth of the node";
+        let name = "Node's bandwidth";
         let knob = Knob { name, value: ppm(factor), range: FACTOR, text: &times, whole: false, reach: "" };
         self.turn(ui, tokens, &knob, made, |f| Change::Bandwidth { of, factor_ppm: to_ppm(f) });
         ui.add_space(size::GAP);
@@ -353,6 +368,8 @@ impl Controls {
     ) {
         let mut value = self.turning.filter(|(name, _)| *name == knob.name).map_or(knob.value, |(_, v)| v);
         let turning = (value - knob.value).abs() > 1e-9;
+        let spacing = ui.spacing().clone();
+        (ui.spacing_mut().interact_size.y, ui.spacing_mut().item_spacing.y) = (16.0, 0.0);
         ui.horizontal(|ui| {
             ui.label(RichText::new(knob.name).color(tokens.ink));
             ui.with_layout(Layout::right_to_left(Align::Center), |ui| {
@@ -382,9 +399,20 @@ impl Controls {
         if response.changed() {
             self.turning = Some((knob.name, value));
         }
-        if let Some((_, text)) = self.probed.iter().find(|(resource, _)| resource == knob.reach) {
-            ui.add(Label::new(RichText::new(text).size(size::SMALL).color(tokens.accent)).wrap());
+        // The line is there even if it is empty, so that no control moves when an effect appears.
+        let made_here =
+            self.effects.iter().find(|(own, _)| *own == change(knob.value)).map(|(_, told)| told.clone());
+        let probed =
+            self.probed.iter().find(|(resource, _)| resource == knob.reach).map(|(_, text)| {
+                [text.clone(), format!("Probe runs measured this for the {}.", self.metric)]
+            });
+        let [brief, full] = made_here.or(probed).unwrap_or_default();
+        let effect =
+            ui.add(Label::new(RichText::new(brief).size(size::SMALL).color(tokens.accent)).truncate());
+        if !full.is_empty() {
+            effect.on_hover_text(full);
         }
+        *ui.spacing_mut() = spacing;
         let is_held = response.dragged() || response.is_pointer_button_down_on();
         if let Some((_, value)) = self.turning.take_if(|(name, _)| *name == knob.name && !is_held)
             && (value - knob.value).abs() > 1e-9

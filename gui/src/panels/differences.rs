@@ -22,7 +22,10 @@ impl Panel for Differences {
         };
         // With a row for each arm, all arms fit a narrow panel.
         if let Some(whole) = cx.session.whole().filter(|whole| whole.summary.has_answer()) {
-            super::results::arms(ui, tokens, &whole.summary.table);
+            let mut table = whole.summary.table.clone();
+            // The arm, the scenario's metric and its change; the other metrics follow below.
+            table.cells.iter_mut().for_each(|row| row.truncate(3));
+            super::results::arms(ui, tokens, &table);
             ui.separator();
         }
         let names = names.into_iter().enumerate().map(|(lane, name)| (name, tokens.lane(lane)));

@@ -7,6 +7,7 @@ use super::map::{Stage, tip};
 use super::{Cx, Panel, nothing};
 use crate::change::region_name;
 use crate::paint::{Dots, Strokes};
+use crate::session::late::Deadline;
 use crate::theme::size;
 use eframe::egui::{Align2, Color32, FontId, Pos2, Rect, Role, Sense, Stroke, Ui, Vec2, WidgetInfo, vec2};
 use sim_core::scenario::plan::Plan;
@@ -49,9 +50,10 @@ impl Panel for Graph {
         let Some(block) = cx.session.block().cloned() else { return };
         let snapshot = cx.session.snapshot();
         let (shown_ns, every) = (cx.session.shown_ns(), snapshot.states_every);
-        let centre = rect.center();
+        // The note has the first line.
+        let centre = rect.center() + vec2(0.0, 7.0);
         // Names of regions stand beside and above.
-        let outer = (rect.width() / 2.0 - 84.0).min(rect.height() / 2.0 - 20.0).max(10.0);
+        let outer = (rect.width() / 2.0 - 84.0).min(rect.height() / 2.0 - 26.0).max(10.0);
         let rim = outer * 0.9;
         let elapsed = shown_ns.saturating_sub(block.published_ns.max(1));
         let horizon_ns = horizon_ns(&block, elapsed);
@@ -62,6 +64,7 @@ impl Panel for Graph {
             let radius = reach(step * ring);
             painter.circle_stroke(centre, radius, Stroke::new(1.0, tokens.line));
         }
+        let mut taken: Vec<Rect> = Vec::new();
         for (region, middle, half) in &directions.sectors {
             if *half > 0.07 {
                 let at = centre + Vec2::angled(*middle) * (outer + 9.0);
@@ -71,7 +74,12 @@ impl Panel for Graph {
                     c if c < -0.35 => Align2::RIGHT_CENTER,
                     _ => Align2::CENTER_CENTER,
                 };
-                painter.text(at, anchor, name, FontId::proportional(10.0), tokens.faint);
+                let name = painter.layout_no_wrap(name, FontId::proportional(10.0), tokens.faint);
+                let place = anchor.anchor_size(at, name.size());
+                if taken.iter().all(|own| !own.intersects(place)) {
+                    taken.push(place);
+                    painter.galley(place.min, name, tokens.faint);
+                }
             }
             let edge = centre + Vec2::angled(middle + half) * outer;
             painter.line_segment([centre, edge], Stroke::new(0.6, tokens.line.gamma_multiply(0.6)));
@@ -117,11 +125,11 @@ impl Panel for Graph {
         }
         strokes.paint(&painter);
         let radius = (60.0 / (positions.len() as f32).sqrt()).clamp(0.9, 3.4);
-        let mut dots = Dots::new(ui.ctx(), positions.len());
+        let (mut dots, deadline) = (Dots::new(ui.ctx(), positions.len()), Deadline::of(cx.session));
         for (index, state) in snapshot.states.iter().enumerate() {
             let node = index as u32 * every;
-            let (stage, _) = Stage::of(state, shown_ns);
-            let colour = stage.colour(tokens);
+            let is_late = deadline.as_ref().is_some_and(|own| own.is_missed(node, state));
+            let colour = if is_late { tokens.error } else { Stage::of(state, shown_ns).0.colour(tokens) };
             let colour = if within(node) { colour } else { colour.gamma_multiply(0.25) };
             dots.add(positions[node as usize], radius, colour);
         }

@@ -82,7 +82,7 @@ impl Panel for Health {
                 (false, Some(epoch)) => format!("{}. {}", facts.join("; "), checkpoints(epoch)),
             };
             let colour = if facts.is_empty() { tokens.faint } else { tokens.warning };
-            ui.add(Label::new(RichText::new(&text).size(size::SMALL).color(colour)).wrap());
+            ui.add(Label::new(RichText::new(&text).size(size::SMALL).color(colour)).truncate());
         }
         ui.spacing_mut().interact_size.y = 12.0;
         ui.horizontal_wrapped(|ui| {
@@ -134,8 +134,10 @@ impl Panel for Health {
             painter.add(Shape::line(points, Stroke::new(1.6, colour)));
             let at = strip.left_top() - vec2(4.0, 0.0);
             painter.text(at, Align2::RIGHT_TOP, top, font.clone(), tokens.faint);
-            let at = strip.left_bottom() - vec2(4.0, 0.0);
-            painter.text(at, Align2::RIGHT_BOTTOM, "0", font.clone(), tokens.faint);
+            if strip.height() > 24.0 {
+                let at = strip.left_bottom() - vec2(4.0, 0.0);
+                painter.text(at, Align2::RIGHT_BOTTOM, "0", font.clone(), tokens.faint);
+            }
         }
         let below = strips.strips[2].bottom() + 2.0;
         for (slot, align) in [(1, Align2::LEFT_TOP), (last.slot, Align2::RIGHT_TOP)] {
@@ -171,11 +173,10 @@ struct Strips {
 impl Strips {
     fn new(rect: Rect, slots: &[SlotState]) -> Self {
         let all = Rect::from_min_max(rect.min + vec2(LEFT, 0.0), rect.max - vec2(4.0, 14.0));
-        let high = all.height() / 3.0;
-        let strip = |at: usize| {
-            let top = all.top() + high * at as f32;
-            Rect::from_min_max(pos2(all.left(), top + TITLE), pos2(all.right(), top + high - 3.0))
-        };
+        // The first strip has no scale, so the curves get the room.
+        let (first, high) = (TITLE + 11.0, (all.height() - TITLE - 11.0) / 2.0);
+        let tops = [0.0, first, first + high, first + 2.0 * high].map(|y| all.top() + y);
+        let strip = |at: usize| Rect::from_x_y_ranges(all.x_range(), tops[at] + TITLE..=tops[at + 1] - 3.0);
         Self { strips: [0, 1, 2].map(strip), step: (all.width() / slots.len().max(1) as f32).min(16.0) }
     }
 
@@ -254,7 +255,7 @@ impl Exportable for Health {
     fn drawing(&self, session: &Session) -> Option<String> {
         let slots = slots(session);
         let last = f64::from(slots.last()?.slot);
-        let mut canvas = Canvas::new("Forks and finality", "Slot outcomes, late votes and finality");
+        let mut canvas = Canvas::column("Forks and finality", "Slot outcomes, late votes and finality");
         let ink = |became: Became| match became {
             Became::Chain => paper::resource_colour(Resource::Uplink),
             Became::Fork => paper::resource_colour(Resource::Execution),

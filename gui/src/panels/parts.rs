@@ -244,7 +244,7 @@ impl Exportable for Parts {
         rows.extend(session.groups().into_iter().map(|(name, spent)| (name.to_owned(), spent)));
         rows.extend(newest);
         let terms = session.terms();
-        let mut canvas = Canvas::new(
+        let mut canvas = Canvas::column(
             "Where the time went",
             &format!("Until two thirds of the {} have executed the block, by cause", terms.weight),
         );

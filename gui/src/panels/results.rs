@@ -1,28 +1,32 @@
-//! The answer of a result folder: the metric, the table of arms, the bottleneck and the report's figures.
+//! The page of results: for a run, a sweep, a search or a comparison, the question, the sentence that answers it, and its figures.
+//!
+//! - `run`, `sweep`, `limits`: what each kind has beside its figure. `pair`: two chosen runs. `picture`: a figure on the screen.
 
+mod limits;
+mod pair;
 mod picture;
+mod run;
+mod sweep;
 
-use super::differences::table;
 use super::{Cx, Panel};
-use crate::browser::browser;
 use crate::command::Command;
 use crate::export::{self, Exportable};
 use crate::format;
-use crate::results::{Figure, Folder};
+use crate::job::Interim;
+use crate::results::Figure;
+use crate::results::outcome::View;
 use crate::session::Session;
-use crate::summary::{Run, Table, rows};
+use crate::summary::Table;
 use crate::theme::{Tokens, size};
-use eframe::egui::{
-    Button, CollapsingHeader, ComboBox, Grid, Label, ProgressBar, RichText, Role, ScrollArea, Ui, WidgetInfo,
-};
+use eframe::egui::{Button, ComboBox, Grid, Label, ProgressBar, RichText, Role, ScrollArea, Ui, WidgetInfo};
 use sim_core::observe::plot::table::DataTable;
 use sim_core::scenario::notes::Notes;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// From this width on the figure stands beside the text, and it is never wider than the second, points.
+/// From this width on the figure stands beside the text, and the width of its column, points.
 const WIDE: f32 = 1_000.0;
-const FIGURE_MAX: f32 = 1_000.0;
+const FIGURE: f32 = 600.0;
 
 /// The page.
 #[derive(Default)]
@@ -30,41 +34,26 @@ pub struct Results {
     /// The figure that is shown, and its folder.
     figure: Option<(PathBuf, Figure)>,
     picture: picture::Picture,
+    pair: pair::Chooser,
 }
 
 impl Panel for Results {
     fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
-        folders(ui, cx);
-        let Some(folder) = cx.results.folders.get(cx.results.shown) else {
+        tabs(ui, cx);
+        let Some(path) = cx.results.shown.clone() else {
             self.figure = None;
-            if cx.results.busy().is_none() {
-                text(
-                    ui,
-                    small(cx.tokens, "Run a question, or open the folder of a run, a sweep or a search."),
-                );
-            }
-            return;
+            let hint = "Run a question, or open the folder of a run, a sweep or a search.";
+            return match cx.results.interim() {
+                Some(interim) => so_far(ui, cx.tokens, &interim),
+                None => text(ui, small(cx.tokens, hint)),
+            };
         };
-        self.figure.take_if(|(of, figure)| *of != folder.path || !folder.figures.contains(figure));
-        if self.figure.is_none() {
-            self.figure = folder.figures.first().map(|figure| (folder.path.clone(), figure.clone()));
-        }
-        ScrollArea::vertical().id_salt(("results", folder.path.clone())).auto_shrink(false).show(ui, |ui| {
-            answer(ui, cx.tokens, &cx.results.folders[cx.results.shown]);
-            if ui.available_width() >= WIDE {
-                let width = (ui.available_width() * 0.62).min(FIGURE_MAX);
-                ui.horizontal_top(|ui| {
-                    ui.vertical(|ui| {
-                        ui.set_width(width);
-                        self.figures(ui, cx);
-                    });
-                    ui.vertical(|ui| details(ui, cx));
-                });
-            } else {
-                self.figures(ui, cx);
-                details(ui, cx);
+        ScrollArea::vertical().id_salt(("results", &path)).auto_shrink(false).show(ui, |ui| {
+            answer(ui, cx, &path);
+            beside(ui, cx, |ui, cx| self.figures(ui, cx, &path), |ui, cx| details(ui, cx, &path));
+            if cx.results.shown_folder().is_some() {
+                self.pair.show(ui, cx);
             }
-            key_figures(ui, cx);
         });
     }
 }
@@ -77,12 +66,32 @@ fn text(ui: &mut Ui, text: RichText) {
     ui.add(Label::new(text).wrap());
 }
 
+/// A figure and its text: in two columns if there is room.
+fn beside(
+    ui: &mut Ui,
+    cx: &mut Cx<'_>,
+    figure: impl FnOnce(&mut Ui, &mut Cx<'_>),
+    text: impl FnOnce(&mut Ui, &mut Cx<'_>),
+) {
+    if ui.available_width() < WIDE {
+        figure(ui, cx);
+        return text(ui, cx);
+    }
+    ui.horizontal_top(|ui| {
+        ui.vertical(|ui| {
+            ui.set_width(FIGURE);
+            figure(ui, cx);
+        });
+        ui.vertical(|ui| text(ui, cx));
+    });
+}
+
 /// The open folders, the way to another one, and the work in progress.
-fn folders(ui: &mut Ui, cx: &mut Cx<'_>) {
+fn tabs(ui: &mut Ui, cx: &mut Cx<'_>) {
     ui.horizontal_wrapped(|ui| {
-        for (at, folder) in cx.results.folders.iter().enumerate() {
-            let tab = ui.selectable_value(&mut cx.results.shown, at, format::name(&folder.name));
-            tab.on_hover_text(folder.path.display().to_string());
+        for (name, path) in cx.results.tabs() {
+            let hint = path.display().to_string();
+            ui.selectable_value(&mut cx.results.shown, Some(path), format::name(&name)).on_hover_text(hint);
         }
         if ui.button("Open a folder...").clicked() {
             cx.commands.push(Command::Results);
@@ -90,7 +99,7 @@ fn folders(ui: &mut Ui, cx: &mut Cx<'_>) {
         let Some((what, share)) = cx.results.busy() else { return };
         // First, so that it stays in place.
         let is_cancelled = ui.button("Cancel").clicked();
-        ui.label(what);
+        ui.selectable_value(&mut cx.results.shown, None, what);
         match share {
             Some(share) => _ = ui.add(ProgressBar::new(share).desired_width(160.0).desired_height(8.0)),
             None => _ = ui.spinner(),
@@ -103,133 +112,189 @@ fn folders(ui: &mut Ui, cx: &mut Cx<'_>) {
     ui.separator();
 }
 
-/// The question, the bottleneck and the table of arms.
-fn answer(ui: &mut Ui, tokens: &Tokens, folder: &Folder) {
-    let (answer, table) = (&folder.summary.answer, &folder.summary.table);
-    let question = format::capital(&format::line(&Notes::of(&folder.question).question, 300));
+fn question(ui: &mut Ui, tokens: &Tokens, question: &str) {
     if !question.is_empty() {
-        text(ui, RichText::new(question).size(16.0).color(tokens.ink));
+        let question = format::prose(&format::capital(&format::line(question, 300)));
+        text(ui, RichText::new(question).size(size::BODY).color(tokens.faint));
     }
-    text(ui, RichText::new(&answer.bottleneck).size(size::HEADLINE).color(tokens.ink).strong());
-    arms(ui, tokens, table);
-    text(ui, small(tokens, &table.caption));
-    super::warnings(ui, tokens, &folder.warnings);
+}
+
+/// The cost of a scenario that is being run, and the rows that are finished.
+fn so_far(ui: &mut Ui, tokens: &Tokens, interim: &Interim) {
+    question(ui, tokens, &Notes::of(&interim.question).question);
+    let cost =
+        interim.cpu_s.map(|cpu_s| format!(" All runs take {}.", format::cost(cpu_s))).unwrap_or_default();
+    let state = match interim.seeds {
+        [0, _] => "No run has finished yet.".to_owned(),
+        [done, all] => {
+            format!("These are the results so far, with {done} of {}.", format::plural(all as u64, "seed"))
+        }
+    };
+    text(ui, RichText::new(state + &cost).color(tokens.ink));
+    arms(ui, tokens, &interim.table);
+}
+
+/// The question, its sentence, the table of a run or a comparison, and the warnings.
+fn answer(ui: &mut Ui, cx: &Cx<'_>, path: &Path) {
+    let tokens = cx.tokens;
+    let lead = |ui: &mut Ui, asked: &str, sentence: &str| {
+        question(ui, tokens, asked);
+        text(
+            ui,
+            RichText::new(format::advice(&format::line(sentence, 1_000)))
+                .size(18.0)
+                .color(tokens.ink)
+                .strong(),
+        );
+    };
+    if let Some(folder) = cx.results.shown_folder() {
+        lead(ui, &Notes::of(&folder.question).question, &folder.summary.answer.sentence);
+        arms(ui, tokens, &folder.summary.table);
+        text(ui, small(tokens, &format::advice(&folder.summary.table.caption)));
+        warnings(ui, tokens, &folder.warnings);
+    }
+    if let Some(outcome) = cx.results.outcomes.iter().find(|own| own.path == path) {
+        lead(ui, &outcome.question, &outcome.sentence);
+        if let View::Comparison(cells) = &outcome.view {
+            comparison(ui, tokens, cells);
+        }
+        warnings(ui, tokens, &outcome.warnings);
+    }
     ui.add_space(4.0);
 }
 
-/// The table of an answer, with the cells that the command prints.
+/// The first warning, which is the most serious, and the others on request.
+fn warnings(ui: &mut Ui, tokens: &Tokens, warnings: &[String]) {
+    let show =
+        |ui: &mut Ui, own: &String| text(ui, small(tokens, &format::advice(own)).color(tokens.warning));
+    let Some((first, others)) = warnings.split_first() else { return };
+    show(ui, first);
+    if !others.is_empty() {
+        let title = format::plural(others.len() as u64, "more warning");
+        ui.collapsing(title, |ui| others.iter().for_each(|own| show(ui, own)));
+    }
+}
+
+/// The table of an answer, with the cells that the command prints. The tooltips of its headings are the metrics' identifiers.
 pub fn arms(ui: &mut Ui, tokens: &Tokens, table: &Table) {
-    ScrollArea::horizontal().id_salt("arms").auto_shrink([false, true]).show(ui, |ui| {
-        Grid::new("arms").striped(true).spacing([18.0, 2.0]).min_row_height(18.0).show(ui, |ui| {
-            for (at, row) in table.cells.iter().enumerate() {
-                for cell in row {
-                    ui.label(if at == 0 {
-                        small(tokens, cell)
-                    } else {
-                        RichText::new(format::line(cell, 80)).color(tokens.ink)
-                    });
+    let Some((names, rows)) = table.cells.split_first() else { return };
+    grid(ui, tokens, "arms", [&table.headings, names], rows);
+}
+
+fn grid(ui: &mut Ui, tokens: &Tokens, id: &str, [headings, tips]: [&[String]; 2], rows: &[Vec<String>]) {
+    ScrollArea::horizontal().id_salt(id).auto_shrink([false, true]).show(ui, |ui| {
+        Grid::new(id).striped(true).spacing([18.0, 2.0]).min_row_height(18.0).show(ui, |ui| {
+            for (heading, tip) in headings.iter().zip(tips) {
+                // Broken by hand, because a grid gives every column the same greatest width.
+                let middle = heading
+                    .match_indices(' ')
+                    .map(|(at, _)| at)
+                    .min_by_key(|at| at.abs_diff(heading.len() / 2));
+                let mut lines = format::name(heading);
+                if let Some(at) =
+                    middle.filter(|at| heading.len() > 24 && lines.as_bytes().get(*at) == Some(&b' '))
+                {
+                    lines.replace_range(at..=at, "\n");
                 }
-                ui.end_row();
+                ui.label(small(tokens, &lines)).on_hover_text(tip);
             }
+            for row in rows {
+                ui.end_row();
+                row.iter()
+                    .for_each(|cell| _ = ui.label(RichText::new(format::line(cell, 80)).color(tokens.ink)));
+            }
+            ui.end_row();
         });
     });
 }
 
 impl Results {
-    fn figures(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn figures(&mut self, ui: &mut Ui, cx: &mut Cx<'_>, path: &Path) {
+        let of_experiment = cx.results.outcomes.iter().find(|own| own.path == path).map(|own| &own.figures);
+        let Some(figures) = cx.results.shown_folder().map(|own| &own.figures).or(of_experiment) else {
+            return;
+        };
+        self.figure.take_if(|(of, figure)| of != path || !figures.contains(figure));
+        if self.figure.is_none() {
+            self.figure = figures.first().map(|figure| (path.to_owned(), figure.clone()));
+        }
         let Some((_, shown)) = &mut self.figure else { return };
-        ui.horizontal(|ui| {
+        let exported = ui.horizontal(|ui| {
             let width = (ui.available_width() - 170.0).min(420.0);
             let combo = ComboBox::from_id_salt("figure").selected_text(&shown.title).width(width).truncate();
-            let combo = combo.show_ui(ui, |ui| {
-                for figure in &cx.results.folders[cx.results.shown].figures {
-                    if ui.selectable_label(figure.name == shown.name, &figure.title).clicked() {
-                        shown.clone_from(figure);
+            let combo = ui.allocate_ui([width, 22.0].into(), |ui| {
+                combo.show_ui(ui, |ui| {
+                    for figure in figures {
+                        if ui.selectable_label(figure.name == shown.name, &figure.title).clicked() {
+                            shown.clone_from(figure);
+                        }
                     }
-                }
+                })
             });
-            combo.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Choose a figure"));
-            let button = Button::new(RichText::new("Export the figure").color(cx.tokens.on_accent))
-                .fill(cx.tokens.accent);
-            if ui.add(button).on_hover_text("As SVG, with its data as CSV").clicked() {
-                let folder = cx.files.beside(export::FOLDER);
-                let write = |ending: &str, text: &str| {
-                    export::write(&folder, &format!("{}.{ending}", shown.name), text.as_bytes())
-                };
-                let written = write("csv", &shown.table.csv()).and_then(|_| write("svg", &shown.svg));
-                cx.notices.written(written.map(|path| path.display().to_string()));
-            }
+            combo.inner.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Choose a figure"));
+            let button = Button::new(RichText::new("Export the figure").color(cx.tokens.on_accent));
+            ui.add(button.fill(cx.tokens.accent)).on_hover_text("As SVG, with its data as CSV").clicked()
         });
-        self.picture.show(
-            ui,
-            &shown.svg,
-            &format!("Figure: {}", shown.title),
-            ui.available_width().min(FIGURE_MAX),
+        if exported.inner {
+            save(cx, shown);
+        }
+        self.picture.show(ui, shown);
+        text(ui, small(cx.tokens, &format::advice(&format::line(&shown.see, 1_000))));
+    }
+}
+
+/// Writes a figure and its data into the folder of exports.
+fn save(cx: &mut Cx<'_>, figure: &Figure) {
+    let folder = cx.files.beside(export::FOLDER);
+    let write = |ending: &str, text: &str| {
+        export::write(&folder, &format!("{}.{ending}", figure.name), text.as_bytes())
+    };
+    let written = write("csv", &figure.csv).and_then(|_| write("svg", &figure.svg));
+    cx.notices.written(written.map(|path| path.display().to_string()));
+}
+
+/// What a result has beside its figures, and what can be done with its folder.
+fn details(ui: &mut Ui, cx: &mut Cx<'_>, path: &Path) {
+    run::show(ui, cx);
+    if let Some(at) = cx.results.outcomes.iter().position(|own| own.path == path) {
+        // Taken out, so that the views may use the rest of the context.
+        let mut outcome = cx.results.outcomes.remove(at);
+        match &mut outcome.view {
+            View::Limits(kept, chosen) => limits::show(ui, cx, (path, kept), chosen),
+            View::Sweep(opened) => {
+                sweep::show(ui, cx, opened).into_iter().for_each(|own| outcome.choose(own))
+            }
+            View::Comparison(_) => {}
+        }
+        cx.results.outcomes.insert(at, outcome);
+        ui.add(
+            Label::new(small(cx.tokens, &path.join("report.html").display().to_string()))
+                .selectable(true)
+                .wrap(),
         );
-        text(ui, small(cx.tokens, &format::line(&shown.see, 1_000)));
+    }
+    if ui.button("Close folder").clicked() {
+        cx.results.close(path);
     }
 }
 
-/// The answer in words, and what can be done with the folder.
-fn details(ui: &mut Ui, cx: &mut Cx<'_>) {
-    let (tokens, at) = (cx.tokens, cx.results.shown);
-    let folder = &cx.results.folders[at];
-    for sentence in &folder.summary.answer.sentences {
-        text(ui, RichText::new(format::line(sentence, 1_000)).size(12.5).color(tokens.ink));
+/// The first rows of a comparison, and the others on request.
+fn comparison(ui: &mut Ui, tokens: &Tokens, cells: &[Vec<String>]) {
+    const FIRST: usize = 6;
+    let Some((headings, rows)) = cells.split_first() else { return };
+    let (first, others) = rows.split_at(rows.len().min(FIRST));
+    grid(ui, tokens, "first", [headings, headings], first);
+    if !others.is_empty() {
+        let title = format::plural(others.len() as u64, "other metric");
+        ui.collapsing(title, |ui| grid(ui, tokens, "others", [headings, headings], others));
     }
-    let (again, colour) = match &folder.again {
-        Some(Ok(equal)) if equal.iter().all(|e| *e) => ("reproduced: equal digests", tokens.good),
-        Some(Ok(_)) => ("a digest differs", tokens.error),
-        Some(Err(reason)) => (reason.as_str(), tokens.warning),
-        None => ("", tokens.faint),
-    };
-    let report = match browser() {
-        Some(_) => "A browser writes no report and no tables. This command does:".to_owned(),
-        None => folder.path.join("report.html").display().to_string(),
-    };
-    for fact in [report, format!("{} (version {})", folder.command, folder.version)] {
-        ui.add(Label::new(small(tokens, &format::line(&fact, 400))).selectable(true).wrap());
-    }
-    let clicked = ui.horizontal_wrapped(|ui| {
-        let clicked =
-            ["Open its scenario", "Reproduce", "Close folder"].map(|name| ui.button(name).clicked());
-        ui.label(RichText::new(again).color(colour));
-        clicked
-    });
-    match clicked.inner {
-        [true, ..] => folder.scenario().into_iter().for_each(|scenario| _ = cx.session.start(scenario, true)),
-        [_, true, _] => {
-            let context = ui.ctx().clone();
-            cx.results.run_again(at, move || context.request_repaint());
-        }
-        [.., true] => {
-            cx.results.folders.remove(at);
-            cx.results.shown = at.saturating_sub(1);
-        }
-        _ => {}
-    }
-}
-
-/// The runs of all open folders side by side.
-fn key_figures(ui: &mut Ui, cx: &Cx<'_>) {
-    let folders = &cx.results.folders;
-    let title = if folders.len() > 1 { "Key figures of all open folders" } else { "Key figures" };
-    CollapsingHeader::new(title).show(ui, |ui| {
-        let runs =
-            || folders.iter().flat_map(|folder| folder.summary.runs.iter().map(move |run| (folder, run)));
-        let name = |(folder, run): (&Folder, &Run)| {
-            (
-                format::name(&if folders.len() > 1 {
-                    format!("{}: {}", folder.name, run.name)
-                } else {
-                    run.name.clone()
-                }),
-                cx.tokens.ink,
-            )
-        };
-        let summaries: Vec<_> = runs().map(|(_, run)| run).collect();
-        table(ui, cx.tokens, "results table", &runs().map(name).collect::<Vec<_>>(), &rows(&summaries));
-    });
+    text(
+        ui,
+        small(
+            tokens,
+            "Intervals are 95\u{a0}% confidence intervals. Metrics that are equal in every pair are left out.",
+        ),
+    );
 }
 
 impl Exportable for Results {
@@ -238,7 +303,7 @@ impl Exportable for Results {
     }
 
     fn numbers(&self, _: &Session) -> Option<DataTable> {
-        self.figure.as_ref().map(|(_, figure)| figure.table.clone())
+        self.figure.as_ref()?.1.table.clone()
     }
 
     fn drawing(&self, _: &Session) -> Option<String> {

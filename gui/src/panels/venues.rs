@@ -16,7 +16,7 @@ use sim_core::simulation::Iteration;
 
 /// The time in which an iteration is replayed, s.
 const REPLAY_S: f64 = 4.0;
-/// The height of a row and of the chart, points.
+/// The height of a row and the least of the chart, points.
 const ROW: f32 = 20.0;
 const CHART: f32 = 130.0;
 /// The headings of the table, each with its share of the width.
@@ -142,8 +142,10 @@ impl Venues {
                 .size(size::SMALL)
                 .color(tokens.faint),
         );
+        // The chart takes the room that the table leaves.
+        let table = ROW * (iteration.venues.len() + 5) as f32;
         ChartView::new("Shares during the iteration", &chart(iteration, self.step as usize))
-            .height(CHART)
+            .height((ui.available_height() - table).clamp(CHART, 3.0 * CHART))
             .show(ui, tokens);
         ui.horizontal(|ui| {
             if ui.small_button("Replay").clicked() {

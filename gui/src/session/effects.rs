@@ -21,7 +21,8 @@ const BLOCKS: (u32, u32) = (3, 12);
 pub struct Effect {
     /// The two values.
     pub values: [Option<f64>; 2],
-    /// The same as a clause.
+    /// The same in few words, and as a clause.
+    pub brief: String,
     pub text: String,
 }
 
@@ -137,13 +138,14 @@ impl Runs for Pair {
             .filter(|text| !text.is_empty())
             .map(|text| format!(" (change: {text})"));
         let text = format!(
-            "{} is {} instead of {}{}, in paired runs over the next {}",
-            metric.name,
+            "the {} is {} instead of {}{}, in paired runs over the next {}",
+            metric.label,
             after.text(metric),
             before.text(metric),
             change.unwrap_or_default(),
             format::plural(without.run.blocks.into(), "block")
         );
-        Ok(Effect { values: [before.mean, after.mean], text })
+        let brief = format!("from {} to {}", before.text(metric), after.text(metric));
+        Ok(Effect { values: [before.mean, after.mean], brief, text })
     }
 }

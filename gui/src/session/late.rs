@@ -1,12 +1,17 @@
 //! The nodes that were too late to vote for the shown block, and why.
 
 use super::Session;
+use super::causes::Kind;
 use crate::change::{Change, Levels, at_node};
-use crate::format::duration;
+use crate::format::{duration, plural};
+use sim_core::observe::record::Resource;
 use sim_core::scenario::plan::Intervention;
 use sim_core::scenario::population::Population;
 use sim_core::simulation::snapshot::{BlockSummary, NodeState};
 use std::cell::LazyCell;
+
+/// The time from publication to arrival. In the parts of the delay, "propagation" is only the flight time in it.
+const DELIVERY: &str = "delivering the block";
 
 /// The shown block, once its votes were due.
 pub struct Deadline<'a> {
@@ -67,8 +72,8 @@ impl<'a> Deadline<'a> {
         list.iter().rev().find_map(is_split)?.then_some("the network was partitioned")
     }
 
-    /// The missed deadline and its main cause, as a sentence.
-    pub fn sentence(&self, node: u32, state: &NodeState) -> String {
+    /// The main cause of a node's missed vote, and the time that it took unless it is a fault, ns.
+    fn cause(&self, node: u32, state: &NodeState) -> (&'static str, Option<u64>) {
         let (start_ns, now_ns) = (self.block.slot_start_ns, self.session.snapshot().now_ns);
         // What has not ended yet has taken until now.
         let until = |ns: u64| if ns == 0 { now_ns } else { ns };
@@ -77,21 +82,63 @@ impl<'a> Deadline<'a> {
         let import_ns = self.session.imports().at(node).min(here_ns);
         let causes = [
             ("publishing the block", published_ns.saturating_sub(start_ns)),
-            ("propagation to this node", arrived_ns.saturating_sub(published_ns)),
+            (DELIVERY, arrived_ns.saturating_sub(published_ns)),
             ("block import", import_ns),
             ("execution and waiting for it", here_ns - import_ns),
         ];
         let (cause, took_ns) = causes.into_iter().max_by_key(|(_, ns)| *ns).unwrap_or_default();
-        let why = if state.down && state.executed_ns == 0 {
-            "it is offline".to_owned()
-        } else if let Some(fault) = self.fault(node, until(state.executed_ns)) {
-            fault.to_owned()
-        } else {
-            format!("{cause} took {}", duration(took_ns))
+        let fault = (state.down && state.executed_ns == 0).then_some("it is offline");
+        fault
+            .or_else(|| self.fault(node, until(state.executed_ns)))
+            .map_or((cause, Some(took_ns)), |own| (own, None))
+    }
+
+    /// The missed deadline and its main cause, as a sentence.
+    pub fn sentence(&self, node: u32, state: &NodeState) -> String {
+        let (cause, took_ns) = self.cause(node, state);
+        let took = took_ns.map(|ns| format!(" took {}", duration(ns))).unwrap_or_default();
+        format!("Node {node} missed the vote due {} into the slot, mainly because {cause}{took}.", self.due())
+    }
+
+    fn due(&self) -> String {
+        duration(self.due_ns - self.block.slot_start_ns)
+    }
+
+    /// The late nodes by their main cause, the largest group first: a sentence, and the nodes.
+    pub fn groups(&self) -> Vec<(String, Vec<u32>)> {
+        let mut causes: Vec<_> = self.late().map(|(node, state)| (self.cause(node, state), node)).collect();
+        causes.sort_unstable();
+        let group = |own: &[((&str, Option<u64>), u32)]| {
+            let why = match (own[0].0, own[own.len() - 1].0.1) {
+                ((cause, Some(least)), Some(most)) => {
+                    let mut times = [least, most].map(duration).to_vec();
+                    times.dedup();
+                    let part = if cause == DELIVERY { self.slowest_link() } else { None };
+                    format!("{cause} took {}.{}", times.join(" to "), part.unwrap_or_default())
+                }
+                ((fault, _), _) if own.len() > 1 => {
+                    format!("{}.", fault.replace("it is", "they are").replace("it was", "they were"))
+                }
+                ((fault, _), _) => format!("{fault}."),
+            };
+            let count = plural(own.len() as u64, "node");
+            let sentence =
+                format!("{count} missed the vote due {} into the slot, mainly because {why}", self.due());
+            (sentence, own.iter().map(|(_, node)| *node).collect::<Vec<_>>())
         };
-        format!(
-            "Node {node} missed the vote due {} into the slot, mainly because {why}.",
-            duration(self.due_ns - start_ns)
-        )
+        let mut groups: Vec<_> = causes.chunk_by(|a, b| a.0.0 == b.0.0).map(group).collect();
+        groups.sort_by_key(|(_, nodes)| std::cmp::Reverse(nodes.len()));
+        groups
+    }
+
+    /// Which part of the network delayed the block most, as a sentence; `None` until two thirds of the stake have executed it.
+    fn slowest_link(&self) -> Option<String> {
+        let spent = self.session.imports().spent(self.block)?;
+        let parts = [Resource::Uplink, Resource::Downlink, Resource::Latency].into_iter().map(Kind::Resource);
+        let largest = parts.max_by_key(|kind| spent.of(*kind))?;
+        Some(format!(
+            " On its way to two thirds of the stake, the largest part of that was {}.",
+            largest.name()
+        ))
     }
 }

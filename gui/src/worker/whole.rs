@@ -14,6 +14,7 @@ use crate::summary::Summary;
 use crate::venues::Venues;
 use serde::{Deserialize, Serialize};
 use sim_core::observe::analyse;
+use sim_core::observe::answer::outage::down_and_behind;
 use sim_core::observe::bottleneck::Bottleneck;
 use sim_core::observe::metrics::Metric;
 use sim_core::observe::outcome::{Outcome, values_of};
@@ -52,6 +53,8 @@ pub struct Whole {
     pub venues: Vec<Venues>,
     /// The waits of their L1's users, likewise.
     pub confirmations: Vec<Confirmation>,
+    /// How many of their nodes are down and behind from each time on, ns, likewise.
+    pub absences: Vec<Vec<(u64, [u32; 2])>>,
     /// Digests of the runs' records, once they are over: what the command line prints and result folders hold.
     pub digests: Vec<String>,
 }
@@ -172,10 +175,11 @@ fn added_up(mut whole: Whole, runs: Vec<Simulation>, metric: Option<&'static Met
         analysis.conclude(table, Bottleneck::estimated(metric, base, &analysis.arms[0]));
     }
     (whole.summary, whole.has_estimate) =
-        (Summary::of(&analysis, &records), analysis.bottleneck.kind().is_some());
+        (Summary::of(&analysis, &records, ""), analysis.bottleneck.kind().is_some());
     whole.venues =
         records.iter().zip(&machines).map(|(record, machines)| Venues::of(record, machines)).collect();
     whole.confirmations = records.iter().map(confirmation).collect();
+    whole.absences = records.iter().map(down_and_behind).collect();
     whole.rollups = records.iter().map(Rollups::of).collect();
     whole
 }

@@ -59,6 +59,12 @@ fn the_newcomer_is_made_faster_watched_added_as_an_arm_and_its_figure_exported()
         [newcomer.users, newcomer.liquidity.expect("it has pools")]
     };
     let before = shares(&mut window, 100_000);
+    let at_end = |window: &mut Harness<'_, App>| {
+        window.state_mut().session.seek(u64::MAX);
+        until(window, "it is over", |app| app.session.whole().is_some_and(|whole| whole.finished));
+        window.run_steps(2);
+    };
+    at_end(&mut window);
     screenshot(&mut window, "2-live");
     click(&mut window, "Fleet");
     window.get_all_by_role_and_label(Role::Button, "newcomer").last().expect("it is listed").click();
@@ -66,6 +72,9 @@ fn the_newcomer_is_made_faster_watched_added_as_an_arm_and_its_figure_exported()
     click(&mut window, "Double the speed");
     let after = shares(&mut window, 200_000);
     assert!(after[0] > before[0] + 0.05 && after[1] > before[1] + 0.05, "from {before:?} to {after:?}");
+    at_end(&mut window);
+    let [from, to] = [before[1], after[1]].map(crate::format::percent);
+    window.get_by_label_contains(&crate::format::prose(&format!("goes from {from} to {to}.")));
     screenshot(&mut window, "3-faster");
     click(&mut window, "Add as an arm");
     until_shown(&mut window, "Key settings");
@@ -79,7 +88,7 @@ fn the_newcomer_is_made_faster_watched_added_as_an_arm_and_its_figure_exported()
     let exported = std::fs::read_dir(folder.path().join(crate::export::FOLDER)).expect("exported").flatten();
     let svg = exported.map(|own| own.path()).find(|path| path.extension().is_some_and(|own| own == "svg"));
     let svg = std::fs::read_to_string(svg.expect("a figure")).expect("text");
-    assert!(svg.contains("liquidity: newcomer: speed 0.2"), "{svg}");
+    assert!(svg.contains("newcomer: speed 0.2"), "{svg}");
 }
 
 #[test]
@@ -93,13 +102,35 @@ fn an_arm_is_added_in_the_form_and_a_wrong_value_keeps_its_text() {
     window.run_steps(3);
     let field = window.get_by_role_and_label(Role::TextInput, "Value of change 1 of arm 1");
     assert_eq!(field.value().as_deref(), Some("thrice"));
-    until_shown(&mut window, "`thrice`");
+    until_shown(&mut window, "\u{201c}thrice\u{201d}");
     enter(&mut window, "Value of change 1 of arm 1", "3x");
     window.key_press(Key::Enter);
     until(&mut window, "it is written", |app| app.files.document.text().contains("3x"));
     run(&mut window);
     let arms = main_metric(answered(&mut window));
     assert!(arms.len() == 2 && arms[1] > arms[0], "{arms:?}");
+}
+
+#[test]
+fn the_rows_of_an_answer_are_known_before_its_last_seed() {
+    use crate::experiments::task::Source;
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let text = TINY.replace(
+        "warm_up: 0)",
+        r#"warm_up: 0, replications: 1000), compare: [("far", { "network.latency": "2x" })]"#,
+    );
+    let (mut window, _home) = start_page();
+    let source =
+        Source { text, reference: folder.path().join("tiny.ron"), results: folder.path().join("results") };
+    window.state_mut().results.make(source, || ());
+    window.state_mut().turn_to(Page::Results);
+    until_shown(&mut window, "change from base");
+    window.get_by_label("far");
+    window.get_by_label_contains("of 1,000 seeds. All runs take about");
+    screenshot(&mut window, "so-far");
+    window.state_mut().turn_to(Page::Start);
+    window.run_steps(1);
+    window.get_by_label("Running tiny");
 }
 
 /// The GUI repeats the runs of a scenario for which the command took at most this long, s.
@@ -144,10 +175,18 @@ fn every_shipped_scenario_has_the_headline_and_the_table_that_the_command_prints
             window.state_mut().open_results(&folder, &context);
         }
         let summary = &answered(&mut window).summary;
-        let (headline, rows) = (summary.answer.bottleneck.clone(), summary.table.cells.clone());
-        assert!(words(&printed).contains(&words(&headline)), "{}: {headline}\n{printed}", own.name);
-        window.get_by_label(&headline);
-        for row in &rows {
+        let (answer, rows) = (summary.answer.clone(), summary.table.cells.clone());
+        for said in [&answer.sentence, &answer.bottleneck] {
+            assert!(words(&printed).contains(&words(said)), "{}: {said}\n{printed}", own.name);
+        }
+        window.get_by_label(&crate::format::advice(&answer.sentence));
+        assert_eq!(
+            window.query_by_label(&answer.bottleneck).is_some(),
+            answer.has_bottleneck,
+            "{}",
+            own.name
+        );
+        for (n, row) in rows.iter().enumerate() {
             assert!(
                 printed.lines().any(|line| words(line) == words(&row.join(" "))),
                 "{}: {row:?}\n{printed}",
@@ -156,7 +195,8 @@ fn every_shipped_scenario_has_the_headline_and_the_table_that_the_command_prints
             let is_shown = |cell: &String| {
                 cell.is_empty() || window.query_all_by_label(&crate::format::line(cell, 80)).next().is_some()
             };
-            assert!(row.iter().all(is_shown), "{}: {row:?}", own.name);
+            // The GUI has the headings in words.
+            assert!(n == 0 || row.iter().all(is_shown), "{}: {row:?}", own.name);
         }
         screenshot(&mut window, own.name);
     }

@@ -3,7 +3,7 @@
 use super::sweep::{has, until_shown};
 use super::*;
 use crate::experiments::State;
-use crate::experiments::outcome::View;
+use crate::results::outcome::View;
 use sim_core::scenario::{Changes, Scenario};
 use sim_core::sweep::find::{self, Asked, Progress, Question, page};
 use std::num::NonZeroUsize;
@@ -67,11 +67,12 @@ fn text(window: &Harness<'_, App>) -> String {
     window.state().files.document.text().to_owned()
 }
 
-fn finished<'w>(window: &'w mut Harness<'_, App>) -> &'w View {
+pub(super) fn finished<'w>(window: &'w mut Harness<'_, App>) -> &'w View {
     until(window, "it ends", |app| app.pages.experiments.last().is_some_and(|own| !own.is_running()));
     window.run_steps(2);
-    match &window.state().pages.experiments.last().expect("it was started").state {
-        State::Done(outcome) => &outcome.view,
+    let app = window.state();
+    match &app.pages.experiments.last().expect("it was started").state {
+        State::Done(..) => &app.results.outcomes.last().expect("it is on the page of results").view,
         State::Failed(why) => panic!("{why}"),
         _ => panic!("it was cancelled"),
     }
@@ -116,24 +117,84 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
     let answers = find::answer(&question, &store, NonZeroUsize::MIN, &progress, &|| 0.0).expect("it runs");
     assert_eq!(progress.made.load(Ordering::Relaxed), 0);
     let needed = answers[0].limit.as_ref().expect("a limit").ends().0;
-    assert!(needed > 1.0 && has(&window, &format!("rollups.0.count: down to {needed}")), "{needed}");
+    assert!(needed > 1.0 && has(&window, &format!("4.00 s is {needed}")), "{needed}");
+    window.state_mut().turn_to(Page::Experiments);
+    window.run_steps(2);
     assert!(has(&window, "lightcone find rollups.0.count=1..8 "));
     assert!(has(
         &window,
         "--set 'compare=[]' --until 'soft_p95_ms <= 4 s' --until 'follower_lag_p95_ms <= 4 s' --replications 3"
     ));
 
-    window.get_by_label("Export the figures").click_accesskit();
+    click(&mut window, "Show the result");
+    until_shown(&mut window, "Figure: ");
+    super::answers::screenshot(&mut window, "limit");
+    click(&mut window, "Choose a figure");
+    window.get_by_label_contains("Minimum rollups.0.count").click();
     window.run_steps(2);
+    click(&mut window, "Export the figure");
     let exported =
         |name: &str| std::fs::read_to_string(folder.path().join("exports").join(name)).expect(name);
-    assert!(exported("rollups.0.count-limits.svg").contains("Minimum rollups.0.count"));
-    assert_eq!(exported("rollups.0.count-limits.csv"), find::figures::table(&question, &answers).csv());
+    assert!(exported("limits.svg").contains("Minimum rollups.0.count"));
+    assert_eq!(exported("limits.csv"), find::figures::table(&question, &answers).csv());
 
-    click(&mut window, &format!("base: {needed}"));
+    click(&mut window, "Watch the scenario at this limit");
     let app = window.state();
     assert_eq!(app.pages.shown, Page::Live);
     assert_eq!(f64::from(app.session.plan().expect("it runs").rollups[0].count), needed);
+}
+
+#[test]
+fn bsc_is_swept_over_execution_speed_and_bandwidth_read_in_a_sentence_and_exported_as_a_map() {
+    let (mut window, folder) = start_page();
+    enter(&mut window, "Search the questions", "bsc");
+    window
+        .get_by_label_contains(
+            &sim_core::scenario::presets::named("bsc").expect("a preset").description()[..15],
+        )
+        .click();
+    until_shown(&mut window, "Key settings");
+    // These only make the runs short.
+    for (path, value) in [("run.blocks", "6"), ("run.warm_up", "2")] {
+        set(&mut window, path, value);
+    }
+    enter(&mut window, "Search the settings", "");
+    click(&mut window, "Sweep execution.speed");
+    click(&mut window, "Sweep network.bandwidth");
+    until_shown(&mut window, "Its 27 runs take about");
+    super::answers::screenshot(&mut window, "bsc-1-setup");
+    click(&mut window, "Start");
+    let View::Sweep(opened) = finished(&mut window) else { panic!("it is a sweep") };
+    let mean = |row: usize, column: usize| opened.grid.fields[row][column].mean().expect("a value");
+    assert!(mean(2, 2) < mean(0, 2) && mean(0, 2) < mean(0, 0), "{:?}", opened.grid);
+    let range = sim_core::observe::metrics::at(opened.metric).format(mean(0, 0));
+    until_shown(&mut window, "Figure: ");
+    let sentence = window.get_by_label_contains(" ranges from ").value().expect("a text");
+    for part in [&format!("to {range} over all 9 points"), "execution.speed from 0.5", "network.bandwidth "] {
+        assert!(sentence.contains(part), "{sentence}");
+    }
+    click(&mut window, "Export the figure");
+    super::answers::screenshot(&mut window, "bsc-2-map");
+    let exported = std::fs::read_dir(folder.path().join("exports")).expect("exported").flatten();
+    let svg = exported.map(|own| own.path()).find(|path| path.extension().is_some_and(|own| own == "svg"));
+    let svg = std::fs::read_to_string(svg.expect("a figure")).expect("text");
+    assert!(svg.contains("over execution.speed and network.bandwidth") && svg.contains(&range), "{svg}");
+}
+
+#[test]
+fn the_question_is_typed_into_the_form_and_rollups_have_their_names() {
+    let (mut window, _folder) = form_of(TINY);
+    window.get_by_role_and_label(Role::TextInput, "Question").click();
+    window.run_steps(2);
+    window.key_press_modifiers(Modifiers::COMMAND, Key::A);
+    window.get_by_role_and_label(Role::TextInput, "Question").type_text("Is it small?");
+    window.run_steps(2);
+    window.key_press(Key::Enter);
+    window.run_steps(2);
+    assert_eq!(text(&window), TINY.replace("is it tiny?", "Is it small?"));
+    let rows =
+        crate::form::rows::of(r#"(version: 1, rollups: [Fleet(), Fleet(name: "new")])"#).expect("rows");
+    assert_eq!(crate::form::rows::named(&rows, "rollups.1.block"), "rollups.1.block (new)");
 }
 
 #[test]
@@ -144,7 +205,10 @@ fn a_wrong_value_stays_in_its_field_and_out_of_the_text() {
     click(&mut window, "Start");
     assert_eq!(text(&window), TINY);
     assert_eq!(window.get_by_role_and_label(Role::TextInput, "nodes.count").value().as_deref(), Some("1o0"));
-    assert!(has(&window, "`1o0` is not a whole number") && window.state().pages.experiments.is_empty());
+    assert!(
+        has(&window, "\u{201c}1o0\u{201d} is not a whole number")
+            && window.state().pages.experiments.is_empty()
+    );
 
     // A number out of bounds is written, and the scenario's own error appears at its field as well as above the form.
     enter(&mut window, "nodes.count", "1");
@@ -172,11 +236,13 @@ fn a_value_that_is_still_being_typed_is_part_of_the_experiment() {
     click(&mut window, "Compare network.bandwidth");
     set(&mut window, "nodes.count", "14");
     click(&mut window, "Start");
-    let View::Comparison(names, found) = finished(&mut window) else { panic!("it is a comparison") };
-    assert_eq!((names.join(" and ").as_str(), found.pairs.len()), ("1x and 2x", 3));
-    let arrived = sim_core::sweep::metrics::position("arrived_p95_ms");
-    let row = found.rows.iter().find(|row| Some(row.metric) == arrived).expect("payloads arrive");
-    assert!(row.difference.interval.mean < 0.0, "{row:?}");
+    let View::Comparison(cells) = finished(&mut window) else { panic!("it is a comparison") };
+    assert_eq!(cells[0][1..3], ["network.bandwidth = 1x", "network.bandwidth = 2x"]);
+    let arrived = sim_core::observe::metrics::find("arrived_p95_ms").expect("a metric").label;
+    let row = cells.iter().find(|row| row[0] == arrived).expect("payloads arrive");
+    assert!(row[3].starts_with('-'), "{row:?}");
+    until_shown(&mut window, "Figure: ");
+    super::answers::screenshot(&mut window, "comparison");
     assert!(window.state().pages.experiments[0].source.text.contains("count: 14"));
 }
 
@@ -213,7 +279,7 @@ fn every_kind_of_experiment_is_cancelled_and_resumed() {
         cancelled.cancel();
         assert!(run(&task, &cancelled).expect("no error").is_none(), "{kind:?}");
         let resumed = Progress::default();
-        assert!(!run(&task, &resumed).expect("no error").expect("it ends").files().is_empty(), "{kind:?}");
+        assert!(!run(&task, &resumed).expect("no error").expect("it ends").figures.is_empty(), "{kind:?}");
         assert_eq!(resumed.state().0, (kind != Kind::Find).then_some(1.0), "{kind:?}");
         let again = Progress::default();
         run(&task, &again).expect("no error");

@@ -40,7 +40,9 @@ fn a_mined_chain_skips_its_idle_hours_and_has_neither_stake_nor_votes() {
     window.state_mut().session.set_speed(crate::worker::Speed::Times(20.0));
     until(&mut window, "the run is over", |app| !app.session.digests().is_empty());
     until_shown(&mut window, "Stale blocks: 0 of 3");
-    assert!(has(&window, "two thirds of the hash power") && has(&window, "last 10 blocks"));
+    window.get_by_label("Stale blocks: 0 of 3").hover();
+    until_shown(&mut window, "two thirds of the hash power");
+    assert!(has(&window, "last 10 blocks"));
     for word in ["stake", "vote", "slots", ": 0 gas/s"] {
         assert!(!has(&window, word), "{word}");
     }

@@ -63,9 +63,15 @@ fn two_folders_are_compared_under_their_names() {
     window.state_mut().open_results(&other, &context);
     until(&mut window, "both are read", |app| app.results.folders.len() == 2);
     window.run_steps(3);
-    super::experiments::click(&mut window, "Key figures of all open folders");
-    super::sweep::until_shown(&mut window, "one.results: base");
-    super::sweep::until_shown(&mut window, "other.results: double latency");
+    // The header is below the figure.
+    window.get_by_label("Compare two runs").click_accesskit();
+    super::sweep::until_shown(&mut window, "network.latency");
+    super::sweep::until_shown(&mut window, "Figure: Distribution of the time");
+    let folders = &window.state().results.folders;
+    let same = crate::results::pair::Pair::of([(&folders[0], 1), (&folders[1], 1)]);
+    assert!(same.inputs.is_empty() && same.names.contains(&"other.results: double latency".to_owned()));
+    window.get_by_label("Export the overlaid figure").scroll_to_me();
+    super::answers::screenshot(&mut window, "two-runs");
     let digest = |folder: usize| window.state().results.folders[folder].runs.digests[0].clone();
     assert_eq!(digest(0), digest(1), "the same scenario");
 }

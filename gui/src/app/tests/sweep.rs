@@ -50,7 +50,7 @@ fn a_sweep_is_opened_a_point_clicked_and_its_scenario_run() {
     paused(&mut window);
     open(&mut window, &folder);
     until_shown(&mut window, "8, 4x: ");
-    for label in ["what do wires buy?", "4 points, 4 runs, 0 missing", "1, 1x: ", "8, 1x: ", "1, 4x: "] {
+    for label in ["What do wires buy?", "4 points, 4 runs, 0 missing", "1, 1x: ", "8, 1x: ", "1, 4x: "] {
         assert!(has(&window, label), "{label}");
     }
     window.get_by_label_contains("8, 4x: ").click();
@@ -153,7 +153,9 @@ fn a_map_of_limits_is_opened_and_the_scenario_at_a_limit_is_run() {
         ["0.5x", "1x"][limit / 2],
         ["1x", "2x"][limit % 2]
     );
-    window.get_by_label_contains(&place).click();
+    window.get_all_by_label_contains(&place).last().expect("it is listed").click();
+    window.run_steps(2);
+    window.get_by_label("Watch the scenario at this limit").click();
     let wanted =
         question.at(&answers[limit].cell, answers[limit].limit.as_ref().expect("it is one")).expect("a plan");
     until(&mut window, "it runs", |app| {

@@ -126,8 +126,8 @@ fn every_knob_is_an_intervention_with_its_time_in_the_text_and_can_be_taken_back
         ("Cores", |c| matches!(c, Change::Cores { .. })),
         ("Gas limit", |c| matches!(c, Change::GasLimit { .. })),
         ("Load", |c| matches!(c, Change::Load { .. })),
-        ("Bandwidth of the region", |c| matches!(c, Change::Bandwidth { of: Scope::Region(_), .. })),
-        ("Bandwidth of the node", |c| matches!(c, Change::Bandwidth { of: Scope::Node(5), .. })),
+        ("Region's bandwidth", |c| matches!(c, Change::Bandwidth { of: Scope::Region(_), .. })),
+        ("Node's bandwidth", |c| matches!(c, Change::Bandwidth { of: Scope::Node(5), .. })),
     ];
     // Each to a place of its own: a region's links turned to where all links stand would be no change.
     for (place, (name, holds)) in sliders.into_iter().enumerate() {

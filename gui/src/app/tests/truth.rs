@@ -60,10 +60,10 @@ fn throughput_and_verdict_of_a_broken_chain_are_those_of_the_report() {
         assert_eq!(on_chain, block.canonical, "slot {}", block.slot);
     }
     // It is said, and plotted.
-    for label in [analysis.answer.headline.as_str(), "stale blocks", "gas, whole run"] {
+    for label in [crate::format::prose(&analysis.sentence("")).as_str(), "gas, whole run"] {
         assert!(has(&window, label), "{label}");
     }
-    assert!(session.health().is_some_and(|health| health.headline().is_some()));
+    window.get_by_label(session.health().and_then(|health| health.headline()).expect("something is wrong"));
     window.state_mut().reveal("health");
     window.run_steps(5);
     window.get_by_label("Slots, votes and finality over time");

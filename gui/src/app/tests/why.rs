@@ -31,10 +31,16 @@ fn the_nodes_that_are_listed_as_late_are_those_whose_votes_were_missed() {
     let (node, state) = deadline.late().next().expect("one is late");
     let sentence = deadline.sentence(node, state);
     assert!(sentence.contains("120 ms into the slot, mainly because"), "{sentence}");
+    let groups = deadline.groups();
+    assert_eq!(groups.iter().map(|(_, nodes)| nodes.len()).sum::<usize>(), late);
+    assert!(
+        groups.len() < late && groups.iter().all(|(text, _)| !text.contains("propagation")),
+        "{groups:?}"
+    );
     window.state_mut().reveal("inspector");
     until_shown(&mut window, &format!("{late} late voter"));
     window.get_by_label_contains(&format!("{late} late voter")).click();
-    until_shown(&mut window, &sentence);
+    until_shown(&mut window, &groups[0].0);
     screenshot(&mut window, "late");
 }
 
@@ -79,6 +85,49 @@ fn the_effect_of_a_change_is_measured_by_a_paired_run() {
     // Blocks are executed serially, so the runs agree exactly.
     let [without, with] = values(Change::Cores { cores: 64 }, 1);
     assert!(without == with && without > 1.5 * before, "{without} and {with}");
+}
+
+#[test]
+fn no_control_moves_through_an_outage_and_a_sliders_effect_appears_under_it() {
+    let (mut window, _folder) = super::experiments::start_page();
+    window.state_mut().session.is_probing = true;
+    window.state_mut().open(&file("calm.ron", SMALL));
+    window.state_mut().turn_to(Page::Live);
+    paused(&mut window);
+    let places = |window: &Harness<'_, App>| {
+        window.query_all_by_role(Role::Slider).map(|own| own.rect()).collect::<Vec<_>>()
+    };
+    let before = places(&window);
+    let of = Scope::Region(6);
+    for (at_ns, change) in [(4_100_000_000, Change::Kill { of }), (9_000_000_000, Change::Restore { of })] {
+        at(&mut window, at_ns);
+        window.state().session.apply(change);
+        until(&mut window, "it is made", |app| {
+            app.session.frame.interventions.iter().any(|own| own.at_ns >= at_ns)
+        });
+    }
+    at(&mut window, 12_000_000_000);
+    turn(&mut window, "Latency", 0.8);
+    until(&mut window, "it is added up", |app| {
+        app.session.whole().is_some_and(|own| own.at_ns >= 12_000_000_000)
+    });
+    let is_effect = |own: &egui_kittest::Node<'_>| own.value().is_some_and(|text| text.starts_with("from "));
+    until(&mut window, "it is measured", |app| {
+        let made = app.session.frame.interventions.get(2);
+        matches!(made.and_then(|own| app.session.effects.of(own)), Some(State::Ended(_)))
+    });
+    let effect = window.query_all_by_role(Role::Label).find(is_effect).expect("it is there").rect();
+    let slider = window.get_by_role_and_label(Role::Slider, "Latency").rect();
+    assert!((0.0..8.0).contains(&(effect.top() - slider.bottom())), "{effect:?} below {slider:?}");
+    assert_eq!(places(&window), before);
+
+    let session = &window.state().session;
+    let down = session.placement().expect("placed").regions.iter().filter(|own| **own == 6).count() as u32;
+    let steps = &session.whole().expect("it is added up").absences[0];
+    let [(killed_ns, first), (back_ns, second), .., (_, last)] = steps[..] else { panic!("{steps:?}") };
+    assert_eq!([killed_ns, back_ns].map(|ns| ns / 1_000_000), [4_100, 9_000]);
+    assert_eq!([first, second, last], [[down, 0], [0, down], [0, 0]]);
+    screenshot(&mut window, "outage");
 }
 
 #[test]

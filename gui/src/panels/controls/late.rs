@@ -4,22 +4,20 @@ use crate::change::words;
 use crate::format;
 use crate::session::Session;
 use crate::theme::{Tokens, size};
-use eframe::egui::{Button, Frame, Label, Margin, RichText, Stroke, Ui};
+use eframe::egui::{Area, Button, Frame, Label, Margin, Order, Pos2, RichText, Stroke, Ui, vec2};
 use sim_core::scenario::plan::Plan;
 
-/// Draws the offer, if there is one; moves it into sight when it is new.
-pub fn show(ui: &mut Ui, session: &mut Session, tokens: &Tokens, plan: &Plan, seen: &mut bool) {
-    let (Some(change), Some(opened)) = (session.too_late.clone(), &session.opened) else {
-        *seen = false;
-        return;
-    };
+/// Draws the offer, if there is one. It floats beside the controls, whose top right `corner` is given, so that they stay in place.
+pub fn show(ui: &mut Ui, session: &mut Session, tokens: &Tokens, plan: &Plan, corner: Pos2) {
+    let (Some(change), Some(opened)) = (session.too_late.clone(), &session.opened) else { return };
     let slot = |slots: u32| opened.slot_ns * u64::from(slots);
     let first = slot(plan.run.warm_up + 1);
     let half = slot(plan.run.warm_up + 1 + plan.run.blocks / 2);
     let mut at_ns = None;
     let mut dismissed = false;
     let frame = Frame::new().stroke(Stroke::new(1.0, tokens.warning)).corner_radius(size::CORNER);
-    let shown = frame.inner_margin(Margin::same(8)).show(ui, |ui| {
+    let offer = |ui: &mut Ui| {
+        ui.set_width(260.0);
         let text =
             format!("The run is over. Go back and make this change earlier: {}?", words(&change, plan));
         ui.add(Label::new(RichText::new(text).color(tokens.ink)).wrap());
@@ -30,11 +28,11 @@ pub fn show(ui: &mut Ui, session: &mut Session, tokens: &Tokens, plan: &Plan, se
             }
         }
         dismissed = ui.add(Button::new(RichText::new("Not now").size(size::SMALL))).clicked();
-    });
-    if !std::mem::replace(seen, true) {
-        shown.response.scroll_to_me(None);
-    }
-    ui.add_space(size::GAP);
+    };
+    let area = Area::new(ui.scope_id().with("too late"))
+        .order(Order::Foreground)
+        .fixed_pos(corner + vec2(16.0, 0.0));
+    area.show(ui.ctx(), |ui| frame.fill(tokens.panel).inner_margin(Margin::same(8)).show(ui, offer));
     if let Some(ns) = at_ns {
         session.apply_at(change, ns);
     } else if dismissed {

@@ -53,7 +53,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {
             });
         }
     });
-    if cx.files.variation().is_some() {
+    ui.add_enabled_ui(cx.files.variation().is_some(), |ui| {
         ui.horizontal_wrapped(|ui| {
             for command in [Command::KeepAsArm, Command::DropVariation] {
                 if ui.button(command.info().name).clicked() {
@@ -61,6 +61,6 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {
                 }
             }
         });
-    }
+    });
     ui.add_space(size::GAP);
 }

@@ -44,7 +44,7 @@ impl Exportable for Crossover {
         let dots = dots(session.snapshot(), session.imports());
         dots.first()?;
         let mut canvas =
-            Canvas::new("Network or execution?", &format!("Each dot is a block. {}", headline(session)));
+            Canvas::column("Network or execution?", &format!("Each dot is a block. {}", headline(session)));
         let colours = [Resource::Uplink, Resource::Execution].map(paper::resource_colour);
         canvas.legend(&[
             LegendItem::new("below: propagation takes longer than execution", colours[0], Swatch::Square),

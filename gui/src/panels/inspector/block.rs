@@ -113,7 +113,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary) {
     }
 }
 
-/// The nodes that missed the vote, each with the cause. A click shows the node.
+/// The nodes that missed the vote, grouped by cause. A click shows the node.
 fn late_voters(ui: &mut Ui, cx: &mut Cx<'_>) {
     const LISTED: usize = 50;
     let Some(deadline) = Deadline::of(cx.session) else { return };
@@ -123,17 +123,21 @@ fn late_voters(ui: &mut Ui, cx: &mut Cx<'_>) {
     }
     let title = RichText::new(format::plural(count as u64, "late voter")).size(12.0).color(cx.tokens.warning);
     CollapsingHeader::new(title).id_salt("late voters").show_unindented(ui, |ui| {
-        for (node, state) in deadline.late().take(LISTED) {
-            let text = RichText::new(deadline.sentence(node, state)).size(size::SMALL);
-            clicked = clicked
-                .or(ui.add(Button::new(text).frame_when_inactive(false).wrap()).clicked().then_some(node));
-        }
-        if count > LISTED {
-            ui.label(
-                RichText::new(format!("and {} more", count - LISTED))
-                    .size(size::SMALL)
-                    .color(cx.tokens.faint),
+        for (sentence, nodes) in deadline.groups() {
+            ui.add(
+                eframe::egui::Label::new(RichText::new(sentence).size(size::SMALL).color(cx.tokens.ink))
+                    .wrap(),
             );
+            ui.horizontal_wrapped(|ui| {
+                for node in nodes.iter().take(LISTED) {
+                    let button = Button::new(RichText::new(format!("node {node}")).size(size::SMALL)).small();
+                    clicked = clicked.or(ui.add(button).clicked().then_some(*node));
+                }
+                if nodes.len() > LISTED {
+                    let more = RichText::new(format!("and {} more", nodes.len() - LISTED));
+                    ui.label(more.size(size::SMALL).color(cx.tokens.faint));
+                }
+            });
         }
     });
     if clicked.is_some() {

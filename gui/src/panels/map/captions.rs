@@ -94,7 +94,8 @@ pub fn legend(painter: &Painter, tokens: &Tokens, rect: Rect, counts: [u32; 7], 
     let ground = Rect::from_min_max(pos2(rect.left(), y - 13.0), rect.right_bottom());
     painter.rect_filled(ground, 0.0, tokens.sea.gamma_multiply(0.8));
     let stages = Stage::ALL.into_iter().filter(|stage| *stage != Stage::Voted || session.terms().has_votes);
-    let stages = stages.map(|s| (s.name(), s.colour(tokens), counts[s as usize]));
+    let stages =
+        stages.filter(|_| !session.has_rollups()).map(|s| (s.name(), s.colour(tokens), counts[s as usize]));
     let troubles =
         [("late vote", tokens.error, counts[6]), ("down", tokens.error.gamma_multiply(0.55), counts[5])];
     // Where there is little room, what there is none of is left out, and then the words.

@@ -154,7 +154,10 @@ pub fn nodes(painter: &Painter, session: &Session, tokens: &Tokens, places: &Pla
             }
             grown *= 1.0 + 0.7 * flash;
         }
-        // The nodes of the L1 are the background of its rollups.
+        // The nodes of the L1 are the background of its rollups, which need the colours.
+        if session.has_rollups() && !is_late {
+            colour = tokens.faint;
+        }
         if !session.selection.includes(node as u32) || session.has_rollups() {
             colour = colour.gamma_multiply(0.25);
         }

@@ -32,7 +32,7 @@ pub fn numbers(curves: &[Curve], gas_unit: &'static str) -> Option<DataTable> {
 /// The plots one below the other, on white ground; `None` of nothing.
 pub fn drawing(curves: &[Curve], gas_unit: &'static str) -> Option<String> {
     curves.iter().find(|c| c.spent.is_some() || !c.crossover.is_empty() || !c.gas.is_empty())?;
-    let mut canvas = Canvas::new("Runs compared", "One colour per run; the large dots are means");
+    let mut canvas = Canvas::column("Runs compared", "One colour per run; the large dots are means");
     let charts = charts(curves, gas_unit);
     canvas.legend(&charts[2].legend());
     for (chart, height) in charts.iter().zip([320.0, 220.0, 220.0]).filter(|(chart, _)| !chart.is_empty()) {

@@ -1,12 +1,15 @@
 //! A figure of a report on the screen. It is drawn from its SVG on another thread.
 
 use crate::job::Job;
+use crate::results::Figure;
 use eframe::egui::{ColorImage, FontDefinitions, FontFamily, Image, TextureHandle, TextureOptions, Ui};
 use resvg::{tiny_skia, usvg};
 
 /// Pixels per unit of the SVG, and the most pixels on a side that every graphics card takes.
 const SCALE: f32 = 2.0;
 const SIDE_MAX: f32 = 2_048.0;
+/// Points per unit of the SVG, at most.
+const SHOWN: f32 = 1.2;
 
 enum State {
     Drawing(Job<ColorImage>),
@@ -19,8 +22,9 @@ enum State {
 pub struct Picture(Option<(String, State)>);
 
 impl Picture {
-    /// Shows an SVG, at most `width` points wide. Screen readers announce `name`.
-    pub fn show(&mut self, ui: &mut Ui, svg: &str, name: &str, width: f32) {
+    /// Shows a figure.
+    pub fn show(&mut self, ui: &mut Ui, figure: &Figure) {
+        let svg = figure.svg.as_str();
         self.0.take_if(|(shown, _)| shown != svg);
         let (_, state) = self.0.get_or_insert_with(|| {
             let (context, text) = (ui.ctx().clone(), svg.to_owned());
@@ -43,7 +47,9 @@ impl Picture {
         match state {
             State::Drawing(_) => _ = ui.spinner(),
             State::Drawn(texture) => {
-                _ = ui.add(Image::new(&*texture).max_width(width).corner_radius(4).alt_text(name))
+                let width = ui.available_width().min(texture.size_vec2().x * SHOWN / SCALE);
+                let image = Image::new(&*texture).max_width(width).corner_radius(4);
+                ui.add(image.alt_text(format!("Figure: {}", figure.title)));
             }
             State::Failed(why) => _ = ui.label(format!("This figure cannot be drawn: {why}")),
         }

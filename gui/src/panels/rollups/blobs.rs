@@ -95,7 +95,7 @@ pub fn drawing(blocks: &[BlobBlockRecord]) -> Option<String> {
     let (first, last) = (blocks.first()?, blocks.last()?);
     let subtitle =
         format!("Slots {} to {}; target {}, limit {}", first.slot, last.slot, last.target, last.max);
-    let mut canvas = Canvas::new("Blobs and their price", &subtitle);
+    let mut canvas = Canvas::column("Blobs and their price", &subtitle);
     let [blobs, price] = charts(blocks)?;
     canvas.legend(&blobs.legend());
     blobs.draw(&mut canvas, 180.0);

@@ -116,7 +116,7 @@ pub fn drawing(view: &FleetView) -> Option<String> {
         format::count(view.rollups),
         format::count(view.active)
     );
-    let mut canvas = Canvas::new(&format!("Gas by rollup: {}", format::name(&view.name)), &subtitle);
+    let mut canvas = Canvas::column(&format!("Gas by rollup: {}", format::name(&view.name)), &subtitle);
     let row = |rollup: &RollupView| Row {
         label: format!("rollup {}", rollup.number),
         pieces: vec![Piece {

@@ -83,7 +83,7 @@ pub fn numbers(view: &FleetView) -> DataTable {
 
 pub fn drawing(view: &FleetView) -> Option<String> {
     view.samples.last()?;
-    let mut canvas = Canvas::new(
+    let mut canvas = Canvas::column(
         &format!("{} over time", crate::format::name(&view.name)),
         "Over all rollups used so far",
     );

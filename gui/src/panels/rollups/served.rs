@@ -127,7 +127,14 @@ fn in_words(blobs: Blobs) -> String {
 fn distribution(ui: &mut Ui, tokens: &Tokens, title: &'static str, unit: Unit, curves: &[Curve]) {
     ui.label(RichText::new(title).size(size::SMALL).color(tokens.ink).strong());
     ui.spacing_mut().item_spacing.y = 1.0;
-    for (at, curve) in curves.iter().enumerate() {
+    let (shown, unreached): (Vec<_>, Vec<_>) =
+        curves.iter().enumerate().partition(|(_, own)| !own.points.is_empty());
+    if !unreached.is_empty() {
+        let names: Vec<&str> = unreached.iter().map(|(_, own)| own.name.as_str()).collect();
+        let text = RichText::new(format!("not reached: {}", names.join(", "))).size(10.5);
+        ui.add(Label::new(text.color(tokens.faint)).truncate());
+    }
+    for (at, curve) in shown {
         let [median, p95, _] =
             curve.percentiles.map(|p| p.map_or("not reached".to_owned(), |v| unit.text(v)));
         let text = format!("{}: median {median}, p95 {p95}", curve.name);
@@ -242,7 +249,7 @@ pub fn drawing(session: &Session) -> Option<String> {
     let plots = plots(fleet);
     plots.first()?;
     let title = format!("Latency and fees for users of {}", fleet.name);
-    let mut canvas = Canvas::new(&title, &blobs.map_or(String::new(), in_words));
+    let mut canvas = Canvas::column(&title, &blobs.map_or(String::new(), in_words));
     for (title, unit, curves) in plots {
         let chart = chart(title, unit, curves);
         canvas.legend(&chart.legend());

@@ -1,0 +1,42 @@
+//! Beside the figures of a search: its limits, and the way to the scenario at each.
+
+use super::{small, text};
+use crate::format;
+use crate::notice::About;
+use crate::panels::Cx;
+use eframe::egui::{RichText, ScrollArea, Ui};
+use sim_core::scenario::Scenario;
+use sim_core::sweep::find::kept::Kept;
+use std::path::Path;
+
+/// Draws the answers that are kept in a folder.
+pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, (folder, kept): (&Path, &Kept), chosen: &mut Option<usize>) {
+    let tokens = cx.tokens;
+    if kept.places.len() > 1 {
+        ScrollArea::vertical().id_salt("limits").max_height(280.0).show(ui, |ui| {
+            for (n, place) in kept.places.iter().enumerate() {
+                let limit = place.limit.as_deref().unwrap_or("no limit");
+                ui.radio_value(
+                    chosen,
+                    Some(n),
+                    format!("{}: {limit}", format::line(&place.name(&kept.along), 100)),
+                );
+            }
+        });
+    }
+    let Some(place) = chosen.and_then(|chosen| kept.places.get(chosen)) else {
+        return text(ui, small(tokens, "Choose a limit to see its confidence interval and its bottleneck."));
+    };
+    text(ui, RichText::new(format::advice(&format!("Result: {}", place.told))).size(12.5).color(tokens.ink));
+    if let Some(why) = &place.unwritten {
+        text(ui, small(tokens, &format::advice(&format!("Its scenario cannot be opened: {why}"))));
+    }
+    if let Some(file) = &place.scenario
+        && ui.button("Watch the scenario at this limit").clicked()
+    {
+        match Scenario::load(folder.join(file)) {
+            Ok(scenario) => _ = cx.session.start(scenario, true),
+            Err(error) => cx.notices.error(About::Results, error.to_string()),
+        }
+    }
+}

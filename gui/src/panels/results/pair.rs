@@ -1,0 +1,89 @@
+//! Two runs, chosen among those of all open folders.
+
+use super::picture::Picture;
+use super::{beside, save, small, text};
+use crate::panels::Cx;
+use crate::panels::differences::table;
+use crate::results::Folder;
+use crate::results::pair::Pair;
+use eframe::egui::{CollapsingHeader, ComboBox, RichText, Role, Ui, WidgetInfo};
+use std::path::PathBuf;
+
+/// Changed inputs that are listed.
+const LISTED: usize = 30;
+
+/// A run's folder, its position there, and its digest, which changes if the folder is made again.
+type Chosen = (PathBuf, usize, String);
+
+/// The two runs, and what was found.
+#[derive(Default)]
+pub struct Chooser {
+    compared: Option<([Chosen; 2], Pair)>,
+    picture: Picture,
+}
+
+impl Chooser {
+    /// Draws it, if at least two runs are open.
+    pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+        if cx.results.folders.iter().map(|own| own.summary.runs.len()).sum::<usize>() < 2 {
+            return;
+        }
+        CollapsingHeader::new("Compare two runs").show(ui, |ui| {
+            self.choose(ui, cx);
+            let Some((_, pair)) = &self.compared else { return };
+            let figure = |ui: &mut Ui, cx: &mut Cx<'_>| {
+                let Some(figure) = &pair.figure else {
+                    return text(ui, small(cx.tokens, "These runs have no delay in common to draw."));
+                };
+                self.picture.show(ui, figure);
+                if ui.button("Export the overlaid figure").clicked() {
+                    save(cx, figure);
+                }
+            };
+            beside(ui, cx, figure, |ui, cx| numbers(ui, cx, pair));
+        });
+    }
+
+    fn choose(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
+        let folders = cx.results.folders.iter();
+        let runs: Vec<(&Folder, usize)> =
+            folders.flat_map(|folder| (0..folder.summary.runs.len()).map(move |run| (folder, run))).collect();
+        let key =
+            |(folder, run): (&Folder, usize)| (folder.path.clone(), run, folder.runs.digests[run].clone());
+        let known = self.compared.as_ref().and_then(|(chosen, _)| {
+            let [a, b] = chosen.each_ref().map(|own| runs.iter().position(|run| key(*run) == *own));
+            Some([a?, b?])
+        });
+        // At first: the base of the shown folder and its first arm, or else the run that was opened before it.
+        let base =
+            runs.iter().position(|(folder, _)| Some(&folder.path) == cx.results.shown.as_ref()).unwrap_or(0);
+        let has_arm = runs.get(base + 1).is_some_and(|(_, run)| *run > 0);
+        let mut chosen =
+            known.unwrap_or(if has_arm || base == 0 { [base, base + 1] } else { [base - 1, base] });
+        ui.horizontal(|ui| {
+            for (own, name) in chosen.iter_mut().zip(["First run", "Second run"]) {
+                let name_of = |at: usize| runs[at].0.name_of(runs[at].1);
+                let combo = ComboBox::from_id_salt(name).selected_text(name_of(*own)).width(290.0);
+                let combo = combo.show_index(ui, own, runs.len(), name_of);
+                combo.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, name));
+            }
+        });
+        if known != Some(chosen) {
+            let both = chosen.map(|at| runs[at]);
+            self.compared = Some((both.map(key), Pair::of(both)));
+        }
+    }
+}
+
+/// The changed inputs and the key figures.
+fn numbers(ui: &mut Ui, cx: &Cx<'_>, pair: &Pair) {
+    let tokens = cx.tokens;
+    let title = if pair.inputs.is_empty() { "Their inputs are the same." } else { "Changed inputs" };
+    text(ui, RichText::new(title).color(tokens.ink).strong());
+    pair.inputs.iter().take(LISTED).for_each(|line| text(ui, small(tokens, line).color(tokens.ink)));
+    if pair.inputs.len() > LISTED {
+        text(ui, small(tokens, &format!("and {} more", pair.inputs.len() - LISTED)));
+    }
+    text(ui, small(tokens, "Key figures of the first seed, so a small change may be noise:"));
+    table(ui, tokens, "two runs", &pair.names.clone().map(|name| (name, tokens.ink)), &pair.rows);
+}

@@ -1,0 +1,58 @@
+//! A figure of a report, as it is shown and exported.
+
+use serde::{Deserialize, Serialize};
+use sim_core::observe::figures;
+use sim_core::observe::plot::table::DataTable;
+use std::fs::read_to_string;
+use std::path::Path;
+
+/// A figure with its data.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Figure {
+    /// Names its files.
+    pub name: String,
+    pub title: String,
+    /// How to read it.
+    pub see: String,
+    pub svg: String,
+    pub csv: String,
+    /// The same numbers as a table, unless the figure was read from its files.
+    pub table: Option<DataTable>,
+}
+
+impl Figure {
+    /// A figure that has just been drawn.
+    pub fn new(name: &str, [title, see]: [&str; 2], svg: String, table: DataTable) -> Self {
+        let [name, title, see] = [name, title, see].map(str::to_owned);
+        Self { name, title, see, svg, csv: table.csv(), table: Some(table) }
+    }
+
+    /// The figures in a folder's `plots`, by name.
+    pub fn stored_in(folder: &Path) -> Vec<Self> {
+        let read = |entry: std::fs::DirEntry| {
+            let path = entry.path();
+            let name = entry.file_name().into_string().ok()?.strip_suffix(".svg")?.to_owned();
+            let (svg, csv) = (read_to_string(&path).ok()?, read_to_string(path.with_extension("csv")).ok()?);
+            let document = resvg::usvg::roxmltree::Document::parse(&svg).ok();
+            let title = document.as_ref().and_then(|own| own.root_element().first_element_child()?.text());
+            let title = title.map_or_else(|| name.clone(), str::to_owned);
+            Some(Self { name, title, see: String::new(), svg, csv, table: None })
+        };
+        let entries = std::fs::read_dir(folder.join("plots")).into_iter().flatten().flatten();
+        let mut figures: Vec<Self> = entries.filter_map(read).collect();
+        figures.sort_by(|a, b| a.name.cmp(&b.name));
+        figures
+    }
+}
+
+impl From<&figures::Figure> for Figure {
+    fn from(own: &figures::Figure) -> Self {
+        Self::new(own.name, [&own.title, &own.see], own.svg.clone(), own.table.clone())
+    }
+}
+
+impl From<sim_core::sweep::figures::Figure> for Figure {
+    fn from(own: sim_core::sweep::figures::Figure) -> Self {
+        Self::new(&own.name, [&own.title, &own.see], own.svg, own.table)
+    }
+}

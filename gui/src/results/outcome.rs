@@ -1,0 +1,149 @@
+//! The folder of a sweep, a search or a comparison, as it is shown. It is read from disk, also when it has just been made.
+
+use super::Figure;
+use super::sweep::Opened;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use sim_core::observe::warnings::RunWarningKind;
+use sim_core::sweep::find::kept::{self, Kept};
+use sim_core::sweep::{report, warnings};
+use std::path::{Path, PathBuf};
+
+/// The file that marks the folder of a comparison.
+pub const COMPARISON: &str = "compare.json";
+
+/// A finished experiment.
+pub struct Outcome {
+    /// Its folder.
+    pub path: PathBuf,
+    /// What it asks.
+    pub question: String,
+    /// The answer in one sentence.
+    pub sentence: String,
+    /// Caveats to read before quoting it.
+    pub warnings: Vec<String>,
+    /// The most informative one first.
+    pub figures: Vec<Figure>,
+    /// What else is known.
+    pub view: View,
+}
+
+/// What each kind has beside its figures.
+pub enum View {
+    /// The limits, and the one that was clicked.
+    Limits(Kept, Option<usize>),
+    /// A sweep.
+    Sweep(Box<Opened>),
+    /// The table of a comparison, headings first.
+    Comparison(Vec<Vec<String>>),
+}
+
+impl Outcome {
+    /// Reads a folder.
+    ///
+    /// # Errors
+    /// It holds no finished experiment, in words.
+    pub fn read(path: &Path) -> Result<Self, String> {
+        if path.join(kept::FILE).is_file() {
+            Self::of_search(path)
+        } else if path.join(COMPARISON).is_file() {
+            Self::of_comparison(path)
+        } else {
+            Opened::read(path).map(|opened| Self::of_sweep(path, opened))
+        }
+    }
+
+    /// Its name on a tab.
+    pub fn name(&self) -> String {
+        self.path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+    }
+
+    fn of_search(path: &Path) -> Result<Self, String> {
+        let (kept, mut figures) = (Kept::read(path)?, Figure::stored_in(path));
+        let sentence = match &kept.places[..] {
+            _ if !kept.sentence.is_empty() => kept.sentence.clone(),
+            [only] => only.told.clone(),
+            all => format!("The folder holds {} searches.", all.len()),
+        };
+        // One limit alone says less than the curve that leads to it.
+        let is_single = kept.places.len() == 1;
+        figures.sort_by_key(|own| is_single && own.name == "limits");
+        // The sentence has the question in words.
+        let question =
+            if kept.sentence.is_empty() { format!("the limit of {}", kept.question) } else { String::new() };
+        let warnings = stored_warnings(path);
+        let view = View::Limits(kept, is_single.then_some(0));
+        Ok(Self { path: path.to_owned(), question, sentence, warnings, figures, view })
+    }
+
+    fn of_comparison(path: &Path) -> Result<Self, String> {
+        #[derive(Deserialize)]
+        struct Shown {
+            sentence: String,
+            figures: Vec<String>,
+            table: Vec<Vec<String>>,
+        }
+        #[derive(Deserialize)]
+        struct Summary {
+            shown: Shown,
+        }
+        let Summary { shown } = json(&path.join("summary.json")).ok_or_else(|| {
+            format!(
+                "{}: this comparison is unfinished or from an earlier release; its report.html may have it",
+                path.display()
+            )
+        })?;
+        let mut figures = Figure::stored_in(path);
+        figures.retain(|own| shown.figures.contains(&own.name));
+        figures.sort_by_key(|own| shown.figures.iter().position(|name| *name == own.name));
+        Ok(Self {
+            path: path.to_owned(),
+            question: String::new(),
+            sentence: shown.sentence,
+            warnings: stored_warnings(path),
+            figures,
+            view: View::Comparison(shown.table),
+        })
+    }
+
+    fn of_sweep(path: &Path, opened: Opened) -> Self {
+        let Opened { sweep, merged, .. } = &opened;
+        let of_runs = warnings::of_sweep(sweep, merged).into_iter().filter(|own| !own.kind.is_remark());
+        let of_scenario = sweep.warnings.iter().map(|own| format!("{}: {}", own.path, own.message));
+        let warnings = of_runs.map(|own| own.message).chain(of_scenario);
+        Self {
+            path: path.to_owned(),
+            question: sweep.question().unwrap_or(&sweep.name).to_owned(),
+            sentence: opened.sentence(),
+            warnings: warnings.chain(report::notes_on_numbers(sweep, merged)).collect(),
+            figures: opened.figures(),
+            view: View::Sweep(Box::new(opened)),
+        }
+    }
+
+    /// Turns a sweep to the metric at this position.
+    pub fn choose(&mut self, metric: usize) {
+        if let View::Sweep(opened) = &mut self.view {
+            opened.choose(metric);
+            (self.sentence, self.figures) = (opened.sentence(), opened.figures());
+        }
+    }
+}
+
+fn json<T: DeserializeOwned>(file: &Path) -> Option<T> {
+    serde_json::from_str(&std::fs::read_to_string(file).ok()?).ok()
+}
+
+/// A folder's warnings without the remarks.
+fn stored_warnings(folder: &Path) -> Vec<String> {
+    #[derive(Deserialize)]
+    struct Stored {
+        kind: String,
+        message: String,
+    }
+    let all: Vec<Stored> = json(&folder.join(warnings::FILE)).unwrap_or_default();
+    all.into_iter()
+        .filter(|own| !RunWarningKind::named(&own.kind).is_remark())
+        .map(|own| own.message)
+        .collect()
+}

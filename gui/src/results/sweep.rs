@@ -1,0 +1,108 @@
+//! A finished sweep: its points, their numbers, and the way back to a point's scenario.
+//!
+//! Must never be true: that a number is shown that the sweep's own report would not show.
+
+use super::Figure;
+use sim_core::observe::metrics;
+use sim_core::scenario::Scenario;
+use sim_core::sweep::grid::Grid;
+use sim_core::sweep::stats::Intervals;
+use sim_core::sweep::{Merged, Store, Sweep, Whose, figures, main_metric, merge_of, sentence, tables};
+use std::path::{Path, PathBuf};
+
+/// A sweep's folder, as it is drawn.
+pub struct Opened {
+    /// Where it lies.
+    pub path: PathBuf,
+    /// What was swept.
+    pub sweep: Sweep,
+    /// Its runs.
+    pub merged: Merged,
+    /// Metrics that some run has: those the sweep asks for, then the others.
+    pub metrics: Vec<usize>,
+    /// The position of the metric that is drawn.
+    pub metric: usize,
+    /// Its grid.
+    pub grid: Grid,
+    /// The point that is looked at.
+    pub point: Option<usize>,
+    /// Runs that failed: point, replication, why.
+    pub failed: Vec<(usize, u32, String)>,
+}
+
+impl Opened {
+    /// Reads a sweep's folder.
+    ///
+    /// # Errors
+    /// It is none, it is of another version, or no run of it is there; in words.
+    pub fn read(path: &Path) -> Result<Self, String> {
+        let store = Store::open(path).map_err(|e| e.to_string())?;
+        let manifest = store.manifest().map_err(|e| e.to_string())?;
+        let sweep = Sweep::of_manifest(&manifest).map_err(|e| e.to_string())?;
+        let merged =
+            merge_of(&sweep, std::slice::from_ref(&store), &Whose::default()).map_err(|e| e.to_string())?;
+        let has = |metric: &usize| merged.points.iter().any(|p| !p.values(*metric).is_empty());
+        let drawn = || sweep.drawn.iter().copied().filter(has);
+        let others = sweep.metrics().iter().copied().filter(|m| !sweep.drawn.contains(m)).filter(has);
+        let metrics: Vec<usize> = drawn().chain(others).collect();
+        if merged.points.iter().all(|p| p.runs.is_empty()) {
+            let kept: Vec<String> = store.other_engines().into_iter().map(|(engine, _)| engine).collect();
+            let apart = match kept.as_slice() {
+                [] => String::new(),
+                engines => format!("; there are runs from other engine versions ({})", engines.join(", ")),
+            };
+            return Err(format!("{}: no runs from this engine version{apart}", path.display()));
+        }
+        // Where every run failed there is no metric, and no field of the grid has a value.
+        let metric = main_metric(&sweep, &merged).filter(has).or(metrics.first().copied()).unwrap_or(0);
+        let grid = Grid::new(&sweep, &merged, metric);
+        let failed =
+            merged.failed().into_iter().map(|(point, run, error)| (point, run, error.to_owned())).collect();
+        Ok(Self { path: path.to_owned(), sweep, merged, metrics, metric, grid, point: None, failed })
+    }
+
+    /// Draws another metric.
+    pub fn choose(&mut self, metric: usize) {
+        (self.metric, self.grid) = (metric, Grid::new(&self.sweep, &self.merged, metric));
+    }
+
+    /// What it says about the metric that is drawn.
+    pub fn sentence(&self) -> String {
+        sentence(&self.sweep, &self.merged, self.metric)
+    }
+
+    /// The report's figures of that metric, the most informative one first.
+    pub fn figures(&self) -> Vec<Figure> {
+        let mut sweep = self.sweep.clone();
+        sweep.drawn = vec![self.metric];
+        let mut all = figures::all(&sweep, &self.merged);
+        let best = figures::best(&sweep, self.metric, &all).map(|own| own.name.clone());
+        all.sort_by_key(|own| Some(&own.name) != best.as_ref());
+        all.into_iter().map(Figure::from).collect()
+    }
+
+    /// A metric at a point, with its confidence interval; `None` without a value.
+    pub fn value(&self, point: usize, metric: usize) -> Option<String> {
+        let own = self.merged.points.get(point)?.bounds(metric, &mut Intervals::new(tables::CONFIDENCE))?;
+        Some(metrics::at(metric).format_interval(own.mean, own.low().zip(own.high()).map(Into::into)))
+    }
+
+    /// The scenario of a point's first replication, to be run in the window.
+    ///
+    /// # Errors
+    /// A file that the scenario names is not there any more.
+    pub fn scenario(&self, point: usize) -> Result<Scenario, String> {
+        let base = self.sweep.plan(point, 0).map_err(|e| e.to_string())?;
+        let values = self.sweep.points[point].describe(&self.sweep.axes);
+        Ok(Scenario {
+            path: self.path.join("sweep.json"),
+            comment: vec![format!("Question: {}: {values}", self.sweep.name)],
+            preset: String::new(),
+            base,
+            arms: Vec::new(),
+            warnings: Vec::new(),
+            answer: None,
+            replications: 1,
+        })
+    }
+}
