@@ -2,11 +2,12 @@
 
 mod map;
 
+pub use map::economy_figure;
+
 use super::cases::{NO_EQUILIBRIUM, estimate, runs, scenario};
 use super::{Files, Lab, table};
 use anyhow::{Context, Result};
 use serde::Deserialize;
-use sim_core::observe::format::count;
 use sim_core::observe::outcome::{Estimate, Values};
 use sim_core::observe::saturation::RollupBottleneck;
 use sim_core::scenario::plan::Plan;
@@ -43,12 +44,6 @@ struct Network {
     mbps: f64,
     /// The L1's blob target.
     blobs: u32,
-}
-
-impl Network {
-    fn name(&self) -> String {
-        format!("{} Mbit/s, {} blobs", self.mbps, self.blobs)
-    }
 }
 
 /// What a transaction takes on a rollup that is not congested.
@@ -121,11 +116,8 @@ impl EconomyMap {
         let needs = self.needs(lab)?;
         let mut csv = "tx_per_second,downlink_mbps,blob_target,speed,divided,bottleneck".to_owned();
         csv.extend(SHOWN.map(|name| format!(",{name},{name}_low,{name}_high")));
-        let mut maps = Vec::new();
         for axis @ (demand, _) in &self.demands {
-            let mut rows = Vec::new();
             for network in &self.networks {
-                let mut cells = Vec::new();
                 for (speed, case) in self.speeds.iter().zip(self.row(axis, network)) {
                     let runs = runs(lab, &self.scenario, self.seeds, &case)?.unwrap_or_default();
                     let busy_s = (needs.execution_s / speed).max(needs.link_bits / network.mbps / 1e6);
@@ -139,13 +131,10 @@ impl EconomyMap {
                             |value: Option<f64>| value.map_or(",".to_owned(), |own| format!(",{own:.4}"));
                         csv.extend(own.map(written));
                     }
-                    cells.push(cell);
                 }
-                rows.push((network.name(), cells));
             }
-            maps.push((format!("{} actions/s", count(*demand)), rows));
         }
-        files.push((format!("{}.svg", self.files), map::svg(self, &maps)));
+        files.push((format!("{}.svg", self.files), economy_figure(&csv)?));
         files.push((format!("{}.csv", self.files), csv + "\n"));
         let row =
             vec![format!("{:.0} µs", needs.execution_s * 1e6), format!("{:.0} B", needs.link_bits / 8.0)];

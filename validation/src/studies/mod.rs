@@ -21,6 +21,7 @@ mod pages;
 mod sweeps;
 mod transport;
 
+pub use economy::economy_figure;
 pub use hashes::edits;
 
 use anyhow::{Context, Result, anyhow};

@@ -1,90 +1,80 @@
-//! The figure of the map: for each demand, the simulated equilibria with the plain division beside them.
+//! The figure of the map, drawn from its CSV file: for each demand, the effective number of rollups over execution speed with the
+//! plain division beside it, and below that the share of the demand that is served.
 
-use super::{Cell, EconomyMap, NO_EQUILIBRIUM};
-use sim_core::observe::format::{percent, three_digits};
-use sim_core::observe::plot::canvas::{Canvas, LegendItem, MARGIN, Swatch};
-use sim_core::observe::plot::svg::{Anchor, TextStyle};
-use sim_core::observe::plot::theme;
-use sim_core::observe::saturation::RollupBottleneck;
+use anyhow::{Context, Result};
+use sim_core::observe::format::count;
+use sim_core::observe::plot::canvas::Canvas;
+use sim_core::observe::plot::scale::Scale;
+use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Series};
+use std::collections::BTreeMap;
 
-const ROW: f64 = 58.0;
-/// The width of the rows' names, and of a column of the division.
-const NAMES: f64 = 136.0;
-const NARROW: f64 = 36.0;
+/// A line of the file, by column.
+type Row<'a> = BTreeMap<&'a str, &'a str>;
 
-/// A demand's title, and its rows with their names.
-type Map = (String, Vec<(String, Vec<Cell>)>);
-
-/// Sequencers and followers execute the same blocks, so they share an entry.
-fn entry(bottleneck: RollupBottleneck) -> (&'static str, &'static str) {
-    match bottleneck {
-        RollupBottleneck::Nothing => ("no congestion", theme::FAINT_INK),
-        RollupBottleneck::Sequencer | RollupBottleneck::FollowerExecution => {
-            ("execution at sequencers or followers", theme::resource_colour(bottleneck.resource()))
-        }
-        own => (own.name(), theme::resource_colour(own.resource())),
-    }
+fn number(row: &Row<'_>, column: &str) -> Option<f64> {
+    row.get(column)?.parse().ok()
 }
 
-fn lines(cell: &Cell) -> [String; 3] {
-    let text = |metric, write: fn(f64) -> String| {
-        cell.estimate(metric).and_then(|own| own.mean).map_or("no value".to_owned(), write)
+fn network<'a>(row: &Row<'a>) -> [Option<&'a str>; 2] {
+    ["downlink_mbps", "blob_target"].map(|column| row.get(column).copied())
+}
+
+/// The n-th curve of a column, multiplied by `scale`: a line, its points and their confidence intervals.
+fn curve(n: usize, rows: &[Row<'_>], column: &str, scale: f64) -> [Series; 3] {
+    let at = |row: &Row<'_>, end: &str| {
+        Some([number(row, "speed")?, number(row, &format!("{column}{end}"))? * scale])
     };
-    [
-        text("effective_venues", |venues| format!("{venues:.1}")),
-        text("economy_cost_gwei", |gwei| format!("{} µETH", three_digits(gwei / 1e3))),
-        text("demand_served_share", |share| format!("{} served", percent((share * 100.0).round() / 100.0))),
-    ]
+    let means = || rows.iter().map(|row| at(row, ""));
+    let bars = rows.iter().flat_map(|row| [at(row, "_low"), at(row, "_high"), None]);
+    let dots = Series::new(Mark::Dots, Colour::Nth(n), means()).size(3.0);
+    [Series::line(n, means()), dots, Series::line(n, bars).size(1.0)]
 }
 
-pub(super) fn svg(axes: &EconomyMap, maps: &[Map]) -> String {
-    let title = "The effective number of rollups that users and liquidity settle on";
-    let subtitle = format!(
-        "With the cost per action and the demand served, as means over {} seeds. Rows: the followers' downlink and the blob target.",
-        axes.seeds
-    );
-    let mut canvas = Canvas::new(title, &subtitle);
-    let cells = maps.iter().flat_map(|(_, rows)| rows).flat_map(|(_, cells)| cells);
-    let mut found: Vec<_> = cells.filter_map(Cell::bottleneck).collect();
-    found.sort_unstable();
-    let mut entries: Vec<_> = found.into_iter().map(entry).collect();
-    entries.dedup();
-    let item = |(name, colour)| LegendItem::new(name, colour, Swatch::Square);
-    canvas.legend(&entries.into_iter().map(item).collect::<Vec<_>>());
-    let (left, columns) = (MARGIN + NAMES, axes.speeds.len() as f64);
-    let right = theme::WIDTH - MARGIN - NARROW * columns;
-    let width = (right - 16.0 - left) / columns;
-    let middles =
-        |column: usize| [left + width * (column as f64 + 0.5), right + NARROW * (column as f64 + 0.5)];
-    let (note, label) = (TextStyle::NOTE.at(Anchor::Middle), TextStyle::LABEL.at(Anchor::Middle));
-    for (demand, rows) in maps {
-        let top = canvas.top + 50.0;
-        canvas.svg.text((MARGIN, top - 26.0), TextStyle::LABEL.bold(), demand);
-        canvas.svg.text((left + width * columns / 2.0, top - 26.0), label, "simulated, by execution speed");
-        canvas.svg.text((right + NARROW * columns / 2.0, top - 26.0), label, "demand over capacity");
-        for (column, speed) in axes.speeds.iter().enumerate() {
-            middles(column)
-                .into_iter()
-                .for_each(|x| canvas.svg.text((x, top - 8.0), note, &format!("{speed}x")));
-        }
-        for (row, (name, cells)) in rows.iter().rev().enumerate() {
-            let y = top + ROW * row as f64;
-            canvas.svg.text((left - 10.0, y + 32.0), TextStyle::NOTE.at(Anchor::End), name);
-            for (column, cell) in cells.iter().enumerate() {
-                let ([x, divided_x], [venues, cost, served]) = (middles(column), lines(cell));
-                let area = (left + width * column as f64, y, width - 2.0, ROW - 2.0);
-                canvas.svg.text((divided_x, y + 32.0), label, &cell.divided.to_string());
-                let Some(bottleneck) = cell.bottleneck() else {
-                    canvas.svg.text((x, y + 32.0), note, NO_EQUILIBRIUM);
-                    continue;
-                };
-                canvas.svg.rect(area, entry(bottleneck).1, bottleneck.name());
-                canvas.svg.text((x, y + 18.0), label.bold().colour(theme::BACKGROUND), &venues);
-                canvas.svg.text((x, y + 34.0), note.colour(theme::BACKGROUND), &cost);
-                canvas.svg.text((x, y + 49.0), note.colour(theme::BACKGROUND), &served);
-            }
-        }
-        canvas.top = top + ROW * rows.len() as f64;
+/// The bottleneck of a curve by speed, as a sentence.
+fn bottlenecks(name: &str, rows: &[Row<'_>]) -> String {
+    let clause = |alike: &[Row<'_>]| {
+        let mut speeds = vec![alike[0]["speed"], alike[alike.len() - 1]["speed"]];
+        speeds.dedup();
+        format!("{} at {}x", alike[0]["bottleneck"], speeds.join("x to "))
+    };
+    let clauses: Vec<String> = rows.chunk_by(|a, b| a["bottleneck"] == b["bottleneck"]).map(clause).collect();
+    format!(" Bottleneck at {name}: {}.", clauses.join(", and "))
+}
+
+/// The figure of a study's CSV file.
+///
+/// # Errors
+/// The file lacks a column.
+pub fn economy_figure(csv: &str) -> Result<String> {
+    let mut lines = csv.lines().map(|line| line.split(','));
+    let columns = lines.next().context("the file is empty")?;
+    let rows: Vec<Row<'_>> = lines.map(|cells| columns.clone().zip(cells).collect()).collect();
+    for column in ["tx_per_second", "speed", "bottleneck"] {
+        anyhow::ensure!(rows.iter().all(|row| row.contains_key(column)), "the file lacks {column}");
     }
-    canvas.finish(12.0, title)
+    let has_networks = rows.iter().any(|row| network(row) != network(&rows[0]));
+    let mut subtitle = "Means with 95 % confidence intervals.".to_owned();
+    let (mut venues, mut served) = (Vec::new(), Vec::new());
+    let curves = rows.chunk_by(|a, b| a["tx_per_second"] == b["tx_per_second"] && network(a) == network(b));
+    for (n, rows) in curves.enumerate() {
+        let mut name = format!("{} actions/s", count(rows[0]["tx_per_second"].parse()?));
+        if let (true, [Some(mbps), Some(blobs)]) = (has_networks, network(&rows[0])) {
+            name += &format!(", {mbps} Mbit/s, {blobs} blobs");
+        }
+        let [line, dots, bars] = curve(n, rows, "effective_venues", 1.0);
+        let divided = rows.iter().map(|row| Some([number(row, "speed")?, number(row, "divided")?]));
+        let divided = Series::new(Mark::Dashed, Colour::Nth(n), divided).size(1.0);
+        venues.extend([line.named(&name), divided.named("its demand over capacity"), dots, bars]);
+        served.extend(curve(n, rows, "demand_served_share", 100.0));
+        subtitle += &bottlenecks(&name, rows);
+    }
+    let title = "The effective number of rollups that users and liquidity settle on";
+    let speeds = Scale::log_around(rows.iter().filter_map(|row| number(row, "speed")));
+    let x = || Axis::fixed("execution speed, as a multiple", "", speeds);
+    let above = Chart::new(x(), Axis::log("rollups", ""), venues);
+    let mut canvas = Canvas::column(title, &subtitle);
+    canvas.legend(&above.legend());
+    above.draw(&mut canvas, 200.0);
+    Chart::new(x(), Axis::percent("demand served"), served).draw(&mut canvas, 100.0);
+    Ok(canvas.finish(8.0, title))
 }
