@@ -89,8 +89,9 @@ mod tests {
 
     #[test]
     fn the_smaller_window_changes_only_the_first_byte() {
-        // Like signatures: many literals, and few matches.
-        let byte = |at: u64| (draw_pair(1, Purpose::CONTENT, 0, at)[0] % 200) as u8;
+        // Like transactions: a random signature, and fields that repeat. The encoder counts literals only when a match follows.
+        let random = |at: u64| draw_pair(1, Purpose::CONTENT, 0, at)[0] % 200;
+        let byte = |at: u64| if at % 100 < 65 { random(at) } else { at % 100 } as u8;
         let bytes: Vec<u8> = (0..200_000).map(byte).collect();
         for length in [0, 300, 20_000, 65_535, 65_536, 131_071, 200_000] {
             for quality in 0..=if length < 100_000 { 11 } else { 9 } {
