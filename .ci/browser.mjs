@@ -118,7 +118,8 @@ try {
   await step("the answer has the native table", async () => {
     await command("Run for the answer");
     const rows = (await until("Bottleneck: ")).split("\n").filter((line) => /Bottleneck: |±/.test(line));
-    assert.equal(rows.length, 3);
+    // The sentence, the bottleneck and two arms.
+    assert.equal(rows.length, 4);
     for (const row of rows) assert.ok(words(printed).includes(words(row)), `${row}\n${printed}`);
     assert.equal(await page.locator("img").count(), 0);
   });

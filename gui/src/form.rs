@@ -39,6 +39,9 @@ pub enum Edit {
     Append,
 }
 
+/// The id of the question's field.
+pub const QUESTION: &str = "Question";
+
 /// The text before and after an edit.
 type Step = [String; 2];
 
@@ -52,6 +55,8 @@ pub struct Form {
     /// The arms of the text, and by position those that have been typed since.
     arms: Vec<Arm>,
     arm_drafts: BTreeMap<usize, Arm>,
+    /// The question, while it is being typed.
+    pub question: Option<String>,
     done: Vec<Step>,
     undone: Vec<Step>,
 }
@@ -177,6 +182,9 @@ impl Form {
             return;
         }
         self.commit_arms(document, except);
+        if let Some(question) = self.question.take_if(|_| except != Some(QUESTION)) {
+            self.write(document, text::with_question(document.text(), &question));
+        }
         for (id, mut draft) in std::mem::take(&mut self.drafts) {
             if draft.problem.is_none() && Some(id.as_str()) != except {
                 let edit = match draft.typed.trim() {
@@ -207,11 +215,6 @@ impl Form {
         self.discard(row);
         self.write(document, after);
         Ok(())
-    }
-
-    /// Writes the question into the header comment.
-    pub fn ask(&mut self, document: &mut Document, question: &str) {
-        self.write(document, text::with_question(document.text(), question));
     }
 
     /// Whether the last edit can be undone, and whether the last undone one can be redone. Neither may overwrite what has been

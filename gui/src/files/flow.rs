@@ -200,7 +200,11 @@ impl App {
             checked.scenario.map(|own| Model::from(&own.base)).ok_or(checked.refusal.unwrap_or_default())
         };
         let so_far = self.files.variation().cloned();
-        let so_far = so_far.unwrap_or_else(|| Variation::of(text).after_measuring(self.session.main_value()));
+        let so_far = so_far.unwrap_or_else(|| {
+            Variation::of(text).after_measuring(
+                self.session.main_value().filter(|_| self.files.document.running_text() == Some(text)),
+            )
+        });
         let fleet = self.session.selection.fleet as usize;
         let varied = model(text)
             .and_then(|own| so_far.with(&own, fleet, (setting, doubles), &Library::of(&reference)));

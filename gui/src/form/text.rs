@@ -259,12 +259,15 @@ impl Brackets<'_> {
 
 /// The text with another `Question:` in its header comment, or without one if `question` is blank.
 pub fn with_question(text: &str, question: &str) -> String {
+    if let Some(rest) = text.strip_prefix('\u{feff}') {
+        return format!("\u{feff}{}", with_question(rest, question));
+    }
+    let is_question = |line: &&str| line.trim_start_matches(['/', ' ', '\t']).starts_with("Question:");
     let lines: Vec<&str> = text.split_inclusive('\n').collect();
     let header =
         lines.iter().take_while(|line| line.trim().is_empty() || line.trim_start().starts_with("//")).count();
     let asked = |end: usize| Notes::of(&reader::head_comment(&lines[..end].concat()).join("\n")).question;
-    let (written, first) =
-        (asked(header), lines[..header].iter().position(|line| line.contains("Question:")));
+    let (written, first) = (asked(header), lines[..header].iter().position(is_question));
     let old = first.map_or(0..0, |first| {
         first..(first + 1..=header).find(|end| asked(*end) == written).unwrap_or(header)
     });
@@ -311,6 +314,10 @@ mod tests {
         let long = "is this question so long that it has to be broken at the end of its";
         let text = format!("// Question: {long}\n// line?\n// Found: yes.\n(version: 1)");
         assert_eq!(with_question(&text, "why?"), "// Question: why?\n// Found: yes.\n(version: 1)");
+        assert_eq!(
+            with_question("\u{feff}// My Question: a\n()", "b"),
+            "\u{feff}// Question: b\n// My Question: a\n()"
+        );
         assert_eq!(with_question(&text, " "), "// Found: yes.\n(version: 1)");
         assert_eq!(
             with_question("// Mine.\r\n()", long),

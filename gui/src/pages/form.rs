@@ -5,7 +5,7 @@ use crate::command::Command;
 use crate::experiments::setup::{Kind, Recommended, Setup};
 use crate::form::rows::{self, Row};
 use crate::form::schema::Shape;
-use crate::form::{Edit, Form};
+use crate::form::{Edit, Form, QUESTION};
 use crate::format;
 use crate::notice::About;
 use crate::panels::Cx;
@@ -34,8 +34,6 @@ pub struct Fields {
     /// Whether something is being typed into it.
     pub is_in_use: bool,
     search: String,
-    /// The question, while it is being typed.
-    question: Option<String>,
     /// The groups that also show their keys without a value.
     unfolded: BTreeSet<String>,
     /// The row that was last under the pointer or typed into, and its help.
@@ -71,13 +69,11 @@ impl Fields {
                 return None;
             }
         };
-        if self.leading.take_if(|(number, _)| *number != document.number()).is_some() {
-            self.question = None;
-        }
+        self.leading.take_if(|(number, _)| *number != document.number());
         let leading =
             self.leading.get_or_insert_with(|| (document.number(), key_settings(document.text()))).1.clone();
         let notes = Notes::of(&reader::head_comment(document.text()).join("\n"));
-        let asked = self.question(ui, &notes.question);
+        let is_asking = question(ui, form, &notes.question);
         ui.horizontal(|ui| {
             if ui.add(main_button(tokens, "Run")).on_hover_text("Run the base and all arms").clicked() {
                 cx.commands.push(Command::Answer);
@@ -142,7 +138,7 @@ impl Fields {
         }
         self.is_in_use = ui.ctx().text_edit_focused();
         let document = &mut cx.files.document;
-        asked.into_iter().for_each(|question| form.ask(document, &question));
+        let focused = focused.or_else(|| is_asking.then(|| QUESTION.to_owned()));
         form.commit(document, focused.as_deref().filter(|_| wanted.is_none()));
         let edited = edit.map(|(row, edit)| form.edit(document, &row, edit));
         if let Some(Err(why)) = edited.or_else(|| removed_arm.map(|at| form.remove_arm(document, at))) {
@@ -151,29 +147,6 @@ impl Fields {
         let ((kind, row), rows) = (wanted?, form.rows(document).ok()?);
         let row = rows::all(&rows).into_iter().find(|own| own.id() == row.id())?;
         Some(Setup::new(kind, row, document.text(), &rows))
-    }
-
-    /// The question as a heading that can be edited. Returns it when it has been changed.
-    fn question(&mut self, ui: &mut Ui, written: &str) -> Option<String> {
-        let shown = format::capital(&format::line(written, 1_000));
-        let mut typed = self.question.take().unwrap_or_else(|| shown.clone());
-        let edit = TextEdit::multiline(&mut typed)
-            .id_salt("question")
-            .font(FontId::proportional(16.0))
-            .desired_rows(1);
-        let edit = edit.hint_text("What is your question?").return_key(None).frame(Frame::NONE);
-        let response =
-            ui.add(edit.desired_width(f32::INFINITY)).on_hover_text("Click to change the question");
-        response.widget_info(|| WidgetInfo {
-            label: Some("Question".to_owned()),
-            ..WidgetInfo::text_edit(true, &typed, &typed, "")
-        });
-        if response.has_focus() && !ui.input(|input| input.key_pressed(Key::Enter)) {
-            self.question = Some(typed);
-            return None;
-        }
-        response.surrender_focus();
-        (typed != shown && !ui.input(|input| input.key_pressed(Key::Escape))).then_some(typed)
     }
 
     fn help(&self, ui: &mut Ui, tokens: &Tokens) {
@@ -189,6 +162,29 @@ impl Fields {
             });
         });
     }
+}
+
+/// The question as a heading that can be edited. Returns whether it is being typed into.
+fn question(ui: &mut Ui, form: &mut Form, written: &str) -> bool {
+    let mut typed =
+        form.question.clone().unwrap_or_else(|| format::capital(&format::line(written, usize::MAX)));
+    let edit =
+        TextEdit::multiline(&mut typed).id_salt(QUESTION).font(FontId::proportional(16.0)).desired_rows(1);
+    let edit = edit.hint_text("What is your question?").return_key(None).frame(Frame::NONE);
+    let response = ui.add(edit.desired_width(f32::INFINITY)).on_hover_text("Click to change the question");
+    response.widget_info(|| WidgetInfo {
+        label: Some(QUESTION.to_owned()),
+        ..WidgetInfo::text_edit(true, &typed, &typed, "")
+    });
+    if response.changed() {
+        form.question = Some(typed);
+    }
+    if ui.input(|input| input.key_pressed(Key::Escape)) {
+        form.question = None;
+    } else if ui.input(|input| input.key_pressed(Key::Enter)) {
+        response.surrender_focus();
+    }
+    response.has_focus()
 }
 
 /// The number of nodes, what the scenario's search and arms vary, the bandwidth and the execution speed.

@@ -243,6 +243,10 @@ fn the_sentence_names_the_strongest_effects_first_and_says_which_are_not_signifi
     for figure in figures::all(&sweep, &merged) {
         assert_eq!(crate::figure_layout::faults(&figure.name, &figure.svg), [""; 0]);
     }
+    let listed = cube(r#"design: List([[20, "1x", "1x"], [30, "2x", "2x"]]),"#);
+    let both = made_up(&listed, |at, r| (r < 2).then_some(Some(if at[2] == "2x" { 150.0 } else { 100.0 })));
+    let said = sim_core::sweep::sentence(&listed, &both, metric);
+    assert!(said.ends_with("so no effect belongs to one axis alone."), "{said}");
     let constant = made_up(&sweep, |at, r| (r < 2).then_some((at != ["20", "1x", "1x"]).then_some(5.0)));
     assert_eq!(
         sim_core::sweep::sentence(&sweep, &constant, metric),

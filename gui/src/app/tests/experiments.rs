@@ -117,7 +117,7 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
     let answers = find::answer(&question, &store, NonZeroUsize::MIN, &progress, &|| 0.0).expect("it runs");
     assert_eq!(progress.made.load(Ordering::Relaxed), 0);
     let needed = answers[0].limit.as_ref().expect("a limit").ends().0;
-    assert!(needed > 1.0 && has(&window, &format!("4.00 s is {needed}")), "{needed}");
+    assert!(needed > 1.0 && has(&window, &format!("4 s is {needed}")), "{needed}");
     window.state_mut().turn_to(Page::Experiments);
     window.run_steps(2);
     assert!(has(&window, "lightcone find rollups.0.count=1..8 "));

@@ -48,7 +48,11 @@ fn latest(steps: &[Step]) -> Option<String> {
     Some(match *steps.last()? {
         (done_ns, [0, 0]) => {
             let returned = steps.iter().rposition(|(_, [down, _])| *down > 0)? + 1;
-            format!("nodes were down, and caught up in {}", format::duration(done_ns - steps[returned].0))
+            match done_ns - steps[returned].0 {
+                // They had missed nothing, or were not observed.
+                0 => "nodes were down".to_owned(),
+                ns => format!("nodes were down, and caught up in {}", format::duration(ns)),
+            }
         }
         (_, [down, 0]) => format!("{} down", nodes(down)),
         (_, [0, behind]) => format!("{} behind", nodes(behind)),

@@ -19,6 +19,8 @@ type Chosen = (PathBuf, usize, String);
 #[derive(Default)]
 pub struct Chooser {
     compared: Option<([Chosen; 2], Pair)>,
+    /// The folder that was shown then.
+    folder: Option<PathBuf>,
     picture: Picture,
 }
 
@@ -45,6 +47,9 @@ impl Chooser {
     }
 
     fn choose(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
+        if self.folder != cx.results.shown {
+            (self.folder, self.compared) = (cx.results.shown.clone(), None);
+        }
         let folders = cx.results.folders.iter();
         let runs: Vec<(&Folder, usize)> =
             folders.flat_map(|folder| (0..folder.summary.runs.len()).map(move |run| (folder, run))).collect();

@@ -70,10 +70,17 @@ pub fn down_and_behind(run: &RunRecord) -> Vec<(u64, [u32; 2])> {
         }
     }
     let mut changes: Vec<(u64, [i32; 2])> = Vec::new();
-    for (node, [from_ns, until_ns]) in outages.all() {
-        let missed = rows.get(&node).into_iter().flatten().filter(|[ns, _]| (from_ns..until_ns).contains(ns));
-        let done_ns = missed.map(|[_, done_ns]| *done_ns).fold(until_ns, u64::max);
-        changes.extend([(from_ns, [1, 0]), (until_ns, [-1, 1]), (done_ns, [0, -1])]);
+    let all: Vec<_> = outages.all().collect();
+    for spans in all.chunk_by(|a, b| a.0 == b.0) {
+        let mut done_ns = 0;
+        for (at, &(node, [from_ns, until_ns])) in spans.iter().enumerate() {
+            let missed =
+                rows.get(&node).into_iter().flatten().filter(|[ns, _]| (from_ns..until_ns).contains(ns));
+            done_ns = missed.map(|[_, done_ns]| *done_ns).fold(done_ns.max(until_ns), u64::max);
+            // A node that fails again is down instead of behind.
+            let next_ns = spans.get(at + 1).map_or(u64::MAX, |(_, [next_ns, _])| *next_ns);
+            changes.extend([(from_ns, [1, 0]), (until_ns, [-1, 1]), (done_ns.min(next_ns), [0, -1])]);
+        }
     }
     changes.retain(|(ns, _)| *ns < u64::MAX);
     changes.cold_sort_by_key(|(ns, _)| *ns);

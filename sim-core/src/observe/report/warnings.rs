@@ -21,16 +21,19 @@ pub fn told(analysis: &Analysis) -> Vec<String> {
 }
 
 /// [`told`] in two parts: the warnings, and the remarks that no reader has to check. An arm has one warning about undelivered blocks,
-/// and one about a small sample only if the answer is a tail percentile.
+/// one about few blocks only if the answer is a tail percentile, and one about extrapolation only if the base has none.
 pub fn with_remarks(analysis: &Analysis) -> [Vec<String>; 2] {
     let is_of_tail = analysis.table.main_metric().is_none_or(is_tail);
+    let of_base = analysis.arms.first().map(ArmSummary::typed_warnings).unwrap_or_default();
     let split = |arm: &ArmSummary| {
         let all = arm.typed_warnings();
-        // The last one says what undelivered blocks do to the metrics.
-        let undelivered = all.iter().rfind(|own| own.kind == RunWarningKind::Undelivered).cloned();
+        // The one that says what undelivered blocks do to the metrics, or else the first.
+        let of_kind = all.iter().filter(|own| own.kind == RunWarningKind::Undelivered);
+        let undelivered = of_kind.min_by_key(|own| !own.message.contains("never verified")).cloned();
         let (warnings, remarks) = all.into_iter().partition(|own| match own.kind {
             RunWarningKind::Undelivered => Some(own) == undelivered.as_ref(),
-            RunWarningKind::SmallSample => is_of_tail,
+            RunWarningKind::SmallSample => is_of_tail || !own.message.contains("tail percentiles"),
+            RunWarningKind::Extrapolated => !of_base.contains(own),
             kind => !kind.is_remark(),
         });
         ((arm.name.clone(), warnings), (arm.name.clone(), remarks))

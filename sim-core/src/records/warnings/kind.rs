@@ -105,7 +105,7 @@ impl RunWarningKind {
 
     /// Whether it only restates what the scenario or its preset specifies. Reports list such remarks among their notes.
     pub fn is_remark(self) -> bool {
-        matches!(self, Self::Extrapolated | Self::Unpaired)
+        self == Self::Unpaired
     }
 }
 

@@ -3,7 +3,7 @@
 use super::figures::{asked, caveat, in_words, open_in_words};
 use super::optimum::Optimum;
 use super::question::{Cell, Question};
-use super::{Answer, Limit};
+use super::{Answer, Limit, caveats};
 use crate::observe::answer::facts::capital;
 use crate::observe::bottleneck::NONE;
 use crate::observe::metrics as registry;
@@ -13,13 +13,15 @@ use crate::observe::saturation::RollupBottleneck;
 pub fn of_limits(question: &Question, answers: &[Answer]) -> String {
     let condition = |own: &super::condition::Condition| {
         let (metric, side) = (registry::at(own.metric), if own.is_most { "most" } else { "least" });
-        format!("the {} is at {side} {}", metric.label, metric.format(own.limit))
+        // As it was typed, because a rounded bound would be another question.
+        let bound = own.text.rsplit(['=', '<', '>']).next().unwrap_or_default().trim();
+        format!("the {} is at {side} {bound}", metric.label)
     };
     let conditions: Vec<String> = question.until.iter().map(condition).collect();
     let subject = format!("{} with which {}", question.path, conditions.join(" and "));
     let found: Vec<(&Answer, &Limit)> =
         answers.iter().filter_map(|own| Some((own, own.limit.as_ref().ok()?))).collect();
-    let Some((first, limit)) = found.first() else {
+    let Some((_, limit)) = found.first() else {
         let why = answers.first().and_then(|own| own.limit.as_ref().err()).filter(|_| answers.len() == 1);
         let why = why.map_or_else(String::new, |open| format!(": {}", open_in_words(question, open)));
         return format!("The search found no limit of {subject}{}.", why.trim_end_matches('.'));
@@ -35,9 +37,14 @@ pub fn of_limits(question: &Question, answers: &[Answer]) -> String {
     } else {
         format!("is {}, and the bottleneck there is {bottleneck}", in_words(question, limit))
     };
-    let doubted = found.iter().find(|(own, _)| own.caveats().next().is_some());
-    let doubt = if doubted.is_some() { "; read the caveats before quoting this" } else { "" };
-    capital(&format!("{}the {end} {subject} {result}{doubt}.", caveat(&first.notes)))
+    with_caveats(&format!("the {end} {subject} {result}"), answers.iter().flat_map(|own| &own.notes))
+}
+
+/// A clause as a sentence, with what the notes of its searches say against it.
+fn with_caveats<'a>(clause: &str, notes: impl Iterator<Item = &'a String>) -> String {
+    let notes: Vec<String> = notes.cloned().collect();
+    let doubt = if caveats(&notes).next().is_some() { "; read the caveats before quoting this" } else { "" };
+    capital(&format!("{}{clause}{doubt}.", caveat(&notes)))
 }
 
 /// The best value, or the lowest and the highest of several.
@@ -45,11 +52,12 @@ pub fn of_optima(question: &Question, optima: &[Optimum]) -> String {
     let best = |own: &Optimum| own.winner().map(|best| best.value as f64);
     let values: Vec<_> =
         optima.iter().filter_map(|own| Some((best(own)?, &own.cell, question.written(best(own)?)))).collect();
-    match optima {
-        _ if values.is_empty() => format!("The search found no {}.", asked(question)),
-        [only] => format!("The {} is {}.", asked(question), only.in_words(question)),
-        _ => format!("The {} {}.", asked(question), among(question, values, optima.len())),
-    }
+    let result = match optima {
+        _ if values.is_empty() => return format!("The search found no {}.", asked(question)),
+        [only] => format!("is {}", only.in_words(question)),
+        _ => among(question, values, optima.len()),
+    };
+    with_caveats(&format!("the {} {result}", asked(question)), optima.iter().flat_map(|own| &own.notes))
 }
 
 /// The range of the values that some of so many searches found, each given with its cell and in words.
