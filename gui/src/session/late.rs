@@ -137,7 +137,7 @@ impl<'a> Deadline<'a> {
         let parts = [Resource::Uplink, Resource::Downlink, Resource::Latency].into_iter().map(Kind::Resource);
         let largest = parts.max_by_key(|kind| spent.of(*kind))?;
         Some(format!(
-            " On its way to two thirds of the stake, the largest part of that was {}.",
+            " Until two thirds of the stake had it, the largest part of that was {}.",
             largest.name()
         ))
     }
