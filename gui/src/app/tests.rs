@@ -3,6 +3,8 @@
 mod answers;
 mod compare;
 mod experiments;
+#[path = "../../../sim-core/tests/it/figure_layout.rs"]
+mod figure_layout;
 mod idle;
 mod links;
 mod looking;
@@ -26,6 +28,21 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Instant;
+
+/// Asserts that no text of the figures in a folder is clipped, overlaps or is too small for one column.
+fn assert_legible(folder: &std::path::Path) {
+    let mut faults = Vec::new();
+    for file in std::fs::read_dir(folder).expect("the folder is made").flatten() {
+        let name = file.file_name().to_string_lossy().into_owned();
+        if file.path().extension().is_some_and(|own| own == "svg") {
+            faults.extend(figure_layout::faults(&name, &std::fs::read_to_string(file.path()).expect("text")));
+            if let Some(kept) = std::env::var_os("LIGHTCONE_SCREENSHOTS") {
+                std::fs::copy(file.path(), PathBuf::from(kept).join(name)).expect("it is copied");
+            }
+        }
+    }
+    assert_eq!(faults, [""; 0]);
+}
 
 /// A small chain that is quickly run.
 const SMALL: &str = r#"// Question: does the window work?

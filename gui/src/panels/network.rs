@@ -87,7 +87,7 @@ impl Exportable for Network {
     fn drawing(&self, session: &Session) -> Option<String> {
         match self.centre(session) {
             Some(node) => around::drawing(session, node),
-            None => self.whole.as_ref()?.drawing(),
+            None => self.whole.as_ref()?.drawing(session.plan()?),
         }
     }
 }

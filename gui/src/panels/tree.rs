@@ -277,9 +277,9 @@ impl Exportable for Tree {
         let title = format!("Propagation tree of block {}", block.height);
         let nodes = format::count(ways.order.len() as u64);
         let mut canvas =
-            Canvas::new(&title, &format!("{nodes} nodes, each joined to the sender of its first copy"));
+            Canvas::column(&title, &format!("{nodes} nodes, each joined to the sender of its first copy"));
         let end = if self.by_hops { span.end as f64 } else { span.end as f64 / 1e6 };
-        let height = (f64::from(count) * 3.0).clamp(240.0, 1_600.0);
+        let height = (f64::from(count) * 2.0).clamp(200.0, 800.0);
         let (x, y) = (Scale::from_zero(end), Scale::Linear { low: 0.0, high: 1.0 });
         let plot = Plot::below(&mut canvas, height, x, y);
         let unit = if self.by_hops { "" } else { " (ms)" };
@@ -297,7 +297,7 @@ impl Exportable for Tree {
         for node in &ways.order {
             let stage = session.state(*node).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
             let colour = theme::hex(stage.colour(&theme::LIGHT));
-            canvas.svg.circle(place(*node), 2.0, &colour, 1.0, &format!("node {node}: {}", stage.name()));
+            canvas.svg.circle(place(*node), 1.5, &colour, 1.0, &format!("node {node}: {}", stage.name()));
         }
         Some(canvas.finish(8.0, "The propagation tree of a block."))
     }

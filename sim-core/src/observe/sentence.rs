@@ -1,7 +1,7 @@
 //! The answer of a run in one sentence, with which the terminal, the report, the GUI and Python begin.
 
 use super::analysis::Analysis;
-use super::answer::facts::capital;
+use super::answer::facts::{capital, list};
 use super::bottleneck::{Bottleneck, NONE};
 use super::format::visible;
 use super::metrics::{Better, Metric};
@@ -14,9 +14,11 @@ const ASKING: [&str; 3] = ["bottleneck", "what limits", "what stops"];
 /// A change in the other direction is named if it is at least this share of the largest.
 const OPPOSED: f64 = 0.5;
 
+const ONE_SEED: &str = " (one seed, so it may be noise)";
+
 impl Analysis {
-    /// The answer in one sentence: the metric, its value in the base, and the largest significant change among the arms. It
-    /// begins with the bottleneck if the question in `comment`, the scenario's header, asks for that.
+    /// The answer in one sentence: the metric, its value in the base, and the largest significant change among the arms. The
+    /// question in `comment`, the scenario's header, can ask for the bottleneck, and for arms by their names in double quotes.
     pub fn sentence(&self, comment: &str) -> String {
         sentence(&self.table, &self.bottleneck, comment).unwrap_or_else(|| self.answer.headline.clone())
     }
@@ -32,12 +34,16 @@ fn sentence(table: &Outcome, bottleneck: &Bottleneck, comment: &str) -> Option<S
     let own = &base.estimates[0];
     let value =
         format!("{} {}", if own.mean.is_some() { "is" } else { "has no value" }, in_words(metric, own));
-    let result = match (arms, own.mean) {
-        ([], _) => value,
-        (_, Some(_)) => format!("{value} in the base, and {}", changes(metric, arms)),
-        (_, None) => format!("{value} in the base, {}", without_base(metric, arms)),
+    let question = Notes::of(comment).question.replace(['“', '”'], "\"");
+    let (asked, others): (Vec<&Row>, Vec<&Row>) =
+        arms.iter().partition(|row| question.contains(&format!("\"{}\"", row.arm)));
+    let result = match own.mean {
+        _ if arms.is_empty() => value,
+        None => format!("{value} in the base, {}", without_base(metric, arms)),
+        _ if asked.is_empty() => format!("{value} in the base, and {}", changes(metric, &others, arms.len())),
+        _ => format!("{value} in the base{}", asked_for(metric, &asked, &others)),
     };
-    let question = Notes::of(comment).question.to_lowercase();
+    let question = question.to_lowercase();
     let is_asked = metric.better != Better::Neither && ASKING.iter().any(|words| question.contains(words));
     let opening = match (bottleneck.measured, bottleneck.resource == NONE) {
         _ if !is_asked => String::new(),
@@ -69,18 +75,51 @@ pub(crate) fn largest<T>(
     counting.reduce(|best, own| if size(&own) > size(&best) { own } else { best })
 }
 
-/// What the arms do to a metric that has a value in the base. An arm without a value is never passed over.
-fn changes(metric: &Metric, arms: &[Row]) -> String {
+/// What the arms that the question names do to the metric. The `others` follow if one of them does more, or has no value.
+fn asked_for(metric: &Metric, asked: &[&Row], others: &[&Row]) -> String {
+    let item = |row: &&Row| {
+        let own = &row.estimates[0];
+        let lacks = if own.mean.is_some() { "" } else { "without a value " };
+        let is_noise = own.significant == Some(false) && own.difference != Some(0.0);
+        let noise = if is_noise { " (no significant change)" } else { "" };
+        format!("{lacks}{} with {}{noise}", in_words(metric, own), quoted(row))
+    };
+    let (name, first) = (quoted(asked[0]), &asked[0].estimates[0]);
+    let named = match first.mean {
+        _ if asked.len() > 1 => format!(", {}", list(&asked.iter().map(item).collect::<Vec<_>>())),
+        None => format!(", and {}", item(&asked[0])),
+        _ if first.difference == Some(0.0) => format!(", and {name} does not change it"),
+        _ if first.significant == Some(false) => format!(", and {name} does not change it significantly"),
+        Some(mean) => {
+            format!(", and {name} changes it by {}, to {}", first.change_text(metric), metric.format(mean))
+        }
+    };
+    let most = |rows: &[&Row]| {
+        largest(rows.iter().map(|row| &row.estimates[0]), |own| own)
+            .map(|own| (own.difference.map_or(0.0, f64::abs), own.significant.is_none()))
+    };
+    let ((own_size, is_doubtful), other) = (most(asked).unwrap_or_default(), most(others));
+    let is_lost = others.iter().any(|row| row.estimates[0].mean.is_none());
+    let rest = match is_lost || other.is_some_and(|(size, _)| size > own_size) {
+        true => format!("; among the other arms, {}", changes(metric, others, asked.len() + others.len())),
+        false => String::new(),
+    };
+    let doubt = if is_doubtful && !rest.ends_with(ONE_SEED) { ONE_SEED } else { "" };
+    format!("{named}{rest}{doubt}")
+}
+
+/// What some of `count` arms do to a metric that has a value in the base. An arm without a value is never passed over.
+fn changes(metric: &Metric, arms: &[&Row], count: usize) -> String {
     let (valued, lost): (Vec<&Row>, Vec<&Row>) = arms.iter().partition(|row| row.estimates[0].mean.is_some());
     let others = if lost.is_empty() { "" } else { " other" };
     let change = match largest(valued.iter(), |row| &row.estimates[0]) {
         Some(row) => {
             let own = &row.estimates[0];
-            let (which, doubt) = match (own.significant, arms.len()) {
+            let (which, doubt) = match (own.significant, count) {
                 (Some(_), 1) => ("", ""),
                 (Some(_), _) => (" largest significant", ""),
-                (None, 1) => ("", " (one seed, so it may be noise)"),
-                (None, _) => (" largest", " (one seed, so it may be noise)"),
+                (None, 1) => ("", ONE_SEED),
+                (None, _) => (" largest", ONE_SEED),
             };
             let (text, value) = (own.change_text(metric), metric.format(own.mean.unwrap_or_default()));
             // The largest change alone would hide that another arm does nearly as much the other way.
@@ -103,7 +142,7 @@ fn changes(metric: &Metric, arms: &[Row]) -> String {
         count => format!(" and {count} more arms"),
     };
     let lacking =
-        format!("has no value {} with {}{more}", in_words(metric, &first.estimates[0]), quoted(first));
+        format!("it has no value {} with {}{more}", in_words(metric, &first.estimates[0]), quoted(first));
     if valued.is_empty() { lacking } else { format!("{lacking}; {change}") }
 }
 
@@ -160,8 +199,8 @@ mod tests {
         };
         assert_eq!(
             said([100.0, -1.0, 50.0]),
-            "is 100 ms in the base, and has no value (censored) with \"a\"; the largest change is -50 %, to 50.0 ms with \"b\" \
-             (one seed, so it may be noise)."
+            "is 100 ms in the base, and it has no value (censored) with \"a\"; the largest change is -50 %, to 50.0 ms with \
+             \"b\" (one seed, so it may be noise)."
         );
         assert_eq!(
             said([-1.0, 70.0, 50.0]),
@@ -173,6 +212,35 @@ mod tests {
         );
         assert!(!said([100.0, 160.0, 80.0]).contains("whereas"));
         assert_eq!(said([100.0; 3]), "is 100 ms in the base, and no arm changes it.");
+    }
+
+    #[test]
+    fn arms_that_the_question_quotes_come_first_and_hide_no_larger_change() {
+        let said = |question: &str, last: f64| {
+            let arms = [("base", &[100.0][..]), ("a", &[110.0]), ("a, b", &[80.0]), ("c", &[last])];
+            of("mean_build_ms", question, &arms).replace("The mean build time is 100 ms in the base, ", "")
+        };
+        assert_eq!(
+            said("does \"a, b\" help?", 100.0),
+            "and \"a, b\" changes it by -20 %, to 80.0 ms (one seed, so it may be noise)."
+        );
+        assert_eq!(
+            said("does “a” help?", 100.0),
+            "and \"a\" changes it by +10 %, to 110 ms; among the other arms, the largest change is -20 %, to 80.0 ms with \
+             \"a, b\" (one seed, so it may be noise)."
+        );
+        assert_eq!(
+            said("\"a, b\" or \"a\"?", -1.0),
+            "110 ms with \"a\" and 80.0 ms with \"a, b\"; among the other arms, it has no value (censored) with \"c\" (one \
+             seed, so it may be noise)."
+        );
+        assert!(said("a \"c\"?", 100.0).starts_with("and \"c\" does not change it; among"));
+        assert!(said("a \"c\"?", -1.0).starts_with("and without a value (censored) with \"c\"; among"));
+        let noisy = [("base", &[99.0, 100.0, 101.0][..]), ("noisy", &[100.0, 200.0, 300.0][..])];
+        assert!(
+            of("mean_build_ms", "\"noisy\"?", &noisy)
+                .ends_with("\"noisy\" does not change it significantly.")
+        );
     }
 
     #[test]

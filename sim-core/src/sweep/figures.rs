@@ -96,8 +96,8 @@ pub fn all(sweep: &Sweep, merged: &Merged) -> Vec<Figure> {
 
 /// The figures that a report shows: the most informative one of each metric that varies, and at most eight.
 pub(super) fn chosen<'a>(sweep: &Sweep, merged: &Merged, figures: &'a [Figure]) -> Vec<&'a Figure> {
-    let of_metric = |metric: &usize| best(sweep, *metric, figures).filter(|_| varies(merged, *metric));
-    sweep.drawn.iter().filter_map(of_metric).take(FIGURES_MAX).collect()
+    let of_metric = |metric: usize| best(sweep, metric, figures).filter(|_| varies(merged, metric));
+    sweep.ranked().filter_map(of_metric).take(FIGURES_MAX).collect()
 }
 
 /// The figure that says most about a metric.

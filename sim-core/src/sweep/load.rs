@@ -164,6 +164,8 @@ pub struct Sweep {
     /// The estimated cost of one run of each point.
     pub estimates: Vec<Estimate>,
     metrics: Vec<usize>,
+    /// The scenario's `answer`, unless the file names its metrics.
+    answer: Option<usize>,
     scenario_text: String,
     template: Template,
     /// Whether the file or folder specifies `random_numbers`.
@@ -307,7 +309,7 @@ impl Sweep {
         let (base, mut warnings) = template.resolve("base", &[])?;
         let metrics = reading.metrics()?;
         reading.check_columns(&axes)?;
-        let drawn = reading.drawn(!base.rollups.is_empty())?;
+        let (drawn, answer) = reading.drawn(!base.rollups.is_empty())?;
         let (metrics_error, replications_error) = (reading.at("metrics", ""), reading.at("replications", ""));
         let mut sweep = Self {
             path: path.to_owned(),
@@ -332,6 +334,7 @@ impl Sweep {
             warnings: Vec::new(),
             estimates: Vec::new(),
             metrics,
+            answer,
             scenario_text,
             template,
         };
@@ -372,6 +375,17 @@ impl Sweep {
     /// The positions of all its metrics: the built-in ones, and then those that its scenario defines.
     pub fn metrics(&self) -> &[usize] {
         &self.metrics
+    }
+
+    /// The plotted metrics, the most important first. `drawn` keeps the order of the released columns.
+    pub(super) fn ranked(&self) -> impl Iterator<Item = usize> {
+        let answer = self.answer.filter(|metric| self.drawn.contains(metric));
+        answer.into_iter().chain(self.drawn.iter().copied().filter(move |metric| Some(*metric) != answer))
+    }
+
+    /// Whether its scenario asks for this metric.
+    pub(super) fn asks_for(&self, metric: usize) -> bool {
+        self.answer == Some(metric)
     }
 
     /// The text of its scenario at load time.

@@ -54,6 +54,16 @@ const SOME_SLOW: &str = r#"(version: 1, base: "broadcast", run: (blocks: 2, warm
   interventions: [(at: "1 ms", change: Bandwidth(factor: 0.01, of: Nodes(share: "10 %")))])"#;
 
 #[test]
+fn the_sentence_gives_the_bound_as_it_was_typed() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let asked = asked("interventions.0.change.of.share", "arrived_p50 <= 600.4 ms", &[]);
+    let (found, _) = answers(dir.path(), SOME_SLOW, &asked, 1).expect("an answer");
+    let question = Question::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
+    let said = sim_core::sweep::find::sentence::of_limits(&question, &found);
+    assert!(said.starts_with("The highest ") && said.contains(" a block is at most 600.4 ms is "), "{said}");
+}
+
+#[test]
 fn the_median_holds_until_half_of_the_nodes_are_slow() {
     let dir = tempfile::tempdir().expect("a folder");
     let asked = asked("interventions.0.change.of.share", "arrived_p50 <= 600 ms", &[]);

@@ -108,6 +108,12 @@ fn least_cost(fleet: &str, set: &[&str]) -> Optimum {
     let page =
         page::write_optimum(&store, &question, &asked, &optima, "lightcone find", false).expect("a page");
     assert!(std::fs::read_to_string(page).expect("written").contains("that minimises action_cost_gwei"));
+    let mut doubted = optima.clone();
+    doubted[0].notes = vec!["Calls revert. [reverts]".to_owned()];
+    let said = find::sentence::of_optima(&question, &doubted);
+    assert!(said.starts_with("Calls revert in these runs") && said.matches(" revert").count() == 1, "{said}");
+    assert!(said.contains("that minimises the ") && !said.contains("action_cost"), "{said}");
+    assert!(said.ends_with("; read the caveats before quoting this."), "{said}");
     optima.remove(0)
 }
 

@@ -48,6 +48,19 @@ fn every_shipped_scenario_resolves_without_a_warning_and_asks_a_question() {
 }
 
 #[test]
+fn a_shipped_question_quotes_only_arms_and_its_answer_is_no_mere_reference() {
+    for own in sim_core::scenario::shipped::Shipped::all() {
+        let scenario = load(&format!("{}.ron", own.name));
+        let notes = sim_core::scenario::notes::Notes::of(&scenario.comment.join("\n"));
+        for name in notes.question.split('"').skip(1).step_by(2) {
+            assert!(scenario.arms.iter().any(|arm| arm.name == name), "{}: {name}", own.name);
+        }
+        let answer = notes.paragraphs.iter().find_map(|text| text.strip_prefix("Answer: "));
+        assert!(answer.is_some_and(|text| !text.to_lowercase().starts_with("see ")), "{}", own.name);
+    }
+}
+
+#[test]
 fn the_quickstart_means_what_it_says() {
     let scenario = load("quickstart.ron");
     let base = &scenario.base;

@@ -253,3 +253,41 @@ fn the_sentence_names_the_strongest_effects_first_and_says_which_are_not_signifi
         "The p95 time to receive a block is 5.00 ms at the 7 of 8 points at which it has a value."
     );
 }
+
+#[test]
+fn a_sweep_is_about_its_scenarios_answer_unless_it_names_its_metrics() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let read = |answer: &str, metrics: &str| {
+        let scenario = SCENARIO.replace("seed: 1,", &format!("seed: 1, {answer}"));
+        fs::write(folder.path().join("base.ron"), scenario).expect("written");
+        let (path, axes) =
+            (folder.path().join("sweep.ron"), r#"axes: [(path: "nodes.count", values: [20, 30])]"#);
+        fs::write(&path, format!(r#"(version: 1, scenario: "base.ron", {metrics} {axes})"#))
+            .expect("written");
+        Sweep::load(&path, &SweepChanges::default()).unwrap_or_else(|e| panic!("{e}"))
+    };
+    // Only `METRIC` has values.
+    let about = |sweep: &Sweep, values: [Option<f64>; 2]| {
+        let merged = made_up(sweep, |at, r| (r < 1).then_some(values[usize::from(at[0] == "30")]));
+        sim_core::sweep::main_metric(sweep, &merged).map(|metric| metrics::metric(metric).name.as_str())
+    };
+    let (varying, answer) = ([Some(1.0), Some(2.0)], r#"answer: "arrived_p99_ms","#);
+    let (usual, asked) = (read("", ""), read(answer, ""));
+    assert_eq!(about(&asked, varying), Some("arrived_p99_ms"));
+    assert_eq!(asked.drawn[..usual.drawn.len()], usual.drawn, "released columns keep their places");
+    assert_eq!(about(&read(answer, &format!(r#"metrics: ["{METRIC}"],"#)), varying), Some(METRIC));
+}
+
+#[test]
+fn a_metric_that_only_some_points_have_is_not_taken_for_constant() {
+    let mut sweep = cube("");
+    let [constant, partial] =
+        ["arrived_p50_ms", METRIC].map(|name| metrics::position(name).expect("a metric"));
+    sweep.drawn = vec![constant, partial];
+    let mut merged = made_up(&sweep, |at, r| (r < 1).then_some(Some(if at[0] == "20" { 5.0 } else { 0.0 })));
+    for run in merged.points.iter_mut().flat_map(|point| &mut point.runs) {
+        let Outcome::Done { metrics, .. } = &mut run.outcome else { panic!("no run fails") };
+        (metrics[constant], metrics[partial]) = (Some(1.0), metrics[partial].filter(|value| *value > 0.0));
+    }
+    assert_eq!(sim_core::sweep::main_metric(&sweep, &merged), Some(partial));
+}

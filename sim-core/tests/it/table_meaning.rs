@@ -149,3 +149,31 @@ fn cores_of_an_empty_chain_are_said_to_have_no_effect_only_without_a_client() {
     assert!(warnings("hotstuff").contains("execution.cores: has no effect"));
     assert!(warnings("bsc").contains("execution.cores: blocks are empty, so only the lower bound"));
 }
+
+#[test]
+fn remarks_are_those_that_the_answer_does_not_rest_on() {
+    let told = |answer: &str, cores: u32| {
+        let text = format!(
+            r#"(version: 1, {SMALL}, answer: "{answer}", workload: Fill(Transfers), chain: (gas_limit: "1 Mgas"),
+                execution: (algorithm: BlockStm, cores: {cores}), compare: [("more", {{ "execution.cores": 16 }})])"#
+        );
+        let scenario = parse(&text, &[]).unwrap();
+        let runs = replicated::run(&scenario, Probing::Never, NonZeroUsize::MIN, &Monitor::new(2)).unwrap();
+        let parts = sim_core::observe::report::warnings::with_remarks(&runs.analysis).map(|own| own.concat());
+        move |words: &str| parts.each_ref().map(|own| own.contains(words))
+    };
+    let (of_tail, of_median) = (told("verified_p95_ms", 1), told("verified_p50_ms", 16));
+    assert_eq!((of_tail("tail percentiles"), of_median("tail percentiles")), ([true, false], [false, true]));
+    assert_eq!((of_tail("extrapolat"), of_median("extrapolat")), ([true, false], [false, true]));
+}
+
+#[test]
+fn a_node_that_fails_again_before_it_has_caught_up_counts_once() {
+    let changes = [(20_000, "Kill"), (40_000, "Restore"), (40_001, "Kill"), (52_000, "Restore")]
+        .map(|(ms, change)| format!(r#"(at: "{ms} ms", change: {change}(Node(3)))"#));
+    let text = format!("(version: 1, {SMALL}, workload: Empty, interventions: [{}])", changes.join(", "));
+    let steps =
+        sim_core::observe::answer::outage::down_and_behind(&crate::common::uniform::run_text(&text, &[]));
+    let counts: Vec<[u32; 2]> = steps.iter().map(|(_, counts)| *counts).collect();
+    assert_eq!(counts, [[1, 0], [0, 1], [1, 0], [0, 1], [0, 0]], "{steps:?}");
+}

@@ -25,7 +25,8 @@ const MATTERS: f64 = 0.25;
 pub(super) struct Arms {
     scenario: String,
     seeds: u32,
-    /// The columns, the headline first.
+    /// The columns, the headline first. Without any, the sentence and the columns are those that `lightcone run` prints.
+    #[serde(default)]
     metrics: Vec<String>,
     /// `path=value` changes to the scenario.
     #[serde(default)]
@@ -50,6 +51,9 @@ pub(super) struct Stored {
     seeds: Vec<u64>,
     /// By arm, seed and metric.
     values: Vec<Vec<Vec<Result<f64, Missing>>>>,
+    sentence: String,
+    /// The columns that `lightcone run` prints.
+    printed: Vec<String>,
     bottleneck: String,
     digest: String,
     /// The serious warnings of all arms and seeds, in Markdown.
@@ -79,6 +83,8 @@ impl Stored {
             warnings: serious(&sim_core::observe::report::warnings::of_runs(&warned)),
             seeds: found.analysis.table.seeds.clone(),
             values: values.collect(),
+            sentence: found.analysis.sentence(&scenario.comment.join("\n")),
+            printed: found.analysis.table.metrics.iter().map(|name| (*name).to_owned()).collect(),
             bottleneck: format!("{} {}", bottleneck.verdict(), bottleneck.evidence()),
             digest: found.records[0].digest.to_string(),
             plots: figures::all(&found.records)
@@ -104,18 +110,22 @@ impl Stored {
     }
 }
 
-impl Arms {
-    fn metrics(&self) -> Result<Vec<&'static Metric>> {
-        ensure!(!self.metrics.is_empty(), "a table needs a metric");
-        self.metrics
-            .iter()
-            .map(|name| metrics::find(name).with_context(|| format!("no metric {name}")))
-            .collect()
-    }
+fn named(names: &[String]) -> Result<Vec<&'static Metric>> {
+    names.iter().map(|name| metrics::find(name).with_context(|| format!("no metric {name}"))).collect()
+}
 
+/// The cells of a table, with its headings in words.
+fn cells(outcome: &Outcome) -> Vec<Vec<String>> {
+    let mut rows = outcome.cells();
+    rows[0] = outcome.headings();
+    rows
+}
+
+impl Arms {
     fn load(&self, lab: &Lab, more: &[String]) -> Result<Scenario> {
-        let own =
-            [format!("answer={:?}", self.metrics()?[0].name), format!("run.replications={}", self.seeds)];
+        let answer = self.metrics.first().map(|name| format!("answer={name:?}"));
+        let own: Vec<String> =
+            answer.into_iter().chain([format!("run.replications={}", self.seeds)]).collect();
         let changes = Changes { set: [&own, &self.set[..], more].concat(), ..Changes::default() };
         Ok(Scenario::load_with(lab.scenario(&self.scenario), &changes)?)
     }
@@ -141,12 +151,20 @@ impl Arms {
             let known = || format!("no plot {name}; there are {:?}", stored.plots.keys());
             files.push((file.clone(), stored.plots.get(name).with_context(known)?.clone()));
         }
-        let outcome = stored.outcome(&scenario, &self.metrics()?);
-        let bottleneck = if self.no_probes { String::new() } else { format!("{}\n\n", stored.bottleneck) };
+        let is_as_printed = self.metrics.is_empty();
+        let outcome =
+            stored.outcome(&scenario, &named(if is_as_printed { &stored.printed } else { &self.metrics })?);
+        let sentence = if is_as_printed { format!("{}\n\n", stored.sentence) } else { String::new() };
+        let bottleneck = match outcome.metrics.first().and_then(|name| outcome.metric(name)) {
+            Some(own) if !self.no_probes => {
+                format!("{}\n\n", stored.bottleneck.replace(own.name, &format!("the {}", own.label)))
+            }
+            _ => String::new(),
+        };
         let changes: String = self.set.iter().map(|change| format!(" with `{change}`")).collect();
         Ok(format!(
-            "{}\n{bottleneck}{} For `{}`{changes}, the base's digest with seed {} is `{}`.{}",
-            markdown(outcome.cells()),
+            "{sentence}{}\n{bottleneck}{} For `{}`{changes}, the base's digest with seed {} is `{}`.{}",
+            markdown(cells(&outcome)),
             outcome.precision(),
             self.scenario,
             stored.seeds[0],
@@ -177,8 +195,9 @@ impl Arms {
         arms.extend(uncertain.map(|own| Plan { name: own.name, ..own.plan }));
         scenario.arms = arms;
 
-        let outcome = Stored::of(lab, &scenario, Probing::Never)?.outcome(&scenario, &self.metrics()?[..1]);
-        let (mut rows, base) = (outcome.cells(), outcome.arms[0].estimates[0].mean);
+        let headline = named(self.metrics.get(..1).context("assumptions need a metric")?)?;
+        let outcome = Stored::of(lab, &scenario, Probing::Never)?.outcome(&scenario, &headline);
+        let (mut rows, base) = (cells(&outcome), outcome.arms[0].estimates[0].mean);
         "assumption".clone_into(&mut rows[0][0]);
         for (row, arm) in rows[1..].iter_mut().zip(&outcome.arms).skip(1) {
             let change = arm.estimates[0].difference.zip(base);

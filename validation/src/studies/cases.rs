@@ -88,11 +88,13 @@ impl Cases {
     pub fn table(&self, lab: &Lab) -> Result<String> {
         let headings = self.columns.iter().map(|(name, _)| name.clone());
         let mut rows = vec![[String::new()].into_iter().chain(headings).collect::<Vec<_>>()];
+        let mut label = "";
         for row in &self.rows {
             let (mut cells, base) =
                 (vec![row.0.clone()], scenario(lab, &self.source(row), 1, &self.row(row, &[]))?.base);
             let metric = metrics::of_model(&base).into_iter().find(|own| own.name == self.metric);
             let metric = metric.with_context(|| format!("no metric {}", self.metric))?;
+            label = metric.label;
             for case in self.row(row, &[]) {
                 let text = |runs: Vec<Values>| Estimate::of(metric, &runs, None).text(metric);
                 cells.push(
@@ -104,7 +106,7 @@ impl Cases {
         let changes: Vec<String> = self.set.iter().map(|change| format!("`{change}`")).collect();
         let with = if changes.is_empty() { String::new() } else { format!(" with {}", changes.join(", ")) };
         Ok(format!(
-            "{}\nEach cell gives the mean of `{}` over {} seeds with its 95 % confidence interval. The scenario is {}{with}.",
+            "{}\nEach cell gives the {label} (`{}`), as the mean over {} seeds with its 95 % confidence interval. The scenario is {}{with}.",
             markdown(rows),
             self.metric,
             self.seeds,

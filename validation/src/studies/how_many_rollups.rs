@@ -6,6 +6,7 @@ use super::{Files, Lab, table};
 use anyhow::{Result, bail};
 use serde::Deserialize;
 use sim_core::observe::format::{count, three_digits};
+use sim_core::observe::metrics::{self, Missing};
 use sim_core::observe::saturation::RollupBottleneck;
 use sim_core::scenario::plan::Plan;
 use sim_core::scenario::{Changes, Scenario};
@@ -75,19 +76,26 @@ impl Fewest {
         }
     }
 
-    /// One of the costs with its interval, in units of `unit_gwei`.
-    fn cost(&self, part: usize, unit_gwei: f64) -> String {
-        let written = |gwei: f64| three_digits(gwei / unit_gwei);
-        match self.costs.get(part).map(|cost| cost.value) {
+    /// One of the costs with its interval.
+    fn cost(&self, part: usize) -> String {
+        let Some(cost) = self.costs.get(part) else { return String::new() };
+        match cost.bounds {
+            Some(own) => metrics::at(cost.metric).format_interval(own.mean, own.ends),
+            None => cost.value.err().map_or("", Missing::word).to_owned(),
+        }
+    }
+
+    /// The cost of an action in the unit of the CSV file's column.
+    fn cost_micro_eth(&self) -> String {
+        let written = |gwei: f64| three_digits(gwei / 1e3);
+        match self.costs.first().map(|cost| cost.value) {
             Some(Ok(cost)) => format!("{} ± {}", written(cost.mean), written(cost.half.unwrap_or(0.0))),
-            Some(Err(reason)) => reason.word().to_owned(),
-            None => String::new(),
+            _ => self.cost(0),
         }
     }
 
     fn row(&self, name: &str) -> Vec<String> {
-        let costs =
-            [(0, 1e3), (1, 1.0), (2, 1.0), (3, 1e3), (4, 1.0)].map(|(part, unit)| self.cost(part, unit));
+        let costs = (0..SHOWN.len()).map(|part| self.cost(part));
         [name.to_owned(), self.number(), self.cause.clone()].into_iter().chain(costs).collect()
     }
 }
@@ -96,11 +104,11 @@ const COLUMNS: [&str; 8] = [
     "",
     "fewest rollups",
     "bottleneck with fewer",
-    "cost per action, µETH",
-    "gas, gwei",
-    "L1 data, gwei",
-    "pool fees and slippage, µETH",
-    "waiting, gwei",
+    "cost per action",
+    "gas",
+    "L1 data",
+    "pool fees and slippage",
+    "waiting",
 ];
 
 /// The changes that make these cases the arms of the scenario.
@@ -235,7 +243,7 @@ impl RollupMap {
                     "{demand},{speed},{mbps},{},\"{}\",{}\n",
                     own.number(),
                     own.cause,
-                    own.cost(0, 1e3)
+                    own.cost_micro_eth()
                 );
             }
             maps.push((format!("{} tx/s", count(demand)), found));

@@ -83,13 +83,13 @@ impl Swept {
                 let values = others.iter().zip(sweep.points[points[0].point].values.iter().flatten());
                 let place: String =
                     values.map(|(axis, value)| format!(", `{}` {}", axis.name, value.label)).collect();
-                let name = format!("{}{place}", metrics::metric(metric).name);
+                let name = format!("{}{place}", sim_core::observe::metrics::at(metric).label);
                 rows.push([name].into_iter().chain(points.iter().map(text)).collect());
             }
         }
         let changes: String = self.set.iter().map(|change| format!(" with `{change}`")).collect();
         Ok(format!(
-            "{}\nThe values are means over {} seeds of the sweep `{}`{changes}, ± their 95 % confidence intervals.{}",
+            "{}\nThe values are means over {} seeds of the sweep `{}`{changes}, with their 95 % confidence intervals.{}",
             markdown(rows),
             self.seeds,
             self.sweep,

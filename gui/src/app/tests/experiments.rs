@@ -192,6 +192,14 @@ fn the_question_is_typed_into_the_form_and_rollups_have_their_names() {
     window.key_press(Key::Enter);
     window.run_steps(2);
     assert_eq!(text(&window), TINY.replace("is it tiny?", "Is it small?"));
+    window.get_by_role_and_label(Role::TextInput, "Question").click();
+    window.run_steps(2);
+    window.key_press_modifiers(Modifiers::COMMAND, Key::A);
+    window.get_by_role_and_label(Role::TextInput, "Question").type_text("Is it kept?");
+    window.run_steps(2);
+    window.key_press_modifiers(Modifiers::COMMAND, Key::S);
+    window.run_steps(2);
+    assert!(text(&window).contains("Is it kept?"), "saving takes what is still being typed");
     let rows =
         crate::form::rows::of(r#"(version: 1, rollups: [Fleet(), Fleet(name: "new")])"#).expect("rows");
     assert_eq!(crate::form::rows::named(&rows, "rollups.1.block"), "rollups.1.block (new)");

@@ -137,6 +137,18 @@ fn all_plots_are_written_as_drawings_and_numbers() {
     let nodes = std::fs::read_to_string(folder.join("nodes.csv")).expect("written");
     assert_eq!(nodes.lines().count(), 61, "a line a node, and the names of the columns");
     assert!(window.state().notices.list().iter().any(|n| n.text.starts_with("Saved ")));
+    for node in [None, Some(7)] {
+        window.state_mut().session.selection.choose_node(node);
+        until(&mut window, "it is described", |app| {
+            app.session.snapshot().node.as_ref().map(|own| own.node) == node
+        });
+        for tab in ["inspector", "network"] {
+            window.state_mut().reveal(tab);
+            window.run_steps(3);
+        }
+        window.state_mut().export_all();
+    }
+    assert_legible(&folder);
     std::fs::remove_dir_all(&folder).expect("it was made here");
 }
 

@@ -74,6 +74,15 @@ fn two_folders_are_compared_under_their_names() {
     super::answers::screenshot(&mut window, "two-runs");
     let digest = |folder: usize| window.state().results.folders[folder].runs.digests[0].clone();
     assert_eq!(digest(0), digest(1), "the same scenario");
+    for (folder, name) in [(one, "one.results: base"), (other, "other.results: base")] {
+        window.state_mut().results.shown = Some(folder);
+        window.run_steps(3);
+        assert_eq!(
+            window.get_by_label("First run").value().as_deref(),
+            Some(name),
+            "the pair follows the page"
+        );
+    }
 }
 
 #[test]

@@ -101,6 +101,7 @@ fn all_views_of_rollups_leave_the_window() {
         };
         assert!(read("svg").contains("</svg>"), "{stem}");
         assert!(read("csv").lines().count() > 2, "{stem}: {}", read("csv"));
+        assert_legible(&folder);
     }
 }
 

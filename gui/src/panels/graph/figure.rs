@@ -2,7 +2,7 @@
 
 use super::{Directions, Graph, horizon_ns};
 use crate::change::region_name;
-use crate::export::Exportable;
+use crate::export::{Exportable, Labels};
 use crate::panels::map::Stage;
 use crate::session::Session;
 use crate::session::ways::Ways;
@@ -58,11 +58,11 @@ impl Exportable for Graph {
         let snapshot = session.snapshot();
         let shown_ns = session.shown_ns();
         let horizon_ns = horizon_ns(block, shown_ns.saturating_sub(block.published_ns));
-        let mut canvas = Canvas::new(
+        let mut canvas = Canvas::column(
             &format!("Light cone of block {}", block.height),
             "Distance from the centre: time since publication; direction: region, west on the left",
         );
-        let (middle, rim) = ((paper::WIDTH / 2.0, canvas.top + 340.0), 300.0);
+        let (middle, rim) = ((paper::COLUMN_WIDTH / 2.0, canvas.top + 155.0), 122.0);
         for ring in 1..=4 {
             let radius = rim * f64::from(ring) / 4.0;
             let circle: Vec<(f64, f64)> = (0..=72)
@@ -88,28 +88,31 @@ impl Exportable for Graph {
         for node in &there {
             let sender = session.state(*node).map(|s| s.sender).filter(|s| *s != NO_SENDER);
             if let Some(sender) = sender.filter(|s| session.state(*s).is_some()) {
-                canvas.svg.line(place(sender), place(*node), paper::AXIS, 0.35, "");
+                canvas.svg.line(place(sender), place(*node), paper::AXIS, 0.25, "");
             }
         }
         for node in &there {
             let stage = session.state(*node).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
             let colour = theme::hex(stage.colour(&theme::LIGHT));
-            canvas.svg.circle(place(*node), 2.6, &colour, 1.0, &format!("node {node}: {}", stage.name()));
+            canvas.svg.circle(place(*node), 1.6, &colour, 1.0, &format!("node {node}: {}", stage.name()));
         }
-        for (region, angle, _) in directions.sectors.iter().filter(|(_, _, half)| *half > 0.07) {
+        let mut labels = Labels::default();
+        let mut sectors = directions.sectors.clone();
+        sectors.sort_by(|a, b| b.2.total_cmp(&a.2));
+        for (region, angle, _) in &sectors {
             let direction = Vec2::angled(*angle);
             let at = (
-                middle.0 + f64::from(direction.x) * (rim + 12.0),
-                middle.1 + f64::from(direction.y) * (rim + 12.0),
+                middle.0 + f64::from(direction.x) * (rim + 8.0),
+                middle.1 + f64::from(direction.y) * (rim + 8.0),
             );
             let anchor = match direction.x {
                 x if x > 0.35 => Anchor::Start,
                 x if x < -0.35 => Anchor::End,
                 _ => Anchor::Middle,
             };
-            canvas.svg.text((at.0, at.1 + 4.0), TextStyle::NOTE.at(anchor), &region_name(plan, *region));
+            labels.add(&mut canvas, (at.0, at.1 + 4.0), anchor, &region_name(plan, *region));
         }
-        canvas.top += 680.0;
+        canvas.top += 300.0;
         Some(canvas.finish(8.0, "The arrival time of a block at every node."))
     }
 }

@@ -110,7 +110,7 @@ pub fn numbers(way: &[(Cause, Step)], slot_start_ns: u64) -> DataTable {
 pub fn drawing(way: &[(Cause, Step)], block: &BlockSummary, node: u32) -> Option<String> {
     let ((_, first), (_, last)) = (way.first()?, way.last()?);
     let total = format::duration(last.end_ns - first.start_ns);
-    let mut canvas = Canvas::new(
+    let mut canvas = Canvas::column(
         &format!("How block {} reached node {node}", block.height),
         &format!("{total} from the start of slot {}", block.key.slot),
     );

@@ -61,7 +61,7 @@ impl Exportable for Map {
         let since = format::duration(session.shown_ns().saturating_sub(block.slot_start_ns));
         let executes = snapshot.regions.iter().any(|r| r.executed > 0);
         let what = if executes { "executed" } else { "received" };
-        let mut canvas = Canvas::new(
+        let mut canvas = Canvas::column(
             &format!("Block {} by region", block.height),
             &format!(
                 "{since} into slot {}: share of each region's nodes that have {what} it",
@@ -80,7 +80,7 @@ impl Exportable for Map {
                 note: format!("{} nodes, {}", format::count(progress.nodes.into()), format::percent(share)),
                 latitude: region.latitude_mdeg as f64 / 1e3,
                 longitude: region.longitude_mdeg as f64 / 1e3,
-                radius: 3.0 + 13.0 * (f64::from(progress.nodes) / f64::from(most)).sqrt(),
+                radius: 2.0 + 8.0 * (f64::from(progress.nodes) / f64::from(most)).sqrt(),
                 colour: paper::sequential(share),
             });
         }

@@ -2,14 +2,15 @@
 
 use super::{Cx, Stand};
 use crate::change::region_name;
+use crate::export::Labels;
 use crate::format;
 use crate::paint::{Dots, Strokes};
 use crate::panels::map::{Stage, link_tip, tip, to_segment};
 use crate::session::Session;
 use crate::theme::{self, size};
 use eframe::egui::{Align2, FontId, Pos2, Rect, Stroke, Ui, Vec2, pos2, vec2};
-use sim_core::observe::plot::canvas::{Canvas, MARGIN};
-use sim_core::observe::plot::svg::{Anchor, TextStyle};
+use sim_core::observe::plot::canvas::Canvas;
+use sim_core::observe::plot::svg::Anchor;
 use sim_core::observe::plot::table::{Cell, DataTable};
 use sim_core::observe::plot::theme as paper;
 use sim_core::simulation::snapshot::{LinkLoad, Load};
@@ -225,19 +226,22 @@ pub fn numbers(session: &Session, node: u32) -> Option<DataTable> {
 
 pub fn drawing(session: &Session, node: u32) -> Option<String> {
     let plan = session.plan()?;
-    let mut canvas = Canvas::new(
+    let mut canvas = Canvas::column(
         &format!("Node {node} and its peers"),
-        "Near: peers in its mesh; blue: sent the block here; green: received it from here",
+        "Near: peers in its mesh; blue: sent the block here; green: received it from here. A node's colour is the block's stage there.",
     );
-    let (middle, reach) = ((paper::WIDTH / 2.0, canvas.top + 290.0), (300.0, 250.0));
+    let (middle, reach) = ((paper::COLUMN_WIDTH / 2.0, canvas.top + 160.0), (150.0, 140.0));
     let shown_ns = session.shown_ns();
     let colour = |n: u32| {
         let stage = session.state(n).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
         theme::hex(stage.colour(&theme::LIGHT))
     };
-    for peer in peers(session, node) {
-        let at = (middle.0 + f64::from(peer.at.x) * reach.0, middle.1 + f64::from(peer.at.y) * reach.1);
-        let line = match &peer {
+    let place =
+        |peer: &Peer| (middle.0 + f64::from(peer.at.x) * reach.0, middle.1 + f64::from(peer.at.y) * reach.1);
+    let mut peers = peers(session, node);
+    for peer in &peers {
+        let at = place(peer);
+        let line = match peer {
             p if p.came => theme::LIGHT.accent,
             p if p.went => theme::LIGHT.good,
             p if p.mesh => theme::LIGHT.faint,
@@ -245,17 +249,16 @@ pub fn drawing(session: &Session, node: u32) -> Option<String> {
         };
         canvas.svg.line(middle, at, &theme::hex(line), if peer.came || peer.went { 2.4 } else { 1.0 }, "");
         let region = region_name(plan, peer.region);
-        canvas.svg.circle(at, 6.0, &colour(peer.node), 1.0, &format!("node {}, {region}", peer.node));
-        let (anchor, shift) = if peer.at.x < 0.0 { (Anchor::End, -10.0) } else { (Anchor::Start, 10.0) };
-        let text = format!("{} {region}", peer.node);
-        canvas.svg.text((at.0 + shift, at.1 + 4.0), TextStyle::NOTE.at(anchor), &text);
+        canvas.svg.circle(at, 4.0, &colour(peer.node), 1.0, &format!("node {}, {region}", peer.node));
     }
-    canvas.svg.circle(middle, 10.0, &colour(node), 1.0, &format!("node {node}"));
-    canvas.svg.text(
-        (MARGIN, canvas.top + 16.0),
-        TextStyle::NOTE,
-        "Node colour: the block's stage at that node.",
-    );
-    canvas.top += 580.0;
+    canvas.svg.circle(middle, 8.0, &colour(node), 1.0, &format!("node {node}"));
+    let mut labels = Labels::default();
+    peers.sort_by_key(|peer| (!peer.came, !peer.went));
+    for peer in peers.iter().filter(|peer| peer.came || peer.went || peer.mesh) {
+        let (anchor, shift) = if peer.at.x < 0.0 { (Anchor::End, -7.0) } else { (Anchor::Start, 7.0) };
+        let (at, text) = (place(peer), format!("{} {}", peer.node, region_name(plan, peer.region)));
+        labels.add(&mut canvas, (at.0 + shift, at.1 + 4.0), anchor, &text);
+    }
+    canvas.top += 310.0;
     Some(canvas.finish(8.0, "A node and its peers."))
 }

@@ -2,6 +2,7 @@
 
 use super::{Cx, Stand};
 use crate::change::region_name;
+use crate::export::Labels;
 use crate::format;
 use crate::paint::{Dots, Strokes, on_arc};
 use crate::panels::map::{Stage, tip};
@@ -9,7 +10,7 @@ use crate::session::Session;
 use crate::theme::{self, size};
 use eframe::egui::{Align2, Color32, FontId, Pos2, Stroke, Ui, Vec2, pos2};
 use sim_core::observe::plot::canvas::Canvas;
-use sim_core::observe::plot::svg::{Anchor, TextStyle};
+use sim_core::observe::plot::svg::Anchor;
 use sim_core::observe::plot::table::{Cell, DataTable};
 use sim_core::observe::plot::theme as paper;
 use sim_core::scenario::plan::Plan;
@@ -237,9 +238,9 @@ impl Whole {
         Some(table)
     }
 
-    pub fn drawing(&self) -> Option<String> {
-        let mut canvas = Canvas::new("Network topology", &self.title());
-        let (middle, reach) = ((paper::WIDTH / 2.0, canvas.top + 300.0), 250.0);
+    pub fn drawing(&self, plan: &Plan) -> Option<String> {
+        let mut canvas = Canvas::column("Network topology", &self.title());
+        let (middle, reach) = ((paper::COLUMN_WIDTH / 2.0, canvas.top + 165.0), 105.0);
         let at = |v: Vec2| (middle.0 + f64::from(v.x) * reach, middle.1 + f64::from(v.y) * reach);
         let most = self.links.iter().filter(|((a, b), _)| a != b).map(|(_, n)| *n).max().unwrap_or(1);
         for ((a, b), count) in self.links.iter().filter(|((a, b), _)| a != b) {
@@ -247,12 +248,15 @@ impl Whole {
             let [from, to] = [*a, *b].map(|r| Pos2::ZERO + self.region(r).0);
             let arc: Vec<(f64, f64)> =
                 (0..=12).map(|i| at(on_arc(from, to, 0.15, i as f32 / 12.0).to_vec2())).collect();
-            canvas.svg.polyline(&arc, paper::AXIS, 0.4 + 5.0 * share, "");
+            canvas.svg.polyline(&arc, paper::AXIS, 0.3 + 2.5 * share, "");
         }
-        for (position, (region, nodes)) in self.regions.iter().enumerate() {
-            let (direction, radius) = self.region(position);
+        let mut labels = Labels::default();
+        let mut regions: Vec<_> = self.regions.iter().enumerate().collect();
+        regions.sort_by_key(|(_, (_, nodes))| std::cmp::Reverse(nodes.len()));
+        for (position, (region, nodes)) in regions {
+            let ((direction, radius), name) = (self.region(position), region_name(plan, *region));
             let colour = theme::hex(theme::LIGHT.accent);
-            let tip = format!("region {region}: {} nodes", nodes.len());
+            let tip = format!("{name}: {} nodes", nodes.len());
             canvas.svg.circle(at(direction), f64::from(radius) * reach, &colour, 1.0, &tip);
             let label = at(direction * (1.06 + radius));
             let anchor = match direction.x {
@@ -260,13 +264,9 @@ impl Whole {
                 x if x < -0.3 => Anchor::End,
                 _ => Anchor::Middle,
             };
-            canvas.svg.text(
-                (label.0, label.1 + 4.0),
-                TextStyle::NOTE.at(anchor),
-                &format!("{} nodes", nodes.len()),
-            );
+            labels.add(&mut canvas, (label.0, label.1 + 4.0), anchor, &name);
         }
-        canvas.top += 610.0;
+        canvas.top += 325.0;
         Some(canvas.finish(8.0, "The network by region, with the number of links between regions."))
     }
 }

@@ -70,7 +70,10 @@ impl Chooser {
                 let name_of = |at: usize| runs[at].0.name_of(runs[at].1);
                 let combo = ComboBox::from_id_salt(name).selected_text(name_of(*own)).width(290.0);
                 let combo = combo.show_index(ui, own, runs.len(), name_of);
-                combo.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, name));
+                combo.widget_info(|| WidgetInfo {
+                    current_text_value: Some(name_of(*own)),
+                    ..WidgetInfo::labeled(Role::ComboBox, true, name)
+                });
             }
         });
         if known != Some(chosen) {

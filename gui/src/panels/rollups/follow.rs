@@ -351,7 +351,7 @@ pub fn numbers(tx: &Story) -> DataTable {
 
 pub fn drawing(tx: &Story) -> Option<String> {
     let start_ns = tx.steps.first()?.at_ns;
-    let mut canvas = Canvas::new(&tx.title, "Time since the previous step; in brackets: since submission");
+    let mut canvas = Canvas::column(&tx.title, "Time since the previous step; in brackets: since submission");
     let mut before_ns = start_ns;
     let rows = tx.steps.iter().skip(1).map(|step| {
         let took_ns = step.at_ns - std::mem::replace(&mut before_ns, step.at_ns);

@@ -25,7 +25,7 @@ pub const FONT: &str = "Inter, 'Helvetica Neue', Arial, 'DejaVu Sans', sans-seri
 /// Width of a figure that spans a page, user units.
 pub const WIDTH: f64 = 880.0;
 /// Width of a figure for one column of a paper, or for a phone.
-pub(crate) const COLUMN_WIDTH: f64 = 460.0;
+pub const COLUMN_WIDTH: f64 = 460.0;
 /// Size of a figure's title.
 pub const TITLE_SIZE: f64 = 18.0;
 /// Size of labels.

@@ -63,19 +63,23 @@ impl Optimum {
 
     /// The answer in one clause.
     pub fn in_words(&self, question: &Question) -> String {
+        match self.winner().zip(self.best_value(question)) {
+            Some((best, value)) => {
+                format!("{}{value}, with {}", super::figures::caveat(&self.notes), best.goal)
+            }
+            None => self.best.clone().err().unwrap_or_default(),
+        }
+    }
+
+    /// The best value, with the range of those that may be as good.
+    pub(super) fn best_value(&self, question: &Question) -> Option<String> {
         let written = |value: u64| question.written(value as f64);
-        let (Some(best), Some([least, greatest])) = (self.winner(), self.plausible()) else {
-            return self.best.clone().err().unwrap_or_default();
-        };
-        let others = match least == greatest {
-            true => String::new(),
-            false => format!(
-                " (not significantly better than some values from {} to {})",
-                written(least),
-                written(greatest)
-            ),
-        };
-        format!("{}{}{others}, with {}", super::figures::caveat(&self.notes), written(best.value), best.goal)
+        let (best, [least, greatest]) = (written(self.winner()?.value), self.plausible()?);
+        if least == greatest {
+            return Some(best);
+        }
+        let [least, greatest] = [least, greatest].map(written);
+        Some(format!("{best} (not significantly better than some values from {least} to {greatest})"))
     }
 }
 

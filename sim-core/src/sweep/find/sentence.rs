@@ -1,6 +1,6 @@
 //! The answer of a search in one sentence.
 
-use super::figures::{asked, caveat, in_words, open_in_words};
+use super::figures::{caveat, in_words, open_in_words};
 use super::optimum::Optimum;
 use super::question::{Cell, Question};
 use super::{Answer, Limit, caveats};
@@ -9,16 +9,20 @@ use crate::observe::bottleneck::NONE;
 use crate::observe::metrics as registry;
 use crate::observe::saturation::RollupBottleneck;
 
-/// The limit with its interval and its bottleneck, or the lowest and the highest of several limits.
-pub fn of_limits(question: &Question, answers: &[Answer]) -> String {
+/// The conditions of a question in words.
+fn conditions(question: &Question) -> String {
     let condition = |own: &super::condition::Condition| {
         let (metric, side) = (registry::at(own.metric), if own.is_most { "most" } else { "least" });
         // As it was typed, because a rounded bound would be another question.
         let bound = own.text.rsplit(['=', '<', '>']).next().unwrap_or_default().trim();
         format!("the {} is at {side} {bound}", metric.label)
     };
-    let conditions: Vec<String> = question.until.iter().map(condition).collect();
-    let subject = format!("{} with which {}", question.path, conditions.join(" and "));
+    question.until.iter().map(condition).collect::<Vec<_>>().join(" and ")
+}
+
+/// The limit with its interval and its bottleneck, or the lowest and the highest of several limits.
+pub fn of_limits(question: &Question, answers: &[Answer]) -> String {
+    let subject = format!("{} with which {}", question.path, conditions(question));
     let found: Vec<(&Answer, &Limit)> =
         answers.iter().filter_map(|own| Some((own, own.limit.as_ref().ok()?))).collect();
     let Some((_, limit)) = found.first() else {
@@ -52,12 +56,21 @@ pub fn of_optima(question: &Question, optima: &[Optimum]) -> String {
     let best = |own: &Optimum| own.winner().map(|best| best.value as f64);
     let values: Vec<_> =
         optima.iter().filter_map(|own| Some((best(own)?, &own.cell, question.written(best(own)?)))).collect();
+    let Some(goal) = question.goal else { return "The search had no metric to optimise.".to_owned() };
+    let (metric, verb) = (registry::at(goal.metric), if goal.is_minimum { "minimises" } else { "maximises" });
+    let under = if question.until.is_empty() { "" } else { " while " };
+    let subject =
+        format!("{} that {verb} the {}{under}{}", question.path, metric.label, conditions(question));
+    let alone = |only: &Optimum| {
+        let (value, own) = (only.best_value(question)?, only.winner()?.goal.bounds?);
+        Some(format!("is {value}, which gives {}", metric.format_interval(own.mean, own.ends)))
+    };
     let result = match optima {
-        _ if values.is_empty() => return format!("The search found no {}.", asked(question)),
-        [only] => format!("is {}", only.in_words(question)),
+        _ if values.is_empty() => return format!("The search found no {subject}."),
+        [only] => alone(only).unwrap_or_else(|| among(question, values, 1)),
         _ => among(question, values, optima.len()),
     };
-    with_caveats(&format!("the {} {result}", asked(question)), optima.iter().flat_map(|own| &own.notes))
+    with_caveats(&format!("the {subject} {result}"), optima.iter().flat_map(|own| &own.notes))
 }
 
 /// The range of the values that some of so many searches found, each given with its cell and in words.

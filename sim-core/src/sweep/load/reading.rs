@@ -77,18 +77,21 @@ impl Reading<'_> {
         })
     }
 
-    /// The metrics that the file names, or else those that the scenario defines and the usual ones.
-    pub(super) fn drawn(&self, has_rollups: bool) -> Result<Vec<usize>, ScenarioError> {
+    /// The metrics that the file names. Without any, those that the scenario defines, the usual ones and its `answer`, which is
+    /// also returned by itself.
+    pub(super) fn drawn(&self, has_rollups: bool) -> Result<(Vec<usize>, Option<usize>), ScenarioError> {
         if let Some(names) = &self.spec.metrics {
-            return names.iter().map(|name| self.metric("metrics", name)).collect();
+            return Ok((
+                names.iter().map(|name| self.metric("metrics", name)).collect::<Result<_, _>>()?,
+                None,
+            ));
         }
         let usual = if has_rollups { DRAWN_OF_ROLLUPS } else { DRAWN };
-        Ok(self
-            .metrics()?
-            .into_iter()
-            .skip(metrics::count())
-            .chain(usual.into_iter().filter_map(metrics::position))
-            .collect())
+        let defined = self.metrics()?.into_iter().skip(metrics::count());
+        let mut drawn: Vec<usize> = defined.chain(usual.into_iter().filter_map(metrics::position)).collect();
+        let answer = self.template.answer()?.map(|name| self.metric("answer", name)).transpose()?;
+        drawn.extend(answer.filter(|metric| !drawn.contains(metric)));
+        Ok((drawn, answer))
     }
 
     pub(super) fn replications(&self) -> Result<Replications, ScenarioError> {

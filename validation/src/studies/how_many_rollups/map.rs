@@ -8,7 +8,7 @@ use sim_core::observe::saturation::RollupBottleneck;
 
 const ROW: f64 = 42.0;
 /// Room for the names of the rows.
-const NAMES: f64 = 170.0;
+const NAMES: f64 = 90.0;
 
 fn colour(bottleneck: Option<RollupBottleneck>) -> &'static str {
     match bottleneck {
@@ -23,9 +23,10 @@ pub(super) fn svg(axes: &RollupMap, maps: &[(String, Vec<Fewest>)]) -> String {
     let RollupMap { seeds, speeds, bandwidths, .. } = axes;
     let title = "The fewest rollups that serve a demand, and what an action costs their users";
     let subtitle = format!(
-        "Serial execution, enough blobs, {seeds} seeds, 95 % confidence intervals. The colour is the bottleneck with one rollup fewer."
+        "Serial execution, enough blobs, {seeds} seeds, 95 % confidence intervals. Each row has another downlink of the followers. \
+         The colour is the bottleneck with one rollup fewer."
     );
-    let mut canvas = Canvas::new(title, &subtitle);
+    let mut canvas = Canvas::column(title, &subtitle);
     // Sequencers and followers execute the same blocks, and share a colour.
     let merged =
         |own| if own == RollupBottleneck::FollowerExecution { RollupBottleneck::Sequencer } else { own };
@@ -44,7 +45,7 @@ pub(super) fn svg(axes: &RollupMap, maps: &[(String, Vec<Fewest>)]) -> String {
     };
     canvas.legend(&found.into_iter().map(item).collect::<Vec<_>>());
     let left = MARGIN + NAMES;
-    let width = (theme::WIDTH - MARGIN - left) / speeds.len() as f64;
+    let width = (theme::COLUMN_WIDTH - MARGIN / 2.0 - left) / speeds.len() as f64;
     let middle = |column: usize| left + width * (column as f64 + 0.5);
     for (demand, cells) in maps {
         let top = canvas.top + 32.0;
@@ -61,7 +62,7 @@ pub(super) fn svg(axes: &RollupMap, maps: &[(String, Vec<Fewest>)]) -> String {
             canvas.svg.text(
                 (left - 10.0, y + 25.0),
                 TextStyle::NOTE.at(Anchor::End),
-                &format!("followers at {mbps} Mbit/s"),
+                &format!("{mbps} Mbit/s"),
             );
             for (column, cell) in cells.iter().enumerate() {
                 let area = (left + width * column as f64, y, width - 2.0, ROW - 2.0);
@@ -69,11 +70,7 @@ pub(super) fn svg(axes: &RollupMap, maps: &[(String, Vec<Fewest>)]) -> String {
                 let light = |style: TextStyle| style.at(Anchor::Middle).colour(theme::BACKGROUND);
                 canvas.svg.text((middle(column), y + 17.0), light(TextStyle::LABEL.bold()), &cell.number());
                 if cell.count.is_some() {
-                    canvas.svg.text(
-                        (middle(column), y + 33.0),
-                        light(TextStyle::NOTE),
-                        &format!("{} µETH", cell.cost(0, 1e3)),
-                    );
+                    canvas.svg.text((middle(column), y + 33.0), light(TextStyle::NOTE), &cell.cost(0));
                 }
             }
         }
