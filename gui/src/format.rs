@@ -74,7 +74,8 @@ pub fn prose(text: &str) -> String {
 
 /// [`prose`] of one of the simulator's messages, with settings in place of command-line flags.
 pub fn advice(text: &str) -> String {
-    const SETTINGS: [(&str, &str); 6] = [
+    const SETTINGS: [(&str, &str); 7] = [
+        ("`--longer-by`, ", ""),
         ("`--set ", "`"),
         ("(`--replications ", "(`"),
         ("`--replications 5`", "raising `run.replications`"),

@@ -39,7 +39,7 @@ fn sentence(table: &Outcome, bottleneck: &Bottleneck, comment: &str) -> Option<S
         arms.iter().partition(|row| question.contains(&format!("\"{}\"", row.arm)));
     let result = match own.mean {
         _ if arms.is_empty() => value,
-        None => format!("{value} in the base, {}", without_base(metric, arms)),
+        None => format!("{value} in the base, {}", without_base(metric, arms, &asked)),
         _ if asked.is_empty() => format!("{value} in the base, and {}", changes(metric, &others, arms.len())),
         _ => format!("{value} in the base{}", asked_for(metric, &asked, &others)),
     };
@@ -75,21 +75,27 @@ pub(crate) fn largest<T>(
     counting.reduce(|best, own| if size(&own) > size(&best) { own } else { best })
 }
 
+/// An arm's value and its name.
+fn item(metric: &Metric, row: &Row) -> String {
+    let own = &row.estimates[0];
+    let lacks = if own.mean.is_some() { "" } else { "without a value " };
+    let is_noise = own.significant == Some(false) && own.difference != Some(0.0);
+    let noise = if is_noise { " (not significantly different from the base)" } else { "" };
+    format!("{lacks}{} with {}{noise}", in_words(metric, own), quoted(row))
+}
+
 /// What the arms that the question names do to the metric. The `others` follow if one of them does more, or has no value.
 fn asked_for(metric: &Metric, asked: &[&Row], others: &[&Row]) -> String {
-    let item = |row: &&Row| {
-        let own = &row.estimates[0];
-        let lacks = if own.mean.is_some() { "" } else { "without a value " };
-        let is_noise = own.significant == Some(false) && own.difference != Some(0.0);
-        let noise = if is_noise { " (no significant change)" } else { "" };
-        format!("{lacks}{} with {}{noise}", in_words(metric, own), quoted(row))
-    };
     let (name, first) = (quoted(asked[0]), &asked[0].estimates[0]);
     let named = match first.mean {
-        _ if asked.len() > 1 => format!(", {}", list(&asked.iter().map(item).collect::<Vec<_>>())),
-        None => format!(", and {}", item(&asked[0])),
+        _ if asked.len() > 1 => {
+            format!(", {}", list(&asked.iter().map(|row| item(metric, row)).collect::<Vec<_>>()))
+        }
+        None => format!(", and {}", item(metric, asked[0])),
         _ if first.difference == Some(0.0) => format!(", and {name} does not change it"),
-        _ if first.significant == Some(false) => format!(", and {name} does not change it significantly"),
+        _ if first.significant == Some(false) => {
+            format!(", and the change with {name} is {}", first.change_text(metric))
+        }
         Some(mean) => {
             format!(", and {name} changes it by {}, to {}", first.change_text(metric), metric.format(mean))
         }
@@ -146,12 +152,15 @@ fn changes(metric: &Metric, arms: &[&Row], count: usize) -> String {
     if valued.is_empty() { lacking } else { format!("{lacking}; {change}") }
 }
 
-/// The best arm of a metric that has no value in the base.
-fn without_base(metric: &Metric, arms: &[Row]) -> String {
+/// The arms that the question names and the best one, for a metric that has no value in the base.
+fn without_base(metric: &Metric, arms: &[Row], asked: &[&Row]) -> String {
     let sign = if metric.better == Better::More { -1.0 } else { 1.0 };
     let valued = arms.iter().filter_map(|row| Some((sign * row.estimates[0].mean?, row)));
     match valued.min_by(|a, b| a.0.total_cmp(&b.0)) {
-        Some((_, row)) => format!("but is {} with {}", row.estimates[0].text(metric), quoted(row)),
+        Some((_, best)) => {
+            let named = asked.iter().copied().chain((!asked.contains(&best)).then_some(best));
+            format!("but is {}", list(&named.map(|row| item(metric, row)).collect::<Vec<_>>()))
+        }
         None => "nor in any arm".to_owned(),
     }
 }
@@ -236,11 +245,12 @@ mod tests {
         );
         assert!(said("a \"c\"?", 100.0).starts_with("and \"c\" does not change it; among"));
         assert!(said("a \"c\"?", -1.0).starts_with("and without a value (censored) with \"c\"; among"));
+        let censored = [("base", &[-1.0][..]), ("a", &[70.0]), ("b", &[50.0])];
+        let both = of("mean_build_ms", "\"a\"?", &censored);
+        assert!(both.ends_with("but is 70.0 ms with \"a\" and 50.0 ms with \"b\"."), "{both}");
         let noisy = [("base", &[99.0, 100.0, 101.0][..]), ("noisy", &[100.0, 200.0, 300.0][..])];
-        assert!(
-            of("mean_build_ms", "\"noisy\"?", &noisy)
-                .ends_with("\"noisy\" does not change it significantly.")
-        );
+        let said = of("mean_build_ms", "\"noisy\"?", &noisy);
+        assert!(said.contains("\"noisy\" is +100 % ") && said.ends_with(" (not significant)."), "{said}");
     }
 
     #[test]

@@ -27,11 +27,11 @@ pub(super) fn varies(merged: &Merged, metric: usize) -> bool {
     means.iter().any(|own| *own != means[0]) || (1..run).contains(&means.len())
 }
 
-/// The metric that a sweep is about: its scenario's `answer`, the first of its drawn ones that varies, or else the first with a value.
+/// The metric that a sweep is about: its scenario's `answer` if that has a value, or else the first drawn one that varies or has one.
 pub fn main_metric(sweep: &Sweep, merged: &Merged) -> Option<usize> {
-    let with_value = || sweep.ranked().find(|metric| !means(merged, *metric).is_empty());
+    let with_value = || sweep.ranked().filter(|metric| !means(merged, *metric).is_empty());
     let leads = |metric: &usize| sweep.asks_for(*metric) || varies(merged, *metric);
-    sweep.ranked().find(leads).or_else(with_value).or_else(|| sweep.ranked().next())
+    with_value().find(leads).or_else(|| with_value().next()).or_else(|| sweep.ranked().next())
 }
 
 /// What a sweep says about a metric, in one sentence. The effect of an axis is the largest significant change from its lowest or first

@@ -56,7 +56,7 @@ const SOME_SLOW: &str = r#"(version: 1, base: "broadcast", run: (blocks: 2, warm
 #[test]
 fn the_sentence_gives_the_bound_as_it_was_typed() {
     let dir = tempfile::tempdir().expect("a folder");
-    let asked = asked("interventions.0.change.of.share", "arrived_p50 <= 600.4 ms", &[]);
+    let asked = asked("interventions.0.change.of.share", "arrived_p50 ≤ 600.4 ms", &[]);
     let (found, _) = answers(dir.path(), SOME_SLOW, &asked, 1).expect("an answer");
     let question = Question::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
     let said = sim_core::sweep::find::sentence::of_limits(&question, &found);

@@ -266,16 +266,24 @@ fn a_sweep_is_about_its_scenarios_answer_unless_it_names_its_metrics() {
             .expect("written");
         Sweep::load(&path, &SweepChanges::default()).unwrap_or_else(|e| panic!("{e}"))
     };
-    // Only `METRIC` has values.
-    let about = |sweep: &Sweep, values: [Option<f64>; 2]| {
-        let merged = made_up(sweep, |at, r| (r < 1).then_some(values[usize::from(at[0] == "30")]));
+    // Every metric grows with the nodes, except that `lacking` has no value.
+    let about = |sweep: &Sweep, lacking: &str| {
+        let mut merged = made_up(sweep, |_, r| (r < 1).then_some(Some(0.0)));
+        for (nodes, point) in [20.0, 30.0].into_iter().zip(&mut merged.points) {
+            let Outcome::Done { metrics: values, .. } = &mut point.runs[0].outcome else {
+                panic!("no run fails")
+            };
+            values.fill(Some(nodes));
+            values[metrics::position(lacking).expect("a metric")] = None;
+        }
         sim_core::sweep::main_metric(sweep, &merged).map(|metric| metrics::metric(metric).name.as_str())
     };
-    let (varying, answer) = ([Some(1.0), Some(2.0)], r#"answer: "arrived_p99_ms","#);
+    let answer = r#"answer: "arrived_p99_ms","#;
     let (usual, asked) = (read("", ""), read(answer, ""));
-    assert_eq!(about(&asked, varying), Some("arrived_p99_ms"));
+    assert_eq!(about(&asked, "events"), Some("arrived_p99_ms"));
+    assert_eq!(about(&asked, "arrived_p99_ms"), about(&usual, "events"));
     assert_eq!(asked.drawn[..usual.drawn.len()], usual.drawn, "released columns keep their places");
-    assert_eq!(about(&read(answer, &format!(r#"metrics: ["{METRIC}"],"#)), varying), Some(METRIC));
+    assert_eq!(about(&read(answer, &format!(r#"metrics: ["{METRIC}"],"#)), "events"), Some(METRIC));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! The light cone as numbers and as a drawing.
 
-use super::{Directions, Graph, horizon_ns};
+use super::{Deadline, Directions, Graph, horizon_ns};
 use crate::change::region_name;
 use crate::export::{Exportable, Labels};
 use crate::panels::map::Stage;
@@ -60,7 +60,7 @@ impl Exportable for Graph {
         let horizon_ns = horizon_ns(block, shown_ns.saturating_sub(block.published_ns));
         let mut canvas = Canvas::column(
             &format!("Light cone of block {}", block.height),
-            "Distance from the centre: time since publication; direction: region, west on the left",
+            "Distance from the centre: time since publication; direction: region, west on the left; red: late vote",
         );
         let (middle, rim) = ((paper::COLUMN_WIDTH / 2.0, canvas.top + 155.0), 122.0);
         for ring in 1..=4 {
@@ -91,10 +91,18 @@ impl Exportable for Graph {
                 canvas.svg.line(place(sender), place(*node), paper::AXIS, 0.25, "");
             }
         }
+        let deadline = Deadline::of(session);
         for node in &there {
-            let stage = session.state(*node).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
-            let colour = theme::hex(stage.colour(&theme::LIGHT));
-            canvas.svg.circle(place(*node), 1.6, &colour, 1.0, &format!("node {node}: {}", stage.name()));
+            let state = session.state(*node);
+            let stage = state.map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
+            let is_late =
+                deadline.as_ref().zip(state).is_some_and(|(own, state)| own.is_missed(*node, state));
+            let (colour, name) = if is_late {
+                (theme::LIGHT.error, "late vote")
+            } else {
+                (stage.colour(&theme::LIGHT), stage.name())
+            };
+            canvas.svg.circle(place(*node), 1.6, &theme::hex(colour), 1.0, &format!("node {node}: {name}"));
         }
         let mut labels = Labels::default();
         let mut sectors = directions.sectors.clone();

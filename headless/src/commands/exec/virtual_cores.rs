@@ -200,7 +200,7 @@ impl<'t> VirtualCores<'t> {
             "Speed-up over one core, geometric mean of {blocks} blocks, with cost profile {}. Dashed: extrapolated.",
             self.name
         );
-        let mut canvas = Canvas::new("Blocks on virtual cores", &subtitle);
+        let mut canvas = Canvas::column("Blocks on virtual cores", &subtitle);
         let items = ALGORITHMS.iter().enumerate();
         let items: Vec<LegendItem> = items
             .map(|(at, (_, name))| LegendItem::new(*name, theme::series_colour(at), Swatch::Line("")))
@@ -209,7 +209,7 @@ impl<'t> VirtualCores<'t> {
         let series: Vec<Vec<f64>> = (0..ALGORITHMS.len()).map(|at| self.speed_ups(at)).collect();
         let x = Scale::log_around(self.task.cores.iter().map(|cores| f64::from(*cores)));
         let y = Scale::from_zero(series.iter().flatten().copied().fold(1.0, f64::max));
-        let panel = Panel::below(&mut canvas, 260.0, x, y);
+        let panel = Panel::below(&mut canvas, 200.0, x, y);
         panel.draw_y(&mut canvas.svg, "speed-up");
         panel.draw_floor(&mut canvas.svg, "cores");
         for cores in &self.task.cores {

@@ -14,7 +14,7 @@ fn conditions(question: &Question) -> String {
     let condition = |own: &super::condition::Condition| {
         let (metric, side) = (registry::at(own.metric), if own.is_most { "most" } else { "least" });
         // As it was typed, because a rounded bound would be another question.
-        let bound = own.text.rsplit(['=', '<', '>']).next().unwrap_or_default().trim();
+        let bound = own.text.rsplit(['=', '<', '>', '≤', '≥']).next().unwrap_or_default().trim();
         format!("the {} is at {side} {bound}", metric.label)
     };
     question.until.iter().map(condition).collect::<Vec<_>>().join(" and ")
