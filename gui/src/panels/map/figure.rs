@@ -77,7 +77,11 @@ impl Exportable for Map {
             let share = f64::from(done) / f64::from(progress.nodes);
             places.push(Place {
                 name: format::name(&region.name),
-                note: format!("{} nodes, {}", format::count(progress.nodes.into()), format::percent(share)),
+                note: format!(
+                    "{}, {}",
+                    format::plural(progress.nodes.into(), "node"),
+                    format::percent(share)
+                ),
                 latitude: region.latitude_mdeg as f64 / 1e3,
                 longitude: region.longitude_mdeg as f64 / 1e3,
                 radius: 2.0 + 8.0 * (f64::from(progress.nodes) / f64::from(most)).sqrt(),
