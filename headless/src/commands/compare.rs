@@ -15,6 +15,9 @@ use sim_core::sweep::{RunOptions, metrics};
 use std::io::Write;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+/// A larger gain from pairing only says that the difference is the same with every seed.
+const GAIN_MAX: f64 = 1e6;
+
 pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
     let ((a, metric), b) = (side::load_with_metric(&task.sides[0], out)?, side::load(&task.sides[1], out)?);
     side::affordable(&a)?;
@@ -81,7 +84,7 @@ fn table(found: &Replicated, out: &mut dyn Write) -> Result<(), Failure> {
             (Some(low), Some(high)) => {
                 let star = if row.is_clear() { " *" } else { "" };
                 let share = relative.map_or_else(String::new, |r| format!(" ({:+.1} %)", r * 100.0));
-                let gain = gain_of_pairing(row).filter(|g| *g >= 2.0 && g.is_finite());
+                let gain = gain_of_pairing(row).filter(|g| (2.0..GAIN_MAX).contains(g));
                 let gain = gain.map_or_else(String::new, |g| format!(", pairing is worth {g:.0}x the runs"));
                 format!("{} to {}{share}{star}{gain}", told(low), told(high))
             }

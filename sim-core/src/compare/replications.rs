@@ -130,7 +130,17 @@ impl Replicated {
     pub fn sentence(&self, metric: &registry::Metric) -> String {
         let ([a, b], label) = (self.labels.each_ref().map(|own| visible(own)), metric.label);
         let Some(row) = self.rows.iter().find(|row| row.metric == metric.position()) else {
-            return format!("The {label} has no value on both sides of any pair.");
+            let has = |side: usize| {
+                self.pairs
+                    .iter()
+                    .any(|pair| Observation::of(metric, |at| *pair.runs[side].metrics.get(at)?).is_some())
+            };
+            return match [0, 1].map(has) {
+                [true, false] => format!("The {label} has a value with \"{a}\", but none with \"{b}\"."),
+                [false, true] => format!("The {label} has a value with \"{b}\", but none with \"{a}\"."),
+                [false, false] => format!("The {label} has no value with \"{a}\", nor with \"{b}\"."),
+                [true, true] => format!("No seed gives the {label} a value with both \"{a}\" and \"{b}\"."),
+            };
         };
         let [before, after] = self.estimates(metric);
         let change = match (after.significant, after.change_text(metric)) {

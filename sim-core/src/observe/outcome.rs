@@ -149,6 +149,11 @@ impl Estimate {
         metric.format_interval(mean, self.low.zip(self.high).map(Into::into))
     }
 
+    /// The same as if it came from one seed.
+    pub(crate) fn without_interval(&self) -> Self {
+        Self { difference_half_width: None, significant: None, relative_ends: None, ..self.clone() }
+    }
+
     /// The difference from the base, as it is shown; `None` if there is no base to compare with.
     pub(crate) fn change(&self, metric: &Metric) -> Option<Change> {
         let (difference, half) = (self.difference?, self.difference_half_width.filter(|half| *half > 0.0));
@@ -174,7 +179,8 @@ impl Estimate {
         }
         let both = ends.and_then(|[low, high]| Some([low?, high?]));
         let text = if is_relative {
-            format!("{}{}", change(size), spread_text(size, ends))
+            let own = if self.significant == Some(true) { fine_change(size) } else { change(size) };
+            format!("{own}{}", spread_text(size, ends))
         } else if metric.unit == Unit::Share {
             let spread = both.map_or(String::new(), |[low, high]| {
                 match (low + high - 2.0 * size).abs() > 1e-6 * (high - low) {
@@ -189,6 +195,14 @@ impl Estimate {
             format!("{}{}", if size < 0.0 { "" } else { "+" }, metric.format_interval(size, both))
         };
         if self.significant == Some(false) { format!("{text} (not significant)") } else { text }
+    }
+}
+
+/// A relative change that keeps its sign where [`change`] would round it to zero.
+fn fine_change(relative: f64) -> String {
+    match relative.abs() {
+        0.000_005..0.000_5 => format!("{:+.3} %", relative * 100.0),
+        _ => change(relative),
     }
 }
 
@@ -208,15 +222,12 @@ fn spread_text(relative: f64, ends: Option<[Option<f64>; 2]>) -> String {
     let is_skewed = half >= 0.0095 && (low + high - 2.0 * relative).abs() > NEARLY * (high - low);
     // Also where only the rounding makes the two equal.
     let hides_sign = low * high > 0.0 && (half > relative.abs() || change(half) == change(relative.abs()));
-    let end = |end: f64| match end.abs() {
-        0.000_005..0.000_5 => format!("{:+.3} %", end * 100.0),
-        _ => change(end),
-    };
     match half {
         // Fieller's square root makes rounding errors this large.
         _ if half < 1e-6 => String::new(),
-        _ if is_skewed || hides_sign => format!(" ({} to {})", end(low), end(high)),
+        _ if is_skewed || hides_sign => format!(" ({} to {})", fine_change(low), fine_change(high)),
         _ if change(relative).starts_with('x') => format!(" ± {half:.1}"),
+        _ if half < 0.000_5 => " ± < 0.1 %".to_owned(),
         _ if half < 0.0095 => format!(" ± {:.1} %", half * 100.0),
         _ => format!(" ± {:.0} %", half * 100.0),
     }

@@ -45,11 +45,12 @@ fn sentence(table: &Outcome, bottleneck: &Bottleneck, comment: &str) -> Option<S
     };
     let question = question.to_lowercase();
     let is_asked = metric.better != Better::Neither && ASKING.iter().any(|words| question.contains(words));
+    let whose = if asked.is_empty() { "the" } else { "the base's" };
     let opening = match (bottleneck.measured, bottleneck.resource == NONE) {
         _ if !is_asked => String::new(),
-        (true, false) => format!("the bottleneck is {}: ", bottleneck.name()),
-        (true, true) => "no resource is the bottleneck: ".to_owned(),
-        (false, false) => format!("the estimated bottleneck is {}: ", bottleneck.name()),
+        (true, false) => format!("{whose} bottleneck is {}: ", bottleneck.name()),
+        (true, true) => format!("no resource is {whose} bottleneck: "),
+        (false, false) => format!("{whose} estimated bottleneck is {}: ", bottleneck.name()),
         // That nothing is saturated does not show that nothing would help.
         (false, true) => String::new(),
     };
@@ -75,6 +76,12 @@ pub(crate) fn largest<T>(
     counting.reduce(|best, own| if size(&own) > size(&best) { own } else { best })
 }
 
+/// A change as it follows "changes it by".
+pub(crate) fn by(estimate: &Estimate, metric: &Metric) -> String {
+    let text = estimate.change_text(metric);
+    text.strip_prefix('x').map_or_else(|| text.clone(), |factor| format!("a factor of {factor}"))
+}
+
 /// An arm's value and its name.
 fn item(metric: &Metric, row: &Row) -> String {
     let own = &row.estimates[0];
@@ -97,7 +104,7 @@ fn asked_for(metric: &Metric, asked: &[&Row], others: &[&Row]) -> String {
             format!(", and the change with {name} is {}", first.change_text(metric))
         }
         Some(mean) => {
-            format!(", and {name} changes it by {}, to {}", first.change_text(metric), metric.format(mean))
+            format!(", and {name} changes it by {}, to {}", by(first, metric), metric.format(mean))
         }
     };
     let most = |rows: &[&Row]| {
@@ -159,7 +166,10 @@ fn without_base(metric: &Metric, arms: &[Row], asked: &[&Row]) -> String {
     match valued.min_by(|a, b| a.0.total_cmp(&b.0)) {
         Some((_, best)) => {
             let named = asked.iter().copied().chain((!asked.contains(&best)).then_some(best));
-            format!("but is {}", list(&named.map(|row| item(metric, row)).collect::<Vec<_>>()))
+            let (valued, lost): (Vec<&Row>, Vec<&Row>) =
+                named.partition(|row| row.estimates[0].mean.is_some());
+            let items: Vec<String> = valued.into_iter().chain(lost).map(|row| item(metric, row)).collect();
+            format!("but is {}", list(&items))
         }
         None => "nor in any arm".to_owned(),
     }
@@ -198,6 +208,13 @@ mod tests {
             of("mean_build_ms", "", &[base, noisy])
                 .ends_with("in the base, and no arm changes it significantly.")
         );
+    }
+
+    #[test]
+    fn a_tiny_significant_change_is_not_rounded_to_zero() {
+        let arms = [("base", &[1e4, 1e4, 1e4][..]), ("a", &[10_003.1, 10_003.2, 10_003.3])];
+        let said = of("mean_build_ms", "", &arms);
+        assert!(said.contains("the change is +0.032 % (+0.030 % to +0.034 %)"), "{said}");
     }
 
     #[test]
@@ -260,6 +277,8 @@ mod tests {
             of("stale_share", "What limits it?", &base),
             "The bottleneck is latency: the share of stale blocks is 50 %."
         );
+        let arm = of("stale_share", "What limits \"a\"?", &[base[0], ("a", &[0.6])]);
+        assert!(arm.starts_with("The base's bottleneck is latency: "), "{arm}");
         assert_eq!(of("stale_share", "how many are stale?", &base), "The share of stale blocks is 50 %.");
         assert_eq!(of("uncle_share", "what limits it?", &base), "The share of uncles is 50 %.");
     }

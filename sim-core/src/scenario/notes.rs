@@ -21,7 +21,9 @@ impl Notes {
         let mut paragraphs: Vec<String> = Vec::new();
         let mut before = 0;
         for line in comment.lines().map(str::trim) {
-            let goes_on = before >= BROKEN && !line.is_empty() && !begins(line);
+            let is_open = |last: &String| last.starts_with("Question:") && !last.ends_with('?');
+            let ends_question = before > 0 && line.ends_with('?') && paragraphs.last().is_some_and(is_open);
+            let goes_on = (before >= BROKEN || ends_question) && !line.is_empty() && !begins(line);
             before = line.chars().count();
             match paragraphs.last_mut() {
                 Some(last) if goes_on => {
@@ -73,6 +75,7 @@ mod tests {
         assert_eq!(notes.paragraphs.len(), 4, "{notes:?}");
         assert_eq!(notes.paragraphs[3], "and a line");
         assert_eq!(Notes::of(""), Notes::default());
+        assert_eq!(Notes::of("Question: does it\nhelp?\nOr not?").question, "does it help?");
         assert_eq!(Notes::of("Found: no").question, "");
     }
 }

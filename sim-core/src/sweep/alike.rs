@@ -138,7 +138,7 @@ pub struct Alike<I = Interval> {
 /// A point of a group, and its values of the axes that do not tell the groups apart.
 type Keyed<'a> = (usize, Vec<Option<&'a str>>);
 
-fn combination<'a>(sweep: &'a Sweep, point: usize, axes: &[usize]) -> Vec<Option<&'a str>> {
+pub(super) fn combination<'a>(sweep: &'a Sweep, point: usize, axes: &[usize]) -> Vec<Option<&'a str>> {
     let values = &sweep.points[point].values;
     axes.iter().map(|axis| values[*axis].as_ref().map(|v| v.label.as_str())).collect()
 }

@@ -383,9 +383,9 @@ impl Sweep {
         answer.into_iter().chain(self.drawn.iter().copied().filter(move |metric| Some(*metric) != answer))
     }
 
-    /// Whether its scenario asks for this metric.
-    pub(super) fn asks_for(&self, metric: usize) -> bool {
-        self.answer == Some(metric)
+    /// The metric that its scenario asks for, unless the file names its own.
+    pub(super) fn answer(&self) -> Option<usize> {
+        self.answer
     }
 
     /// The text of its scenario at load time.

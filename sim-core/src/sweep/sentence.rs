@@ -1,19 +1,23 @@
 //! The answer of a sweep in one sentence: the range of a metric, and the strongest effects on it.
 
-use super::alike::{Alike, Levels, Over, alike_seeds, grouped};
+use super::alike::{Alike, Levels, Over, alike_seeds, combination, grouped};
 use super::effects::VALUES_SHOWN;
 use super::load::{Design, Sweep};
-use super::merge::Merged;
+use super::merge::{Merged, PointRuns};
 use super::stats::mean;
 use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::sorted::SortedMap;
 use crate::observe::answer::facts::list;
 use crate::observe::format::visible;
 use crate::observe::metrics as registry;
 use crate::observe::outcome::Estimate;
-use crate::observe::sentence::largest;
+use crate::observe::precision::Observation;
+use crate::observe::sentence::{by, largest};
 
 /// The most axes that the sentence names.
 const NAMED: usize = 3;
+/// An average stands for changes that are within this factor of each other.
+const ALIKE: f64 = 2.0;
 
 /// The means of the points that have the metric.
 fn means(merged: &Merged, metric: usize) -> Vec<f64> {
@@ -30,13 +34,22 @@ pub(super) fn varies(merged: &Merged, metric: usize) -> bool {
 /// The metric that a sweep is about: its scenario's `answer` if that has a value, or else the first drawn one that varies or has one.
 pub fn main_metric(sweep: &Sweep, merged: &Merged) -> Option<usize> {
     let with_value = || sweep.ranked().filter(|metric| !means(merged, *metric).is_empty());
-    let leads = |metric: &usize| sweep.asks_for(*metric) || varies(merged, *metric);
+    let leads = |metric: &usize| sweep.answer() == Some(*metric) || varies(merged, *metric);
     with_value().find(leads).or_else(|| with_value().next()).or_else(|| sweep.ranked().next())
 }
 
 /// What a sweep says about a metric, in one sentence. The effect of an axis is the largest significant change from its lowest or first
-/// value, averaged over the other axes. A design that repeats no combination of them gives no effects.
+/// value, averaged over the other axes. A design that repeats no combination of them gives no effects. If the scenario's `answer`
+/// has no value anywhere, a sentence on that comes first.
 pub fn sentence(sweep: &Sweep, merged: &Merged, metric: usize) -> String {
+    let said = of_metric(sweep, merged, metric);
+    match sweep.answer().filter(|answer| *answer != metric && means(merged, *answer).is_empty()) {
+        Some(answer) => format!("{} {said}", of_metric(sweep, merged, answer)),
+        None => said,
+    }
+}
+
+fn of_metric(sweep: &Sweep, merged: &Merged, metric: usize) -> String {
     let (own, means, points) = (registry::at(metric), means(merged, metric), sweep.points.len());
     let (Some(low), Some(high)) =
         (means.iter().copied().reduce(f64::min), means.iter().copied().reduce(f64::max))
@@ -87,25 +100,74 @@ fn effect(sweep: &Sweep, merged: &Merged, metric: usize, axis: usize) -> Option<
     };
     let level =
         |name: &str| if levels.binned { format!("[{}]", visible(name)) } else { visible(name).into_owned() };
-    let known: Vec<_> = names.zip(seeds).filter_map(|(name, seeds)| Some((name, seeds?))).collect();
-    let [(from, before), others @ ..] = &known[..] else {
+    let is_lost = |group: &Vec<&PointRuns>| {
+        group.iter().any(|point| !point.runs.is_empty()) && !group.iter().any(|point| point.has(metric))
+    };
+    if let Some((lost, _)) = names.clone().zip(&groups).find(|(_, group)| is_lost(group)) {
+        return Some((f64::INFINITY, format!("{name} at {} leaves it without a value", level(lost))));
+    }
+    let known: Vec<_> = names
+        .zip(&groups)
+        .zip(seeds)
+        .filter_map(|((name, group), seeds)| Some((name, group, seeds?)))
+        .collect();
+    let [(from, first, before), others @ ..] = &known[..] else {
         return Some((-1.0, format!("{name} has no comparable points")));
     };
-    let estimates = others.iter().map(|(to, after)| {
-        let pairs = before.len().min(after.len());
-        (to, Estimate::of_observations(own, Some(&after[..pairs]), Some(&before[..pairs])))
-    });
-    Some(match largest(estimates, |(_, estimate)| estimate) {
-        Some((to, found)) => (
-            found.difference.map_or(0.0, f64::abs),
-            format!(
-                "{name} from {} to {} changes it by {}{within}",
-                level(from),
-                level(to),
-                found.change_text(own)
-            ),
-        ),
+    let estimates = others.iter().map(|(to, group, after)| (to, group, paired(metric, before, after)));
+    let varying =
+        |group: &[&PointRuns]| spread(sweep, (metric, axis), [first, group]).filter(|_| !levels.binned);
+    let words = |(_, range): (f64, String)| format!(" on average ({range}, depending on the other axes)");
+    Some(match largest(estimates, |(_, _, estimate)| estimate) {
+        Some((to, group, found)) => {
+            let (from, to, spread) = (level(from), level(to), varying(group).map(words).unwrap_or_default());
+            let clause =
+                format!("{name} from {from} to {to} changes it by {}{spread}{within}", by(&found, own));
+            (found.difference.map_or(0.0, f64::abs), clause)
+        }
         None if others.is_empty() => (-1.0, format!("{name} has no comparable points")),
-        None => (0.0, format!("{name} has no significant effect{within}")),
+        None => {
+            let widest =
+                others.iter().filter_map(|(_, group, _)| varying(group)).max_by(|a, b| a.0.total_cmp(&b.0));
+            let size = widest.as_ref().map_or(0.0, |(size, _)| *size);
+            (
+                size,
+                format!("{name} has no significant effect{}{within}", widest.map(words).unwrap_or_default()),
+            )
+        }
+    })
+}
+
+/// The change between two series of seeds.
+fn paired(metric: usize, before: &[Observation], after: &[Observation]) -> Estimate {
+    let pairs = before.len().min(after.len());
+    Estimate::of_observations(registry::at(metric), Some(&after[..pairs]), Some(&before[..pairs]))
+}
+
+/// The largest difference and the range in words of the changes between two values of an axis, over the combinations of the other
+/// axes. `None` if an average describes them: they have one sign and are within a factor of [`ALIKE`], or none is significant.
+fn spread(
+    sweep: &Sweep,
+    (metric, axis): (usize, usize),
+    [from, to]: [&[&PointRuns]; 2],
+) -> Option<(f64, String)> {
+    let others: Vec<usize> = (0..sweep.axes.len()).filter(|other| *other != axis).collect();
+    let starts: SortedMap<_, _> =
+        from.iter().map(|own| (combination(sweep, own.point, &others), *own)).collect();
+    let change = |end: &&PointRuns| {
+        let start = *starts.get(&combination(sweep, end.point, &others))?;
+        let seeds = alike_seeds(sweep, &[vec![start], vec![*end]], &[axis], metric).intervals;
+        let found = paired(metric, seeds[0].as_deref()?, seeds[1].as_deref()?);
+        Some((found.change(registry::at(metric))?, found))
+    };
+    let changes: Vec<_> = to.iter().filter_map(change).collect();
+    let (_, most) = largest(changes.iter(), |(_, found)| found)?;
+    let low = changes.iter().min_by(|a, b| a.0.size.total_cmp(&b.0.size))?;
+    let high = changes.iter().max_by(|a, b| a.0.size.total_cmp(&b.0.size))?;
+    let is_alike = (1.0 / ALIKE..=ALIKE).contains(&(low.0.size / high.0.size));
+    let [low, high] =
+        [low, high].map(|(_, found)| found.without_interval().change_text(registry::at(metric)));
+    (!is_alike).then(|| {
+        (most.difference.map_or(0.0, f64::abs), format!("{low} to {high}").replace("none", "no change"))
     })
 }

@@ -61,6 +61,9 @@ fn the_sentence_gives_the_bound_as_it_was_typed() {
     let question = Question::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
     let said = sim_core::sweep::find::sentence::of_limits(&question, &found);
     assert!(said.starts_with("The highest ") && said.contains(" a block is at most 600.4 ms is "), "{said}");
+    let size = self::asked("consensus.payload", "arrived_p50 <= 1 s", &[]);
+    let size = Question::read(&dir.path().join("scenario.ron"), &size).expect("a question");
+    assert_eq!((size.written(160e3).as_str(), size.unit_for(160e3).0.as_str()), ("160 kB", "kB"));
 }
 
 #[test]

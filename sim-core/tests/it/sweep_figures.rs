@@ -282,6 +282,9 @@ fn a_sweep_is_about_its_scenarios_answer_unless_it_names_its_metrics() {
     let (usual, asked) = (read("", ""), read(answer, ""));
     assert_eq!(about(&asked, "events"), Some("arrived_p99_ms"));
     assert_eq!(about(&asked, "arrived_p99_ms"), about(&usual, "events"));
+    let only = made_up(&asked, |_, r| (r < 1).then_some(Some(1.0)));
+    let said = sim_core::sweep::sentence(&asked, &only, metrics::position(METRIC).expect("a metric"));
+    assert!(said.starts_with("The p99 ") && said.contains("no value at any point. The p95 "), "{said}");
     assert_eq!(asked.drawn[..usual.drawn.len()], usual.drawn, "released columns keep their places");
     assert_eq!(about(&read(answer, &format!(r#"metrics: ["{METRIC}"],"#)), "events"), Some(METRIC));
 }
@@ -298,4 +301,21 @@ fn a_metric_that_only_some_points_have_is_not_taken_for_constant() {
         (metrics[constant], metrics[partial]) = (Some(1.0), metrics[partial].filter(|value| *value > 0.0));
     }
     assert_eq!(sim_core::sweep::main_metric(&sweep, &merged), Some(partial));
+}
+
+#[test]
+fn an_average_hides_neither_opposite_effects_nor_a_value_at_which_the_metric_is_lost() {
+    let (sweep, metric) = (cube(""), metrics::position(METRIC).expect("a metric"));
+    let said = |value: &dyn Fn(&[&str]) -> Option<f64>| {
+        sim_core::sweep::sentence(&sweep, &made_up(&sweep, |at, r| (r < 2).then(|| value(at))), metric)
+    };
+    // More nodes save 50 of 100 ms at the lower bandwidth, and add 50 to 1,000 ms at the higher.
+    let crossing = said(&|at| {
+        Some([[100.0, 50.0], [1_000.0, 1_050.0]][usize::from(at[1] == "2x")][usize::from(at[0] == "30")])
+    });
+    let expected =
+        "nodes.count has no significant effect on average (-50 % to +5 %, depending on the other axes)";
+    assert!(crossing.contains(expected), "{crossing}");
+    let lost = said(&|at| (at[0] == "20").then_some(if at[1] == "2x" { 1.0 } else { 2.0 }));
+    assert!(lost.contains(": nodes.count at 30 leaves it without a value, "), "{lost}");
 }

@@ -58,14 +58,14 @@ pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
             Some(change) => {
                 (format!("{}{}", if change.size > 0.0 { "+" } else { "" }, unit.text(change.size)), y - 4.0)
             }
+            None if own.mean.is_none() => (format!("no value ({})", own.text(metric)), y + 4.0),
             None => (own.text(metric), y + 4.0),
         };
         let half = theme::text_width(&text, style.size) / 2.0;
-        canvas.svg.text(
-            (rows.panel.px(size.unwrap_or(0.0)).max(rows.panel.left + half), baseline),
-            style,
-            &text,
-        );
+        // On the line at zero, an arm without a value would seem to change nothing.
+        let x = size.map_or(rows.panel.left + rows.panel.width / 2.0, |size| rows.panel.px(size));
+        let style = if size.is_some() { style } else { style.colour(theme::LIMIT).bold() };
+        canvas.svg.text((x.max(rows.panel.left + half), baseline), style, &text);
         if let Some((size, change)) = size.zip(change.as_ref()) {
             let interval =
                 change.ends.map(|_| (low.unwrap_or(f64::NEG_INFINITY), high.unwrap_or(f64::INFINITY)));

@@ -51,7 +51,7 @@ impl Section<'_> {
                 }
                 p { (prose(see)) }
                 @if !how.is_empty() { p.how { (prose(how)) } }
-                details { summary { "Numbers (" (table.rows.len()) " rows)" } div.scroll { (numbers) } }
+                details { summary { "Numbers (" (table.rows.len()) @if table.rows.len() == 1 { " row)" } @else { " rows)" } } div.scroll { (numbers) } }
                 @if table.rows.len() <= PRINTED.0 && table.columns.len() <= PRINTED.1 { div.print { (numbers) } }
                 p.files { (file_link(&format!("plots/{name}.svg"))) ", " (file_link(&format!("plots/{name}.csv"))) }
             }

@@ -81,6 +81,10 @@ pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure>
             canvas.svg.text((x, y + 4.0), middle.colour(ink), text);
         }
     }
+    for ((row, column), _) in cells().zip(&bounds).filter(|(_, own)| own.is_none()) {
+        let (x, y) = centre((column as f64, row as f64));
+        canvas.svg.optional_text((x, y + 4.0), TextStyle::NOTE.at(Anchor::Middle), "no value");
+    }
     for (text, places) in &contours {
         _ = places.iter().any(|(x, y)| {
             canvas.svg.optional_text(

@@ -489,7 +489,9 @@ impl Question {
 
     /// Formats a value with its unit.
     pub fn written(&self, value: f64) -> String {
-        self.kind.format(rounded(value, self.kind, self.digits()))
+        let value = rounded(value, self.kind, self.digits());
+        let (text, (unit, scale)) = (self.kind.format(value), self.unit_for(value as f64));
+        if text.ends_with("iB") { format!("{} {unit}", value as f64 / scale) } else { text }
     }
 
     /// The smallest unit, which tables use for all values; empty for plain numbers.
@@ -521,7 +523,8 @@ impl Question {
 
     /// The display unit for values of this magnitude, and its size in smallest units.
     pub fn unit_for(&self, least: f64) -> (String, f64) {
-        let unit = self.kind.unit_for(least);
+        // A search rounds to decimal digits, which binary units would hide.
+        let unit = self.kind.unit_for(least).replace("KiB", "kB").replace("iB", "B");
         let scale = self.kind.scale(&unit);
         (unit, scale as f64)
     }
