@@ -159,7 +159,7 @@ def test_a_metric_is_minimised_and_others_are_reported_there() -> None:
         replications=2,
         quiet=True,
     )
-    assert best.places[0]["limit"] == "0.5x" and "to receive a block is 0.5x, which gives " in best.sentence
+    assert best.places[0]["limit"] == "0.5x" and "median time to receive a block is 0.5x" in best.sentence
     row = best.table("limits", "polars").row(0, named=True)
     assert row["best_x"] == 0.5
     assert 0 < row["arrived_p50_ms"] < row["final_p50_ms"]
