@@ -25,6 +25,8 @@ use sim_core::scenario::plan::{
     StakePlan, ThrottlePlan, Topic, TopologyPlan, TradePlan, TravellersPlan, TxKind, Unasked, UsersPlan,
     WorkloadPlan,
 };
+use sim_core::scenario::spec::{ArgumentSpec, CallSpec, ContractSpec, SetupSpec};
+use sim_core::scenario::units::GasAmount;
 use sim_core::scenario::{Changes, Library};
 use sim_core::simulation;
 use sim_core::simulation::snapshot::{BlockKey, FleetRequest, Followed, Request};
@@ -201,5 +203,18 @@ fn options_keep_their_fields() {
         sensitivity::Asked { metric: Option<String>, changes: Changes, replications: u32 }
         Block { spec: SpecId, chain_id: u64, env: BlockEnv, transactions: Vec<TxEnv> }
         Stress { seed: u64, delays: u8, aborts: u8, pretend: bool }
+    }
+}
+
+/// These have no default, so a program cannot leave a field out.
+#[test]
+fn the_entries_of_an_application_keep_their_fields() {
+    construct! {
+        CallSpec { to: String, call: String, args: Vec<ArgumentSpec>, value: Option<ArgumentSpec>, weight: Option<u64>,
+            gas: Option<GasAmount>, may_revert: Option<bool>, generator: Option<bool>, pending: Option<bool> }
+        ContractSpec { name: String, artifact: Option<String>, at: Option<String>, args: Vec<ArgumentSpec>,
+            value: Option<ArgumentSpec>, library: Option<String> }
+        SetupSpec { to: String, call: String, args: Vec<ArgumentSpec>, value: Option<ArgumentSpec>, from: Option<String>,
+            returns: Option<String>, generator: Option<bool>, deploy: Option<String>, broadcast: Option<String> }
     }
 }

@@ -1,6 +1,9 @@
 //! `workload.application` and `rollups.demand.application`: the keys, and how they are resolved and written back.
 
+mod call;
 mod linking;
+
+pub use call::CallSpec;
 
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::{Artifact, Broadcast, StateDump, artifact_beside};
@@ -19,6 +22,7 @@ use crate::workload::application::{
 use alloy_dyn_abi::DynSolType;
 use alloy_json_abi::{Function, JsonAbi};
 use alloy_primitives::Address;
+use call::Call;
 use linking::Linker;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de};
@@ -106,43 +110,6 @@ pub struct SetupSpec {
     pub broadcast: Option<String>,
 }
 
-/// A call that users send.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct CallSpec {
-    /// The name or address of the contract.
-    pub to: String,
-    /// The function: "transfer(address,uint256)", "transfer" if the ABI has one of that name, or "receive" for a payment without calldata.
-    pub call: String,
-    /// Its arguments: literals, contract names, "sender", "user", "user(number)", "new", "deployer", "index", "random", "random(length)",
-    /// "uniform(low, high)", "zipf(count, exponent)", "log_normal(median, p90)", "one_of(a, b)", and lists of these.
-    #[serde(default)]
-    pub args: Vec<ArgumentSpec>,
-    /// Ether sent with it, written like an argument. Default: 0.
-    #[serde(default)]
-    pub value: Option<ArgumentSpec>,
-    /// Its relative frequency. Allowed: 0 to 1,000,000,000,000. Default: 1.
-    #[serde(default)]
-    pub weight: Option<u64>,
-    /// Its gas limit. Allowed: 21000 to 16777216 gas, or to 1073741824 under Amsterdam. Default: estimated for each call, plus 15 %.
-    #[serde(default)]
-    pub gas: Option<GasAmount>,
-    /// Whether reverts are intended. Otherwise they give a warning, or an error if most calls revert. Default: false.
-    #[serde(default)]
-    pub may_revert: Option<bool>,
-    /// Whether the function is a generator: it runs outside simulated time and returns `(address to, uint256 value, bytes data)`, the
-    /// transaction that the user sends. Without `args`, it gets the sender for addresses and random values otherwise. Default: false.
-    #[serde(default)]
-    pub generator: Option<bool>,
-    /// Whether the generator sees the effects of its user's pending transactions, as it must for nonces. Write false if it reads ids
-    /// that depend on the order of other users' transactions. Default: true.
-    #[serde(default)]
-    pub pending: Option<bool>,
-    /// The only user who sends it, such as "user(0)" for a keeper or an oracle. Default: any user.
-    #[serde(default)]
-    pub from: Option<String>,
-}
-
 /// An argument: a text, a whole number, true or false, or a list of these.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(transparent)]
@@ -211,7 +178,7 @@ pub(super) fn resolve(
         let step = resolver.step(&format!("setup.{number}"), own, (spec, &mut plan))?;
         plan.setup.push(step);
     }
-    for (number, own) in spec.calls.iter().enumerate() {
+    for (number, own) in spec.calls.iter().cloned().map(Call::from).enumerate() {
         let key = format!("calls.{number}");
         let path = |field: &str| resolver.path(&format!("{key}.{field}"));
         let gas = |gas: GasAmount| context.between(&path("gas"), gas.0, (21_000, site.gas_max()), GasAmount);

@@ -167,7 +167,12 @@ impl Deployed {
         let scope = Scope { names: &self.setup.names, users: self.accounts() };
         let function = Function::new(path, planned, scope)?;
         let numbered = |from: &str| {
-            Argument::parse(from, &DynSolType::Address, scope)?.numbered().ok_or_else(|| {
+            // The parser's own advice would name senders that only the set-up allows.
+            let user = from
+                .trim_start()
+                .starts_with("user")
+                .then(|| Argument::parse(from, &DynSolType::Address, scope));
+            user.transpose()?.and_then(|user| user.numbered()).ok_or_else(|| {
                 format!("`{from}` is not one user; write \"user(0)\" and give it its role in `setup`, or leave `from` out for any user")
             })
         };
