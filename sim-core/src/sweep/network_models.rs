@@ -123,10 +123,12 @@ pub fn of_limits(
     let mut found = vec![Vec::new(); own.len()];
     let mut add = |model: &'static str, answers: &[Answer]| {
         for (found, answer) in found.iter_mut().zip(answers) {
-            found.push(match &answer.limit {
-                Ok(limit) => Found { model, value: Some(limit.ends().0), text: in_words(question, limit) },
-                Err(open) => Found { model, value: None, text: open_in_words(question, open) },
-            });
+            let (value, text) = match &answer.limit {
+                Ok(limit) => (Some(limit.ends().0), in_words(question, limit)),
+                Err(open) => (None, open_in_words(question, open)),
+            };
+            let doubt = if answer.is_in_doubt() { "; the runs were too short" } else { "" };
+            found.push(Found { model, value, text: text + doubt });
         }
     };
     add(OWN, own);

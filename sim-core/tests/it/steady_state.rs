@@ -52,12 +52,12 @@ fn a_backlog_on_a_rollup_is_a_drift() {
     assert_eq!([grows(&["rollups.0.demand.rate=7 tx/s"]), grows(&[])], [false, true]);
 }
 
-fn search(longer_by: u32) -> Answer {
+fn search(range: &str, longer_by: u32) -> Answer {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("line.ron");
     std::fs::write(&file, LINE).expect("written");
     let asked = Asked {
-        field: "consensus.payload=500 kB..2 MB".to_owned(),
+        field: format!("consensus.payload={range}"),
         until: vec!["arrived_p95 <= 3 s".to_owned()],
         along: Vec::new(),
         changes: Changes::default(),
@@ -68,13 +68,17 @@ fn search(longer_by: u32) -> Answer {
     (extras.skips_gains, extras.longer_by) = (true, Some(longer_by));
     let question = Question::read_with(&file, &asked, &extras).expect("a question");
     let store = page::open(&folder.path().join("find")).expect("a folder");
-    answer(&question, &store, NonZeroUsize::MIN, &Progress::default(), &|| 0.0).expect("an answer").remove(0)
+    let mut answers =
+        answer(&question, &store, NonZeroUsize::MIN, &Progress::default(), &|| 0.0).expect("an answer");
+    let sentence = sim_core::sweep::find::sentence::of_limits(&question, &answers);
+    assert!(sentence.ends_with("read the caveats before quoting this."), "{sentence}");
+    answers.remove(0)
 }
 
 /// The eighth block of s MB arrives after 8 s - 7 seconds, so eight blocks allow 1.25 MB. The steady limit is 1 MB.
 #[test]
 fn a_search_lengthens_runs_that_drift_or_says_that_it_could_not() {
-    let [short, long] = [1, 16].map(search);
+    let [short, long] = [1, 16].map(|longer_by| search("500 kB..2 MB", longer_by));
     let [short_mb, long_mb] = [&short, &long].map(|own| own.limit.as_ref().expect("a limit").ends().0 / 1e6);
     assert!(
         (1.2..1.3).contains(&short_mb) && short.notes.concat().contains("Do not quote this limit"),
@@ -84,4 +88,13 @@ fn a_search_lengthens_runs_that_drift_or_says_that_it_could_not() {
         (0.97..1.07).contains(&long_mb) && long.notes.concat().contains("The runs were lengthened"),
         "{long:?}"
     );
+}
+
+/// Eight blocks hide that limit in a range that ends below 1.25 MB.
+#[test]
+fn a_search_lengthens_runs_whose_drift_hides_the_limit() {
+    let [short, long] = [1, 16].map(|longer_by| search("500 kB..1200 kB", longer_by));
+    assert!(short.limit.is_err() && short.notes.concat().contains("Do not quote this result"), "{short:?}");
+    let limit_mb = long.limit.as_ref().expect("a limit").ends().0 / 1e6;
+    assert!((0.97..1.07).contains(&limit_mb), "{long:?}");
 }

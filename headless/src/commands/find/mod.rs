@@ -12,7 +12,7 @@ use sim_core::scenario::units::Factor;
 use sim_core::sweep::find::figures::{answer_in_words, asked, open_in_words};
 use sim_core::sweep::find::kept::Kept;
 use sim_core::sweep::find::optimum::optimise;
-use sim_core::sweep::find::{Question, Reading, answer_with, page, sentence};
+use sim_core::sweep::find::{Open, Question, Reading, answer_with, page, sentence};
 use sim_core::sweep::network_models;
 use std::io::Write;
 
@@ -67,7 +67,9 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
     if answers.iter().all(|answer| answer.limit.is_err()) {
         let open = answers.iter().find_map(|answer| answer.limit.as_ref().err());
         let why = open.map_or_else(String::new, |open| open_in_words(&question, open));
-        return Err(Failure::BadInput(format!("there is no limit of {}: {why}", asked(&question))));
+        let outcome =
+            if matches!(open, Some(Open::Refused(_))) { "cannot search for a" } else { "there is no" };
+        return Err(Failure::BadInput(format!("{outcome} limit of {}: {why}", asked(&question))));
     }
     Ok(())
 }

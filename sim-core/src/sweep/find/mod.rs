@@ -366,10 +366,7 @@ impl Search<'_> {
                 limit => limit?,
             };
             let Findings { mut notes, tried, beyond } = findings;
-            let found = limit.as_ref().ok().map(|limit| (limit, limit.ends().0 as u64));
-            if let Some((doubt, value)) =
-                found.and_then(|(limit, value)| Some((search.doubt(cell, limit, &beyond)?, value)))
-            {
+            if let Some((doubt, value)) = search.doubt(cell, &limit, &beyond) {
                 let plan = question.plan(cell, value, None, 0)?;
                 let (length, longer_by) =
                     (Length::of(&plan), question.longer_by.unwrap_or(steady::LONGER_BY));
@@ -381,8 +378,10 @@ impl Search<'_> {
                 notes.insert(0, doubt.note(length));
             }
             notes.extend(lengthened.map(|(length, doubt)| length.note(doubt)));
-            let decisive: Vec<u64> = found
-                .map_or_else(|| tried.iter().map(|(value, _)| *value).collect(), |(_, value)| vec![value]);
+            let decisive: Vec<u64> = match &limit {
+                Ok(limit) => vec![limit.ends().0 as u64],
+                Err(_) => tried.iter().map(|(value, _)| *value).collect(),
+            };
             search.add_warnings(cell, decisive.into_iter(), &mut notes);
             return Ok(Answer { cell: cell.clone(), limit, notes, tried });
         }

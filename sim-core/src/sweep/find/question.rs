@@ -394,7 +394,10 @@ impl Question {
         let Some(from) = own.filter(|own| *own > 0) else {
             let problem = "the scenario does not set it: give a range to search";
             let error = ScenarioError::new(Place::whole(self.path.clone()), "", problem);
-            return Err(error.help("for example 'chain.gas_limit=30 Mgas..300 Mgas'"));
+            return Err(error.help(format!(
+                "write '{0}=LOW..HIGH'; `lightcone explain {0}` gives the default",
+                self.path
+            )));
         };
         self.plan(cell, from, None, 0)?;
         let steps = (math::ln(REACH) / math::ln(self.ratio)).ceil() as i32;

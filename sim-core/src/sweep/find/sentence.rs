@@ -28,7 +28,8 @@ pub fn of_limits(question: &Question, answers: &[Answer]) -> String {
     let Some((_, limit)) = found.first() else {
         let why = answers.first().and_then(|own| own.limit.as_ref().err()).filter(|_| answers.len() == 1);
         let why = why.map_or_else(String::new, |open| format!(": {}", open_in_words(question, open)));
-        return format!("The search found no limit of {subject}{}.", why.trim_end_matches('.'));
+        let clause = format!("the search found no limit of {subject}{}", why.trim_end_matches('.'));
+        return with_caveats(&clause, answers.iter().flat_map(|answer| &answer.notes));
     };
     let (end, bottleneck) = (if limit.is_greatest { "highest" } else { "lowest" }, limit.bottleneck_name());
     let result = if answers.len() > 1 {

@@ -2,7 +2,7 @@
 
 use super::condition::Condition;
 use super::question::{Cell, Question};
-use super::{Limit, Runset, Search};
+use super::{Answer, Limit, Open, Runset, Search};
 use crate::observe::inference::{Intervals, quantile};
 use crate::observe::metrics::{self as registry, Unit};
 use crate::observe::precision::{Bounds, Observation, is_of_blocks};
@@ -14,6 +14,8 @@ use crate::sweep::warnings;
 pub(super) const LONGER_BY: u32 = 4;
 /// The beginning of the note that gives the length of lengthened runs.
 const OPENING: &str = "The runs were lengthened to `run.warm_up=";
+/// The beginning of the note on a doubt that remains.
+const UNQUOTABLE: &str = "Do not quote this";
 
 /// The warm-up and the measured blocks of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,6 +29,8 @@ pub(super) struct Length {
 pub(super) enum Doubt {
     /// A run at the limit is not in a steady state.
     Drift,
+    /// There seems to be no limit, but a run at an end of the range is not in a steady state, so a longer one may fail.
+    DriftAtEnd,
     /// The condition fails beyond the limit only because of a block or two in one run.
     OneBlock,
 }
@@ -35,6 +39,7 @@ impl Doubt {
     fn clause(self) -> &'static str {
         match self {
             Self::Drift => "the runs at the limit were not in a steady state",
+            Self::DriftAtEnd => "the runs at an end of the range were not in a steady state",
             Self::OneBlock => "a single block decided the limit",
         }
     }
@@ -42,12 +47,20 @@ impl Doubt {
     /// The note on a limit for which it remains with runs of this length.
     pub fn note(self, length: Length) -> String {
         format!(
-            "Do not quote this limit: {} with {} blocks after a warm-up of {}, and they could not be lengthened further. Raise \
+            "{UNQUOTABLE} {}: {} with {} blocks after a warm-up of {}, and they could not be lengthened further. Raise \
              `--longer-by`, `run.blocks` or `run.warm_up`.",
+            if self == Self::DriftAtEnd { "result" } else { "limit" },
             self.clause(),
             length.blocks,
             length.warm_up
         )
+    }
+}
+
+impl Answer {
+    /// Whether its runs remained too short.
+    pub(crate) fn is_in_doubt(&self) -> bool {
+        self.notes.iter().any(|note| note.starts_with(UNQUOTABLE))
     }
 }
 
@@ -65,7 +78,9 @@ impl Length {
         let spare = (first.slots() * u64::from(longer_by)).saturating_sub(self.slots());
         let more = |wanted: u32| Some(spare.min(wanted.into()) as u32).filter(|more| 2 * more >= self.blocks);
         Some(match doubt {
-            Doubt::Drift => Self { warm_up: self.warm_up + more(self.warm_up + self.blocks)?, ..self },
+            Doubt::Drift | Doubt::DriftAtEnd => {
+                Self { warm_up: self.warm_up + more(self.warm_up + self.blocks)?, ..self }
+            }
             Doubt::OneBlock => Self { blocks: self.blocks + more(2 * self.blocks)?, ..self },
         })
     }
@@ -91,7 +106,7 @@ pub(super) fn can_be_lengthened(question: &Question, plan: &Plan, doubt: Doubt) 
     !question.path.starts_with("run.")
         && !has_burst
         && plan.interventions.iter().all(|made| made.at_ns == 0)
-        && (doubt == Doubt::Drift || !question.deciding().any(is_count))
+        && (doubt != Doubt::OneBlock || !question.deciding().any(is_count))
 }
 
 /// Whether a condition that fails in these runs would hold without what one of them, of so many blocks, has beyond the others.
@@ -118,17 +133,37 @@ pub(super) fn may_fail(condition: &Condition, runs: &Runset) -> bool {
 }
 
 impl Search<'_> {
-    /// Why the runs are too short for a limit, given those just `beyond` it.
-    pub(super) fn doubt(&self, cell: &Cell, limit: &Limit, beyond: &Runset) -> Option<Doubt> {
-        let plans = (0..self.question.replications)
-            .filter_map(|n| self.question.plan(cell, limit.ends().0 as u64, None, n).ok());
-        let plans: Vec<Plan> = plans.collect();
-        let stored = plans.iter().filter_map(|plan| warnings::stored(self.runner.store(), "", plan, None));
-        if stored.flat_map(|(_, own)| own).any(|warning| warning.kind == RunWarningKind::Drift) {
-            return Some(Doubt::Drift);
+    /// Why the runs are too short for an outcome, and at which value, given the runs just `beyond` a limit.
+    pub(super) fn doubt(
+        &self,
+        cell: &Cell,
+        outcome: &Result<Limit, Open>,
+        beyond: &Runset,
+    ) -> Option<(Doubt, u64)> {
+        match outcome {
+            Ok(limit) => {
+                let value = limit.ends().0 as u64;
+                if self.drifts(cell, value) {
+                    return Some((Doubt::Drift, value));
+                }
+                let blocks = self.question.plan(cell, value, None, 0).ok()?.run.blocks;
+                is_decided_by_one_block(&self.question.until[limit.condition], beyond, blocks)
+                    .then_some((Doubt::OneBlock, value))
+            }
+            Err(Open::Everywhere(tried)) => {
+                let end = [tried.least, tried.greatest].into_iter().find(|end| self.drifts(cell, *end))?;
+                Some((Doubt::DriftAtEnd, end))
+            }
+            Err(_) => None,
         }
-        is_decided_by_one_block(&self.question.until[limit.condition], beyond, plans.first()?.run.blocks)
-            .then_some(Doubt::OneBlock)
+    }
+
+    /// Whether a stored run with this value is not in a steady state.
+    fn drifts(&self, cell: &Cell, value: u64) -> bool {
+        (0..self.question.replications)
+            .filter_map(|replication| self.question.plan(cell, value, None, replication).ok())
+            .filter_map(|plan| warnings::stored(self.runner.store(), "", &plan, None))
+            .any(|(_, warnings)| warnings.iter().any(|warning| warning.kind == RunWarningKind::Drift))
     }
 }
 
