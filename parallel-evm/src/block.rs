@@ -1,8 +1,8 @@
 //! The input of an execution: a block and its rules.
 
 use revm::{
-    context::{BlockEnv, CfgEnv, TxEnv},
-    primitives::hardfork::SpecId,
+    context::{BlockEnv, CfgEnv, Transaction, TxEnv},
+    primitives::{U256, hardfork::SpecId},
 };
 
 /// A block to execute: rules, environment, transactions in order.
@@ -21,6 +21,18 @@ pub struct Block {
 }
 
 impl Block {
+    /// What the beneficiary gets for the transaction at `index` if that uses this much gas, wei.
+    ///
+    /// # Panics
+    /// If the block has no such transaction.
+    pub fn beneficiary_fee(&self, index: usize, gas_used: u64) -> U256 {
+        let base = u128::from(self.env.basefee);
+        let price = self.transactions[index].effective_gas_price(base);
+        let burns = self.spec.is_enabled_in(SpecId::LONDON);
+        U256::from(if burns { price.saturating_sub(base) } else { price })
+            .saturating_mul(U256::from(gas_used))
+    }
+
     pub(crate) fn cfg(&self) -> CfgEnv {
         let mut cfg = CfgEnv::new_with_spec(self.spec);
         cfg.chain_id = self.chain_id;

@@ -7,10 +7,7 @@
 //! range. The coarse definition ignores the beneficiary's fee, which would otherwise make every block serial.
 
 use crate::{BalanceUse, Block, BlockOutput, Location, PreState, StateError, TxReport};
-use revm::{
-    context::Transaction,
-    primitives::{Address, HashMap, U256, hardfork::SpecId},
-};
+use revm::primitives::{Address, HashMap, U256, hardfork::SpecId};
 use std::{
     cmp::Reverse,
     collections::{BTreeSet, BinaryHeap},
@@ -216,7 +213,7 @@ fn fine<P: PreState + ?Sized>(
         let exact = report.reads.iter().map(|access| access.location);
         let exact = exact.filter(|location| !matches!(location, Location::Balance(_)));
         let mut on: Vec<usize> = exact.filter_map(|location| writers.get(&location).copied()).collect();
-        let mut fee = Some(fee(block, index, report.gas_used));
+        let mut fee = Some(block.beneficiary_fee(index, report.gas_used));
         for usage in &report.balances {
             let balance = Balance::of(&mut balances, usage.address, pre)?;
             on.extend(balance.admitted_since(usage));
@@ -256,14 +253,6 @@ fn sorted(mut indices: Vec<usize>) -> Vec<usize> {
     indices.sort_unstable();
     indices.dedup();
     indices
-}
-
-/// What the beneficiary gets for a transaction.
-fn fee(block: &Block, index: usize, gas_used: u64) -> U256 {
-    let base = u128::from(block.env.basefee);
-    let price = block.transactions[index].effective_gas_price(base);
-    let burns = block.spec.is_enabled_in(SpecId::LONDON);
-    U256::from(if burns { price.saturating_sub(base) } else { price }).saturating_mul(U256::from(gas_used))
 }
 
 /// A balance after each transaction that changed it.

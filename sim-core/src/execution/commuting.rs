@@ -128,7 +128,8 @@ impl Commuting {
                 }
             }
             if let Some((block, _)) = before {
-                let (address, fee) = (block.env.beneficiary, fee(block, tx as usize, report.gas_used));
+                let (address, fee) =
+                    (block.env.beneficiary, block.beneficiary_fee(tx as usize, report.gas_used));
                 // A transaction that changes this balance has its fee in that change.
                 if !fee.is_zero()
                     && !report.balances.iter().any(|own| own.address == address && own.changes())
@@ -159,12 +160,4 @@ impl Commuting {
         }
         found
     }
-}
-
-/// What the block's beneficiary gets for a transaction, wei.
-fn fee(block: &Block, tx: usize, gas_used: u64) -> U256 {
-    let (own, base) = (&block.transactions[tx], u128::from(block.env.basefee));
-    let price = own.gas_priority_fee.map_or(own.gas_price, |tip| own.gas_price.min(base.saturating_add(tip)));
-    let burnt = if block.spec.is_enabled_in(SpecId::LONDON) { base } else { 0 };
-    U256::from(price.saturating_sub(burnt)).saturating_mul(U256::from(gas_used))
 }
