@@ -80,6 +80,9 @@ pub struct StateModel {
     pub root: Option<Root>,
     /// Which changes of a balance are conflicts.
     pub conflicts: Option<ConflictRule>,
+    /// Whether the slots of a call depend on the call before it. That follows from the workload, so plans do not store it.
+    #[serde(skip)]
+    pub(crate) hides_slots: bool,
 }
 
 /// The same with the defaults filled in.
@@ -111,9 +114,16 @@ impl StateModel {
         }
     }
 
-    /// The same for blocks that are made to be slow: they avoid the popular keys, and use the deepest tries.
-    pub(crate) fn worst_case(self) -> Self {
-        self.or(&Self { locality_ppm: Some(0), contracts: Some(LARGEST_CONTRACTS), ..Self::default() })
+    /// The same for blocks that are made to be slow, as `Fill` assumes them. They avoid the popular keys and use the deepest tries.
+    /// Calls that run ahead read the wrong slots, as in `test_sload_bloated_prefetch_miss` of ethereum/execution-specs.
+    #[must_use]
+    pub fn worst_case(self) -> Self {
+        self.or(&Self {
+            locality_ppm: Some(0),
+            contracts: Some(LARGEST_CONTRACTS),
+            hides_slots: true,
+            ..Self::default()
+        })
     }
 
     /// These settings, and those of `other` where it has none.
@@ -131,6 +141,7 @@ impl StateModel {
             backlog: self.backlog.or(other.backlog),
             root: self.root.or(other.root),
             conflicts: self.conflicts.or(other.conflicts),
+            hides_slots: self.hides_slots || other.hides_slots,
         }
     }
 }

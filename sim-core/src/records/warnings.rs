@@ -22,8 +22,11 @@ pub(crate) const LOST_DEMAND: &str = "An RPC node was down, and its users sent n
 pub(crate) const CONFLICTING_FINALITY: &str = "Nodes have finalised conflicting blocks, so the chain has split for good. A node never \
     gives up a final block here, under `Nakamoto` too. Metrics count one side as canonical and the other as stale.";
 /// The engine's warning that machines fall behind with writing.
-pub(crate) const UNWRITTEN: &str = "On some machines, writing the state or a pipelined state root cannot keep up with the blocks. Up to \
-    `execution.disk.backlog` blocks hide that, so a short run looks faster than a long one.";
+pub(crate) const UNWRITTEN: &str = "On some machines, writing the state or a pipelined state root takes nearly all the time, or \
+    cannot keep up with the blocks. Up to `execution.disk.backlog` blocks hide that, so a short run can look faster than a long one.";
+/// The engine's warning that worst-case blocks rest on a pessimistic assumption.
+pub(crate) const HIDDEN_SLOTS: &str = "These worst-case blocks are assumed to defeat prefetching, so their slots are read from the disk one \
+    at a time. `execution.prefetch` gives blocks whose slots can be foreseen.";
 /// The engine's warning that an arm could not repeat its base's blocks.
 pub(crate) const OTHER_BLOCKS: &str =
     "its blocks are not those of the base: the workload or its timing differs";

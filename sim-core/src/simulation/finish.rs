@@ -23,7 +23,7 @@ use crate::rollup::economy::observed::Observed;
 use crate::rollup::labels;
 use crate::rollup::record::RollupsRecord;
 use crate::scenario::model::Model;
-use crate::scenario::plan::{FillPlan, Plan, WorkloadPlan};
+use crate::scenario::plan::{Algorithm, FillPlan, Plan, WorkloadPlan};
 use crate::scenario::written::fill;
 use crate::workload::Source;
 use crate::workload::users::Pinned;
@@ -269,6 +269,8 @@ impl<D: Dissemination> Run for World<D> {
             |chain: &ChainState| matches!(chain, ChainState::Blocks(own) if own.has_conflicting_finality());
         further.extend(self.chains.iter().any(is_split).then(|| warnings::CONFLICTING_FINALITY.to_owned()));
         further.extend(self.chains.iter().filter_map(|chain| worst_block(chain, &record.plan)));
+        let hides_slots = self.chains.iter().any(|chain| defeats_prefetching(chain, &record));
+        further.extend(hides_slots.then(|| warnings::HIDDEN_SLOTS.to_owned()));
         further.extend(falls_behind(&self, &record).then(|| warnings::UNWRITTEN.to_owned()));
         let (archive, late) = (std::mem::take(&mut self.archive), executed_late(&self));
         // The rows take the memory that the world leaves.
@@ -554,6 +556,18 @@ fn applications<D: Dissemination>(
         ChainState::Broadcast(_) => None,
     };
     world.chains.iter().zip(canonical).filter_map(of).collect()
+}
+
+/// Whether a chain's blocks wait for slots that its clients would prefetch in ordinary blocks.
+fn defeats_prefetching(chain: &ChainState, record: &RunRecord) -> bool {
+    let ChainState::Blocks(slots) = chain else { return false };
+    let Source::Fill(source) = &slots.source else { return false };
+    let execution = &record.plan.chains[slots.chain as usize].execution;
+    let blocks = record.blocks.iter().filter(|block| block.chain == slots.chain);
+    matches!(source.plan().work(), FillPlan::Storage | FillPlan::Writes | FillPlan::Overwrites)
+        && execution.algorithm == Algorithm::Serial
+        && execution.prefetch.is_none()
+        && blocks.filter_map(|block| block.execution.stages?.state).any(|state| state.missed_keys > 0)
 }
 
 /// What `Fill(Worst)` chose.

@@ -229,6 +229,22 @@ fn the_stages_add_up_under_every_profile_and_algorithm() {
     }
 }
 
+/// A read on demand takes 1.8 us, and 60 us more for the 99 % that miss.
+#[test]
+fn running_ahead_finds_the_accounts_of_a_worst_case_block_but_not_its_slots() {
+    let slots = "workload=Fill(Storage)";
+    let per_key_ns = |set: &[&str]| {
+        let record = run(CHAIN, &[set, &["run.blocks=1"]].concat());
+        assert_eq!(record.warnings.concat().contains("defeat prefetching"), set == [slots], "{set:?}");
+        let stages = record.blocks[0].execution.stages.unwrap();
+        stages.reads_ns / stages.state.unwrap().read_keys
+    };
+    assert_near(per_key_ns(&[slots]), 61_200.0, 0.01);
+    // The block has two calls, each of which finds its keys in turn.
+    assert_near(per_key_ns(&[slots, "execution.prefetch=12"]), 30_600.0, 0.05);
+    assert!(per_key_ns(&[slots, "execution.algorithm=AccessList"]) < 6_000 && per_key_ns(&[]) < 6_000);
+}
+
 #[test]
 fn nodes_wait_for_a_disk_that_cannot_keep_up() {
     let healthy = run(CHAIN, &["execution.disk.backlog=2"]);
@@ -241,7 +257,12 @@ fn nodes_wait_for_a_disk_that_cannot_keep_up() {
     let [first, second] = [0, 1].map(|block| held.blocks[block].execution.stages.unwrap());
     let writing_ns = first.state.unwrap().background_ns;
     assert!(writing_ns > 1_500_000_000 && first.writing_ns == 0, "{first:?}");
-    assert_near(8 * second.writing_ns, writing_ns as f64, 0.01);
+    // Only the part after the start of its slot delays its block.
+    let row =
+        held.node_blocks.iter().find(|row| row.block == 0 && row.node == held.blocks[1].proposer).unwrap();
+    let late_ns = row.verified_ns.unwrap() + writing_ns - held.blocks[1].slot_start_ns;
+    assert_near(8 * second.writing_ns, late_ns as f64, 0.01);
+    assert_eq!(metric(&held, "mean_leader_wait_ms"), 0.0, "the protocol is not to blame");
     assert!(metric(&held, "verified_p50_ms") > 2.0 * metric(&hidden, "verified_p50_ms"));
 }
 

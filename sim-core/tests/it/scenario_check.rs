@@ -95,12 +95,18 @@ fn what_is_said_to_have_no_effect_on_a_chain_has_none() {
     for (set, path) in [
         ("execution.algorithm=BlockStm", "execution.algorithm"),
         ("execution.speed=0.01", "execution.speed"),
-        ("execution.profile=\"revm43-memory-2026\"", "execution.profile"),
         ("chain.fee_market=Cap()", "chain.fee_market"),
         ("interventions=[(at: \"4 s\", change: ExecutionSpeed(\"0.01x\"))]", "interventions.0.change"),
         ("interventions=[(at: \"4 s\", change: Load(\"9x\"))]", "interventions.0.change"),
     ] {
         has_no_effect(&empty, &[set], path);
+    }
+    // Only a profile of the other kind changes the tables, and the warning says how.
+    for (profile, is_same) in [("revm43-memory-2026", true), ("trie-2026", false)] {
+        let changed = parse(&empty, &[&format!("execution.profile={profile}")]);
+        let warning = changed.warnings.iter().find(|warning| warning.path == "execution.profile");
+        assert!(warning.is_some_and(|warning| warning.message.ends_with("are 0 or null")), "{warning:?}");
+        assert_eq!(run(&changed.base).digest == run(&parse(&empty, &[]).base).digest, is_same, "{profile}");
     }
 }
 

@@ -30,8 +30,9 @@ pub const STAGES: Check = Check {
     understood_miss: Some(
         "published figures of one client differ by up to a factor of 2, because machines and releases differ. Monad's block is one sample \
          from a nearly cold node. Besu's is a slow one whose reads were not prefetched. A root of 25 ms has fixed costs, and \
-         Nethermind's transfers have a cost per transaction, that the profiles lack. Without access lists, the slowest blocks are \
-         too fast, for a reason that is not known",
+         Nethermind's transfers have a cost per transaction, that the profiles lack. Without access lists, blocks of overwrites are \
+         too fast: the published runs start with empty caches, and the model lets a root read its nodes before the transactions have \
+         changed their keys. Erigon's payments also read code",
     ),
     run: compare,
 };
@@ -285,15 +286,17 @@ impl Figures {
                 3e5 / blocks.mean_ms(own, whole)
             });
         }
+        // Issue 20920 gives 6.1 Mgas/s for erigon and 10 to 14 for the others, and its loop takes about 5,050 gas per slot. The
+        // payments of 21386 go to contracts through `engine_newPayloadV5`, whose blocks have lists.
         for (client, case, kind, time_us) in [
-            ("erigon", "payment without lists in 21386", Worst::Payments, 529.0),
-            ("erigon", "slot overwritten without lists in 20920", Worst::Overwrites, 1_171.0),
-            ("geth", "slot overwritten without lists, the same source", Worst::Overwrites, 595.0),
-            ("besu", "slot overwritten without lists, the same source", Worst::Overwrites, 595.0),
-            ("nethermind", "slot overwritten without lists, the same source", Worst::Overwrites, 595.0),
+            ("erigon", "payment with lists in 21386", Worst::Payments, 529.0),
+            ("erigon", "slot overwritten without lists in 20920", Worst::Overwrites, 828.0),
+            ("geth", "slot overwritten without lists, the same source", Worst::Overwrites, 421.0),
+            ("besu", "slot overwritten without lists, the same source", Worst::Overwrites, 421.0),
+            ("nethermind", "slot overwritten without lists, the same source", Worst::Overwrites, 421.0),
             ("nethermind", "slot read with lists in 11954", Worst::Reads, 2.03),
         ] {
-            let algorithm = if kind == Worst::Reads { Algorithm::AccessList } else { Algorithm::Serial };
+            let algorithm = if kind == Worst::Overwrites { Algorithm::Serial } else { Algorithm::AccessList };
             let blocks = Blocks::worst(kind)?.on(algorithm, CORES);
             self.add((client, &format!("later: {case}")), (time_us, "us"), &[], move |own| {
                 1e3 * blocks.mean_ms(own, whole) / f64::from(blocks::OPERATIONS)

@@ -86,7 +86,6 @@ check_tests! {
     bitcoin_measured
     block_stm_bounds
     block_stm_bounds_recorded
-    #[ignore = "slow; run by .ci/full"]
     workload_mainnet
     parallel_gains
     clients_new_payload

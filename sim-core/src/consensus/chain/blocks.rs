@@ -151,16 +151,22 @@ impl Chain {
         }
         let ix = BlockIx(self.ledger.tree.len() as u32);
         self.core.writing.price(ix, &draft.trace, self.source.pricing());
-        let (start_ns, end_ns) =
+        let (start_ns, end_ns, was_held) =
             if payload.is_some() || route.is_some() || matches!(self.pipeline(), Pipeline::Deferred { .. }) {
-                (now.time.0, now.time.0)
+                (now.time.0, now.time.0, false)
             } else {
                 let since = self.building_since(now, node, built_on, SimTime(slot_start_ns));
                 let class = host.fabric.cost_class(node);
-                let turn =
-                    Turn { ix, node, class, ready_ns: since.0, duration_ns: draft.durations_ns[class] };
-                let (start_ns, end_ns) = self.core.writing.run(&mut host.cpus[node.index()], turn);
-                (start_ns, end_ns.max(now.time.0))
+                let turn = Turn {
+                    ix,
+                    node,
+                    class,
+                    ready_ns: since.0,
+                    due_ns: now.time.0,
+                    duration_ns: draft.durations_ns[class],
+                };
+                let span = self.core.writing.run(&mut host.cpus[node.index()], turn);
+                (span.start_ns, span.end_ns.max(now.time.0), span.was_held)
             };
         // A block that waits for its time of publication leaves no other trace of its building.
         host.fabric.witness(node, end_ns);
@@ -175,7 +181,8 @@ impl Chain {
             trace: Some(draft.trace),
             execution: draft.execution,
             fees: draft.fees,
-            build_start_ns: start_ns.max(now.time.0),
+            // A wait for writes is a stage of building, and not the protocol's.
+            build_start_ns: if was_held { now.time.0 } else { start_ns.max(now.time.0) },
             published_ns: 0,
             publisher: route.map_or(node, |route| route.relay),
             item: None,

@@ -157,8 +157,15 @@ impl<'a> Context<'a> {
     /// Queues a block that has been ready since a time on the node's cores. Returns when it is executed, but not before now.
     pub fn execute(&mut self, ix: BlockIx, ready: SimTime) -> SimTime {
         let (node, duration_ns) = (self.node, self.execution_time(ix).0);
-        let turn = Turn { ix, node, class: self.fabric.cost_class(node), ready_ns: ready.0, duration_ns };
-        SimTime(self.core.writing.run(&mut self.cpus[node.index()], turn).1).max(self.now.time)
+        let turn = Turn {
+            ix,
+            node,
+            class: self.fabric.cost_class(node),
+            ready_ns: ready.0,
+            due_ns: ready.0,
+            duration_ns,
+        };
+        SimTime(self.core.writing.run(&mut self.cpus[node.index()], turn).end_ns).max(self.now.time)
     }
 
     /// Sets a timer at the node; `number` comes back with it.

@@ -43,7 +43,17 @@ pub(super) struct Turn {
     pub node: NodeId,
     pub class: usize,
     pub ready_ns: u64,
+    /// Until then, a wait delays nothing: a proposer may be ready long before its slot.
+    pub due_ns: u64,
     pub duration_ns: u64,
+}
+
+/// When a block was executed.
+pub(super) struct Span {
+    pub start_ns: u64,
+    pub end_ns: u64,
+    /// Whether it began late because of earlier writes.
+    pub was_held: bool,
 }
 
 impl Writing {
@@ -55,18 +65,21 @@ impl Writing {
         }
     }
 
-    /// Queues a block on the cores and then for writing. Returns the start and the end of its execution, ns.
-    pub(super) fn run(&mut self, cpu: &mut CpuState, turn: Turn) -> (u64, u64) {
+    /// Queues a block on the cores and then for writing.
+    pub(super) fn run(&mut self, cpu: &mut CpuState, turn: Turn) -> Span {
         let Some(block) = self.blocks.get_mut(&turn.ix) else {
-            return cpu.run(turn.ready_ns, turn.duration_ns);
+            let (start_ns, end_ns) = cpu.run(turn.ready_ns, turn.duration_ns);
+            return Span { start_ns, end_ns, was_held: false };
         };
         let backlog = self.nodes.entry(turn.node).or_default();
         self.classes.insert(turn.class);
         block.executions += 1;
-        block.held_ns = block.held_ns.saturating_add(backlog.hold(cpu, turn.ready_ns, self.limit));
+        let held_ns = backlog.hold(cpu, turn.ready_ns, self.limit);
         let (start_ns, end_ns) = cpu.run(turn.ready_ns, turn.duration_ns);
+        let held_ns = held_ns.min(start_ns.saturating_sub(turn.due_ns));
+        block.held_ns = block.held_ns.saturating_add(held_ns);
         backlog.write(end_ns, block.duration_ns(turn.class));
-        (start_ns, end_ns)
+        Span { start_ns, end_ns, was_held: held_ns > 0 }
     }
 
     /// A node that goes down comes back with an empty queue.

@@ -7,6 +7,7 @@
 //!
 //! On demand, a read holds its core. Speculative executions make these reads side by side, so conflicts do not chain them.
 //! Prefetching hides most of them behind the EVM, but finds a transaction's keys one after the other unless there is an access list.
+//! Without one, it finds none of the slots of a [worst-case block](StateModel::worst_case).
 //! **Leaves out** reading code, keys that are created or absent, and the growth of the state during a run.
 //! **Parameters** [`TrieCosts`] and [`StateModel`]. **Checked against** sums by hand
 //! (`tests/it/execution_stages.rs`).
@@ -26,6 +27,8 @@ const ENTRY_BYTES: f64 = 70.0;
 /// The share of keys that transactions which run ahead fail to read first. geth measures 3 to 4 % (pull request 33442), and
 /// Nethermind 5 to 11 % (12372).
 const UNFORESEEN: f64 = 0.05;
+/// The accounts that a transaction reads without running code: its sender, its receiver and the block's beneficiary.
+const NAMED_KEYS: f64 = 3.0;
 /// The cores for which a profile gives its reads in flight.
 const PROFILE_CORES: f64 = 8.0;
 
@@ -39,6 +42,7 @@ pub(super) struct TrieTimer {
     /// The scenario's reads in flight for state, and for trie nodes.
     prefetch: Option<u32>,
     root_batch: Option<u32>,
+    hides_slots: bool,
 }
 
 /// A trie, with the keys that the cache holds and the nodes on their paths.
@@ -111,6 +115,7 @@ impl TrieTimer {
             slots,
             prefetch: plan.prefetch,
             root_batch: plan.root_batch,
+            hides_slots: state.hides_slots,
         })
     }
 
@@ -159,12 +164,15 @@ impl TrieTimer {
             (counts.read * counts.miss_share, read_ps + counts.miss_share * self.miss_ps(counts));
         let in_turn = (counts.read / f64::from(own.workers)).max(counts.most_read);
         let on_demand_ps = (evm_ps + in_turn * key_ps).max(self.disk_ps(counts, misses, f64::INFINITY));
+        let is_hidden = self.hides_slots && !own.has_list && counts.most_read > NAMED_KEYS;
         let in_flight = match self.prefetch {
             Some(reads) => f64::from(reads),
             None if own.has_list && self.costs.listed_prefetch > 0 => {
                 in_flight_on(self.costs.listed_prefetch, cores)
             }
-            None if cores > 1 && self.costs.prefetch > 0 => in_flight_on(self.costs.prefetch, cores),
+            None if cores > 1 && self.costs.prefetch > 0 && !is_hidden => {
+                in_flight_on(self.costs.prefetch, cores)
+            }
             None => return on_demand_ps.ceil() as u64,
         };
         let lookups_ps = counts.read * read_ps;

@@ -307,7 +307,17 @@ pub(super) fn without_transactions(context: &Context<'_>, subject: Subject<'_>, 
         "execution.profile" => is_costly && executor.clients.is_empty(),
         _ => false,
     };
-    COST_KEYS.into_iter().filter(|key| !is_needed(key)).for_each(|key| if_written(context, key, why));
+    for key in COST_KEYS.into_iter().filter(|key| !is_needed(key)) {
+        if key == "execution.profile" && context.written(key) {
+            if_minor(
+                context,
+                key,
+                &format!("{why}, so it decides only whether the counts of state work are 0 or null"),
+            );
+        } else {
+            if_written(context, key, why);
+        }
+    }
     if_minor(
         context,
         "execution.cores",

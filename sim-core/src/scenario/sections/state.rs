@@ -91,9 +91,9 @@ pub(super) fn resolve(
             BitRate(bps).to_string()
         })?,
         backlog: checked("disk.backlog", disk.backlog, (1, 1_024), thousands)?,
-        cached_ppm: None,
         root,
         conflicts,
+        ..StateModel::default()
     })
 }
 

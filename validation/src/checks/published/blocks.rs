@@ -96,7 +96,7 @@ impl Blocks {
             (0..if is_call { OPERATIONS / SLOTS } else { OPERATIONS }).map(transaction).collect();
         let block = Block { spec: RULES.spec, chain_id: 1, env: BlockEnv::default(), transactions };
         let mut blocks = Self::new(traced(&block, &state)?)?.on(Algorithm::AccessList, CORES);
-        (blocks.state.locality_ppm, blocks.state.contracts) = (Some(0), Some(12));
+        blocks.state = blocks.state.worst_case();
         Ok(blocks)
     }
 
