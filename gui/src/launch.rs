@@ -79,7 +79,8 @@ fn open(file: Option<PathBuf>) -> eframe::Result {
         .with_inner_size([1600.0, 1000.0])
         .with_clamp_size_to_monitor_size(true)
         .with_min_inner_size([1100.0, 700.0]);
-    let options = eframe::NativeOptions { viewport, ..Default::default() };
+    // A build with the tests has wgpu too, and would prefer it.
+    let options = eframe::NativeOptions { viewport, renderer: eframe::Renderer::Glow, ..Default::default() };
     eframe::run_native(
         "Lightcone",
         options,

@@ -97,12 +97,14 @@ impl Schedule {
     }
 
     /// Stake of a node.
+    #[inline]
     pub fn stake(&self, node: NodeId) -> u64 {
         let before = node.index().checked_sub(1).map_or(0, |i| self.cumulative[i]);
         self.cumulative[node.index()] - before
     }
 
     /// Stake of all nodes.
+    #[inline]
     pub fn total_stake(&self) -> u64 {
         *self.cumulative.last().expect("at least one node")
     }

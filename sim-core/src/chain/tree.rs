@@ -10,6 +10,7 @@
 //! directly. Ties are decided by content: the lowest (slot, proposer) wins.
 
 use super::block::BlockId;
+use crate::kernel::cold_sort::ColdSort;
 use thiserror::Error;
 
 /// Position of a block in a [`BlockTree`]: a handle, not an identity. Parents come before children.
@@ -281,7 +282,7 @@ impl BlockTree {
             }
             kept = parent;
         }
-        dropped.sort_unstable();
+        dropped.cold_sort();
         dropped
     }
 }

@@ -100,6 +100,7 @@ impl Consensus for Protocol {
         of!(self, own => own.executed(chain, host, now, node, block));
     }
 
+    #[inline]
     fn message<D: Dissemination>(
         &mut self,
         chain: &mut Chain,

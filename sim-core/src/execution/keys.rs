@@ -21,7 +21,7 @@ fn fingerprint(location: &Location) -> (u64, u64) {
         product as u64 ^ (product >> 64) as u64
     };
     let address = location.address();
-    let word = |at: usize| u64::from_le_bytes(std::array::from_fn(|byte| address[at + byte]));
+    let word = |at: usize| u64::from_le_bytes(address[at..at + 8].try_into().expect("eight bytes"));
     let slot = match location {
         Location::Slot(_, slot) => slot.as_limbs().iter().copied().fold(0x243f_6a88_85a3_08d3, mix) | 1,
         _ => 0,

@@ -238,8 +238,10 @@ impl Gossipsub {
             }
         }
         sort_keys(&mut self.turns);
-        self.targets.clear();
-        self.targets.extend(self.turns.iter().map(|turn| *turn as u32));
+        self.targets.resize(self.turns.len(), 0);
+        for (target, turn) in self.targets.iter_mut().zip(&self.turns) {
+            *target = *turn as u32;
+        }
     }
 
     /// Leaves in `targets` the peers to which a node pushes an item that came `from` somebody.

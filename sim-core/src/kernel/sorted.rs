@@ -138,7 +138,8 @@ impl<K: Ord, V> SortedMap<K, V> {
         K: Borrow<Q>,
     {
         let Some((_, earlier)) = self.chunks.split_last() else { return Err((0, 0)) };
-        let chunk = earlier.partition_point(|chunk| chunk[chunk.len() - 1].0.borrow() < key);
+        let (Ok(chunk) | Err(chunk)) =
+            earlier.binary_search_by(|chunk| chunk[chunk.len() - 1].0.borrow().cmp(key));
         match self.chunks[chunk].binary_search_by(|(other, _)| other.borrow().cmp(key)) {
             Ok(index) => Ok((chunk, index)),
             Err(index) => Err((chunk, index)),
@@ -194,6 +195,7 @@ impl<K: Ord, V> SortedMap<K, V> {
         keys.into_iter().filter_map(|key| Some((key, self.remove(&key)?))).collect()
     }
 
+    #[inline]
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
         Entry { found: self.search(&key), key, map: self }
     }

@@ -1,5 +1,6 @@
 //! Independent jobs on host threads. Their results come in the order of the jobs, so the threads never show in them.
 
+use crate::kernel::cold_sort::ColdSort;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -22,6 +23,6 @@ pub(crate) fn in_parallel<T: Send>(
         }
         results
     });
-    results.sort_by_key(|(index, _)| *index);
+    results.cold_sort_by_key(|(index, _)| *index);
     results.into_iter().map(|(_, result)| result).collect()
 }

@@ -57,6 +57,7 @@ impl ConnectionsPlan {
     }
 
     /// The least time from a message's first bit to its last, ns, whatever the line.
+    #[inline]
     pub fn least_ns(&self, bytes: u64, round_trip_ns: u64, is_slow: bool) -> u64 {
         let mut least_ns = 0;
         if self.window_bytes > 0 && bytes > PACKET_BYTES {
@@ -76,6 +77,7 @@ impl ConnectionsPlan {
     }
 
     /// What loss adds, ns. `random`: 64 uniform bits.
+    #[inline]
     pub fn lost_ns(&self, bytes: u64, round_trip_ns: u64, random: u64) -> u64 {
         if self.loss_ppm == 0 {
             return 0;
@@ -152,12 +154,14 @@ impl Connections {
     }
 
     /// The loss between two nodes, parts per million.
+    #[inline]
     pub(super) fn loss_ppm(&self, (from, to): (u32, u32)) -> u64 {
         let of_link = |node: u32| self.link_loss_ppm.get(node as usize).copied().map_or(0, u64::from);
         self.plan.loss_ppm + of_link(from) + of_link(to)
     }
 
     /// Whether a message that begins now starts slowly; notes that the connection is used.
+    #[inline]
     pub(super) fn starts_slowly(&mut self, ends: (u32, u32), bytes: u64, now_ns: u64) -> bool {
         if self.plan.slow_start_ns == 0 || bytes <= FIRST_WINDOW * PACKET_BYTES {
             return false;
@@ -178,6 +182,7 @@ impl Connections {
 
     /// When the last bit really goes, ns, where the line would let it go at `finish_ns`, windows take `least_ns` and loss
     /// adds `lost_ns`. `start_ns` is no later than the present.
+    #[inline]
     pub(super) fn leave(
         &mut self,
         ends: (u32, u32),

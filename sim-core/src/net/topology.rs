@@ -18,6 +18,7 @@ pub mod edge_list;
 mod random;
 pub mod stats;
 
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::prefetch::prefetch;
 use crate::net::params::TopologyPlan;
 use petgraph::graph::UnGraph;
@@ -273,7 +274,7 @@ impl Topology {
     pub fn component_sizes(&self) -> Vec<u32> {
         let mut sizes = sizes(&self.components());
         sizes.retain(|&s| s > 0);
-        sizes.sort_unstable_by(|a, b| b.cmp(a));
+        sizes.cold_sort_by(|a, b| b.cmp(a));
         sizes
     }
 

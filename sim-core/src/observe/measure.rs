@@ -186,7 +186,7 @@ pub fn mean_breakdown<'a>(breakdowns: impl Iterator<Item = &'a Breakdown>) -> [f
 fn sum_breakdowns<'a>(breakdowns: impl Iterator<Item = &'a Breakdown>) -> [u128; Part::COUNT] {
     let mut sums = [0; Part::COUNT];
     for breakdown in breakdowns {
-        sums.iter_mut().zip(breakdown.0).for_each(|(sum, ns)| *sum += u128::from(ns));
+        sums.iter_mut().zip(&breakdown.0).for_each(|(sum, ns)| *sum += u128::from(*ns));
     }
     sums
 }

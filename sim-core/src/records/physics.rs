@@ -52,6 +52,7 @@ impl Physics {
 /// Least times of a block at a node, ns, by resource.
 type Terms = [u64; 5];
 
+#[inline]
 fn total(terms: &Terms) -> u64 {
     terms.iter().sum()
 }

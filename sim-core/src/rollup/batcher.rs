@@ -31,6 +31,7 @@ use crate::consensus::l1::L1View;
 use crate::consensus::slots::offers::Notice;
 use crate::execution::host::FleetTimer;
 use crate::execution::pipeline::CpuState;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::ids::NodeId;
 use crate::kernel::math;
 use crate::kernel::random::{Purpose, draw, log_normal, unit_f64};
@@ -650,7 +651,7 @@ impl Batcher {
     /// Sorts posts as a proposer would take them: by tip, and none before an earlier nonce of its account.
     fn rank(&self, posts: &mut [u32]) {
         let offer = |post: &u32| &self.posts[*post as usize].offer;
-        posts.sort_unstable_by_key(|post| offer(post).id);
+        posts.cold_sort_by_key(|post| offer(post).id);
         let mut lowest_tips = SortedMap::new();
         let mut key = |offer: &Offer| {
             let lowest = offer.nonce().map(|(account, _)| lowest_tips.entry(account).or_insert(u64::MAX));
@@ -661,7 +662,7 @@ impl Batcher {
             (Reverse(tip_wei), offer.id)
         };
         let keys: SortedMap<u32, _> = posts.iter().map(|post| (*post, key(offer(post)))).collect();
-        posts.sort_unstable_by_key(|post| keys[post]);
+        posts.cold_sort_by_key(|post| keys[post]);
     }
 
     /// Sets the fees of a post for the present, and returns its offer.

@@ -25,6 +25,7 @@ use crate::chain::tree::BlockIx;
 use crate::consensus::l1::L1View;
 use crate::consensus::slots::offers::{Notice, OFFER_BYTES};
 use crate::execution::host::FleetTimer;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw};
 use crate::kernel::sorted::{SortedMap, SortedSet};
@@ -336,7 +337,7 @@ impl Derivation {
             }
         };
         let mut records: Vec<DerivationRecord> = self.jobs.iter().map(record).collect();
-        records.sort_unstable_by_key(|r| (r.rollup, r.node, r.l1_ns, r.number, r.slot));
+        records.cold_sort_by_key(|r| (r.rollup, r.node, r.l1_ns, r.number, r.slot));
         records
     }
 }

@@ -14,6 +14,7 @@ use super::record::{BlobBlockRecord, RollupsRecord};
 use crate::chain::tree::BlockIx;
 use crate::consensus::l1::L1View;
 use crate::consensus::slots::offers::Notice;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::ids::NodeId;
 use crate::kernel::sorted::{SortedMap, SortedSet};
 
@@ -108,6 +109,6 @@ pub fn blob_blocks(l1: &impl L1View, canonical: &[BlockIx], into: &mut RollupsRe
             }
         })
         .collect();
-    blocks.sort_unstable_by_key(|b| (b.slot, b.proposer));
+    blocks.cold_sort_by_key(|b| (b.slot, b.proposer));
     into.blob_blocks.extend(blocks);
 }

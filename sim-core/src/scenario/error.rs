@@ -80,8 +80,13 @@ impl ScenarioError {
 
     /// Adds the allowed values, and suggests the one closest to `found`.
     #[must_use]
-    pub fn allowed<S: AsRef<str>>(mut self, found: &str, allowed: impl IntoIterator<Item = S>) -> Self {
-        self.0.allowed = allowed.into_iter().map(|s| s.as_ref().to_owned()).collect();
+    pub fn allowed<S: AsRef<str>>(self, found: &str, allowed: impl IntoIterator<Item = S>) -> Self {
+        self.with_allowed(found, allowed.into_iter().map(|s| s.as_ref().to_owned()).collect())
+    }
+
+    /// The part of [`Self::allowed`] that is compiled once.
+    fn with_allowed(mut self, found: &str, allowed: Vec<String>) -> Self {
+        self.0.allowed = allowed;
         let elsewhere = ELSEWHERE.iter().find(|(name, _)| name.eq_ignore_ascii_case(found));
         let same = elsewhere.map(|(_, here)| (*here).to_owned()).filter(|here| self.0.allowed.contains(here));
         self.0.suggestion = same.or_else(|| closest(found, &self.0.allowed));

@@ -13,6 +13,7 @@ use crate::chain::tree::BlockIx;
 use crate::consensus::broadcast::Broadcast;
 use crate::consensus::slots::Slots;
 use crate::gossip::Dissemination;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::digest::DigestFold;
 use crate::kernel::ids::NodeId;
 use crate::kernel::sorted::SortedMap;
@@ -435,7 +436,7 @@ impl Observer {
     fn median_duration(&self, by_class: &[u64], nodes: u32) -> u64 {
         let mut classes: Vec<(u64, u32)> =
             by_class.iter().copied().zip(self.class_counts.iter().copied()).collect();
-        classes.sort_unstable();
+        classes.cold_sort();
         let mut below = 0;
         for (ns, count) in classes {
             below += count;

@@ -36,8 +36,8 @@ impl PackedRows {
                 blobs_ns,
                 late_ns,
                 censored,
-                to_verified,
-                to_final,
+                ref to_verified,
+                ref to_final,
             } = row;
             let optional = [arrived_ns, accepted_ns, verified_ns, final_ns, sender.map(u64::from), late_ns];
             let flags = optional.iter().map(Option::is_some).chain([censored, to_final.is_some()]);
@@ -48,9 +48,9 @@ impl PackedRows {
             for number in [block.into(), node.into(), hops.into(), executing_ns, offline_ns, blobs_ns] {
                 put(number);
             }
-            for parts in std::iter::once(&to_verified).chain(&to_final) {
-                for ns in parts.0 {
-                    put(ns);
+            for parts in std::iter::once(to_verified).chain(to_final) {
+                for ns in &parts.0 {
+                    put(*ns);
                 }
             }
         }
@@ -78,8 +78,8 @@ impl PackedRows {
             let is_set = |flag: usize| flags >> flag & 1 == 1;
             let [arrived_ns, accepted_ns, verified_ns, final_ns, sender, late_ns] =
                 std::array::from_fn(|flag| is_set(flag).then(&mut take));
-            let [block, node, hops] = std::array::from_fn(|_| take() as u32);
-            let [executing_ns, offline_ns, blobs_ns] = std::array::from_fn(|_| take());
+            let [block, node, hops] = [take() as u32, take() as u32, take() as u32];
+            let [executing_ns, offline_ns, blobs_ns] = [take(), take(), take()];
             let mut parts = || {
                 let mut parts = Breakdown::default();
                 for ns in &mut parts.0 {

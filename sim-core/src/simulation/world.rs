@@ -337,7 +337,9 @@ impl<D: Dissemination> World<D> {
         if !(vote && slots.keeps_messages()) {
             self.fabric.free_direct(index);
         }
-        self.tell_fleets(now, message.chain as usize);
+        if slots.offers.is_some() {
+            self.tell_fleets(now, message.chain as usize);
+        }
     }
 
     #[inline(never)]

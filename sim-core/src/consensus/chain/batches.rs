@@ -15,6 +15,7 @@ use crate::chain::tree::BlockIx;
 use crate::consensus::building::BatchOrder;
 use crate::consensus::signers::{Bits, Signers};
 use crate::execution::host::ChainTimer;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::uniform_below;
 use crate::kernel::sorted::SortedMap;
@@ -169,7 +170,7 @@ impl Batches {
 
     pub(super) fn open(&mut self, ix: BlockIx, mut needed: Vec<u32>) {
         // Numbers depend on the partitions, and the order of requests must not.
-        needed.sort_by_key(|number| self.live.get(number).map(|own| (own.created, own.author)));
+        needed.cold_sort_by_key(|number| self.live.get(number).map(|own| (own.created, own.author)));
         self.needed.insert(ix, needed);
     }
 

@@ -23,6 +23,7 @@ use crate::chain::fee_market::Eip1559;
 use crate::chain::offer::{Offer, OfferId};
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::{GENESIS, Ledger};
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::ids::NodeId;
 use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::SimTime;
@@ -230,7 +231,7 @@ impl Offers {
         });
         let mut priced: Vec<_> = priced.collect();
         let mut blocked = SortedSet::new();
-        priced.sort_unstable_by_key(|(tip, id, _)| (*tip, *id));
+        priced.cold_sort_by_key(|(tip, id, _)| (*tip, *id));
         let eligible = priced.len() as u32;
         let (mut blobs, mut gas) = (room.other_blobs, 0);
         let fits = |(_, _, offer): &(_, OfferId, Offer)| {

@@ -147,6 +147,7 @@ impl Bft {
         steps
     }
 
+    #[inline]
     fn hear(&mut self, chain: &Chain, node: NodeId, Letter { from, message }: Letter) -> Vec<Step> {
         let sender = (from, chain.schedule.stake(from));
         self.ask(chain, node, |replica, setting| replica.on_message(setting, sender, message))
@@ -492,6 +493,7 @@ impl Consensus for Bft {
         self.wake(&mut At { chain, host, now, node });
     }
 
+    #[inline]
     fn message<D: Dissemination>(
         &mut self,
         chain: &mut Chain,

@@ -29,6 +29,7 @@ use crate::consensus::slot_record::percentiles;
 use crate::consensus::verifiers::Verifiers;
 use crate::consensus::{PassOn, SlotRecord};
 use crate::execution::host::SlotTimer;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Weighted, uniform_below};
@@ -165,7 +166,7 @@ impl Attestations {
                 numbers.map(|number| members[by_stake.sample(schedule.choice(AGGREGATOR, slot, number))]),
             );
             drawn[(subnet * aggregators) as usize..]
-                .sort_by_key(|node| Reverse(fabric.rates_of(*node).down_bps));
+                .cold_sort_by_key(|node| Reverse(fabric.rates_of(*node).down_bps));
         }
         Round {
             senders: self.validators.senders(slot),

@@ -72,11 +72,12 @@ impl Gossipsub {
 
     /// A peer has announced the items in `scratch`.
     pub(super) fn told_of(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, peer: NodeId) {
+        // Nearly every announcement is of items that the node has.
+        if self.scratch.iter().all(|slot| fabric.has(node, *slot)) {
+            return;
+        }
         let mut slots = std::mem::take(&mut self.scratch);
-        slots.retain(|&slot| {
-            lacks(fabric, node, slot, self.pushing(fabric, slot))
-                && self.offered(fabric, now, [node, peer], slot)
-        });
+        slots.retain(|&slot| self.lacks(fabric, node, slot) && self.offered(fabric, now, [node, peer], slot));
         if let Some(&first) = slots.first() {
             let content = fabric.item(first).id.to_bits();
             fabric.send_list(now, node, &[peer.0], IWANT, &slots, content);
@@ -127,6 +128,7 @@ impl Gossipsub {
     }
 
     /// The rule for a chunk that is pushed to few peers; `None` for all other items.
+    #[inline]
     pub(super) fn pushing(&self, fabric: &Fabric, slot: Slot) -> Option<Pushing> {
         let item = fabric.item(slot);
         self.pushing[item.topic as usize].filter(|_| item.part_of.is_some())
@@ -148,10 +150,11 @@ impl Gossipsub {
             fabric.send_item_control(now, node, NodeId(to), HAVE, slot);
         }
     }
-}
 
-/// Whether a node still needs an item. It pulls no further chunks of a message that it has decoded.
-fn lacks(fabric: &Fabric, node: NodeId, slot: Slot, pushing: Option<Pushing>) -> bool {
-    let has_whole = || fabric.item(slot).part_of.is_some_and(|(whole, _)| fabric.has(node, whole));
-    !(fabric.has(node, slot) || pushing.is_some() && has_whole())
+    /// Whether a node still needs an item. It pulls no further chunks of a message that it has decoded.
+    #[inline]
+    fn lacks(&self, fabric: &Fabric, node: NodeId, slot: Slot) -> bool {
+        let has_whole = || fabric.item(slot).part_of.is_some_and(|(whole, _)| fabric.has(node, whole));
+        !(fabric.has(node, slot) || self.pushing(fabric, slot).is_some() && has_whole())
+    }
 }

@@ -2,8 +2,6 @@
 //!
 //! An insertion sort mispredicts about once a key, which costs more than all comparisons of a network.
 
-use std::array;
-
 /// Sorts ascending.
 #[inline]
 pub(crate) fn sort_keys(keys: &mut [u64]) {
@@ -20,7 +18,10 @@ pub(crate) fn sort_keys(keys: &mut [u64]) {
 /// Sorts up to `N` keys as exactly `N`, filled up with the greatest key there is.
 #[inline(always)]
 fn padded<const N: usize>(keys: &mut [u64]) {
-    let mut block: [u64; N] = array::from_fn(|i| if i < keys.len() { keys[i] } else { u64::MAX });
+    let mut block = [0; N];
+    for (at, key) in block.iter_mut().enumerate() {
+        *key = keys.get(at).copied().unwrap_or(u64::MAX);
+    }
     network(&mut block);
     keys.copy_from_slice(&block[..keys.len()]);
 }
@@ -54,6 +55,7 @@ fn network<const N: usize>(block: &mut [u64; N]) {
 mod tests {
     use super::*;
     use crate::kernel::random::{Purpose, draw};
+    use std::array;
 
     #[test]
     fn networks_sort_every_sequence_of_zeros_and_ones() {

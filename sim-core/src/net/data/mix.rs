@@ -2,6 +2,7 @@
 
 use super::places::{AREAS, at, served_areas};
 use super::{DataError, Once, once, parse, unknown};
+use crate::kernel::cold_sort::ColdSort;
 use crate::net::geography::{TableError, great_circle_m};
 use crate::net::params::LatencyTable;
 use serde::Deserialize;
@@ -52,7 +53,7 @@ pub struct MixEntry {
 /// Names of the region mixes, sorted.
 pub fn region_mix_names() -> Vec<&'static str> {
     let mut names: Vec<_> = MIX_FILES.iter().map(|f| f.0).chain([EVEN]).collect();
-    names.sort_unstable();
+    names.cold_sort();
     names
 }
 

@@ -89,6 +89,7 @@ pub(super) fn spread_of(sequence: u64) -> (u64, bool) {
 
 /// How much of the time from first bit to last a message owes to others on the line, ns, where `least_ns` is what the
 /// connection's windows ask for and `lost_ns` what loss added.
+#[inline]
 pub(super) fn shared_ns(spread_ns: u64, line_ns: u64, least_ns: u64, lost_ns: u64) -> u64 {
     let line_ns = line_ns.min(spread_ns);
     let sending_ns = spread_ns - lost_ns.min(spread_ns - line_ns);

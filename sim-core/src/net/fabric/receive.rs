@@ -150,7 +150,7 @@ impl Fabric {
     }
 
     /// Whether its sender has dropped a message, or a datagram was lost on its way. One that stands for several packets is lost as a whole, as often as a single packet.
-    #[inline]
+    #[inline(always)]
     fn is_dropped(&self, event: &Event) -> bool {
         if let Some(dropped_ppm) = self.dropped_ppm.get(event.source.index()).filter(|ppm| **ppm > 0) {
             let lot =
@@ -283,6 +283,7 @@ impl Fabric {
     }
 
     /// From when on only the receiver's line held up a message that was complete at `delivered_ns`, ns.
+    #[inline]
     pub(super) fn down_start_ns(&self, event: &Event, arrive_ns: u64, delivered_ns: u64) -> u64 {
         if delivered_ns == arrive_ns {
             return delivered_ns;

@@ -119,11 +119,13 @@ impl Fabric {
     }
 
     /// The number of messages that wait in a connection's send queue.
+    #[inline]
     pub(crate) fn queued(&self, from: NodeId, to: u32) -> usize {
         if let Some(Sharing::Ends(links)) = &self.sharing { links.queued(from.index(), to) } else { 0 }
     }
 
     /// The size of all that a connection has yet to send, with the whole of the message that it has begun.
+    #[inline]
     pub(crate) fn queued_bytes(&self, from: NodeId, to: u32) -> u64 {
         if let Some(Sharing::Ends(links)) = &self.sharing { links.queued_bytes(from.index(), to) } else { 0 }
     }
@@ -283,6 +285,7 @@ impl Fabric {
     }
 
     /// The least time that a message's windows take, and what loss adds, ns.
+    #[inline(always)]
     pub(super) fn connection_ns(&self, message: &Outgoing) -> [u64; 2] {
         match &self.held_back {
             Some(all) if message.aux < wire::DIRECT && message.bytes > PACKET_BYTES => {
@@ -333,6 +336,7 @@ impl Fabric {
     }
 
     /// How long a message that starts at `start_ns` uses its connection's windows, which alone take `least_ns`, ns.
+    #[inline(always)]
     pub(super) fn windows_ns(&self, message: &Outgoing, start_ns: u64, least_ns: u64) -> u64 {
         // Streams over both links have kept to their windows all along.
         let is_paced = matches!(self.sharing, Some(Sharing::Ends(_))) && !message.starts_slowly;
@@ -458,6 +462,7 @@ impl Fabric {
         }
     }
 
+    #[inline(always)]
     fn send_small(
         &mut self,
         now: Moment,
@@ -494,6 +499,7 @@ impl Fabric {
     /// Sends a message straight to one node. Its record can be read until [`Fabric::free_direct`]. `round` tells
     /// it from others of its kind and chain between the two nodes: for example the slot.
     #[allow(clippy::too_many_arguments, reason = "the fields of a message, given once")]
+    #[inline]
     pub fn send_direct(
         &mut self,
         now: Moment,

@@ -143,6 +143,7 @@ values! {
 impl<T: Value> Value for Option<T> {
     type Stored = <T::Stored as Stored>::Nullable;
 
+    #[inline]
     fn store(self) -> Self::Stored {
         self.map(|value| value.store().into()).unwrap_or_default()
     }

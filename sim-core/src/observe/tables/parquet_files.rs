@@ -38,8 +38,10 @@ pub fn write<R, I: Iterator<Item = R>>(
         .build();
     let mut file = SerializedFileWriter::new(sink, schema, Arc::new(properties))?;
     let mut rows = rows();
+    let mut chunk = Vec::new();
     loop {
-        let chunk: Vec<R> = rows.by_ref().take(ROW_GROUP_ROWS).collect();
+        chunk.clear();
+        chunk.extend(rows.by_ref().take(ROW_GROUP_ROWS));
         if chunk.is_empty() {
             break;
         }
@@ -103,11 +105,11 @@ fn optional<D: DataType, W: Write + Send>(
     cells: impl ExactSizeIterator<Item = Option<D::T>>,
 ) -> Result<()> {
     let mut values = Vec::with_capacity(cells.len());
-    let mut levels = Vec::with_capacity(cells.len());
-    for cell in cells {
-        levels.push(i16::from(cell.is_some()));
-        if let Some(value) = cell {
-            values.push(value);
+    let mut levels = vec![1; cells.len()];
+    for (cell, level) in cells.zip(&mut levels) {
+        match cell {
+            Some(value) => values.push(value),
+            None => *level = 0,
         }
     }
     values_out::<D, W>(group, &values, Some(&levels))

@@ -137,9 +137,9 @@ impl Bridges {
         };
         // In an order that does not depend on how events of different nodes were interleaved.
         let mut trips: Vec<&Trip> = self.trips.all().iter().collect();
-        trips.sort_unstable_by_key(|trip| (trip.plan, trip.desk, trip.order));
+        trips.cold_sort_by_key(|trip| (trip.plan, trip.desk, trip.order));
         let mut transfers: Vec<&Transfer> = self.transfers.all().iter().collect();
-        transfers.sort_unstable_by_key(|transfer| transfer.id());
+        transfers.cold_sort_by_key(|transfer| transfer.id());
         into.trips.extend(trips.into_iter().map(trip));
         into.crossings.extend(transfers.into_iter().map(transfer));
     }

@@ -10,6 +10,7 @@
 //! sell later. **Parameters** [`super::params::PolicyPlan::Together`]. **Checked against** all-or-none of every bundle
 //! (`tests/it/rollup_shared.rs`). May import what `rollup` may.
 
+use crate::kernel::cold_sort::ColdSort;
 use crate::rollup::liquidity::{Reserves, route};
 use crate::workload::economy::RESERVE;
 use parallel_evm::U256;
@@ -26,7 +27,7 @@ pub(super) fn split(
 ) -> Vec<(u32, U256)> {
     let quote = |rollup: u32| pools[rollup as usize].quote(zero_for_one, amount).unwrap_or_default();
     let mut rollups: Vec<u32> = (0..pools.len() as u32).collect();
-    rollups.sort_by_key(|rollup| (Reverse(quote(*rollup)), *rollup));
+    rollups.cold_sort_by_key(|rollup| (Reverse(quote(*rollup)), *rollup));
     rollups.truncate(chains as usize);
     best_parts(pools, rollups, zero_for_one, amount, hop_cost_ppb, 0)
 }

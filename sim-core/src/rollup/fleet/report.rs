@@ -5,6 +5,7 @@ use crate::chain::tree::BlockIx;
 use crate::consensus::l1::L1View;
 use crate::execution::growth::StateGrowth;
 use crate::execution::journal::Entry;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::rollup::batcher::Batch;
 use crate::rollup::core::{Core, Rollup};
@@ -101,7 +102,7 @@ impl Fleet {
             }
         };
         let mut batches: Vec<BatchRecord> = self.batcher.batches().iter().map(batch_record).collect();
-        batches.sort_unstable_by_key(|b| (b.rollup, b.number));
+        batches.cold_sort_by_key(|b| (b.rollup, b.number));
         into.batches.extend(batches);
         into.conservation.push(core.auditor.record());
         self.bridges.record(&core.config, &slots, end_ns, measured, into);

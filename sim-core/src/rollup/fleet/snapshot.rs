@@ -19,7 +19,7 @@ pub(super) fn fleet_view(fleet: &Fleet, l1: &impl L1View, follow: Option<Followe
         busiest.select_nth_unstable_by_key(BUSIEST_MAX, key);
         busiest.truncate(BUSIEST_MAX);
     }
-    busiest.sort_unstable_by_key(key);
+    busiest.cold_sort_by_key(key);
     let latest = (0..core.txs.len() as u32)
         .rev()
         .take_while(|tx| core.txs.has(*tx as usize))

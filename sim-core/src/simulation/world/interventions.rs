@@ -19,6 +19,7 @@ use crate::consensus::{Behaviour, Host};
 use crate::execution::host::{ChainTimer, Resumption, SlotTimer, Timer};
 use crate::execution::params::ExecutionPlan;
 use crate::gossip::Dissemination;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::event::{Event, Moment};
 use crate::kernel::ids::NodeId;
 use crate::kernel::sorted::{SortedMap, SortedSet};
@@ -264,7 +265,7 @@ impl<D: Dissemination> World<D> {
                 fleet.set_pricing(pricing);
             }
         }
-        pending.sort_unstable_by_key(|p| (p.node, p.end_ns, p.index));
+        pending.cold_sort_by_key(|p| (p.node, p.end_ns, p.index));
         for queue in pending.chunk_by(|a, b| a.node == b.node) {
             self.requeue_executions(queue, &mut events);
         }

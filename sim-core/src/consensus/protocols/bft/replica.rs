@@ -153,6 +153,7 @@ impl Replica {
         self.begin(cx, Turn { view: 1, parent: 0, again: None });
     }
 
+    #[inline]
     fn at(&mut self, view: u32) -> &mut View {
         self.views.entry(view).or_default()
     }
