@@ -14,6 +14,8 @@ use crate::observe::plot::theme;
 pub(super) const NAME: &str = "changes";
 /// An interval is cut where it passes the changes by this multiple of their range, so that it does not hide them.
 const REACH: f64 = 1.5;
+/// A relative change below this is labelled as zero, as in the table.
+const ROUNDING: f64 = 0.0005;
 
 /// The figure of a table's first metric; `None` if no arm can be compared with the base.
 pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
@@ -55,6 +57,7 @@ pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
             [Cell::Text(row.arm.clone())].into_iter().chain([size, low, high].map(Cell::maybe)).collect(),
         );
         let (text, baseline) = match change {
+            Some(change) if change.is_relative && change.size.abs() < ROUNDING => (unit.text(0.0), y - 4.0),
             Some(change) => {
                 (format!("{}{}", if change.size > 0.0 { "+" } else { "" }, unit.text(change.size)), y - 4.0)
             }
