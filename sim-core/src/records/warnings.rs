@@ -25,8 +25,8 @@ pub(crate) const CONFLICTING_FINALITY: &str = "Nodes have finalised conflicting 
 pub(crate) const UNWRITTEN: &str = "On some machines, writing the state or a pipelined state root takes nearly all the time, or \
     cannot keep up with the blocks. Up to `execution.disk.backlog` blocks hide that, so a short run can look faster than a long one.";
 /// The engine's warning that worst-case blocks rest on a pessimistic assumption.
-pub(crate) const HIDDEN_SLOTS: &str = "These worst-case blocks are assumed to defeat prefetching, so their slots are read from the disk one \
-    at a time. `execution.prefetch` gives blocks whose slots can be foreseen.";
+pub(crate) const HIDDEN_SLOTS: &str = "These worst-case blocks are assumed to defeat prefetching, so each core reads their slots from the \
+    disk one at a time. `execution.prefetch` gives blocks whose slots can be foreseen.";
 /// The engine's warning that an arm could not repeat its base's blocks.
 pub(crate) const OTHER_BLOCKS: &str =
     "its blocks are not those of the base: the workload or its timing differs";

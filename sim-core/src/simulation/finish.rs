@@ -565,7 +565,7 @@ fn defeats_prefetching(chain: &ChainState, record: &RunRecord) -> bool {
     let execution = &record.plan.chains[slots.chain as usize].execution;
     let blocks = record.blocks.iter().filter(|block| block.chain == slots.chain);
     matches!(source.plan().work(), FillPlan::Storage | FillPlan::Writes | FillPlan::Overwrites)
-        && execution.algorithm == Algorithm::Serial
+        && execution.algorithm != Algorithm::AccessList
         && execution.prefetch.is_none()
         && blocks.filter_map(|block| block.execution.stages?.state).any(|state| state.missed_keys > 0)
 }

@@ -27,7 +27,7 @@ const STEPS: (f64, f64) = (2.0, 1.4);
 /// A step: mean reads, mean overwrites, the probability of a new slot, and mean iterations.
 const STEP: (f64, f64, f64, f64) = (1.0, 0.9, 0.18, 38.0);
 /// Shares of the calls that change the shared slot, and that verify a proof.
-const SHARED_SHARE: f64 = 0.35;
+const SHARED_SHARE: f64 = 0.18;
 const PROOF_SHARE: f64 = 0.012;
 /// Mean words of payload per step, and the share of them that is random.
 const PAYLOAD: (f64, f64) = (3.3, 0.27);

@@ -233,15 +233,18 @@ fn the_stages_add_up_under_every_profile_and_algorithm() {
 #[test]
 fn running_ahead_finds_the_accounts_of_a_worst_case_block_but_not_its_slots() {
     let slots = "workload=Fill(Storage)";
+    let speculative = [slots, "execution.algorithm=BlockStm"];
     let per_key_ns = |set: &[&str]| {
         let record = run(CHAIN, &[set, &["run.blocks=1"]].concat());
-        assert_eq!(record.warnings.concat().contains("defeat prefetching"), set == [slots], "{set:?}");
+        let is_hidden = set == [slots] || set == speculative;
+        assert_eq!(record.warnings.concat().contains("defeat prefetching"), is_hidden, "{set:?}");
         let stages = record.blocks[0].execution.stages.unwrap();
         stages.reads_ns / stages.state.unwrap().read_keys
     };
     assert_near(per_key_ns(&[slots]), 61_200.0, 0.01);
     // The block has two calls, each of which finds its keys in turn.
     assert_near(per_key_ns(&[slots, "execution.prefetch=12"]), 30_600.0, 0.05);
+    assert_near(per_key_ns(&speculative), 30_600.0, 0.05);
     assert!(per_key_ns(&[slots, "execution.algorithm=AccessList"]) < 6_000 && per_key_ns(&[]) < 6_000);
 }
 

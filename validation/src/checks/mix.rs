@@ -26,8 +26,7 @@ pub const MAINNET: Check = Check {
     tolerance: "25 % of the recorded blocks' value in every row",
     understood_miss: Some(
         "with access lists on 16 cores, a small block takes as long as its longest transaction, and the two halves of the recorded \
-         blocks differ twofold in that. The mix was fitted while payments conflicted. Since they commute, the recorded blocks gain more \
-         from Block-STM on 16 cores, and the mix does not",
+         blocks differ twofold in that",
     ),
     run: compare,
 };
