@@ -620,13 +620,18 @@ impl Chain {
         slot: u32,
         offers: Vec<Offer>,
     ) {
-        if offers.is_empty() || slot == 0 || slot > self.last_slot {
+        let has_clock = self.plan.committees > 0;
+        if offers.is_empty() || slot == 0 || has_clock && slot > self.last_slot {
             return;
         }
-        let head = self.head_at(node, now);
-        let Some(market) = &mut self.offers else { return };
-        let next = market.announce(cx!(self, host, now, node), slot, head, offers);
-        self.advance(host, now, node, next);
+        let head = if has_clock { self.head_at(node, now) } else { super::l1::executed_head(self, node) };
+        // The next miner may be offline, and the one after it may find a block before the node offers again.
+        let proposers = if matches!(self.protocol, Some(Protocol::Nakamoto(_))) { 3 } else { 1 };
+        for (slot, offers) in (slot..).zip(std::iter::repeat_n(offers, proposers)) {
+            let Some(market) = &mut self.offers else { return };
+            let next = market.announce(cx!(self, host, now, node), slot, head, offers);
+            self.advance(host, now, node, next);
+        }
     }
 
     /// A message about offers is complete at a node.

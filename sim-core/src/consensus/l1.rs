@@ -1,14 +1,15 @@
 //! What rollups see of the chain they post to, whatever its protocol.
 
 use super::Host;
-use super::chain::Chain;
 use super::chain::offers::Offers;
+use super::chain::{Chain, Outlook};
 use super::ledger::Ledger;
 use crate::chain::offer::Offer;
 use crate::chain::tree::BlockIx;
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
+use crate::net::fabric::Fabric;
 
 /// A chain that takes the transactions of rollups.
 pub trait L1View {
@@ -23,6 +24,20 @@ pub trait L1View {
 
     /// The slot a moment lies in.
     fn slot_at(&self, now: Moment) -> u32;
+
+    /// The first slot whose proposer can still fetch so many bytes from a node, if that takes `margin_percent` of the expected time.
+    /// `None` if slots follow the clock.
+    fn reachable_slot(
+        &self,
+        fabric: &Fabric,
+        now: Moment,
+        node: NodeId,
+        bytes: u64,
+        margin_percent: u64,
+    ) -> Option<u32> {
+        let _ = (fabric, now, node, bytes, margin_percent);
+        None
+    }
 
     /// What gas and blob gas would cost in a block on `parent`, wei.
     fn next_prices(&self, parent: BlockIx) -> Option<(u64, u128)>;
@@ -55,6 +70,17 @@ impl L1View for Chain {
         Self::slot_at(self, now)
     }
 
+    fn reachable_slot(
+        &self,
+        fabric: &Fabric,
+        now: Moment,
+        node: NodeId,
+        bytes: u64,
+        margin_percent: u64,
+    ) -> Option<u32> {
+        Outlook(self).reachable_slot(fabric, now.time.0, node, bytes, margin_percent)
+    }
+
     fn next_prices(&self, parent: BlockIx) -> Option<(u64, u128)> {
         Self::next_prices(self, parent)
     }
@@ -69,4 +95,13 @@ impl L1View for Chain {
     ) {
         Self::announce(self, host, now, node, slot, offers);
     }
+}
+
+/// The latest block that a node has executed on the branch of its head. What other nodes have executed is unknown to it.
+pub(crate) fn executed_head(l1: &mut impl L1View, node: NodeId) -> BlockIx {
+    let mut block = l1.head(node);
+    while block != BlockIx::GENESIS && !l1.ledger().is_verified(block, node) {
+        block = l1.ledger().get(block).built_on;
+    }
+    block
 }

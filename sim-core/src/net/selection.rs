@@ -169,6 +169,13 @@ impl From<Selector> for Scope {
     }
 }
 
+impl Scope {
+    /// Whether it selects nodes by their role as sequencers.
+    pub(crate) fn names_sequencers(self) -> bool {
+        Selector::from(self).role == Some(Role::Sequencer)
+    }
+}
+
 impl Selector {
     /// Whether the roles of the nodes decide which of them it selects.
     pub(crate) fn depends_on_roles(&self) -> bool {

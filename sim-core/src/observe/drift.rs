@@ -150,7 +150,7 @@ fn backlogs(record: &RunRecord, chain: usize, blocks: &[&BlockRecord]) -> impl I
 fn of_rollups(record: &RunRecord, model: &Model) -> Vec<Quantity> {
     /// The least growth of a backlog that counts, as a share of the measured transactions.
     const GROWTH_MIN: f64 = 0.02;
-    let [from_ns, to_ns] = record.submission_window_ns(0);
+    let [from_ns, to_ns] = record.planned_window_ns(0);
     let window_ns = to_ns.saturating_sub(from_ns).max(1);
     let bin_of = |ns: u64| {
         (u128::from(ns.saturating_sub(from_ns)) * BINS as u128 / u128::from(window_ns)).min(BINS as u128)

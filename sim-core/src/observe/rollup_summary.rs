@@ -199,12 +199,13 @@ impl RollupSummary {
                     fleet.measured().map(move |tx| (since(&tx), !is_dropped(&tx)))
                 }))
             };
-        let [from_ns, to_ns] = first.run.submission_window_ns(first.plan.l1 as usize);
+        let [from_ns, to_ns] = first.run.planned_window_ns(first.plan.l1 as usize);
         let seconds = to_ns.saturating_sub(from_ns) as f64 / 1e9;
         let people = || fleets.iter().flat_map(|fleet| fleet.transactions()).filter(|tx| tx.of_people());
         let mut counts = Counts::default();
         people().for_each(|tx| counts.add(&tx, [from_ns, to_ns]));
-        let was_full = fleets.iter().any(|fleet| fleet.record.full_blocks > 0);
+        let was_full =
+            fleets.iter().any(|fleet| fleet.record.full_blocks + fleet.record.throttled_blocks > 0);
         let executed =
             people().fold(0.0, |sum, tx| sum + counts.executed_between(&tx, [from_ns, to_ns], was_full));
         let measured = counts.by_rollup.values().sum::<u64>() as f64;

@@ -117,7 +117,8 @@ fn fleet_chain(fleet: &FleetRecord) -> u32 {
 /// The data layer: the first chain with blobs; `None` if there is none, or no block of it was measured.
 pub fn data(run: &RunRecord) -> Option<DataSummary> {
     let (chain, plan) = run.plan.chains.iter().enumerate().find(|(_, chain)| chain.blobs.is_some())?;
-    let slot_ns = plan.consensus.slot_ns()?;
+    let slot_ns =
+        if run.plan.rollups.is_empty() { plan.consensus.slot_ns()? } else { plan.consensus.interval_ns() };
     let market = plan.blobs.as_ref()?.market;
     let period = run.measurement(chain);
     let inside = |slot: Option<u32>| slot.is_some_and(|slot| period.contains(slot));

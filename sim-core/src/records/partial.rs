@@ -10,9 +10,10 @@ impl RunRecord {
     pub fn cut_short(mut self) -> Self {
         self.cut_measurements();
         let last_slots: Vec<u32> = self.measurements.iter().map(|measured| measured.last_slot).collect();
-        // Until when users' transactions count, by chain; a fleet's is that of its L1.
-        let l1s = (0..last_slots.len()).chain(self.plan.rollups.iter().map(|fleet| fleet.l1 as usize));
-        let until_ns: Vec<u64> = l1s.map(|chain| self.submission_window_ns(chain)[1]).collect();
+        // Until when users' transactions count, by chain and then by fleet.
+        let of_chains = (0..last_slots.len()).map(|chain| self.submission_window_ns(chain));
+        let of_fleets = self.plan.rollups.iter().map(|fleet| self.planned_window_ns(fleet.l1 as usize));
+        let until_ns: Vec<u64> = of_chains.chain(of_fleets).map(|[_, until_ns]| until_ns).collect();
         let counts = |chain: u32, ns: u64| ns < until_ns[chain as usize];
         self.blocks.iter_mut().for_each(|b| b.measured &= b.slot <= last_slots[b.chain as usize]);
         self.transactions.iter_mut().for_each(|t| t.measured &= counts(t.chain, t.submitted_ns));

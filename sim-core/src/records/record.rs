@@ -118,13 +118,18 @@ impl RunRecord {
     /// The interval in which submitted transactions are measured on a chain, ns. Users stop in the last measured slot.
     pub fn submission_window_ns(&self, chain: usize) -> [u64; 2] {
         let measured = self.measurement(chain);
-        let consensus = &self.plan.chains[chain].consensus;
-        if consensus.keeps_time() {
-            return [measured.first_slot, measured.last_slot]
-                .map(|slot| (consensus.interval_ns() * u64::from(slot)).min(self.end_ns));
+        if self.plan.chains[chain].consensus.keeps_time() {
+            return self.planned_window_ns(chain);
         }
         let last = self.blocks.iter().find(|b| b.chain as usize == chain && b.slot == measured.last_slot);
         [measured.from_ns, last.map_or(measured.to_ns, |block| block.slot_start_ns)]
+    }
+
+    /// The same at the planned pace. It holds for the users of the chain's rollups, who do not follow its blocks.
+    pub(crate) fn planned_window_ns(&self, chain: usize) -> [u64; 2] {
+        let (measured, interval_ns) =
+            (self.measurement(chain), self.plan.chains[chain].consensus.interval_ns());
+        [measured.first_slot, measured.last_slot].map(|slot| (interval_ns * u64::from(slot)).min(self.end_ns))
     }
 }
 

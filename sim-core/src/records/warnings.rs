@@ -126,13 +126,19 @@ pub(crate) fn of_record(record: &RunRecord) -> Vec<RunWarning> {
     warnings.extend(reverted.map(|message| RunWarning::new(Kind::Reverts, message)));
     let unsent =
         record.applications.iter().flat_map(|own| [out_of_ether(own), idle(own), silent(own)]).flatten();
-    warnings.extend(unsent.map(|message| RunWarning::new(Kind::LostDemand, message)));
+    warnings.extend(
+        unsent
+            .chain(rollup_limits::censored(record))
+            .map(|message| RunWarning::new(Kind::LostDemand, message)),
+    );
     let reached = block_limits::reached(record).into_iter().map(|reached| reached.message());
     let limits = block_limits::too_large(record).into_iter().chain(reached);
     let limits = limits.chain(rollup_limits::reached(record, plan));
     warnings.extend(limits.map(|message| RunWarning::new(Kind::BlockLimit, message)));
     warnings.extend(
-        rollup_limits::behind(record).map(|message| RunWarning::new(Kind::SlowerThanPlanned, message)),
+        rollup_limits::behind(record)
+            .chain(rollup_limits::off_pace(record))
+            .map(|message| RunWarning::new(Kind::SlowerThanPlanned, message)),
     );
     let second = record.rollups.equilibria.first().and_then(|own| match own.second_start {
         SecondStart::NotTried | SecondStart::Same => None,

@@ -30,11 +30,10 @@ use super::stages::Role;
 use crate::chain::fee_market::MarketState;
 use crate::chain::schedule::Schedule;
 use crate::chain::tree::BlockIx;
-use crate::consensus::l1::L1View;
+use crate::consensus::l1::{L1View, executed_head};
 use crate::execution::host::{FleetTimer, RunError};
 use crate::execution::stages::Stages;
 use crate::execution::state::WorldState;
-use crate::kernel::ids::NodeId;
 use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::net::message::{CONTROL_BYTES, MessageKind};
 use std::sync::Arc;
@@ -256,7 +255,10 @@ impl Based {
         core.check_wallets(rollup, slot)?;
         let (parent, prices) = self.parent(&core.config, rollup, previous, slot);
         let (config, height) = (Arc::clone(&core.config), parent.blocks as u32 + 1);
-        let mut queue: Vec<Waiting> = txs.iter().map(|tx| core.waiting(*tx)).collect();
+        let admitted = txs.iter().filter(|tx| !core.censors(node, **tx)).map(|tx| core.waiting(*tx));
+        // The proposer compresses the batch itself, so it cuts it by the signed sizes.
+        let mut queue: Vec<Waiting> =
+            admitted.map(|tx| Waiting { estimated_bytes: tx.bytes, ..tx }).collect();
         // By nonce among those that came in one message.
         queue.sort_by_key(|waiting| (waiting.turn_ns, waiting.nonce));
         queue::sort(&mut queue, config.plan.rules.order, parent.base_fee_wei);
@@ -264,8 +266,7 @@ impl Based {
         let (room, limit) =
             (config.budget(config.plan.rules.gas_limit), config.plan.batcher.capacity_bytes());
         let base_fee_wei = parent.base_fee_wei;
-        let mut terms =
-            Terms { now_ns: u64::MAX, base_fee_wei, room, throttle_bytes: u64::MAX, is_out: &|_| false };
+        let mut terms = Terms { now_ns: u64::MAX, base_fee_wei, room, is_out: &|_| false };
         let (filled, raw_bytes, packed) = loop {
             let failed = |reason: String| RunError::Execution { chain: config.chain, slot, reason };
             match core.fill(&parent, header, &queue, terms).map_err(|error| failed(error.to_string()))? {
@@ -280,7 +281,8 @@ impl Based {
                     }
                     // More than a batch holds: fewer of them, for the same room.
                     let first_bytes = filled.bodies[0].wire_size_bytes();
-                    terms.throttle_bytes = (filled.used.bytes * limit * 97 / 100 / packed).max(first_bytes);
+                    terms.room.estimated_bytes =
+                        (filled.used.bytes * limit * 97 / 100 / packed).max(first_bytes);
                 }
             }
         };
@@ -418,13 +420,4 @@ impl Based {
         }
         core
     }
-}
-
-/// The latest block that a node has executed on the branch of its head. What other nodes have executed is unknown to it.
-fn executed_head(l1: &mut impl L1View, node: NodeId) -> BlockIx {
-    let mut block = l1.head(node);
-    while block != BlockIx::GENESIS && !l1.ledger().is_verified(block, node) {
-        block = l1.ledger().get(block).built_on;
-    }
-    block
 }

@@ -22,19 +22,20 @@ use super::core::{Config, Core, NONE, SealedBlock};
 use super::data_layer::{CERTIFICATE_BYTES, CERTIFICATE_GAS, DataLayerModel};
 use super::params::{BatcherPlan, DataPlan};
 use super::sizes::{Packed, Sizes};
+use super::targets::Targets;
 use super::users::Z90;
 use crate::chain::blob::BLOB_PAYLOAD_BYTES;
 use crate::chain::fee_market::blob::GAS_PER_BLOB;
 use crate::chain::offer::{IN_NONCE_ORDER, Offer, OfferId};
 use crate::chain::tree::BlockIx;
-use crate::consensus::l1::L1View;
+use crate::consensus::l1::{L1View, executed_head};
 use crate::consensus::slots::offers::Notice;
 use crate::execution::host::FleetTimer;
 use crate::execution::pipeline::CpuState;
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::ids::NodeId;
 use crate::kernel::math;
-use crate::kernel::random::{Purpose, draw, log_normal, unit_f64};
+use crate::kernel::random::{Purpose, draw, log_normal, uniform_below, unit_f64};
 use crate::kernel::sorted::{SortedMap, SortedSet};
 use std::cmp::Reverse;
 
@@ -61,6 +62,8 @@ const SHARED: u64 = 1 << 41;
 const LIMIT: u64 = 1;
 const TIP: u64 = 2;
 const PHASE: u64 = 3;
+/// The entity of the draws of the slots in which sequencers withhold.
+const WITHHELD: u64 = 4;
 
 impl BatcherPlan {
     /// The most compressed bytes of a batch.
@@ -174,6 +177,8 @@ struct Host {
     /// The slot whose proposer gets its offers, and the posts that were offered to it.
     target: u32,
     offered: SortedSet<u32>,
+    /// The same on an L1 without a clock.
+    targets: Targets,
     /// Batches for the next shared blob, their size, and the number of shared blobs so far.
     shared: Vec<u32>,
     shared_bytes: u64,
@@ -592,21 +597,21 @@ impl Batcher {
 
     /// A host polls the L1. Returns what it has to offer to the next proposer.
     pub fn on_poll(&mut self, cx: &mut Context<'_>, l1: &mut impl L1View, index: usize) -> Option<Offers> {
-        let node = cx.config().hosts[index];
+        let (now, node) = (cx.now, cx.config().hosts[index]);
         cx.timer(poll_ns(cx.config()), node, FleetTimer::Batcher, index as u32);
         let has_stopped = cx.config().plan.is_steady && cx.now_ns >= cx.config().last_ns;
         if has_stopped && !std::mem::replace(&mut self.hosts[index].has_stopped, true) {
             self.on_users_stopped(cx, index);
         }
-        let target = l1.slot_at(cx.now) + 1;
-        if self.hosts[index].target != target {
-            self.hosts[index].target = target;
-            self.hosts[index].offered.clear();
-        }
         let head = l1.head(node);
         let ((base_fee_wei, blob_fee_wei), rules) = (l1.next_prices(head)?, &l1.market()?.plan);
         self.hosts[index].prices_wei = Some((base_fee_wei, blob_fee_wei));
         let most = rules.max_blobs().saturating_sub(rules.others).max(1);
+        let next_slot = l1.slot_at(cx.now) + 1;
+        let lot = rollup_draw(cx.config(), next_slot, WITHHELD | (index as u64) << 32);
+        if !cx.core.behaviour(node).reveals(uniform_below(lot, 1_000_000)) {
+            return None;
+        }
         let oldest = self.hosts[index].shared.first().map(|b| self.batches[*b as usize].closed_ns);
         if oldest.is_some_and(|ns| ns + cx.config().slot_ns <= cx.now_ns) {
             self.post_shared(cx.config(), index);
@@ -614,6 +619,56 @@ impl Batcher {
         let on_branch = |post: &Post| post.blocks.iter().any(|ix| l1.ledger().leads_to(*ix, head));
         let pending = self.hosts[index].pending.iter().copied();
         let mut offers: Vec<u32> = pending.filter(|p| !on_branch(&self.posts[*p as usize])).collect();
+        let prices_wei = (base_fee_wei, blob_fee_wei);
+        let slot = if l1.reachable_slot(cx.fabric(), now, node, 0, 0).is_none() {
+            self.choose(cx, index, &mut offers, most, prices_wei);
+            let host = &mut self.hosts[index];
+            if std::mem::replace(&mut host.target, next_slot) != next_slot {
+                host.offered.clear();
+            }
+            // Which nonces a proposer can use depends on its head, so it is reminded of them at every poll.
+            offers.retain(|post| {
+                host.offered.insert(*post) || self.posts[*post as usize].offer.nonce().is_some()
+            });
+            next_slot
+        } else {
+            let (executed, targets) = (executed_head(l1, node), &mut self.hosts[index].targets);
+            targets.review(l1.ledger().id(executed).slot, &offers);
+            offers.retain(|post| !targets.has(*post));
+            let first = self.target(cx, l1, index, &[])?;
+            let taken = self.hosts[index].targets.since(first).map(|post| self.post(post).offer.blobs).sum();
+            self.choose(cx, index, &mut offers, most.saturating_sub(taken), prices_wei);
+            let slot = self.target(cx, l1, index, &offers)?;
+            self.hosts[index].targets.add(&offers, slot);
+            slot
+        };
+        Some(Offers { node, slot, offers: offers.iter().map(|post| self.post(*post).offer).collect() })
+    }
+
+    /// On an L1 without a clock, the slot for which a host can offer these posts, after those that are on their way.
+    fn target(&self, cx: &mut Context<'_>, l1: &impl L1View, index: usize, posts: &[u32]) -> Option<u32> {
+        let (targets, rules) = (&self.hosts[index].targets, &l1.market()?.plan);
+        let offers = targets.since(0).chain(posts.iter().copied()).map(|post| &self.post(post).offer);
+        let bytes = offers.map(|offer| offer.bytes + rules.sidecar_bytes(offer.blobs)).sum();
+        let (now, node) = (cx.now, cx.config().hosts[index]);
+        Some(targets.not_before(l1.reachable_slot(
+            cx.fabric(),
+            now,
+            node,
+            bytes,
+            targets.margin_percent(),
+        )?))
+    }
+
+    /// Adds due batches to a host's `offers`, bids for all, and keeps the best that fit into `most` blobs.
+    fn choose(
+        &mut self,
+        cx: &mut Context<'_>,
+        index: usize,
+        offers: &mut Vec<u32>,
+        most: u32,
+        (base_fee_wei, blob_fee_wei): (u64, u128),
+    ) {
         let able = |post: &Post| post.offer.blobs > 0 && post.offer.max_blob_fee_wei >= blob_fee_wei;
         let mut blobs: u32 =
             offers.iter().map(|p| &self.posts[*p as usize]).filter(|p| able(p)).map(|p| p.offer.blobs).sum();
@@ -625,11 +680,11 @@ impl Batcher {
             blobs += self.posts[post as usize].offer.blobs.max(1);
             offers.push(post);
         }
-        for post in &offers {
+        for post in &*offers {
             self.bid(cx, *post, base_fee_wei);
         }
         // The best that could go into one block, and a few that carry nothing.
-        self.rank(&mut offers);
+        self.rank(offers);
         let (mut blobs, mut others) = (0, 0);
         offers.retain(|p| {
             let offer = &self.posts[*p as usize].offer;
@@ -641,11 +696,6 @@ impl Batcher {
             blobs += if fits { offer.blobs } else { 0 };
             fits
         });
-        let offered = &mut self.hosts[index].offered;
-        // Which nonces a proposer can use depends on its head, so it is reminded of them at every poll.
-        offers.retain(|post| offered.insert(*post) || self.posts[*post as usize].offer.nonce().is_some());
-        let offers = offers.iter().map(|p| self.posts[*p as usize].offer).collect();
-        Some(Offers { node, slot: target, offers })
     }
 
     /// Sorts posts as a proposer would take them: by tip, and none before an earlier nonce of its account.

@@ -106,7 +106,9 @@ impl Choice {
             rollup: rollup.number,
             sent_ns: cx.now_ns,
             prices: sequencer.prices_after(&core.config, rollup, 1, core.config.plan.rules.block_ns),
-            wait_ns: execution_ns + queued.saturating_mul(period_ns) / block.txs.len().max(1) as u64,
+            wait_ns: execution_ns
+                + core.behaviour(core.sequencer(place)).publication_delay_ns
+                + queued.saturating_mul(period_ns) / block.txs.len().max(1) as u64,
             data_fee_wei: rollup.data_fee_wei,
             gas: gas.into_iter().map(|(sum, count)| sum.checked_div(count)).collect(),
         });

@@ -130,6 +130,10 @@ impl<'a> Context<'a> {
         self.machines.fabric().witness(node, self.now_ns ^ u64::from(rollup) << 40 ^ value);
     }
 
+    pub fn fabric(&mut self) -> &Fabric {
+        self.machines.fabric()
+    }
+
     pub fn node_count(&mut self) -> u32 {
         self.machines.fabric().node_count()
     }
@@ -182,6 +186,16 @@ impl Port {
     }
 }
 
+/// A message that a late sequencer has yet to send.
+#[derive(Clone, Copy)]
+pub(super) struct Held {
+    pub from: NodeId,
+    pub to: NodeId,
+    pub bytes: u64,
+    pub content: u32,
+    pub round: u64,
+}
+
 /// A part's messages in flight.
 #[derive(Clone)]
 pub(super) struct Mailbox<T> {
@@ -194,7 +208,7 @@ impl<T> Mailbox<T> {
         Self { port, in_flight: Slab::new() }
     }
 
-    /// Sends a message. Within one node it arrives at once, and is returned.
+    /// Sends a message, as late as its sender behaves. One that arrives at once, within a node, is returned.
     pub fn send(
         &mut self,
         cx: &mut Context<'_>,
@@ -204,11 +218,20 @@ impl<T> Mailbox<T> {
         round: u64,
         message: T,
     ) -> Option<T> {
-        if from == to {
+        let late_ns = match self.port {
+            Port::Choice | Port::Economy => 0,
+            _ => cx.core.behaviour(from).publication_delay_ns,
+        };
+        if from == to && late_ns == 0 {
             return Some(message);
         }
         let content = self.in_flight.insert(message) * Port::ALL.len() as u32 + self.port as u32;
-        cx.send(from, to, MessageKind::Block, bytes, content, round);
+        if late_ns == 0 {
+            cx.send(from, to, MessageKind::Block, bytes, content, round);
+        } else {
+            let number = cx.core.held.insert(Held { from, to, bytes, content, round });
+            cx.timer(late_ns, from, FleetTimer::Late, number);
+        }
         None
     }
 

@@ -3,6 +3,7 @@
 //! State that only one part needs belongs to that part. The core sets no timer and sends no message.
 
 use super::conservation::Auditor;
+use super::context::{Held, Slab};
 use super::filling::Filled;
 use super::liquidity::pool::Pool;
 use super::model::FleetModel;
@@ -16,6 +17,7 @@ use crate::chain::fork::Fork;
 use crate::chain::log::Log;
 use crate::chain::transaction::Transaction;
 use crate::chain::tree::BlockIx;
+use crate::consensus::Behaviour;
 use crate::consensus::l1::L1View;
 use crate::execution::builder::{BlockExecutor, ExecutedBlock};
 use crate::execution::growth::StateGrowth;
@@ -148,7 +150,7 @@ impl Config {
     /// What a block with this gas limit may hold.
     pub fn budget(&self, gas_limit: u64) -> Budget {
         let bytes = if self.limits.size_bytes == 0 { u64::MAX } else { self.limits.size_bytes };
-        Budget { gas: gas_limit, footprint: gas_limit, bytes }
+        Budget { gas: gas_limit, footprint: gas_limit, bytes, estimated_bytes: u64::MAX }
     }
 
     /// The handles of the fleet's posts in an L1 block.
@@ -187,6 +189,8 @@ pub(super) struct Rollup {
     pub burnt_wei: u128,
     /// Bytes executed and in no L1 block that the batcher's node has executed. The sequencer throttles on them.
     pub unposted_bytes: u64,
+    /// Under Timeboost, the gateway that has won the express lane.
+    pub lane_holder: Option<u16>,
     pub totals: Totals,
 }
 
@@ -292,6 +296,12 @@ pub(super) struct Core {
     /// Of the dropped ones: those that no block could hold, and those that no batch could.
     pub too_large_for_block: u64,
     pub too_large_for_batch: u64,
+    /// Likewise those that offered less than the base fee, and those that were censored.
+    pub underpriced: u64,
+    pub censored: u64,
+    /// The nodes that depart from the protocol when they sequence, and the messages that late ones hold back.
+    pub behaviours: SortedMap<NodeId, Behaviour>,
+    pub held: Slab<Held>,
     /// In the order of activation. A position here is a rollup's *place*, by which the parts index their own state.
     pub active: Vec<Rollup>,
     /// By rollup: its place.
@@ -325,6 +335,10 @@ impl Core {
             dropped: 0,
             too_large_for_block: 0,
             too_large_for_batch: 0,
+            underpriced: 0,
+            censored: 0,
+            behaviours: SortedMap::new(),
+            held: Slab::new(),
             active: Vec::new(),
             dedicated: Dedicated::default(),
             executor,
@@ -352,6 +366,11 @@ impl Core {
         self.config.sequencer(self.active[place].number)
     }
 
+    /// How a node behaves when it sequences.
+    pub fn behaviour(&self, node: NodeId) -> Behaviour {
+        self.behaviours.get(&node).copied().unwrap_or_default()
+    }
+
     /// The place of a rollup, which becomes active if it was idle.
     pub fn activate(&mut self, number: u32) -> usize {
         if self.places[number as usize] == NONE {
@@ -366,6 +385,7 @@ impl Core {
                 data_fee_wei: 0,
                 burnt_wei: 0,
                 unposted_bytes: 0,
+                lane_holder: None,
                 totals: Totals::default(),
             });
         }

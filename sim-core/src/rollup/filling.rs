@@ -62,18 +62,17 @@ impl Core {
         signed
     }
 
-    /// The DA footprint of a transaction, gas.
-    fn footprint(&self, tx: u32, body: &Transaction) -> u64 {
-        match self.config.limits.da_footprint {
-            0 => 0,
-            gas => gas * op_alloy_flz::tx_estimated_size_fjord_bytes(&self.signed(tx, body)),
-        }
+    /// The estimated compressed size of a transaction, bytes.
+    pub fn estimated_bytes(&self, tx: u32, body: &Transaction) -> u64 {
+        op_alloy_flz::tx_estimated_size_fjord_bytes(&self.signed(tx, body))
     }
 
     /// A received transaction as a queue holds it.
     pub fn waiting(&self, tx: u32) -> Waiting {
         let body = self.transaction(tx);
         let surcharge_wei = self.active.get(self.place_of(tx)).map_or(0, |head| head.surcharge_wei(&body));
+        let gas_per_byte = self.config.limits.da_footprint;
+        let estimated_bytes = if gas_per_byte > 0 { self.estimated_bytes(tx, &body) } else { 0 };
         Waiting {
             tx,
             sender: body.sender,
@@ -83,7 +82,8 @@ impl Core {
             max_fee_wei: body.max_fee_per_gas.saturating_sub(surcharge_wei),
             tip_wei: body.max_priority_fee_per_gas,
             bytes: body.wire_size_bytes(),
-            footprint: self.footprint(tx, &body),
+            estimated_bytes,
+            footprint: gas_per_byte * estimated_bytes,
         }
     }
 
@@ -98,7 +98,8 @@ impl Core {
             // No estimate exceeds the signed size, and no compressor doubles it.
             if body.gas_limit > gas_limit
                 || (1..bytes).contains(&config.limits.size_bytes)
-                || bytes * config.limits.da_footprint > gas_limit && self.footprint(*tx, &body) > gas_limit
+                || bytes * config.limits.da_footprint > gas_limit
+                    && self.estimated_bytes(*tx, &body) * config.limits.da_footprint > gas_limit
             {
                 (fit, self.too_large_for_block) = (false, self.too_large_for_block + 1);
             } else if 2 * bytes > batch_bytes && self.batch_bytes_alone(*tx, &body) > batch_bytes {

@@ -25,7 +25,7 @@ use super::bridge::Bridges;
 use super::bridge::params::L1Stage;
 use super::choice::Choice;
 use super::conservation;
-use super::context::{Context, Machines, Port};
+use super::context::{Context, Held, Machines, Port};
 use super::core::{Config, Core, VenueStart, beneficiary};
 use super::derive::{Block, Derivation};
 use super::followers::Followers;
@@ -43,6 +43,7 @@ use super::shares::Shares;
 use super::users::{Demand, Gateway, Samplers};
 use crate::chain::fork::Fork;
 use crate::chain::schedule::Schedule;
+use crate::consensus::Behaviour;
 use crate::consensus::l1::L1View;
 use crate::consensus::slots::offers::Notice;
 use crate::execution::builder::BlockExecutor;
@@ -283,6 +284,14 @@ impl Fleet {
             (FleetTimer::Trip, _) => bridges.on_arrival(cx, sequencing, markets.reference_prices(), index),
             (FleetTimer::Crossing, _) => bridges.on_timer(cx, sequencing, batcher, number),
             (FleetTimer::Certified, _) => batcher.on_certified(cx.config(), number),
+            (FleetTimer::Late, _) => match cx.core.held.take(number) {
+                Held { from, to, content, .. } if from == to => {
+                    self.on_message(host, now, to, MessageKind::Block, content)
+                }
+                Held { from, to, bytes, content, round } => {
+                    cx.send(from, to, MessageKind::Block, bytes, content, round)
+                }
+            },
             (FleetTimer::Economy, _) => unreachable!("the economy handles its timers"),
             (FleetTimer::Based | FleetTimer::Built, None) => unreachable!("only based rollups set {timer:?}"),
         }
@@ -423,6 +432,20 @@ impl Fleet {
             if self.batcher.post(post).host == own_host && !is_void {
                 self.bridges.on_post(cx, &self.batcher, post, L1Stage::Confirmed);
             }
+        }
+    }
+
+    /// Replaces a node's behaviour. It concerns a sequencer only `as_sequencer`, whereas a proposer censors its based rollups too.
+    pub(crate) fn behave(&mut self, node: NodeId, behaviour: Behaviour, as_sequencer: bool) {
+        let behaviour = if self.model().is_based() {
+            Behaviour::default().censoring(behaviour.censored_ppm)
+        } else if as_sequencer && self.batcher.host_at(node).is_some() {
+            behaviour
+        } else {
+            Behaviour::default()
+        };
+        if behaviour != self.core.behaviour(node) {
+            self.core.behaviours.insert(node, behaviour);
         }
     }
 

@@ -6,14 +6,14 @@
 //! * [`users`]: users at gateways (their RPC nodes) submit transactions.
 //! * `sequencing`: orders and executes them. [`sequencer`] and `queue`: one sequencer per rollup; `shared`: one for all,
 //!   with atomic bundles; `based`: the L1's proposers. `filling`: what a block holds. `fees`: the base fee. `replies`: soft confirmations and
-//!   refusals. [`resend`]: retransmission.
+//!   refusals. [`resend`]: retransmission. `admission`: what Nitro refuses. `throttle`: smaller blocks while posting is behind.
 //! * `choice`: users who pick the rollup with the lowest expected cost.
 //! * [`economy`]: users, liquidity and bridges that the rollups of several fleets share.
 //! * `followers`: machines that execute the sequencer's blocks. `sustain`: a gas limit that the slowest of them sustains.
 //! * [`batcher`]: collects what was executed (`unbatched`), compresses it ([`compress`], sampled by `sizes`), bids for space on the L1.
-//!   `channel`: when a batch is due. [`data_layer`]: external data availability.
+//!   `channel`: when a batch is due. `targets`: its proposer on an L1 without a clock. [`data_layer`]: external data availability.
 //! * `derive`: nodes that take only what is on the L1, fetch blobs, and execute.
-//! * [`labels`]: soft, posted, L1-final, proven: what each user sees, and when.
+//! * [`labels`]: soft, posted, L1-final, proven: what each user sees, and when. `dependencies`: how interop delays them.
 //! * [`liquidity`]: markets on pools spread over chains. [`shares`]: a rollup's share of demand and of liquidity.
 //! * [`bridge`]: bridges between the rollups of a fleet, their users, conservation of tokens in flight.
 //! * `conservation`: after every block every token and all ether is accounted for.
@@ -28,6 +28,7 @@
 //! orders a transaction that has not reached its node, that a batch counts as posted where the node has not
 //! executed the L1 block with it, or that a compression ratio is assumed instead of measured on the run's bytes.
 
+mod admission;
 mod based;
 pub mod batcher;
 pub mod bridge;
@@ -39,6 +40,7 @@ mod conservation;
 mod context;
 pub(crate) mod core;
 pub mod data_layer;
+mod dependencies;
 mod derive;
 pub mod economy;
 mod fees;
@@ -65,5 +67,7 @@ pub mod shares;
 mod sizes;
 mod stages;
 mod sustain;
+mod targets;
+mod throttle;
 mod unbatched;
 pub mod users;

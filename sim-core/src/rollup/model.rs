@@ -8,13 +8,14 @@ use super::params::{
     BatcherPlan, DataPlan, FleetPlan, MarketPlan, OrderPlan, ProofPlan, RulesPlan, SequencingPlan, SharesPlan,
 };
 use super::presets::{self, Limits};
+use super::throttle::Controller;
 use crate::chain::blob::BLOB_PAYLOAD_BYTES;
 use crate::chain::fork::Fork;
 use crate::execution::params::ExecutionPlan;
 use crate::execution::state_model::StateModel;
 use crate::kernel::extensible::extensible;
 use crate::kernel::sorted::SortedSet;
-use crate::workload::application::Site;
+use crate::workload::application::{Site, Stack};
 use crate::workload::params::UsersPlan;
 
 extensible! {
@@ -81,6 +82,8 @@ extensible! {
             pub fanout: Option<u32>,
             /// The state of each rollup, the disk of each machine, and the rule for conflicts.
             pub state: StateModel,
+            /// How blocks are throttled; `None` means `Quadratic` if the throttle has op-batcher's values, and else `Step`.
+            pub controller: Option<Controller>,
         }
     }
 }
@@ -131,6 +134,15 @@ impl FleetModel {
             da_footprint: self.da_footprint.unwrap_or(preset.da_footprint),
             size_bytes: self.block_size_bytes.unwrap_or(preset.size_bytes),
         }
+    }
+
+    pub(crate) fn controller(&self) -> Controller {
+        self.controller.unwrap_or_else(|| Controller::implied_by(self.batcher.throttle))
+    }
+
+    /// Whether an offer below the base fee is refused, instead of waiting for the fee to fall.
+    pub(crate) fn refuses_underpriced(&self) -> bool {
+        presets::stack(&self.preset) == Stack::Nitro
     }
 
     /// Whether its users' transactions can move to disk. Based rollups and derivers refer to them until the end of a run.

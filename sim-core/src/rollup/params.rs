@@ -1,5 +1,7 @@
 //! Parameters of rollups: plain data, as a resolved plan carries them.
 
+pub use super::throttle::Controller;
+
 use super::bridge::params::{BridgePlan, TravellersPlan};
 use super::liquidity::price::PricePlan;
 use super::options::{FOLLOWER_MACHINES_MAX, FleetOptions};
@@ -228,7 +230,7 @@ pub enum OrderPlan {
     Timeboost {
         /// Delay outside the express lane, ns.
         delay_ns: u64,
-        /// Share of the transactions that are in the express lane, parts per million.
+        /// Share of the transactions that are in the express lane, apart from those of its bidders, parts per million.
         express_ppm: u64,
     },
 }
@@ -309,7 +311,7 @@ pub enum DataPlan {
 pub struct ThrottlePlan {
     /// Executed but unposted bytes above which throttling starts.
     pub backlog_bytes: u64,
-    /// Maximum bytes of transactions per block while throttled.
+    /// Maximum estimated compressed bytes of transactions per block while throttled.
     pub block_bytes: u64,
 }
 

@@ -37,7 +37,8 @@ pub(crate) struct Limits {
 /// The limits of a design, for which [`Preset`] has no field. The source of each is in the design's `source`.
 pub(crate) fn limits(name: &str) -> Limits {
     match name {
-        "op-like" | "base-like" => Limits { da_footprint: 400, size_bytes: 0 },
+        "op-like" => Limits { da_footprint: 400, size_bytes: 0 },
+        "base-like" => Limits { da_footprint: 148, size_bytes: 0 },
         "arbitrum-like" => Limits { da_footprint: 0, size_bytes: 95_000 },
         _ => Limits::default(),
     }

@@ -26,6 +26,8 @@ pub(super) struct Waiting {
     pub max_fee_wei: u64,
     pub tip_wei: u64,
     pub bytes: u64,
+    /// Its estimated compressed size, bytes; 0 until a limit needs it.
+    pub estimated_bytes: u64,
     /// Its DA footprint, gas.
     pub footprint: u64,
 }
@@ -37,6 +39,8 @@ pub(super) struct Budget {
     /// The DA footprint, gas.
     pub footprint: u64,
     pub bytes: u64,
+    /// The estimated compressed bytes, which a throttle limits.
+    pub estimated_bytes: u64,
 }
 
 impl Budget {
@@ -61,8 +65,6 @@ pub(super) struct Terms<'a> {
     pub now_ns: u64,
     pub base_fee_wei: u64,
     pub room: Budget,
-    /// The bytes that a throttled block may hold.
-    pub throttle_bytes: u64,
     /// Whether a transaction waits for another block.
     pub is_out: &'a dyn Fn(u32) -> bool,
 }
@@ -104,9 +106,10 @@ impl<'a> Selection<'a> {
         let (next_nonces, early, used, no_room) = Default::default();
         let least = |get: fn(&Waiting) -> u64| queue.iter().map(get).min().unwrap_or(0);
         let least = Budget {
-            gas: least(|own| own.gas_limit),
-            footprint: least(|own| own.footprint),
-            bytes: least(|own| own.bytes),
+            gas: least(|tx| tx.gas_limit),
+            footprint: least(|tx| tx.footprint),
+            bytes: least(|tx| tx.bytes),
+            estimated_bytes: least(|tx| tx.estimated_bytes),
         };
         Self { queue, terms, nonce_of, next_nonces, early, next: 0, open: None, least, used, no_room }
     }
@@ -114,7 +117,7 @@ impl<'a> Selection<'a> {
     /// The next transactions, given the gas that all earlier rounds used. The block is complete if there are none.
     pub fn round(&mut self, gas_used: u64) -> Vec<u32> {
         self.used.gas = gas_used;
-        let Terms { now_ns, base_fee_wei, room, throttle_bytes, is_out } = self.terms;
+        let Terms { now_ns, base_fee_wei, room, is_out } = self.terms;
         let gas_left = room.gas.saturating_sub(gas_used);
         let (mut unreserved, mut chosen) = (gas_left, Vec::new());
         while !self.is_full(gas_left) && (self.open.is_some() || self.next < self.queue.len()) {
@@ -138,7 +141,7 @@ impl<'a> Selection<'a> {
                 } else if waiting.gas_limit > unreserved {
                     self.open = Some(place);
                     break;
-                } else if bytes > throttle_bytes {
+                } else if self.used.estimated_bytes + waiting.estimated_bytes > room.estimated_bytes {
                     self.no_room.throttle = true;
                 } else if footprint > room.footprint {
                     self.no_room.footprint = true;
@@ -148,6 +151,7 @@ impl<'a> Selection<'a> {
                     *nonce += 1;
                     unreserved -= waiting.gas_limit;
                     (self.used.bytes, self.used.footprint) = (bytes, footprint);
+                    self.used.estimated_bytes += waiting.estimated_bytes;
                     chosen.push(waiting.tx);
                 }
             }
@@ -167,7 +171,7 @@ impl<'a> Selection<'a> {
         no_room.size && used.bytes + least.bytes > terms.room.bytes
             || no_room.gas && least.gas > gas_left
             || no_room.footprint && used.footprint + least.footprint > terms.room.footprint
-            || no_room.throttle && used.bytes + least.bytes > terms.throttle_bytes
+            || no_room.throttle && used.estimated_bytes + least.estimated_bytes > terms.room.estimated_bytes
     }
 }
 
@@ -179,12 +183,23 @@ mod tests {
 
     fn waiting(tx: u32, sender: u32, nonce: u64) -> Waiting {
         let (turn_ns, gas_limit, max_fee_wei, tip_wei) = (0, 30_000, 10, 0);
-        Waiting { tx, sender, nonce, turn_ns, gas_limit, max_fee_wei, tip_wei, bytes: 100, footprint: 40_000 }
+        Waiting {
+            tx,
+            sender,
+            nonce,
+            turn_ns,
+            gas_limit,
+            max_fee_wei,
+            tip_wei,
+            bytes: 100,
+            estimated_bytes: 60,
+            footprint: 40_000,
+        }
     }
 
-    const ROOM: Budget = Budget { gas: 30_000_000, footprint: u64::MAX, bytes: u64::MAX };
-    const TERMS: Terms<'_> =
-        Terms { now_ns: 2, base_fee_wei: 10, room: ROOM, throttle_bytes: u64::MAX, is_out: &|_| false };
+    const ROOM: Budget =
+        Budget { gas: 30_000_000, footprint: u64::MAX, bytes: u64::MAX, estimated_bytes: u64::MAX };
+    const TERMS: Terms<'_> = Terms { now_ns: 2, base_fee_wei: 10, room: ROOM, is_out: &|_| false };
 
     /// Odd transactions use the least gas, and the others their limit.
     fn gas_used(waiting: &Waiting) -> u64 {
@@ -228,19 +243,16 @@ mod tests {
         assert_eq!(no_room(Budget { gas: 59_999, ..ROOM }), NoRoom { gas: true, ..none });
         assert_eq!(no_room(Budget { footprint: 79_999, ..ROOM }), NoRoom { footprint: true, ..none });
         assert_eq!(no_room(Budget { bytes: 199, ..ROOM }), NoRoom { size: true, ..none });
+        assert_eq!(no_room(Budget { estimated_bytes: 119, ..ROOM }), NoRoom { throttle: true, ..none });
         assert_eq!(
-            choose(&queue, Terms { throttle_bytes: 199, ..TERMS }).1,
-            NoRoom { throttle: true, ..none }
-        );
-        assert_eq!(
-            no_room(Budget { gas: 60_000, footprint: 80_000, bytes: 200 }),
+            no_room(Budget { gas: 60_000, footprint: 80_000, bytes: 200, estimated_bytes: 120 }),
             none,
             "the third cannot pay"
         );
     }
 
     /// Goes through the queue one transaction at a time, from the front after each.
-    fn one_by_one(queue: &[Waiting], mut left: Budget, mut throttle_bytes: u64) -> Vec<u32> {
+    fn one_by_one(queue: &[Waiting], mut left: Budget) -> Vec<u32> {
         let (mut next, mut chosen) = (SortedMap::<u32, u64>::new(), Vec::new());
         let mut open: Vec<Waiting> = queue.to_vec();
         loop {
@@ -250,7 +262,7 @@ mod tests {
             let pays = own.turn_ns <= TERMS.now_ns && own.max_fee_wei >= TERMS.base_fee_wei;
             if pays
                 && own.gas_limit <= left.gas
-                && own.bytes <= throttle_bytes
+                && own.estimated_bytes <= left.estimated_bytes
                 && own.footprint <= left.footprint
                 && own.bytes <= left.bytes
             {
@@ -259,8 +271,8 @@ mod tests {
                     gas: left.gas - gas_used(&own),
                     footprint: left.footprint - own.footprint,
                     bytes: left.bytes - own.bytes,
+                    estimated_bytes: left.estimated_bytes - own.estimated_bytes,
                 };
-                throttle_bytes -= own.bytes;
                 chosen.push(own.tx);
             }
         }
@@ -270,13 +282,13 @@ mod tests {
         #[test]
         fn rounds_take_what_is_taken_one_by_one(
             drawn in prop::collection::vec((0_u32..5, 0_u64..6, 0_u64..4, 21_000_u64..190_000, 8_u64..14, 50_u64..400), 0..60),
-            gas in 0_u64..1_000_000, footprint in 0_u64..2_000_000, bytes in 0_u64..9_000, throttle_bytes in 0_u64..9_000,
+            gas in 0_u64..1_000_000, footprint in 0_u64..2_000_000, bytes in 0_u64..9_000, estimated_bytes in 0_u64..4_500,
         ) {
             let queue: Vec<Waiting> = (0..).zip(drawn).map(|(tx, (sender, nonce, turn_ns, gas_limit, max_fee_wei, bytes))| {
-                Waiting { turn_ns, gas_limit, max_fee_wei, bytes, footprint: 400 * bytes, ..waiting(tx, sender, nonce) }
+                Waiting { turn_ns, gas_limit, max_fee_wei, bytes, estimated_bytes: bytes / 2, footprint: 400 * bytes, ..waiting(tx, sender, nonce) }
             }).collect();
-            let room = Budget { gas, footprint, bytes };
-            prop_assert_eq!(choose(&queue, Terms { room, throttle_bytes, ..TERMS }).0, one_by_one(&queue, room, throttle_bytes));
+            let room = Budget { gas, footprint, bytes, estimated_bytes };
+            prop_assert_eq!(choose(&queue, Terms { room, ..TERMS }).0, one_by_one(&queue, room));
         }
     }
 }

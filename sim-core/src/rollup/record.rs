@@ -122,6 +122,15 @@ pub struct FleetRecord {
     /// The share of the measured time for which the busiest machine wrote state, parts per million.
     #[serde(default)]
     pub writer_busy_ppm: Option<u64>,
+    /// Of the transactions dropped as invalid: those that offered less than the base fee.
+    #[serde(default)]
+    pub underpriced: u64,
+    /// Likewise those that a sequencer censored.
+    #[serde(default)]
+    pub censored: u64,
+    /// What the holders of express lanes gained after gas, gwei; `None` without a holder, or without a price for gains.
+    #[serde(default)]
+    pub lane_gain_gwei: Option<u64>,
 }
 
 /// Why a transaction was dropped.

@@ -9,22 +9,24 @@
 //! written to disk; a block under execution is finished then. The base fee follows the rollup's market (`fees`), empty blocks
 //! and the time without any included.
 //!
-//! **Leaves out.** Builders that reorder for profit. A transaction that cannot pay the base fee waits.
+//! **Leaves out.** Builders that reorder for profit. A transaction that cannot pay the base fee waits, except on Nitro (`admission`).
 //!
 //! **Parameters.** [`super::params::RulesPlan`]. **Source** see `sim-core/data/rollups`.
 
+use super::admission::NonceGaps;
 use super::busy::BusyTime;
 use super::context::{Context, CpuWork};
 use super::core::{Config, Core, NewBlock, Parent, Rollup, SealedBlock, beneficiary};
 use super::filling::{Filled, Header, Verdict};
 use super::followers;
 use super::liquidity::books::Paid;
-use super::params::{FeesPlan, SequencingPlan};
+use super::params::{FeesPlan, OrderPlan, SequencingPlan};
 use super::queue::{self, Budget, Terms, Waiting};
-use super::record::{AFTER_A_DROPPED_ONE, Fate, INVALID, WAITED_TOO_LONG};
+use super::record::{AFTER_A_DROPPED_ONE, Fate, INVALID, Party, WAITED_TOO_LONG};
 use super::replies::{OnRefused, Replies};
 use super::stages::Role;
 use super::sustain::Pace;
+use super::throttle::Compression;
 use crate::chain::fee_market::{BlockUse, MarketState};
 use crate::execution::host::{FleetTimer, RunError};
 use crate::execution::params::Algorithm;
@@ -56,7 +58,8 @@ pub(super) struct Sequencer {
     last_sealed: (u64, u64),
     /// What the block that was opened last may hold.
     room: Budget,
-    throttle_bytes: u64,
+    compression: Compression,
+    gaps: NonceGaps,
     queue: Vec<Waiting>,
     /// Time integral of the queue's length up to `queue_since_ns`.
     queue_area: u128,
@@ -104,6 +107,18 @@ impl Sequencer {
     fn count(&mut self, now_ns: u64) {
         self.queue_area = self.queue_area_until(now_ns);
         self.queue_since_ns = now_ns;
+    }
+
+    /// The estimated compressed bytes that a block may hold, if it is throttled.
+    fn throttle_bytes(&mut self, core: &Core, place: usize) -> Option<u64> {
+        let (plan, backlog_bytes) = (&core.config.plan, core.active[place].unposted_bytes);
+        // No estimate exceeds the signed size, so a small backlog needs none.
+        let throttle = plan.batcher.throttle.filter(|throttle| backlog_bytes > throttle.backlog_bytes)?;
+        for waiting in self.queue.iter_mut().filter(|waiting| waiting.estimated_bytes == 0) {
+            waiting.estimated_bytes = core.estimated_bytes(waiting.tx, &core.transaction(waiting.tx));
+            self.compression.note(waiting.bytes, waiting.estimated_bytes);
+        }
+        plan.controller().block_bytes(throttle, backlog_bytes, self.compression.of(backlog_bytes))
     }
 
     /// The prices of a block that comes `blocks` and `elapsed_ns` after the open one.
@@ -185,6 +200,20 @@ fn parent(core: &Core, place: usize) -> Parent {
     }
 }
 
+/// The gateway that wins a rollup's express lane: the arbitrageur, or else the searcher, that is nearest and so gains most from it.
+fn lane_holder(cx: &mut Context<'_>, place: usize) -> Option<u16> {
+    if !matches!(cx.config().plan.rules.order, OrderPlan::Timeboost { .. }) {
+        return None;
+    }
+    let sequencer = cx.core.sequencer(place);
+    let bidders = (0..cx.core.gateways.len()).filter_map(|index| {
+        let (party, node) = (cx.core.gateways[index].party, cx.core.gateways[index].node);
+        matches!(party, Party::Arbitrageur | Party::Searcher)
+            .then(|| (party, node != sequencer, cx.fabric().base_latency_ns(node, sequencer), index as u16))
+    });
+    bidders.min().map(|(.., gateway)| gateway)
+}
+
 fn has_local_fees(config: &Config) -> bool {
     matches!(config.plan.rules.fees, FeesPlan::Local(_))
 }
@@ -242,8 +271,9 @@ impl Sequencers {
     pub fn receive(&mut self, cx: &mut Context<'_>, tx: u32) -> bool {
         cx.core.txs[tx as usize].received_ns = cx.now_ns;
         let place = cx.core.activate(cx.core.txs[tx as usize].rollup);
-        for rollup in &cx.core.active[self.by_place.len()..] {
-            let gauges = cx.config().plan.rules.steady_gauges(rollup.base_fee_wei);
+        for place in self.by_place.len()..cx.core.active.len() {
+            cx.core.active[place].lane_holder = lane_holder(cx, place);
+            let gauges = cx.config().plan.rules.steady_gauges(cx.core.active[place].base_fee_wei);
             self.by_place.push(Sequencer { gauges, ..Sequencer::default() });
         }
         let queue_max = cx.config().plan.rules.queue_max as usize;
@@ -256,7 +286,10 @@ impl Sequencers {
         let place = cx.core.place_of(tx);
         let sequencer = &mut self.by_place[place];
         sequencer.count(cx.now_ns);
-        sequencer.queue.push(cx.core.waiting(tx));
+        let waiting = cx.core.waiting(tx);
+        sequencer.gaps.on_received(&waiting);
+        sequencer.compression.note(waiting.bytes, waiting.estimated_bytes);
+        sequencer.queue.push(waiting);
         place
     }
 
@@ -311,6 +344,12 @@ impl Sequencers {
         self.by_place[place].timer_pending = false;
         self.expire(cx, notify, place);
         self.open_block(cx, place);
+        if cx.config().plan.refuses_underpriced() {
+            let Sequencer { gaps, queue, .. } = &mut self.by_place[place];
+            let refused = gaps.refuse(queue, cx.now_ns, cx.core.active[place].base_fee_wei);
+            cx.core.underpriced += refused.iter().filter(|(_, reason)| *reason == INVALID).count() as u64;
+            self.evict(cx, notify, place, &refused);
+        }
         loop {
             let verdict = self.choose(cx, place, &|_| false)?;
             match self.execute(cx, place, verdict) {
@@ -341,6 +380,7 @@ impl Sequencers {
 
     /// Begins a block, or the next part of one: sets the base fee, and the gas and bytes it may hold.
     pub fn open_block(&mut self, cx: &mut Context<'_>, place: usize) {
+        let throttle_bytes = self.by_place[place].throttle_bytes(cx.core, place);
         let (config, rollup) = (&cx.core.config, &mut cx.core.active[place]);
         let (rules, sequencer) = (&config.plan.rules, &mut self.by_place[place]);
         let since_ns = cx.now_ns.saturating_sub(sequencer.last_start_ns);
@@ -380,9 +420,8 @@ impl Sequencers {
             gas: left(whole.gas, used.gas),
             footprint: left(whole.footprint, used.footprint),
             bytes: left(whole.bytes, used.bytes),
+            estimated_bytes: throttle_bytes.map_or(u64::MAX, |bytes| left(bytes, used.estimated_bytes)),
         };
-        let throttled = config.plan.batcher.throttle.filter(|t| rollup.unposted_bytes > t.backlog_bytes);
-        sequencer.throttle_bytes = throttled.map_or(u64::MAX, |t| left(t.block_bytes, used.bytes));
         if has_local_fees(config) {
             // The queue sees only what is left of an offer after the surcharge.
             for waiting in &mut sequencer.queue {
@@ -400,11 +439,13 @@ impl Sequencers {
         place: usize,
         is_out: &dyn Fn(u32) -> bool,
     ) -> Result<Verdict, RunError> {
+        if !cx.core.behaviour(cx.core.sequencer(place)).proposes() {
+            return Ok(Verdict::Empty);
+        }
         let (parent, sequencer) = (parent(cx.core, place), &mut self.by_place[place]);
         queue::sort(&mut sequencer.queue, cx.config().plan.rules.order, parent.base_fee_wei);
-        let Sequencer { room, throttle_bytes, height: slot, .. } = *sequencer;
-        let terms =
-            Terms { now_ns: cx.now_ns, base_fee_wei: parent.base_fee_wei, room, throttle_bytes, is_out };
+        let Sequencer { room, height: slot, .. } = *sequencer;
+        let terms = Terms { now_ns: cx.now_ns, base_fee_wei: parent.base_fee_wei, room, is_out };
         let header = Header { number: slot, randao: slot, time_ns: cx.now_ns };
         cx.core.check_wallets(parent.rollup, slot)?;
         let verdict = cx.core.fill(&parent, header, &sequencer.queue, terms);
@@ -481,6 +522,7 @@ impl Sequencers {
         window.gas += used.gas;
         window.footprint += used.footprint;
         window.bytes += used.bytes;
+        window.estimated_bytes += used.estimated_bytes;
         rollup.totals.blocks += 1;
         rollup.totals.gas_used += gas_used;
         rollup.totals.metered_gas += used.metered_gas();

@@ -5,7 +5,7 @@
 use super::based::Based;
 use super::context::{Context, CpuWork, Submit};
 use super::core::{Config, NewBlock, SealedBlock};
-use super::record::{Fate, QUEUE_FULL};
+use super::record::{Fate, INVALID, QUEUE_FULL};
 use super::replies::{OnRefused, SequencerReply};
 use super::resend::{AGAIN, Resends};
 use super::sequencer::{Sequencer, Sequencers};
@@ -104,7 +104,7 @@ impl Sequencing {
         self.sequencers.replies().send(cx, place, SequencerReply { txs: vec![content], refused }, AGAIN);
     }
 
-    /// Queues a transaction with all of its bundle, or refuses it if a queue is full. Returns what [`Submit`] does.
+    /// Queues a transaction with all of its bundle, unless it is censored or a queue is full. Returns what [`Submit`] does.
     fn admit(&mut self, cx: &mut Context<'_>, tx: u32) -> Vec<u32> {
         let bundle = self.shared().and_then(|shared| shared.bundle_of(tx)).map(<[u32]>::to_vec);
         let txs = bundle.as_deref().unwrap_or(std::slice::from_ref(&tx));
@@ -112,9 +112,12 @@ impl Sequencing {
         for tx in txs {
             full |= !self.sequencers.receive(cx, *tx);
         }
-        if full {
-            let refused: Vec<(u32, u8)> = txs.iter().map(|tx| (*tx, QUEUE_FULL)).collect();
-            let place = cx.core.place_of(tx);
+        let place = cx.core.place_of(tx);
+        let is_censored = cx.core.censors(cx.core.sequencer(place), tx);
+        if full || is_censored {
+            cx.core.censored += if is_censored { txs.len() as u64 } else { 0 };
+            let reason = if is_censored { INVALID } else { QUEUE_FULL };
+            let refused: Vec<(u32, u8)> = txs.iter().map(|tx| (*tx, reason)).collect();
             self.sequencers.replies().refuse(cx, &mut |_, tx| local.push(tx), place, &refused);
             return local;
         }

@@ -1,6 +1,7 @@
 //! Transactions in the compact form that a long run moves to disk, and what completes their records when it ends.
 
 use super::core::NONE;
+use super::dependencies::Awaited;
 use super::liquidity::books::Paid;
 use super::liquidity::trades::Trade;
 use super::record::{Fate, Party, RollupTxRecord};
@@ -34,6 +35,7 @@ pub(super) struct Origin {
     pub region: u32,
     /// By post: when the gateway had executed its L1 block, and when that was final, ns.
     pub seen_ns: Vec<[Option<u64>; 2]>,
+    pub awaited: Awaited,
 }
 
 /// What became of a fleet's batches, as each gateway of users saw it.
@@ -68,7 +70,9 @@ impl Outcomes {
         let posts = self.batch_of(tx).and_then(|batch| self.posts.get(batch as usize)).unwrap_or(&[NONE; 2]);
         let seen =
             |post: u32| origin.and_then(|own| own.seen_ns.get(post as usize)).copied().unwrap_or_default();
-        let [[posted_ns, final_ns], [_, proof_ns]] = posts.map(seen);
+        let delayed =
+            |times| origin.map_or(times, |origin| origin.awaited.delay((tx.rollup, tx.position), times));
+        let [[posted_ns, final_ns], [_, proof_ns]] = posts.map(seen).map(delayed);
         let [received_ns, executed_ns, soft_ns] = tx.later_ns.map(|ns| Some(tx.submitted_ns + ns?));
         RollupTxRecord {
             chain: self.chain,

@@ -31,6 +31,7 @@ use crate::workload::application::{NextBlock, Outlook, Skipped, Wallets};
 use crate::workload::economy::{Call, Economy};
 use crate::workload::load::Load;
 use crate::workload::params::{TxKind, UsersPlan};
+use crate::workload::users::censorship::is_among;
 use parallel_evm::{Address, Bytes, TxKind as To, U256};
 
 /// 90th percentile of the standard normal distribution.
@@ -100,8 +101,8 @@ pub(super) struct Gateway {
     accounts: std::ops::Range<u32>,
     /// By (rollup, account): the next nonce.
     nonces: SortedMap<(u32, u32), u32>,
-    /// By (rollup, account): nonces of refused transactions, used first; kept for those who cross bridges.
-    returned: Option<SortedMap<(u32, u32), SortedSet<u32>>>,
+    /// The rollups, accounts and nonces of refused transactions. These nonces are used first.
+    returned: SortedSet<(u32, u32, u32)>,
     /// By sequence number; empty where transactions are drawn at random.
     requests: Vec<TxRequest>,
 }
@@ -225,7 +226,7 @@ impl Gateway {
             load: Load::default(),
             accounts: account..account + 1,
             nonces: SortedMap::new(),
-            returned: None,
+            returned: SortedSet::new(),
             requests: Vec::new(),
         }
     }
@@ -239,7 +240,7 @@ impl Gateway {
         number: usize,
     ) -> Self {
         let entity = 3 << 38 | u64::from(config.chain) << 40 | (number as u64) << 8;
-        Self { entity, returned: Some(SortedMap::new()), ..Self::of_agent(config, party, site, account) }
+        Self { entity, ..Self::of_agent(config, party, site, account) }
     }
 
     /// The account of an agent's gateway.
@@ -254,6 +255,11 @@ impl Gateway {
 
     pub fn random(&self, field: u64, sequence: u32) -> u64 {
         draw(self.seed, Purpose::WORKLOAD, self.entity | field, u64::from(sequence))
+    }
+
+    /// A draw for its next transaction.
+    pub fn next_random(&self, field: u64) -> u64 {
+        self.random(field, self.sent)
     }
 
     fn gap_ns(&self) -> u64 {
@@ -295,22 +301,14 @@ impl Gateway {
 
     /// The nonce of an account's next transaction on a rollup.
     fn next_nonce(&mut self, rollup: u32, account: u32) -> u32 {
-        let returned = self.returned.as_mut().and_then(|all| all.get_mut(&(rollup, account)));
-        if let Some(nonce) = returned.and_then(SortedSet::pop_first) {
-            return nonce;
+        let first = self.returned.range((rollup, account, 0)..=(rollup, account, NONE)).next().copied();
+        if let Some(first) = first {
+            self.returned.remove(&first);
+            return first.2;
         }
         let next = self.nonces.entry((rollup, account)).or_default();
         *next += 1;
         *next - 1
-    }
-
-    /// A transaction was refused: its nonce is used again.
-    fn return_nonce(&mut self, rollup: u32, account: u32, nonce: u32) {
-        if let Some(returned) = &mut self.returned {
-            returned.entry((rollup, account)).or_default().insert(nonce);
-        } else if let Some(next) = self.nonces.get_mut(&(rollup, account)) {
-            *next = (*next).min(nonce);
-        }
     }
 
     /// The call of a user's transaction with this sequence number and position in the mix.
@@ -413,6 +411,14 @@ impl Core {
         self.gateways[usize::from(tx.gateway)].sender(&self.config, tx.draws, tx.kind)
     }
 
+    /// Whether a node leaves out a transaction because of its user.
+    pub fn censors(&self, node: NodeId, tx: u32) -> bool {
+        let share_ppm = self.behaviour(node).censored_ppm;
+        share_ppm > 0
+            && self.gateway_of(tx).party == Party::Person
+            && is_among(self.config.seed, self.sender(&self.txs[tx as usize]), share_ppm)
+    }
+
     /// The sender of a transaction, and the gateway that counts its nonces. That is another one for a call that only one user makes.
     fn counter(&mut self, tx: &Tx) -> (u32, &mut Gateway) {
         let (sender, own) = (self.sender(tx), usize::from(tx.gateway));
@@ -425,7 +431,7 @@ impl Core {
 
     fn return_nonce(&mut self, tx: &Tx) {
         let (sender, gateway) = self.counter(tx);
-        gateway.return_nonce(tx.rollup, sender, tx.nonce);
+        gateway.returned.insert((tx.rollup, sender, tx.nonce));
     }
 
     /// Creates a requested transaction at a gateway, without sending it, and returns its handle.
@@ -492,7 +498,8 @@ impl Core {
         let next =
             NextBlock { height: u64::from(height) + 1, time_ns, slot_ns: config.slot_ns, base_fee_wei };
         let outlook = Outlook { head: &head, settled: &head, next, block_gas_limit: rules.gas_limit };
-        let wallets = self.wallets.entry(tx.rollup).or_insert_with(|| Wallets::new(application.clone()));
+        let wallets =
+            self.wallets.entry(tx.rollup).or_insert_with(|| Wallets::on_rollup(application.clone()));
         let (number, call) = wallets.next(user, random, outlook)?;
         let is_generated = application.plan().has_generators();
         self.calls.insert(
@@ -578,13 +585,21 @@ impl Core {
         self.gateway_of(tx).random(field::SIGNATURE, self.txs[tx as usize].draws)
     }
 
+    /// Whether the sender of a transaction has won the express lane of its rollup.
+    pub fn holds_lane(&self, tx: &Tx) -> bool {
+        self.active.get(self.place(tx.rollup)).is_some_and(|rollup| rollup.lane_holder == Some(tx.gateway))
+    }
+
     /// When a transaction's turn is decided, ns: its arrival, and the delay of those outside an express lane.
     pub fn turn_ns(&self, tx: &Tx) -> u64 {
         let OrderPlan::Timeboost { delay_ns, express_ppm } = self.config.plan.rules.order else {
             return tx.received_ns;
         };
-        let lane = self.gateways[tx.gateway as usize].random(field::LANE, tx.draws);
-        let express = uniform_below(lane, 1_000_000) < express_ppm;
+        let gateway = &self.gateways[tx.gateway as usize];
+        let express = match gateway.party {
+            Party::Arbitrageur | Party::Searcher => self.holds_lane(tx),
+            _ => uniform_below(gateway.random(field::LANE, tx.draws), 1_000_000) < express_ppm,
+        };
         tx.received_ns + if express { 0 } else { delay_ns }
     }
 }

@@ -29,8 +29,8 @@ const TURN_GAS: u64 = 400;
 const EDGE_GAS: u64 = 60_000;
 /// So many standard deviations above the median are the best paying of a thousand people.
 const BEST_OF_A_THOUSAND: f64 = 3.090;
-/// Fewest bytes a signed transaction takes.
-const TRANSACTION_BYTES: u64 = 110;
+/// The least that a transaction counts towards a throttle.
+const TRANSACTION_BYTES: u64 = 100;
 
 /// Adds the warnings about one resolved plan.
 pub(super) fn look_over(context: &Context<'_>, plan: &Model) {

@@ -363,8 +363,8 @@ impl Change {
             Self::Partition { of: Scope::All } => Err(ChangeError::Contradiction(
                 "a partition needs two sides, and `All` leaves no node for the other",
             )),
-            Self::Behave { ref behaviour, .. } => {
-                super::sections::interventions::contradiction(behaviour, plan)
+            Self::Behave { ref behaviour, of } => {
+                super::sections::interventions::contradiction(behaviour, of, plan)
                     .map_or(Ok(()), |(_, why)| Err(ChangeError::Contradiction(why)))
             }
             Self::Algorithm(_)

@@ -111,6 +111,12 @@ pub fn assemble<D: Dissemination>(
     for (index, fleet) in plan.rollups.iter().enumerate() {
         let state = builder.fleet((plan.chains.len() + index) as u32, fleet, &chains)?;
         chains.push(state);
+        let l1 = &plan.chains[fleet.l1 as usize];
+        if !l1.consensus.keeps_time() {
+            // The drain time of a fast L1 is too short for the last users to be confirmed.
+            let last_ns = l1.consensus.interval_ns() * u64::from(plan.last_slot_of(l1));
+            end = end.max(last_ns + 2 * fleet.rules.block_ns + l1.consensus.drain_ns());
+        }
     }
     let economy = builder.economy(&chains);
     let check_ns = match plan.network.forward_rule() {

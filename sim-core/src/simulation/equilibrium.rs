@@ -24,6 +24,8 @@ use crate::scenario::plan::RunPlan;
 
 /// A run goes on this long after its users have stopped, so that their last transactions are confirmed, ns.
 const DRAIN_NS: u64 = 5_000_000_000;
+/// A few blocks of a fast L1 would show hardly any blocks of its rollups, so a slot of a run stands for at least so long, ns.
+const SLOT_MIN_NS: u64 = 12_000_000_000;
 /// The events between two calls of the watcher.
 const EVENTS_PER_LOOK: u64 = 1_000;
 /// Two states further apart than this are different equilibria.
@@ -49,6 +51,9 @@ pub(super) fn solved(
         return Ok(None);
     };
     plan.moves_liquidity &= venues[0].plan.market.is_some();
+    if !model.chains[0].consensus.keeps_time() {
+        plan.blocks *= SLOT_MIN_NS.div_ceil(model.chains[0].consensus.interval_ns()) as u32;
+    }
     let measured_ns = model.chains[0].consensus.interval_ns() * u64::from(plan.blocks - 1);
     if model.economy.iter().any(|own| 2 * own.quote_ns > measured_ns) {
         let problem = "the runs towards an equilibrium are too short for two quotes of each venue; lower `economy.quotes` or raise \

@@ -620,7 +620,7 @@ fn rollups<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx>], r
     for chain in &world.chains {
         let ChainState::Fleet(fleet) = chain else { continue };
         let ChainState::Blocks(l1) = &world.chains[fleet.l1 as usize] else { continue };
-        let window_ns = record.submission_window_ns(fleet.l1 as usize);
+        let window_ns = record.planned_window_ns(fleet.l1 as usize);
         let canonical = if l1.offers.is_some() { canonical[fleet.l1 as usize].as_slice() } else { &[] };
         let is_streamed = spool.has(fleet.chain);
         let mut append = |gateway, tx| spool.append_rest(fleet.chain, gateway, &tx);

@@ -19,7 +19,7 @@
 
 mod arrivals;
 mod building;
-mod censorship;
+pub(crate) mod censorship;
 mod precedent;
 
 pub use arrivals::{Fate, Group};

@@ -309,7 +309,7 @@ fn what_cannot_be_an_economy_or_an_equilibrium_is_refused_with_its_cause() {
     let narrow = failure(format!("{SWAPS}, equilibrium: Solve()").replace("40 tx/s", "100 tx/s"), narrow);
     assert!(narrow.contains("its node's part of the data layer"), "{narrow}");
     let hasty = r#"demand: (rate: "400 tx/s", mix: { "rollup": 1 }), equilibrium: Solve(iterations: 1, tolerance: 0.001)"#;
-    let hasty = failure(hasty.to_owned(), r#"gas_limit: "20 Mgas""#);
+    let hasty = failure(hasty.to_owned(), r#"count: 2, shares: Given([9, 1]), gas_limit: "20 Mgas""#);
     assert!(hasty.contains("has not converged"), "{hasty}");
 }
 
@@ -343,4 +343,19 @@ fn a_file_that_sets_one_field_of_the_economy_keeps_the_demand_of_its_preset() {
         economy(&format!("economy: ({solved})")),
         economy(&format!(r#"economy: ({solved}, demand: (rate: "370 tx/s"))"#))
     );
+}
+
+/// At 1 tx/s, fees of about 0.5 gwei for 50,000 gas are 2 ether a day.
+#[test]
+fn with_closing_a_venue_must_cover_its_costs_at_its_given_share() {
+    let text = r#"(version: 1, base: "ethereum-2026", run: (blocks: 2, warm_up: 0), nodes: (count: 12, hardware: "datacenter"),
+        network: (topology: FullMesh), chain: (base_fee: "0.05 gwei"), workload: Empty,
+        economy: (demand: (rate: "10 tx/s", mix: { "erc20": 1 }), equilibrium: Solve(funds: false), closing: true),
+        rollups: [Fleet(name: "large", base_fee: "0.25 gwei", proof: Off, followers: 0),
+                  Fleet(name: "small", base_fee: "0.25 gwei", proof: Off, followers: 0, venue: (users: "10 %", fixed_cost: "8 eth"))])"#;
+    let open = |set: &str| {
+        crate::common::uniform::number(&crate::common::uniform::summary_of(text, &[set]), "venues_open")
+    };
+    let sets = ["economy.closing=true", "economy.closing=false", "rollups.1.venue.fixed_cost=0.1 eth"];
+    assert_eq!(sets.map(open), [1.0, 2.0, 2.0]);
 }

@@ -296,11 +296,17 @@ fn keys_that_a_run_hardly_uses_are_named() {
     let (epochs, users) = ("chain.epochs=(slots: 32)", format!("workload={USERS}"));
     let second = r#"chains=[(name: "second", consensus: Slots(), workload: Empty)]"#;
     // A key with a value, the changes under which it draws a warning, and those under which it does not.
-    let rows: [(&str, &[&str], &[&str]); 12] = [
+    let step = "rollups.0.batch.controller=Step";
+    let rows: [(&str, &[&str], &[&str]); 13] = [
         ("chain.transaction_limit=5", &[&users, &fleet("")], &[&users]),
         (r#"chain.epochs.transition="1 s""#, &[epochs], &[epochs, "chain.epochs.until_final=true"]),
         ("chain.relays.relay.speed=0.5", &[], &[epochs]),
-        (r#"rollups.0.batch.throttle_at="1 MB""#, &[&fleet(r#"size_limit: "20 kB""#)], &[&fleet("")]),
+        (
+            r#"rollups.0.batch.throttle_at="1 MB""#,
+            &[&fleet(r#"size_limit: "20 kB""#), step],
+            &[&fleet(""), step],
+        ),
+        (r#"rollups.0.batch.throttle_at="1 MB""#, &[&fleet("")], &[&fleet(""), step]),
         (
             "network.connections.transport=Quic",
             &[&users, "network.links=MaxMin", "chain.bids.builders=2"],

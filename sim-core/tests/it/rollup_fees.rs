@@ -112,7 +112,7 @@ fn arbitrum_like_rollups_have_arbitrum_one_s_targets_and_others_their_own_market
     let FeesPlan::Eip1559(base) = fees("preset: \"base-like\", fees: Eip1559(denominator: 50)") else {
         panic!("it was asked for")
     };
-    assert_eq!((base.elasticity, base.change_denominator), (6, 50), "what is left out is the preset's");
+    assert_eq!((base.elasticity, base.change_denominator), (5, 50), "what is left out is the preset's");
     let FeesPlan::Eip1559(plain) = fees("preset: \"arbitrum-like\", fees: Eip1559()") else {
         panic!("it was asked for")
     };

@@ -34,7 +34,7 @@ fn mistakes_are_one_message_with_their_place() {
         ),
         ("rollups: [Fleet(batch: (compression: 12))],", &["rollups.0.batch.compression", "0 to 11"]),
         ("rollups: [Fleet(), Fleet()],", &["rollups.1.name", "op-like"]),
-        ("consensus: Broadcast(), rollups: [Fleet()],", &["rollups", "Slots"]),
+        ("consensus: Broadcast(), rollups: [Fleet()],", &["rollups", "`Broadcast` has none"]),
     ];
     for (body, parts) in cases {
         let message = parse(body).expect_err(body);
@@ -52,7 +52,7 @@ fn presets_fill_what_is_left_out_and_fields_override_them() {
     );
     let plan = scenario.expect("sound").base;
     let fleet = &plan.rollups[0];
-    assert_eq!((fleet.rules.block_ns, fleet.rules.queue_max), (250_000_000, 1_024));
+    assert_eq!((fleet.rules.block_ns, fleet.rules.queue_max), (250_000_000, 0));
     assert_eq!(fleet.rules.gas_limit, 7_000_000);
     assert_eq!(fleet.rules.order, OrderPlan::Timeboost { delay_ns: 200_000_000, express_ppm: 100_000 });
     assert_eq!(fleet.batcher.data, DataPlan::Calldata { max_bytes: 50_000 });

@@ -156,7 +156,7 @@ const FLEETS: [&str; 13] = [
      on_demand: false, gas_limit: \"20 Mgas\", order: Timeboost(delay: \"300 ms\", express: 0.1), sequencing: Own, queue: 1000, \
      timeout: \"1 min\", base_fee: \"1 gwei\", fees: Eip1559(elasticity: 6, denominator: 250), batch: (max_delay: \"1 min\", \
      target_blobs: 2, max_blobs: 4, compression: 5, data: Cheaper(\"100 kB\"), max_blob_fee: \"10 gwei\", max_blob_fee_p90: 4, \
-     tip: \"1 gwei\", tip_doubles: \"1 min\", throttle_at: \"1 MB\", throttle_block: \"20 kB\", sharing: true), proof: \
+     tip: \"1 gwei\", tip_doubles: \"1 min\", throttle_at: \"1 MB\", throttle_block: \"20 kB\", controller: Step, sharing: true), proof: \
      On(latency: \"10 min\", window: \"1 h\", gas: \"500 kgas\")",
     "name: \"two\", pools: Concentrated(range: 0.2), market: (cost_ppb: 20), fees: Windows(targets: [(per_second: \"5 Mgas\", \
      window: \"10 s\")]), base_fee: \"1 gwei\"",
@@ -186,7 +186,7 @@ const SECTIONS: [&str; 5] = [
      value: (median: "5000 gwei", p90: 4), waiting: (median: "10 gwei", p90: 4),
      bridges: [(between: ["a", "b"], delay: "2 s", fee: 0.001, flat: "100 gwei"), ()],
      market: (arbitrageurs: 2, inventory: 0.04, step: "2 s", volatility: 0.1, worth_eth: 500),
-     equilibrium: Solve(blocks: 4, funds: true, iterations: 6, liquidity: true, tolerance: 0.02, two_starts: true))"#,
+     equilibrium: Solve(blocks: 4, funds: true, iterations: 6, liquidity: true, tolerance: 0.02, two_starts: true), closing: true)"#,
 ];
 
 /// Scenarios in which every key is given somewhere.

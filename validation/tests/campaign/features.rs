@@ -41,8 +41,15 @@ pub const CONSENSUS: &[&str] = &[
 ];
 pub const OUTAGES: &[&str] = &["one returns", "one stays down", "halt", "halt and restart", "churn"];
 pub const STRESSES: &[&str] = &["slow node", "long rounds", "narrow links"];
-pub const BEHAVIOURS: &[&str] =
-    &["late nodes", "censors", "free riders", "a silent voter", "an absent proposer", "dropped messages"];
+pub const BEHAVIOURS: &[&str] = &[
+    "late nodes",
+    "censors",
+    "free riders",
+    "a silent voter",
+    "an absent proposer",
+    "dropped messages",
+    "faulty sequencers",
+];
 pub const SECOND_CHAINS: &[&str] = &["faster broadcast", "slower slots", "second bft"];
 const ROLLUPS: &[&str] = &["sequenced rollups", "based rollups"];
 const USERS: &[&str] = &["users to leaders", "users by gossip"];
@@ -111,6 +118,7 @@ pub fn needs(feature: &str) -> &'static [&'static str] {
         | "equilibrium"
         | "external layer and diffs" => ROLLUPS,
         "mainnet mix" => &["users to leaders", "users by gossip", "full blocks"],
+        "faulty sequencers" => &["sequenced rollups"],
         "own contracts" => USERS,
         "congested" => &["users to leaders", "users by gossip", "opaque"],
         _ => &[],

@@ -530,6 +530,9 @@ impl Writer<'_> {
             // Too little to miss a deadline.
             "late nodes" => r#"of: Nodes(share: 0.3), publishes_late: "20 ms""#,
             "censors" => "of: Nodes(share: 0.3), censors: 0.3",
+            "faulty sequencers" => {
+                r#"of: Where(role: Sequencer), publishes_late: "20 ms", censors: 0.2, withholds: 0.3"#
+            }
             "free riders" => "of: Nodes(share: 0.6), forwards: false",
             "a silent voter" => "of: Node(2), votes: false",
             "an absent proposer" => "of: Node(2), proposes: false",

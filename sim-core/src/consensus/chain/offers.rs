@@ -1,4 +1,4 @@
-//! Blobs and other parties' transactions on a chain of slots: offered, fetched, included, paid for.
+//! Blobs and other parties' transactions on a chain: offered, fetched, included, paid for.
 //!
 //! **Captures.** Whoever wants a transaction in a block tells the proposers of coming slots what it pays and
 //! carries: an announcement of [`OFFER_BYTES`] each over the network. The proposer asks for the bodies of the best
@@ -136,6 +136,8 @@ pub struct Offers {
     messages: Vec<Message>,
     /// By slot, what its proposer knows.
     inboxes: SortedMap<u32, SortedMap<OfferId, Known>>,
+    /// The slots whose offers have been chosen.
+    chosen: SortedSet<u32>,
     contents: SortedMap<BlockIx, Contents>,
     notices: Vec<Notice>,
     /// The same for blocks that the fast confirmation rule has confirmed.
@@ -164,6 +166,7 @@ impl Offers {
             plan,
             messages: Vec::new(),
             inboxes: SortedMap::new(),
+            chosen: SortedSet::new(),
             contents: SortedMap::from([(GENESIS, genesis)]),
             notices: Vec::new(),
             confirmations: Vec::new(),
@@ -303,7 +306,10 @@ impl Offers {
         let empty = Message::Body { slot: 0, id: (0, 0, 0) };
         match std::mem::replace(&mut self.messages[number as usize], empty) {
             // The block has been built.
-            Message::Announcement { slot, .. } if cx.slot_start(slot) <= cx.now.time => None,
+            Message::Announcement { slot, .. } if cx.has_clock() && cx.slot_start(slot) <= cx.now.time => {
+                None
+            }
+            Message::Announcement { slot, .. } if !cx.has_clock() && self.chosen.contains(&slot) => None,
             Message::Announcement { slot, head, offers } => {
                 let inbox = self.inboxes.entry(slot).or_default();
                 for offer in offers {
@@ -332,8 +338,10 @@ impl Offers {
 
     /// The proposer of a slot asks for the bodies that it would include on `head` and does not have.
     pub(super) fn request(&mut self, cx: &mut Context<'_>, slot: u32, head: BlockIx, room: Room) {
-        let (wanted, _) =
-            self.best(cx.ledger, head, room, self.inboxes[&slot].values().map(|known| known.offer));
+        let offers = self.inboxes[&slot].values().map(|known| known.offer);
+        // Without a clock, several blocks may come between its head and its own, so it cannot tell which nonces it will need.
+        let wanted =
+            if cx.has_clock() { self.best(cx.ledger, head, room, offers).0 } else { offers.collect() };
         let inbox = self.inboxes.get_mut(&slot).expect("just read");
         let mut by_host: SortedMap<NodeId, Vec<Offer>> = SortedMap::new();
         for offer in wanted {
@@ -350,7 +358,7 @@ impl Offers {
     /// Chooses the offers of a slot's block on the state after `parent`.
     pub(super) fn choose(&mut self, ledger: &Ledger, slot: u32, parent: BlockIx, room: Room) -> Contents {
         let inbox = self.inboxes.remove(&slot).unwrap_or_default();
-        self.inboxes = self.inboxes.split_off(&slot);
+        self.chosen.insert(slot);
         let is_new = |known: &&Known| {
             let before = std::iter::successors(Some(parent), |ix| Some(ledger.get(*ix).built_on));
             let mut above = before.take_while(|ix| !ledger.leads_to(*ix, known.head));

@@ -14,6 +14,9 @@ use crate::workload::users::{BACKLOG_BLOCKS, Turn};
 /// The number of recent block intervals from which a node estimates the next ones.
 const RECENT_INTERVALS: usize = 4;
 
+/// A batcher takes a block to be overdue this long after the expected start of its slot (our assumption).
+const OVERDUE_NS: u64 = 500_000_000;
+
 /// A proposer takes no more bids this long before its block is due (bsc at 3cf904341, `BidBetterBefore`: 15 ms and 20 ms).
 const BID_CUTOFF_NS: u64 = 35_000_000;
 
@@ -34,17 +37,55 @@ impl Outlook<'_> {
         Some(Turn { slot, is_last: latest >= self.0.last_slot || view > self.0.last_slot })
     }
 
+    /// The times between the last blocks up to `head`, ns.
+    fn recent_intervals_ns(&self, head: BlockIx) -> impl Iterator<Item = u64> {
+        let ledger = &self.0.ledger;
+        // The first block follows no round of votes, so its interval says nothing about the pace.
+        let is_paced = |ix: &BlockIx| *ix != GENESIS && ledger.parent(*ix) != GENESIS;
+        let recent = ledger.tree.ancestors(head).take(RECENT_INTERVALS).filter(is_paced);
+        recent.map(|ix| ledger.slot_start(ix).saturating_since(ledger.slot_start(ledger.parent(ix))).0)
+    }
+
+    /// See [`L1View::reachable_slot`](crate::consensus::l1::L1View::reachable_slot).
+    pub(in crate::consensus) fn reachable_slot(
+        &self,
+        fabric: &Fabric,
+        now_ns: u64,
+        node: NodeId,
+        bytes: u64,
+        margin_percent: u64,
+    ) -> Option<u32> {
+        let (protocol, ledger, head) =
+            (self.0.protocol.as_ref()?, &self.0.ledger, self.0.core.nodes.head(node));
+        let view = protocol.slot(node)?;
+        if matches!(protocol, Protocol::Nakamoto(_)) {
+            return Some(view + 1);
+        }
+        let latest = ledger.id(head).slot;
+        let interval_ns = self.recent_intervals_ns(head).min().unwrap_or(0).max(self.0.plan.slot_ns);
+        let (first, with_margin) = (view.max(latest + 1), |ns: u64| ns / 100 * margin_percent);
+        // While a block is overdue, the later ones come no nearer. A node that lags may still know the view.
+        let since_head_ns =
+            now_ns.saturating_sub(ledger.slot_start(head).0).min(interval_ns + with_margin(OVERDUE_NS));
+        let elapsed_ns = since_head_ns.max(u64::from(first - 1 - latest) * interval_ns);
+        // A builder may begin as soon as the parent is there.
+        let building_ns = if self.0.publication.bids.is_some() { interval_ns } else { 0 };
+        (first..).find(|slot| {
+            let proposer = self.0.schedule.proposer(*slot);
+            // The announcement and the request come before the body.
+            let way_ns =
+                2 * fabric.base_latency_ns(node, proposer) + bid_way_ns(fabric, [node, proposer], bytes);
+            u64::from(slot - latest) * interval_ns >= elapsed_ns + building_ns + with_margin(way_ns)
+        })
+    }
+
     /// The last slot whose block will have been built when a message from `node` reaches its leader. Fast views are ahead of
     /// the blocks that a node has, so it continues their recent pace, unless the next one is overdue.
     fn last_out_of_reach(&self, fabric: &Fabric, now_ns: u64, node: NodeId, head: BlockIx) -> u32 {
         let (ledger, latest) = (&self.0.ledger, self.0.ledger.id(head).slot);
-        // The first block follows no round of votes, so its interval says nothing about the pace.
-        let is_paced = |ix: &BlockIx| *ix != GENESIS && ledger.parent(*ix) != GENESIS;
-        let recent = ledger.tree.ancestors(head).take(RECENT_INTERVALS).filter(is_paced);
-        let intervals =
-            recent.map(|ix| ledger.slot_start(ix).saturating_since(ledger.slot_start(ledger.parent(ix))).0);
-        let (count, interval_ns) =
-            intervals.fold((0, self.0.plan.slot_ns), |(count, most), ns| (count + 1, ns.max(most)));
+        let (count, interval_ns) = self
+            .recent_intervals_ns(head)
+            .fold((0, self.0.plan.slot_ns), |(count, most), ns| (count + 1, ns.max(most)));
         // Skipping a leader that could be reached costs a whole interval, so one sample is too few.
         if count < 2 || now_ns > ledger.accepted_ns(head, node) + 2 * interval_ns {
             return latest;

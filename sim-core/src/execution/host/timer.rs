@@ -195,6 +195,8 @@ define_timers! {
         Economy = 60,
         /// An external data availability layer has certified a batch.
         Certified = 61,
+        /// A late sequencer sends a message.
+        Late = 73,
     }
 }
 

@@ -385,7 +385,12 @@ impl<'a> Context<'a> {
         let slot = index("slot", measured.or(moment).is_none());
         let is_of_submissions =
             ["transactions", "rollup_transactions", "trips", "crossings"].contains(&table);
-        let time_ns = |chain: usize| match record.submission_window_ns(chain) {
+        let window_ns = if table == "transactions" {
+            RunRecord::submission_window_ns
+        } else {
+            RunRecord::planned_window_ns
+        };
+        let time_ns = |chain: usize| match window_ns(record, chain) {
             _ if definition.whole_run || measured.or(moment).or(slot).is_none() => record.end_ns,
             [from_ns, to_ns] if is_of_submissions => to_ns.saturating_sub(from_ns),
             _ => measured_time_ns(record, chain),

@@ -132,6 +132,10 @@ columns! {
             "-", "that block's work on the state, as in the table `blocks`", or None;
         field writer_busy_ppm as "writer_utilisation",
             "-", "share of the measured time for which the busiest machine wrote state; null: the profile does not follow the trie", per 1e6, or None;
+        field underpriced, "-", "of the transactions dropped as invalid, those that offered less than the base fee", or 0;
+        field censored as "refused_by_censors", "-", "likewise those that a sequencer censored", or 0;
+        field lane_gain_gwei as "express_lane_gain_gwei",
+            "gwei", "what the winners of Timeboost's auction gained after gas, which is the most that they would bid; null: no bidder, or no `worth_eth`", or None;
     }
 
     fn read_fleet(run) {

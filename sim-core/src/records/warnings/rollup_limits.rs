@@ -1,6 +1,6 @@
 //! The limits of rollups that their gas limit does not show, and transactions that exceed a block or a batch.
 
-use crate::records::format::percent;
+use crate::records::format::{duration, percent};
 use crate::records::record::{FleetRecord, RunRecord};
 use crate::scenario::model::Model;
 use crate::scenario::resolve::thousands;
@@ -57,7 +57,7 @@ pub(crate) fn data_layer_load(record: &RunRecord, fleet: &FleetRecord) -> Option
 /// The same before compression.
 fn raw_load(record: &RunRecord, fleet: &FleetRecord) -> Option<f64> {
     let plan = record.model().rollups.swap_remove(fleet.chain as usize - record.plan.chains.len());
-    let seconds = record.submission_window_ns(plan.l1 as usize)[1] as f64 / 1e9;
+    let seconds = record.planned_window_ns(plan.l1 as usize)[1] as f64 / 1e9;
     Some(8.0 * fleet.raw_bytes as f64 / seconds / plan.data_layer?.throughput_bps as f64)
 }
 
@@ -82,5 +82,31 @@ pub(super) fn behind(record: &RunRecord) -> impl Iterator<Item = String> {
             fleet.name,
             percent(load)
         ))
+    })
+}
+
+/// A message if the measured blocks of an L1 without a clock are far from the time in which its rollups had users.
+pub(super) fn off_pace(record: &RunRecord) -> Option<String> {
+    let l1 = record.plan.rollups.first()?.l1 as usize;
+    let ([_, planned_ns], [_, actual_ns]) = (record.planned_window_ns(l1), record.submission_window_ns(l1));
+    (actual_ns > planned_ns + planned_ns / 10).then(|| {
+        format!(
+            "The rollups' users stopped after {}, at the L1's planned pace, but its measured blocks took until {}. Blobs per block and \
+             per second are therefore too low, and the capacity for blobs is too high, also in an equilibrium.",
+            duration(planned_ns),
+            duration(actual_ns)
+        )
+    })
+}
+
+/// One message for each fleet whose sequencers censored.
+pub(super) fn censored(record: &RunRecord) -> impl Iterator<Item = String> {
+    record.rollups.fleets.iter().filter(|fleet| fleet.censored > 0).map(|fleet| {
+        let [censored, submitted] = [fleet.censored, fleet.submitted].map(thousands);
+        format!(
+            "On `{}`, sequencers censored {censored} of {submitted} transactions. These count as dropped, because forced inclusion is \
+             not modelled.",
+            fleet.name
+        )
     })
 }

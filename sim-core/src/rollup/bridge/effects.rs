@@ -10,6 +10,7 @@ use super::{Bridges, Event, ledger};
 use crate::execution::host::RunError;
 use crate::rollup::context::{Context, Submit};
 use crate::rollup::core::{Core, NewBlock};
+use crate::rollup::dependencies::Dependency;
 use parallel_evm::U256;
 
 /// The result of an executed transaction of a bridge or of one of its users.
@@ -61,10 +62,21 @@ impl Bridges {
             return Ok(());
         }
         for (tx, receipt) in receipts {
+            self.dependencies.extend(self.dependency(cx, receipt.step, txs[0]));
             self.apply(cx, rpc, tx, receipt)?;
         }
         self.ledger.audit_rollup(cx.core, place)?;
         if cfg!(debug_assertions) { ledger::audit(cx.core, &self.transfers) } else { Ok(()) }
+    }
+
+    /// What a step makes the block depend on that begins with the transaction `first`.
+    fn dependency(&self, cx: &Context<'_>, step: Step, first: u32) -> Option<Dependency> {
+        let Step::Transfer(Action::Arrive, number) = step else { return None };
+        let transfer = &self.transfers[number];
+        let [block, source] =
+            [first, transfer.sent_by].map(|tx| &cx.core.txs[tx as usize]).map(|tx| (tx.rollup, tx.position));
+        matches!(transfer.kind(cx.config()), BridgeKind::Interop | BridgeKind::VerifiedInterop)
+            .then_some(Dependency { sealed_ns: cx.now_ns, block, source, source_tx: transfer.sent_by })
     }
 
     fn apply(

@@ -46,6 +46,7 @@ use self::trips::Trips;
 use super::batcher::Batcher;
 use super::context::{Context, Mailbox, Port, Submit};
 use super::core::{Config, Core};
+use super::dependencies::Dependency;
 use super::liquidity::Reserves;
 use super::liquidity::agents::Path;
 use super::liquidity::trades::reserves;
@@ -107,6 +108,7 @@ pub(super) struct Bridges {
     messages: Mailbox<BridgeMessage>,
     /// Transfers of the block being sealed, each with the node that must execute the block before it is released.
     unverified: Vec<(NodeId, u32)>,
+    dependencies: Vec<Dependency>,
 }
 
 impl Bridges {
@@ -128,12 +130,18 @@ impl Bridges {
             receipts: SortedMap::new(),
             messages: Mailbox::new(Port::Bridges),
             unverified: Vec::new(),
+            dependencies: Vec::new(),
         }
     }
 
     /// The users' gateway on the node of a desk; any other gateway itself.
     pub fn user_gateway(&self, gateway: u16) -> u16 {
         self.transfers.accounts().desk_at(gateway.into()).map_or(gateway, |desk| desk as u16)
+    }
+
+    /// The blocks that have executed interop messages.
+    pub fn dependencies(&self) -> &[Dependency] {
+        &self.dependencies
     }
 
     pub fn heap_bytes(&self) -> usize {

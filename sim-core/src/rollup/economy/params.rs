@@ -83,7 +83,7 @@ impl VenueBridge {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct EquilibriumModel {
-    /// Whether users move their funds, and venues that lose money close.
+    /// Whether users move their funds.
     pub moves_funds: bool,
     /// Whether liquidity follows returns.
     pub moves_liquidity: bool,
@@ -95,6 +95,15 @@ pub struct EquilibriumModel {
     pub iterations: u32,
     /// The slots of each of these runs.
     pub blocks: u32,
+    /// Whether venues that lose money close; `None` means that they do if funds move.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub closing: Option<bool>,
+}
+
+impl EquilibriumModel {
+    pub(crate) fn closes(self) -> bool {
+        self.closing.unwrap_or(self.moves_funds)
+    }
 }
 
 /// A fleet's part in the economy. Its `shares` divide users and liquidity among its rollups.

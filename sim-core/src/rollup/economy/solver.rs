@@ -111,7 +111,7 @@ impl<'a> Solver<'a> {
             let losses = open().filter(|at| terms.venues[*at].fixed_wei_per_s() > 0.0);
             let worst = losses.map(|at| (self.profit_wei_per_s(&state, &flows, at), at));
             match worst.min_by(|a, b| a.0.total_cmp(&b.0)) {
-                Some((profit, at)) if profit < 0.0 && self.plan.moves_funds && open().count() > 1 => {
+                Some((profit, at)) if profit < 0.0 && self.plan.closes() && open().count() > 1 => {
                     close(&mut state, at)
                 }
                 _ => return Ok(state),

@@ -9,6 +9,7 @@ use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::rollup::batcher::Batch;
 use crate::rollup::core::{Core, Rollup};
+use crate::rollup::dependencies::Awaited;
 use crate::rollup::labels::Inclusion;
 use crate::rollup::record::{
     BatchRecord, DROP_REASONS, Fate, FleetRecord, Party, RollupTxRecord, RollupsRecord,
@@ -109,11 +110,23 @@ impl Fleet {
         outcomes
     }
 
+    /// When a gateway saw the blocks on the L1 that others depend on.
+    pub(super) fn awaited_at(&self, gateway: u32) -> Awaited {
+        Awaited::new(self.bridges.dependencies(), |tx| {
+            let batch = self.batcher.batches().get(self.core.txs[tx as usize].batch as usize);
+            batch.and_then(|batch| self.labels.get(batch.post, gateway)).map_or([None; 2], Inclusion::times)
+        })
+    }
+
     fn outcomes(&self, measured_ns: [u64; 2]) -> Outcomes {
         let (batches, posts) = (self.batcher.batches(), 0..self.batcher.posts().len() as u32);
         let origin = |gateway: usize| {
             let seen = |post| self.labels.get(post, gateway as u32).map_or([None; 2], Inclusion::times);
-            Origin { region: self.core.gateways[gateway].region, seen_ns: posts.clone().map(seen).collect() }
+            Origin {
+                region: self.core.gateways[gateway].region,
+                seen_ns: posts.clone().map(seen).collect(),
+                awaited: self.awaited_at(gateway as u32),
+            }
         };
         let mut sealed: SortedMap<u32, u32> = SortedMap::new();
         let end = |(batch, handle): (&Batch, u32)| {
@@ -187,6 +200,9 @@ impl Fleet {
             dropped: self.taken.dropped,
             too_large_for_block: core.too_large_for_block,
             too_large_for_batch: core.too_large_for_batch,
+            underpriced: core.underpriced,
+            censored: core.censored,
+            lane_gain_gwei: self.markets.lane_gain_gwei(core),
             sent_again: self.sequencing.resent(),
             bundles,
             bundles_included,

@@ -94,14 +94,16 @@ fn tx_view(fleet: &Fleet, l1: &impl L1View, handle: u32) -> TxView {
         let (number, transactions, bytes) = (batch.number, batch.transactions, batch.compressed_bytes);
         push(Step::Batched { batch: number, transactions, bytes }, batch.closed_ns, sequencer);
         let seen = |post: u32| fleet.labels.get(post, tx.gateway.into());
+        let awaited = fleet.awaited_at(tx.gateway.into());
+        let delayed = |times| awaited.delay((tx.rollup, tx.position), times);
         if let Some(inclusion) = seen(batch.post) {
-            let [executed_ns, final_ns] = inclusion.times();
+            let [executed_ns, final_ns] = delayed(inclusion.times());
             if let (Some(at_ns), Some(block)) = (executed_ns, inclusion.block()) {
                 push(Step::Posted { slot: l1.ledger().id(block).slot }, at_ns, gateway);
             }
             push(Step::Settled, final_ns.unwrap_or(0), gateway);
         }
-        let proven_ns = seen(batch.proof).and_then(|inclusion| inclusion.times()[1]);
+        let proven_ns = seen(batch.proof).and_then(|inclusion| delayed(inclusion.times())[1]);
         let window_ns = fleet.model().proof.map_or(0, |proof| proof.window_ns);
         push(Step::Proven, proven_ns.map_or(0, |ns| ns + window_ns), gateway);
     }

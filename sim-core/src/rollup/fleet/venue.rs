@@ -156,6 +156,7 @@ impl Fleet {
             (standing.base_fee_wei, standing.gas_limit) =
                 (sequencer.base_fee_at(config, rollup, now_ns), rollup.gas_limit);
         }
+        standing.block_s += self.core.behaviour(config.sequencer(number)).publication_delay_ns as f64 / 1e9;
         standing
     }
 

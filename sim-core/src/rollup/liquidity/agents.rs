@@ -9,11 +9,11 @@
 //! reference price at execution ([`super::trades::Trade::gain_atto`]).
 //!
 //! A trade costs a fixed part of all liquidity; or, where the plan says what liquidity is worth, the gas limit of a swap at
-//! the rollup's base fee in the block it was shown last and its own tip.
+//! the rollup's base fee in the block it was shown last and its own tip. Rivals then raise their tips with the gain (`bids`).
 //!
 //! On the venues of an economy, an inventory is finite, and a swap sells no more than is left of it.
 //!
-//! **Leaves out.** Inventories that are carried by bridges; bids for a place in the block. Trades in a circle
+//! **Leaves out.** Inventories that are carried by bridges. Trades in a circle
 //! on one rollup are [`super::searchers`]'.
 //!
 //! **Parameters.** [`MarketPlan`], [`TIPS`]. **Source** inventory arbitrage is two thirds of what happens between chains
@@ -22,13 +22,14 @@
 use super::pool::Pool;
 use super::price::{PricePlan, ReferencePrice, of_log};
 use super::trades::Trade;
-use super::{FEE_PER_THOUSAND, arbitrage};
+use super::{FEE_PER_THOUSAND, arbitrage, bids, float};
 use crate::execution::host::FleetTimer;
+use crate::kernel::random::unit_f64;
 use crate::kernel::sorted::SortedMap;
 use crate::rollup::context::{Context, Submit};
 use crate::rollup::core::{Config, Core};
-use crate::rollup::users::TxRequest;
-use crate::workload::economy::RESERVE;
+use crate::rollup::users::{TxRequest, field};
+use crate::workload::economy::{BALANCE_WEI, RESERVE};
 use crate::workload::params::TxKind;
 use parallel_evm::U256;
 use parallel_evm::contracts::amm;
@@ -96,6 +97,11 @@ struct View {
     base_fee_wei: u64,
     /// By token: what it holds there and has not offered; `None` if that is unlimited.
     inventory: Option<Vec<U256>>,
+    /// The ether that is left for its bids, wei.
+    budget_wei: u128,
+    /// The gas of its last swap that succeeded, and of its last one that reverted.
+    swap_gas: u64,
+    revert_gas: u64,
 }
 
 /// What a sequencer shows of a block.
@@ -132,6 +138,8 @@ pub struct Order {
     zero_for_one: bool,
     amount: U256,
     least: U256,
+    /// In the pool's second token.
+    profit: U256,
 }
 
 impl Order {
@@ -167,6 +175,9 @@ impl Agents {
                 busy: vec![false; pools],
                 base_fee_wei: config.first_base_fee_wei(rollup),
                 inventory: config.venue.as_ref().map(|start| vec![start.inventory; pools]),
+                budget_wei: BALANCE_WEI / 2,
+                swap_gas: config.economy.usual_swap_gas(),
+                revert_gas: config.economy.usual_swap_gas(),
             }
         };
         let views = (0..many).map(|_| (0..plan.count).map(view).collect()).collect();
@@ -234,6 +245,10 @@ impl Agents {
         let (Some(order), tx) = (self.orders.remove(&handle), &core.txs[handle as usize]) else { return };
         let view = &mut self.views[usize::from(tx.gateway) - self.first][tx.rollup as usize];
         view.busy[order.pool as usize] = false;
+        if let Some(paid) = tx.paid {
+            view.budget_wei = view.budget_wei.saturating_sub(paid.fee_wei());
+            if paid.success { view.swap_gas = paid.gas } else { view.revert_gas = paid.gas }
+        }
         if let Some(inventory) = &mut view.inventory {
             let [sold, bought] = order.tokens(inventory.len());
             match trade.filter(|trade| trade.cost_ppb.is_some()) {
@@ -252,6 +267,7 @@ impl Agents {
         agent: usize,
         rollup: u32,
     ) {
+        let rivals = self.views.len() - 1;
         for pool in 0..cx.config().economy.pools().len() {
             let view = &mut self.views[agent][rollup as usize];
             let Some(order) = view.best_order(cx, path, pool) else { continue };
@@ -261,13 +277,18 @@ impl Agents {
                 inventory[sold] -= order.amount;
             }
             let (economy, gateway) = (&cx.config().economy, self.first + agent);
+            let rank = unit_f64(cx.core.gateways[gateway].next_random(field::TIP));
+            let raise_wei = view
+                .bid_wei(cx, path, &order, rank, rivals)
+                .unwrap_or(0)
+                .saturating_sub(tip_wei(cx.config()));
             let request = TxRequest {
                 sender: cx.core.gateways[gateway].account(),
                 to: economy.pools()[pool],
                 input: amm::swap(order.zero_for_one, order.amount, order.least),
                 gas_limit: economy.gas_limit(TxKind::Swap),
-                max_fee_wei: max_fee_wei(cx.config()),
-                tip_wei: tip_wei(cx.config()),
+                max_fee_wei: max_fee_wei(cx.config()).saturating_add(raise_wei),
+                tip_wei: tip_wei(cx.config()) + raise_wei,
             };
             let tx = cx.core.request(cx.now_ns, gateway, rollup, request);
             self.orders.insert(tx, order);
@@ -277,6 +298,29 @@ impl Agents {
 }
 
 impl View {
+    /// The tip per gas that a swap's gain warrants, wei; `None` if tips buy nothing, or gains have no price in ether.
+    fn bid_wei(
+        &self,
+        cx: &Context<'_>,
+        path: &mut Path,
+        order: &Order,
+        rank: f64,
+        rivals: usize,
+    ) -> Option<u64> {
+        let config = cx.config();
+        let market = config.plan.market.as_ref().filter(|_| config.plan.takes_tips())?;
+        let gain_wei =
+            market.wei(float(arbitrage::value(order.profit, path.values(cx.now_ns, order.pool)[1])?))?;
+        let share = bids::share_of_gain(rank, rivals, self.revert_gas as f64 / self.swap_gas as f64);
+        // The balance must cover the gas limit of a swap on every pool.
+        let most_wei = self.budget_wei as f64
+            / (config.economy.gas_limit(TxKind::Swap) as f64 * self.pools.len() as f64);
+        Some(
+            ((share * gain_wei / self.swap_gas as f64).min(most_wei) as u64)
+                .saturating_sub(self.base_fee_wei),
+        )
+    }
+
     /// The most profitable swap on a pool, if it gains more than it costs.
     fn best_order(&self, cx: &Context<'_>, path: &mut Path, pool: usize) -> Option<Order> {
         let log = path.log(cx.now_ns, pool as u32);
@@ -311,6 +355,12 @@ impl View {
         } else {
             trade.amount_in.checked_mul(U256::from(arbitrage::PRICE_ONE))? / U256::from(price)
         };
-        Some(Order { pool: pool as u32, zero_for_one: trade.zero_for_one, amount: trade.amount_in, least })
+        Some(Order {
+            pool: pool as u32,
+            zero_for_one: trade.zero_for_one,
+            amount: trade.amount_in,
+            least,
+            profit: trade.profit,
+        })
     }
 }

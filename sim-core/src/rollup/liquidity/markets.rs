@@ -9,7 +9,7 @@ use crate::kernel::sorted::SortedMap;
 use crate::net::message::CONTROL_BYTES;
 use crate::rollup::context::{Context, Mailbox, Port, Submit};
 use crate::rollup::core::{Config, Core, NewBlock};
-use crate::rollup::record::Party;
+use crate::rollup::record::{Fate, Party};
 use crate::rollup::replies::RECEIPT_BYTES;
 
 /// Distinguishes updates of pools from other messages of a sequencer.
@@ -73,6 +73,19 @@ impl Markets {
     /// Shares in the pools of active rollups over those at first, parts per million; `None` where nobody can leave.
     pub fn provided_ppm(&self, core: &Core) -> Option<u64> {
         if self.providers.gateways().is_empty() { None } else { providers::provided_ppm(core) }
+    }
+
+    /// What the holders of express lanes have gained after gas, gwei.
+    pub fn lane_gain_gwei(&self, core: &Core) -> Option<u64> {
+        core.active.iter().find_map(|rollup| rollup.lane_holder)?;
+        let (mut units, mut fees_wei) = (0_i128, 0_u128);
+        for (handle, tx) in core.txs.iter().filter(|(_, tx)| tx.fate == Fate::Included && core.holds_lane(tx))
+        {
+            let (swap, legs) = (self.trades.swap(handle as u32), self.trades.legs(handle as u32));
+            units += swap.iter().chain(legs).map(|trade| trade.surplus_units).sum::<i128>();
+            fees_wei += tx.paid.map_or(0, |paid| paid.fee_wei());
+        }
+        Some(((core.config.plan.market.as_ref()?.wei(units as f64)? - fees_wei as f64) / 1e9) as u64)
     }
 
     /// Sets the first timers.

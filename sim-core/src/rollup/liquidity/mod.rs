@@ -21,6 +21,7 @@
 
 pub mod agents;
 pub mod arbitrage;
+mod bids;
 pub mod books;
 pub(super) mod markets;
 pub mod pool;

@@ -59,6 +59,9 @@ pub struct EconomySpec {
     /// `Solve()` starts the run in the steady state of fees, queues, funds and liquidity. With `Off`, it starts with idle venues and the
     /// shares of `venue`, which then stay. Default: Off.
     pub equilibrium: Option<EquilibriumSpec>,
+    /// Whether venues that do not cover their `fixed_cost` close in an equilibrium. Their funds go to the others in equal parts.
+    /// Default: as `equilibrium.funds`.
+    pub closing: Option<bool>,
 }
 
 /// A log-normal amount of ether.
@@ -109,7 +112,7 @@ pub enum EquilibriumSpec {
     Off,
     /// They are, by short runs before the run itself. A run whose iteration does not converge fails.
     Solve {
-        /// Users move their funds, and venues that lose money close. Default: true.
+        /// Users move their funds, and venues that lose money close unless `closing` is false. Default: true.
         #[serde(default)]
         funds: Option<bool>,
         /// Liquidity moves until its returns are equal. Default: true.
@@ -124,7 +127,8 @@ pub enum EquilibriumSpec {
         /// The most runs from one start. Allowed: 1 to 100. Default: 8.
         #[serde(default)]
         iterations: Option<u64>,
-        /// The slots of each run, of which the first is not measured. Allowed: 2 to 1000. Default: 3.
+        /// The slots of each run, of which the first is not measured. On an L1 without `Slots`, each stands for at least 12 s.
+        /// Allowed: 2 to 1000. Default: 3.
         #[serde(default)]
         blocks: Option<u64>,
     },
@@ -264,7 +268,7 @@ pub(in crate::scenario) fn resolve(
         located: located(context, spec, &demand, fleets)?,
         bridges: bridges(&keys, spec, fleets)?,
         inventory_ppm: share(&keys, "market.inventory", spec.market.inventory, 50_000)?,
-        equilibrium: equilibrium(&keys, spec.equilibrium)?,
+        equilibrium: equilibrium(&keys, spec.equilibrium, spec.closing)?,
         start: None,
     };
     let moves =
@@ -434,6 +438,7 @@ fn bridges(
 fn equilibrium(
     keys: &Section<'_>,
     spec: Option<EquilibriumSpec>,
+    closing: Option<bool>,
 ) -> Result<Option<EquilibriumModel>, ScenarioError> {
     let Some(EquilibriumSpec::Solve { funds, liquidity, two_starts, tolerance, iterations, blocks }) = spec
     else {
@@ -442,6 +447,7 @@ fn equilibrium(
     let tolerance = tolerance.map_or(20_000, |own| own.0);
     Ok(Some(EquilibriumModel {
         moves_funds: funds.unwrap_or(true),
+        closing: closing.filter(|closes| *closes != funds.unwrap_or(true)),
         moves_liquidity: liquidity.unwrap_or(true),
         has_two_starts: two_starts.unwrap_or(true),
         tolerance_ppm: keys.context.between(
@@ -534,7 +540,8 @@ pub(in crate::scenario) fn written(plan: &Model) -> Option<Node> {
         .maybe("located", (!economy.located.is_empty()).then(|| names(located)))
         .with("bridges", list(economy.bridges.iter().map(bridge).collect()))
         .with("market", market.with("inventory", quantity(Share(economy.inventory_ppm))).node())
-        .with("equilibrium", economy.equilibrium.map_or_else(|| choice("Off"), solve));
+        .with("equilibrium", economy.equilibrium.map_or_else(|| choice("Off"), solve))
+        .maybe("closing", economy.equilibrium.and_then(|solved| solved.closing).map(flag));
     Some(group.node())
 }
 
@@ -599,11 +606,24 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
     }
     if !economy.equilibrium.is_some_and(|own| own.moves_funds) {
         idle("substitution", "funds stay where they are; set `economy.equilibrium: Solve()`");
-        for (index, _) in
-            venues().filter(|(_, fleet)| fleet.venue.is_some_and(|own| own.fixed_wei_per_day > 0))
-        {
-            let message = "the venue cannot close, because funds stay where they are; set `economy.equilibrium: Solve()`";
+    }
+    let with_costs =
+        || venues().filter(|(_, fleet)| fleet.venue.is_some_and(|venue| venue.fixed_wei_per_day > 0));
+    if economy.equilibrium.is_none() || with_costs().next().is_none() {
+        idle(
+            "closing",
+            "only a venue with a `fixed_cost` closes, and only under `economy.equilibrium: Solve()`",
+        );
+    }
+    if !economy.equilibrium.is_some_and(EquilibriumModel::closes) {
+        for (index, _) in with_costs() {
+            let message = "the venue cannot close; that needs `economy.equilibrium: Solve()` with `economy.closing: true`";
             context.warn(&format!("rollups.{index}.venue.fixed_cost"), message);
         }
+    } else if first.demand.trade.is_some_and(|trade| trade.arbitrageurs > 1)
+        && let Some((index, _)) = with_costs().find(|(_, fleet)| fleet.takes_tips())
+    {
+        let message = "only the users' fees count against this, and not what arbitrageurs bid; `tips_eth` in the table `rollups` has all tips";
+        context.warn(&format!("rollups.{index}.venue.fixed_cost"), message);
     }
 }

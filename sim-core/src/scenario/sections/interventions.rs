@@ -281,10 +281,10 @@ fn change(
         ChangeSpec::Restore(scope) => Change::Restore { of: of(scope, ".Restore")? },
         ChangeSpec::Partition(scope) => Change::Partition { of: of(scope, ".Partition")? },
         ChangeSpec::Heal => Change::Heal,
-        ChangeSpec::Behave(own) => Change::Behave {
-            of: own.of.as_ref().map_or(Ok(Scope::All), |scope| of(scope, ".of"))?,
-            behaviour: faults::behaviour(context, path, own, plan)?,
-        },
+        ChangeSpec::Behave(spec) => {
+            let of = spec.of.as_ref().map_or(Ok(Scope::All), |scope| of(scope, ".of"))?;
+            Change::Behave { of, behaviour: faults::behaviour(context, path, spec, of, plan)? }
+        }
         ChangeSpec::Churn { of: scope, online, offline } => Change::Churn {
             of: scope.as_ref().map_or(Ok(Scope::All), |scope| of(scope, ".of"))?,
             churn: faults::churn(context, path, [*online, *offline])?,

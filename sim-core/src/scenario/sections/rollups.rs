@@ -22,6 +22,7 @@ use super::markets::{MarketSpec, PoolsSpec};
 use super::workload::UsersSpec;
 use super::{bridges, fees, markets, workload};
 use crate::execution::profile::follows_trie;
+use crate::rollup::params::Controller;
 use crate::rollup::presets;
 use crate::rollup::presets::Preset;
 use crate::scenario::error::ScenarioError;
@@ -104,7 +105,7 @@ pub struct FleetSpec {
     pub gas_limit: Option<GasAmount>,
     /// The OP Stack's DA footprint limit: a block's estimated compressed bytes, times this much gas, may not exceed its gas
     /// limit, and the base fee follows the larger of that and the gas used. Allowed: 0 (no such limit) to 65,535. Default: 400
-    /// for "op-like" and "base-like", else 0.
+    /// for "op-like", 148 for "base-like", else 0.
     pub da_footprint: Option<u64>,
     /// The most bytes of signed transactions in a block. Allowed: 0 (no such limit), or 1 kB to 1 GB. Default: "95 kB" for
     /// "arbitrum-like", else 0.
@@ -171,7 +172,7 @@ pub enum OrderSpec {
         /// Delay for transactions outside the express lane. Allowed: 0 to 10 s. Default: "200 ms".
         #[serde(default)]
         delay: Option<Duration>,
-        /// Share of transactions in the express lane. Allowed: 0 to 1. Default: 0.05.
+        /// Share of the users' transactions in the express lane. One arbitrageur or searcher has it for all of its own. Allowed: 0 to 1. Default: 0.05.
         #[serde(default)]
         express: Option<Real>,
     },
@@ -234,10 +235,14 @@ pub struct BatchSpec {
     pub tip: Option<Price>,
     /// Interval at which the tip doubles until the batch is included. Allowed: 1 s to 30 days.
     pub tip_doubles: Option<Duration>,
-    /// Backlog of executed but unposted bytes, before compression, above which blocks are throttled; 0 means never.
+    /// Backlog of executed but unposted bytes above which blocks are throttled; 0 means never. Default: "10 MB" before compression
+    /// under `Step`, and "3.2 MB" after it under `Quadratic`; never in presets without a throttle.
     pub throttle_at: Option<Size>,
-    /// Bytes of transactions in a throttled block, before compression. Default: "21 kB".
+    /// Estimated compressed bytes of a throttled block, at least 100 B per transaction. Default: "21 kB" under `Step`, and "130 kB"
+    /// under `Quadratic`.
     pub throttle_block: Option<Size>,
+    /// How a throttled block's size follows the backlog. Default: Step if `throttle_at` or `throttle_block` is given, else Quadratic.
+    pub controller: Option<Controller>,
     /// Batches of several rollups of a sequencer node share blobs.
     pub sharing: Option<bool>,
     /// Most batches of a rollup that are sent and not yet included in an L1 block. Allowed: 1 to 1000. Default: 18.
@@ -247,6 +252,13 @@ pub struct BatchSpec {
     pub steady: Option<bool>,
     /// An external data availability layer, which takes the batches instead of the L1, as in `(throughput: "100 Mbit/s")`. Default: none.
     pub external: Option<ExternalSpec>,
+}
+
+impl BatchSpec {
+    fn controller(&self) -> Controller {
+        let has_values = self.throttle_at.or(self.throttle_block).is_some();
+        self.controller.unwrap_or(if has_values { Controller::Step } else { Controller::Quadratic })
+    }
 }
 
 /// Where batches go.
@@ -295,11 +307,12 @@ pub(in crate::scenario) fn resolve(
     }
     context.at_most("rollups", specs.len(), limits::FLEETS_MAX, "fleets")?;
     let main = &mut chains[0];
-    if main.consensus.slots().is_none() {
-        let problem = "rollups post to blocks: the chain `main` needs the consensus `Slots`";
+    if !main.consensus.executes() {
+        let problem = "rollups post to blocks, and `Broadcast` has none";
         return Err(context.error("rollups", problem));
     }
-    if main.blobs.is_none() {
+    let assumes_blobs = main.blobs.is_none();
+    if assumes_blobs {
         main.blobs = super::blobs::at_reserve(super::blobs::SCHEDULE, main.initial_base_fee_wei);
     }
     let mut names: BTreeSet<String> = chains.iter().map(|chain| chain.name.clone()).collect();
@@ -314,6 +327,11 @@ pub(in crate::scenario) fn resolve(
         }
         fleet.options = keys.options(spec, &fleet, nodes, latency)?;
         fleets.push(fleet);
+    }
+    if assumes_blobs && !chains[0].consensus.keeps_time() && fleets.iter().any(FleetModel::posts_blobs) {
+        let message = "the L1 has no blobs of its own, so each of its blocks is given Ethereum's 21. Set `chain.blobs`, or post with \
+                       `batch.data: Calldata(\"100 kB\")`";
+        context.warn("rollups", message);
     }
     Ok(fleets)
 }
@@ -420,6 +438,7 @@ impl Section<'_> {
             data_layer: None,
             applies_diffs: false,
             fanout: None,
+            controller: None,
             compresses_all: spec.batch.exact.unwrap_or(false),
             name: spec.name.clone().unwrap_or_else(|| name.to_owned()),
             preset: name.to_owned(),
@@ -450,6 +469,11 @@ impl Section<'_> {
         blocks::resolve(self, spec, &mut fleet)?;
         bridges::resolve(self.context, self.section, spec, &mut fleet)?;
         posting::resolve(self, spec, &mut fleet, is_venue, l1)?;
+        fleet.controller = fleet
+            .batcher
+            .throttle
+            .map(|_| spec.batch.controller())
+            .filter(|given| *given != fleet.controller());
         Ok(fleet)
     }
 
@@ -526,7 +550,10 @@ impl Section<'_> {
             (Some(SequencingSpec::Based { lead }), _) => lead.map(|lead| lead.0),
             (None, SequencingPlan::Based { lead_ns }) => Some(lead_ns),
         };
-        let Some(slot_ns) = l1.consensus.slot_ns() else { return Ok(SequencingPlan::Own) };
+        let Some(slot_ns) = l1.consensus.slots().map(|slots| slots.slot_ns) else {
+            let problem = "a based rollup is built a fixed time before each slot, so its L1 needs the consensus `Slots`";
+            return Err(self.context.error(&self.path("sequencing"), problem));
+        };
         let longest = slot_ns.saturating_sub(10_000_000);
         let lead_ns = lead.unwrap_or(second_ns.min(longest / 2));
         let lead_ns = self.duration("sequencing.lead", lead_ns, (10_000_000, longest))?;
@@ -663,7 +690,10 @@ impl Section<'_> {
     ) -> Result<crate::scenario::plan::BatcherPlan, ScenarioError> {
         let (own, spec) = (&preset.batcher, &spec.batch);
         let most = l1.blobs.as_ref().map_or(1, |blobs| blobs.market.max_blobs_per_tx as u32);
-        let max_blobs = spec.max_blobs.unwrap_or(own.max_blobs.min(most).into());
+        let mut max_blobs = spec.max_blobs.unwrap_or(own.max_blobs.into());
+        if spec.max_blobs.is_none() || !self.context.written(&self.path("batch.max_blobs")) {
+            max_blobs = max_blobs.max(spec.target_blobs.unwrap_or(0)).min(most.into());
+        }
         let max_blobs = self.count("batch.max_blobs", max_blobs, 1, most.into())?;
         let target = spec.target_blobs.unwrap_or(own.target_blobs.min(max_blobs).into());
         let bytes = |field: &str, size: &Size, bounds: (u64, u64)| {
@@ -683,17 +713,12 @@ impl Section<'_> {
             }
         };
         let sharing = spec.sharing.unwrap_or(own.sharing);
-        let throttle = match spec.throttle_at {
-            Some(Size(0)) => None,
-            Some(Size(backlog_bytes)) => Some(ThrottlePlan {
-                backlog_bytes,
-                block_bytes: own.throttle.map_or(21_000, |t| t.block_bytes),
-            }),
-            None => own.throttle,
-        };
-        let throttle = throttle.map(|t| ThrottlePlan {
-            block_bytes: spec.throttle_block.map_or(t.block_bytes, |size| size.0.max(1)),
-            ..t
+        let throttles =
+            spec.throttle_at.map_or(own.throttle.is_some() || spec.controller.is_some(), |size| size.0 > 0);
+        let defaults = spec.controller().defaults();
+        let throttle = throttles.then(|| ThrottlePlan {
+            backlog_bytes: spec.throttle_at.map_or(defaults.backlog_bytes, |size| size.0),
+            block_bytes: spec.throttle_block.map_or(defaults.block_bytes, |size| size.0.max(1)),
         });
         let p90 = spec.max_blob_fee_p90.map_or(own.max_blob_fee_p90_ppm, |f| f.0);
         let times = (1_000_000_000, 30 * DAY_NS);
@@ -876,6 +901,7 @@ fn written_batch(fleet: &FleetModel) -> Node {
         .with("tip_doubles", quantity(Duration(plan.tip_doubles_ns)))
         .with("throttle_at", quantity(Size(plan.throttle.map_or(0, |own| own.backlog_bytes))))
         .maybe("throttle_block", plan.throttle.map(|own| quantity(Size(own.block_bytes))))
+        .maybe("controller", (fleet.controller() == Controller::Quadratic).then(|| choice("Quadratic")))
         .maybe("sharing", (!based).then(|| flag(plan.sharing)))
         .maybe("in_flight", in_flight.map(whole))
         .maybe("steady", (!based).then(|| flag(fleet.is_steady)))

@@ -164,9 +164,11 @@ fn idle_behaviour(
     let mut protocols = plan.network.protocols.iter().map(|(_, own)| own).chain([&plan.network.gossip]);
     Some(match Selector::from(of).role {
         _ if !selected.contains(&true) || own == Default::default() => return None,
-        Some(Role::Sequencer | Role::Follower) => {
-            "a behaviour concerns only the L1; these machines sequence and follow their rollups as before"
+        Some(Role::Follower) => "followers have no behaviours, and follow their rollups as before",
+        Some(Role::Sequencer) if own.skips_votes || own.skips_forwarding || own.vote_delay_ns > 0 => {
+            "`votes`, `votes_late` and `forwards` concern only the L1, and not how these nodes sequence"
         }
+        Some(Role::Sequencer) => return None,
         _ if is_of_validators && population.share(selected, ALL_STAKE.into()) == 0.0 => {
             "these nodes have no stake, so they neither propose nor vote"
         }
@@ -188,6 +190,12 @@ fn idle_behaviour(
         }
         _ if own.skips_forwarding && protocols.all(|own| *own == GossipPlan::Direct) => {
             "`forwards: false` changes nothing, because nobody forwards under `Direct`"
+        }
+        _ if (own.skips_proposals || own.censored_ppm + own.publication_delay_ns > 0)
+            && plan.rollups.iter().any(|fleet| !fleet.is_based())
+            && population.with_role(Role::Sequencer, selected).0 > 0 =>
+        {
+            "the sequencers among these nodes sequence as before; `Where(role: Sequencer)` changes that"
         }
         _ => return None,
     })

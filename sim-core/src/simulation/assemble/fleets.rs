@@ -21,10 +21,16 @@ impl Builder<'_> {
         let l1 = match chains.get(plan.l1 as usize) {
             Some(ChainState::Blocks(l1)) if l1.offers.is_some() => l1,
             _ => {
-                let problem = format!("fleet `{}`: its L1 is not a slot-based chain with blobs", plan.name);
+                let problem = format!("fleet `{}`: its L1 is not a chain with blobs", plan.name);
                 return Err(SetupError::Plan(problem));
             }
         };
+        if plan.is_based() && !self.plan.chains[plan.l1 as usize].consensus.keeps_time() {
+            return Err(SetupError::Plan(format!(
+                "fleet `{}`: a based rollup needs an L1 with `Slots`",
+                plan.name
+            )));
+        }
         let last_slot = l1.last_slot;
         let slot_ns = l1.plan.slot_ns;
         // Venues differ only in their rates, which the contracts do not depend on, so they share one genesis.

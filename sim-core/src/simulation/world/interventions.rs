@@ -231,6 +231,9 @@ impl<D: Dissemination> World<D> {
         for node in (0..count).map(NodeId).filter(|node| selected[node.index()]) {
             self.fabric.set_forwarding(node, behaviour.forwards());
             self.slots().for_each(|own| own.behave(node, behaviour));
+            for fleet in self.chains.iter_mut().filter_map(ChainState::fleet_mut) {
+                fleet.behave(node, behaviour, of.names_sequencers());
+            }
         }
     }
 

@@ -63,6 +63,8 @@ pub(crate) struct Wallets {
     wallets: SortedMap<u32, Wallet>,
     /// The number of wallets at which the idle ones are forgotten.
     tidy_at: usize,
+    /// Whether the transactions after a refused one stay valid, as they do on rollups.
+    keeps_later: bool,
     memory: Memory,
     /// The most that calls have needed, by their position in the plan and their selector.
     gas_limits: SortedMap<(usize, Option<[u8; 4]>), u64>,
@@ -84,6 +86,7 @@ impl Wallets {
             application,
             wallets,
             tidy_at: 0,
+            keeps_later: false,
             memory,
             gas_limits,
             turns: 0,
@@ -92,6 +95,10 @@ impl Wallets {
             out_of_ether,
             failure: None,
         }
+    }
+
+    pub fn on_rollup(application: Arc<Deployed>) -> Self {
+        Self { keeps_later: true, ..Self::new(application) }
     }
 
     /// Adds the counts of all wallets of a chain or fleet to its record.
@@ -178,7 +185,11 @@ impl Wallets {
         let last = changes(tried.map(|own| own.changes))?;
         let wallet = self.wallets.entry(index).or_default();
         let head = wallet.view.take().map_or(outlook.head.id(), |view| view.head);
-        wallet.sent.push_back((nonce, call.clone()));
+        let position = wallet.sent.partition_point(|(earlier, _)| *earlier < nonce);
+        wallet.sent.insert(position, (nonce, call.clone()));
+        if position + 1 < wallet.sent.len() {
+            return Ok(Some((number, call)));
+        }
         if wallet.before.len() == REPLAYED_MAX {
             wallet.before.pop_front();
         }
@@ -201,7 +212,12 @@ impl Wallets {
         }
         let wallet = self.wallets.entry(index).or_default();
         // A nonce is used again after its transaction was refused.
-        while wallet.sent.pop_back_if(|(own, _)| *own >= nonce).is_some() {
+        let fills_gap = self.keeps_later && wallet.sent.back().is_some_and(|(last, _)| *last > nonce);
+        if fills_gap {
+            wallet.sent.retain(|(sent, _)| *sent != nonce);
+            (wallet.view, wallet.before) = Default::default();
+        }
+        while !fills_gap && wallet.sent.pop_back_if(|(own, _)| *own >= nonce).is_some() {
             wallet.view = wallet.before.pop_back().map(|(head, state)| View {
                 head,
                 state,
@@ -217,7 +233,7 @@ impl Wallets {
             return Ok(view.state.apply(&view.last, B256::ZERO));
         }
         let mut state = head.clone();
-        for (_, call) in pending {
+        for (_, call) in pending.take_while(|(earlier, _)| *earlier < nonce) {
             let tried = application.trials.run((&state, next), transaction(sender, call), Rules::Chain);
             state = state.apply(&changes(tried.map(|own| own.changes))?, B256::ZERO);
         }

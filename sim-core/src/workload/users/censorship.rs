@@ -41,7 +41,8 @@ pub(super) struct Censorship {
     lists: SortedMap<u32, Vec<List>>,
 }
 
-fn is_among(seed: u64, sender: u32, share_ppm: u64) -> bool {
+/// Whether a sender is among this share of the accounts, on which all censors agree.
+pub(crate) fn is_among(seed: u64, sender: u32, share_ppm: u64) -> bool {
     share_ppm > 0
         && uniform_below(draw(seed, Purpose::WORKLOAD, CENSORED, sender.into()), 1_000_000) < share_ppm
 }

@@ -212,6 +212,15 @@ const STRESSES: &[(&str, &[&str])] = &[
             r#"~throttle_block="200 B""#,
         ],
     ),
+    (
+        "rollups.0.batch.controller",
+        &[
+            "interventions=[]",
+            r#"economy.demand.rate="60 tx/s""#,
+            r#"rollups.0.demand.rate="60 tx/s""#,
+            r#"~throttle_at="100 B""#,
+        ],
+    ),
     ("rollups.0.batch.", LARGE_BATCHES),
     // A based rollup posts in every slot, so the transactions of a single one have to fill a blob.
     (

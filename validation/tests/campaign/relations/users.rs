@@ -174,7 +174,7 @@ fn flashblocks_keep_the_limits_of_their_block(trial: &Trial<'_>) -> Checked {
     );
     let record =
         super::simulate(scenario.map_err(|error| error.to_string())?.base, trial.resources)?.finish();
-    // No transaction is shorter than a transfer, and the first block of a backlog is not throttled.
+    // A transaction counts as at least 100 B, and the first block of a backlog is not throttled.
     let (most, block_ns) = (BLOCK_BYTES / 100, trial.model.rollups[0].rules.block_ns);
     let mut by_block = std::collections::BTreeMap::<(u32, u64), u64>::new();
     for tx in record.rollup_transactions() {

@@ -128,14 +128,15 @@ pub(super) fn followers(run: &Run<'_>) -> Vec<Limit> {
 /// People who offer less than the base fee.
 pub(super) fn fees(run: &Run<'_>) -> Vec<Limit> {
     let poor = |(index, fleet, plan): (usize, &FleetRecord, &FleetPlan)| {
-        let share = ratio(fleet.priced_out, fleet.submitted);
+        let share = ratio(fleet.priced_out + fleet.underpriced, fleet.submitted);
         (share >= MANY).then(|| Limit {
             key: format!("rollups.{index}.demand.max_fee"),
             value: format!("median {}", Price(plan.demand.max_fee_median_wei)),
             shows: format!(
-                "{} of the transactions to {} wait because they offer less than the base fee",
+                "{} of the transactions to {} {} because they offer less than the base fee",
                 percent(share),
-                plan.name
+                plan.name,
+                if fleet.underpriced > 0 { "are refused" } else { "wait" }
             ),
         })
     };

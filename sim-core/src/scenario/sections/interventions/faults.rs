@@ -6,7 +6,7 @@ use crate::scenario::churn::{Churn, Times};
 use crate::scenario::downtime::expected_outages;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::model::{ChainModel, Model};
-use crate::scenario::plan::{ConsensusPlan, Intervention, SlotsPlan};
+use crate::scenario::plan::{ConsensusPlan, Intervention, Scope, SlotsPlan};
 use crate::scenario::resolve::Context;
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Share};
@@ -23,7 +23,7 @@ const OUTAGES_MAX: f64 = 100_000.0;
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
 pub struct BehaviourSpec {
-    /// The nodes affected, selected as for `Kill`. Default: All.
+    /// The nodes affected, selected as for `Kill`. Only `Where(role: Sequencer)` changes how they sequence. Default: All.
     pub of: Option<ScopeSpec>,
     /// In `Behave`: whether they propose blocks. Default: true.
     pub proposes: Option<bool>,
@@ -35,8 +35,8 @@ pub struct BehaviourSpec {
     pub publishes_late: Option<Duration>,
     /// In `Behave`: they send their votes this much later. Allowed: 0 to 1 h; less than `chain.slot` under `Slots`. Default: 0.
     pub votes_late: Option<Duration>,
-    /// In `Behave`: the share of their payloads that they withhold as builders under ePBS. Allowed: 0 to 100 %. Default:
-    /// `consensus.payload.withheld`.
+    /// In `Behave`: the share of their payloads that they withhold as builders under ePBS, or of the L1's slots in which
+    /// they post nothing as sequencers. Allowed: 0 to 100 %. Default: `consensus.payload.withheld`.
     pub withholds: Option<Share>,
     /// In `Behave`: the share of the messages from them that never arrive, whatever their kind. Allowed: 0 to 100 %. Default: 0.
     pub drops: Option<Share>,
@@ -70,6 +70,7 @@ pub(super) fn behaviour(
     context: &Context<'_>,
     path: &str,
     spec: &BehaviourSpec,
+    of: Scope,
     plan: &Model,
 ) -> Result<Behaviour, ScenarioError> {
     let time = |key: &str, own: Option<Duration>| {
@@ -100,7 +101,11 @@ pub(super) fn behaviour(
             || chain.beacon.as_ref().is_some_and(|beacon| beacon.relays.is_some())
             || chain.consensus.slots().is_some_and(of_slots)
     };
-    if behaviour.skips_proposals && behaviour.censored_ppm > 0 && !plan.chains.iter().any(has_other_authors) {
+    if behaviour.skips_proposals
+        && behaviour.censored_ppm > 0
+        && !of.names_sequencers()
+        && !plan.chains.iter().any(has_other_authors)
+    {
         context.warn(
             &format!("{path}.censors"),
             "these nodes propose no block that could leave out a transaction",
@@ -110,13 +115,14 @@ pub(super) fn behaviour(
         context
             .warn(&format!("{path}.votes_late"), "these nodes cast no vote for a block that could be late");
     }
-    contradiction(&behaviour, plan)
+    contradiction(&behaviour, of, plan)
         .map_or(Ok(behaviour), |(key, why)| Err(context.error(&format!("{path}.{key}"), why)))
 }
 
 /// The key of a behaviour that the plan's protocols cannot have, and the reason.
 pub(in crate::scenario) fn contradiction(
     own: &Behaviour,
+    of: Scope,
     plan: &Model,
 ) -> Option<(&'static str, &'static str)> {
     let any = |has: &dyn Fn(&ChainModel) -> bool| plan.chains.iter().any(has);
@@ -127,6 +133,8 @@ pub(in crate::scenario) fn contradiction(
         |ns: u64| any(&|chain| chain.consensus.slots().is_some_and(|slots| ns >= slots.slot_ns));
     let has_payloads = any(&|chain| chain.consensus.slots().is_some_and(|slots| slots.payload.is_some()));
     let has_users = any(&|chain| chain.consensus.executes() && chain.workload.users().is_some());
+    let sequences = of.names_sequencers() && plan.rollups.iter().any(|fleet| !fleet.is_based());
+    let has_users = has_users || sequences || plan.rollups.iter().any(|fleet| fleet.is_based());
     let no_votes = "only the votes of `Slots`, `Bft` and `Voting` can be withheld or delayed";
     let (no_blocks, too_late) =
         ("`Broadcast` has no proposers", "under `Slots`, the delay must be less than `chain.slot`");
@@ -139,13 +147,14 @@ pub(in crate::scenario) fn contradiction(
         ("votes_late", outlasts_slot(own.vote_delay_ns), too_late),
         (
             "withholds",
-            own.withheld_ppm > 0 && !has_payloads,
-            "only a payload that follows its block can be withheld (`consensus.payload`); `proposes: false` withholds whole blocks",
+            own.withheld_ppm > 0 && !has_payloads && !sequences,
+            "only a payload that follows its block can be withheld (`consensus.payload`); `proposes: false` withholds whole blocks, \
+             and `of: Where(role: Sequencer)` the batches of rollups",
         ),
         (
             "censors",
             own.censored_ppm > 0 && !has_users,
-            "there are no accounts to censor; set `workload: Users()`",
+            "there are no accounts to censor; set `workload: Users()`, or `of: Where(role: Sequencer)` for those of rollups",
         ),
         (
             "drops",

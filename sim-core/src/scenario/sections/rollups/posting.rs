@@ -115,7 +115,7 @@ pub(super) fn resolve(
         batch_bytes: context.between(&path("size"), size, (10_000, 1_000_000_000), Size)?,
     });
     // The presets' thresholds are made for the size of blobs.
-    fleet.batcher.throttle.take_if(|_| batch.throttle_at.is_none());
+    fleet.batcher.throttle.take_if(|_| batch.throttle_at.is_none() && batch.controller.is_none());
     Ok(())
 }
 

@@ -2,9 +2,10 @@
 
 use super::{machines, posting};
 use crate::rollup::options::FOLLOWER_MACHINES_MAX;
-use crate::rollup::presets::WITH_WASM;
+use crate::rollup::params::Controller;
+use crate::rollup::presets::{self, WITH_WASM};
 use crate::scenario::model::{FleetModel, Model};
-use crate::scenario::plan::{BridgeKind, SequencingPlan, TravellersPlan, TxKind};
+use crate::scenario::plan::{BridgeKind, OrderPlan, SequencingPlan, TravellersPlan, TxKind};
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::sections::execution::Executor;
 use crate::scenario::sections::workload;
@@ -15,7 +16,13 @@ use crate::scenario::warnings::{if_minor, if_written};
 fn idle_keys(context: &Context<'_>, index: usize, fleet: &FleetModel) {
     let idle = |field: &str, why: &str| if_written(context, &format!("rollups.{index}.{field}"), why);
     if fleet.is_based() {
-        for field in ["batch.max_delay", "batch.target_blobs", "batch.throttle_at", "batch.throttle_block"] {
+        for field in [
+            "batch.max_delay",
+            "batch.target_blobs",
+            "batch.throttle_at",
+            "batch.throttle_block",
+            "batch.controller",
+        ] {
             idle(field, "a based rollup posts one batch in every slot");
         }
         if_minor(
@@ -25,11 +32,14 @@ fn idle_keys(context: &Context<'_>, index: usize, fleet: &FleetModel) {
         );
         idle("staked", "the L1's proposers sequence a based rollup");
     } else if fleet.batcher.throttle.is_none() {
-        idle("batch.throttle_block", "blocks are never throttled; set `batch.throttle_at`");
-    } else if fleet
-        .batcher
-        .throttle
-        .is_some_and(|own| (1..=own.block_bytes).contains(&fleet.limits().size_bytes))
+        for field in ["batch.throttle_block", "batch.controller"] {
+            idle(field, "blocks are never throttled; set `batch.throttle_at`");
+        }
+    } else if fleet.controller() == Controller::Step
+        && fleet
+            .batcher
+            .throttle
+            .is_some_and(|own| (1..=own.block_bytes).contains(&fleet.limits().size_bytes))
     {
         let why = "a throttled block (`batch.throttle_block`) may hold as much as `size_limit` allows anyway";
         if_minor(context, &format!("rollups.{index}.batch.throttle_at"), why);
@@ -101,6 +111,30 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
             let message =
                 format!("a fleet has at most {most} follower machines, so each follows several rollups");
             context.warn(&format!("rollups.{index}.followers"), message);
+        }
+        if matches!(fleet.rules.order, OrderPlan::Timeboost { .. })
+            && fleet.demand.trade.is_some_and(|trade| trade.arbitrageurs + trade.searchers > 0)
+        {
+            let message = "the rollup's revenue leaves out the price of the express lane, which is at most `express_lane_gain_gwei` in \
+                           the table `rollups`";
+            context.warn(&format!("rollups.{index}.order"), message);
+        }
+        let is_written = |field: &str| context.written(&format!("rollups.{index}.batch.{field}"));
+        if batcher.throttle.is_some()
+            && presets::named(&fleet.preset).is_some_and(|preset| preset.batcher.throttle.is_some())
+            && ["throttle_at", "throttle_block", "controller"].map(is_written) == [true, false, false]
+        {
+            let message = "this replaces the preset's curve by one step to 21 kB per block; `batch.controller: Quadratic` moves the curve instead";
+            context.warn(&format!("rollups.{index}.batch.throttle_at"), message);
+        }
+        let l1 = &plan.chains[fleet.l1 as usize].consensus;
+        let measured_ns = l1.interval_ns() * u64::from(plan.run.blocks.saturating_sub(1));
+        if !l1.keeps_time() && measured_ns < 5 * fleet.rules.soft_ns {
+            let message = format!(
+                "its users are measured for {}, which is less than five of its blocks; raise `run.blocks`",
+                Duration(measured_ns)
+            );
+            context.warn(&format!("rollups.{index}"), message);
         }
         let proof_ns = fleet.proof.map_or(0, |proof| proof.latency_ns);
         if proof_ns >= span_ns {

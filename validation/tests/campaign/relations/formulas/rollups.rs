@@ -120,7 +120,10 @@ fn load(tables: &Tables, values: &mut Values) {
         *first = first.min(tx.number("submitted_ns"));
     }
     // A transaction is spread evenly over the time in which it waited for its own block, or somebody did if blocks were full.
-    let was_full = tables.all("rollups").iter().any(|fleet| fleet.number("full_blocks") > 0.0);
+    let was_full = tables
+        .all("rollups")
+        .iter()
+        .any(|fleet| fleet.number("full_blocks") + fleet.number("throttled_blocks") > 0.0);
     let inside = |tx: &&Row| {
         let end_ns = tx.number("executed_ns");
         let previous_ns =

@@ -1,0 +1,84 @@
+//! Rollups on an L1 whose blocks follow no clock.
+
+use crate::common::assert_partition_invariant;
+use crate::common::uniform::{from_the_start, median_ms, number, parse, run, scenario, warnings_of};
+use sim_core::observe::measure::summarise;
+use sim_core::observe::record::RunRecord;
+
+const FLEET: &str = r#"rollups=[Fleet(block: "250 ms", followers: 0, derivers: 1, proof: On(latency: "1 s", window: "0 s"),
+    batch: (max_delay: "1 s", compression: 1), demand: (rate: "20 tx/s", accounts: 200, mix: { "transfer": 1 }))]"#;
+
+/// From the moment at which each posted batch was due until the start of its slot, ns.
+fn waits_ns(record: &RunRecord) -> Vec<u64> {
+    let start_ns = |slot: u32| record.blocks.iter().find(|block| block.slot == slot).unwrap().slot_start_ns;
+    record.rollups.batches.iter().filter_map(|batch| Some(start_ns(batch.slot?) - batch.due_ns)).collect()
+}
+
+#[track_caller]
+fn assert_posted_once_and_in_order(record: &RunRecord) {
+    let slots: Vec<u32> = record.rollups.batches.iter().map_while(|batch| batch.slot).collect();
+    assert!(slots.is_sorted() && slots.len() >= 4, "{:?}", record.rollups.batches);
+    let blobs = record.rollups.blob_blocks.iter().filter(|block| block.canonical).map(|block| block.blobs);
+    assert_eq!(blobs.sum::<u32>() as usize, slots.len());
+    let first = record.rollup_transactions().min_by_key(|tx| tx.submitted_ns).unwrap();
+    let stages = [first.soft_ns, first.posted_ns, first.final_ns, first.proven_ns];
+    assert!(stages[0].is_some() && stages.is_sorted() && !first.derived_ns.is_empty(), "{first:?}");
+}
+
+/// Three messages with their margin take 375 ms. A batch waits up to 100 ms for a poll, and up to 400 ms for the next slot.
+#[test]
+fn a_batch_reaches_the_first_leader_that_can_fetch_it() {
+    let record = run(&[FLEET, "chain.slot=400 ms"]);
+    assert_posted_once_and_in_order(&record);
+    let waits_ns = waits_ns(&record);
+    assert!(waits_ns.iter().all(|ns| (375_000_000..=875_000_000).contains(ns)), "{waits_ns:?}");
+    assert!(!summarise(&record).warnings.concat().contains("users stopped"));
+}
+
+/// At 1 Mbit/s, a blob takes longer than two turns of a leader.
+#[test]
+fn a_slow_uplink_aims_further_ahead() {
+    let slow = ["rollups.0.sequencer.up=1 Mbit/s", "rollups.0.batch.max_delay=3 s", "rollups.0.derivers=0"];
+    let record = run(&[&[FLEET, "chain.slot=400 ms", "run.blocks=40"], &slow[..]].concat());
+    assert!((1_400..2_400).contains(&median_ms(waits_ns(&record))), "{:?}", waits_ns(&record));
+}
+
+#[test]
+fn batches_are_offered_again_after_absent_leaders_and_stale_blocks() {
+    let absent = from_the_start([r#"Behave(of: Stake(share: "25 %"), proposes: false)"#]);
+    for set in [&absent, "consensus=Nakamoto(confirmations: 3)"] {
+        let plan = scenario(&[FLEET, "chain.slot=400 ms", "run.blocks=40", set]).unwrap().base;
+        let record = assert_partition_invariant(plan);
+        assert_posted_once_and_in_order(&record);
+        assert!(
+            record.rollup_transactions().all(|tx| tx.submitted_ns > 8_000_000_000 || tx.final_ns.is_some()),
+            "{set}"
+        );
+    }
+}
+
+/// A view takes 200 ms instead of the planned 50 ms.
+#[test]
+fn users_keep_their_rate_beside_an_l1_that_is_slower_than_planned() {
+    let summary = summarise(&run(&[FLEET, "run.blocks=60", "rollups.0.demand.rate=200 tx/s"]));
+    assert!((170.0..230.0).contains(&number(&summary, "rollup_tx_per_second")));
+    assert!(summary.warnings.concat().contains("users stopped after 3.20 s"), "{:?}", summary.warnings);
+}
+
+#[test]
+fn the_fast_presets_carry_rollups() {
+    for preset in ["monad", "bsc", "solana-alpenglow", "hotstuff"] {
+        let text = format!(
+            r#"(version: 1, base: "{preset}", run: (blocks: 24, warm_up: 0), nodes: (count: 21), network: (topology: FullMesh), workload: Empty)"#
+        );
+        assert!(warnings_of(&text, &[FLEET]).contains("no blobs of its own"));
+        let record = assert_partition_invariant(parse(&text, &[FLEET]).unwrap().base);
+        assert_posted_once_and_in_order(&record);
+        assert_eq!(number(&summarise(&record), "rollup_served_share"), 1.0, "{preset}");
+        assert!(
+            parse(&text, &[r#"rollups=[Fleet(preset: "based")]"#])
+                .unwrap_err()
+                .contains("needs the consensus `Slots`")
+        );
+    }
+}
