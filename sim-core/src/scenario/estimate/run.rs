@@ -15,6 +15,9 @@ use crate::scenario::plan::{FillPlan, GossipPlan, WorkloadPlan};
 /// `blobs-on-home-lines`, and of `shorter-slots` and `timing-games`, which differ from it by a factor of two.
 const STREAM_NS: f64 = 450.0;
 const SATURATED_NS: f64 = 2_000.0;
+/// An event of a column takes this much longer for each column that a node forwards at the same time, ns on the reference machine.
+/// Fitted to `blobs-on-home-lines`.
+const COLUMN_NS: f64 = 20.0;
 /// The slowest uplinks collect streams as their load approaches 1, which makes each event dearer by up to this factor. Fitted to
 /// `post-quantum-votes` and `shorter-slots`.
 const OVERLOAD_MAX: f64 = 3.0;
@@ -69,7 +72,15 @@ pub(crate) fn totals<T: Trials>(plan: &Model, shared: bool, trials: &mut T) -> R
         // Events of large messages, per node and slot.
         let mut large = beacon.all - beacon.small;
         if beacon::blobs_in_columns(chain) > 0 {
-            large += rhythm.item * blob_messages(plan, chain);
+            let columns = rhythm.item * blob_messages(plan, chain);
+            large += columns;
+            if let Some(blobs) = chain.blobs.as_ref().filter(|_| plan.network.transport.is_some()) {
+                work_ns += nodes
+                    * slots
+                    * columns
+                    * blobs.messages_a_node(beacon::blobs_in_columns(chain))
+                    * COLUMN_NS;
+            }
         }
         // The rhythm has every message in one part.
         for parted in parts::parted(plan, chain) {

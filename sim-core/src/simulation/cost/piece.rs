@@ -44,12 +44,13 @@ const ROLLUPS: u32 = 10_000;
 /// Entries of people's accounts in a piece, at most.
 const ENTRIES: u32 = 10_000;
 
-/// The run that tells how fast a machine is, and what it takes on the one that all times here are from, ns.
+/// The run that tells how fast a machine is, and what one of its events takes on the reference machine, ns. Counting
+/// events keeps the estimates when a change of the models lengthens this run.
 const YARDSTICK: &str = "(version: 1, base: \"ethereum-2026\", seed: 1, nodes: (count: 100), run: (blocks: 2, \
     warm_up: 0), chain: (slot: \"1 s\", attest_by: \"500 ms\"), network: (topology: RandomRegular(degree: 20), \
     connections: (window: \"256 kB\", loss: 0.001, headers: 0.04, background: \"1.4 Mbit/s\")), \
     workload: Users(rate: \"150 tx/s\", accounts: 100, instances: 2))";
-const YARDSTICK_NS: f64 = 12.6e6;
+const YARDSTICK_EVENT_NS: f64 = 506.0;
 
 /// Pieces run so far, and the speed of this machine.
 pub(super) struct Pieces<'a> {
@@ -69,8 +70,8 @@ impl<'a> Pieces<'a> {
         let resources = Resources::default();
         let mut pieces = Self { clock, resources, speed: 1.0, transactions, rhythms: Vec::new() };
         // The first run warms caches up.
-        let best_ns = (0..3).filter_map(|_| pieces.yardstick_ns()).min();
-        pieces.speed = best_ns.map_or(1.0, |ns| ns as f64 / YARDSTICK_NS);
+        let best_ns = (0..3).filter_map(|_| pieces.yardstick_event_ns()).reduce(f64::min);
+        pieces.speed = best_ns.map_or(1.0, |ns| ns / YARDSTICK_EVENT_NS);
         pieces
     }
 
@@ -79,13 +80,13 @@ impl<'a> Pieces<'a> {
         self.speed
     }
 
-    fn yardstick_ns(&self) -> Option<u64> {
+    fn yardstick_event_ns(&self) -> Option<f64> {
         let scenario =
             Scenario::parse(YARDSTICK, Path::new(""), &Library::default(), &Changes::default()).ok()?;
         let start_ns = (self.clock)();
         let mut simulation = Simulation::new(scenario.base).ok()?;
         simulation.run().ok()?;
-        Some((self.clock)() - start_ns)
+        Some(((self.clock)() - start_ns) as f64 / simulation.events() as f64)
     }
 
     /// Time for the report, on one thread, ns.
