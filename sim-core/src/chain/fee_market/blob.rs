@@ -140,12 +140,18 @@ impl BlobMarket {
     /// cannot fall, so a chain that carries any blobs stays there or above.
     pub fn reserve_excess(&self, base_fee_wei: u64) -> u64 {
         let reserve_wei = u128::from(self.reserve_gas) * u128::from(base_fee_wei);
+        let is_below = |excess| self.fee_wei(excess).saturating_mul(GAS_PER_BLOB.into()) < reserve_wei;
+        // The solver of an economy asks at every step, and the logarithm is almost always exact.
+        let ratio = reserve_wei.div_ceil(GAS_PER_BLOB.into()) as f64 / self.min_fee_wei as f64;
+        let guess = (self.update_fraction as f64 * crate::kernel::math::ln(ratio.max(1.0))).ceil() as u64;
+        if !is_below(guess) && (guess == 0 || is_below(guess - 1)) {
+            return guess;
+        }
         // e^60 wei is above the reserve price of any base fee.
         let (mut low, mut high) = (0, self.update_fraction.saturating_mul(60));
         while low < high {
             let middle = low + (high - low) / 2;
-            let is_below = self.fee_wei(middle).saturating_mul(GAS_PER_BLOB.into()) < reserve_wei;
-            if is_below { low = middle + 1 } else { high = middle }
+            if is_below(middle) { low = middle + 1 } else { high = middle }
         }
         low
     }
