@@ -125,7 +125,7 @@ impl RunRecord {
         [measured.from_ns, last.map_or(measured.to_ns, |block| block.slot_start_ns)]
     }
 
-    /// The same at the planned pace. It holds for the users of the chain's rollups, who do not follow its blocks.
+    /// The same at the planned pace. The users of the chain's rollups are measured in it.
     pub(crate) fn planned_window_ns(&self, chain: usize) -> [u64; 2] {
         let (measured, interval_ns) =
             (self.measurement(chain), self.plan.chains[chain].consensus.interval_ns());

@@ -170,7 +170,6 @@ impl Fleet {
             samplers,
             hosts,
             followers,
-            last_ns,
             slot_ns,
             l1_fork,
         };
@@ -201,7 +200,7 @@ impl Fleet {
             batcher: Batcher::new(&config),
             derivation: Derivation::default(),
             labels,
-            core: Core::new(config, rpc_nodes, setup.executor, setup.pricing),
+            core: Core::new(config, last_ns, rpc_nodes, setup.executor, setup.pricing),
         };
         let site = Site { rollups, markets, accounts };
         Ok(Self {

@@ -62,6 +62,7 @@ pub(super) fn solved(
         blob_floor_wei: main.first.terms.blob_floor_wei(&state),
         second_start,
         jump,
+        backlog_s: backlog_s(&seen, &state),
     };
     let expected_shares = Solver::new(&seen, search.plan).shares(&state);
     let start = Start { state, solution: Some(Solution { record, other_shares, expected_shares }) };
@@ -217,13 +218,15 @@ impl<'a> Search<'a> {
             let solver = Solver::new(&fresh, self.plan);
             let residual =
                 solver.solve(state.clone()).map_or(f64::INFINITY, |next| solver.distance(&state, &next));
-            contradiction = unmeasured(&fresh).or_else(|| backlogged(&fresh, &state));
+            contradiction = unmeasured(&fresh);
             match (residual <= tolerance).then(|| solver.obstacle(&state)) {
                 Some(Some(obstacle)) => return Ok(Err(obstacle)),
                 Some(None) if contradiction.is_none() => {
                     let mut shares = fresh.shares.iter().zip(solver.shares(&state));
                     let converged = Converged { state: state.clone(), seen: fresh.clone(), residual };
-                    if !shares.any(|(share, expected)| departs(*share, expected, fresh.actions)) {
+                    if backlog_s(&fresh, &state).is_none()
+                        && !shares.any(|(share, expected)| departs(*share, expected, fresh.actions))
+                    {
                         return Ok(Ok(converged));
                     }
                     departing = Some(converged);
@@ -292,18 +295,13 @@ fn unmeasured(seen: &Observed) -> Option<String> {
         .then(|| "its runs are too short to have any action; raise `economy.equilibrium.blocks`".to_owned())
 }
 
-/// What is wrong, if the L1 did not take the transactions or the based batches that the solver expected it to.
-fn backlogged(seen: &Observed, state: &State) -> Option<String> {
-    let mut venues = seen.terms.venues.iter().zip(&seen.venues).zip(&state.venues);
-    let ((venue, measured), _) = venues.find(|((venue, measured), solved)| {
+/// The longest backlog, if the L1 did not take the transactions or the based batches that the solver expected it to, s.
+fn backlog_s(seen: &Observed, state: &State) -> Option<f64> {
+    let venues = seen.terms.venues.iter().zip(&seen.venues).zip(&state.venues);
+    let unexplained = venues.filter(|((venue, measured), solved)| {
         venue.plan.is_carried() && measured.queue_s > 2.0 * (solved.queue_s + measured.idle_s)
-    })?;
-    Some(format!(
-        "`{}` had a backlog of {} s in a run, which its limits do not explain; the L1 may miss slots, lack blobs, or be too slow to fill its \
-         blocks. A run with `economy.equilibrium: Off` shows it",
-        venue.name(),
-        three_digits(measured.queue_s)
-    ))
+    });
+    unexplained.map(|((_, measured), _)| measured.queue_s).reduce(f64::max)
 }
 
 fn not_converged(residuals: &[f64], tolerance: f64) -> String {

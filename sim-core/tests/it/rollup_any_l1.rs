@@ -32,7 +32,7 @@ fn a_batch_reaches_the_first_leader_that_can_fetch_it() {
     assert_posted_once_and_in_order(&record);
     let waits_ns = waits_ns(&record);
     assert!(waits_ns.iter().all(|ns| (375_000_000..=875_000_000).contains(ns)), "{waits_ns:?}");
-    assert!(!summarise(&record).warnings.concat().contains("users stopped"));
+    assert!(!summarise(&record).warnings.concat().contains("were measured until"));
 }
 
 /// At 1 Mbit/s, a blob takes longer than two turns of a leader.
@@ -60,9 +60,16 @@ fn batches_are_offered_again_after_absent_leaders_and_stale_blocks() {
 /// A view takes 200 ms instead of the planned 50 ms.
 #[test]
 fn users_keep_their_rate_beside_an_l1_that_is_slower_than_planned() {
-    let summary = summarise(&run(&[FLEET, "run.blocks=60", "rollups.0.demand.rate=200 tx/s"]));
+    let record = run(&[FLEET, "run.blocks=60", "rollups.0.demand.rate=200 tx/s"]);
+    // They load the L1 until its last measured slot, and stop within a planned slot of it.
+    let last_ns = record.rollup_transactions().map(|tx| tx.submitted_ns).max().unwrap();
+    assert!(
+        last_ns > 10_000_000_000 && last_ns.abs_diff(record.submission_window_ns(0)[1]) < 60_000_000,
+        "{last_ns}"
+    );
+    let summary = summarise(&record);
     assert!((170.0..230.0).contains(&number(&summary, "rollup_tx_per_second")));
-    assert!(summary.warnings.concat().contains("users stopped after 3.20 s"), "{:?}", summary.warnings);
+    assert!(summary.warnings.concat().contains("were measured until 3.20 s"), "{:?}", summary.warnings);
 }
 
 #[test]
@@ -138,8 +145,9 @@ fn dropped_messages_of_the_l1_delay_batches_and_no_soft_confirmation() {
     let drops = from_the_start([r#"Behave(of: All, drops: "10 %")"#]);
     let [sound, lossy] =
         ["interventions=[]", &drops].map(|set| run(&[FLEET, "chain.slot=400 ms", "run.blocks=40", set]));
-    let confirmed =
-        |record: &RunRecord| record.rollup_transactions().filter(|tx| tx.soft_ns.is_some()).count();
+    let confirmed = |record: &RunRecord| {
+        record.rollup_transactions().filter(|tx| tx.measured && tx.soft_ns.is_some()).count()
+    };
     assert_eq!(confirmed(&lossy), confirmed(&sound));
     assert!(waits_ns(&lossy).iter().max() > waits_ns(&sound).iter().max());
 }

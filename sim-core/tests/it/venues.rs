@@ -724,3 +724,12 @@ fn what_cannot_be_reached_is_refused_at_its_place() {
         assert!(error.contains(place) && error.contains(cause), "{error}");
     }
 }
+
+#[test]
+fn a_backlog_that_the_solver_does_not_expect_is_a_result_with_a_warning() {
+    for (speed, has_backlog) in [("1", false), ("0.002", true)] {
+        let record = run(&[BASED, SOLVE, &format!("rollups.1.execution.speed={speed}")]);
+        assert_eq!(record.rollups.equilibria[0].backlog_s > Some(2.0), has_backlog);
+        assert_eq!(summarise(&record).warnings.concat().contains("this is no steady state"), has_backlog);
+    }
+}

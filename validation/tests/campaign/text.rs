@@ -587,6 +587,10 @@ impl Writer<'_> {
         if self.case.has("capped burst") {
             let [from_ms, until_ms] = [2, 3].map(|slots| slots * self.case.slot_ms());
             self.set(&format!("{demand}.mix.erc20"), "1");
+            // A given mix has no share for the application unless it names one.
+            if self.case.has("own contracts") {
+                self.set(&format!("{demand}.mix.application"), "1");
+            }
             self.set(
                 &format!("{demand}.burst"),
                 format!(r#"(app: "erc20/0", from: "{from_ms} ms", until: "{until_ms} ms", factor: 3)"#),

@@ -363,6 +363,16 @@ impl Chain {
         self.slot_start_ns(self.last_measured_slot() + 1).is_none_or(|start_ns| start_ns > now_ns)
     }
 
+    /// The start of the last measured slot at the planned pace, ns.
+    pub(crate) fn planned_last_start_ns(&self) -> u64 {
+        self.plan.slot_ns * u64::from(self.last_measured_slot())
+    }
+
+    /// Its real start, once that is known, ns.
+    pub(crate) fn last_start_ns(&self) -> Option<u64> {
+        self.slot_start_ns(self.last_measured_slot())
+    }
+
     /// Measured slots are still to come, or some node awaits a measured block.
     pub(crate) fn is_unfinished(&self, activity: Activity<'_>) -> bool {
         self.is_measuring(activity.now_ns) || self.unfinished_slots(activity).next().is_some()

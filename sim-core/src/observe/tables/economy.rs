@@ -93,6 +93,7 @@ columns! {
         field blob_floor_wei, "wei", "reserve price of blob gas";
         field second_start, "-", "not tried, same, even start differs, concentrated start differs, or not converged";
         field jump, "-", "distance from the branch of the base's equilibrium; above 0.1 it is another equilibrium; null: no base", or None;
+        field backlog_s, "s", "backlog on the L1 or a based rollup in the solver's last run that their limits do not explain; null: none", or None;
     }
     fn read_equilibrium(run) {
         let equilibrium = EquilibriumRecord {};

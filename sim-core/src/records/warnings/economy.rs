@@ -1,6 +1,6 @@
 //! What puts the equilibrium of an economy in doubt.
 
-use crate::records::format::percent;
+use crate::records::format::{percent, three_digits};
 use crate::records::record::{RunRecord, SecondStart, VenueRecord};
 use crate::rollup::economy::record::{DISTINCT, departs};
 use crate::scenario::model::Model;
@@ -68,8 +68,16 @@ pub(super) fn messages(record: &RunRecord, plan: &Model) -> impl Iterator<Item =
     let failures = (is_steady && !record.rollups.equilibria.is_empty() && failed > FAILED_MAX).then(|| {
         format!("The run departs from the solver: {} of the travellers' journeys failed or are overdue, but fees and liquidity were solved as if all succeed.", percent(failed))
     });
+    let backlog = record.rollups.equilibria.iter().find_map(|solved| solved.backlog_s).map(|backlog_s| {
+        format!(
+            "The run departs from the solver: the L1 or a based rollup had a backlog of {} s, which its limits do not explain, so this is no \
+             steady state. The L1 may miss slots, lack blobs, or be too slow to fill its blocks.",
+            three_digits(backlog_s)
+        )
+    });
     departure
         .into_iter()
+        .chain(backlog)
         .chain(failures)
         .chain([jump, second, overtaken, loss].into_iter().flatten().map(str::to_owned))
 }

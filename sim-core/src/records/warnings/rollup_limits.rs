@@ -57,7 +57,8 @@ pub(crate) fn data_layer_load(record: &RunRecord, fleet: &FleetRecord) -> Option
 /// The same before compression.
 fn raw_load(record: &RunRecord, fleet: &FleetRecord) -> Option<f64> {
     let plan = record.model().rollups.swap_remove(fleet.chain as usize - record.plan.chains.len());
-    let seconds = record.planned_window_ns(plan.l1 as usize)[1] as f64 / 1e9;
+    let l1 = plan.l1 as usize;
+    let seconds = record.planned_window_ns(l1)[1].max(record.submission_window_ns(l1)[1]) as f64 / 1e9;
     Some(8.0 * fleet.raw_bytes as f64 / seconds / plan.data_layer?.throughput_bps as f64)
 }
 
@@ -85,14 +86,14 @@ pub(super) fn behind(record: &RunRecord) -> impl Iterator<Item = String> {
     })
 }
 
-/// A message if the measured blocks of an L1 without a clock are far from the time in which its rollups had users.
+/// A message if the measured blocks of an L1 without a clock are far from the time in which its rollups' users were measured.
 pub(super) fn off_pace(record: &RunRecord) -> Option<String> {
     let l1 = record.plan.rollups.first()?.l1 as usize;
     let ([_, planned_ns], [_, actual_ns]) = (record.planned_window_ns(l1), record.submission_window_ns(l1));
     (actual_ns > planned_ns + planned_ns / 10).then(|| {
         format!(
-            "The rollups' users stopped after {}, at the L1's planned pace, but its measured blocks took until {}. Blobs per block and \
-             per second are therefore too low, and the capacity for blobs is too high, also in an equilibrium.",
+            "The rollups' users were measured until {}, at the L1's planned pace, but its measured blocks took until {}. The capacity \
+             for blobs assumes that pace and is too high, also in an equilibrium.",
             duration(planned_ns),
             duration(actual_ns)
         )

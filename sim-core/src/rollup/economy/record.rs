@@ -142,6 +142,8 @@ pub struct EquilibriumRecord {
     pub second_start: SecondStart,
     /// For a run that changes a base: how far its equilibrium is from the branch of the base's, in the measure of the residual.
     pub jump: Option<f64>,
+    /// A backlog on the L1 or a based rollup in the solver's last run that their limits do not explain, s.
+    pub backlog_s: Option<f64>,
 }
 
 /// The outcome of a second start.

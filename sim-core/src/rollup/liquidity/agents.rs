@@ -195,7 +195,7 @@ impl Agents {
     fn await_step(&self, cx: &mut Context<'_>, agent: usize) {
         let Some(plan) = &cx.config().plan.market else { return };
         let wait_ns = plan.step_ns - cx.now_ns % plan.step_ns;
-        if cx.now_ns + wait_ns <= cx.config().last_ns {
+        if cx.now_ns + wait_ns <= cx.core.last_ns {
             cx.timer(wait_ns, cx.core.rpc_nodes[self.first + agent].node, FleetTimer::Agent, agent as u32);
         }
     }

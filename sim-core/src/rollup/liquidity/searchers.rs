@@ -128,7 +128,7 @@ impl Searchers {
         let random = draw(config.seed, Purpose::MARKET, entity, target.probes);
         let wait_s = exponential(random, 1.0 / target.rate(cx.now_ns, plan));
         let wait_ns = ((wait_s * 1e9) as u64).clamp(1, plan.window_ns);
-        if cx.now_ns + wait_ns <= config.last_ns {
+        if cx.now_ns + wait_ns <= cx.core.last_ns {
             let node = cx.core.rpc_nodes[self.first + (number / config.plan.count) as usize].node;
             cx.timer(wait_ns, node, FleetTimer::Searcher, number);
         }

@@ -79,7 +79,11 @@ impl Arrivals {
     pub fn wait_ns(&self, now_ns: u64, last_ns: u64) -> Option<u64> {
         let wait_ns =
             self.next_ns.saturating_sub(now_ns).min(if self.is_steady { u64::MAX } else { POLL_NS });
-        (self.mean_gap_ns < u64::MAX && now_ns + wait_ns <= last_ns.min(self.span_ns[1])).then_some(wait_ns)
+        (self.mean_gap_ns < u64::MAX
+            && now_ns
+                .checked_add(wait_ns)
+                .is_some_and(|ns| ns < u64::MAX && ns <= last_ns.min(self.span_ns[1])))
+        .then_some(wait_ns)
     }
 
     /// The number of a user who arrives now, if one does.

@@ -202,6 +202,8 @@ impl Population {
         match timer {
             FleetTimer::Quote => self.quotes.on_timer(venues, number),
             FleetTimer::Backlog => self.fill_queues(venues, number as usize),
+            // The timer was set before the end was known.
+            _ if venues.now_ns > venues.core(0).last_ns => {}
             _ => {
                 if let Some(draws) = self.streams[number as usize].arrivals.take(venues.now_ns) {
                     self.on_arrival(venues, bridges, number as usize, draws);
@@ -213,7 +215,7 @@ impl Population {
 
     fn await_arrival(&self, venues: &mut Venues<'_>, number: u32) {
         let stream = &self.streams[number as usize];
-        if let Some(wait_ns) = stream.arrivals.wait_ns(venues.now_ns, venues.config(0).last_ns) {
+        if let Some(wait_ns) = stream.arrivals.wait_ns(venues.now_ns, venues.core(0).last_ns) {
             let travels = self.menu.classes[stream.class].policy.travellers().is_some();
             venues.timer(
                 wait_ns,

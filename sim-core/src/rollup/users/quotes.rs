@@ -136,7 +136,7 @@ impl Quotes {
 
     pub fn on_timer(&mut self, venues: &mut Venues<'_>, venue: u32) {
         let interval_ns = self.publish(venues, venue);
-        if venues.now_ns + interval_ns <= venues.config(venue).last_ns {
+        if venues.now_ns + interval_ns <= venues.core(venue).last_ns {
             venues.timer(interval_ns, venues.sequencer(venue), FleetTimer::Quote, venue);
         }
     }

@@ -364,7 +364,7 @@ impl Batcher {
 
     /// The users have stopped. The channels of a host go on filling at their rates so far.
     fn on_users_stopped(&mut self, cx: &mut Context<'_>, host: usize) {
-        let (last_ns, count) = (cx.config().last_ns, cx.config().plan.count);
+        let (last_ns, count) = (cx.core.last_ns, cx.config().plan.count);
         for rollup in (host as u32..count).step_by(self.hosts.len()) {
             let place = cx.core.place(rollup);
             if let Some(channel) = self.channels.get_mut(place) {
@@ -605,7 +605,7 @@ impl Batcher {
     pub fn on_poll(&mut self, cx: &mut Context<'_>, l1: &mut impl L1View, index: usize) -> Option<Offers> {
         let (now, node) = (cx.now, cx.config().hosts[index]);
         cx.timer(poll_ns(cx.config()), node, FleetTimer::Batcher, index as u32);
-        let has_stopped = cx.config().plan.is_steady && cx.now_ns >= cx.config().last_ns;
+        let has_stopped = cx.config().plan.is_steady && cx.now_ns >= cx.core.last_ns;
         if has_stopped && !std::mem::replace(&mut self.hosts[index].has_stopped, true) {
             self.on_users_stopped(cx, index);
         }

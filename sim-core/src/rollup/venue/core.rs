@@ -79,7 +79,6 @@ pub(crate) struct Config {
     pub hosts: Vec<NodeId>,
     /// The nodes of all followers, outside the overlay.
     pub followers: Range<u32>,
-    pub last_ns: u64,
     pub slot_ns: u64,
     /// The gas rules under which batches are posted.
     pub l1_fork: Fork,
@@ -311,6 +310,8 @@ pub(crate) struct Feed {
 #[derive(Clone)]
 pub(crate) struct Core {
     pub config: Arc<Config>,
+    /// When users and traders stop; `u64::MAX` until an L1 without a clock has reached its last measured slot.
+    pub last_ns: u64,
     pub rpc_nodes: Vec<RpcNode>,
     /// By handle. A streaming run forgets those that nothing refers to any more.
     pub txs: Log<Tx>,
@@ -350,12 +351,19 @@ pub(crate) struct Core {
 }
 
 impl Core {
-    pub fn new(config: Config, rpc_nodes: Vec<RpcNode>, executor: BlockExecutor, pricing: Pricing) -> Self {
+    pub fn new(
+        config: Config,
+        last_ns: u64,
+        rpc_nodes: Vec<RpcNode>,
+        executor: BlockExecutor,
+        pricing: Pricing,
+    ) -> Self {
         Self {
             places: vec![NONE; config.plan.count as usize],
             auditor: Auditor::new(&config),
             carrier: config.plan.is_carried().then(Carrier::new),
             config: Arc::new(config),
+            last_ns,
             rpc_nodes,
             txs: Log::default(),
             executed: 0,

@@ -80,7 +80,10 @@ impl Builder<'_> {
             last_slot: last_slot.max(mined) + 1 + bridged_slots,
             providers,
             slot_ns,
-            last_ns: slot_ns * u64::from(last_slot),
+            last_ns: match self.plan.chains[plan.l1 as usize].consensus.keeps_time() {
+                true => slot_ns * u64::from(last_slot),
+                false => u64::MAX,
+            },
         };
         let mut fleet = Fleet::of(
             plan.clone(),

@@ -11,6 +11,7 @@
 //! | `Broadcast` | the run continues as long as payloads are in flight | never |
 //!
 //! Further blocks also follow while users wait for measured transactions that such blocks would take, and one for based rollups.
+//! The users of rollups act for their planned time, and until the last measured slot of an L1 that is slower than planned.
 //! Under ePBS, one follows if any node lacks the last payload.
 //! All chains keep producing blocks while any of them is being measured. No run goes beyond [`Model::latest_end_ns`].
 
@@ -22,6 +23,7 @@ use crate::consensus::{Ending, Host, Measurement};
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::kernel::time::SimTime;
+use crate::rollup::fleet::Fleet;
 use crate::scenario::model::{ChainModel, Model};
 use std::sync::Arc;
 
@@ -76,14 +78,18 @@ impl<D: Dissemination> World<D> {
         }) && !self.timeline.restores_before(self.horizon.latest_end)
     }
 
-    /// The last slot of a chain that based rollups or an economy use, or else 0.
-    fn last_based_slot(&self, l1: u32) -> u32 {
+    /// All fleets, and the L1 as a venue.
+    fn venues(&self) -> impl Iterator<Item = &Fleet> {
         let fleets = self.chains.iter().filter_map(|chain| match chain {
-            ChainState::Fleet(fleet) => Some(fleet),
+            ChainState::Fleet(fleet) => Some(&**fleet),
             _ => None,
         });
-        fleets
-            .chain(&self.l1_venue)
+        fleets.chain(self.l1_venue.as_deref())
+    }
+
+    /// The last slot of a chain that based rollups or an economy use, or else 0.
+    fn last_based_slot(&self, l1: u32) -> u32 {
+        self.venues()
             .filter(|fleet| fleet.l1 == l1)
             .filter_map(|fleet| fleet.last_based_slot())
             .max()
@@ -153,10 +159,36 @@ impl<D: Dissemination> World<D> {
         }
     }
 
+    /// Tells the fleets on an L1 without a clock when their users stop, once that is known. Otherwise returns when to look again, ns.
+    fn stop_users(&mut self, l1: usize) -> Option<u64> {
+        let (ChainState::Blocks(chain), protocol) = (&self.chains[l1], &self.horizon.protocols[l1]) else {
+            return None;
+        };
+        let is_open = |fleet: &Fleet| fleet.l1 as usize == l1 && fleet.site.rollups.core.last_ns == u64::MAX;
+        self.venues().find(|fleet| is_open(fleet))?;
+        let now_ns = self.now.0;
+        if now_ns < chain.planned_last_start_ns() {
+            return Some(chain.planned_last_start_ns());
+        }
+        let Some(last_ns) = chain.last_start_ns().or(self.has_halted(chain, protocol).then_some(now_ns))
+        else {
+            return Some(now_ns + protocol.interval_ns());
+        };
+        let fleets = self.chains.iter_mut().filter_map(|chain| match chain {
+            ChainState::Fleet(fleet) => Some(fleet),
+            _ => None,
+        });
+        for fleet in fleets.chain(&mut self.l1_venue).filter(|fleet| is_open(fleet)) {
+            fleet.site.rollups.core.last_ns = last_ns.max(now_ns);
+        }
+        None
+    }
+
     /// Lets protocols set their timers up to the end, and chooses the next review.
     pub(super) fn plan_ahead(&mut self) {
         let (now, end) = (self.now, self.end());
-        let mut next_ns = end.0;
+        let mut next_ns =
+            (0..self.horizon.protocols.len()).filter_map(|l1| self.stop_users(l1)).fold(end.0, u64::min);
         for (chain, protocol) in self.chains.iter_mut().zip(self.horizon.protocols.iter()) {
             match chain {
                 ChainState::Blocks(chain) if protocol.keeps_time() => {
