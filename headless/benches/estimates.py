@@ -2,6 +2,7 @@
 
 Each scenario runs with all its arms and one seed, without probes, on one thread. The exit code is 1 if an estimate is
 off by more than a factor of three. `check` times short trial runs by the wall clock, so use an idle machine.
+The speed of a virtual machine can halve for seconds, so the median of five estimates around the run is compared.
 
 With `--keep`, each scenario runs as a user would run it, and its output and results are kept for other checks.
 Only if that took further seeds or probes is it run a second time without them.
@@ -115,12 +116,15 @@ def main() -> None:
         scenario = [str(shipped) if shipped.is_file() else name, *changes]
         core = idle.get()
         try:
-            expected = estimate(arguments.program, scenario, core)
-            if expected is None:
+            estimates = [estimate(arguments.program, scenario, core) for _ in range(3)]
+            if None in estimates:
                 print(f"{name:<34}skipped: {NO_DATA}")
                 return False
             kept = arguments.keep and arguments.keep / Path(name).stem
-            return not compare(name, expected, measure(arguments.program, scenario, kept, core))
+            measured = measure(arguments.program, scenario, kept, core)
+            estimates += [estimate(arguments.program, scenario, core) for _ in range(2)]
+            ordered = sorted((cost for cost in estimates if cost), key=lambda cost: cost.cpu_s)
+            return not compare(name, ordered[len(ordered) // 2], measured)
         finally:
             idle.put(core)
 
