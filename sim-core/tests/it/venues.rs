@@ -733,3 +733,13 @@ fn a_backlog_that_the_solver_does_not_expect_is_a_result_with_a_warning() {
         assert_eq!(summarise(&record).warnings.concat().contains("this is no steady state"), has_backlog);
     }
 }
+
+#[test]
+fn the_figures_of_prices_tell_the_venues_apart() {
+    use sim_core::observe::figures::{trades, welfare};
+    let records = [run(&[SWAPS, "economy.market.arbitrageurs=1", "run.blocks=3"])];
+    for figure in [trades::mispricing(&records), welfare::dispersion(&records)].map(Option::unwrap) {
+        assert!(figure.svg.contains("base, a") && figure.svg.contains("base, b"), "{}", figure.name);
+        assert!(figure.table.csv().trim_end().ends_with(",b"), "{}", figure.name);
+    }
+}

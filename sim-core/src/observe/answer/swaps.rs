@@ -75,7 +75,7 @@ impl Subject for Swaps {
         let swaps: u64 = run.fleets.iter().map(|fleet| fleet.trade_costs.len()).sum();
         (swaps > 0).then(|| {
             format!(
-                "The cost is the loss of {} swaps relative to the pool price just before each swap, including the 0.3 % fee.",
+                "The cost is the loss of {} swaps relative to the pool price just before each swap, including the pools' fee.",
                 count(swaps)
             )
         })

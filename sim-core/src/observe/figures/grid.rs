@@ -4,7 +4,7 @@ use crate::observe::plot::canvas::{Canvas, LegendItem, PANEL_LEFT, Panel, Swatch
 use crate::observe::plot::scale::Scale;
 use crate::observe::plot::svg::{Anchor, Svg, TextStyle};
 use crate::observe::plot::theme;
-use crate::observe::record::RunRecord;
+use crate::observe::record::{FleetRecord, RunRecord};
 
 /// Space above a panel for its name.
 const HEAD: f64 = 28.0;
@@ -99,10 +99,29 @@ pub fn names(records: &[RunRecord]) -> Vec<String> {
 
 /// A legend of runs in their colours; nothing for one alone.
 pub fn legend(records: &[RunRecord]) -> Vec<LegendItem> {
-    let item = |(n, run): (usize, &RunRecord)| {
-        LegendItem::new(&run.plan.name, theme::series_colour(n), Swatch::Line(theme::series_dash(n)))
+    legend_of(records.iter().filter(|_| records.len() > 1).map(|run| run.plan.name.as_str()).enumerate())
+}
+
+/// A legend of lines, by the numbers of their colours.
+pub(super) fn legend_of<'a>(lines: impl Iterator<Item = (usize, &'a str)>) -> Vec<LegendItem> {
+    let item = |(n, name): (usize, &str)| {
+        LegendItem::new(name, theme::series_colour(n), Swatch::Line(theme::series_dash(n)))
     };
-    if records.len() > 1 { records.iter().enumerate().map(item).collect() } else { Vec::new() }
+    lines.map(item).collect()
+}
+
+/// Every fleet of every run, with the number of its colour and its name in a legend. A run's only fleet has the run's name.
+pub(super) fn fleets(records: &[RunRecord]) -> Vec<(usize, String, &RunRecord, &FleetRecord)> {
+    let (mut all, mut first) = (Vec::new(), 0);
+    for run in records {
+        let (arm, fleets) = (&run.plan.name, &run.rollups.fleets);
+        for (n, fleet) in (first..).zip(fleets) {
+            let name = if fleets.len() > 1 { format!("{arm}, {}", fleet.name) } else { arm.clone() };
+            all.push((n, name, run, fleet));
+        }
+        first += fleets.len().max(1);
+    }
+    all
 }
 
 /// Whose figure it is: the run's name, or what every run has of its own.

@@ -78,7 +78,7 @@ pub fn labels(records: &[RunRecord]) -> Option<Figure> {
              from L1-final to proven, the proof and its window."
             .to_owned(),
         how: "Measured transactions that were not dropped; those that never got a label count in the share. Soft: \
-              the sequencer's confirmation is at the user's rpc_node. Posted: the rpc_node has executed the L1 block \
+              the sequencer's confirmation is at the user's RPC node. Posted: that node has executed the L1 block \
               with the batch. L1-final: that block is final there. Proven: the proof's L1 block is final there and \
               the window over, which is added by rule. Derived, where there are nodes that take only what is on the L1: such a \
               node has executed the transaction's block."

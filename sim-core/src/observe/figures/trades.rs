@@ -74,7 +74,7 @@ pub fn costs(records: &[RunRecord]) -> Option<Figure> {
     Some(Figure {
         name: "trade-costs",
         title: "What a swap costs".to_owned(),
-        see: "Small swaps pay the fee of 0.3 % wherever they go. If a curve rises above that level, the pool is too shallow for \
+        see: "Small swaps pay the pools' fee wherever they go. If a curve rises above that level, the pool is too shallow for \
              that size. Fragmenting liquidity moves the bend to smaller swaps."
             .to_owned(),
         how: "Executed swaps of measured transactions on rollups, binned by what they sold over the reserve that one pool with \
@@ -105,46 +105,46 @@ pub fn mispricing(records: &[RunRecord]) -> Option<Figure> {
         "user loss / volume",
         "half-life (s)",
         "half-life of distances between rollups (s)",
+        "fleet",
     ]);
     let mut arms = Vec::new();
-    for (n, run) in records.iter().enumerate() {
-        for fleet in &run.rollups.fleets {
-            let Some(market) = markets::summarise(run, fleet) else { continue };
-            let share = |permille| market.mispricing.percentile(permille).map(|ppb| ppb as f64 / 1e9);
-            let over = |part: f64, whole: f64| Cell::maybe((whole > 0.0).then(|| part / whole));
-            let apart = dispersion::summarise(run, fleet);
-            let half_life = |get: fn(&Dispersion) -> Option<u64>| {
-                Cell::maybe(apart.as_ref().and_then(get).map(|ns| ns as f64 / 1e9))
-            };
-            table.push(vec![
-                Cell::Text(run.plan.name.clone()),
-                Cell::maybe(fleet.liquidity_parts_milli.map(|parts| parts as f64 / 1e3)),
-                Cell::maybe(share(500)),
-                Cell::maybe(share(950)),
-                Cell::Int(market.sent),
-                Cell::Int(market.done),
-                Cell::Int(market.reverted),
-                Cell::Num(market.gas_share),
-                over(market.gained, market.sold),
-                over(market.people_lost, market.people_sold),
-                half_life(|found| found.mispricing_half_life_ns),
-                half_life(|found| found.distance_half_life_ns),
-            ]);
-            arms.push((n, market.mispricing));
-        }
+    for (n, name, run, fleet) in grid::fleets(records) {
+        let Some(market) = markets::summarise(run, fleet) else { continue };
+        let share = |permille| market.mispricing.percentile(permille).map(|ppb| ppb as f64 / 1e9);
+        let over = |part: f64, whole: f64| Cell::maybe((whole > 0.0).then(|| part / whole));
+        let apart = dispersion::summarise(run, fleet);
+        let half_life = |get: fn(&Dispersion) -> Option<u64>| {
+            Cell::maybe(apart.as_ref().and_then(get).map(|ns| ns as f64 / 1e9))
+        };
+        table.push(vec![
+            Cell::Text(run.plan.name.clone()),
+            Cell::maybe(fleet.liquidity_parts_milli.map(|parts| parts as f64 / 1e3)),
+            Cell::maybe(share(500)),
+            Cell::maybe(share(950)),
+            Cell::Int(market.sent),
+            Cell::Int(market.done),
+            Cell::Int(market.reverted),
+            Cell::Num(market.gas_share),
+            over(market.gained, market.sold),
+            over(market.people_lost, market.people_sold),
+            half_life(|found| found.mispricing_half_life_ns),
+            half_life(|found| found.distance_half_life_ns),
+            Cell::Text(fleet.name.clone()),
+        ]);
+        arms.push((n, name, market.mispricing));
     }
-    let most = arms.iter().filter_map(|(_, sample)| sample.percentile(990)).max()?;
+    let most = arms.iter().filter_map(|(.., sample)| sample.percentile(990)).max()?;
     let mut canvas =
         Canvas::column("Price deviation", "Pools of all rollups relative to the reference price");
-    canvas.legend(&grid::legend(records));
+    canvas.legend(&grid::legend_of(arms.iter().map(|(n, name, _)| (*n, name.as_str()))));
     let percent = |ppb: u64| ppb as f64 / 1e7;
     let x = Axis::fixed("deviation from the reference price", "%", Scale::from_zero(percent(most)));
-    let lines = arms.iter().map(|(n, sample)| Series::cumulative(*n, sample, percent));
+    let lines = arms.iter().map(|(n, _, sample)| Series::cumulative(*n, sample, percent));
     Chart::new(x, Axis::percent("pools"), lines).draw(&mut canvas, 240.0);
     Some(Figure {
         name: "mispricing",
         title: "Price deviation".to_owned(),
-        see: "Arbitrage does not correct deviations smaller than the 0.3 % fee plus its own cost. The shallower a pool, the \
+        see: "Arbitrage does not correct deviations smaller than the pools' fee plus its own cost. The shallower a pool, the \
              more that cost matters."
             .to_owned(),
         how: format!(

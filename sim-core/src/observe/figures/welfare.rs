@@ -1,6 +1,6 @@
 //! Who uses the block space of rollups, who pays for it, who gains; how far apart prices are over time.
 
-use super::Figure;
+use super::{Figure, grid};
 use crate::observe::dispersion::{self, Dispersion};
 use crate::observe::format::percent;
 use crate::observe::plot::bars::{self, Piece, Row};
@@ -26,32 +26,25 @@ pub fn block_space(records: &[RunRecord]) -> Option<Figure> {
         "net (ETH)",
     ]);
     let mut bars: Vec<Row> = Vec::new();
-    for run in records {
-        for fleet in &run.rollups.fleets {
-            let Some(welfare) = welfare::summarise(run, fleet) else { continue };
-            for entry in welfare::ledger(&welfare) {
-                let int = |value: Option<u64>| value.map_or(Cell::maybe(None), Cell::Int);
-                table.push(vec![
-                    Cell::Text(run.plan.name.clone()),
-                    Cell::Text(fleet.name.clone()),
-                    Cell::Text(entry.name.to_owned()),
-                    int(entry.sent.map(|s| s.included)),
-                    int(entry.sent.map(|s| s.idle)),
-                    int(entry.sent.map(|s| s.reverted)),
-                    Cell::maybe(entry.gas_share),
-                    Cell::maybe(entry.fee_share),
-                    Cell::Num(entry.surplus_eth),
-                    Cell::Num(entry.fees_eth),
-                    Cell::Num(entry.net_eth()),
-                ]);
-            }
-            let name = if run.rollups.fleets.len() > 1 {
-                format!("{}, {}", run.plan.name, fleet.name)
-            } else {
-                run.plan.name.clone()
-            };
-            bars.extend(pair(&name, &welfare));
+    for (_, name, run, fleet) in grid::fleets(records) {
+        let Some(welfare) = welfare::summarise(run, fleet) else { continue };
+        for entry in welfare::ledger(&welfare) {
+            let int = |value: Option<u64>| value.map_or(Cell::maybe(None), Cell::Int);
+            table.push(vec![
+                Cell::Text(run.plan.name.clone()),
+                Cell::Text(fleet.name.clone()),
+                Cell::Text(entry.name.to_owned()),
+                int(entry.sent.map(|s| s.included)),
+                int(entry.sent.map(|s| s.idle)),
+                int(entry.sent.map(|s| s.reverted)),
+                Cell::maybe(entry.gas_share),
+                Cell::maybe(entry.fee_share),
+                Cell::Num(entry.surplus_eth),
+                Cell::Num(entry.fees_eth),
+                Cell::Num(entry.net_eth()),
+            ]);
         }
+        bars.extend(pair(&name, &welfare));
     }
     if bars.is_empty() {
         return None;
@@ -102,35 +95,34 @@ fn pair(name: &str, welfare: &Welfare) -> [Row; 2] {
 /// How far apart prices are over time, arm by arm.
 pub fn dispersion(records: &[RunRecord]) -> Option<Figure> {
     const EVERY: usize = 5;
-    let mut table = DataTable::new(["arm", "s", "from reference price", "rollups apart"]);
-    let mut arms: Vec<(usize, Dispersion, bool)> = Vec::new();
-    for (n, run) in records.iter().enumerate() {
-        for fleet in &run.rollups.fleets {
-            let Some(found) = dispersion::summarise(run, fleet) else { continue };
-            for point in found.points.iter().step_by(EVERY) {
-                table.push(vec![
-                    Cell::Text(run.plan.name.clone()),
-                    Cell::Num(point.at_ns as f64 / 1e9),
-                    Cell::Num(point.mispricing),
-                    Cell::Num(point.distance),
-                ]);
-            }
-            arms.push((n, found, fleet.rollups > 1));
+    let mut table = DataTable::new(["arm", "s", "from reference price", "rollups apart", "fleet"]);
+    let mut arms: Vec<(usize, String, Dispersion, bool)> = Vec::new();
+    for (n, name, run, fleet) in grid::fleets(records) {
+        let Some(found) = dispersion::summarise(run, fleet) else { continue };
+        for point in found.points.iter().step_by(EVERY) {
+            table.push(vec![
+                Cell::Text(run.plan.name.clone()),
+                Cell::Num(point.at_ns as f64 / 1e9),
+                Cell::Num(point.mispricing),
+                Cell::Num(point.distance),
+                Cell::Text(fleet.name.clone()),
+            ]);
         }
+        arms.push((n, name, found, fleet.rollups > 1));
     }
-    let several = arms.iter().any(|(_, _, several)| *several);
+    let several = arms.iter().any(|(.., several)| *several);
     let value = |point: &dispersion::Point| if several { point.distance } else { point.mispricing };
     let subtitle = if several {
         "Root mean square distance of pools' prices from the mean of all rollups"
     } else {
         "Root mean square distance of pools' prices from reference prices"
     };
-    let lines = arms.iter().map(|(n, found, several)| {
+    let lines = arms.iter().map(|(n, name, found, several)| {
         let half_life = if *several { found.distance_half_life_ns } else { found.mispricing_half_life_ns };
         let half_life = half_life
             .map_or("no half-life seen".to_owned(), |ns| format!("half-life {:.0} s", ns as f64 / 1e9));
         let points = found.points.iter().step_by(EVERY).map(|p| [p.at_ns as f64 / 1e9, value(p) * 100.0]);
-        Series::line(*n, points).named(format!("{} ({half_life})", records[*n].plan.name))
+        Series::line(*n, points).named(format!("{name} ({half_life})"))
     });
     let chart = Chart::new(Axis::from_zero("time", "s"), Axis::from_zero("apart by", "%"), lines);
     chart.points().next()?;
