@@ -128,6 +128,9 @@ pub struct FleetRecord {
     /// Likewise those that a sequencer censored.
     #[serde(default)]
     pub censored: u64,
+    /// Until when its users sent transactions, ns; `None` in the results of earlier releases.
+    #[serde(default)]
+    pub demand_until_ns: Option<u64>,
     /// What the holders of express lanes gained after gas, gwei; `None` without a holder, or without a price for gains.
     #[serde(default)]
     pub lane_gain_gwei: Option<u64>,

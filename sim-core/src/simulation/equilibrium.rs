@@ -53,7 +53,7 @@ pub(super) fn solved(
     let main = origin::shared(model, || search.main(base.as_ref()))?;
     search.is_main = false;
     let (second_start, other_shares) = search.second_start(&main.first, &main.end)?;
-    let jump = base.and_then(|base| origin::jump(&base, &main));
+    let jump = base.filter(|_| !main.end.has_backlog()).and_then(|base| origin::jump(&base, &main));
     let Converged { state, seen, residual } = main.end;
     let record = EquilibriumRecord {
         runs: search.iteration.runs,
@@ -103,6 +103,12 @@ struct Converged {
     state: State,
     seen: Observed,
     residual: f64,
+}
+
+impl Converged {
+    fn has_backlog(&self) -> bool {
+        backlog_s(&self.seen, &self.state).is_some()
+    }
 }
 
 struct Search<'a> {
@@ -224,12 +230,14 @@ impl<'a> Search<'a> {
                 Some(None) if contradiction.is_none() => {
                     let mut shares = fresh.shares.iter().zip(solver.shares(&state));
                     let converged = Converged { state: state.clone(), seen: fresh.clone(), residual };
-                    if backlog_s(&fresh, &state).is_none()
+                    if !converged.has_backlog()
                         && !shares.any(|(share, expected)| departs(*share, expected, fresh.actions))
                     {
                         return Ok(Ok(converged));
                     }
-                    departing = Some(converged);
+                    if !converged.has_backlog() || departing.as_ref().is_none_or(Converged::has_backlog) {
+                        departing = Some(converged);
+                    }
                 }
                 _ => {}
             }
@@ -248,7 +256,11 @@ impl<'a> Search<'a> {
         main: &Converged,
     ) -> Result<(SecondStart, Option<OtherShares>), SetupError> {
         let count = self.given.venues.len();
-        if !self.plan.has_two_starts || count == 1 || !(self.plan.moves_funds || self.plan.moves_liquidity) {
+        if !self.plan.has_two_starts
+            || main.has_backlog()
+            || count == 1
+            || !(self.plan.moves_funds || self.plan.moves_liquidity)
+        {
             return Ok((SecondStart::NotTried, None));
         }
         let (solver, of_main) = (Solver::new(first, self.plan), Solver::new(&main.seen, self.plan));
@@ -279,6 +291,7 @@ impl<'a> Search<'a> {
         let Some((kind, end)) = other else { return Ok((SecondStart::Same, None)) };
         Ok(match self.iterate(end, main.seen.clone(), false)? {
             Err(_) => (SecondStart::NotConverged, None),
+            Ok(other) if other.has_backlog() => (SecondStart::NotConverged, None),
             Ok(other) if of_main.distance(&main.state, &other.state) <= DISTINCT => (SecondStart::Same, None),
             Ok(Converged { state, seen, .. }) => {
                 let served = seen.shares.iter().sum::<f64>().max(f64::MIN_POSITIVE);

@@ -67,6 +67,7 @@ fn users_keep_their_rate_beside_an_l1_that_is_slower_than_planned() {
         last_ns > 10_000_000_000 && last_ns.abs_diff(record.submission_window_ns(0)[1]) < 60_000_000,
         "{last_ns}"
     );
+    assert!(record.rollups.fleets[0].demand_until_ns.unwrap() - last_ns < 50_000_000);
     let summary = summarise(&record);
     assert!((170.0..230.0).contains(&number(&summary, "rollup_tx_per_second")));
     assert!(summary.warnings.concat().contains("were measured until 3.20 s"), "{:?}", summary.warnings);

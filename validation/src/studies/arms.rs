@@ -104,6 +104,7 @@ impl Stored {
                 eprintln!("{error:#}");
                 Ok(None)
             }
+            Ok(stored) if stored.warnings.contains("this is no steady state") => Ok(None),
             result => result.map(Some),
         }
     }

@@ -169,6 +169,9 @@ impl Subject for Economy {
                 "This is no equilibrium: funds and liquidity are inputs, and fees start at their minimum."
                     .to_owned()
             }
+            Some(own) if own.backlog_s.is_some() => {
+                "This is no equilibrium: the solver's state leads to a backlog that it does not expect.".to_owned()
+            }
             Some(own) => format!(
                 "This is an equilibrium{}, with a residual of {:.3} after {} runs and a blob fee of {} gwei{}.",
                 if run.plan.interventions.is_empty() { "" } else { " only until the first intervention" },
@@ -217,7 +220,9 @@ impl Subject for Economy {
                     format!("{} gwei per action", three_digits(gwei))
                 }),
                 format!("congestion: {}", limit.name()),
-                if summary.equilibrium.is_some_and(|solved| solved.jump > Some(DISTINCT)) {
+                if summary.equilibrium.as_ref().is_some_and(|solved| solved.backlog_s.is_some()) {
+                    "no equilibrium"
+                } else if summary.equilibrium.is_some_and(|solved| solved.jump > Some(DISTINCT)) {
                     "a jump to another equilibrium"
                 } else {
                     ""

@@ -141,6 +141,7 @@ columns! {
         field censored as "refused_by_censors", "-", "likewise those that a sequencer censored", or 0;
         field lane_gain_gwei as "express_lane_gain_gwei",
             "gwei", "what the winners of Timeboost's auction gained after gas, which is the most that they would bid; null: no bidder, or no `worth_eth`", or None;
+        field demand_until_ns, "ns", "until when its users sent transactions; null: a result of an earlier release", or None;
     }
 
     fn read_fleet(run) {

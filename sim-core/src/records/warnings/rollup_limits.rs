@@ -57,8 +57,7 @@ pub(crate) fn data_layer_load(record: &RunRecord, fleet: &FleetRecord) -> Option
 /// The same before compression.
 fn raw_load(record: &RunRecord, fleet: &FleetRecord) -> Option<f64> {
     let plan = record.model().rollups.swap_remove(fleet.chain as usize - record.plan.chains.len());
-    let l1 = plan.l1 as usize;
-    let seconds = record.planned_window_ns(l1)[1].max(record.submission_window_ns(l1)[1]) as f64 / 1e9;
+    let seconds = fleet.demand_until_ns.unwrap_or(record.planned_window_ns(plan.l1 as usize)[1]) as f64 / 1e9;
     Some(8.0 * fleet.raw_bytes as f64 / seconds / plan.data_layer?.throughput_bps as f64)
 }
 

@@ -237,6 +237,7 @@ impl Fleet {
             too_large_for_batch: core.too_large_for_batch,
             underpriced: core.underpriced,
             censored: core.censored,
+            demand_until_ns: Some(core.last_ns.min(end_ns)),
             lane_gain_gwei: self.site.markets.lane_gain_gwei(core),
             sent_again: self.site.rollups.sequencing.resent(),
             bundles,

@@ -2,7 +2,7 @@
 //!
 //! Without appeals, the given shares are the start of a history, so the changed model begins there too and only the jump is measured.
 
-use super::{CANCELLED, Main, Search};
+use super::{CANCELLED, Main, NOT_FOUND, Search};
 use crate::rollup::economy::solver::Solver;
 use crate::rollup::economy::state::State;
 use crate::rollup::economy::terms::Terms;
@@ -57,7 +57,12 @@ pub(super) fn solved(search: &mut Search<'_>) -> Result<Option<Main>, SetupError
             result => result?,
         };
     }
-    Ok(held.clone())
+    match held.clone() {
+        Some(main) if main.end.has_backlog() && base.has_appeal() => Err(SetupError::Plan(format!(
+            "in the base that it continues from, {NOT_FOUND}: the L1 or a based rollup has a backlog that its limits do not explain"
+        ))),
+        main => Ok(main.filter(|main| !main.end.has_backlog())),
+    }
 }
 
 /// The state from which a changed model is solved.

@@ -172,7 +172,10 @@ impl<D: Dissemination> World<D> {
         }
         let Some(last_ns) = chain.last_start_ns().or(self.has_halted(chain, protocol).then_some(now_ns))
         else {
-            return Some(now_ns + protocol.interval_ns());
+            // Each review scans the ledger, so it waits for half of the slots that are left.
+            let done_ns = protocol.interval_ns() * u64::from(chain.latest_proposal().0);
+            let wait_ns = chain.planned_last_start_ns().saturating_sub(done_ns) / 2;
+            return Some(now_ns + wait_ns.min(protocol.stall_ns()).max(protocol.interval_ns()));
         };
         let fleets = self.chains.iter_mut().filter_map(|chain| match chain {
             ChainState::Fleet(fleet) => Some(fleet),

@@ -170,7 +170,11 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
         workload::users_warnings(context, &demand, &fleet.demand, !fleet.travellers.is_empty());
         let last_ns = plan.chains[0].consensus.interval_ns() * u64::from(plan.last_slot_of(&plan.chains[0]));
         if fleet.demand.burst.as_ref().is_some_and(|burst| burst.from_ns >= last_ns) {
-            if_minor(context, &format!("{demand}.burst"), &format!("users stop at {}", Duration(last_ns)));
+            if_minor(
+                context,
+                &format!("{demand}.burst"),
+                &format!("users are measured until {}", Duration(last_ns)),
+            );
         }
         crate::scenario::sections::state::fleet_warnings(context, plan, (index, fleet));
         if !Executor::of(fleet).uses_cores(plan) {

@@ -111,7 +111,7 @@ fn users(tables: &Tables, values: &mut Values) {
     values.set("journey_failure_share", share(&ended, |trip| trip.text("outcome") != Some("done")));
 }
 
-/// Throughput and backlog, from the start of the first measured slot to that of the last, in which users stop.
+/// Throughput and backlog, from the start of the first measured slot to that of the last, at the planned pace.
 fn load(tables: &Tables, values: &mut Values) {
     let (period, chain) = (tables.run.measurements[l1(tables)], &tables.run.plan.chains[l1(tables)]);
     let [from_ns, to_ns] = [period.first_slot, period.last_slot]
@@ -159,7 +159,7 @@ fn load(tables: &Tables, values: &mut Values) {
     let load = |(fleet, plan): (&Row, FleetModel)| {
         let batches = || tables.all("batches").iter().filter(|own| own.text("fleet") == fleet.text("fleet"));
         let ratio = over(sum(batches(), "compressed_bytes"), sum(batches(), "raw_bytes"))?;
-        let seconds = to_ns / 1e9;
+        let seconds = fleet.number("demand_until_ns") / 1e9;
         over(8.0 * fleet.number("raw_bytes") * ratio, seconds * plan.data_layer?.throughput_bps as f64)
     };
     let fleets = tables.all("rollups").iter().zip(sim_core::Model::from(&tables.run.plan).rollups);
