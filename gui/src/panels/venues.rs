@@ -141,7 +141,9 @@ impl Venues {
             ui.ctx().request_repaint();
         }
         let runs = format::plural(iteration.runs.into(), "short run");
-        let state = if session.is_ready() {
+        let state = if iteration.has_backlog {
+            format!("No equilibrium: a backlog remains after {runs}")
+        } else if session.is_ready() {
             format!("The way to the equilibrium, found in {runs}")
         } else {
             format!("Solving for the equilibrium: {runs} so far")

@@ -54,6 +54,7 @@ pub(super) fn solved(
     search.is_main = false;
     let (second_start, other_shares) = search.second_start(&main.first, &main.end)?;
     let jump = base.filter(|_| !main.end.has_backlog()).and_then(|base| origin::jump(&base, &main));
+    search.iteration.has_backlog = main.end.has_backlog();
     let Converged { state, seen, residual } = main.end;
     let record = EquilibriumRecord {
         runs: search.iteration.runs,
@@ -204,7 +205,7 @@ impl<'a> Search<'a> {
     ) -> Result<Result<Converged, String>, SetupError> {
         let (tolerance, mut residuals, mut contradiction) =
             (self.plan.tolerance_ppm as f64 / 1e6, Vec::new(), None);
-        let mut departing = None;
+        let (mut departing, mut last_backlog_s) = (None, None);
         for iteration in 0..self.plan.iterations {
             let mut watch = |own: &State| {
                 if self.is_main {
@@ -225,6 +226,7 @@ impl<'a> Search<'a> {
             let residual =
                 solver.solve(state.clone()).map_or(f64::INFINITY, |next| solver.distance(&state, &next));
             contradiction = unmeasured(&fresh);
+            last_backlog_s = backlog_s(&fresh, &state);
             match (residual <= tolerance).then(|| solver.obstacle(&state)) {
                 Some(Some(obstacle)) => return Ok(Err(obstacle)),
                 Some(None) if contradiction.is_none() => {
@@ -245,7 +247,8 @@ impl<'a> Search<'a> {
             // The first measurements were made far from the equilibrium.
             seen = seen.towards(&fresh, if iteration == 0 { 1.0 } else { 0.5 });
         }
-        Ok(departing.ok_or_else(|| contradiction.unwrap_or_else(|| not_converged(&residuals, tolerance))))
+        let why = || contradiction.unwrap_or_else(|| not_converged(&residuals, tolerance, last_backlog_s));
+        Ok(departing.ok_or_else(why))
     }
 
     /// Tries the first of three starts that ends elsewhere under the measurements of `main`: an even one, and those concentrated on
@@ -317,15 +320,22 @@ fn backlog_s(seen: &Observed, state: &State) -> Option<f64> {
     unexplained.map(|((_, measured), _)| measured.queue_s).reduce(f64::max)
 }
 
-fn not_converged(residuals: &[f64], tolerance: f64) -> String {
+fn not_converged(residuals: &[f64], tolerance: f64, backlog_s: Option<f64>) -> String {
     let listed: Vec<String> = residuals
         .iter()
         .map(|own| if own.is_finite() { three_digits(*own) } else { "unbounded".to_owned() })
         .collect();
     let is_falling = residuals.windows(2).all(|pair| pair[1] < pair[0]);
     let (how, key) = if is_falling { ("has not converged", "iterations") } else { ("oscillates", "blocks") };
+    let advice = match backlog_s {
+        Some(backlog_s) => format!(
+            "In its last run, the L1 or a based rollup had a backlog of {} s, which its limits do not explain",
+            three_digits(backlog_s)
+        ),
+        None => format!("Raise `economy.equilibrium.{key}` or the tolerance"),
+    };
     format!(
-        "the iteration {how}; its residuals were {}, and the tolerance is {tolerance}. Raise `economy.equilibrium.{key}` or the tolerance",
+        "the iteration {how}; its residuals were {}, and the tolerance is {tolerance}. {advice}",
         listed.join(", ")
     )
 }

@@ -403,6 +403,8 @@ impl Users {
         let gas_limit =
             self.gas_limit.saturating_add((self.gas_limit / 1_000).saturating_mul(overbooking_ppm / 1_000));
         let Rpc { pending, share_ppm, .. } = &mut self.rpcs[rpc];
+        // All of an economy's backlog can be at one RPC node, whatever its region's share of the nodes.
+        let share_ppm = if self.guests.is_some() { 1_000_000 } else { *share_ppm };
         let log = &self.log;
         let keys = |ix: TxIx| keyed_by.map_or_else(Vec::new, |keyed_by| keyed_by.before(log.get(ix)));
         // The same for all, where it depends on nothing that a transaction does.
@@ -445,7 +447,7 @@ impl Users {
         pending.truncate(kept);
         offers.sort_unstable();
         let share = |limit: u64| {
-            u64::try_from(u128::from(limit) * blocks * u128::from(*share_ppm) / 1_000_000).unwrap_or(u64::MAX)
+            u64::try_from(u128::from(limit) * blocks * u128::from(share_ppm) / 1_000_000).unwrap_or(u64::MAX)
         };
         let (most, block) = (share(gas_limit), self.limiter.room);
         let mut room = Room { bytes: share(block.bytes), transactions: share(block.transactions), ..block };

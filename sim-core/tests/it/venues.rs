@@ -743,3 +743,17 @@ fn the_figures_of_prices_tell_the_venues_apart() {
         assert!(figure.table.csv().trim_end().ends_with(",b"), "{}", figure.name);
     }
 }
+
+#[test]
+fn a_backlog_in_a_small_region_fills_the_blocks_of_the_l1() {
+    // Users send 60 transfers per slot, of which 20 fit.
+    let record = run(&[
+        L1,
+        r#"nodes.regions={"us-east-1": 9, "us-west-2": 1}"#,
+        r#"chain.gas_limit="420 kgas""#,
+        r#"economy.demand=(rate: "0 tx/s", accounts: 12, mix: {"transfer": 1})"#,
+        r#"economy.classes=[(rate: "30 tx/s", home: "main", policy: Home, regions: {"us-west-2": 1}, value: (median: "1 eth"))]"#,
+    ]);
+    let counts: Vec<_> = record.blocks.iter().take(10).map(|block| block.transactions).collect();
+    assert_eq!(counts, [20; 10]);
+}

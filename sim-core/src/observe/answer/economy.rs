@@ -118,6 +118,9 @@ fn appeals(run: &RunRecord) -> Option<String> {
 
 fn congestion(run: &Run<'_>) -> String {
     match saturation::of(run.summary) {
+        None if run.summary.metrics.metrics.get("economy_cost_gwei") == Some(&None) => {
+            "What congestion costs users is not known.".to_owned()
+        }
         None => "Congestion costs users little or nothing.".to_owned(),
         Some((limit @ (RollupBottleneck::GasLimit | RollupBottleneck::L1Blocks), shown))
             if run.record.model().fleets_with_l1().iter().any(|fleet| fleet.key_cap_ppm().is_some()) =>

@@ -190,6 +190,9 @@ pub struct Iteration {
     pub steps: Vec<IterationStep>,
     /// The short runs that have been made.
     pub runs: u32,
+    /// Whether it ended with a backlog that the solver does not explain, so that its last step is no equilibrium.
+    #[serde(default)]
+    pub has_backlog: bool,
 }
 
 /// The shares of the venues in one step of an [`Iteration`].

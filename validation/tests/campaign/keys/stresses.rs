@@ -321,6 +321,26 @@ const STRESSES: &[(&str, &[&str])] = &[
             "run.blocks=4",
         ],
     ),
+    // Users have to bridge, and their transfers end within the run.
+    (
+        "economy.bridges.",
+        &[
+            "interventions=[]",
+            r#"economy.classes=[(rate: "1 tx/s", value: (median: "1 eth"), policy: Travel(strategy: Move()))]"#,
+            r#"rollups.0.batch.max_delay="2 s""#,
+        ],
+    ),
+    // A class acts often, and its actions are worth a bridge.
+    (
+        "economy.classes.",
+        &[
+            "interventions=[]",
+            r#"economy.classes.0.rate="5 tx/s""#,
+            r#"economy.classes.0.value.median="1 eth""#,
+        ],
+    ),
+    // Prices move far enough for traders and providers to act.
+    ("economy.market.", &["interventions=[]", "economy.market.volatility=5"]),
     // Blobs are missing from the blobpools, so that their columns are sent.
     ("chain.blobs.", &["interventions=[]", "chain.blob_pool.private=0.5"]),
     ("chain.data_columns.", &["interventions=[]", "chain.blob_pool.private=0.5"]),

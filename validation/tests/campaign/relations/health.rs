@@ -7,6 +7,8 @@ use sim_core::observe::metrics::Missing;
 use sim_core::observe::record::{BlockRecord, Ending, NodeBlockRecord, RunRecord};
 use sim_core::scenario::plan::ConsensusPlan;
 
+const BLOB_BYTES: u64 = 131_072;
+
 pub const RELATIONS: &[Relation] = &[
     ("all chains cover the measured time", all_chains_cover_the_measured_time),
     ("a healthy chain loses nothing", a_healthy_chain_loses_nothing),
@@ -42,11 +44,10 @@ fn all_chains_cover_the_measured_time(trial: &Trial<'_>) -> Checked {
 
 /// The time in which the slowest uplink sends one copy of the blobs of a slot to all other nodes, ns.
 pub(super) fn blobs_ns(trial: &Trial<'_>, chain: u32, slot: u32) -> Option<u64> {
-    const BLOB_BITS: u64 = 131_072 * 8;
     let (record, nodes) = (&trial.record, &trial.model.nodes);
     let slowest_bps = record.nodes.iter().map(|node| nodes.hardware[node.class as usize].0.up_bps).min()?;
     let of_slot = record.rollups.blob_blocks.iter().find(|own| (own.chain, own.slot) == (chain, slot))?;
-    let bits = u64::from(of_slot.blobs) * BLOB_BITS * u64::from(nodes.count - 1);
+    let bits = u64::from(of_slot.blobs) * BLOB_BYTES * 8 * u64::from(nodes.count - 1);
     Some((bits as f64 * 1e9 / slowest_bps as f64) as u64)
 }
 
@@ -54,15 +55,24 @@ pub(super) fn has_blob_pool(trial: &Trial<'_>, chain: u32) -> bool {
     trial.model.chains[chain as usize].beacon.as_ref().is_some_and(|beacon| beacon.blob_pool.is_some())
 }
 
-/// Whether a block's blobs cannot be on time if the slowest uplink has to send them to all other nodes. Erasure coding doubles
-/// them, and a blobpool sends those of the next slot meanwhile.
+/// The round trips for which the erasure-coded blobs of a block wait for the window of the longest connection, ns.
+fn window_waits_ns(trial: &Trial<'_>, block: &BlockRecord) -> u64 {
+    let (network, mut blobs) = (&trial.model.network, trial.record.rollups.blob_blocks.iter());
+    let of_block = blobs.find(|of| (of.chain, of.slot) == (block.chain, block.slot));
+    let bytes = of_block.map_or(0, |of| 2 * u64::from(of.blobs) * BLOB_BYTES);
+    let round_trip_ns = 2 * trial.longest_delay_ns() * network.latency_scale_ppm / 1_000_000;
+    bytes.checked_div(network.connections.window_bytes).unwrap_or(0) * round_trip_ns
+}
+
+/// Whether a block's blobs cannot be on time if the slowest uplink has to send them to all other nodes, or one connection has to
+/// carry them. Erasure coding doubles them, and a blobpool sends those of the next slot meanwhile.
 fn has_too_many_blobs(trial: &Trial<'_>, block: &BlockRecord) -> bool {
     let of_slot = |slot: u32| blobs_ns(trial, block.chain, slot).unwrap_or(0);
     let busy_ns =
         2 * of_slot(block.slot) + if has_blob_pool(trial, block.chain) { of_slot(block.slot + 1) } else { 0 };
     let due_ns =
         block.slot_start_ns + trial.model.chains[block.chain as usize].consensus.votes_by_ns().unwrap_or(0);
-    busy_ns > 0 && block.published_ns + busy_ns > due_ns
+    busy_ns > 0 && block.published_ns + busy_ns.max(window_waits_ns(trial, block)) > due_ns
 }
 
 /// Whether a measured block missed votes, and did so only because of its blobs.
@@ -83,9 +93,12 @@ pub(super) fn is_in_a_race(record: &RunRecord, block: &BlockRecord) -> bool {
     record.blocks.iter().filter(is_near).count() > 1
 }
 
-/// A tail loss probe adds two round trips to a delay. Where that outlasts the deadline, the case must pass without its packet loss.
+/// A tail loss probe adds two round trips to a delay, and blobs add one for each window. Where that outlasts the deadline, the case
+/// must pass without its windows and its packet loss.
 fn a_healthy_chain_loses_nothing(trial: &Trial<'_>) -> Checked {
-    let is_too_slow = trial.consensus().votes_by_ns().is_some_and(|ns| 5 * trial.longest_delay_ns() >= ns);
+    let waits_ns = measured(&trial.record).map(|block| window_waits_ns(trial, block));
+    let longest_ns = waits_ns.fold(5 * trial.longest_delay_ns(), u64::max);
+    let is_too_slow = trial.consensus().votes_by_ns().is_some_and(|ns| longest_ns >= ns);
     match loses_nothing(trial) {
         Err(_) if is_too_slow && trial.case.has("windows and loss") => loses_nothing(&Trial::of(
             &trial.case.without(&["windows and loss"]),
@@ -94,6 +107,15 @@ fn a_healthy_chain_loses_nothing(trial: &Trial<'_>) -> Checked {
         )?),
         checked => checked,
     }
+}
+
+/// Without a sequencer, a deposit and its payout each wait for one view to begin, and are seen at its end.
+fn views_outlast_journeys(trial: &Trial<'_>) -> bool {
+    let measured = &trial.record.measurements[0];
+    let view_ns = (measured.to_ns - measured.from_ns) / u64::from(measured.slots());
+    let mut travellers = trial.model.economy.iter().flat_map(|economy| &economy.travellers);
+    trial.case.has_any(&["based rollups", "l1 as a venue"])
+        && travellers.any(|plan| 4 * view_ns > plan.deadline_ns)
 }
 
 fn loses_nothing(trial: &Trial<'_>) -> Checked {
@@ -144,7 +166,10 @@ fn loses_nothing(trial: &Trial<'_>) -> Checked {
         "{served:?} of the rollups' users are served"
     );
     // If most blocks miss the deadline, no time of publication is early enough.
-    let is_explained = |name: &str| name == "latest_publication_ms" && only_blobs_cost_votes(trial);
+    let is_explained = |name: &str| {
+        name == "latest_publication_ms" && only_blobs_cost_votes(trial)
+            || name.starts_with("journey_") && views_outlast_journeys(trial)
+    };
     let failed = summary
         .metrics
         .missing_metrics

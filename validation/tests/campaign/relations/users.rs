@@ -6,6 +6,8 @@ use sim_core::observe::record::{BlockRecord, Fate, Group, TransactionRecord};
 use sim_core::scenario::plan::WorkloadPlan;
 use std::fs;
 
+const SWAP_GAS: u64 = 73_000;
+
 pub const RELATIONS: &[Relation] = &[
     ("every transaction has one fate", every_transaction_has_one_fate),
     ("a healthy chain finalises every transaction", a_healthy_chain_finalises_every_transaction),
@@ -110,12 +112,17 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
     // A bundle waits at its uplink behind the blobs that the blobpool is sending for the same slot.
     let pooled_ns =
         |block: &BlockRecord| blobs_ns(trial, 0, block.slot).filter(|_| has_blob_pool(trial, 0)).unwrap_or(0);
+    // A searcher's probe reserves the gas of four swaps, so a small block can lack the room for it.
+    let has_probes = trial.case.has("l1 as a venue") && trial.case.has("searchers and providers");
+    let has_room = |block: &&BlockRecord| !has_probes || block.gas_used + 4 * SWAP_GAS <= block.gas_limit;
     let mut due = trial.due_transactions();
     due.retain(|tx| tx.group != Some(Group::Censored));
     for tx in &due {
         let ready_ns = tx.submitted_ns + bundle_ns + ways * way_ns + bidding_ns;
-        let first =
-            blocks().filter(sees_all).find(|block| block.slot_start_ns >= ready_ns + pooled_ns(block));
+        let first = blocks()
+            .filter(sees_all)
+            .filter(has_room)
+            .find(|block| block.slot_start_ns >= ready_ns + pooled_ns(block));
         let own = tx.block.map(|at| &record.blocks[at as usize]);
         // A transaction in a block that loses a race is sent again only after its RPC node has left that branch.
         let may_have_lost = |first: &BlockRecord| {
