@@ -121,6 +121,8 @@ fn rollups(fold: &mut DigestFold, rollups: &RollupsRecord) {
             fold,
             [own.blocks, own.full_blocks, own.throttled_blocks, own.size_limited_blocks, own.execution_ns],
         );
+        // A user at the sequencer's own node sends no message, so no history has the time of that transaction.
+        absorb(fold, [own.queue_area as u64]);
         stages(fold, own.sequencer_stages);
         stages(fold, own.follower_stages);
         absorb_times(

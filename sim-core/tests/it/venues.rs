@@ -731,6 +731,8 @@ fn a_backlog_that_the_solver_does_not_expect_is_a_result_with_a_warning() {
         let record = run(&[BASED, SOLVE, &format!("rollups.1.execution.speed={speed}")]);
         assert_eq!(record.rollups.equilibria[0].backlog_s > Some(2.0), has_backlog);
         assert_eq!(summarise(&record).warnings.concat().contains("this is no steady state"), has_backlog);
+        let simulation = sim_core::Simulation::new(record.plan).expect("it has run");
+        assert_eq!(simulation.iteration().map(|iteration| iteration.has_backlog), Some(has_backlog));
     }
 }
 

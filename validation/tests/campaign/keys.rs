@@ -242,7 +242,8 @@ fn sample(folder: &Path) -> (BTreeMap<u64, Vec<Key>>, BTreeSet<String>) {
     let (numbers, wanted) = (super::numbers(), wanted());
     let (mut sampled, mut first_with) = (BTreeMap::new(), BTreeMap::new());
     let mut examined: BTreeMap<(String, bool), u64> = BTreeMap::new();
-    for number in numbers.start - numbers.start % ROUND..numbers.end {
+    let first = if wanted.is_some() { numbers.start } else { numbers.start - numbers.start % ROUND };
+    for number in first..numbers.end {
         if number.is_multiple_of(ROUND) {
             examined.clear();
         }
@@ -291,6 +292,10 @@ fn a_key_changes_the_results_or_draws_a_warning_that_is_true() {
                 &sampled[&case.number],
             );
             let mut own = Trace::new(case.plan(folder.path())?, resources);
+            // Its L1 has no room for the batches, whatever a key says. The relations check the reason.
+            if case.has("congested") && case.has("equilibrium") && own.is_refused() {
+                return Ok(Vec::new());
+            }
             let problems: Vec<String> =
                 keys.iter().filter_map(|key| bench.examine(key, &mut own).err()).collect();
             if !problems.is_empty() {

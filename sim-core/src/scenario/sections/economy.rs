@@ -777,6 +777,9 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
     if let Some(why) = apart(economy, &plan.fleets_with_l1()) {
         context.warn("economy.bridges", format!("{why}, so their users cannot act on each other's venues"));
     }
+    if venues().all(|(_, fleet)| fleet.is_based()) {
+        idle("quotes", "no venue has a sequencer, so quotes come with the L1's blocks");
+    }
     if plan.venues().len() == 1 {
         for field in ["substitution", "located", "equilibrium.two_starts"] {
             idle(field, "the economy has one venue");

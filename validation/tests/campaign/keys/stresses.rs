@@ -82,6 +82,7 @@ const STRESSES: &[(&str, &[&str])] = &[
     ),
     // Transactions change storage, which transfers of ether do not.
     (".state.contracts", &["interventions=[]", "workload=Fill(Storage)"]),
+    (".state.contracts", &["interventions=[]", "workload=Fill(Mainnet)", r#"chain.gas_limit="3 Mgas""#]),
     (".state.contracts", &["interventions=[]", r#"rollups.0.demand.mix={"erc20": 1}"#]),
     // Few users send many calls each.
     (
@@ -245,6 +246,17 @@ const STRESSES: &[(&str, &[&str])] = &[
             r#"~throttle_at="100 B""#,
         ],
     ),
+    // The same for one of many small venues.
+    (
+        "rollups.0.batch.controller",
+        &[
+            "interventions=[]",
+            "run.blocks=2",
+            "rollups.0.venue=None",
+            r#"rollups.0.demand=(rate: "150 tx/s", accounts: 50, mix: {"transfer": 1})"#,
+            r#"~throttle_at="100 B""#,
+        ],
+    ),
     ("rollups.0.batch.", LARGE_BATCHES),
     // A based rollup posts in every slot, so the transactions of a single one have to fill a blob.
     (
@@ -337,6 +349,55 @@ const STRESSES: &[(&str, &[&str])] = &[
             "interventions=[]",
             r#"economy.classes.0.rate="5 tx/s""#,
             r#"economy.classes.0.value.median="1 eth""#,
+        ],
+    ),
+    // Users need a bridge, and the first one is too dear.
+    (
+        "economy.bridges.1.",
+        &[
+            "interventions=[]",
+            r#"economy.demand=(rate: "2 tx/s", accounts: 50, mix: {"swap": 1})"#,
+            r#"economy.located={"swap": "op-like"}"#,
+            r#"economy.located={"swap": "based"}"#,
+            r#"economy.value.median="0.1 eth""#,
+            r#"economy.bridges.0.flat="1 eth""#,
+        ],
+    ),
+    // A fleet is not the only possible home.
+    ("economy.classes.0.home", &["interventions=[]", "workload=Empty", r#"economy.l1=(users: "50 %")"#]),
+    // Trades are so large that they are split over many venues.
+    (
+        "economy.classes.0.policy.",
+        &[
+            "interventions=[]",
+            "economy.equilibrium=Off",
+            "rollups.0.count=4",
+            "economy.classes.0.policy.size=0.001",
+            r#"economy.classes.0.value.median="1 eth""#,
+            "economy.swap_value=0.5",
+        ],
+    ),
+    // Nodes of every kind have the behaviour.
+    (
+        "interventions.0.change.of.hardware",
+        &[
+            "~role=None",
+            "~node_share=1",
+            "interventions.0.change.withholds=None",
+            r#"nodes.hardware={"datacenter": 1, "home-staker": 1}"#,
+        ],
+    ),
+    // The fees of a rollup rise from their minimum, and its swaps share tokens although they call different pools.
+    (
+        "rollups.0.fees.",
+        &[
+            "interventions=[]",
+            "run.blocks=2",
+            "economy.equilibrium=Off",
+            r#"rollups.0.gas_limit="1 Mgas""#,
+            r#"economy.demand=(rate: "30 tx/s", accounts: 50, mix: {"swap": 1, "erc20": 1})"#,
+            r#"rollups.0.demand=(rate: "30 tx/s", accounts: 50, mix: {"swap": 1, "erc20": 1})"#,
+            r#"~per_second="10 kgas""#,
         ],
     ),
     // Prices move far enough for traders and providers to act.

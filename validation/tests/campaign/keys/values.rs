@@ -7,8 +7,8 @@ use sim_core::scenario::tree::{Node, Span, Value};
 
 /// A name that nothing has. Its refusal lists the names that exist.
 const UNKNOWN: &str = "Zzz";
-/// The endings of the keys that choose among regions or fleets.
-const SUBSETS: [&str; 3] = [".region", ".regions", ".between"];
+/// The endings of the keys that choose among hardware classes, regions or fleets.
+const SUBSETS: [&str; 4] = [".of.hardware", ".region", ".regions", ".between"];
 /// The most names or choices that are tried.
 const NAMES_MAX: usize = 4;
 /// Extreme values are at most this far from the scenario's. Counts stay closer, because they take memory.
@@ -44,7 +44,7 @@ pub fn extremes(key: &Key, accepts: Accepts<'_>) -> Vec<String> {
         Type::Name(pattern) => match accepts(&pattern.replace('@', UNKNOWN)) {
             // A label.
             Ok(()) => Vec::new(),
-            // By default these take all regions or fleets, and there is only one.
+            // By default these take all, and there is only one.
             Err(error)
                 if error.details().allowed.len() == 1
                     && SUBSETS.iter().any(|end| key.path.ends_with(end)) =>

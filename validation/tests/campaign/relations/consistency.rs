@@ -191,7 +191,8 @@ fn streaming_changes_nothing(trial: &Trial<'_>) -> Checked {
     let streamed = simulation.finish();
     let sorted = |record: &RunRecord| {
         let mut all: Vec<_> = record.all_transactions().collect();
-        all.sort_by_key(|own| (own.chain, own.submitted_ns, own.region));
+        // An arbitrageur sends several at once.
+        all.sort_by_cached_key(|tx| format!("{tx:?}"));
         all
     };
     ensure!(streamed.digest == kept.digest, "another digest");

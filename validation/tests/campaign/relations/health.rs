@@ -168,7 +168,7 @@ fn loses_nothing(trial: &Trial<'_>) -> Checked {
     // If most blocks miss the deadline, no time of publication is early enough.
     let is_explained = |name: &str| {
         name == "latest_publication_ms" && only_blobs_cost_votes(trial)
-            || name.starts_with("journey_") && views_outlast_journeys(trial)
+            || name.starts_with("journey_p") && views_outlast_journeys(trial)
     };
     let failed = summary
         .metrics

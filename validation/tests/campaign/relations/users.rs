@@ -3,7 +3,7 @@
 use super::health::{blobs_ns, has_blob_pool};
 use super::{Checked, Relation, Trial};
 use sim_core::observe::record::{BlockRecord, Fate, Group, TransactionRecord};
-use sim_core::scenario::plan::WorkloadPlan;
+use sim_core::scenario::plan::{TxKind, WorkloadPlan};
 use std::fs;
 
 const SWAP_GAS: u64 = 73_000;
@@ -114,10 +114,12 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
         |block: &BlockRecord| blobs_ns(trial, 0, block.slot).filter(|_| has_blob_pool(trial, 0)).unwrap_or(0);
     // A searcher's probe reserves the gas of four swaps, so a small block can lack the room for it.
     let has_probes = trial.case.has("l1 as a venue") && trial.case.has("searchers and providers");
-    let has_room = |block: &&BlockRecord| !has_probes || block.gas_used + 4 * SWAP_GAS <= block.gas_limit;
     let mut due = trial.due_transactions();
     due.retain(|tx| tx.group != Some(Group::Censored));
     for tx in &due {
+        let may_probe = has_probes
+            && chain.workload.users().is_some_and(|users| users.mix[tx.kind as usize].0 == TxKind::Swap);
+        let has_room = |block: &&BlockRecord| !may_probe || block.gas_used + 4 * SWAP_GAS <= block.gas_limit;
         let ready_ns = tx.submitted_ns + bundle_ns + ways * way_ns + bidding_ns;
         let first = blocks()
             .filter(sees_all)
