@@ -133,6 +133,12 @@ fn in_stages<E>(
     runs: &[Values],
     mut run: impl FnMut(&mut [Probe]) -> Result<(), E>,
 ) -> Result<Vec<Probe>, E> {
+    let mut base = base.clone();
+    if !depends_on_capacity(metric) {
+        // Larger blocks would use up the time that a probe gains.
+        base.edit(|model| model.chains.iter_mut().for_each(|chain| chain.frontier = None));
+    }
+    let base = &base;
     let caps = if depends_on_capacity(metric) { Lever::saturated(base, runs) } else { Vec::new() };
     let levers = [Lever::physical(base), caps].concat();
     let mut probes: Vec<Probe> = Vec::new();
@@ -309,9 +315,11 @@ fn largest_part(metric: &Metric, base: &ArmSummary) -> Option<Resource> {
 }
 
 /// Whether blocks spend more time in the consensus client than in execution. Both count as the resource "execution", and a wait
-/// for cores that are mostly idle is the client's.
+/// for cores that are mostly idle is the client's, unless blocks wait longer than that for earlier ones to be written.
 fn waits_for_import(plan: &Model, base: &ArmSummary) -> bool {
-    plan.chains.iter().any(|chain| chain.epochs().is_some())
+    let writing_ms = metrics::find("stage_writing_ms").and_then(|metric| metric.read(base).number());
+    let mut epochs = plan.chains.iter().filter_map(|chain| chain.epochs());
+    epochs.any(|epochs| writing_ms <= Some(epochs.attestations.import_ns as f64 / 1e6))
         && base.execution_utilisation < 0.25
         && mean_ns(base, &[Part::CpuWait]) > mean_ns(base, &[Part::Build, Part::Execution])
 }

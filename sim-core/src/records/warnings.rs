@@ -138,6 +138,7 @@ pub(crate) fn of_record(record: &RunRecord) -> Vec<RunWarning> {
     warnings.extend(
         rollup_limits::behind(record)
             .chain(rollup_limits::off_pace(record))
+            .chain(rollup_limits::fixed_costs(record, plan))
             .map(|message| RunWarning::new(Kind::SlowerThanPlanned, message)),
     );
     warnings

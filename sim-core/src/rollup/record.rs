@@ -131,6 +131,9 @@ pub struct FleetRecord {
     /// Until when its users sent transactions, ns; `None` in the results of earlier releases.
     #[serde(default)]
     pub demand_until_ns: Option<u64>,
+    /// The longest time between the confirmations of a rollup at the end, ns; `None` unless `sustain` has lengthened it.
+    #[serde(default)]
+    pub sustained_interval_ns: Option<u64>,
     /// What the holders of express lanes gained after gas, gwei; `None` without a holder, or without a price for gains.
     #[serde(default)]
     pub lane_gain_gwei: Option<u64>,

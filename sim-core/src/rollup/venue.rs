@@ -78,6 +78,14 @@ pub(crate) struct Quote {
 }
 
 impl Rollups {
+    /// The planned time between the confirmations of a rollup, ns.
+    pub fn interval_ns(&self, number: u32) -> u64 {
+        let rules = &self.core.config.plan.rules;
+        self.sequencing
+            .sequencer(self.core.place(number))
+            .map_or(rules.soft_ns, |sequencer| sequencer.interval_ns(rules))
+    }
+
     /// The quote of a rollup. One that `follows_block` has the prices of the next block, although that has not begun.
     pub fn quote(&self, number: u32, now_ns: u64, follows_block: bool) -> Quote {
         let (core, config, place) = (&self.core, &self.core.config, self.core.place(number));
@@ -85,7 +93,7 @@ impl Rollups {
         let mut quote = Quote {
             prices: config.first_prices(number),
             gas_limit: head.map_or(rules.gas_limit, |head| head.gas_limit),
-            idle_s: if rules.on_demand { 0.0 } else { rules.soft_ns as f64 / 2e9 },
+            idle_s: if rules.on_demand { 0.0 } else { self.interval_ns(number) as f64 / 2e9 },
             execution_s: core.behaviour(config.sequencer(number)).publication_delay_ns as f64 / 1e9,
             queue_s: config.start_of(number).map_or(0.0, |start| start.queue_s),
             queues_s: BTreeMap::new(),

@@ -10,6 +10,7 @@ mod cloudping;
 mod columns;
 mod distribution;
 mod edges;
+pub(super) mod frontier;
 mod graph;
 mod hardware;
 mod latencies;

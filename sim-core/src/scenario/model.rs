@@ -7,6 +7,7 @@
 //! `added`**; the conversion carries it.
 
 mod chain;
+pub(crate) mod frontier;
 pub(crate) mod venues;
 mod network;
 mod nodes;
@@ -20,6 +21,7 @@ pub use crate::rollup::model::FleetModel;
 pub use crate::rollup::venue::data_layer::DataLayerModel;
 pub use crate::rollup::venue::metering::Metering;
 pub use chain::ChainModel;
+pub use frontier::{FrontierModel, FrontierRule};
 pub use network::NetworkModel;
 pub use nodes::NodesModel;
 pub(crate) use released::carrier;

@@ -69,6 +69,7 @@ pub(super) fn audited(
     let mut around = chain::Surroundings {
         nodes: &mut nodes,
         latency: &network.latency,
+        bandwidth_ppm: network.bandwidth_scale_ppm,
         blocks: run.blocks,
         asks_for_finality,
     };
@@ -88,6 +89,9 @@ pub(super) fn audited(
     } else if spec.rollups.as_ref().is_some_and(|fleets| !fleets.is_empty()) {
         let is_idle = spec.economy.is_some() && main.workload == Some(WorkloadSpec::Empty);
         rollups::measured_fees(&context, &mut main.chain, is_idle);
+    }
+    if main.chain.frontier.is_some() && spec.rollups.as_ref().is_some_and(|fleets| !fleets.is_empty()) {
+        main.chain.blobs.get_or_insert_with(|| blobs::BlobsSpec::Named(blobs::SCHEDULE.to_owned()));
     }
     let mut chains = vec![chain::resolve(&first, "main".to_owned(), &main, &mut around)?];
     let count = spec.chains.as_ref().map_or(0, Vec::len);

@@ -42,6 +42,7 @@ pub(super) mod connections;
 pub(super) mod economy;
 pub(super) mod execution;
 pub(super) mod fees;
+mod frontier;
 pub(super) mod gossip;
 pub(super) mod interventions;
 pub(super) mod markets;

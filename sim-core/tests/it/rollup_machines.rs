@@ -119,6 +119,60 @@ fn the_gas_limit_follows_the_slowest_required_machine() {
     assert_near(&capped, "rollup_gas_limit_per_second", 1e6, 0.0);
 }
 
+/// A sequencer that may be busy for half of the time. Its client takes 10 ms per block at a speed of 1.
+fn with_fixed_cost(speed: f64, more: &str, rate: u32) -> (RunRecord, ArmSummary) {
+    let fleet = format!(
+        r#"sustain: 0.5, gas_limit: "100 Ggas", da_footprint: 0, fees: Eip1559(elasticity: 1), followers: 0,
+        execution: (profile: "reth-2026", speed: {speed}), {more}"#
+    );
+    run(&fleet, &[&format!(r#"rollups.0.demand.rate="{rate} tx/s""#), "run.blocks=3"])
+}
+
+#[test]
+fn a_fixed_cost_takes_its_part_of_the_capacity_at_any_load() {
+    let capacity = |more, rate| number(&with_fixed_cost(0.1, more, rate).1, "rollup_gas_limit_per_second");
+    // Of 500 ms in every second, one block leaves 400 ms, and two flashblocks leave 300 ms.
+    let whole = capacity("", 50);
+    for (found, expected) in
+        [(capacity("", 10), whole), (capacity(r#"flashblock: "500 ms""#, 100), 0.75 * whole)]
+    {
+        assert!((found / expected - 1.0).abs() < 0.1, "{found}, not {expected}");
+    }
+}
+
+#[test]
+fn the_confirmation_interval_follows_the_fixed_cost() {
+    // Four times the fixed cost is 400, 40 and 4 ms, and 400 ms do not divide a block.
+    for (speed, interval_ms) in [(0.1, Some(500)), (1.0, Some(40)), (10.0, None)] {
+        let (record, summary) = with_fixed_cost(speed, r#"flashblock: "10 ms""#, 20);
+        assert_eq!(record.rollups.fleets[0].sustained_interval_ns, interval_ms.map(|ms| ms * 1_000_000));
+        assert_eq!(summary.warnings.concat().contains("although its `flashblock` is"), interval_ms.is_some());
+        let waits_ns: Vec<u64> =
+            record.rollup_transactions().filter_map(|tx| Some(tx.executed_ns? - tx.received_ns?)).collect();
+        let mean_ms = waits_ns.iter().sum::<u64>() as f64 / waits_ns.len() as f64 / 1e6;
+        let expected_ms = interval_ms.unwrap_or(10) as f64 / 2.0 + 10.0 / speed;
+        assert!((mean_ms / expected_ms - 1.0).abs() < 0.08, "{mean_ms} ms, not {expected_ms}");
+    }
+}
+
+#[test]
+fn full_merged_flashblocks_give_half_of_the_allowed_time_to_transactions() {
+    let (record, summary) = with_fixed_cost(0.1, r#"flashblock: "10 ms""#, 500);
+    assert!(record.rollups.fleets[0].full_blocks > 50);
+    // Transactions get half of the allowed time, and the fixed cost takes 100 of 500 ms.
+    assert_near(&summary, "sequencer_utilisation", 0.25 + 0.2, 0.03);
+}
+
+#[test]
+fn a_fixed_cost_that_exceeds_the_allowed_time_is_named() {
+    for (speed, is_named) in [(0.015, true), (0.025, false)] {
+        assert_eq!(
+            with_fixed_cost(speed, "", 5).1.warnings.concat().contains("fixed cost of a block alone"),
+            is_named
+        );
+    }
+}
+
 #[test]
 fn interventions_reach_followers() {
     let fleet = r#"follower: (hardware: "laggy"), execution: (profile: "disk-2026")"#;

@@ -228,7 +228,8 @@ fn scenarios() -> Vec<String> {
 }
 
 /// Keys that no scenario can change, and why.
-const FIXED: [(&str, &str); 25] = [
+const FIXED: [(&str, &str); 26] = [
+    ("chain.frontier", "needs a file, and is written back in `frontier.rs`"),
     ("economy.bridges.kind.between", "is refused, because it stands beside `kind`"),
     ("chain.publication.measured", "needs a file"),
     ("chain.blob_pool.blobs", "needs a file"),

@@ -106,6 +106,7 @@ pub const DIMENSIONS: &[Dimension] = &[
     of("", &["l1 as a venue"]),
     of("", &["classes", "bridges of every kind", "searchers and providers", "ranged pools", "travellers"]),
     of("", &["capped burst", "wasm pools", "appeal", "metered fees"]),
+    of("chain.frontier", &["frontier", "merged flashblocks"]),
 ];
 
 /// The features of which one must hold the keys of this one. A case that has none of their dimension gets the first.
@@ -131,7 +132,7 @@ pub fn needs(feature: &str) -> &'static [&'static str] {
         | "travellers"
         | "ranged pools" => &["one economy", "equilibrium"],
         "appeal" => &["equilibrium"],
-        "faulty sequencers" => &["sequenced rollups"],
+        "faulty sequencers" | "merged flashblocks" => &["sequenced rollups"],
         "own contracts" => USERS,
         "congested" => &["users to leaders", "users by gossip", "opaque"],
         _ => &[],

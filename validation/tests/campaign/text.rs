@@ -4,6 +4,7 @@ use super::case::{Case, NODE_COUNTS, split_mix};
 use super::features::{BEHAVIOURS, CONSENSUS, DIMENSIONS, PRESETS, SECOND_CHAINS, dimension};
 use sim_core::Model;
 use sim_core::scenario::tree::{Node, Sources, Span};
+use sim_core::scenario::units::GasAmount;
 use sim_core::scenario::{Library, Template, merge, reader};
 use std::collections::BTreeMap;
 use std::fs;
@@ -18,6 +19,9 @@ const ATLANTIC_MS: u64 = 35;
 const FARTHEST_MS: u64 = 180;
 /// Users send this many transactions per slot to an idle chain, and ten times as many to a congested one.
 const IDLE_PER_SLOT: u64 = 4;
+
+/// What the frontier sustains without blobs.
+const FRONTIER_GAS: u64 = 400_000_000;
 
 const PUBLICATIONS: [&str; 3] = [r#"at: "100 ms""#, r#"margin: "450 ms""#, r#"measured: "times.csv""#];
 
@@ -51,6 +55,14 @@ pub fn write_tables(folder: &Path) {
     let rows = format!("us-east-1,{LATENCY_MS},{ATLANTIC_MS}\neu-central-1,{ATLANTIC_MS},{LATENCY_MS}\n");
     write("atlantic.csv", &format!(",us-east-1,eu-central-1\n{rows}"));
     write("times.csv", "percentile,ms\n0,0\n100,150\n");
+    let scales = [(0.001, 0.5), (1.0, 1.0), (1_000.0, 2.0)];
+    let rows = scales.iter().flat_map(|(speed, gas)| {
+        scales.map(|(bandwidth, blobs)| {
+            let gas = gas * FRONTIER_GAS as f64;
+            format!("{speed},{bandwidth},0,{gas}\n{speed},{bandwidth},{},{}\n", 64.0 * blobs, 0.9 * gas)
+        })
+    });
+    write("frontier.csv", &format!("speed,bandwidth,blobs,gas_limit\n{}", rows.collect::<String>()));
     // A counter whose gas also depends on the lengths of the block's number, its time and the chain's id.
     write(
         "state.json",
@@ -162,6 +174,7 @@ pub fn of(case: &Case) -> String {
     writer.workload();
     writer.second_chain();
     writer.rollups();
+    writer.limits_from_physics();
     writer.interventions();
     writer.tree.to_ron() + "\n"
 }
@@ -581,6 +594,27 @@ impl Writer<'_> {
         }
         // Over free bridges, actions do not follow funds, so no appeal holds the shares.
         self.set_if("appeal", "economy.bridges.0.flat", r#""100000 gwei""#);
+    }
+
+    fn limits_from_physics(&mut self) {
+        let case = self.case;
+        self.set_if("merged flashblocks", "rollups.0.flashblock", r#""10 ms""#);
+        self.set_if("merged flashblocks", "rollups.0.sustain", 0.5);
+        self.set_if("merged flashblocks", "rollups.0.execution.profile", r#""reth-trie-2026""#);
+        // The limits stay near those that the other features need.
+        let written = self
+            .tree
+            .find("chain.gas_limit")
+            .and_then(|node| GasAmount::parse(node.to_ron().trim_matches('"')).ok());
+        let gas_limit = written.map_or(case.preset().1.chains[0].gas_limit, |gas| gas.0);
+        let has_blobs = !case.feature_of("based rollups").is_empty();
+        let rule = if has_blobs { case.variant(&["Gas", "Blobs", "Proportional"]) } else { "Gas" };
+        let share = if rule == "Gas" { (gas_limit as f64 / FRONTIER_GAS as f64).min(1.0) } else { 0.4 };
+        self.set_if(
+            "frontier",
+            "chain.frontier",
+            format!(r#"(table: "frontier.csv", rule: {rule}, share: {share:.4})"#),
+        );
     }
 
     fn capped_burst(&mut self, demand: &str) {

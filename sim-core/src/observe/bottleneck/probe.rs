@@ -3,7 +3,7 @@
 use crate::observe::outcome::{Values, mean_of};
 use crate::observe::saturation::CONGESTED;
 use crate::scenario::limits::SCALE_PPM;
-use crate::scenario::model::{AsModel, Model};
+use crate::scenario::model::{AsModel, Model, frontier};
 use crate::scenario::plan::{BeaconPlan, FeesPlan, Plan, PublicationTime, WorkloadPlan};
 
 /// Something of which a probe run has more.
@@ -96,6 +96,11 @@ impl Lever {
         ];
         let fleets = (0..plan.rollups.len()).filter(|_| lacks_gas);
         let caps = caps.into_iter().filter_map(|(lever, is_saturated)| is_saturated.then_some(lever));
+        let caps = caps.filter(|lever| match lever {
+            Self::GasLimit => !chain.frontier_sets_gas(),
+            Self::Blobs => !chain.frontier_sets_blobs(),
+            _ => true,
+        });
         let is_limited = |fleet: &usize| plan.rollups[*fleet].limits().size_bytes > 0;
         let sized = (0..plan.rollups.len())
             .filter(is_limited)
@@ -225,6 +230,9 @@ impl Lever {
             Self::RollupSizeLimit(fleet) => {
                 plan.rollups[fleet].block_size_bytes = Some(plan.rollups[fleet].limits().size_bytes * factor);
             }
+        }
+        if matches!(self, Self::Bandwidth | Self::Execution) {
+            frontier::follow(plan);
         }
     }
 }

@@ -142,6 +142,7 @@ columns! {
         field lane_gain_gwei as "express_lane_gain_gwei",
             "gwei", "what the winners of Timeboost's auction gained after gas, which is the most that they would bid; null: no bidder, or no `worth_eth`", or None;
         field demand_until_ns, "ns", "until when its users sent transactions; null: a result of an earlier release", or None;
+        field sustained_interval_ns, "ns", "longest time between the confirmations of a rollup at the end; null: `sustain` has not lengthened it", or None;
     }
 
     fn read_fleet(run) {

@@ -99,6 +99,27 @@ pub(super) fn off_pace(record: &RunRecord) -> Option<String> {
     })
 }
 
+/// One message for each fleet whose machines do not sustain the fixed cost of its blocks or flashblocks.
+pub(super) fn fixed_costs(record: &RunRecord, model: &Model) -> impl Iterator<Item = String> {
+    record.rollups.fleets.iter().zip(&model.rollups).filter_map(|(fleet, plan)| {
+        let allowed_ns = fleet.sustained_interval_ns.unwrap_or(plan.rules.soft_ns) * plan.options.sustain_ppm? / 1_000_000;
+        let hosted = u64::from(plan.count.div_ceil(plan.sequencers.max(1)));
+        let fixed_ns = fleet.sequencer_stages.map(|stages| stages.fixed_ns * hosted).max(fleet.follower_stages.map(|stages| stages.fixed_ns));
+        if let Some(fixed_ns) = fixed_ns.filter(|ns| *ns >= allowed_ns) {
+            let (name, [fixed, allowed]) = (&fleet.name, [fixed_ns, allowed_ns].map(duration));
+            return Some(format!(
+                "On `{name}`, the fixed cost of a block alone takes {fixed}, and `sustain` allows {allowed}, so blocks hold almost nothing."
+            ));
+        }
+        Some(format!(
+            "`{}` confirms every {}, although its `flashblock` is {}: `sustain` allows the fixed cost of a block no more often.",
+            fleet.name,
+            duration(fleet.sustained_interval_ns?),
+            duration(plan.rules.soft_ns)
+        ))
+    })
+}
+
 /// One message for each fleet whose sequencers censored.
 pub(super) fn censored(record: &RunRecord) -> impl Iterator<Item = String> {
     record.rollups.fleets.iter().filter(|fleet| fleet.censored > 0).map(|fleet| {

@@ -137,7 +137,7 @@ pub(super) fn gas_wei(terms: &Terms, state: &State, at: usize, keys: &[Address])
 fn offers(seen: &Observed, state: &State) -> Vec<Offer> {
     let (terms, prices) = (&seen.terms, l1_prices(&seen.terms, state));
     let offer = |at: usize| {
-        let (plan, load, soft_s) = (&terms.venues[at].plan, &state.venues[at], terms.venues[at].soft_s());
+        let (plan, load, soft_s) = (&terms.venues[at].plan, &state.venues[at], seen.venues[at].interval_s);
         // A block on demand begins at once if the last one is long enough ago.
         let waits = if plan.rules.on_demand { -math::exp_m1(-load.txs_per_s * soft_s) } else { 1.0 };
         let busy = (load.gas_per_s * seen.venues[at].execution_s_per_gas).min(1.0);

@@ -21,6 +21,8 @@ pub(crate) struct Conditions {
     pub transactions: f64,
     /// The mean gas limit, which `sustain` lowers.
     pub gas_limit: f64,
+    /// The time between confirmations, which `sustain` lengthens.
+    pub interval_s: f64,
     /// The gas that its fee market metered, over what users expected to use. It includes the gas of arbitrageurs.
     pub gas_ratio: f64,
     /// Per unit of metered gas: the sequencer's execution time, and the size of the signed transactions.
@@ -54,6 +56,7 @@ impl Observed {
                 queue_s: new.queue_s,
                 transactions: load.transactions,
                 gas_limit: mix(old.gas_limit, load.gas_limit),
+                interval_s: load.interval_s,
                 gas_ratio: mix(old.gas_ratio, load.gas_ratio),
                 execution_s_per_gas: mix(old.execution_s_per_gas, load.execution_s_per_gas),
                 bytes_per_gas: mix(old.bytes_per_gas, load.bytes_per_gas),

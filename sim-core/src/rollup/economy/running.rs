@@ -256,6 +256,7 @@ impl RunningEconomy {
                 queue_s: self.mean_quoted(at, |sums| sums.queue_s, 0.0),
                 transactions: totals.transactions.into(),
                 gas_limit: self.mean_quoted(at, |sums| sums.gas_limit, venue.plan.rules.gas_limit as f64),
+                interval_s: rollups(at).interval_ns(venue.rollup) as f64 / 1e9,
                 gas_ratio: (gas + prior) / (expected[at][0] + prior),
                 execution_s_per_gas: ratio(totals.execution_ns as f64 / 1e9, gas, 0.0),
                 bytes_per_gas: ratio(totals.raw_bytes as f64, gas, 0.0),

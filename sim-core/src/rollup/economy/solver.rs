@@ -433,8 +433,10 @@ impl<'a> Solver<'a> {
         let variance_per_s = 2.0 * math::pow(market.price.volatility_ppb as f64 / 1e9, 2.0);
         let has_arbitrage = terms.common().demand.trade.is_some_and(|trade| trade.arbitrageurs > 0);
         let loss = |at: usize| {
-            let interval_s =
-                arbitrage_interval_s(terms.venues[at].soft_s(), self.seen.venues[at].arbitrage_round_trip_s);
+            let interval_s = arbitrage_interval_s(
+                self.seen.venues[at].interval_s,
+                self.seen.venues[at].arbitrage_round_trip_s,
+            );
             let depth = terms.venues[at].plan.demand.trade.map_or(1.0, |trade| concentration(trade.pools));
             if has_arbitrage {
                 depth * arbitrage_loss_at(terms.menu.pool_fee, variance_per_s, interval_s)

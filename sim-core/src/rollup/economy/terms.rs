@@ -64,10 +64,6 @@ impl Venue {
         self.plan.rules.base_fee_min_wei as f64
     }
 
-    pub fn soft_s(&self) -> f64 {
-        self.plan.rules.soft_ns as f64 / 1e9
-    }
-
     /// As the scenario gives it.
     pub fn appeal(&self) -> f64 {
         self.plan.venue.and_then(|venue| venue.appeal_ppm).map_or(1.0, |ppm| ppm as f64 / 1e6)

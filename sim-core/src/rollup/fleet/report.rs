@@ -225,6 +225,7 @@ impl Fleet {
     fn totals(&self, core: &Core, slots: &SortedMap<u32, (u32, u128)>, end_ns: u64) -> FleetRecord {
         let [bundles, bundles_included, bundles_refused] =
             self.site.rollups.sequencing.shared().map_or([0; 3], |s| s.counts(core));
+        let intervals_ns = core.active.iter().map(|rollup| self.site.rollups.interval_ns(rollup.number));
         let mut record = FleetRecord {
             name: self.model().name.clone(),
             chain: self.chain,
@@ -238,6 +239,7 @@ impl Fleet {
             underpriced: core.underpriced,
             censored: core.censored,
             demand_until_ns: Some(core.last_ns.min(end_ns)),
+            sustained_interval_ns: intervals_ns.max().filter(|ns| *ns > self.model().rules.soft_ns),
             lane_gain_gwei: self.site.markets.lane_gain_gwei(core),
             sent_again: self.site.rollups.sequencing.resent(),
             bundles,

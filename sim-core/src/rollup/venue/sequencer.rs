@@ -35,7 +35,7 @@ use crate::execution::virtual_cores::{bounds, stretch};
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw};
 use crate::kernel::sorted::SortedSet;
-use crate::rollup::params::{OrderPlan, SequencingPlan};
+use crate::rollup::params::{OrderPlan, RulesPlan, SequencingPlan};
 use crate::rollup::record::{AFTER_A_DROPPED_ONE, Fate, INVALID, Party, WAITED_TOO_LONG};
 use parallel_evm::Address;
 use std::collections::BTreeMap;
@@ -157,10 +157,15 @@ impl Sequencer {
         self.prices_after(config, rollup, blocks, idle_ns)
     }
 
+    /// The planned time between its confirmations, which `sustain` can lengthen, ns.
+    pub fn interval_ns(&self, rules: &RulesPlan) -> u64 {
+        self.pace.interval_ns.max(rules.soft_ns)
+    }
+
     /// The expected time until the next block begins, that of its execution, and the time that the backlog adds, ns.
     pub fn waits_ns(&self, config: &Config, rollup: &Rollup, now_ns: u64) -> [u64; 3] {
         let (rules, (execution_ns, transactions)) = (&config.plan.rules, self.last_sealed);
-        let period_ns = execution_ns.max(rules.soft_ns);
+        let period_ns = execution_ns.max(self.interval_ns(rules));
         let is_idle = rules.on_demand && now_ns > self.last_start_ns + rules.block_ns;
         let start_ns = if is_idle { 0 } else { period_ns / 2 }.max(self.unfinished_ns(now_ns));
         let backlog = if self.had_room { 0 } else { self.left_behind(rollup.base_fee_wei).count() as u64 };
@@ -192,8 +197,13 @@ fn phase_ns(config: &Config, rollup: u32) -> u64 {
 
 /// The first tick of a rollup's clock after `now_ns`, ns.
 pub(crate) fn next_tick_ns(config: &Config, rollup: u32, now_ns: u64) -> u64 {
-    let (phase_ns, soft_ns) = (phase_ns(config, rollup), config.plan.rules.soft_ns);
-    phase_ns + ((now_ns + soft_ns - phase_ns) / soft_ns) * soft_ns
+    next_confirmation_ns(config, rollup, now_ns, config.plan.rules.soft_ns)
+}
+
+/// The same where only the last tick of each interval counts, so that the last part of a block has all of its gas.
+fn next_confirmation_ns(config: &Config, rollup: u32, now_ns: u64, interval_ns: u64) -> u64 {
+    let first_ns = phase_ns(config, rollup) + interval_ns - config.plan.rules.soft_ns;
+    first_ns + ((now_ns + interval_ns - first_ns) / interval_ns) * interval_ns
 }
 
 /// What the next block of a rollup is executed on.
@@ -329,7 +339,12 @@ impl Sequencers {
         let at_ns = if rules.on_demand {
             cx.now_ns.max(sequencer.last_start_ns + if sequencer.height > 0 { rules.block_ns } else { 0 })
         } else {
-            next_tick_ns(cx.config(), cx.core.active[place].number, cx.now_ns)
+            next_confirmation_ns(
+                cx.config(),
+                cx.core.active[place].number,
+                cx.now_ns,
+                sequencer.interval_ns(rules),
+            )
         };
         sequencer.timer_pending = true;
         cx.timer(at_ns - cx.now_ns, cx.core.sequencer(place), FleetTimer::Sequence, place as u32);
@@ -543,8 +558,8 @@ impl Sequencers {
             rollup.totals.transactions += 1;
         }
         let number = cx.core.active[place].number;
-        if cx.config().plan.options.sustain_ppm.is_some() {
-            sequencer.pace.note(cx, number, used.metered_gas(), &block);
+        if let Some(share_ppm) = cx.config().plan.options.sustain_ppm {
+            sequencer.pace.note(cx, (number, share_ppm), used.metered_gas(), &block);
         }
         cx.witness(cx.core.sequencer(place), number, gas_used);
         Some(block)

@@ -1,26 +1,37 @@
-//! A gas limit that follows what the slowest required machine sustains.
+//! A gas limit and a confirmation interval that follow what the slowest required machine sustains.
 //!
 //! **Captures.** The operator knows the hardware that it requires. From its recent blocks it estimates the time per gas on the
 //! slowest of them: the CPUs and disks of the sequencer and the followers, the sequencer's uplink, and the followers' links. A machine
-//! that executes several rollups gives each an equal part of its time. **Leaves out.** Latency, connection windows, and other
-//! traffic on the links. **Parameters** the share of the block time that a full block may take. **Checked against** the closed
-//! forms in `tests/it/rollup_machines.rs`.
+//! that executes several rollups gives each an equal part of its time. Every flashblock also costs a CPU its client's fixed time.
+//! A sequencer of its own merges flashblocks until that takes at most half of the allowed time, which maximises the product of
+//! capacity and confirmations per second. **Leaves out.** Latency, connection windows, and other traffic on the links.
+//! **Parameters** the share of the block time that a full block may take. **Checked against** the closed forms in
+//! `tests/it/rollup_machines.rs`.
 
 use super::context::Context;
 use super::core::{Feed, SealedBlock};
 use super::followers::{children, receivers};
 use crate::execution::stages::Stages;
+use crate::rollup::params::{RulesPlan, SequencingPlan};
 
 /// The time that recent blocks took the slowest machine, and their gas. Each block halves the weight of those before it.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Pace {
     slowest_ns: u64,
     gas: u64,
+    /// The time between confirmations; 0 before the first block.
+    pub interval_ns: u64,
 }
 
-impl Pace {
-    /// Adds a block of a rollup.
-    pub fn note(&mut self, cx: &mut Context<'_>, rollup: u32, gas: u64, block: &SealedBlock) {
+/// What a block takes of the machines that must keep up with it.
+struct Work {
+    /// By CPU: the block's stages, and the number of rollups that share it.
+    cpus: Vec<(Stages, u64)>,
+    slowest_link_ns: u64,
+}
+
+impl Work {
+    fn of(cx: &mut Context<'_>, rollup: u32, block: &SealedBlock) -> Self {
         let Feed { bytes, ref stages } = block.feed;
         let (config, plan) = (cx.config(), &cx.config().plan);
         let (sequencer, nodes) = (config.sequencer(rollup), receivers(config, rollup));
@@ -28,19 +39,64 @@ impl Pace {
         let verified = config.verifiers(rollup).len() as u64 + 1;
         let hosted = u64::from(plan.count).div_ceil(config.hosts.len() as u64);
         let followed = (u64::from(plan.count) * u64::from(plan.followers))
-            .div_ceil(config.followers.len().max(1) as u64);
-        let backlog = cx.core.pricing.backlog();
-        let pace_ns = |own: Stages| own.pace_ns(backlog);
-        let mut slowest_ns = pace_ns(cx.stages_at(sequencer, &block.stages)) * hosted.max(verified);
-        slowest_ns = slowest_ns
-            .max(cx.link_ns(sequencer, bytes)[0] * children(fanout, None, count).len() as u64 * hosted);
+            .div_ceil(config.followers.len().max(1) as u64)
+            .max(verified);
+        let mut cpus = vec![(cx.stages_at(sequencer, &block.stages), hosted.max(verified))];
+        let mut slowest_link_ns =
+            cx.link_ns(sequencer, bytes)[0] * children(fanout, None, count).len() as u64 * hosted;
         for (at, node) in nodes.into_iter().enumerate() {
             let [up_ns, down_ns] = cx.link_ns(node, bytes);
             let forwarding_ns = up_ns * children(fanout, Some(at), count).len() as u64;
-            let alone_ns = pace_ns(cx.stages_at(node, stages)).max(down_ns).max(forwarding_ns);
-            slowest_ns = slowest_ns.max(alone_ns * followed.max(verified));
+            slowest_link_ns = slowest_link_ns.max(down_ns.max(forwarding_ns) * followed);
+            cpus.push((cx.stages_at(node, stages), followed));
         }
-        *self = Self { slowest_ns: self.slowest_ns / 2 + slowest_ns, gas: self.gas / 2 + gas };
+        Self { cpus, slowest_link_ns }
+    }
+}
+
+/// The shortest run of flashblocks that divides a block and lasts at least so long, ns.
+fn merged_ns(rules: &RulesPlan, least_ns: u64) -> u64 {
+    let parts = (rules.block_ns / rules.soft_ns).max(1);
+    (least_ns.div_ceil(rules.soft_ns)..parts).find(|run| parts.is_multiple_of(*run)).unwrap_or(parts)
+        * rules.soft_ns
+}
+
+impl Pace {
+    /// Adds a block of a rollup, whose machines may be busy for a share of the time.
+    pub fn note(
+        &mut self,
+        cx: &mut Context<'_>,
+        (rollup, share_ppm): (u32, u64),
+        gas: u64,
+        block: &SealedBlock,
+    ) {
+        let (work, backlog) = (Work::of(cx, rollup, block), cx.core.pricing.backlog());
+        let fixed_ns = work.cpus.iter().map(|(stages, rollups)| stages.fixed_ns * rollups).max().unwrap_or(0);
+        let rules = &cx.config().plan.rules;
+        let longest_ns = if matches!(rules.sequencing, SequencingPlan::Shared { .. }) {
+            rules.soft_ns
+        } else {
+            rules.block_ns
+        };
+        let least_ns =
+            (fixed_ns.saturating_mul(2_000_000) / share_ppm.max(1)).min(longest_ns).max(rules.soft_ns);
+        // The time that rounding the interval saves stays unused. Otherwise a faster machine could have less capacity.
+        let (interval_ns, allowed_ns) =
+            (merged_ns(rules, least_ns), least_ns as f64 * share_ppm as f64 / 1e6);
+        let cpu_ns = |&(stages, rollups): &(Stages, u64)| {
+            // The block bears the fixed cost only by its part of a full one, so that the limit does not depend on the load.
+            let left = (1.0 - (stages.fixed_ns * rollups) as f64 / allowed_ns).max(1e-3);
+            let variable = Stages { fixed_ns: 0, ..stages };
+            let in_series_ns =
+                if backlog == Some(1) { variable.pace_ns(backlog) } else { variable.total_ns() };
+            ((in_series_ns as f64 / left) as u64).max(variable.pace_ns(backlog)).saturating_mul(rollups)
+        };
+        let slowest_ns = work.cpus.iter().map(cpu_ns).fold(work.slowest_link_ns, u64::max);
+        *self = Self {
+            slowest_ns: slowest_ns.saturating_add(self.slowest_ns / 2),
+            gas: self.gas / 2 + gas,
+            interval_ns,
+        };
     }
 
     /// The gas that takes the slowest machine this share of a block time; `None` before the first block.

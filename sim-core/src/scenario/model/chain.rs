@@ -1,5 +1,6 @@
 //! A chain as the simulation reads it.
 
+use super::FrontierModel;
 use crate::chain::limits::LimitKind;
 use crate::consensus::beacon::Layout;
 use crate::kernel::extensible::extensible;
@@ -45,6 +46,8 @@ extensible! {
             pub building: BuildingPlan,
             /// Its state, the disk that holds it, and its rule for conflicts.
             pub state: StateModel,
+            /// The frontier from which `gas_limit` and `blobs` were taken. A run does not read it; probes take other limits from it.
+            pub frontier: Option<FrontierModel>,
         }
     }
 }

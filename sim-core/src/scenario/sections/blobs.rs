@@ -69,7 +69,7 @@ text_or! { BlobsSpec, "the name of a fork, or (target: .., max: ..)",
 }
 
 /// Where rollups are and no schedule is named.
-pub(super) const SCHEDULE: &str = "bpo2";
+pub(in crate::scenario) const SCHEDULE: &str = "bpo2";
 
 pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
@@ -184,7 +184,14 @@ pub(super) fn warnings(context: &Context<'_>, Subject { chain, fleets, .. }: Sub
     let has_others = plan.others > 0 || pool.is_some_and(|pool| pool.blobs.is_some());
     let has_batches = fleets.iter().any(FleetModel::posts_blobs);
     if !has_others && !has_batches {
-        for key in ["chain.blobs", "chain.data_columns", "chain.blob_pool"] {
+        if chain.frontier_sets_gas() {
+            if_minor(context, "chain.blobs", "nobody sends blobs, but `chain.frontier` leaves time for them");
+        }
+        for key in (!chain.frontier_sets_gas())
+            .then_some("chain.blobs")
+            .into_iter()
+            .chain(["chain.data_columns", "chain.blob_pool"])
+        {
             if_unreached(
                 context,
                 key,

@@ -7,8 +7,9 @@ use super::blobs::BlobsSpec;
 use super::building::BidsSpec;
 use super::execution::{ExecutionSpec, Executor};
 use super::fees::FeeMarketSpec;
+use super::frontier::FrontierSpec;
 use super::workload::WorkloadSpec;
-use super::{beacon, blobs, building, execution, fees, voting, workload};
+use super::{beacon, blobs, building, execution, fees, frontier, voting, workload};
 use crate::chain::fee_market::Eip1559;
 use crate::execution::profile::follows_trie;
 use crate::scenario::consensus::ConsensusSpec;
@@ -89,6 +90,9 @@ pub struct ChainRulesSpec {
     pub bids: Option<BidsSpec>,
     /// Every validator disseminates its users' transactions in batches, and blocks order references to them. Default: none.
     pub batches: Option<BatchOrder>,
+    /// Scales `gas_limit` and `blobs` to what validators sustain at this `execution.speed` and `network.bandwidth`, as in
+    /// `(table: "limits.csv")`. Default: none.
+    pub frontier: Option<FrontierSpec>,
 }
 
 /// What the rest of a scenario tells a chain.
@@ -96,6 +100,8 @@ pub(in crate::scenario) struct Surroundings<'a> {
     /// The hardware classes of the chain's relays, builders and provers are added to them.
     pub nodes: &'a mut NodesModel,
     pub latency: &'a LatencyTable,
+    /// `network.bandwidth`.
+    pub bandwidth_ppm: u64,
     /// `run.blocks`.
     pub blocks: u32,
     /// Whether `answer` is a metric of finality.
@@ -126,14 +132,18 @@ pub(in crate::scenario) fn resolve(
 ) -> Result<ChainModel, ScenarioError> {
     let (rules, nodes) = (&spec.chain, &*around.nodes);
     let gas_limit = context.given("chain.gas_limit", rules.gas_limit)?;
+    let mut gas_limit = context.between("chain.gas_limit", gas_limit.0, limits::GAS_LIMIT, GasAmount)?;
     let base_fee = context.given("chain.base_fee", rules.base_fee)?;
     let consensus = consensus::resolve(context, rules, spec.consensus.as_ref(), nodes)?;
     let base_fee_wei = context.between("chain.base_fee", base_fee.0, (0, limits::PRICE_MAX_WEI), Price)?;
     let fee_market = fees::market(context, rules.fee_market.as_ref(), base_fee_wei)?;
-    let blobs = blobs::resolve(context, rules.blobs.as_ref(), base_fee_wei)?;
+    let mut blobs = blobs::resolve(context, rules.blobs.as_ref(), base_fee_wei)?;
+    let position = [context.given("execution.speed", spec.execution.speed)?.0, around.bandwidth_ppm];
+    let moved = |spec| frontier::resolve(context, spec, position, (&mut gas_limit, blobs.as_mut()));
+    let frontier = rules.frontier.as_ref().filter(|_| consensus.executes()).map(moved).transpose()?;
     let block_limits = block_limits(context, rules)?;
     let (workload, application) =
-        workload::resolve(context, spec.workload.as_ref(), (gas_limit.0, block_limits, base_fee_wei))?;
+        workload::resolve(context, spec.workload.as_ref(), (gas_limit, block_limits, base_fee_wei))?;
     if blobs.is_some() && !matches!(fee_market, FeeMarketPlan::Eip1559(Eip1559 { elasticity: 2, .. })) {
         let problem = "a chain with blobs prices gas as Ethereum does, by EIP-1559 with elasticity 2";
         return Err(context.error("chain.fee_market", problem));
@@ -150,7 +160,8 @@ pub(in crate::scenario) fn resolve(
         building: BuildingPlan::default(),
         name,
         consensus,
-        gas_limit: context.between("chain.gas_limit", gas_limit.0, limits::GAS_LIMIT, GasAmount)?,
+        gas_limit,
+        frontier,
         initial_base_fee_wei: base_fee_wei,
         fee_market,
         limits: block_limits,
@@ -202,12 +213,13 @@ pub(in crate::scenario) fn written(group: Group, plan: &ChainModel, whole: &Mode
     if derives(plan) || is_l1 && (whole.rollups.iter().any(is_own) || whole.chains.iter().any(derives)) {
         merge::take(&mut execution, "cached");
     }
+    let given = plan.before_frontier(whole.network.bandwidth_scale_ppm);
+    // A further chain would inherit the first one's.
+    let unset = (!is_l1 && whole.chains[0].frontier.is_some()).then(|| choice("None"));
+    let frontier = given.as_ref().and(plan.frontier.as_ref()).map(frontier::written).or(unset);
+    let rules = written_rules(given.as_ref().unwrap_or(plan)).maybe("frontier", frontier);
     group
-        .with(
-            "chain",
-            beacon::written(building::written(written_rules(plan), whole, &plan.building), plan, whole)
-                .node(),
-        )
+        .with("chain", beacon::written(building::written(rules, whole, &plan.building), plan, whole).node())
         .with("consensus", consensus::written(plan))
         .with("execution", execution)
         .with(
@@ -255,6 +267,7 @@ pub(in crate::scenario) fn described(chain: &ChainModel) -> String {
     let fork = limits.fork.name();
     let counted = limits.gas_counted.pick("", " of gas limits");
     format!("{protocol}; {limit}{counted} under {fork}, {size}{count}, base fee from {base_fee}")
+        + &frontier::described(chain).unwrap_or_default()
 }
 
 /// Adds the warnings about the keys of one chain, including those that it inherits.
@@ -268,7 +281,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, subject: Subject<'_>)
             why,
         );
         idle(&["chain.gas_limit", "chain.gas_counted", "chain.size_limit", "chain.transaction_limit"], why);
-        idle(&["execution.pipeline"], why);
+        idle(&["execution.pipeline", "chain.frontier"], why);
         idle(&execution::COST_KEYS, why);
         if chain.blobs.is_some() {
             if_unreached(context, "chain.blobs", "with Broadcast no blobs or columns are sent");
@@ -282,6 +295,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, subject: Subject<'_>)
         return;
     }
     consensus::warnings(context, &chain.consensus);
+    frontier::warnings(context, chain);
     if matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_)) {
         if_minor(
             context,
@@ -308,7 +322,9 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, subject: Subject<'_>)
         let why = "opaque transactions are not executed, and pay no fees";
         idle(&["chain.gas_counted", "chain.fee_market", "chain.fork"], why);
         execution::without_transactions(context, subject, why);
-        for key in ["chain.gas_limit", "chain.base_fee"] {
+        for key in
+            (!chain.frontier_sets_blobs()).then_some("chain.gas_limit").into_iter().chain(["chain.base_fee"])
+        {
             if_minor(context, key, &format!("{why}, so only a number in the blocks' headers changes"));
         }
         if_minor(context, "execution.pipeline.blocks", "opaque transactions take no time to execute");
@@ -324,16 +340,17 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, subject: Subject<'_>)
             &["chain.gas_counted", "chain.size_limit", "chain.transaction_limit", "chain.slices"],
             "blocks are empty",
         );
-        if context.written("chain.gas_limit") {
+        if context.written("chain.gas_limit") && !chain.frontier_sets_blobs() {
             context.warn("chain.gas_limit", "blocks are empty, so only a number in their headers changes");
         }
     } else if chain.workload == WorkloadPlan::Empty {
-        for key in ["chain.gas_counted", "chain.slices"] {
+        for key in ["chain.gas_counted", "chain.slices", "execution.pipeline.blocks"] {
             if_minor(context, key, "blocks hold only the rollups' batches");
         }
     } else if matches!(chain.workload, WorkloadPlan::Blocks(_)) {
         let why = "recorded blocks bring their own gas limit and base fee";
         match subject.fleets.is_empty() {
+            _ if chain.frontier_sets_blobs() => {}
             true => idle(&["chain.gas_limit"], why),
             false => {
                 if_minor(context, "chain.gas_limit", &format!("limits only the rollups' batches: {why}"))

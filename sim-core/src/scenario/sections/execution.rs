@@ -303,6 +303,7 @@ pub(super) fn without_transactions(context: &Context<'_>, subject: Subject<'_>, 
     let (plan, executor) = (subject.plan, Executor::of_chain(subject));
     let is_costly = plan.chains.iter().any(|chain| has_fixed_cost(&chain.execution.profile));
     let is_needed = |key: &str| match key {
+        "execution.speed" if subject.chain.frontier.is_some() => true,
         "execution.speed" | "execution.cores" => executor.has(has_fixed_cost),
         "execution.profile" => is_costly && executor.clients.is_empty(),
         _ => false,

@@ -116,7 +116,8 @@ pub struct FleetSpec {
     /// nobody offers one. Allowed: 0 to 1 eth. Default: `base_fee`.
     pub tip: Option<Price>,
     /// Lowers the gas limit until a full block takes the slowest of the sequencer, the followers and their links this share
-    /// of the block time. `gas_limit` stays the maximum. Allowed: 0.01 to 1. Default: a fixed gas limit.
+    /// of the block time. `gas_limit` stays the maximum. Flashblocks are merged if their fixed costs would take more than half of
+    /// that time. Allowed: 0.01 to 1. Default: a fixed gas limit.
     pub sustain: Option<Real>,
     /// The transaction ordering policy. Default: the preset's.
     pub order: Option<OrderSpec>,

@@ -197,7 +197,14 @@ fn files(plan: &Model) -> impl Iterator<Item = &str> {
         let artifacts = own.contracts.iter().filter_map(|contract| contract.artifact.as_ref());
         artifacts.chain(&own.state_file).chain(own.broadcasts().map(|broadcast| &broadcast.file))
     });
-    [&plan.network.latency.name].into_iter().chain(graph).chain(nodes).chain(contracts).map(String::as_str)
+    let frontiers = plan.chains.iter().filter_map(|chain| Some(&chain.frontier.as_ref()?.table));
+    [&plan.network.latency.name]
+        .into_iter()
+        .chain(frontiers)
+        .chain(graph)
+        .chain(nodes)
+        .chain(contracts)
+        .map(String::as_str)
 }
 
 /// The absolute path of a file that a scenario in `folder` names: the saved scenario lies elsewhere.

@@ -11,6 +11,7 @@ use crate::scenario::error::Place;
 use crate::scenario::explain::{self, NumberKind};
 use crate::scenario::limits::{FLEETS_MAX, SEQUENCERS_MAX};
 use crate::scenario::metrics::Statistic;
+use crate::scenario::model::{Model, frontier};
 use crate::scenario::overrides::{Arm, Override};
 use crate::scenario::plan::{Plan, SequencingPlan};
 use crate::scenario::tree::{Node, SourceKind, Sources, Span, Value};
@@ -613,6 +614,11 @@ impl Question {
             && fleet.rules.sequencing == SequencingPlan::Own
         {
             fleet.sequencers = fleet.count.min(plan.nodes.count).min(SEQUENCERS_MAX as u32);
+        }
+        if frontier::replaced_keys(&Model::from(&plan)).any(|key| key == self.path) {
+            let problem =
+                "`chain.frontier` moves it; search `chain.frontier.share`, or set `chain.frontier=None`";
+            return Err(ScenarioError::new(Place::whole(self.path.clone()), "", problem.to_owned()));
         }
         let idle = |w: &&Warning| w.path == self.path && REFUSALS.contains(&w.kind());
         if let Some(idle) = warnings.iter().find(idle) {

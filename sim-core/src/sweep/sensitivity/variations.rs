@@ -4,7 +4,7 @@ use crate::execution::params::Algorithm;
 use crate::execution::params::ExecutionPlan;
 use crate::gossip::params::GossipPlan;
 use crate::scenario::Template;
-use crate::scenario::model::Model;
+use crate::scenario::model::{Model, frontier};
 use crate::scenario::plan::{Plan, Stack};
 
 /// Why something is varied.
@@ -36,9 +36,13 @@ type Change = fn(&mut Plan) -> Option<String>;
 
 /// The first four are the physical ones; they are tried in pairs as well.
 pub const LEVERS: [(&str, Change); 8] = [
-    ("execution", |plan| speed(plan, 11, 10).then(|| "execution speed +10 %".to_owned())),
+    ("execution", |plan| {
+        speed(plan, 11, 10).then(|| plan.edit(frontier::follow))?;
+        Some("execution speed +10 %".to_owned())
+    }),
     ("bandwidth", |plan| {
         plan.network.bandwidth_scale_ppm = plan.network.bandwidth_scale_ppm * 11 / 10;
+        plan.edit(frontier::follow);
         Some("bandwidth +10 %".to_owned())
     }),
     ("latency", |plan| {

@@ -66,8 +66,10 @@ pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
         };
         let share = ratio(blocks(run, index).filter(full).count() as u64, blocks(run, index).count() as u64);
         let is_timed = blocks(run, index).any(|(block, _)| block.gas_limit < chain.gas_limit);
-        let (name, value) = match run.record.plan.model().chains[index].building.build_time_ns {
+        let model = &run.record.plan.model().chains[index];
+        let (name, value) = match model.building.build_time_ns {
             Some(ns) if is_timed => ("chain.build_time", Duration(ns).to_string()),
+            _ if model.frontier_sets_gas() => ("chain.frontier", GasAmount(chain.gas_limit).to_string()),
             _ => ("chain.gas_limit", GasAmount(chain.gas_limit).to_string()),
         };
         (share >= MOST).then(|| Limit {

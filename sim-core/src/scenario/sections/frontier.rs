@@ -1,0 +1,129 @@
+//! `chain.frontier`: the keys, and how they are resolved, written back, described and warned about.
+
+use crate::scenario::error::ScenarioError;
+use crate::scenario::library::frontier::read;
+use crate::scenario::model::frontier::{self, AXES, Capacity, Position};
+use crate::scenario::model::{ChainModel, FrontierModel, FrontierRule};
+use crate::scenario::plan::{BlobPlan, WorkloadPlan};
+use crate::scenario::resolve::Context;
+use crate::scenario::tree::Node;
+use crate::scenario::units::{Factor, GasAmount, Share};
+use crate::scenario::warnings::if_minor;
+use crate::scenario::written::group::{Group, choice, quantity, text};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+const TABLE: &str = "chain.frontier.table";
+const RULE: &str = "chain.frontier.rule";
+
+/// The gas limits and blobs that validators sustain.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct FrontierSpec {
+    /// The `limits.csv` of `lightcone find chain.gas_limit`, or a table with the columns speed, bandwidth, blobs and gas_limit.
+    pub table: Option<String>,
+    /// Which limits move to the frontier. Default: Proportional.
+    pub rule: Option<FrontierRule>,
+    /// The share of the frontier that these limits use; the rest is a safety margin. Allowed: 0.1 % to 100 %. Default: "100 %".
+    pub share: Option<Share>,
+}
+
+/// Reads a frontier, and moves the limits to it.
+pub(super) fn resolve(
+    context: &Context<'_>,
+    spec: &FrontierSpec,
+    at: Position,
+    (gas_limit, blobs): (&mut u64, Option<&mut BlobPlan>),
+) -> Result<FrontierModel, ScenarioError> {
+    let name = context.given(TABLE, spec.table.as_ref())?;
+    let table = read(context.library, name).map_err(|missing| context.missing(TABLE, name, missing))?;
+    let share_ppm = spec.share.map_or(1_000_000, |share| share.0);
+    let model = FrontierModel {
+        table: name.clone(),
+        rule: spec.rule.unwrap_or_default(),
+        share_ppm: context.between("chain.frontier.share", share_ppm, (1_000, 1_000_000), Share)?,
+        curves: table.curves,
+        given: Capacity::new(*gas_limit, blobs.as_deref()),
+    };
+    if blobs.is_none() && model.rule == FrontierRule::Blobs {
+        return Err(context.error(RULE, "the chain has no blobs").help("set `chain.blobs`"));
+    }
+    for (axis, key) in AXES.into_iter().enumerate() {
+        let ([low, high], value) = (model.range(axis).map(Factor), Factor(at[axis]));
+        if !(low.0..=high.0).contains(&value.0) {
+            let error =
+                context.error(TABLE, format!("`{key}` is {value}, and the table covers {low} to {high}"));
+            return Err(error.help(format!("search with further values in `--along {key}=..`")));
+        }
+        if 2 * value.0 > high.0 {
+            context.warn(
+                TABLE,
+                format!("it ends at {high} of `{key}`, so probes beyond that raise the limits no further"),
+            );
+        }
+    }
+    let capacity =
+        model.capacity(at).map_err(|why| context.error(TABLE, format!("the frontier is empty: {why}")))?;
+    if let Some(plan) = blobs.as_ref().filter(|plan| u64::from(plan.others) > capacity.max_blobs()) {
+        let problem = format!(
+            "{} blobs are more than the {} that `chain.frontier` allows",
+            plan.others,
+            capacity.max_blobs()
+        );
+        return Err(context.error("chain.blobs.others", problem));
+    }
+    if table.doubtful > 0 {
+        context.warn(
+            TABLE,
+            format!(
+                "the search says not to quote {} of these limits; see the column `notes`",
+                table.doubtful
+            ),
+        );
+    }
+    if let Some(curve) = model.too_short(at) {
+        let place = frontier::described(curve.at);
+        context.warn(TABLE, format!("at {place}, the rule leads beyond the numbers of blobs in the table, so the limits may be too low"));
+    }
+    capacity.apply(gas_limit, blobs);
+    Ok(model)
+}
+
+pub(super) fn warnings(context: &Context<'_>, chain: &ChainModel) {
+    let moved =
+        |key: &str, value: String| if_minor(context, key, &format!("`chain.frontier` moves it to {value}"));
+    if chain.frontier_sets_gas() {
+        moved("chain.gas_limit", GasAmount(chain.gas_limit).to_string());
+        if matches!(chain.workload, WorkloadPlan::Blocks(_)) {
+            context
+                .warn(TABLE, "recorded blocks bring their own gas limit, which the frontier does not move");
+        }
+    }
+    match &chain.blobs {
+        Some(plan) if chain.frontier_sets_blobs() => {
+            moved("chain.blobs.target", plan.market.target_blobs.to_string());
+            moved("chain.blobs.max", plan.market.max_blobs.to_string());
+        }
+        Some(_) => {}
+        None => if_minor(context, RULE, "the chain has no blobs, so only its gas limit moves"),
+    }
+}
+
+pub(super) fn written(model: &FrontierModel) -> Node {
+    Group::default()
+        .with("table", text(&model.table))
+        .with("rule", choice(&format!("{:?}", model.rule)))
+        .with("share", quantity(Share(model.share_ppm)))
+        .node()
+}
+
+pub(super) fn described(chain: &ChainModel) -> Option<String> {
+    let model = chain.frontier.as_ref()?;
+    let blobs = chain.blobs.as_ref().map(|plan| format!(", with at most {} blobs", plan.market.max_blobs));
+    Some(format!(
+        "; limits from {} of the frontier in {}{}",
+        Share(model.share_ppm),
+        model.table,
+        blobs.unwrap_or_default()
+    ))
+}
