@@ -69,6 +69,16 @@ const STRESSES: &[(&str, &[&str])] = &[
             r#"~write="1 Mbit/s""#,
         ],
     ),
+    // Writing the changes of 50 accounts takes longer than a rollup's block.
+    (
+        "rollups.0.execution.disk.backlog",
+        &[
+            "interventions=[]",
+            r#"economy.demand.rate="20 tx/s""#,
+            r#"rollups.0.demand.rate="20 tx/s""#,
+            r#"~write="100 kbit/s""#,
+        ],
+    ),
     // One callee gets more calls than its cap admits.
     (
         "rollups.0.fees.cap",
