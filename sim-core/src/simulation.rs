@@ -34,8 +34,10 @@ mod timeline;
 mod world;
 mod worst;
 
+pub use crate::rollup::economy::forecast::{ClassForecast, Forecast, VenueForecast};
 pub use crate::rollup::economy::record::{Iteration, IterationStep};
 pub use crate::rollup::look::FleetMachines;
+pub use equilibrium::Forecaster;
 pub use observer::Observer;
 pub use streaming::is_long;
 

@@ -1,35 +1,32 @@
-//! The map of the study `fragmentation`, from its stored results, and the scenario of each cell.
+//! The map of the study `fragmentation` over execution speed and bandwidth, from its stored results, and the scenario of each cell.
 
 use crate::form::text;
-use crate::format;
 use sim_core::scenario::Library;
 use sim_core::scenario::shipped::Shipped;
 use std::sync::LazyLock;
 
 /// The scenario of the study.
-pub const SCENARIO: &str = "fragmentation";
+pub const SCENARIO: &str = "speed-and-bandwidth";
 const RESULTS: &str = include_str!("../../../docs/studies/fragmentation.csv");
+/// The keys of its classes, with today's actions per second.
+const RATES: [(&str, u32); 3] = [("demand", 265), ("classes.0", 600), ("classes.1", 260)];
 
-/// A demand, a network and an execution speed, with the means of their equilibria.
+/// A demand, a bandwidth and an execution speed, as multiples of today's, with the means of their equilibria.
 #[derive(Debug)]
 pub struct Cell {
-    /// Actions per second.
-    pub demand: u64,
-    /// The followers' downlink, Mbit/s, and the L1's blob target.
-    pub network: (f64, u32),
+    /// The factor on the demand.
+    pub demand: u32,
+    /// The factor on bandwidth.
+    pub bandwidth: f64,
     /// The factor on execution speed.
     pub speed: f64,
     /// The congestion that costs users most.
     pub bottleneck: &'static str,
-    /// The effective number of venues.
-    pub venues: f64,
-    /// The cost per action, gwei, if it has a mean.
-    pub cost_gwei: Option<f64>,
-    /// The share of the demand that is served.
-    pub served: f64,
+    /// The effective number of venues, the percentage of people's actions that is served, and their cost in µETH; `None` without an equilibrium.
+    pub results: Option<[f64; 3]>,
 }
 
-/// All cells with an equilibrium, demand by demand and then row by row.
+/// All cells, demand by demand and then row by row.
 pub fn cells() -> &'static [Cell] {
     static CELLS: LazyLock<Vec<Cell>> =
         LazyLock::new(|| RESULTS.lines().skip(1).filter_map(Cell::read).collect());
@@ -38,45 +35,47 @@ pub fn cells() -> &'static [Cell] {
 
 impl Cell {
     fn read(line: &'static str) -> Option<Self> {
-        let field =
-            |name: &str| line.split(',').nth(RESULTS.lines().next()?.split(',').position(|own| own == name)?);
-        Some(Self {
-            demand: field("tx_per_second")?.parse().ok()?,
-            network: (field("downlink_mbps")?.parse().ok()?, field("blob_target")?.parse().ok()?),
-            speed: field("speed")?.parse().ok()?,
+        let field = |name: &str| {
+            line.split(',').nth(RESULTS.lines().next()?.split(',').position(|known| known == name)?)
+        };
+        let number = |name: &str| field(name)?.parse::<f64>().ok();
+        let results = || {
+            Some([
+                number("effective_venues")?,
+                number("people_served_percent")?,
+                number("people_cost_micro_eth")?,
+            ])
+        };
+        (field("latency")? == "1").then_some(Self {
+            demand: field("demand")?.parse().ok()?,
+            bandwidth: number("bandwidth")?,
+            speed: number("speed")?,
             bottleneck: field("bottleneck")?,
-            venues: field("effective_venues")?.parse().ok()?,
-            cost_gwei: field("economy_cost_gwei")?.parse().ok(),
-            served: field("demand_served_share")?.parse().ok()?,
+            results: results(),
         })
     }
 
     /// Its place in words.
     pub fn place(&self) -> String {
-        let Self { demand, speed, network: (mbps, blobs), .. } = self;
-        format!(
-            "{} actions/s at {speed}x execution speed, with followers on {mbps} Mbit/s and {blobs} blobs",
-            format::count(*demand)
-        )
+        format!("{}x demand, {}x speed and {}x bandwidth", self.demand, self.speed, self.bandwidth)
     }
 
-    /// Its scenario, which is the study's first seed, and always tries a second start.
+    /// Today's rollups with the cell as their only arm, which keeps their fitted appeals.
     ///
     /// # Errors
     /// The shipped scenario cannot be changed so.
     pub fn scenario(&self) -> Result<String, String> {
-        let (mbps, blobs) = self.network;
-        let changes = [
-            ("economy.demand.rate", format!("\"{} tx/s\"", self.demand)),
-            ("rollups.0.follower.down", format!("\"{mbps} Mbit/s\"")),
-            ("chain.blobs", format!("(target: {blobs}, max: {})", blobs * 3 / 2)),
-            ("rollups.0.execution.speed", self.speed.to_string()),
-        ];
+        let (Self { demand, speed, bandwidth, .. }, place) = (self, self.place());
+        let rates =
+            RATES.map(|(key, rate)| format!(r#""economy.{key}.rate": "{} tx/s""#, rate * demand)).join(", ");
+        let arms = format!(
+            r#"[("{place}", {{ {rates}, "execution.speed": {speed}, "network.bandwidth": {bandwidth} }})]"#
+        );
         let shipped = Shipped::named(SCENARIO).ok_or("the study's scenario is missing")?;
         let body: Vec<&str> = shipped.text.lines().skip_while(|line| line.starts_with("//")).collect();
-        let text =
-            format!("// Question: how many rollups remain with {}?\n{}\n", self.place(), body.join("\n"));
-        changes.iter().try_fold(text, |text, (path, ron)| text::set(&text, path, ron, &Library::default()))
+        let text = format!("// Question: how many rollups remain at {place}?\n{}\n", body.join("\n"));
+        let is_today = [f64::from(*demand), *speed, *bandwidth] == [1.0; 3];
+        text::set(&text, "compare", if is_today { "[]" } else { &arms }, &Library::default())
     }
 }
 
@@ -84,30 +83,24 @@ impl Cell {
 mod tests {
     use super::*;
     use crate::files::check::check;
-    use sim_core::scenario::{Changes, Scenario};
+    use sim_core::{Model, Plan};
 
     #[test]
-    fn every_cell_is_read_and_has_the_scenario_that_the_study_ran() {
-        assert_eq!(
-            cells().len(),
-            RESULTS.lines().skip(1).filter(|line| !line.contains("no equilibrium")).count()
-        );
-        for cell in cells().iter().step_by(7) {
-            let (mbps, blobs) = cell.network;
-            let set = vec![
-                format!("economy.demand.rate={} tx/s", cell.demand),
-                format!("rollups.0.follower.down={mbps} Mbit/s"),
-                format!("chain.blobs=(target: {blobs}, max: {})", blobs * 3 / 2),
-                format!("rollups.0.execution.speed={}", cell.speed),
-            ];
-            let expected =
-                Scenario::load_with(SCENARIO, &Changes { set, ..Changes::default() }).expect("it is shipped");
+    fn every_cell_is_read_and_scales_todays_scenario() {
+        assert_eq!(cells().len(), 3 * 5 * 5);
+        let rates = |plan: &Plan, factor: u32| -> Vec<u64> {
+            let economy = Model::from(plan).economy.expect("an economy");
+            let all =
+                economy.classes.iter().map(|class| class.rate_milli_tps).chain([economy.rate_milli_tps]);
+            all.map(|rate| rate * u64::from(factor)).collect()
+        };
+        for cell in cells().iter().step_by(6) {
             let checked = check(&cell.scenario().expect("a text"), "cell.ron".as_ref());
-            assert!(
-                checked.scenario.is_some_and(|own| own.base == expected.base),
-                "{cell:?}: {:?}",
-                checked.refusal
-            );
+            let scenario = checked.scenario.unwrap_or_else(|| panic!("{cell:?}: {:?}", checked.refusal));
+            let plan = scenario.plans().last().expect("a base");
+            assert_eq!(rates(plan, 1), rates(&scenario.base, cell.demand));
+            let factors = [plan.chains[0].execution.speed_ppm, plan.network.bandwidth_scale_ppm];
+            assert_eq!(factors.map(|ppm| ppm as f64 / 1e6), [cell.speed, cell.bandwidth]);
         }
     }
 }

@@ -6,13 +6,9 @@ use super::record::{ActionTotals, DemandRecord, EquilibriumRecord, RunRecord, Se
 use super::rollup_summary::over;
 use super::saturation::RollupBottleneck;
 use crate::records::warnings::economy::departures;
+use crate::rollup::economy::record::{LOWERED, QUEUED_BLOCKS, RAISED};
 use crate::rollup::economy::terms::venue_name;
 use crate::scenario::plan::Change;
-
-/// A price counts as raised by congestion from this multiple of its minimum.
-const RAISED: f64 = 1.5;
-/// A queue counts as congestion from this many block times.
-const QUEUED_BLOCKS: f64 = 0.5;
 
 /// The inverse Herfindahl index of weights; `None` if all are zero.
 pub fn effective_number(weights: impl Iterator<Item = f64> + Clone) -> Option<f64> {
@@ -110,8 +106,11 @@ impl<'a> VenueView<'a> {
             (fleet.follower_link_ppm, RollupBottleneck::FollowerLinks),
         ];
         // Only `sustain` lets followers lower the gas limit.
+        let is_lowered = self.record.gas_limit < LOWERED * rules.gas_limit as f64;
         match machines.into_iter().rev().max_by_key(|(ppm, _)| *ppm) {
-            Some((_, busiest)) if self.record.gas_limit < 0.95 * rules.gas_limit as f64 => busiest,
+            // The fixed costs of short blocks keep a CPU busy although it has room.
+            _ if is_lowered && self.record.is_link_slowest => RollupBottleneck::FollowerLinks,
+            Some((_, busiest)) if is_lowered => busiest,
             _ if fleet.sequencer_busy_ppm >= Some(850_000) => RollupBottleneck::Sequencer,
             // What an outage leaves behind says nothing about the limits.
             _ if !is_dear && has_outage(self.run) => RollupBottleneck::Nothing,

@@ -4,6 +4,7 @@ use super::measure::ArmSummary;
 use super::metrics;
 use super::record::Resource;
 use crate::kernel::cold_sort::ColdSort;
+use crate::rollup::economy::forecast::Forecast;
 
 /// What keeps rollups from serving more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -121,6 +122,23 @@ pub(crate) fn saturated(read: &impl Fn(&str) -> Option<f64>) -> Vec<(RollupBottl
     }
     let named = |own| if own == RollupBottleneck::Sequencer { of_sequencers(read) } else { own };
     reached.into_iter().map(|(own, name, _)| (named(own), name)).collect()
+}
+
+impl Forecast {
+    /// Every congestion that makes up at least 5 % of the users' costs, the largest first.
+    pub fn bottlenecks(&self) -> Vec<RollupBottleneck> {
+        congested(|at| Some(self.congestion_shares[at]))
+    }
+}
+
+/// The same as [`Forecast::bottlenecks`], of a run.
+pub fn congestion_of(run: &ArmSummary) -> Vec<RollupBottleneck> {
+    congested(|at| metrics::find(CONGESTION[at].1)?.read(run).number())
+}
+
+fn congested(share: impl Fn(usize) -> Option<f64>) -> Vec<RollupBottleneck> {
+    let read = |name: &str| share(CONGESTION.iter().position(|known| known.1 == name)?);
+    saturated(&read).into_iter().map(|(bottleneck, _)| bottleneck).collect()
 }
 
 /// The first saturated resource of a run's rollups and the metric that shows it, as in `busiest sequencer executing: 98 %`.

@@ -86,6 +86,11 @@ impl Rollups {
             .map_or(rules.soft_ns, |sequencer| sequencer.interval_ns(rules))
     }
 
+    /// The machine from which `sustain` takes a rollup's gas limit.
+    pub fn slowest(&self, number: u32) -> Option<sustain::Machine> {
+        self.sequencing.sequencer(self.core.place(number))?.slowest()
+    }
+
     /// The quote of a rollup. One that `follows_block` has the prices of the next block, although that has not begun.
     pub fn quote(&self, number: u32, now_ns: u64, follows_block: bool) -> Quote {
         let (core, config, place) = (&self.core, &self.core.config, self.core.place(number));

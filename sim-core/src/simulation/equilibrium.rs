@@ -9,7 +9,11 @@
 //!
 //! Must never be true: that a run starts from a state that has not converged.
 
+mod calibration;
+mod forecaster;
 mod origin;
+
+pub use forecaster::Forecaster;
 
 use super::{Resources, SetupError, Simulation};
 use crate::chain::fee_market::blob::GAS_PER_BLOB;
@@ -66,7 +70,8 @@ pub(super) fn solved(
         backlog_s: backlog_s(&seen, &state),
     };
     let expected_shares = Solver::new(&seen, search.plan).shares(&state);
-    let start = Start { state, solution: Some(Solution { record, other_shares, expected_shares }) };
+    let start =
+        Start { solution: Some(Solution { record, other_shares, expected_shares }), ..Start::at(state) };
     Ok(Some((starting(model, start), search.iteration)))
 }
 
@@ -147,23 +152,38 @@ impl<'a> Search<'a> {
     }
 
     fn main(&mut self, base: Option<&Main>) -> Result<Main, SetupError> {
-        // Even shares put a load on every venue, so that each is measured.
-        let first = self.run(&self.with_shares(&vec![1.0; self.given.venues.len()]))?;
+        let first = if calibration::is_needed(self.model) {
+            let measured = calibration::measure(self)?;
+            calibration::applied(self, measured)?
+        } else {
+            // Even shares put a load on every venue, so that each is measured.
+            self.run(&self.with_shares(&vec![1.0; self.given.venues.len()]))?
+        };
+        let (start, fits) = self.start(&first, base);
+        let end = self.iterate(start, first.clone(), fits)?.map_err(|why| not_found(&why))?;
+        Ok(self.ending(first, end))
+    }
+
+    /// The state from which it is solved, and whether its appeals are fitted.
+    fn start(&self, first: &Observed, base: Option<&Main>) -> (State, bool) {
         let start = base.map_or_else(|| self.given.clone(), |base| origin::start(self, &first.terms, base));
-        let fits = self.plan.fits_appeal && !base.is_some_and(|base| base.plan.fits_appeal);
-        let end = self
-            .iterate(start, first.clone(), fits)?
-            .map_err(|why| SetupError::Plan(format!("{NOT_FOUND}: {why}")))?;
+        (start, self.plan.fits_appeal && !base.is_some_and(|base| base.plan.fits_appeal))
+    }
+
+    fn ending(&mut self, first: Observed, end: Converged) -> Main {
         self.given
             .venues
             .iter_mut()
             .zip(&end.state.venues)
             .for_each(|(given, solved)| given.appeal = solved.appeal);
-        Ok(Main { plan: self.plan, given: self.given.clone(), first, end })
+        Main { plan: self.plan, given: self.given.clone(), first, end }
     }
 
     fn run(&mut self, state: &State) -> Result<Observed, SetupError> {
-        let mut model = starting(self.model, Start { state: state.clone(), solution: None });
+        self.measure(starting(self.model, Start::at(state.clone())))
+    }
+
+    fn measure(&mut self, mut model: Model) -> Result<Observed, SetupError> {
         model.run = RunPlan { blocks: self.plan.blocks, warm_up: 0, partitions: 1 };
         model.interventions.clear();
         model
@@ -304,6 +324,10 @@ impl<'a> Search<'a> {
             }
         })
     }
+}
+
+fn not_found(why: &str) -> SetupError {
+    SetupError::Plan(format!("{NOT_FOUND}: {why}"))
 }
 
 fn unmeasured(seen: &Observed) -> Option<String> {

@@ -201,3 +201,13 @@ fn faster_validators_make_the_blobs_of_rollups_cheaper() {
     let [slow, fast] = ["execution.speed=1", "execution.speed=2"].map(blob_fee_gwei);
     assert!((fast / 0.001 - 1.0).abs() < 0.01 && slow > 1.0, "{slow} and {fast} gwei");
 }
+
+#[test]
+fn the_studys_scenario_takes_todays_blobs_from_the_built_in_table() {
+    let blobs = |set: &[&str]| {
+        let plan = Scenario::load_with("speed-and-bandwidth", &changes(set)).expect("it is shipped").base;
+        plan.chains[0].blobs.as_ref().map(|blobs| [blobs.market.target_blobs, blobs.market.max_blobs])
+    };
+    assert_eq!(blobs(&[]), Some([14, 21]));
+    assert!(blobs(&["execution.speed=3"]) > blobs(&[]) && blobs(&["network.bandwidth=3"]) > blobs(&[]));
+}

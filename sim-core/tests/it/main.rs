@@ -34,6 +34,7 @@ mod faults_combine;
 mod figure_layout;
 mod find;
 mod fleet_support;
+mod forecast;
 mod frontier;
 mod generators;
 mod golden;

@@ -12,9 +12,7 @@ use sim_core::scenario::{Changes, Scenario, Template};
 use sim_core::simulation::experiment::Monitor;
 use sim_core::sweep::replicated::{self, Probing};
 use sim_core::sweep::sensitivity::variations::{Kind, Variations};
-use sim_core::sweep::store::ENGINE;
 use std::collections::BTreeMap;
-use std::fs;
 
 /// An assumption is printed in bold if it changes the headline by more than this share.
 const MATTERS: f64 = 0.25;
@@ -64,13 +62,12 @@ pub(super) struct Stored {
 impl Stored {
     pub fn of(lab: &Lab, scenario: &Scenario, probing: Probing) -> Result<Self> {
         let plans: Vec<&Plan> = scenario.plans().collect();
-        let key = (ENGINE, &plans, scenario.replications, scenario.answer, probing == Probing::Always);
-        let key = alloy_primitives::keccak256(serde_json::to_vec(&key)?);
-        let path = lab.runs.join(format!("{}.json", alloy_primitives::hex::encode(&key[..16])));
-        if let Some(stored) = fs::read(&path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()) {
-            return Ok(stored);
-        }
-        let found = replicated::run(scenario, probing, lab.jobs, &Monitor::new(plans.len()))?;
+        let key = (&plans, scenario.replications, scenario.answer, probing == Probing::Always);
+        lab.stored(&key, || Self::run(lab, scenario, probing))
+    }
+
+    fn run(lab: &Lab, scenario: &Scenario, probing: Probing) -> Result<Self> {
+        let found = replicated::run(scenario, probing, lab.jobs, &Monitor::new(scenario.plans().count()))?;
         let stored = |value: &Value| value.number().ok_or(value.missing().unwrap_or(Missing::NotApplicable));
         let values = found
             .arms
@@ -79,7 +76,7 @@ impl Stored {
         let bottleneck = &found.analysis.bottleneck;
         let warned: Vec<_> =
             found.analysis.arms.iter().map(|arm| (arm.name.clone(), arm.typed_warnings())).collect();
-        let stored = Self {
+        Ok(Self {
             warnings: serious(&sim_core::observe::report::warnings::of_runs(&warned)),
             seeds: found.analysis.table.seeds.clone(),
             values: values.collect(),
@@ -91,10 +88,7 @@ impl Stored {
                 .into_iter()
                 .map(|own| (own.name.to_owned(), own.svg))
                 .collect(),
-        };
-        fs::create_dir_all(&lab.runs)?;
-        fs::write(&path, serde_json::to_vec(&stored)?).with_context(|| path.display().to_string())?;
-        Ok(stored)
+        })
     }
 
     /// The runs without probes; `None` if the economy has no equilibrium with one of the seeds.

@@ -42,11 +42,6 @@ pub(super) fn runs(lab: &Lab, name: &str, seeds: u32, case: &[String]) -> Result
     Ok(stored.with_context(|| format!("{case:?}"))?.and_then(|stored| stored.runs().pop()))
 }
 
-/// A built-in metric over these runs.
-pub(super) fn estimate(name: &str, runs: &[Values]) -> Result<Estimate> {
-    Ok(Estimate::of(metrics::find(name).with_context(|| format!("no metric {name}"))?, runs, None))
-}
-
 /// A table of one metric.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -12,20 +12,21 @@
 
 mod arms;
 mod cases;
-mod economy;
 mod episodes;
+mod fragmentation;
+mod frontier;
 mod gossipsub;
+mod jobs;
 mod hashes;
-mod how_many_rollups;
 mod limits;
 mod pages;
 mod sweeps;
 mod transport;
 
-pub use economy::economy_figure;
 pub use hashes::edits;
 
 use anyhow::{Context, Result, anyhow};
+use sim_core::observe::inference::{Interval, Intervals};
 use sim_core::scenario::plan::Plan;
 use sim_core::simulation::experiment::{Monitor, run_paired};
 use std::fs;
@@ -95,7 +96,8 @@ pub trait Study {
 /// `studies.ron` cannot be read.
 pub fn all(lab: &Lab) -> Result<Vec<Box<dyn Study>>> {
     let described = pages::read(lab)?.into_iter().map(|page| Box::new(page) as Box<dyn Study>);
-    let coded: [Box<dyn Study>; 2] = [Box::new(transport::Transport), Box::new(gossipsub::Gossipsub)];
+    let coded: [Box<dyn Study>; 3] =
+        [Box::new(transport::Transport), Box::new(gossipsub::Gossipsub), Box::new(frontier::MainnetFrontier)];
     Ok(described.chain(coded).collect())
 }
 
@@ -192,4 +194,18 @@ fn serious(warnings: &[sim_core::observe::warnings::RunWarning]) -> String {
 fn markdown(mut rows: Vec<Vec<String>>) -> String {
     let headings = rows.remove(0);
     table(&headings.iter().map(String::as_str).collect::<Vec<_>>(), rows)
+}
+
+/// The mean of some values with its 95 % confidence interval, to the digits that the interval justifies. An interval that
+/// rounds to zero is left out.
+fn with_interval(values: &[f64]) -> String {
+    let Some(Interval { mean, half, .. }) = Intervals::new(0.95).of(values) else {
+        return "no value".to_owned();
+    };
+    let half = half.unwrap_or(0.0);
+    let digits = [2.5, 0.25].into_iter().take_while(|least| half.max(mean.abs() / 100.0) < *least).count();
+    // Adding zero turns a rounded -0 into 0.
+    let mean = (mean * [1.0, 10.0, 100.0][digits]).round() / [1.0, 10.0, 100.0][digits] + 0.0;
+    let half = format!(" ± {half:.digits$}");
+    format!("{mean:.digits$}{}", if half.contains(|digit| ('1'..='9').contains(&digit)) { &half } else { "" })
 }

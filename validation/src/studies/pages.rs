@@ -2,9 +2,8 @@
 
 use super::arms::Arms;
 use super::cases::Cases;
-use super::economy::EconomyMap;
 use super::episodes::Episodes;
-use super::how_many_rollups::{Designs, RollupMap};
+use super::fragmentation::Fragmentation;
 use super::limits::Limits;
 use super::sweeps::Swept;
 use super::{Lab, Results, Study};
@@ -36,12 +35,8 @@ enum Part {
     Sweep(Swept),
     /// A table of one metric under changes by row and by column.
     Cases(Cases),
-    /// The map of an economy's equilibria.
-    Economy(EconomyMap),
-    /// The map of the fewest rollups that serve a demand.
-    RollupMap(RollupMap),
-    /// A table of the fewest rollups of each design.
-    Designs(Designs),
+    /// A part of the study of that name.
+    Fragmentation(Fragmentation),
     /// A table of responses to past changes, beside their measurements.
     Episodes(Episodes),
 }
@@ -73,10 +68,8 @@ impl Study for Page {
                 Part::Limits(part) => part.samples(lab, &self.sample)?,
                 Part::Sweep(part) => part.samples(lab, &self.sample)?,
                 Part::Cases(part) => part.samples(lab, &self.sample)?,
-                Part::Economy(part) => part.samples(lab, &self.sample)?,
-                Part::RollupMap(part) => part.samples(lab, &self.sample)?,
+                Part::Fragmentation(part) => part.samples(lab, &self.sample)?,
                 Part::Episodes(part) => part.samples(lab, &self.sample)?,
-                Part::Designs(part) => part.samples(lab, &self.sample)?,
             });
         }
         Ok(plans)
@@ -93,10 +86,8 @@ impl Study for Page {
                 Part::Limits(part) => part.table(lab, files),
                 Part::Sweep(part) => part.table(lab, files),
                 Part::Cases(part) => part.table(lab),
-                Part::Economy(part) => part.part(lab, files),
-                Part::RollupMap(part) => part.part(lab, files),
+                Part::Fragmentation(part) => part.part(lab, files),
                 Part::Episodes(part) => part.table(lab),
-                Part::Designs(part) => part.table(lab),
             };
             results.parts.push((marker.clone(), text.with_context(|| format!("{}, {marker}", self.page))?));
         }

@@ -83,20 +83,6 @@ fn no_generated_table_or_figure_was_edited() {
 }
 
 #[test]
-fn the_figure_of_fragmentation_is_that_of_its_numbers() {
-    let file = |ending: &str| repository().root.join(format!("docs/studies/fragmentation.{ending}"));
-    let drawn = validation::studies::economy_figure(&fs::read_to_string(file("csv")).unwrap()).unwrap();
-    if std::env::var_os("LIGHTCONE_BLESS").is_some() {
-        fs::write(file("svg"), &drawn).unwrap();
-        println!("hash {}", alloy_primitives::hex::encode(&alloy_primitives::keccak256(&drawn)[..8]));
-    }
-    assert!(
-        fs::read_to_string(file("svg")).unwrap().replace("\r\n", "\n") == drawn,
-        "LIGHTCONE_BLESS=1 draws it again"
-    );
-}
-
-#[test]
 fn an_edit_of_a_generated_part_is_found_and_one_of_the_text_around_it_is_not() {
     let home = tempfile::tempdir().unwrap();
     let lab = Lab { root: home.path().to_owned(), runs: PathBuf::new(), jobs: NonZeroUsize::MIN };

@@ -307,21 +307,20 @@ fn every_kind_of_experiment_is_cancelled_and_resumed() {
 #[test]
 fn a_click_on_the_map_of_the_study_runs_that_cell() {
     let (mut window, _folder) = start_page();
-    window
-        .get_by_label_contains(
-            "370 actions/s at 10x execution speed, with followers on 100 Mbit/s and 14 blobs",
-        )
-        .click();
+    let place = "1x demand, 10x speed and 30x bandwidth";
+    window.get_by_label_contains(place).click();
     until(&mut window, "it runs", |app| app.session.opened.is_some());
-    let set = [
-        "rollups.0.execution.speed=10",
-        "rollups.0.follower.down=100 Mbit/s",
-        "chain.blobs=(target: 14, max: 21)",
-    ];
-    let changes = Changes { set: set.map(str::to_owned).into(), ..Changes::default() };
-    let (app, expected) =
-        (window.state(), Scenario::load_with("fragmentation", &changes).expect("it is shipped"));
-    assert!(app.pages.shown == Page::Live && app.session.plan().is_some_and(|plan| **plan == expected.base));
+    let app = window.state();
+    let scenario = &app.session.opened.as_ref().expect("it runs").scenario;
+    let today = Scenario::load_with("speed-and-bandwidth", &Changes::default()).expect("it is shipped").base;
+    assert!(app.pages.shown == Page::Live && scenario.base == today && scenario.arms[0].name == place);
+
+    // A cell takes long to solve, so a small scenario stands in for it.
+    let text = r#"(version: 1, nodes: (count: 80), workload: Empty, compare: [("faster", { "execution.speed": 2 })])"#;
+    window
+        .state_mut()
+        .request(crate::files::Intent::Comparison { name: "small".to_owned(), text: text.to_owned() });
+    until(&mut window, "its arm runs beside it", |app| app.session.frame.arms.len() == 1);
 }
 
 #[test]

@@ -37,6 +37,7 @@ columns! {
         field surcharge_wei, "wei", "what gas costs for its dearest account beyond the base fee, mean over the measured time", or 0.0;
         field appeal, "-", "its appeal; fitted if the scenario has `economy.fit_appeal`", or 1.0;
         field expected_share, "-", "share of all considered actions that the solver expects users to begin on it; null: no equilibrium", or None;
+        field is_link_slowest as "link_slowest", "-", "whether `sustain` found a link to its followers slower than every CPU", or false;
     }
     fn read_venue(run) {
         let venue = VenueRecord {

@@ -62,6 +62,8 @@ pub(super) struct Flow {
     pub gas_by_key: BTreeMap<Address, f64>,
     pub bytes: f64,
     pub swapped_wei: f64,
+    /// What a second of waiting costs these actions, wei.
+    pub waiting_wei_per_s: f64,
     /// By bridge: what arrives for swaps.
     pub bridged_wei: Vec<f64>,
 }
@@ -69,6 +71,7 @@ pub(super) struct Flow {
 impl Flow {
     fn add_actions(&mut self, terms: &Terms, offer: &Offer, (action, keys): (&Action, &Keys), weight: f64) {
         self.actions += weight;
+        self.waiting_wei_per_s += weight * action.waiting_wei_per_s;
         self.swapped_wei += weight * action.swap_wei;
         self.add(offer, weight, terms.menu.kinds[action.kind].usage, keys.on(offer));
     }
@@ -97,12 +100,32 @@ pub(super) struct Flows {
     pub burdens_wei: Vec<Vec<f64>>,
     /// The mean of that over all users.
     pub burden_wei: f64,
+    /// By class.
+    pub served: Vec<Served>,
+}
+
+/// The actions that a class begins, and what they cost, per action that all users consider.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Served {
+    pub actions: f64,
+    pub cost_wei: f64,
+}
+
+impl Served {
+    fn add(&mut self, weight: f64, cost_wei: f64) {
+        // What is out of reach has an infinite cost.
+        if weight > 0.0 {
+            self.actions += weight;
+            self.cost_wei += weight * cost_wei;
+        }
+    }
 }
 
 impl Flows {
     fn add_journeys(&mut self, terms: &Terms, offers: &[Offer], journey: &Journey, weight: f64) {
         let usage = terms.menu.kinds[journey.action.kind].usage;
         self.venues[journey.target].actions += weight;
+        self.venues[journey.target].waiting_wei_per_s += weight * journey.action.waiting_wei_per_s;
         for (at, share) in journey.legs.iter().copied() {
             let amount_wei = weight * share * journey.action.swap_wei;
             if journey.strategy.trades() {
@@ -137,7 +160,8 @@ pub(super) fn gas_wei(terms: &Terms, state: &State, at: usize, keys: &[Address])
 fn offers(seen: &Observed, state: &State) -> Vec<Offer> {
     let (terms, prices) = (&seen.terms, l1_prices(&seen.terms, state));
     let offer = |at: usize| {
-        let (plan, load, soft_s) = (&terms.venues[at].plan, &state.venues[at], seen.venues[at].interval_s);
+        let (plan, load, fixed_s) = (&terms.venues[at].plan, &state.venues[at], seen.venues[at].fixed_s);
+        let soft_s = seen.venues[at].interval_s.max(fixed_s);
         // A block on demand begins at once if the last one is long enough ago.
         let waits = if plan.rules.on_demand { -math::exp_m1(-load.txs_per_s * soft_s) } else { 1.0 };
         let busy = (load.gas_per_s * seen.venues[at].execution_s_per_gas).min(1.0);
@@ -155,8 +179,11 @@ fn offers(seen: &Observed, state: &State) -> Vec<Offer> {
             byte_wei: byte_wei(plan, prices),
             batch_wei: 0.0,
             wait_s: [load.queue_s
-                + if plan.is_carried() { seen.venues[at].idle_s } else { soft_s * (waits / 2.0 + busy) };
-                3],
+                + if plan.is_carried() {
+                    seen.venues[at].idle_s
+                } else {
+                    soft_s * (waits / 2.0 + busy) + fixed_s
+                }; 3],
             depth: load.liquidity * plan.demand.trade.map_or(1.0, |trade| concentration(trade.pools)),
         }
     };
@@ -189,7 +216,8 @@ pub(super) fn flows(seen: &Observed, typical: &[Typical<'_>], state: &State) -> 
     let (near, mut options, mut bridging) =
         (offers(seen, state), Options::default(), vec![0.0; menu.routes.len()]);
     let venues = vec![Flow { bridged_wei: bridging.clone(), ..Flow::default() }; count];
-    let mut flows = Flows { venues, burdens_wei: Vec::new(), burden_wei: 0.0 };
+    let served = vec![Served::default(); menu.classes.len()];
+    let mut flows = Flows { venues, burdens_wei: Vec::new(), burden_wei: 0.0, served };
     for (position, (group, funds)) in terms.groups.iter().zip(&state.funds).enumerate() {
         let (class, mut offers, mut burdens_wei) =
             (&menu.classes[group.class], near.clone(), vec![0.0; count]);
@@ -220,8 +248,9 @@ pub(super) fn flows(seen: &Observed, typical: &[Typical<'_>], state: &State) -> 
                 for (home, target, share) in ends.iter().copied() {
                     (journey.home, journey.target) = (home, target);
                     routes::lay(&mut journey, menu, &offers);
-                    let (probability, burden_wei) =
-                        acts(journey.cost_wei(menu, &offers), journey.amount_value_wei(menu));
+                    let cost_wei = journey.cost_wei(menu, &offers);
+                    let (probability, burden_wei) = acts(cost_wei, journey.amount_value_wei(menu));
+                    flows.served[group.class].add(group.weight * weight * share * probability, cost_wei);
                     mean_wei += share * burden_wei;
                     flows.add_journeys(terms, &near, &journey, group.weight * weight * share * probability);
                 }
@@ -230,10 +259,9 @@ pub(super) fn flows(seen: &Observed, typical: &[Typical<'_>], state: &State) -> 
             }
             options.consider(menu, class.policy, action, &offers);
             if let Policy::Choice { scale_wei } = class.policy {
-                let (probability, burden_wei) = acts(
-                    options.cost_anywhere(|at| funds[at], scale_wei as f64),
-                    action.swap_value_wei(menu),
-                );
+                let cost_wei = options.cost_anywhere(|at| funds[at], scale_wei as f64);
+                let (probability, burden_wei) = acts(cost_wei, action.swap_value_wei(menu));
+                flows.served[group.class].add(group.weight * weight * probability, cost_wei);
                 for (at, way) in options.ways.iter().enumerate() {
                     burdens_wei[at] += weight * burden_wei;
                     flows.venues[at].add_actions(
@@ -246,9 +274,11 @@ pub(super) fn flows(seen: &Observed, typical: &[Typical<'_>], state: &State) -> 
                 continue;
             }
             for home in (0..count).filter(|home| offers[*home].is_open) {
-                let (probability, burden_wei) = acts(options.cost_from(home), action.swap_value_wei(menu));
+                let cost_wei = options.cost_from(home);
+                let (probability, burden_wei) = acts(cost_wei, action.swap_value_wei(menu));
                 burdens_wei[home] += weight * burden_wei;
                 let acting = group.weight * weight * funds[home] * probability;
+                flows.served[group.class].add(acting, cost_wei);
                 flows.venues[home].add_actions(terms, &near[home], (action, keys), acting * options.ways[0]);
                 for (all, way) in bridging.iter_mut().zip(&options.ways[1..]) {
                     *all += acting * way;

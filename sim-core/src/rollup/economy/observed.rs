@@ -1,6 +1,7 @@
 //! What a run measures for the solver: how far away, how fast and how large each venue is.
 
 use super::terms::Terms;
+use crate::rollup::venue::sustain::Machine;
 use std::sync::Arc;
 
 /// A venue with fewer transactions says little about its speed, so an earlier measurement is kept.
@@ -23,11 +24,22 @@ pub(crate) struct Conditions {
     pub gas_limit: f64,
     /// The time between confirmations, which `sustain` lengthens.
     pub interval_s: f64,
+    /// The machine from which `sustain` takes the gas limit.
+    pub slowest: Option<Machine>,
+    /// The sequencer's fixed cost per confirmation.
+    pub fixed_s: f64,
     /// The gas that its fee market metered, over what users expected to use. It includes the gas of arbitrageurs.
     pub gas_ratio: f64,
-    /// Per unit of metered gas: the sequencer's execution time, and the size of the signed transactions.
+    /// Per unit of metered gas: the rest of the sequencer's execution time, and the size of the signed transactions.
     pub execution_s_per_gas: f64,
     pub bytes_per_gas: f64,
+}
+
+impl Conditions {
+    /// The sequencer's time per gas if its blocks are full.
+    pub fn loaded_s_per_gas(&self) -> f64 {
+        self.execution_s_per_gas + self.fixed_s / self.gas_limit.max(1.0)
+    }
 }
 
 /// The measurements of a run.
@@ -57,6 +69,8 @@ impl Observed {
                 transactions: load.transactions,
                 gas_limit: mix(old.gas_limit, load.gas_limit),
                 interval_s: load.interval_s,
+                slowest: load.slowest,
+                fixed_s: load.fixed_s,
                 gas_ratio: mix(old.gas_ratio, load.gas_ratio),
                 execution_s_per_gas: mix(old.execution_s_per_gas, load.execution_s_per_gas),
                 bytes_per_gas: mix(old.bytes_per_gas, load.bytes_per_gas),

@@ -116,7 +116,16 @@ pub struct VenueRecord {
     pub appeal: f64,
     /// The share of all considered actions that the solver expects users to begin on it.
     pub expected_share: Option<f64>,
+    /// Whether `sustain` found a link to its followers slower than every CPU.
+    pub(crate) is_link_slowest: bool,
 }
+
+/// A price counts as raised by congestion from this multiple of its minimum.
+pub(crate) const RAISED: f64 = 1.5;
+/// A queue counts as congestion from this many block times.
+pub(crate) const QUEUED_BLOCKS: f64 = 0.5;
+/// `sustain` has lowered a gas limit that is below this share of its maximum.
+pub(crate) const LOWERED: f64 = 0.95;
 
 /// Two states further apart than this are different equilibria.
 pub(crate) const DISTINCT: f64 = 0.1;

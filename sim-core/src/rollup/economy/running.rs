@@ -22,6 +22,7 @@ use crate::rollup::users::travellers::Trips;
 use crate::rollup::users::{Demand, Event};
 use crate::rollup::venue::context::Machines;
 use crate::rollup::venue::core::{NONE, Totals};
+use crate::rollup::venue::sustain::Machine;
 use std::sync::Arc;
 
 /// The most transactions that one venue's queue starts with.
@@ -184,6 +185,7 @@ impl RunningEconomy {
                 revenue_wei_per_s: per_s(|ledger| ledger.fees_wei),
                 cost_wei_per_s: if start.is_open { posted.cost_wei + venue.fixed_wei_per_s() } else { 0.0 },
                 appeal: start.appeal,
+                is_link_slowest: rollups.slowest(rollup) == Some(Machine::Link),
                 expected_share: solution.map(|solution| solution.expected_shares[at]),
                 other_shares: solution.and_then(|solution| Some(solution.other_shares.as_ref()?[at])),
             });
@@ -244,7 +246,12 @@ impl RunningEconomy {
             }
             let (totals, prior) =
                 (totals(at), PRIOR_TRANSACTIONS * terms.mean(|usage| usage.gas(venue.plan.fork)));
-            let gas = totals.metered_gas as f64;
+            let (gas, latest) = (totals.metered_gas as f64, rollups(at).quote(venue.rollup, now_ns, false));
+            // `sustain` lowers the gas limit only after a block, so earlier quotes have its maximum.
+            let gas_limit = match self.schedule.measured_ns[0] < 2 * venue.plan.rules.block_ns {
+                true if rollups(at).slowest(venue.rollup).is_some() => latest.gas_limit as f64,
+                _ => self.mean_quoted(at, |sums| sums.gas_limit, venue.plan.rules.gas_limit as f64),
+            };
             Conditions {
                 round_trips_s,
                 arbitrage_round_trip_s: by_rpc_node[rollups(at).labels.rpc_nodes()..]
@@ -252,13 +259,19 @@ impl RunningEconomy {
                     .copied()
                     .reduce(f64::min)
                     .unwrap_or(0.0),
-                idle_s: rollups(at).quote(venue.rollup, now_ns, false).idle_s,
+                idle_s: latest.idle_s,
                 queue_s: self.mean_quoted(at, |sums| sums.queue_s, 0.0),
                 transactions: totals.transactions.into(),
-                gas_limit: self.mean_quoted(at, |sums| sums.gas_limit, venue.plan.rules.gas_limit as f64),
+                gas_limit,
                 interval_s: rollups(at).interval_ns(venue.rollup) as f64 / 1e9,
                 gas_ratio: (gas + prior) / (expected[at][0] + prior),
-                execution_s_per_gas: ratio(totals.execution_ns as f64 / 1e9, gas, 0.0),
+                execution_s_per_gas: ratio(
+                    totals.execution_ns.saturating_sub(totals.fixed_ns) as f64 / 1e9,
+                    gas,
+                    0.0,
+                ),
+                slowest: rollups(at).slowest(venue.rollup),
+                fixed_s: ratio(totals.fixed_ns as f64 / 1e9, totals.blocks as f64, 0.0),
                 bytes_per_gas: ratio(totals.raw_bytes as f64, gas, 0.0),
             }
         };

@@ -14,6 +14,7 @@
 //! Then the venue with the largest loss closes, if one with a fixed cost has a loss, and the rest settles again.
 
 mod appeal;
+mod outcome;
 
 use super::flows::{Flows, Typical, flows, gas_wei, l1_prices, typical};
 use super::liquidity::{SHARE_MIN, arbitrage_interval_s, arbitrage_loss_at, equal_returns};
@@ -260,7 +261,7 @@ impl<'a> Solver<'a> {
         };
         let size_bytes =
             Some(plan.limits().size_bytes as f64).filter(|bytes| *bytes > 0.0).unwrap_or(f64::INFINITY);
-        let executed = 1.0 / seen.execution_s_per_gas;
+        let executed = 1.0 / seen.loaded_s_per_gas();
         (target, (seen.gas_limit.min(size_bytes / seen.bytes_per_gas) / block_s).min(executed))
     }
 
@@ -305,7 +306,7 @@ impl<'a> Solver<'a> {
             let mut load = 0.0;
             if hosted.clone().count() > 1 {
                 load =
-                    hosted.map(|other| gas_per_s(other) * self.seen.venues[other].execution_s_per_gas).sum();
+                    hosted.map(|other| gas_per_s(other) * self.seen.venues[other].loaded_s_per_gas()).sum();
             }
             if venue.plan.is_l1() {
                 load = current.txs_per_s * terms.l1.slot_s / terms.l1.transactions;

@@ -39,6 +39,14 @@ pub(crate) struct State {
 pub(crate) struct Start {
     pub state: State,
     pub solution: Option<Solution>,
+    /// In a calibration, flashblocks are merged to at least this length.
+    pub least_interval_ns: u64,
+}
+
+impl Start {
+    pub fn at(state: State) -> Self {
+        Self { state, solution: None, least_interval_ns: 0 }
+    }
 }
 
 pub(super) fn normalised(mut shares: Vec<f64>) -> Vec<f64> {

@@ -56,6 +56,8 @@ pub(crate) struct VenueStart {
     pub prices: MarketState,
     /// How long its backlog takes.
     pub queue_s: f64,
+    /// It merges flashblocks to at least this length, while it reports the interval and the gas limit of its own rules.
+    pub least_interval_ns: u64,
     /// For each other venue that executes its blocks: the nodes of the sequencer and the followers.
     pub verifiers: Vec<Vec<NodeId>>,
 }
@@ -240,6 +242,8 @@ pub(crate) struct Totals {
     pub execution_ns: u64,
     /// Of that, under parallel execution: the longest chains of dependent transactions.
     pub critical_path_ns: u64,
+    /// Of the execution time, for a venue of an economy with a sequencer: its client's fixed cost per block.
+    pub fixed_ns: u64,
     pub raw_bytes: u64,
     /// Transactions in sealed blocks.
     pub transactions: u32,

@@ -23,7 +23,7 @@ use super::metering;
 use super::queue::{self, Budget, Terms, Waiting};
 use super::replies::Replies;
 use super::stages::Role;
-use super::sustain::Pace;
+use super::sustain::{Machine, Pace, merged_ns};
 use super::throttle::Compression;
 use crate::chain::fee_market::{BlockUse, MarketState};
 use crate::execution::host::{FleetTimer, RunError};
@@ -160,6 +160,11 @@ impl Sequencer {
     /// The planned time between its confirmations, which `sustain` can lengthen, ns.
     pub fn interval_ns(&self, rules: &RulesPlan) -> u64 {
         self.pace.interval_ns.max(rules.soft_ns)
+    }
+
+    /// The machine from which `sustain` takes its gas limit.
+    pub fn slowest(&self) -> Option<Machine> {
+        self.pace.slowest()
     }
 
     /// The expected time until the next block begins, that of its execution, and the time that the backlog adds, ns.
@@ -339,12 +344,10 @@ impl Sequencers {
         let at_ns = if rules.on_demand {
             cx.now_ns.max(sequencer.last_start_ns + if sequencer.height > 0 { rules.block_ns } else { 0 })
         } else {
-            next_confirmation_ns(
-                cx.config(),
-                cx.core.active[place].number,
-                cx.now_ns,
-                sequencer.interval_ns(rules),
-            )
+            let (number, planned_ns) = (cx.core.active[place].number, sequencer.interval_ns(rules));
+            let least_ns = cx.config().start_of(number).map_or(0, |start| start.least_interval_ns);
+            let interval_ns = if least_ns > planned_ns { merged_ns(rules, least_ns) } else { planned_ns };
+            next_confirmation_ns(cx.config(), number, cx.now_ns, interval_ns)
         };
         sequencer.timer_pending = true;
         cx.timer(at_ns - cx.now_ns, cx.core.sequencer(place), FleetTimer::Sequence, place as u32);
@@ -496,6 +499,9 @@ impl Sequencers {
         let class = cx.class(cx.core.sequencer(place));
         cx.core.active[place].totals.critical_path_ns += critical_path_ns(cx.core, trace, class);
         cx.core.active[place].totals.execution_ns += work.duration_ns;
+        if cx.config().plan.venue.is_some() {
+            cx.core.active[place].totals.fixed_ns += cx.stages_at(cx.core.sequencer(place), &stages).fixed_ns;
+        }
         sequencer.executions.retain(|earlier| earlier.end_ns > cx.now_ns);
         sequencer.executions.push(work);
         self.busy.note(cx.core.sequencer(place), work);

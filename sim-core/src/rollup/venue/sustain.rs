@@ -14,10 +14,21 @@ use super::followers::{children, receivers};
 use crate::execution::stages::Stages;
 use crate::rollup::params::{RulesPlan, SequencingPlan};
 
-/// The time that recent blocks took the slowest machine, and their gas. Each block halves the weight of those before it.
+/// A block halves the weight of those before it if it lasts at least so long. Shorter ones hold too few transactions, ns.
+const HALVING_NS: u64 = 200_000_000;
+
+/// What has to keep up with a rollup's blocks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Machine {
+    Sequencer,
+    Follower,
+    Link,
+}
+
+/// The time that recent blocks took the slowest [`Machine`] of each kind, and their gas.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Pace {
-    slowest_ns: u64,
+    by_machine_ns: [u64; 3],
     gas: u64,
     /// The time between confirmations; 0 before the first block.
     pub interval_ns: u64,
@@ -25,7 +36,7 @@ pub(crate) struct Pace {
 
 /// What a block takes of the machines that must keep up with it.
 struct Work {
-    /// By CPU: the block's stages, and the number of rollups that share it.
+    /// By CPU, the sequencer's first: the block's stages, and the number of rollups that share it.
     cpus: Vec<(Stages, u64)>,
     slowest_link_ns: u64,
 }
@@ -55,7 +66,7 @@ impl Work {
 }
 
 /// The shortest run of flashblocks that divides a block and lasts at least so long, ns.
-fn merged_ns(rules: &RulesPlan, least_ns: u64) -> u64 {
+pub(super) fn merged_ns(rules: &RulesPlan, least_ns: u64) -> u64 {
     let parts = (rules.block_ns / rules.soft_ns).max(1);
     (least_ns.div_ceil(rules.soft_ns)..parts).find(|run| parts.is_multiple_of(*run)).unwrap_or(parts)
         * rules.soft_ns
@@ -91,18 +102,31 @@ impl Pace {
                 if backlog == Some(1) { variable.pace_ns(backlog) } else { variable.total_ns() };
             ((in_series_ns as f64 / left) as u64).max(variable.pace_ns(backlog)).saturating_mul(rollups)
         };
-        let slowest_ns = work.cpus.iter().map(cpu_ns).fold(work.slowest_link_ns, u64::max);
+        let followers_ns = work.cpus[1..].iter().map(cpu_ns).max().unwrap_or(0);
+        let times_ns = [cpu_ns(&work.cpus[0]), followers_ns, work.slowest_link_ns];
+        let kept = u128::from(2 * HALVING_NS - interval_ns.min(HALVING_NS));
+        let sum = |old: u64, new: u64| {
+            new.saturating_add((u128::from(old) * kept / u128::from(2 * HALVING_NS)) as u64)
+        };
         *self = Self {
-            slowest_ns: slowest_ns.saturating_add(self.slowest_ns / 2),
-            gas: self.gas / 2 + gas,
+            by_machine_ns: std::array::from_fn(|at| sum(self.by_machine_ns[at], times_ns[at])),
+            gas: sum(self.gas, gas),
             interval_ns,
         };
+    }
+
+    /// `None` before the first block.
+    pub fn slowest(&self) -> Option<Machine> {
+        let machines =
+            [Machine::Sequencer, Machine::Follower, Machine::Link].into_iter().zip(self.by_machine_ns);
+        machines.rev().filter(|(_, ns)| *ns > 0).max_by_key(|(_, ns)| *ns).map(|(machine, _)| machine)
     }
 
     /// The gas that takes the slowest machine this share of a block time; `None` before the first block.
     pub fn gas_in(&self, block_ns: u64, share_ppm: u64) -> Option<u64> {
         let allowed_ns = u128::from(block_ns) * u128::from(share_ppm) / 1_000_000;
-        let gas = (allowed_ns * u128::from(self.gas)).checked_div(self.slowest_ns.into())?;
+        let gas =
+            (allowed_ns * u128::from(self.gas)).checked_div(self.by_machine_ns.into_iter().max()?.into())?;
         Some(u64::try_from(gas).unwrap_or(u64::MAX))
     }
 }

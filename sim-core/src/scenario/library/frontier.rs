@@ -9,6 +9,8 @@ use crate::scenario::limits::{BLOBS_MAX, GAS_LIMIT, SCALE_PPM};
 use crate::scenario::model::frontier::{Curve, Point, described};
 use crate::scenario::units::{Dimension, Factor, GasAmount, Real};
 
+/// Written by the study `mainnet-frontier`.
+const MAINNET: &str = include_str!("../../../data/mainnet/frontier.csv");
 /// Every plan holds the whole table.
 const ROWS_MAX: usize = 2_000;
 /// The headings of each column, as words.
@@ -26,7 +28,8 @@ pub(in crate::scenario) struct Table {
 }
 
 pub(in crate::scenario) fn read(library: &Library, file: &str) -> Result<Table, Missing> {
-    parse(&library.text(file)?).map_err(|error| Missing::in_file(file, &error))
+    let table = if file == "mainnet" { parse(MAINNET) } else { parse(&library.text(file)?) };
+    table.map_err(|error| Missing::in_file(file, &error))
 }
 
 /// The column with the first of these headings that the table has.

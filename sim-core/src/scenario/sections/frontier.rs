@@ -20,7 +20,7 @@ const RULE: &str = "chain.frontier.rule";
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct FrontierSpec {
-    /// The `limits.csv` of `lightcone find chain.gas_limit`, or a table with the columns speed, bandwidth, blobs and gas_limit.
+    /// "mainnet", the `limits.csv` of `lightcone find chain.gas_limit`, or a table with the columns speed, bandwidth, blobs and gas_limit.
     pub table: Option<String>,
     /// Which limits move to the frontier. Default: Proportional.
     pub rule: Option<FrontierRule>,

@@ -19,8 +19,7 @@ use parallel_evm::U256;
 /// The slow variables with which a model's economy starts.
 pub(super) fn start(plan: &Model) -> Option<(Vec<Venue>, Start)> {
     let (economy, venues) = (plan.economy.as_ref()?, plan.venues());
-    let given =
-        || Start { state: State::given(&venues, plan.chains[0].initial_base_fee_wei), solution: None };
+    let given = || Start::at(State::given(&venues, plan.chains[0].initial_base_fee_wei));
     let start = economy.start.as_deref().cloned().unwrap_or_else(given);
     (!venues.is_empty()).then_some((venues, start))
 }
@@ -81,6 +80,7 @@ impl Builder<'_> {
                 inventory: units(economy.inventory_ppm as f64 / 1e6 / holders),
                 prices: MarketState { by_key, ..MarketState::flat(state.base_fee_wei as u64) },
                 queue_s: state.queue_s,
+                least_interval_ns: start.least_interval_ns,
                 verifiers: verifiers.map(|other| self.machines_of(other)).collect(),
             }
         };

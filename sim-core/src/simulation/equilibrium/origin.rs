@@ -91,10 +91,12 @@ pub(super) fn start(search: &Search<'_>, terms: &Terms, base: &Main) -> State {
 
 /// How far the change, or its reversal, leads from one of two equilibria to somewhere else than the other; `None` if neither settles.
 pub(super) fn jump(base: &Main, changed: &Main) -> Option<f64> {
-    let miss = |[from, to]: [&Main; 2]| {
-        let start = to.given.continuing((&to.first.terms, to.plan), (&from.end.state, &from.first.terms));
-        let solver = Solver::new(&to.end.seen, to.plan);
-        Some(solver.distance(&to.end.state, &solver.solve(start).ok()?))
-    };
     [[base, changed], [changed, base]].into_iter().filter_map(miss).reduce(f64::max)
+}
+
+/// The same for one of the two directions.
+pub(super) fn miss([from, to]: [&Main; 2]) -> Option<f64> {
+    let start = to.given.continuing((&to.first.terms, to.plan), (&from.end.state, &from.first.terms));
+    let solver = Solver::new(&to.end.seen, to.plan);
+    Some(solver.distance(&to.end.state, &solver.solve(start).ok()?))
 }

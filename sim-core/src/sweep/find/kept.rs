@@ -200,7 +200,7 @@ fn files(plan: &Model) -> impl Iterator<Item = &str> {
     let frontiers = plan.chains.iter().filter_map(|chain| Some(&chain.frontier.as_ref()?.table));
     [&plan.network.latency.name]
         .into_iter()
-        .chain(frontiers)
+        .chain(frontiers.filter(|table| *table != "mainnet"))
         .chain(graph)
         .chain(nodes)
         .chain(contracts)

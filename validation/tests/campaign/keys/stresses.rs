@@ -226,6 +226,13 @@ const STRESSES: &[(&str, &[&str])] = &[
             r#"rollups.0.batch.max_delay="10 s""#,
         ],
     ),
+    // Blobs cost more than their minimum, and users cannot avoid the rollups.
+    (
+        "rollups.0.batch.max_blob_fee",
+        &["interventions=[]", "economy.l1=None", "chain.blobs.excess=50000000", r#"~max_blob_fee="100 wei""#],
+    ),
+    // Only the end of a run shows what its batches paid, so it has to be short.
+    ("rollups.0.batch.tip", &["interventions=[]", "run.blocks=3", r#"~max_delay="2 s""#]),
     // Calldata is cheaper than a blob.
     (
         "rollups.0.batch.data",
@@ -262,8 +269,8 @@ const STRESSES: &[(&str, &[&str])] = &[
         &[
             "interventions=[]",
             "run.blocks=2",
-            "rollups.0.venue=None",
-            r#"rollups.0.demand=(rate: "150 tx/s", accounts: 50, mix: {"transfer": 1})"#,
+            r#"economy.classes=[(rate: "150 tx/s", mix: {"transfer": 1}, policy: Home, home: "throttled")]"#,
+            r#"rollups.0.name="throttled""#,
             r#"~throttle_at="100 B""#,
         ],
     ),
@@ -394,6 +401,8 @@ const STRESSES: &[(&str, &[&str])] = &[
             "~role=None",
             "~node_share=1",
             "interventions.0.change.withholds=None",
+            "interventions.0.change.censors=None",
+            "interventions.0.change.drops=0.5",
             r#"nodes.hardware={"datacenter": 1, "home-staker": 1}"#,
         ],
     ),

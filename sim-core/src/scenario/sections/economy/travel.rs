@@ -10,7 +10,7 @@ use crate::scenario::sections::bridges::{self, PolicySpec, TravellersSpec};
 use crate::scenario::sections::markets::PPB;
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Factor, Real};
-use crate::scenario::warnings::if_written;
+use crate::scenario::warnings::{if_minor, if_written};
 use crate::scenario::written::group::{Group, quantity, real, text};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -64,6 +64,10 @@ pub(super) fn resolve(
         let plan = bridges::of_class(context, path, &as_travellers, &all)?;
         if !matches!(plan.policy, PolicyPlan::Bridge { .. } | PolicyPlan::Move { .. }) {
             if_written(context, &target_path, "only `Bridge` and `Move` have a given target");
+        }
+        if plan.policy.is_together() {
+            let why = "those who trade `Together` have funds on every venue, so it does not decide where they trade";
+            if_minor(context, &format!("economy.classes.{index}.home"), why);
         }
         let given = plan
             .target

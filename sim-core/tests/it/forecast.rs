@@ -1,0 +1,108 @@
+//! Steady states from a calibration, against closed forms and full runs.
+
+use crate::common::uniform::parse;
+use sim_core::Simulation;
+use sim_core::observe::economy::VenueView;
+use sim_core::observe::record::RunRecord;
+use sim_core::observe::saturation::RollupBottleneck;
+use sim_core::simulation::{Forecast, Forecaster};
+
+/// Transfers that cost only their gas and data. The gas target of each rollup is 100 of them per second.
+const BASE: &str = r#"(version: 1, seed: 5, run: (blocks: 3, warm_up: 1), network: (topology: FullMesh), workload: Empty,
+    nodes: (count: 8, regions: { "us-east-1": 1 }, hardware: "datacenter", stake: Equal), chain: (slot: "4 s", base_fee: "0.001 gwei"),
+    economy: (demand: (rate: "100 tx/s", accounts: 400, mix: { "transfer": 1 }), waiting: (median: "0 wei"), value: (median: "100000 gwei", p90: 10),
+      bridges: [(flat: "1 eth")], substitution: 2, equilibrium: Solve(two_starts: false), fit_appeal: true),
+    rollups: [Fleet(name: "a", gas_limit: "8.4 Mgas", da_footprint: 0, base_fee: "0.002 gwei", venue: (users: 0.8), proof: Off, followers: 0),
+              Fleet(name: "b", gas_limit: "8.4 Mgas", da_footprint: 0, base_fee: "0.002 gwei", proof: Off, followers: 0)])"#;
+/// The machines of `a` set its limits.
+const SUSTAINED: [&str; 6] = [
+    "execution.profile=reth-trie-2026",
+    "rollups.0.sustain=0.8",
+    "rollups.0.flashblock=1 ms",
+    "rollups.0.gas_limit=10 Ggas",
+    "rollups.0.followers=1",
+    "rollups.0.follower.down=100 Mbit/s",
+];
+
+fn arm(set: &[&str], keys: &str) -> sim_core::Plan {
+    parse(BASE, &[set, &[&format!(r#"compare=[("arm", {{ {keys} }})]"#)]].concat()).unwrap().arms.remove(0)
+}
+
+fn forecast(set: &[&str], keys: &str) -> Forecast {
+    Forecaster::default().forecast(&arm(set, keys)).unwrap()
+}
+
+fn run(plan: sim_core::Plan) -> RunRecord {
+    let mut simulation = Simulation::new(plan).unwrap();
+    simulation.run().unwrap();
+    simulation.finish()
+}
+
+#[track_caller]
+fn assert_near(found: f64, expected: f64, relative: f64) {
+    assert!((found / expected - 1.0).abs() < relative, "{found} is not {expected}");
+}
+
+#[test]
+fn one_calibration_serves_every_demand_and_prices_ration_it() {
+    let forecaster = Forecaster::default();
+    let at = |keys| forecaster.forecast(&arm(&[], keys)).unwrap();
+    let spare = at(r#""economy.demand.rate": "110 tx/s""#);
+    assert_near(spare.venues[0].share, 0.8, 0.01);
+    assert_eq!(spare.bottlenecks(), []);
+    // Serving half of the actions takes their median value as the price, and serving a tenth their p90.
+    for (keys, cost_gwei) in [
+        (r#""economy.demand.rate": "400 tx/s", "economy.fit_appeal": false"#, 1e5),
+        (r#""economy.demand.rate": "2000 tx/s", "economy.fit_appeal": false"#, 1e6),
+        (
+            r#""economy.demand.rate": "400 tx/s", "economy.fit_appeal": false, "economy.value.median": "5000 gwei""#,
+            5e3,
+        ),
+    ] {
+        let found = at(keys);
+        assert_near(found.classes[0].served_per_s, 200.0, 0.01);
+        assert_near(found.classes[0].cost_wei.unwrap() / 1e9, cost_gwei, 0.02);
+        assert_eq!(found.bottlenecks()[0], RollupBottleneck::GasLimit);
+        assert_eq!(found, forecast(&[], keys), "earlier forecasts change nothing");
+    }
+    assert_eq!(forecaster.calibrations(), 1);
+    at(r#""network.latency_scale": 2"#);
+    assert_eq!(forecaster.calibrations(), 2);
+}
+
+#[test]
+fn blobs_carry_their_target() {
+    let keys = r#""economy.demand.rate": "5000 tx/s", "rollups.0.gas_limit": "1 Ggas", "rollups.1.gas_limit": "1 Ggas", "chain.blobs": (target: 1, max: 6)"#;
+    let found = forecast(&[], keys);
+    assert_near(found.venues.iter().map(|venue| venue.bytes_per_s).sum(), 130_044.0 / 4.0, 0.01);
+    assert_eq!(found.bottlenecks()[0], RollupBottleneck::Blobs);
+}
+
+#[test]
+fn speed_scales_the_capacity_and_the_interval() {
+    let [slow, fast] = [0.2, 0.8].map(|speed| {
+        forecast(&SUSTAINED, &format!(r#""economy.demand.rate": "2000 tx/s", "execution.speed": {speed}"#))
+    });
+    // The interval is twice the fixed cost of 6.4 ms, over the share and the speed.
+    assert_eq!([slow.venues[0].interval_s, fast.venues[0].interval_s], [0.08, 0.02]);
+    assert_near(fast.venues[0].capacity_gas_per_s / slow.venues[0].capacity_gas_per_s, 4.0, 0.1);
+    assert_eq!(slow.bottlenecks()[0], RollupBottleneck::Sequencer);
+}
+
+#[test]
+fn a_full_run_agrees_that_a_link_is_the_bottleneck() {
+    // The fixed costs keep the CPUs busier than this link, which is full only in a full block.
+    let keys = r#""economy.demand.rate": "700 tx/s", "rollups.0.follower.down": "1 Mbit/s", "rollups.0.fees": Eip1559(elasticity: 5)"#;
+    let (expected, record) = (forecast(&SUSTAINED, keys), run(arm(&SUSTAINED, keys)));
+    let found = VenueView::all(&record).next().unwrap();
+    assert_eq!([expected.bottlenecks()[0], found.bottleneck()], [RollupBottleneck::FollowerLinks; 2]);
+    assert_near(found.share().unwrap(), expected.venues[0].share, 0.1);
+}
+
+#[test]
+fn what_has_no_steady_state_has_no_forecast() {
+    let error =
+        |set| Forecaster::default().forecast(&parse(BASE, &[set]).unwrap().base).unwrap_err().to_string();
+    assert!(error("economy.equilibrium=Off").contains("needs an economy with `equilibrium: Solve()`"));
+    assert!(error("rollups.0.gas_limit=1 Mgas").contains("no appeal gives `a` its share"));
+}
