@@ -209,5 +209,16 @@ fn the_studys_scenario_takes_todays_blobs_from_the_built_in_table() {
         plan.chains[0].blobs.as_ref().map(|blobs| [blobs.market.target_blobs, blobs.market.max_blobs])
     };
     assert_eq!(blobs(&[]), Some([14, 21]));
+    for (change, is_warned) in
+        [("seed=2", false), ("chain.slot=6 s", true), ("network.latency_scale=2", true)]
+    {
+        let warnings =
+            Scenario::load_with("speed-and-bandwidth", &changes(&[change])).expect("it is shipped").warnings;
+        assert_eq!(
+            warnings.iter().any(|warning| warning.message.contains("holds only for these")),
+            is_warned,
+            "{change}"
+        );
+    }
     assert!(blobs(&["execution.speed=3"]) > blobs(&[]) && blobs(&["network.bandwidth=3"]) > blobs(&[]));
 }

@@ -18,6 +18,8 @@ const SATURATED_NS: f64 = 2_000.0;
 /// An event of a column takes this much longer for each column that a node forwards at the same time, ns on the reference machine.
 /// Fitted to `blobs-on-home-lines`.
 const COLUMN_NS: f64 = 20.0;
+/// Counting redundant messages saves so many times less for columns than for blocks. Fitted to `gas-and-blobs` with one blob.
+const COUNTED_COLUMNS: f64 = 2.4;
 /// The slowest uplinks collect streams as their load approaches 1, which makes each event dearer by up to this factor. Fitted to
 /// `post-quantum-votes` and `shorter-slots`.
 const OVERLOAD_MAX: f64 = 3.0;
@@ -72,7 +74,8 @@ pub(crate) fn totals<T: Trials>(plan: &Model, shared: bool, trials: &mut T) -> R
         // Events of large messages, per node and slot.
         let mut large = beacon.all - beacon.small;
         if beacon::blobs_in_columns(chain) > 0 {
-            let columns = rhythm.item * blob_messages(plan, chain);
+            let uncounted = if plan.network.counts_redundant { COUNTED_COLUMNS } else { 1.0 };
+            let columns = uncounted * rhythm.item * blob_messages(plan, chain);
             large += columns;
             if let Some(blobs) = chain.blobs.as_ref().filter(|_| plan.network.transport.is_some()) {
                 work_ns += nodes

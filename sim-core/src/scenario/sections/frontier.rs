@@ -90,6 +90,14 @@ pub(super) fn resolve(
 }
 
 pub(super) fn warnings(context: &Context<'_>, chain: &ChainModel) {
+    let is_changed = ["network.latency", "network.latency_scale", "chain.attest_by"]
+        .iter()
+        .any(|key| context.written(key));
+    if chain.frontier.as_ref().is_some_and(|model| model.table == "mainnet")
+        && (is_changed || chain.consensus.interval_ns() != 12_000_000_000)
+    {
+        context.warn(TABLE, "it was searched with slots of 12 s, votes after 4 s and today's latencies, and holds only for these");
+    }
     let moved =
         |key: &str, value: String| if_minor(context, key, &format!("`chain.frontier` moves it to {value}"));
     if chain.frontier_sets_gas() {

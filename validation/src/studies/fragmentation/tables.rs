@@ -31,10 +31,9 @@ pub(super) fn headline(lab: &Lab) -> Result<String> {
     let ([slow, fast, _], rollups) =
         (gains(&cells, Solved::served_percent), |at: usize| cells[at].text(Solved::rollups));
     Ok(format!(
-        "At 100 times today's demand, ten times the execution speed serves {slow} % more of people's actions on today's links, and {fast} % more with ten \
-         times the bandwidth. Both together take the effective number of rollups from {} to {}. At today's demand, they take it from {} to {}.",
-        rollups(0),
-        rollups(3),
+        "At 100 times today's demand, the blobs carry {} % of people's actions. Ten times the execution speed, on the L1 and the rollups, serves {slow} % \
+         more of them on today's links, and {fast} % more with ten times the bandwidth. At today's demand, both together take the effective number of rollups from {} to {}.",
+        cells[0].text(Solved::served_percent),
         rollups(4),
         rollups(5)
     ))
