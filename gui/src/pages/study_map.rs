@@ -70,8 +70,8 @@ fn button(ui: &mut Ui, tokens: &Tokens, cell: &Cell, width: f32) -> bool {
 fn kind(tokens: &Tokens, cell: &Cell) -> (&'static str, Color32) {
     match cell.bottleneck {
         "none" => ("none", tokens.faint),
-        own if own.starts_with("execution") => ("execution", tokens.resource_text(Resource::Execution)),
-        own if own.ends_with("links") => (own, tokens.resource_text(Resource::Uplink)),
-        own => (own, tokens.warning),
+        name @ "execution" => (name, tokens.resource_text(Resource::Execution)),
+        name @ "blobs" => (name, tokens.resource_text(Resource::Uplink)),
+        name => (name, tokens.warning),
     }
 }
