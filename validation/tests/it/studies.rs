@@ -10,7 +10,7 @@ use validation::studies::{Lab, Results, Study, all, edits, is_current, rewrite};
 
 fn repository() -> Lab {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    Lab { root, runs: PathBuf::new(), jobs: NonZeroUsize::MIN }
+    Lab { root, runs: env!("CARGO_TARGET_TMPDIR").into(), jobs: NonZeroUsize::MIN }
 }
 
 /// A study of one small run with this seed.
