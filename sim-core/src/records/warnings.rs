@@ -141,6 +141,10 @@ pub(crate) fn of_record(record: &RunRecord) -> Vec<RunWarning> {
             .chain(rollup_limits::fixed_costs(record, plan))
             .map(|message| RunWarning::new(Kind::SlowerThanPlanned, message)),
     );
+    warnings.extend(
+        rollup_limits::idle_estimates(record, plan)
+            .map(|message| RunWarning::new(Kind::SmallSample, message)),
+    );
     warnings
         .extend(economy::messages(record, plan).map(|message| RunWarning::new(Kind::Equilibria, message)));
     warnings

@@ -78,7 +78,13 @@ impl de::Error for DeError {
     }
 
     fn invalid_type(found: de::Unexpected<'_>, expected: &dyn de::Expected) -> Self {
-        Self::plain(format!("found {}, expected {}", found_in_words(&found), expected_in_words(expected)))
+        let lacks_index = found == de::Unexpected::Map && expected.to_string() == "a sequence";
+        let hint = if lacks_index { "; in a key, `.0` names its first entry" } else { "" };
+        Self::plain(format!(
+            "found {}, expected {}{hint}",
+            found_in_words(&found),
+            expected_in_words(expected)
+        ))
     }
 
     fn invalid_value(found: de::Unexpected<'_>, expected: &dyn de::Expected) -> Self {

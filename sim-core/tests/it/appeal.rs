@@ -164,3 +164,16 @@ fn incentives_draw_liquidity_to_an_added_venue_like_fees() {
     let shares = record.rollups.venues.iter().map(|venue| (venue.liquidity_share * 100.0).round());
     assert_eq!(shares.collect::<Vec<_>>(), [60.0, 15.0, 25.0]);
 }
+
+#[test]
+fn an_appeal_that_makes_up_for_lost_liquidity_is_named() {
+    let text = r#"(version: 1, run: (blocks: 3, warm_up: 1), nodes: (count: 30, hardware: "datacenter"), workload: Empty,
+        economy: (demand: (rate: "20 tx/s"), equilibrium: Solve(two_starts: false), fit_appeal: true),
+        rollups: [Fleet(name: "a", venue: (users: 0.56), preset: "base-like", followers: 0, proof: Off),
+                  Fleet(name: "b", venue: (users: 0.37), preset: "base-like", followers: 0, proof: Off),
+                  Fleet(name: "c", preset: "base-like", followers: 0, proof: Off)])"#;
+    for (set, is_named) in [("economy.substitution=1", false), ("economy.substitution=3", true)] {
+        let record = try_run(&parse(text, &[set]).unwrap().base).unwrap();
+        assert_eq!(warns(&record, "hardly any liquidity"), is_named, "{:?}", record.rollups.venues);
+    }
+}

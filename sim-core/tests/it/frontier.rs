@@ -222,3 +222,16 @@ fn the_studys_scenario_takes_todays_blobs_from_the_built_in_table() {
     }
     assert!(blobs(&["execution.speed=3"]) > blobs(&[]) && blobs(&["network.bandwidth=3"]) > blobs(&[]));
 }
+
+#[test]
+fn other_keys_are_judged_by_the_moved_limits() {
+    assert_eq!(plan(&["chain.blobs.others=12"]).chains[0].blobs.as_ref().map(|blobs| blobs.others), Some(12));
+    let warnings = |set: &[&str]| format!("{:?}", parse(BASE, &table(), set).expect("a scenario").warnings);
+    assert!(warnings(&[]).contains("moves it to 12"));
+    assert!(!warnings(&["chain.frontier.share=0.5"]).contains("moves it"));
+    // The blobs would take twelve deadlines, and the gas a quarter of one.
+    assert!(warnings(&["chain.blobs.max=288"]).contains("falls to 2.45 Mgas"));
+    let error =
+        parse(BASE, &table(), &["chain.frontier.rule=Blobs", "chain.gas_limit=200 Mgas"]).unwrap_err();
+    assert!(error.contains("it ends at 120 Mgas and at 23 blobs"), "{error}");
+}

@@ -265,3 +265,12 @@ fn a_fleet_with_every_option_is_the_same_in_partitions_and_from_its_folder() {
         assert_near(&analyse(&read).arms[0], name, number(&analysis.arms[0], name), 1e-6);
     }
 }
+
+#[test]
+fn a_limit_from_nearly_empty_blocks_is_named() {
+    let fleet = r#"sustain: 0.5, gas_limit: "100 Ggas", followers: 0, execution: (profile: "reth-trie-2026", speed: 0.05)"#;
+    for (rate, is_named) in [(1, true), (100, false)] {
+        let (_, summary) = run(fleet, &[&format!(r#"rollups.0.demand.rate="{rate} tx/s""#), "run.blocks=3"]);
+        assert_eq!(summary.warnings.concat().contains("from nearly empty blocks"), is_named, "{rate}");
+    }
+}

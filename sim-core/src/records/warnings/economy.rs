@@ -8,6 +8,8 @@ use crate::scenario::plan::OrderPlan;
 
 /// The share of the journeys that may fail without putting an equilibrium in doubt.
 const FAILED_MAX: f64 = 0.1;
+/// A venue has lost its liquidity if its share of it is less than this part of its share of the funds.
+const DRAINED: f64 = 0.05;
 
 /// By the position of a venue: its share of the considered actions in the run, the share that the solver expects, and their number.
 pub(crate) fn departures(record: &RunRecord) -> impl Iterator<Item = (usize, [f64; 3])> {
@@ -18,6 +20,22 @@ pub(crate) fn departures(record: &RunRecord) -> impl Iterator<Item = (usize, [f6
             .filter(|row| (row.chain, row.rollup) == (venue.chain, venue.rollup))
             .map(|row| row.actions.begun);
         Some((at, [begun.sum::<u64>() as f64 / actions, venue.expected_share?, actions]))
+    })
+}
+
+/// A message if a fitted appeal mostly makes up for liquidity that the solver has taken from a large venue.
+fn drained(record: &RunRecord, plan: &Model) -> Option<String> {
+    let venues =
+        record.rollups.venues.iter().enumerate().filter(|_| plan.fits_appeal() && !plan.inherits_appeal());
+    let (at, venue) = venues.max_by(|a, b| a.1.appeal.total_cmp(&b.1.appeal))?;
+    (venue.liquidity_share < DRAINED * venue.funds_share).then(|| {
+        format!(
+            "The fit leaves `{}` {} of the funds but hardly any liquidity, and its appeal of {} makes up for that. A small change can \
+             then tip the economy; try a lower `economy.substitution`.",
+            plan.venues()[at].name(),
+            percent(venue.funds_share),
+            three_digits(venue.appeal)
+        )
     })
 }
 
@@ -79,5 +97,6 @@ pub(super) fn messages(record: &RunRecord, plan: &Model) -> impl Iterator<Item =
         .into_iter()
         .chain(backlog)
         .chain(failures)
+        .chain(drained(record, plan))
         .chain([jump, second, overtaken, loss].into_iter().flatten().map(str::to_owned))
 }

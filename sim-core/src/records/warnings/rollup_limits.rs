@@ -1,5 +1,6 @@
 //! The limits of rollups that their gas limit does not show, and transactions that exceed a block or a batch.
 
+use crate::execution::profile::follows_trie;
 use crate::records::format::{duration, percent};
 use crate::records::record::{FleetRecord, RunRecord};
 use crate::scenario::model::Model;
@@ -117,6 +118,24 @@ pub(super) fn fixed_costs(record: &RunRecord, model: &Model) -> impl Iterator<It
             duration(fleet.sustained_interval_ns?),
             duration(plan.rules.soft_ns)
         ))
+    })
+}
+
+/// A message if `sustain` has estimated gas limits from blocks that were less than a twentieth as large.
+pub(super) fn idle_estimates(record: &RunRecord, model: &Model) -> Option<String> {
+    let idle = record.rollups.fleets.iter().zip(&model.rollups).filter_map(|(fleet, plan)| {
+        plan.options.sustain_ppm.filter(|_| follows_trie(&plan.execution.profile))?;
+        let limit = fleet.gas_limit.filter(|gas| *gas < plan.rules.gas_limit)?;
+        let parts = plan.rules.block_ns / fleet.sustained_interval_ns.unwrap_or(plan.rules.soft_ns);
+        (fleet.gas_used.checked_div(fleet.blocks)? * parts < limit / 20).then(|| format!("`{}`", fleet.name))
+    });
+    let idle: Vec<String> = idle.collect();
+    (!idle.is_empty()).then(|| {
+        format!(
+            "On {}, `sustain` estimated the gas limit from nearly empty blocks. Full ones share more of the trie, so the limit under load \
+             can be several times as high.",
+            idle.join(", ")
+        )
     })
 }
 

@@ -10,7 +10,7 @@ use crate::chain::fee_market::blob::BlobMarket;
 use crate::kernel::math;
 use crate::scenario::limits;
 use crate::scenario::plan::BlobPlan;
-use crate::scenario::units::Factor;
+use crate::scenario::units::{Factor, GasAmount};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -60,7 +60,7 @@ pub(in crate::scenario) struct Point {
 /// The settings of a chain that a frontier replaces.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::scenario) struct Capacity {
-    gas_limit: u64,
+    pub gas_limit: u64,
     /// The schedule's name, its market and its first excess.
     blobs: Option<(String, BlobMarket, u64)>,
 }
@@ -178,10 +178,14 @@ impl FrontierModel {
                 FrontierRule::Gas => "no block with the blobs of `chain.blobs`",
                 FrontierRule::Blobs => "no blob beside the gas of `chain.gas_limit`",
             };
+            let most = curve.points.iter().map(|point| point.gas).max().zip(curve.points.last());
+            let most = most.map_or(String::new(), |(gas, last)| {
+                format!("; it ends at {} and at {} blobs", rounded(gas), last.milli_blobs / 1_000)
+            });
             logarithm += weight
                 * self
                     .reach(curve)
-                    .ok_or_else(|| format!("at {}, the table has {what}", described(curve.at)))?;
+                    .ok_or_else(|| format!("at {}, the table has {what}{most}", described(curve.at)))?;
         }
         // Rounding errors must not take a blob from a limit that is exactly on the frontier.
         let [gas, blobs] =
@@ -199,6 +203,12 @@ impl FrontierModel {
         }
         Ok(capacity)
     }
+}
+
+/// To three digits.
+pub(in crate::scenario) fn rounded(gas: u64) -> GasAmount {
+    let unit = 10_u64.pow(gas.max(100).ilog10() - 2);
+    GasAmount((gas + unit / 2) / unit * unit)
 }
 
 pub(in crate::scenario) fn described([speed_ppm, bandwidth_ppm]: Position) -> String {

@@ -75,6 +75,7 @@ pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     spec: Option<&BlobsSpec>,
     base_fee_wei: u64,
+    has_frontier: bool,
 ) -> Result<Option<BlobPlan>, ScenarioError> {
     let given;
     let (path, name, rules) = match spec {
@@ -139,7 +140,9 @@ pub(in crate::scenario) fn resolve(
             return Err(context.error("chain.blobs.subnets", problem).help("use 16, 32, 64 or 128"));
         }
     }
-    plan.others = between("others", rules.others, 0, (0, plan.market.max_blobs))? as u32;
+    // A frontier checks this against the maximum that it sets.
+    let most = if has_frontier { limits::BLOBS_MAX } else { plan.market.max_blobs };
+    plan.others = between("others", rules.others, 0, (0, most))? as u32;
     let own = rules.target.or(rules.max).or(rules.update_fraction).is_some();
     plan.schedule = if own { "given".to_owned() } else { name.to_owned() };
     Ok(Some(plan))

@@ -137,10 +137,11 @@ pub(in crate::scenario) fn resolve(
     let consensus = consensus::resolve(context, rules, spec.consensus.as_ref(), nodes)?;
     let base_fee_wei = context.between("chain.base_fee", base_fee.0, (0, limits::PRICE_MAX_WEI), Price)?;
     let fee_market = fees::market(context, rules.fee_market.as_ref(), base_fee_wei)?;
-    let mut blobs = blobs::resolve(context, rules.blobs.as_ref(), base_fee_wei)?;
+    let frontier = rules.frontier.as_ref().filter(|_| consensus.executes());
+    let mut blobs = blobs::resolve(context, rules.blobs.as_ref(), base_fee_wei, frontier.is_some())?;
     let position = [context.given("execution.speed", spec.execution.speed)?.0, around.bandwidth_ppm];
     let moved = |spec| frontier::resolve(context, spec, position, (&mut gas_limit, blobs.as_mut()));
-    let frontier = rules.frontier.as_ref().filter(|_| consensus.executes()).map(moved).transpose()?;
+    let frontier = frontier.map(moved).transpose()?;
     let block_limits = block_limits(context, rules)?;
     let (workload, application) =
         workload::resolve(context, spec.workload.as_ref(), (gas_limit, block_limits, base_fee_wei))?;
@@ -259,7 +260,7 @@ pub(in crate::scenario) fn described(chain: &ChainModel) -> String {
     if !chain.consensus.executes() {
         return protocol;
     }
-    let (limit, base_fee) = (GasAmount(chain.gas_limit), Price(chain.initial_base_fee_wei));
+    let (limit, base_fee) = (frontier::shown_gas_limit(chain), Price(chain.initial_base_fee_wei));
     let limits = chain.block_limits();
     let size = Size(limits.size_bytes);
     let count = limits.transactions.map(|most| format!(", {} transactions", thousands(most.into())));

@@ -100,21 +100,37 @@ pub(super) fn warnings(context: &Context<'_>, chain: &ChainModel) {
     }
     let moved =
         |key: &str, value: String| if_minor(context, key, &format!("`chain.frontier` moves it to {value}"));
+    let Some(FrontierModel { given, rule, .. }) = &chain.frontier else { return };
     if chain.frontier_sets_gas() {
-        moved("chain.gas_limit", GasAmount(chain.gas_limit).to_string());
+        if chain.gas_limit != given.gas_limit {
+            moved("chain.gas_limit", shown_gas_limit(chain));
+        }
+        if *rule == FrontierRule::Proportional
+            && chain.blobs.is_some()
+            && chain.gas_limit < given.gas_limit / 10
+        {
+            let (gas, blobs) = (shown_gas_limit(chain), given.max_blobs());
+            context.warn(TABLE, format!("the gas limit falls to {gas}, because it keeps its ratio to a `chain.blobs.max` of {blobs}"));
+        }
         if matches!(chain.workload, WorkloadPlan::Blocks(_)) {
             context
                 .warn(TABLE, "recorded blocks bring their own gas limit, which the frontier does not move");
         }
     }
     match &chain.blobs {
-        Some(plan) if chain.frontier_sets_blobs() => {
+        Some(plan) if plan.market.max_blobs != given.max_blobs() => {
             moved("chain.blobs.target", plan.market.target_blobs.to_string());
             moved("chain.blobs.max", plan.market.max_blobs.to_string());
         }
         Some(_) => {}
         None => if_minor(context, RULE, "the chain has no blobs, so only its gas limit moves"),
     }
+}
+
+/// A chain's gas limit, rounded if a frontier has set it.
+pub(super) fn shown_gas_limit(chain: &ChainModel) -> String {
+    if chain.frontier_sets_gas() { frontier::rounded(chain.gas_limit) } else { GasAmount(chain.gas_limit) }
+        .to_string()
 }
 
 pub(super) fn written(model: &FrontierModel) -> Node {
@@ -127,7 +143,9 @@ pub(super) fn written(model: &FrontierModel) -> Node {
 
 pub(super) fn described(chain: &ChainModel) -> Option<String> {
     let model = chain.frontier.as_ref()?;
-    let blobs = chain.blobs.as_ref().map(|plan| format!(", with at most {} blobs", plan.market.max_blobs));
+    let blobs = chain.blobs.as_ref().map(|plan| {
+        format!(", with a target of {} and at most {} blobs", plan.market.target_blobs, plan.market.max_blobs)
+    });
     Some(format!(
         "; limits from {} of the frontier in {}{}",
         Share(model.share_ppm),
