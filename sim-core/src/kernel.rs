@@ -14,6 +14,7 @@ pub(crate) mod cold_sort;
 pub mod digest;
 pub(crate) mod encode;
 pub mod event;
+pub(crate) mod expression;
 pub(crate) mod extensible;
 mod extension;
 pub mod ids;

@@ -26,7 +26,10 @@ fn the_key_reference_is_what_explain_prints() {
                     describes the format.\n"
         .to_owned();
     let cell = |text: &str| text.replace('|', "\\|").replace('\n', " ");
-    for key in explain::keys().iter().filter(|key| !key.starts_with("chains.")) {
+    for key in explain::keys()
+        .iter()
+        .filter(|key| !key.starts_with("chains.") && !key.starts_with("chain.validation.of."))
+    {
         let found = explain::explain(key).expect("a key");
         let choices: Vec<String> = found.choices.iter().map(|(name, _)| format!("`{name}`")).collect();
         let choices =

@@ -64,7 +64,10 @@ impl Schedule {
     /// The same duties with a window of slots per proposer. If it `rotates`, the nodes with stake take turns in a random order.
     pub(crate) fn with_windows(self, window: u32, rotates: bool) -> Self {
         let nodes = (0..self.cumulative.len() as u32).map(NodeId);
-        let mut rotation: Vec<NodeId> = nodes.filter(|node| rotates && self.stake(*node) > 0).collect();
+        let sums = if self.proposers.is_empty() { &self.cumulative } else { &self.proposers };
+        let proposes =
+            |node: &NodeId| sums[node.index()] > node.index().checked_sub(1).map_or(0, |before| sums[before]);
+        let mut rotation: Vec<NodeId> = nodes.filter(|node| rotates && proposes(node)).collect();
         rotation.sort_by_cached_key(|node| draw(self.seed, Purpose::PROPOSER, self.entity(1), node.0.into()));
         Self { window, rotation, ..self }
     }

@@ -16,6 +16,8 @@ pub struct Behaviour {
     /// Only the intervention `Behave` passes this on to the network.
     pub(crate) dropped_ppm: u64,
     pub(crate) censored_ppm: u64,
+    #[serde(skip_serializing_if = "crate::kernel::extensible::is_default")]
+    pub(crate) ignores_lists: bool,
 }
 
 impl Behaviour {

@@ -13,6 +13,7 @@
 pub(crate) mod batches;
 pub(crate) mod blob_pool;
 mod blocks;
+pub(crate) mod builders;
 mod catch_up;
 mod contents;
 mod context;
@@ -21,10 +22,11 @@ mod nodes;
 pub mod offers;
 pub mod payload;
 mod progress;
-pub(crate) mod proofs;
 pub(crate) mod publication;
 mod rpc_nodes;
+pub(crate) mod sidecars;
 mod slices;
+mod validators;
 mod voting;
 mod writing;
 
@@ -34,8 +36,10 @@ pub(super) use rpc_nodes::Outlook;
 pub use voting::Duty;
 
 use super::building::BuildingPlan;
+use super::formula::Formula;
 use super::ledger::{GENESIS, Ledger};
 use super::params::SlotsPlan;
+use super::path::Validation;
 use super::protocols::Protocol;
 use super::slots::SlotsState;
 use super::slots::epochs::Epochs;
@@ -58,15 +62,16 @@ use crate::workload::opaque::Opaque;
 use crate::workload::{Pricing, Source, Standpoint};
 use batches::Batches;
 use blob_pool::BlobPool;
+use builders::Builders;
 use catch_up::CatchUp;
 use context::Core;
 use executing::Execution;
 use nodes::Nodes;
 use offers::{Notice, Offers, Room};
-use payload::{ACCESS_LIST, PAYLOAD, Payloads};
-use proofs::Proofs;
+use payload::{PAYLOAD, Payloads};
 use publication::Publication;
-use slices::Slices;
+use sidecars::{SIDECAR, Sidecar, Sidecars};
+use slices::{SLICE, Slices};
 use std::ops::RangeInclusive;
 use voting::Voting;
 
@@ -104,10 +109,11 @@ pub struct Chain {
     pub(super) payloads: Option<Box<Payloads>>,
     pub(crate) publication: Publication,
     pub(super) blob_pool: Option<Box<BlobPool>>,
-    proofs: Option<Box<Proofs>>,
     batches: Option<Box<Batches>>,
     pub(crate) opaque: Option<Box<Opaque>>,
     build_time_ns: Option<u64>,
+    /// Whether others step in for a leader, to whom alone users send.
+    has_backups: bool,
     /// Whether a block may never reach a node although none is down, so that nodes fetch what they lack.
     pub(crate) loses_blocks: bool,
     /// By open block and node: when it had the block's certificate, ns; 0: not yet.
@@ -135,6 +141,8 @@ impl Chain {
             execution: Execution::new(Pipeline::BeforeVoting, forward),
             voting: Voting::new(nodes, warm_up + 1..=warm_up + blocks),
             slices: Slices::default(),
+            sidecars: Sidecars::default(),
+            validators: Default::default(),
             writing: Default::default(),
             gas_limit: ledger.get(GENESIS).block.header.gas_limit,
             gas_limits: Default::default(),
@@ -156,10 +164,10 @@ impl Chain {
             payloads: None,
             publication: Publication::default(),
             blob_pool: None,
-            proofs: None,
             batches: None,
             opaque: None,
             build_time_ns: None,
+            has_backups: false,
             loses_blocks: false,
             certified: SortedMap::new(),
             slots: SlotsState::default(),
@@ -169,7 +177,7 @@ impl Chain {
 
     /// The same chain under another protocol. Before the first event.
     pub fn with_protocol(self, protocol: Protocol) -> Self {
-        Self { protocol: Some(protocol), ..self }
+        Self { has_backups: matches!(protocol, Protocol::Backups(_)), protocol: Some(protocol), ..self }
     }
 
     /// The same chain with another order of voting and executing. Before the first block.
@@ -180,7 +188,11 @@ impl Chain {
     }
 
     /// The same chain, whose blocks come in two parts. Before the first block.
-    pub fn with_payloads(mut self, payloads: Option<Payloads>) -> Self {
+    pub fn with_payloads(mut self, mut payloads: Option<Payloads>) -> Self {
+        if let Some(own) = &mut payloads {
+            self.publication.builders = Builders::in_turn(std::mem::take(&mut own.builders));
+            self.core.sidecars.kinds.extend(own.plan.access_list_apart.then(Sidecar::access_list));
+        }
         let withheld_ppm = payloads.as_ref().map_or(0, |payloads| payloads.plan.withheld_ppm);
         self.core.nodes.set_usual_behaviour(Behaviour::default().withholding(withheld_ppm));
         Self { payloads: payloads.map(Box::new), ..self }
@@ -192,18 +204,25 @@ impl Chain {
     }
 
     /// Gives the chain mainnet's mechanisms, and a record of each slot. Before the first event.
-    pub(crate) fn add_beacon(
-        &mut self,
-        publication: Publication,
-        epochs: Option<Epochs>,
-        blob_pool: Option<BlobPool>,
-        proofs: Option<Proofs>,
-    ) {
+    pub(crate) fn add_beacon(&mut self, epochs: Option<Epochs>, blob_pool: Option<BlobPool>) {
         self.core.records = Some(SortedMap::new());
-        self.publication = publication;
         self.slots.epochs = epochs.map(Box::new);
         self.blob_pool = blob_pool.map(Box::new);
-        self.proofs = proofs.map(Box::new);
+    }
+
+    /// Adds sidecars, each node's class of validation, and the formulas of a payload's times. Before the first event.
+    pub(crate) fn set_path(
+        &mut self,
+        sidecars: Vec<Sidecar>,
+        classes: Vec<Validation>,
+        times: [Option<Formula>; 2],
+    ) {
+        // They come first, because they name each other by position.
+        self.core.sidecars.kinds.splice(..0, sidecars);
+        self.core.validators.classes = classes;
+        if let Some(payloads) = &mut self.payloads {
+            payloads.formulas = times;
+        }
     }
 
     /// Says how blocks are built, with the `builders` of its bids and the workload if that is opaque. Before the first event.
@@ -215,11 +234,13 @@ impl Chain {
     ) {
         (self.core.slices.most, self.build_time_ns) = (plan.slices.unwrap_or(0), plan.build_time_ns);
         if let Some(bids) = plan.bids {
-            self.publication = Publication::of_bids(bids, builders);
+            self.publication.builders = Builders::of_bids(bids, builders);
         }
         let has_batches = plan.batches.is_some() || opaque.is_some();
         self.batches = has_batches.then(|| Box::new(Batches::new(plan.batches, opaque.is_none())));
-        self.source.users_mut().into_iter().for_each(|users| users.is_batched = has_batches);
+        self.source.users_mut().into_iter().for_each(|users| {
+            (users.is_batched, users.private_ppm) = (has_batches, self.publication.builders.private_ppm)
+        });
         self.opaque = opaque.map(Box::new);
     }
 
@@ -348,7 +369,7 @@ impl Chain {
             if let Some(trace) = &block.trace {
                 let old = std::mem::replace(&mut block.durations_ns, pricing.durations_ns(trace));
                 block.earlier_ns.push((at_ns, old));
-                self.core.writing.price(ix, trace, pricing);
+                self.core.price(ix, trace, pricing);
             }
         }
     }
@@ -361,6 +382,14 @@ impl Chain {
     /// An execution had begun when execution changed: it takes this long all the same.
     pub fn note_running(&mut self, ix: BlockIx, node: NodeId, duration_ns: u64) {
         self.core.execution.note_running(ix, node, SimDuration(duration_ns));
+    }
+
+    /// Costs have changed before an execution has begun at a node of a cost class. Returns its duration, ns.
+    pub(crate) fn retime(&mut self, ix: BlockIx, node: NodeId, class: usize) -> u64 {
+        let ns =
+            self.core.validators.duration_ns(ix, (node, class), self.ledger.get(ix).durations_ns[class], 0);
+        self.core.execution.retime(ix, node, SimDuration(ns));
+        ns
     }
 
     // --- events ----------------------------------------------------------------------------------------
@@ -448,7 +477,7 @@ impl Chain {
     ) {
         const SET: &str = "only that part sets the timer";
         let (cx, market, ix) = (cx!(self, host, now, node), self.offers.as_deref(), BlockIx(number));
-        let (pool, proofs) = (self.blob_pool.as_mut(), self.proofs.as_mut());
+        let pool = self.blob_pool.as_mut();
         let next = match timer {
             ChainTimer::Propose => return self.on_propose(host, now, node, ix),
             ChainTimer::Import => return self.on_block(host, now, node, ix),
@@ -463,7 +492,7 @@ impl Chain {
                 Some(Next::Blobs(ix))
             }
             ChainTimer::Slice => {
-                Slices::publish_next(cx, ix);
+                Slices::publish_next(cx, number);
                 None
             }
             ChainTimer::Batch => return self.on_opaque_batch(host, now, node),
@@ -479,8 +508,11 @@ impl Chain {
                 let has_lost = self.head_at(node, now) != ix && !self.was_timely(ix, node);
                 self.payloads.as_ref().expect(SET).reveal(cx!(self, host, now, node), ix, has_lost)
             }
-            ChainTimer::Prove => proofs.expect(SET).publish(cx, ix),
-            ChainTimer::Proof => proofs.expect(SET).count(cx, ix),
+            ChainTimer::Prove => {
+                Sidecars::send(cx, number);
+                Sidecars::count(cx, number)
+            }
+            ChainTimer::Proof => Sidecars::count(cx, number),
         };
         self.advance(host, now, node, next);
     }
@@ -546,25 +578,34 @@ impl Chain {
                 self.call_protocol(|protocol, chain| protocol.item(chain, host, now, node, content));
                 PassOn::Now
             }
-            (MessageKind::Block, _) if topic == Topic::Proof => self
-                .proofs
-                .as_ref()
-                .map_or(PassOn::Now, |proofs| proofs.on_item(cx!(self, host, now, node), ix)),
-            (MessageKind::Block, _) if content & ACCESS_LIST != 0 => {
-                self.on_access_list(host, now, node, ix);
-                PassOn::Now
+            (MessageKind::Block, _) if content & SIDECAR != 0 => {
+                let (pass_on, next) = Sidecars::on_item(cx!(self, host, now, node), content);
+                self.advance(host, now, node, next);
+                pass_on
             }
-            (MessageKind::Block, _) if content & PAYLOAD != 0 => {
-                self.on_payload(host, now, node, ix);
+            (MessageKind::Block, _) if topic == Topic::Payload => {
+                if let Some(ix) = self.core.slices.on_item(node, now.time, content & !PAYLOAD) {
+                    self.on_payload(host, now, node, ix);
+                }
                 self.core.execution.forwarding(PassOn::Now)
             }
             (MessageKind::Block, _) => {
-                let (ix, slice) =
-                    slices::of_content(content).map_or((ix, None), |(ix, number)| (ix, Some(number)));
-                if Slices::on_slice(cx!(self, host, now, node), ix, slice) {
-                    self.import(host, now, node, ix);
-                }
+                let whole = if self.payloads.is_some() {
+                    Some(ix)
+                } else {
+                    self.core.slices.on_item(node, now.time, content)
+                };
+                whole.into_iter().for_each(|ix| self.import(host, now, node, ix));
                 self.core.execution.forwarding(PassOn::Later)
+            }
+            (MessageKind::Transactions, _) if topic == Topic::InclusionList => {
+                let is_stored = super::slots::inclusion::is_before_freeze(&self.plan, content, now.time);
+                self.source
+                    .users_mut()
+                    .filter(|_| is_stored)
+                    .into_iter()
+                    .for_each(|users| users.store_list((content, slot), node));
+                PassOn::Now
             }
             (MessageKind::Blob, _) => {
                 let cx = cx!(self, host, now, node);
@@ -580,20 +621,15 @@ impl Chain {
     /// Something may still be asked about an item of this chain that is on the network.
     pub fn needs(&self, item: &Item) -> bool {
         match item.kind {
-            MessageKind::Block if item.topic != Topic::Proof => {
-                !self
-                    .ledger
-                    .get(
-                        slices::of_content(item.content)
-                            .map_or(payload::block_of(item.content), |(ix, _)| ix),
-                    )
-                    .closed
+            MessageKind::Block if item.content & SLICE != 0 => self.core.slices.is_open(item.content),
+            MessageKind::Block if item.content & SIDECAR == 0 => {
+                !self.ledger.get(payload::block_of(item.content)).closed
             }
             MessageKind::Vote | MessageKind::Aggregate if self.epochs().is_some() => false,
             MessageKind::Aggregate if (item.content as usize) < self.aggregates.len() => {
                 self.aggregates[item.content as usize].item.is_some()
             }
-            // A bundle, a proof or a part of a block's blobs is forgotten when all who carry it have it.
+            // A bundle, a sidecar or a part of a block's blobs is forgotten when all who carry it have it.
             _ => item.holders < item.audience,
         }
     }
@@ -721,6 +757,11 @@ impl Chain {
         if peer != node && (self.loses_blocks || host.fabric.had_outage()) {
             self.catch_up.fetch(cx!(self, host, now, node), peer, ix);
         }
+    }
+
+    /// Whether the leader of a slot publishes nothing.
+    pub(super) fn misses(&self, slot: u32) -> bool {
+        self.publication.is_missed(&self.schedule, slot)
     }
 
     /// Whether a node has stake and is willing to vote.

@@ -1,10 +1,12 @@
 //! The protocols there are: a new one is a module here, a variant of [`Protocol`], a line in `of!` and one in
 //! [`Protocol::new`].
 
+mod backups;
 pub mod bft;
 mod external;
 pub mod nakamoto;
 
+pub use backups::Backups;
 pub use external::External;
 
 use super::chain::Chain;
@@ -29,6 +31,8 @@ pub enum Protocol {
     Nakamoto(Nakamoto),
     /// A protocol from outside the crate.
     External(External),
+    /// `Voting` with backups.
+    Backups(Box<Backups>),
 }
 
 impl Default for Protocol {
@@ -44,6 +48,7 @@ macro_rules! of {
             Protocol::Bft($own) => $answer,
             Protocol::Nakamoto($own) => $answer,
             Protocol::External($own) => $answer,
+            Protocol::Backups($own) => $answer,
         }
     };
 }

@@ -31,7 +31,7 @@ mod clients;
 mod confirmation;
 pub(crate) mod epochs;
 mod fork_choice;
-mod inclusion;
+pub(super) mod inclusion;
 mod log;
 mod messages;
 mod state;

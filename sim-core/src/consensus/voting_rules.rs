@@ -1,6 +1,7 @@
 //! The rules by which the nodes of `Bft` and `Voting` agree: plain data, and the quorums that follow from it.
 
 use super::chain::two_thirds;
+use crate::kernel::extensible::is_default;
 use serde::{Deserialize, Serialize};
 
 /// The share that stands for exactly two thirds, parts per million.
@@ -69,6 +70,12 @@ pub struct VotingRules {
     pub verify_ns: u64,
     /// The cores that do so.
     pub verify_cores: u32,
+    /// Whether a leader takes transactions and sends slices for its whole slot.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub streams: bool,
+    /// If others stand in for a leader instead of skipping it: the first one's delay, ns.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub backups_ns: Option<u64>,
 }
 
 impl Default for VotingRules {
@@ -90,6 +97,8 @@ impl Default for VotingRules {
             growth_ppm: WHOLE_PPM,
             verify_ns: 0,
             verify_cores: 1,
+            streams: false,
+            backups_ns: None,
         }
     }
 }
@@ -116,7 +125,9 @@ impl VotingRules {
     /// The Byzantine stake from which conflicting blocks can become final, parts per million: the least overlap of a quorum that
     /// finalises a block with one that skips it or certifies another.
     pub fn overlap_ppm(&self) -> u64 {
-        (self.finality_ppm + self.skip_ppm.min(self.quorum_ppm)).saturating_sub(WHOLE_PPM)
+        let other_ppm =
+            if self.backups_ns.is_some() { self.finality_ppm } else { self.skip_ppm.min(self.quorum_ppm) };
+        (self.finality_ppm + other_ppm).saturating_sub(WHOLE_PPM)
     }
 
     /// The stake that can be offline while blocks still become final, parts per million.

@@ -12,9 +12,9 @@ use super::spec::ChainRulesSpec;
 use super::tree::Node;
 use super::units::{Duration, Real, Size};
 use super::warnings::if_written;
-use super::written::group::{Group, choice, flag, quantity, real, whole};
+use super::written::group::{Group, choice, flag, quantity, real, text, whole};
 use super::{extensions, limits, registry};
-use crate::scenario::model::{ChainModel, NodesModel, carrier};
+use crate::scenario::model::{ChainModel, NodesModel, PathModel, carrier};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -104,11 +104,18 @@ pub struct LaterSpec {
     /// Whether the payload includes a block-level access list (EIP-7928): all state that its transactions access, and the
     /// values they write. Default: true.
     pub access_lists: Option<bool>,
-    /// Whether the block-level access list is a separate message, sent just before the payload; nodes need both. Default:
-    /// false.
+    /// Whether the block-level access list is sent just before the payload, as by `chain.sidecars: [(holds: AccessList)]`.
+    /// Default: false.
     pub access_list_apart: Option<bool>,
     /// Share of payloads that builders withhold. Allowed: 0 to 1. Default: 0.
     pub withheld: Option<Real>,
+    /// Replaces `reveal` by an expression over the block, such as "5 s - 1 s * size_bytes / 1 MB". Allowed: 0 to 24 h. Default: none.
+    #[schemars(with = "Option<Duration>")]
+    pub reveal_at: Option<String>,
+    /// Replaces `due` by an expression over the block: a variable PTC deadline, such as "4 s + 1 s * size_bytes / 1 MB". Allowed: 0 to
+    /// 24 h. Default: none.
+    #[schemars(with = "Option<Duration>")]
+    pub due_at: Option<String>,
 }
 
 /// Parameters of `Broadcast`.
@@ -212,7 +219,10 @@ pub(super) fn written(chain: &ChainModel) -> Node {
             .with("vote", quantity(Size(own.vote_bytes)))
             .with("aggregate", quantity(Size(own.aggregate_bytes)))
             .with("boost", real(own.boost_ppm))
-            .with("payload", own.payload.as_ref().map_or(choice("Whole"), written_payload))
+            .with(
+                "payload",
+                own.payload.as_ref().map_or(choice("Whole"), |own| written_payload(own, &chain.path)),
+            )
             .with("inclusion_lists", whole(own.inclusion_lists.as_ref().map_or(0, |lists| lists.committee)))
             .maybe("inclusion_list", own.inclusion_lists.as_ref().map(|own| quantity(Size(own.list_bytes))))
             .maybe("inclusion_by", own.inclusion_lists.as_ref().map(|own| quantity(Duration(own.due_ns))))
@@ -235,10 +245,12 @@ pub(super) fn written(chain: &ChainModel) -> Node {
     }
 }
 
-fn written_payload(plan: &PayloadPlan) -> Node {
+fn written_payload(plan: &PayloadPlan, path: &PathModel) -> Node {
     Group::default()
-        .with("reveal", quantity(Duration(plan.reveal_ns)))
-        .with("due", quantity(Duration(plan.due_ns)))
+        .maybe("reveal", path.reveal_at.is_none().then(|| quantity(Duration(plan.reveal_ns))))
+        .maybe("reveal_at", path.reveal_at.as_deref().map(text))
+        .maybe("due", path.due_at.is_none().then(|| quantity(Duration(plan.due_ns))))
+        .maybe("due_at", path.due_at.as_deref().map(text))
         .with("votes", quantity(Duration(plan.votes_ns)))
         .with("committee", whole(plan.committee))
         .with("block", quantity(Size(plan.block_bytes)))
@@ -444,9 +456,16 @@ fn payload(
     nodes: &NodesModel,
 ) -> Result<PayloadPlan, ScenarioError> {
     let after = |own: Option<Duration>, default_ns: u64| own.map_or(default_ns, |own| own.0);
-    let due_ns = after(spec.due, (slot_ns / 2).max(attest_by_ns + 1));
+    let due_ns = after(spec.due.filter(|_| spec.due_at.is_none()), (slot_ns / 2).max(attest_by_ns + 1));
     let votes_ns = after(spec.votes, (slot_ns / 4 * 3).max(due_ns));
-    let reveal_ns = after(spec.reveal, attest_by_ns);
+    // An expression takes the place of a time, of which only the widest bound is left.
+    let due_ns = if spec.due_at.is_some() { votes_ns } else { due_ns };
+    let reveal_ns = if spec.reveal_at.is_some() { 0 } else { after(spec.reveal, attest_by_ns) };
+    for (key, _) in
+        [("reveal", &spec.reveal_at), ("due", &spec.due_at)].into_iter().filter(|own| own.1.is_some())
+    {
+        if_written(context, &format!("consensus.payload.{key}"), &format!("`{key}_at` replaces it"));
+    }
     // Each has to come after the one before.
     let order = [
         (

@@ -6,8 +6,9 @@ pub(crate) mod columns;
 pub(crate) mod expression;
 
 use super::units::Share;
+use crate::kernel::expression::Expression;
 use columns::{Column, Columns};
-use expression::{Expression, Problem, Type};
+use expression::{Problem, Type};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

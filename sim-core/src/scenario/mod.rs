@@ -25,6 +25,7 @@
 pub mod answer;
 pub(crate) mod churn;
 pub mod consensus;
+pub(crate) mod formula;
 pub mod contracts;
 mod contradictions;
 pub mod de;

@@ -1,9 +1,10 @@
 //! The nodes of a plan as selectors see them, which is known before a run.
 
-use super::model::{AsModel, Model, NodesModel};
+use super::model::{AsModel, ChainModel, Model, NodesModel};
 use super::placement::{Machines, place};
 use super::plan::{Change, Role, Scope, Selector, ShareOf};
 use super::sections::interventions::written_scope;
+use crate::consensus::path::Validation;
 use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::net::selection::{Candidate, ClassLabel, Roles};
 
@@ -13,6 +14,23 @@ pub struct Population {
     seed: u64,
     labels: Vec<ClassLabel>,
     nodes: Vec<Candidate>,
+}
+
+/// How each node validates the blocks of a chain; empty if the chain does not say.
+pub(crate) fn validation_classes(plan: &Model, chain: &ChainModel) -> Vec<Validation> {
+    if chain.path.validation.is_empty() {
+        return Vec::new();
+    }
+    let (population, mut classes) =
+        (Population::of(plan), vec![Validation::Execution; plan.nodes.count as usize]);
+    let services = [Role::Builder, Role::Relay, Role::Prover]
+        .map(|role| Selector { role: Some(role), ..Selector::default() });
+    for (of, by) in
+        chain.path.validation.iter().copied().chain(services.map(|own| (own.into(), Validation::Execution)))
+    {
+        classes.iter_mut().zip(population.select(of)).filter(|own| own.1).for_each(|(class, _)| *class = by);
+    }
+    classes
 }
 
 impl Population {
@@ -98,7 +116,7 @@ impl Population {
     }
 
     /// A warning if a scope misses its share by more than a percentage point.
-    fn inexact(&self, of: Scope, plan: &Model) -> Option<String> {
+    pub(super) fn inexact(&self, of: Scope, plan: &Model) -> Option<String> {
         let (selector, selected) = (Selector::from(of), self.select(of));
         let (measure, wanted_ppm) = selector.share?;
         let percent = 100.0 * self.share(&selected, selector);

@@ -143,6 +143,17 @@ pub(super) fn audited(
     blobs::check(&context, &plan.chains, &plan.nodes, &plan.network)?;
     execution::check(&context, &plan.run, &plan.chains)?;
     plan.interventions = interventions::resolve(&context, spec.interventions.as_deref(), &plan)?;
+    for (index, own) in std::iter::once(&first).chain(&further).enumerate() {
+        let spec =
+            if index == 0 { main.clone() } else { extensions::spec(own.tree, own.sources, &own.prefix)? };
+        plan.chains[index].path = super::sections::sidecars::resolve(own, &spec, &plan, &plan.chains[index])?;
+        super::sections::validation::resolve(
+            own,
+            spec.chain.validation.as_deref().unwrap_or_default(),
+            &mut plan,
+            index,
+        )?;
+    }
     gossip::check(&context, &plan)?;
     building::check(&context, &plan)?;
     for (index, (own, chain)) in std::iter::once(&first).chain(&further).zip(&plan.chains).enumerate() {

@@ -11,8 +11,9 @@ pub use super::consensus::*;
 pub use super::sections::{
     application::*, beacon::*, blobs::*, bridges::*, building::*, chain::*, connections::*, economy::*,
     execution::*, fees::*, gossip::*, interventions::*, markets::*, metrics::*, network::*, nodes::*,
-    rollups::*, state::*, voting::*, workload::*,
+    rollups::*, sidecars::*, state::*, validation::*, voting::*, workload::*,
 };
+pub use crate::consensus::path::{AwaitedBy, SidecarContents, SidecarSender, SidecarTopic, Validation};
 
 /// The keys of fee markets and of bursts in demand.
 pub mod fees {

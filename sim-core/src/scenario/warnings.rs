@@ -64,7 +64,7 @@ fn fields(group: &Node) -> &[Entry] {
 }
 
 /// Whether somebody wrote this key, or one inside it.
-fn has_written(context: &Context<'_>, path: &str) -> bool {
+pub(super) fn has_written(context: &Context<'_>, path: &str) -> bool {
     let inner = context.tree.find(path).map_or(&[][..], fields);
     context.written(path) || inner.iter().any(|entry| has_written(context, &format!("{path}.{}", entry.key)))
 }

@@ -26,6 +26,7 @@ use crate::records::record::{BlockRecord, Breakdown, NodeBlockRecord, Part};
 use crate::records::tally::{BlockTally, Tallier};
 use crate::scenario::model::Model;
 use crate::workload::Source;
+use std::borrow::Cow;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -227,7 +228,7 @@ impl Archive {
         let chain = Chronicle { slots, fabric };
         let story = chain.tell(ix);
         let record = chain.record(ix);
-        let (slot, nodes) = (record.slot, chain.arrivals(ix).len());
+        let (slot, nodes) = (record.slot, story.arrivals.len());
         let row = |node: usize| NodeBlockRecord {
             censored: awaiting.get(node) == Some(&true),
             ..chain.node_record(ix, &story, node)
@@ -244,6 +245,7 @@ impl Archive {
         }
         let views = std::mem::take(&mut slots.ledger.get_mut(ix).views);
         slots.settle(ix);
+        slots.close_slices(fabric, ix);
         let may_lag = slots.may_lag();
         // Nodes would otherwise take a closed block for known, although a relay never published it.
         let may_lack = may_lag || slots.loses_blocks || slots.ledger.get(ix).published_ns == 0;
@@ -373,7 +375,9 @@ struct Chronicle<'a> {
 }
 
 /// A block's way to every node.
-struct Story {
+struct Story<'a> {
+    /// By node: when it had all transactions.
+    arrivals: Cow<'a, [Arrival]>,
     spread: Spread,
     /// By node: from the slot's start to execution.
     verified: Vec<Option<Breakdown>>,
@@ -381,7 +385,7 @@ struct Story {
     accepted: Option<Vec<Option<Breakdown>>>,
 }
 
-impl Story {
+impl Story<'_> {
     /// From the slot's start until a node could vote for the block.
     fn accepted(&self, node: usize) -> Option<Breakdown> {
         self.accepted.as_ref().unwrap_or(&self.verified).get(node).copied().flatten()
@@ -419,28 +423,46 @@ impl Holding for Executed<'_> {
     }
 }
 
-impl Chronicle<'_> {
+impl<'a> Chronicle<'a> {
     fn slot_start_ns(&self, ix: BlockIx) -> u64 {
         self.slots.ledger.get(ix).block.header.slot_start_ns
     }
 
-    fn arrivals(&self, ix: BlockIx) -> &[Arrival] {
-        let item = self.slots.ledger.get(ix).contents();
-        item.map_or(&[], |slot| self.fabric.items().arrivals(slot))
+    /// Replaces the way of a block's last slice by that of the slice which each node got last. `before` is what came before publication.
+    fn with_slices(&self, ix: BlockIx, mut spread: Spread, before: impl Fn(u64) -> Breakdown) -> Spread {
+        let (slices, source, mut ways) =
+            (self.slots.slices(), self.slots.ledger.get(ix).source(), SortedMap::new());
+        for node in 0..if slices.items(ix).is_empty() { 0 } else { spread.arrived.len() } {
+            if let Some(item) = slices.straggler(ix, NodeId(node as u32)) {
+                let (arrivals, before) =
+                    (self.fabric.items().arrivals(item), before(self.fabric.item(item).published_ns));
+                let way = ways
+                    .entry(item.0)
+                    .or_insert_with(|| follow(self.fabric, item, arrivals, source, before, &Checked));
+                (spread.arrived[node], spread.hops[node]) = (way.arrived[node], way.hops[node]);
+            } else if slices.lacks(ix, NodeId(node as u32)) {
+                (spread.arrived[node], spread.hops[node]) = (None, 0);
+            }
+        }
+        spread
     }
 
     /// The way of a block to every node.
-    fn tell(&self, ix: BlockIx) -> Story {
+    fn tell(&self, ix: BlockIx) -> Story<'a> {
+        let whole = self.slots.arrivals(self.fabric, ix);
         let block = self.slots.ledger.get(ix);
         let Some(item) = block.item.filter(|item| !self.fabric.items().arrivals(*item).is_empty()) else {
             let spread = Spread { arrived: Vec::new(), hops: Vec::new() };
-            return Story { spread, verified: Vec::new(), accepted: None };
+            return Story { arrivals: whole, spread, verified: Vec::new(), accepted: None };
         };
         let arrivals = self.fabric.items().arrivals(item);
-        let mut at_producer = Breakdown::default();
-        at_producer.add(Part::LeaderWait, block.build_start_ns - self.slot_start_ns(ix));
-        at_producer.add(Part::Build, block.published_ns - block.build_start_ns);
-        let producer = block.publisher;
+        let before = |published_ns: u64| {
+            let (mut parts, waited_ns) = (Breakdown::default(), block.build_start_ns.min(published_ns));
+            parts.add(Part::LeaderWait, waited_ns - self.slot_start_ns(ix));
+            parts.add(Part::Build, published_ns - waited_ns);
+            parts
+        };
+        let (producer, at_producer) = (block.publisher, before(block.published_ns));
         let executed = Executed { slots: self.slots, ix, fabric: self.fabric };
         let spread = match self.slots.forward_rule() {
             ForwardRule::AfterHeaderCheck { .. } => {
@@ -450,19 +472,25 @@ impl Chronicle<'_> {
                 follow(self.fabric, item, arrivals, producer, at_producer, &executed)
             }
         };
+        let (spread, arrivals) = if block.payload.is_some() {
+            (spread, arrivals)
+        } else {
+            (self.with_slices(ix, spread, before), &*whole)
+        };
         let accepted = (!block.accepted_ns.is_empty())
             .then(|| self.until(&executed, (&spread, arrivals), |n| block.accepted_ns[n]));
         let Some((payload, item)) = block.payload.and_then(|payload| Some((payload, payload.item?))) else {
             let verified = self.until(&executed, (&spread, arrivals), |n| block.views[n].verified_ns);
-            return Story { spread, verified, accepted };
+            return Story { arrivals: whole, spread, verified, accepted };
         };
         // Its builder kept it until then.
         let mut at_builder = Breakdown::default();
         at_builder.add(Part::Protocol, payload.published_ns - self.slot_start_ns(ix));
         let arrivals = self.fabric.items().arrivals(item);
         let spread = follow(self.fabric, item, arrivals, payload.builder, at_builder, &Checked);
-        let verified = self.until(&executed, (&spread, arrivals), |n| block.views[n].verified_ns);
-        Story { spread, verified, accepted }
+        let spread = self.with_slices(ix, spread, |_| at_builder);
+        let verified = self.until(&executed, (&spread, &whole), |n| block.views[n].verified_ns);
+        Story { arrivals: whole, spread, verified, accepted }
     }
 
     /// From the slot's start until what happened at `at_ns` at each node, once `spread` had got there.
@@ -501,7 +529,8 @@ impl Chronicle<'_> {
         let times = |get: fn(&View) -> u64| {
             block.views.iter().map(get).filter(|t| *t > 0).map(|t| t - start).collect::<Vec<_>>()
         };
-        let arrivals = self.arrivals(ix).iter().filter(|a| a.delivered_ns > 0);
+        let arrivals = self.slots.arrivals(self.fabric, ix);
+        let arrivals = arrivals.iter().filter(|a| a.delivered_ns > 0);
         let in_time = |node: &NodeId| (1..=deadline).contains(&self.slots.ledger.accepted_ns(ix, *node));
         let schedule = &self.slots.schedule;
         let timely_stake =
@@ -561,8 +590,8 @@ impl Chronicle<'_> {
     }
 
     /// A block at a node, without the causes of finality.
-    fn node_record(&self, ix: BlockIx, story: &Story, n: usize) -> NodeBlockRecord {
-        let (block, arrival) = (self.slots.ledger.get(ix), &self.arrivals(ix)[n]);
+    fn node_record(&self, ix: BlockIx, story: &Story<'_>, n: usize) -> NodeBlockRecord {
+        let (block, arrival) = (self.slots.ledger.get(ix), &story.arrivals[n]);
         let (arrived, view) = (story.spread.arrived[n], block.views[n]);
         let own = |part: Part| match (story.verified[n], arrived) {
             (Some(verified), Some(arrived)) => verified.get(part) - arrived.get(part),
@@ -592,7 +621,7 @@ impl Chronicle<'_> {
 pub fn so_far(slots: &Slots, fabric: &Fabric, ix: BlockIx) -> Vec<NodeBlockRecord> {
     let chronicle = Chronicle { slots, fabric };
     let story = chronicle.tell(ix);
-    (0..chronicle.arrivals(ix).len()).map(|node| chronicle.node_record(ix, &story, node)).collect()
+    (0..story.arrivals.len()).map(|node| chronicle.node_record(ix, &story, node)).collect()
 }
 
 /// A closed block at a node, as a snapshot shows it.
@@ -615,7 +644,7 @@ fn sender(arrival: &Arrival, node: usize, producer: NodeId) -> Option<u32> {
 /// Chains of causes to finality; the ways of blocks and aggregates are followed once.
 struct Finals<'a> {
     chronicle: &'a Chronicle<'a>,
-    stories: SortedMap<BlockIx, Story>,
+    stories: SortedMap<BlockIx, Story<'a>>,
     spreads: SortedMap<u32, Option<Spread>>,
 }
 
@@ -643,7 +672,7 @@ impl Finals<'_> {
         Some(breakdown)
     }
 
-    fn story(&mut self, ix: BlockIx) -> &Story {
+    fn story(&mut self, ix: BlockIx) -> &Story<'_> {
         let chronicle = self.chronicle;
         self.stories.entry(ix).or_insert_with(|| chronicle.tell(ix))
     }

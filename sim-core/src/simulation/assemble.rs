@@ -4,6 +4,7 @@ mod beacon;
 mod custody;
 mod economy;
 mod fleets;
+mod path;
 
 use super::archive::Archive;
 use super::timeline::Timeline;
@@ -19,12 +20,12 @@ use crate::consensus::chain::offers::Offers;
 use crate::consensus::chain::payload::Payloads;
 use crate::consensus::ledger::Ledger;
 use crate::consensus::params::ConsensusPlan;
-use crate::consensus::protocols::Protocol;
 use crate::consensus::protocols::bft::Bft;
+use crate::consensus::protocols::{Backups, Protocol};
 use crate::execution::builder::BlockExecutor;
 use crate::gossip::Dissemination;
 use crate::gossip::params::ForwardRule;
-use crate::kernel::time::SimTime;
+use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::fabric::{Fabric, LinkRates};
 use crate::net::links::LatencyModel;
 use crate::net::params::HardwareClass;
@@ -215,7 +216,12 @@ impl Builder<'_> {
                     ConsensusPlan::External(own) => Protocol::External(
                         registry::consensus(&own.extension, count).map_err(SetupError::Plan)?.0,
                     ),
-                    ConsensusPlan::Bft(own) => Protocol::Bft(Box::new(Bft::with_rules(own.clone(), rules))),
+                    ConsensusPlan::Bft(own) => match rules.backups_ns {
+                        Some(delay_ns) => {
+                            Protocol::Backups(Box::new(Backups::new(own.clone(), rules, delay_ns)))
+                        }
+                        None => Protocol::Bft(Box::new(Bft::with_rules(own.clone(), rules))),
+                    },
                     built_in => Protocol::new(built_in).unwrap_or_default(),
                 };
                 let mut state = Chain::new(index, clock, forward, schedule, ledger, source, count, run)
@@ -233,6 +239,8 @@ impl Builder<'_> {
                 state.offers = chain.blobs.clone().map(offers).map(Box::new);
                 self.add_beacon(chain, &mut state);
                 self.add_building(chain, &mut state);
+                let [.., provers] = &self.machines.services[index as usize];
+                path::add(plan, chain, provers, &mut state).map_err(SetupError::Plan)?;
                 if super::block_limits::has_message_limit(plan, chain) {
                     state.cap_payloads();
                 }
@@ -253,6 +261,9 @@ impl Builder<'_> {
             _ => None,
         };
         state.set_building(&chain.building, self.machines.payload_builders(plan, index), opaque);
+        if chain.voting.as_ref().is_some_and(|rules| rules.streams) {
+            state.publication.stream = SimDuration(chain.consensus.interval_ns());
+        }
         state.loses_blocks = plan.network.loses_blocks(chain.consensus.contents_topic());
     }
 

@@ -2,6 +2,7 @@
 
 use super::world::ChainState;
 use crate::chain::limits::{LimitKind, MESSAGE_BYTES_MAX, PlainBytes};
+use crate::consensus::path::SidecarContents;
 use crate::records::record::{BlockRecord, LimitedBlocks, OversizedBlocks, RunRecord};
 use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::GossipPlan;
@@ -35,6 +36,7 @@ pub(super) fn count(chains: &[ChainState], record: &mut RunRecord) {
 /// Whether gossipsub's limit on messages applies to a chain. A scenario that allows blocks beyond it has lifted it.
 pub(super) fn has_message_limit(plan: &Model, chain: &ChainModel) -> bool {
     chain.block_limits().size_bytes <= MESSAGE_BYTES_MAX
+        && chain.building.slices.is_none()
         && matches!(plan.network.gossip_of_contents(&chain.consensus), GossipPlan::Gossipsub(_))
 }
 
@@ -42,6 +44,7 @@ pub(super) fn has_message_limit(plan: &Model, chain: &ChainModel) -> bool {
 fn oversized_message(plan: &Model, chain: usize, bytes: PlainBytes) -> Option<u64> {
     let chain = &plan.chains[chain];
     let payload = chain.consensus.slots().and_then(|slots| slots.payload.as_ref());
-    let is_apart = payload.is_some_and(|payload| payload.access_list_apart);
+    let is_apart = payload.is_some_and(|payload| payload.access_list_apart)
+        || chain.path.has_sidecar(SidecarContents::AccessList);
     bytes.oversized_message(is_apart).filter(|_| has_message_limit(plan, chain))
 }

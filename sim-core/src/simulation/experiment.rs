@@ -157,7 +157,9 @@ fn same_demand(a: &ChainModel, b: &ChainModel) -> bool {
         let publication = chain.beacon.as_ref().and_then(|own| own.publication.as_ref());
         let demand = chain.beacon.as_ref().and_then(|own| own.demand.clone());
         let relays = chain.beacon.as_ref().and_then(|own| own.relays.as_ref());
-        let private = relays.filter(|own| own.hidden_ppm() > 0).map(|own| (own.share_ppm, own.private_ppm));
+        let private = relays
+            .filter(|own| own.hidden_ppm() > 0)
+            .map(|own| (own.share_ppm, own.private_ppm, chain.path.validation.clone()));
         (demand, private, publication.map_or((0, None), |own| (own.missed_ppm, own.region)))
     };
     key(a) == key(b)

@@ -144,7 +144,7 @@ impl<D: Dissemination> Run for World<D> {
                 .chains
                 .iter()
                 .filter_map(|own| if let ChainState::Blocks(chain) = own { Some(chain) } else { None });
-            chains.flat_map(|chain| chain.publication.machines()[role]).map(|node| node.0).collect()
+            chains.flat_map(|chain| chain.publication.builders.machines()[role]).map(|node| node.0).collect()
         };
         Placement {
             builders: with_role(0),

@@ -171,7 +171,7 @@ impl Observer {
         } else {
             let every = into.nodes.div_ceil(request.states_max.max(1)).max(1);
             into.states_every = every;
-            let arrivals = block.contents().map_or(&[][..], |item| world.fabric.items().arrivals(item));
+            let arrivals = slots.arrivals(&world.fabric, ix);
             if let Some(item) = block.contents() {
                 into.copies_under_way = world.fabric.copies_under_way(item);
                 into.parts = world.fabric.parts_of(item).len() as u32;
@@ -180,7 +180,12 @@ impl Observer {
                 let mut state = NodeState { sender: NO_SENDER, ..NodeState::default() };
                 if let Some(arrival) = arrivals.get(node as usize).filter(|a| a.delivered_ns > 0) {
                     state.arrived_ns = arrival.delivered_ns;
-                    if let Some(item) = block.contents().filter(|_| node != block.source().0) {
+                    if let Some(item) = slots
+                        .slices()
+                        .straggler(ix, NodeId(node))
+                        .or(block.contents())
+                        .filter(|_| node != block.source().0)
+                    {
                         state.sender = arrival.from().0;
                         state.sent_ns = world.fabric.legs(item, NodeId(node), arrival).up_start_ns;
                     }
@@ -379,11 +384,10 @@ impl Observer {
             return summary;
         }
         let start = header.slot_start_ns;
-        let arrivals = block.contents().map_or(&[][..], |item| world.fabric.items().arrivals(item));
-        let holders = block.contents().map_or(0, |item| world.fabric.item(item).holders);
-        summary.progress.arrived = holders;
+        let arrivals = slots.arrivals(&world.fabric, ix);
         let (up, published) = (self.up, block.published_ns);
         summary.network_ns = self.quantiles(arrivals.iter().map(|a| a.delivered_ns), published, up);
+        summary.progress.arrived = self.scratch.len() as u32;
         summary.executed_ns = self.quantiles(block.views.iter().map(|v| v.verified_ns), start, up);
         summary.progress.executed = self.scratch.len() as u32;
         summary.final_ns = self.quantiles(block.views.iter().map(|v| v.final_ns), start, up);

@@ -118,8 +118,11 @@ pub struct Users {
     pub(super) limiter: Limiter,
     /// The relative demand of a slot, where it varies.
     demand: Option<Arc<Empirical>>,
-    /// The share of the accounts whose transactions the next block's builder lacks, parts per million.
-    hidden_ppm: u64,
+    /// The share of the accounts that send to builders only, parts per million.
+    pub(crate) private_ppm: u64,
+    /// Whether the next block is built by its proposer, and whether that stands in for the leader.
+    is_local: bool,
+    is_backup: bool,
     censorship: censorship::Censorship,
     /// Whether the chain disseminates the bundles as batches, and the number and the size in bytes of the one just closed.
     pub(crate) is_batched: bool,
@@ -275,7 +278,9 @@ impl Users {
             )]
             limiter: Limiter::new(setup.market.limits()),
             demand: None,
-            hidden_ppm: 0,
+            private_ppm: 0,
+            is_local: false,
+            is_backup: false,
             censorship: Default::default(),
             is_batched: false,
             closed_batch: None,

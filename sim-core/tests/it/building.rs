@@ -85,9 +85,9 @@ fn partitions_of_the_event_queue_change_nothing() {
 fn settings_that_contradict_each_other_are_refused_with_their_key() {
     let cases: [(&[&str], &str); 5] = [
         (&["chain.bids=()"], "chain.bids"),
-        (&["chain.slices=4", "chain.bids=(builders: 2)"], "chain.slices"),
+        (&["chain.relays=(share: 1)", "chain.bids=(builders: 2)"], "chain.bids"),
         (&["chain.slices=4", "network.gossip=Flood", "network.forward=AfterExecution"], "chain.slices"),
-        (&["chain.bids=(builders: 2)", "execution.pipeline=Deferred(blocks: 2)"], "chain.bids"),
+        (&["chain.bids=(executed: true)", "execution.pipeline=Deferred(blocks: 2)"], "chain.bids"),
         (&["chain.batches=Certified"], "chain.batches"),
     ];
     for (more, key) in cases {
@@ -101,4 +101,24 @@ fn a_proposer_without_builders_builds_itself_and_keeps_the_interval() {
     let kill = r#"interventions=[(at: "1 s", change: Kill(Where(role: Builder)))]"#;
     let record = run(&["chain.bids=(builders: 1)", r#"chain.slot="450 ms""#, kill]);
     assert!(measured(&record).count() > 15 && median_ms(intervals_ns(&record)) == 450);
+}
+
+#[test]
+fn a_block_has_arrived_when_all_its_slices_have() {
+    let text = r#"(version: 1, run: (blocks: 3, warm_up: 1), nodes: (count: 30), chain: (gas_limit: "30 Mgas", slices: 16),
+        execution: (speed: 1000), workload: Fill(Calldata))"#;
+    for base in ["ethereum-2026", "glamsterdam"] {
+        let record = crate::common::uniform::run_text(
+            &text.replace("version: 1", &format!("version: 1, base: {base:?}")),
+            &[],
+        );
+        for own in &record.node_blocks {
+            let (arrived_ns, verified_ns) = own.arrived_ns.zip(own.verified_ns).expect("it is executed");
+            assert!(verified_ns - arrived_ns < 100_000 && own.blobs_ns == 0, "{own:?}");
+            assert_eq!(
+                record.blocks[own.block as usize].slot_start_ns + own.to_verified.total_ns(),
+                verified_ns
+            );
+        }
+    }
 }

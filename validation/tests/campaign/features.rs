@@ -107,6 +107,7 @@ pub const DIMENSIONS: &[Dimension] = &[
     of("", &["classes", "bridges of every kind", "searchers and providers", "ranged pools", "travellers"]),
     of("", &["capped burst", "wasm pools", "appeal", "metered fees"]),
     of("chain.frontier", &["frontier", "merged flashblocks"]),
+    of("chain.sidecars", &["sidecars", "stateless nodes"]),
 ];
 
 /// The features of which one must hold the keys of this one. A case that has none of their dimension gets the first.

@@ -362,6 +362,17 @@ impl Writer<'_> {
         self.set_if("bids", "chain.bids", format!("(executed: {})", case.variant(&["true", "false"])));
         self.set_if("batches", "chain.batches", case.variant(&["Certified", "Optimistic"]));
         self.set_if("proofs", "chain.proofs", r#"(provers: 3, needed: 2, delay: "20 ms", size: "4 kB")"#);
+        let step = case.variant(&["Execution", "Verification"]);
+        self.set_if(
+            "sidecars",
+            "chain.sidecars",
+            format!(r#"[(size: "1 kB + size_bytes / 10", awaited_by: {step}), (size: "500 B", from: Committee(3), needed: 2, after: "0", verify: "1 ms")]"#),
+        );
+        if case.has("stateless nodes") {
+            let by = case.variant(&["Proof", "Witness"]);
+            self.set("chain.sidecars", format!(r#"[(holds: {by}, size: "2 kB", delay: "5 ms")]"#));
+            self.set("chain.validation", format!("[(of: Nodes(share: 0.5), by: {by})]"));
+        }
         self.set_if("amsterdam", "chain.fork", "Amsterdam");
         if case.has("trie and disk") {
             if self.case.preset().1.nodes.clients.is_empty() {

@@ -5,11 +5,13 @@
 use super::executing::{begin_wait, end_wait, execute};
 use super::offers::Contents;
 use super::payload::{PAYLOAD, block_of};
+use super::sidecars::Sidecars;
 use super::slices::Slices;
 use super::writing::Turn;
 use super::{Chain, Next, cx};
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::LedgerBlock;
+use crate::consensus::path::{AwaitedBy, Trigger};
 use crate::consensus::{Consensus, Host, RunError};
 use crate::execution::host::ChainTimer;
 use crate::execution::params::Pipeline;
@@ -39,8 +41,13 @@ impl Chain {
                 self.verified(host, now, node, ix);
             }
             Some(Next::Blobs(ix)) => self.on_blobs(host, now, node, ix),
-            Some(Next::Proved(blocks)) => {
-                blocks.into_iter().for_each(|ix| self.verified(host, now, node, ix))
+            Some(Next::Sidecars(blocks)) => {
+                for ix in blocks {
+                    match self.core.sidecars.release(ix, self.core.validator(node)) {
+                        true => self.verified(host, now, node, ix),
+                        false => self.take_if_complete(host, now, node, ix),
+                    }
+                }
             }
             Some(Next::Offers { slot }) => {
                 let (head, room) = (self.head_at(node, now), self.room(slot, node));
@@ -88,6 +95,54 @@ impl Chain {
         self.build(host, now, node, (slot, slot_start_ns), [parent, self.execution_parent(node, parent)])
     }
 
+    /// A leader that streams begins its slot. Returns for how long it takes transactions before it proposes, if any can still come.
+    pub(in crate::consensus) fn begin_stream<D: Dissemination>(
+        &mut self,
+        host: &mut Host<'_, D>,
+        now: Moment,
+        node: NodeId,
+        (slot, parent): (u32, BlockIx),
+    ) -> Option<SimDuration> {
+        let has_senders =
+            matches!(self.source, Source::Users(_)) || self.opaque.is_some() || self.offers.is_some();
+        let span = Some(self.publication.stream).filter(|span| has_senders && !span.is_zero())?;
+        // A builder's block does not grow any more.
+        if self.publication.builders.are_wanted(&self.schedule, slot, node)
+            || !self.core.validators.has_state(node)
+        {
+            return None;
+        }
+        if !self.publication.waits(&self.schedule, slot) {
+            Slices::open(cx!(self, host, now, node), slot, parent, Some([now.time.0, (now.time + span).0]));
+        }
+        Some(span)
+    }
+
+    /// The builder and the publisher of a block that a node proposes in a slot, unless it builds that itself.
+    fn route(
+        &self,
+        fabric: &Fabric,
+        now: Moment,
+        node: NodeId,
+        (slot, parent): (u32, BlockIx),
+    ) -> Option<[NodeId; 2]> {
+        let is_available = |other: NodeId| {
+            !fabric.is_down(other)
+                && now.time >= self.core.nodes.active_since(other)
+                && !fabric.were_apart_since([node, other], now.time.0)
+                // After a partition, it may follow the other branch, and then has no bid.
+                && (!fabric.were_apart_since([node, other], 0) || self.ledger.is_accepted(parent, other))
+        };
+        let builders = &self.publication.builders;
+        let among =
+            |is_available: &dyn Fn(NodeId) -> bool| builders.choose(&self.schedule, slot, node, is_available);
+        match self.core.validators.has_state(node) {
+            true => builders.are_wanted(&self.schedule, slot, node).then(|| among(&is_available))?,
+            // If no builder answers, the block or its payload never comes.
+            false => among(&is_available).or_else(|| among(&|_| true)),
+        }
+    }
+
     /// Like [`Chain::propose`], from the state after `built_on`.
     pub(in crate::consensus) fn build<D: Dissemination>(
         &mut self,
@@ -97,20 +152,11 @@ impl Chain {
         (slot, slot_start_ns): (u32, u64),
         [parent, built_on]: [BlockIx; 2],
     ) -> Result<BlockIx, RunError> {
-        let is_available = |other: NodeId| {
-            !host.fabric.is_down(other)
-                && now.time >= self.core.nodes.active_since(other)
-                && !host.fabric.were_apart_since([node, other], now.time.0)
-                // After a partition, it may follow the other branch, and then has no bid.
-                && (!host.fabric.were_apart_since([node, other], 0) || self.ledger.is_accepted(parent, other))
-        };
-        let route = self.publication.route(&self.schedule, slot, is_available);
-        let of_payload = self.payloads.as_ref().and_then(|payloads| payloads.builder(slot, is_available));
-        let builder = of_payload.or(route.map(|route| route.builder)).unwrap_or(node);
+        let route = self.route(host.fabric, now, node, (slot, parent));
+        let builder = route.map_or(node, |[builder, _]| builder);
         let out_of_reach = self.restrict(builder);
-        if let Some(users) = self.source.users_mut() {
-            users.hide(if route.is_some() { 0 } else { self.publication.hidden_ppm });
-        }
+        let is_backup = self.has_backups && node != self.schedule.proposer(slot);
+        self.source.users_mut().into_iter().for_each(|users| users.set_builder(route.is_none(), is_backup));
         let mut room = self.room(slot, node);
         room.gas_limit = room.gas_limit.min(self.affordable_gas(built_on, host.fabric.cost_class(builder)));
         let contents = self.offers.as_mut().map(|market| market.choose(&self.ledger, slot, built_on, room));
@@ -136,11 +182,14 @@ impl Chain {
         draft.block.size_bytes += draft.access_list_bytes;
         let payload = self.payloads.as_ref().map(|payloads| {
             let bytes = self.source.limiter().and_then(|own| own.oversized(slot, node.0));
-            payloads.commission(&self.schedule, &self.core.nodes, slot, (builder, bytes))
+            payloads.commission(&self.schedule, &self.core, slot, (builder, bytes))
         });
-        if let Some((record, route)) = self.core.record(slot).zip(route) {
-            record.builder = Some(route.builder.0.into());
-            record.relay = payload.is_none().then_some(route.relay.0.into());
+        if let Some((record, [builder, relay])) =
+            self.core.record(slot).zip(route.filter(|_| self.publication.builders.are_drawn()))
+        {
+            record.builder = Some(builder.0.into());
+            record.relay =
+                (payload.is_none() && self.publication.builders.bids().is_none()).then_some(relay.0.into());
         }
         let route = route.filter(|_| payload.is_none());
         if payload.is_some() {
@@ -150,7 +199,7 @@ impl Chain {
             draft.block.size_bytes += epochs.plan.attestations.block_bytes;
         }
         let ix = BlockIx(self.ledger.tree.len() as u32);
-        self.core.writing.price(ix, &draft.trace, self.source.pricing());
+        self.core.price(ix, &draft.trace, self.source.pricing());
         let (start_ns, end_ns, was_held) =
             if payload.is_some() || route.is_some() || matches!(self.pipeline(), Pipeline::Deferred { .. }) {
                 (now.time.0, now.time.0, false)
@@ -184,7 +233,7 @@ impl Chain {
             // A wait for writes is a stage of building, and not the protocol's.
             build_start_ns: if was_held { now.time.0 } else { start_ns.max(now.time.0) },
             published_ns: 0,
-            publisher: route.map_or(node, |route| route.relay),
+            publisher: route.map_or(node, |[_, publisher]| publisher),
             item: None,
             built_on,
             payload,
@@ -199,18 +248,30 @@ impl Chain {
         self.source.built(ix, after);
         self.offers.iter_mut().zip(contents).for_each(|(market, contents)| market.keep(ix, contents));
         ordered.into_iter().for_each(|ordered| self.keep_order(ix, ordered));
-        Slices::begin(cx!(self, host, now, node), ix, [start_ns, end_ns]);
-        route.into_iter().for_each(|route| self.publication.send_by(ix, route));
+        let is_held = payload.is_some()
+            || route.is_some()
+            || slot_start_ns > now.time.0
+            || self.publication.waits(&self.schedule, slot);
+        let span_ns = [start_ns, end_ns.max(slot_start_ns + self.publication.stream.0)];
+        Slices::begin(cx!(self, host, now, node), ix, (!is_held).then_some(span_ns));
+        Sidecars::open(cx!(self, host, now, node), ix)?;
+        route
+            .into_iter()
+            .for_each(|route| self.publication.send_by(ix, route, self.core.validators.has_state(node)));
+        if let Source::Users(users) = &self.source {
+            self.slots.unsatisfied.extend(
+                users.unsatisfied(ix, &self.ledger.get(ix).block.header, host.fabric).map(|node| (ix, node)),
+            );
+        }
         self.slots.epochs.iter_mut().for_each(|epochs| epochs.on_built(&self.ledger.tree, ix, node));
-        self.payloads.iter_mut().for_each(|payloads| payloads.on_built(&self.ledger, ix));
-        self.proofs.iter_mut().for_each(|proofs| proofs.open(ix, self.core.nodes.count()));
+        self.payloads.iter_mut().try_for_each(|payloads| payloads.on_built(&self.ledger, ix))?;
         host.set_timer(now, SimTime(end_ns) - now.time, node, ChainTimer::Propose, (self.chain, ix.0));
         Ok(ix)
     }
 
     /// Since when a proposer has been building the block that it proposes now.
     fn building_since(&self, now: Moment, node: NodeId, parent: BlockIx, slot_start: SimTime) -> SimTime {
-        if self.plan.build_ahead_ns == 0 {
+        if self.plan.build_ahead_ns == 0 && self.publication.stream.is_zero() {
             return now.time;
         }
         let turn = SimTime(slot_start.0.saturating_sub(self.plan.build_ahead_ns));
@@ -241,7 +302,10 @@ impl Chain {
             );
         }
         let cx = cx!(self, host, now, node);
-        let bytes = bare_bytes.unwrap_or_else(|| Slices::finish(cx, ix));
+        let bytes = bare_bytes.unwrap_or_else(|| {
+            Sidecars::trigger(cx, ix, Trigger::Payload);
+            Slices::finish(cx, ix)
+        });
         let item = cx.create_item(MessageKind::Block, ix.0, bytes, true);
         let block = cx.ledger.get_mut(ix);
         (block.published_ns, block.item) = (now.time.0, Some(item));
@@ -274,7 +338,6 @@ impl Chain {
             let omitted = self.blob_pool.as_mut().map_or(0, |pool| pool.open(cx, ix));
             market.publish_blobs(cx, ix, omitted);
         }
-        self.proofs.iter().for_each(|proofs| proofs.begin(cx, ix));
     }
 
     // --- receiving -------------------------------------------------------------------------------------
@@ -295,7 +358,7 @@ impl Chain {
                 self.blob_pool.as_ref().map(|pool| pool.omitted(cx.schedule, cx.ledger.id(ix).slot));
             market.look_into_pool(cx, ix, omitted);
         }
-        self.proofs.iter().for_each(|proofs| proofs.begin(cx, ix));
+        Sidecars::trigger(cx, ix, Trigger::Payload);
     }
 
     /// A block has propagated to a node, whose consensus client imports it.
@@ -391,8 +454,10 @@ impl Chain {
         let ix = block_of(content);
         let cx = cx!(self, host, now, node);
         let fetched = self.catch_up.on_answer(cx, self.payloads.as_deref(), content);
+        if fetched.payload || fetched.block && self.payloads.is_none() {
+            self.core.slices.on_fetched(host.fabric, ix, node, (now.time, message));
+        }
         if fetched.block {
-            self.core.slices.on_fetched(ix, node, now.time);
             if let Some(item) = self.ledger.get(ix).item {
                 host.fabric.obtain(node, item, message);
             }
@@ -420,17 +485,6 @@ impl Chain {
             begin_wait(cx!(self, host, now, node), ix);
         }
         self.on_contents(host, now, node, ix);
-        self.execute_payloads(host, now, node);
-    }
-
-    pub(super) fn on_access_list<D: Dissemination>(
-        &mut self,
-        host: &mut Host<'_, D>,
-        now: Moment,
-        node: NodeId,
-        ix: BlockIx,
-    ) {
-        self.payloads.iter_mut().for_each(|payloads| payloads.on_access_list(node, ix, now.time));
         self.execute_payloads(host, now, node);
     }
 
@@ -462,11 +516,25 @@ impl Chain {
             is_awaited || self.offers.as_ref().is_some_and(|market| market.is_incomplete(ix, node));
         if is_of_interest && self.has_blobs(host.fabric, node, ix) {
             self.offers.iter_mut().for_each(|market| market.on_complete(ix, node, now.time, is_awaited));
-            if has_waited && self.is_ready(self.ledger.parent(ix), node) && self.has_epoch_of(ix, node) {
-                self.batches.iter_mut().for_each(|batches| batches.on_complete(ix, node, now.time));
-                self.core.nodes.stop_waiting(node, ix);
-                self.take(host, now, node, ix);
-            }
+        }
+        self.take_if_complete(host, now, node, ix);
+    }
+
+    /// Something that belongs to a block has reached a node, which goes on if only that was missing.
+    fn take_if_complete<D: Dissemination>(
+        &mut self,
+        host: &mut Host<'_, D>,
+        now: Moment,
+        node: NodeId,
+        ix: BlockIx,
+    ) {
+        if self.payloads.is_none()
+            && self.core.nodes.waiting(node).contains(&ix)
+            && self.may_take(host.fabric, node, ix)
+        {
+            self.batches.iter_mut().for_each(|batches| batches.on_complete(ix, node, now.time));
+            self.core.nodes.stop_waiting(node, ix);
+            self.take(host, now, node, ix);
         }
         self.execute_payloads(host, now, node);
     }
@@ -501,12 +569,25 @@ impl Chain {
             })
     }
 
+    /// Whether a node has the sidecars that execution waits for. One that was down or cut off fetches all parts together.
+    pub(super) fn has_sidecars(&self, fabric: &Fabric, node: NodeId, ix: BlockIx) -> bool {
+        let start_ns = self.ledger.slot_start(ix).0;
+        self.core.sidecars.complete_since(ix, self.core.validator(node), AwaitedBy::Execution).is_some()
+            || self.catch_up.is_fetched(ix, node)
+            || fabric.down_ns(node, start_ns, u64::MAX) > 0
+            || fabric.were_apart_since([node, self.ledger.get(ix).source()], start_ns)
+    }
+
+    fn has_parts(&self, fabric: &Fabric, node: NodeId, ix: BlockIx) -> bool {
+        self.has_blobs(fabric, node, ix) && self.has_sidecars(fabric, node, ix)
+    }
+
     /// Whether a node has what must come before a block, and what belongs to it.
     fn may_take(&self, fabric: &Fabric, node: NodeId, ix: BlockIx) -> bool {
         self.has_epoch_of(ix, node)
             && match self.payloads {
                 Some(_) => self.has_ancestors(node, ix),
-                None => self.is_ready(self.ledger.parent(ix), node) && self.has_blobs(fabric, node, ix),
+                None => self.is_ready(self.ledger.parent(ix), node) && self.has_parts(fabric, node, ix),
             }
     }
 
@@ -516,7 +597,7 @@ impl Chain {
         let may_go = |ix: &BlockIx| match changed.filter(|_| !self.may_lag()) {
             Some(parent) => {
                 self.ledger.parent(*ix) == parent
-                    && self.has_blobs(fabric, node, *ix)
+                    && self.has_parts(fabric, node, *ix)
                     && self.has_epoch_of(*ix, node)
             }
             None => self.may_take(fabric, node, *ix),
@@ -569,8 +650,8 @@ impl Chain {
     fn execute_payloads<D: Dissemination>(&mut self, host: &mut Host<'_, D>, now: Moment, node: NodeId) {
         let Some(payloads) = &self.payloads else { return };
         let ready: Vec<BlockIx> = payloads
-            .executable(&self.ledger, host.fabric, node)
-            .filter(|ix| self.has_blobs(host.fabric, node, *ix))
+            .executable(&self.ledger, node)
+            .filter(|ix| self.has_parts(host.fabric, node, *ix))
             .collect();
         for ix in ready {
             self.payloads.iter_mut().for_each(|payloads| payloads.stop_waiting(node, ix));
@@ -597,18 +678,20 @@ impl Chain {
             let from = host.fabric.sender(node, item).unwrap_or(node);
             host.gossip.forward(host.fabric, now, node, item, from);
         }
-        let needs_proofs =
-            || !was_fetched && host.fabric.down_ns(node, block.block.header.slot_start_ns, now.time.0) == 0;
-        if !self.proofs.as_mut().is_some_and(|proofs| needs_proofs() && proofs.hold(ix, node)) {
+        let is_exempt =
+            was_fetched || host.fabric.down_ns(node, block.block.header.slot_start_ns, now.time.0) > 0;
+        Sidecars::trigger(cx!(self, host, now, node), ix, Trigger::Execution);
+        if is_exempt || !self.core.sidecars.hold(ix, self.core.validator(node)) {
             return self.verified(host, now, node, ix);
         }
-        // Costs may change before the proofs arrive.
+        // Costs may change before the sidecars arrive.
         self.note_running(ix, node, self.executed_in(ix, node, host.fabric.cost_class(node), now.time.0));
     }
 
-    /// A node has the state after a block, and the proofs that it needs.
+    /// A node has the state after a block, and the sidecars that it needs.
     fn verified<D: Dissemination>(&mut self, host: &mut Host<'_, D>, now: Moment, node: NodeId, ix: BlockIx) {
         host.fabric.witness(node, now.time.0 ^ u64::from(self.ledger.id(ix).slot) << 32);
+        Sidecars::trigger(cx!(self, host, now, node), ix, Trigger::Execution);
         let (accepts, may_lag) =
             (self.core.execution.accepts_after_execution(&self.ledger, ix, node), self.may_lag());
         match self.ledger.view_mut(ix, node) {

@@ -127,7 +127,7 @@ impl CatchUp {
     fn has_block(&self, cx: &Context<'_>, ix: BlockIx) -> bool {
         cx.ledger.is_accepted(ix, cx.node)
             || cx.ledger.get(ix).item.is_some_and(|item| cx.fabric.has(cx.node, item))
-                && !cx.core.slices.lacks(ix, cx.node)
+                && (cx.plan.payload.is_some() || !cx.core.slices.lacks(ix, cx.node))
             || self.is_fetched(ix, cx.node)
             || cx.core.nodes.waiting(cx.node).contains(&ix)
     }
@@ -136,7 +136,7 @@ impl CatchUp {
     fn has_payload(&self, cx: &Context<'_>, payloads: Option<&Payloads>, ix: BlockIx) -> bool {
         let item = cx.ledger.get(ix).payload.and_then(|payload| payload.item);
         cx.ledger.is_verified(ix, cx.node)
-            || item.is_some_and(|item| cx.fabric.has(cx.node, item))
+            || item.is_some_and(|item| cx.fabric.has(cx.node, item)) && !cx.core.slices.lacks(ix, cx.node)
             || self.fetched.get(&(ix, cx.node)) == Some(&true)
             || payloads.is_some_and(|payloads| payloads.waiting(cx.node).contains(&ix))
     }

@@ -40,9 +40,9 @@ impl Chain {
     /// Tells the users what the builder of the next block lacks or leaves out. Returns the batches that it may not order.
     pub(super) fn restrict(&mut self, builder: NodeId) -> Vec<u32> {
         let out_of_reach = self.batches.as_ref().map(|batches| batches.out_of_reach(builder));
-        let censored_ppm = self.behaviour(builder).censored_ppm;
+        let own = self.behaviour(builder);
         if let Some(users) = self.source.users_mut() {
-            users.restrict(builder, censored_ppm, out_of_reach.clone());
+            users.restrict((!own.ignores_lists).then_some(builder), own.censored_ppm, out_of_reach.clone());
         }
         out_of_reach.unwrap_or_default()
     }

@@ -4,16 +4,20 @@
 
 use super::executing::Execution;
 use super::nodes::Nodes;
+use super::sidecars::Sidecars;
 use super::slices::Slices;
+use super::validators::Validators;
 use super::voting::Voting;
 use super::writing::{Turn, Writing};
 use crate::chain::schedule::Schedule;
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::Ledger;
 use crate::consensus::params::SlotsPlan;
+use crate::consensus::path::{SidecarContents, Validation};
 use crate::consensus::{Host, SlotRecord, Tasks};
 use crate::execution::host::Timer;
 use crate::execution::pipeline::CpuState;
+use crate::execution::trace::BlockTrace;
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
@@ -22,6 +26,7 @@ use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::fabric::Fabric;
 use crate::net::items::Slot;
 use crate::net::message::{Channel, MessageKind};
+use crate::workload::Pricing;
 
 /// The [`Context`] of a chain. A macro borrows only the shared fields, so that a part can be borrowed beside it.
 macro_rules! cx {
@@ -45,6 +50,8 @@ pub(in crate::consensus) struct Core {
     pub execution: Execution,
     pub voting: Voting,
     pub slices: Slices,
+    pub sidecars: Sidecars,
+    pub validators: Validators,
     pub writing: Writing,
     /// The gas limit of the blocks to come.
     pub gas_limit: u64,
@@ -55,6 +62,19 @@ pub(in crate::consensus) struct Core {
 }
 
 impl Core {
+    /// A node with its class of validation.
+    pub fn validator(&self, node: NodeId) -> (NodeId, Validation) {
+        (node, self.validators.of(node))
+    }
+
+    /// Notes the costs of a block that its ledger entry lacks.
+    pub fn price(&mut self, ix: BlockIx, trace: &BlockTrace, pricing: &Pricing) {
+        self.writing.price(ix, trace, pricing);
+        if self.sidecars.has(SidecarContents::AccessList) || self.sidecars.has(SidecarContents::Witness) {
+            self.validators.price(ix, trace, pricing);
+        }
+    }
+
     /// The record of a slot, if the chain keeps such records.
     pub fn record(&mut self, slot: u32) -> Option<&mut SlotRecord> {
         Some(self.records.as_mut()?.entry(slot).or_default())
@@ -69,8 +89,8 @@ pub(in crate::consensus) enum Next {
     Revealed(BlockIx),
     /// The node may now have all blobs of this block.
     Blobs(BlockIx),
-    /// These executed blocks no longer wait for proofs, oldest first.
-    Proved(Vec<BlockIx>),
+    /// The node has got a sidecar of each of these blocks, oldest first.
+    Sidecars(Vec<BlockIx>),
     /// The node proposes in this slot and has heard of offers, whose bodies it may want.
     Offers { slot: u32 },
 }
@@ -155,8 +175,11 @@ impl<'a> Context<'a> {
     }
 
     /// Queues a block that has been ready since a time on the node's cores. Returns when it is executed, but not before now.
-    pub fn execute(&mut self, ix: BlockIx, ready: SimTime) -> SimTime {
-        let (node, duration_ns) = (self.node, self.execution_time(ix).0);
+    pub fn execute(&mut self, ix: BlockIx, ready: SimTime, duration_ns: u64) -> SimTime {
+        let node = self.node;
+        if !self.core.validators.has_state(node) {
+            return SimTime(self.cpu().run(ready.0, duration_ns).1).max(self.now.time);
+        }
         let turn = Turn {
             ix,
             node,

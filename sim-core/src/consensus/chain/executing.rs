@@ -22,6 +22,7 @@
 use super::Context;
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::{GENESIS, Ledger};
+use crate::consensus::path::AwaitedBy;
 use crate::execution::host::{ChainTimer, PassOn};
 use crate::execution::params::Pipeline;
 use crate::gossip::params::ForwardRule;
@@ -36,7 +37,7 @@ pub(in crate::consensus) struct Execution {
     forward: ForwardRule,
     /// An intervention has changed the pipeline, so blocks that were taken under another may be in progress.
     has_changed: bool,
-    /// The durations of executions that had begun when their costs changed.
+    /// The durations of executions that had begun when their costs changed, or that take less than the whole block.
     running: SortedMap<(BlockIx, NodeId), SimDuration>,
     /// Of the open blocks that came before their ancestors were executed.
     waits: SortedMap<(BlockIx, NodeId), Wait>,
@@ -111,6 +112,11 @@ impl Execution {
         self.running.insert((ix, node), duration);
     }
 
+    /// An execution that has not begun gets another duration.
+    pub fn retime(&mut self, ix: BlockIx, node: NodeId, duration: SimDuration) {
+        self.running.entry((ix, node)).and_modify(|own| *own = duration);
+    }
+
     /// The duration of an execution that ends at `end`, at a node of a hardware class.
     pub fn duration(
         &self,
@@ -165,15 +171,28 @@ pub(super) fn end_wait(cx: &mut Context<'_>, ix: BlockIx) {
 /// Queues a block at the node's CPU.
 pub(super) fn execute(cx: &mut Context<'_>, ix: BlockIx) {
     end_wait(cx, ix);
-    let (now, duration) = (cx.now.time, cx.execution_time(ix));
-    let Some(since) = cx.core.slices.replayable_since(ix, cx.node) else {
-        let end = cx.execute(ix, now);
-        return cx.timer_at(cx.node, end, ChainTimer::Verified, ix.0);
-    };
-    // The cores have been replaying the slices as they came, from when they had the parent's state.
-    let parent = SimTime(cx.ledger.view(cx.ledger.parent(ix), cx.node).verified_ns);
-    let since = since.max(parent).max(cx.core.nodes.active_since(cx.node)).min(now);
-    let end = cx.execute(ix, since);
-    cx.core.execution.note_running(ix, cx.node, duration.min(end - now));
-    cx.timer_at(cx.node, end, ChainTimer::Verified, ix.0);
+    let (now, node, whole_ns) = (cx.now.time, cx.node, cx.execution_time(ix).0);
+    let (block, core) = (cx.ledger.get(ix), &*cx.core);
+    let has_state =
+        || SimTime(cx.ledger.view(block.built_on, node).verified_ns).max(core.nodes.active_since(node));
+    // The cores have been replaying the slices as they came, from when they had all else.
+    let slices_ns = core.slices.arrived_ns(ix, node);
+    let first = slices_ns.first().map_or(now, |first_ns| {
+        let has_sidecars =
+            core.sidecars.complete_since(ix, core.validator(node), AwaitedBy::Execution).unwrap_or(now);
+        let has_block_ns = block.payload.map_or(0, |_| cx.ledger.accepted_ns(ix, node));
+        SimTime(has_block_ns.max(*first_ns)).max(has_state()).max(has_sidecars)
+    });
+    let listed = core.sidecars.listed_since(ix, node).filter(|_| cx.ledger.is_verified(block.built_on, node));
+    let head_start_ns = listed.map_or(0, |at| first.saturating_since(at.max(has_state())).0);
+    let duration_ns =
+        core.validators.duration_ns(ix, (node, cx.fabric.cost_class(node)), whole_ns, head_start_ns);
+    let start_for =
+        |(before, ns): (u64, &u64)| SimTime(ns.saturating_sub(duration_ns * before / slices_ns.len() as u64));
+    let since = (0..).zip(slices_ns).map(start_for).fold(first, SimTime::max).min(now);
+    let end = cx.execute(ix, since, duration_ns);
+    if since < now || duration_ns < whole_ns {
+        cx.core.execution.note_running(ix, node, SimDuration(duration_ns).min(end - now));
+    }
+    cx.timer_at(node, end, ChainTimer::Verified, ix.0);
 }

@@ -6,8 +6,8 @@
 //! it. Nodes execute it as soon as they can. A committee tells the next proposer whether the payload was there in time and its
 //! blobs by the time of the vote. The proposer builds on the payload if it has executed it and no majority denies it, and else on the
 //! state before it. Its block carries the committee's votes, and loses the fork choice if it leaves out a payload that a majority
-//! had. The transactions of a missed payload can be included again. The access list travels inside the payload, or beside it: then
-//! nodes need both.
+//! had. The transactions of a missed payload can be included again. The access list travels inside the payload, or as a
+//! sidecar. The time of revealing and the deadline may depend on the payload.
 //!
 //! **Leaves out.** Bids on the wire, their prices, and payments of builders who do not deliver; the gossip of the committee's votes,
 //! which other nodes learn from the next block.
@@ -17,19 +17,23 @@
 //!
 //! **Checked against.** Deadlines and what follows from missing them, in `tests/it/payload.rs`.
 
-use super::nodes::Nodes;
+use super::context::Core;
+use super::sidecars::Sidecars;
+use super::slices::Slices;
 use super::voting::DeadlineChanges;
 use super::{Context, Next};
 use crate::chain::limits::PlainBytes;
 use crate::chain::schedule::Schedule;
 use crate::chain::tree::BlockIx;
+use crate::consensus::RunError;
+use crate::consensus::formula::Formula;
 use crate::consensus::ledger::{GENESIS, Ledger};
 use crate::consensus::params::{PayloadPlan, SlotsPlan};
+use crate::consensus::path::{SidecarContents, Trigger};
 use crate::execution::host::{ChainTimer, SlotTimer};
 use crate::kernel::ids::NodeId;
 use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
-use crate::net::fabric::Fabric;
 use crate::net::items::Slot;
 use crate::net::message::{MessageKind, Topic};
 
@@ -85,8 +89,8 @@ pub struct Payloads {
     /// Peers drop a payload that exceeds the size of a gossipsub message.
     pub(super) is_capped: bool,
     due: DeadlineChanges,
-    /// Who builds.
-    builders: Vec<NodeId>,
+    /// The plan's builders, until the chain takes them over.
+    pub(super) builders: Vec<NodeId>,
     /// By node: payloads that are there and cannot be executed yet.
     waiting: SortedMap<NodeId, Vec<BlockIx>>,
     /// By slot: nodes in the committee, and their seats.
@@ -95,8 +99,9 @@ pub struct Payloads {
     /// By open block: the votes on its payload that have reached the next proposer, and those on its parent's that it carries.
     received: SortedMap<BlockIx, Verdict>,
     carried: SortedMap<BlockIx, Verdict>,
-    /// When the access list was complete at nodes that had the payload and waited for it; of open blocks.
-    awaited: SortedMap<(BlockIx, NodeId), SimTime>,
+    /// When a payload is revealed and when it is due after its slot's start, where that depends on it, and their values by open block.
+    pub(super) formulas: [Option<Formula>; 2],
+    times: SortedMap<BlockIx, [Option<SimDuration>; 2]>,
 }
 
 impl Payloads {
@@ -112,7 +117,8 @@ impl Payloads {
             votes: Vec::new(),
             received: SortedMap::new(),
             carried: SortedMap::new(),
-            awaited: SortedMap::new(),
+            formulas: [None, None],
+            times: SortedMap::new(),
         }
     }
 
@@ -139,10 +145,16 @@ impl Payloads {
     }
 
     /// A proposer has built a block, with the votes on its parent's payload if that is of the slot before.
-    pub(super) fn on_built(&mut self, ledger: &Ledger, ix: BlockIx) {
+    pub(super) fn on_built(&mut self, ledger: &Ledger, ix: BlockIx) -> Result<(), RunError> {
         let parent =
             Some(ledger.parent(ix)).filter(|parent| ledger.id(*parent).slot + 1 == ledger.id(ix).slot);
         self.carried.extend(parent.and_then(|parent| Some((ix, *self.received.get(&parent)?))));
+        let [reveal, due] = self
+            .formulas
+            .each_ref()
+            .map(|own| own.as_ref().map(|own| own.of(ledger.get(ix)).map(SimDuration)).transpose());
+        self.times.insert(ix, [reveal?, due?]);
+        Ok(())
     }
 
     /// The votes on the payload of a block's parent, as a node with that block knows them.
@@ -159,29 +171,25 @@ impl Payloads {
         own.is_present[1].min(own.is_available[1]) > self.plan.committee / 2
     }
 
-    /// The payload of a new block: the plan's builders take turns. If none is available, it is from `fallback`. One that peers would
-    /// drop for its `bytes` reaches nobody, like one that is withheld.
+    /// The payload of a new block. One that peers would drop for its `bytes` reaches nobody, like one that is withheld.
     pub(super) fn commission(
         &self,
         schedule: &Schedule,
-        nodes: &Nodes,
+        core: &Core,
         slot: u32,
         (builder, bytes): (NodeId, Option<PlainBytes>),
     ) -> Payload {
-        let is_dropped = |bytes: PlainBytes| bytes.oversized_message(self.plan.access_list_apart).is_some();
+        let is_dropped = |bytes: PlainBytes| {
+            bytes.oversized_message(core.sidecars.has(SidecarContents::AccessList)).is_some()
+        };
         let withheld = self.is_capped && bytes.is_some_and(is_dropped)
-            || !nodes.behaviour(builder).reveals(schedule.lot(slot));
+            || !core.nodes.behaviour(builder).reveals(schedule.lot(slot));
         Payload { builder, published_ns: 0, item: None, withheld, access_list: None }
-    }
-
-    /// The builder whose turn it is in a slot, among those that are available.
-    pub(super) fn builder(&self, slot: u32, is_available: impl Fn(NodeId) -> bool) -> Option<NodeId> {
-        let (before, after) = self.builders.split_at(slot as usize % self.builders.len().max(1));
-        after.iter().chain(before).copied().find(|node| is_available(*node))
     }
 
     /// The node has accepted a block. If it has built the payload, it sets the timer to reveal it.
     pub(super) fn on_accepted(&self, cx: &mut Context<'_>, ix: BlockIx) {
+        Sidecars::trigger(cx, ix, Trigger::Block);
         let is_own = |payload: &Payload| payload.builder == cx.node && payload.published_ns == 0;
         let Some(payload) = cx.ledger.get(ix).payload.filter(is_own) else { return };
         let start = cx.ledger.slot_start(ix);
@@ -189,7 +197,9 @@ impl Payloads {
             return withhold(cx.ledger, ix);
         }
         cx.cpu().busy_ns += cx.execution_time(ix).0;
-        let at = cx.built_at(ix).max(start + SimDuration(self.plan.reveal_ns));
+        let at = cx.built_at(ix).max(
+            start + self.times.get(&ix).and_then(|own| own[0]).unwrap_or(SimDuration(self.plan.reveal_ns)),
+        );
         cx.timer_at(cx.node, at, ChainTimer::Reveal, ix.0);
     }
 
@@ -199,20 +209,13 @@ impl Payloads {
             withhold(cx.ledger, ix);
             return None;
         }
-        let block = cx.ledger.get(ix);
-        let list_bytes = if self.plan.access_list_apart { block.access_list_bytes } else { 0 };
-        let bytes = block.block.size_bytes - list_bytes;
-        let mut publish = |mark: u32, topic: Topic, bytes: u64| {
-            let item = cx.create_item(MessageKind::Block, ix.0 | mark, bytes, topic == Topic::Payload);
-            cx.fabric.file_under(item, topic);
-            cx.publish(item);
-            (item, cx.fabric.item(item).generation)
-        };
-        let access_list = (list_bytes > 0).then(|| publish(ACCESS_LIST, Topic::AccessList, list_bytes));
-        let (item, _) = publish(PAYLOAD, Topic::Payload, bytes);
+        Sidecars::trigger(cx, ix, Trigger::Payload);
+        let bytes = Slices::finish(cx, ix);
+        let item = cx.create_item(MessageKind::Block, ix.0 | PAYLOAD, bytes, true);
+        cx.fabric.file_under(item, Topic::Payload);
+        cx.publish(item);
         if let Some(payload) = &mut cx.ledger.get_mut(ix).payload {
-            (payload.published_ns, payload.item, payload.access_list) =
-                (cx.now.time.0, Some(item), access_list);
+            (payload.published_ns, payload.item) = (cx.now.time.0, Some(item));
         }
         Some(Next::Revealed(ix))
     }
@@ -230,38 +233,20 @@ impl Payloads {
         self.waiting.entry(node).or_default().retain(|other| *other != ix);
     }
 
-    /// The waiting payloads that a node can execute, if it also has their blobs.
-    pub(super) fn executable(
-        &self,
-        ledger: &Ledger,
-        fabric: &Fabric,
-        node: NodeId,
-    ) -> impl Iterator<Item = BlockIx> {
+    /// The waiting payloads that a node can execute, if it also has their blobs and sidecars.
+    pub(super) fn executable(&self, ledger: &Ledger, node: NodeId) -> impl Iterator<Item = BlockIx> {
         self.waiting(node).iter().copied().filter(move |ix| {
-            ledger.is_accepted(*ix, node)
-                && ledger.is_verified(ledger.get(*ix).built_on, node)
-                && has_access_list(ledger, fabric, node, *ix)
+            ledger.is_accepted(*ix, node) && ledger.is_verified(ledger.get(*ix).built_on, node)
         })
     }
 
-    /// The access list of a payload is complete at a node, which may have waited for it.
-    pub(super) fn on_access_list(&mut self, node: NodeId, ix: BlockIx, now: SimTime) {
-        if self.waiting(node).contains(&ix) {
-            self.awaited.insert((ix, node), now);
-        }
-    }
-
-    pub(super) fn awaited_until(&self, ix: BlockIx, node: NodeId) -> Option<SimTime> {
-        self.awaited.get(&(ix, node)).copied()
-    }
-
     pub(super) fn forget(&mut self, ix: BlockIx) {
-        self.awaited.retain(|(block, _), _| *block != ix);
+        self.times.remove(&ix);
         self.received.remove(&ix);
         self.carried.remove(&ix);
     }
 
-    /// At the deadline, a member of the committee checks whether it has the payload of its head. It votes later.
+    /// At the deadline, a member of the committee notes its head, on whose payload it votes later.
     pub(in crate::consensus) fn on_deadline(&mut self, cx: &mut Context<'_>, head: BlockIx, last_slot: u32) {
         let (node, slot) = (cx.node, cx.slot());
         let deadline = cx.slot_start(slot) + self.due(slot);
@@ -289,17 +274,27 @@ impl Payloads {
         {
             return;
         }
-        let payload = cx.ledger.get(head).payload.filter(|payload| payload.published_ns > 0);
-        // The payload of a closed block is everywhere.
-        let is_present = payload
-            .is_some_and(|payload| payload.item.is_none_or(|item| cx.fabric.has(node, item)))
-            && has_access_list(cx.ledger, cx.fabric, node, head);
         cx.timer(
             SimDuration(self.plan.votes_ns).saturating_sub(self.due(slot)),
             SlotTimer::Payload,
             self.votes.len() as u32,
         );
-        self.votes.push(PayloadVote { block: head, seats, is_present, is_available: false });
+        self.votes.push(PayloadVote { block: head, seats, is_present: false, is_available: false });
+    }
+
+    /// Whether the node had all of a payload by its deadline, and the sidecars by theirs. An intervention's deadline holds for all payloads.
+    fn was_timely(&self, cx: &Context<'_>, ix: BlockIx) -> bool {
+        let own = self.due.at(cx.ledger.id(ix).slot).or_else(|| self.times.get(&ix)?[1]);
+        let due = cx.ledger.slot_start(ix) + own.unwrap_or(SimDuration(self.plan.due_ns));
+        let in_time = |ns: &u64| (1..=due.0).contains(ns);
+        // The payload of a closed block is everywhere.
+        let has = |item: Slot| in_time(&cx.fabric.items().arrivals(item)[cx.node.index()].delivered_ns);
+        cx.ledger
+            .get(ix)
+            .payload
+            .is_some_and(|payload| payload.published_ns > 0 && payload.item.is_none_or(has))
+            && cx.core.slices.arrived_ns(ix, cx.node).iter().all(in_time)
+            && cx.core.sidecars.were_timely(ix, cx.node, due)
     }
 
     /// The block that a member's vote is about.
@@ -314,8 +309,9 @@ impl Payloads {
         number: u32,
         has_blobs: bool,
     ) -> bool {
+        let is_present = self.was_timely(cx, self.block_of_vote(number));
         let vote = &mut self.votes[number as usize];
-        vote.is_available = has_blobs;
+        (vote.is_present, vote.is_available) = (is_present, has_blobs);
         let slot = cx.ledger.id(vote.block).slot;
         let to = cx.schedule.proposer(slot + 1);
         if to != cx.node {
@@ -349,15 +345,4 @@ fn withhold(ledger: &mut Ledger, ix: BlockIx) {
     if let Some(payload) = &mut ledger.get_mut(ix).payload {
         payload.withheld = true;
     }
-}
-
-fn has_access_list(ledger: &Ledger, fabric: &Fabric, node: NodeId, ix: BlockIx) -> bool {
-    let list = ledger.get(ix).payload.and_then(|payload| payload.access_list);
-    // A forgotten item is everywhere, and a node that was down or cut off fetches all parts together.
-    list.is_none_or(|(item, generation)| {
-        !fabric.items().is_current(item, generation)
-            || fabric.has(node, item)
-            || fabric.was_down(node)
-            || fabric.were_apart_since([node, ledger.get(ix).source()], ledger.slot_start(ix).0)
-    })
 }

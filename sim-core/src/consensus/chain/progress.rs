@@ -3,6 +3,7 @@
 //! Handlers never call this. It serves results, the closing of blocks and the end of a run, which all happen between events.
 
 use super::Chain;
+use super::slices::Slices;
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::{GENESIS, View};
 use crate::consensus::params::{DRAIN_INTERVALS, EXTRA_SLOTS};
@@ -16,7 +17,9 @@ use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
 use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::fabric::Fabric;
+use crate::net::items::Arrival;
 use crate::net::message::MessageKind;
+use std::borrow::Cow;
 
 /// Slots for which a block stays open at most.
 pub(super) const OPEN_SLOTS_MAX: u32 = 24;
@@ -80,15 +83,19 @@ impl Chain {
             return false;
         }
         let is_busy = activity.cpus[node.index()].free_at_ns > activity.now_ns;
-        let is_in_flight = || block.contents().is_some_and(|item| activity.fabric.copies_under_way(item) > 0);
-        let lacks_proofs = || self.proofs.as_ref().is_some_and(|own| own.holds(ix, node));
+        let items = || block.contents().into_iter().chain(self.core.slices.items(ix).iter().copied());
+        let is_in_flight = || items().any(|item| activity.fabric.copies_under_way(item) > 0);
+        let has_come = block.payload.map_or(block.published_ns, |own| own.published_ns) > 0;
+        let lacks_sidecars = || {
+            self.core.sidecars.holds(ix, node) || has_come && !self.has_sidecars(activity.fabric, node, ix)
+        };
         let with_finality = with_finality && self.epochs().is_none_or(|own| own.awaited_slot.is_some());
         let is_undecided = self.ledger.id(self.root(node)).slot < self.ledger.id(ix).slot;
         // A message on the way to its relay may have been dropped, so that it is never published.
         let is_coming = block.published_ns == 0 && (is_undecided || self.publication.builder(ix).is_none());
         with_finality && is_undecided
             || !self.ledger.is_verified(ix, node)
-                && (is_coming || is_busy || is_in_flight() || lacks_proofs())
+                && (is_coming || is_busy || is_in_flight() || lacks_sidecars())
     }
 
     /// An open block was not published, and its proposer, builder or relay has failed.
@@ -166,7 +173,8 @@ impl Chain {
         let block = self.ledger.get_mut(ix);
         (block.trace, block.earlier_ns) = (None, Vec::new());
         self.core.execution.forget(ix);
-        self.core.slices.forget(ix);
+        self.core.validators.forget(ix);
+        self.slots.unsatisfied.retain(|(block, _)| *block != ix);
         self.certified.remove(&ix);
         self.publication.forget(ix);
         self.slots.aggregation.forget(ix);
@@ -178,6 +186,32 @@ impl Chain {
             record.confirmed_ns = confirmed_ns;
             record.columns_ns = columns_ns.unwrap_or_default();
         }
+    }
+
+    pub(crate) fn slices(&self) -> &Slices {
+        &self.core.slices
+    }
+
+    /// Frees the slices of a block that is closed.
+    pub(crate) fn close_slices(&mut self, fabric: &mut Fabric, ix: BlockIx) {
+        self.core.slices.close(fabric, ix, self.ledger.id(ix).slot);
+    }
+
+    /// By node: the arrival with which it had all transactions of an open block, or the block alone if its payload never came.
+    pub(crate) fn arrivals<'a>(&self, fabric: &'a Fabric, ix: BlockIx) -> Cow<'a, [Arrival]> {
+        let (slices, last) = (
+            self.slices(),
+            self.ledger.get(ix).contents().map_or(&[][..], |item| fabric.items().arrivals(item)),
+        );
+        if slices.items(ix).is_empty() {
+            return last.into();
+        }
+        let at = |(node, last): (NodeId, &Arrival)| match slices.straggler(ix, node) {
+            Some(item) => fabric.items().arrivals(item)[node.index()],
+            None if slices.lacks(ix, node) => Arrival::default(),
+            None => *last,
+        };
+        self.core.nodes.ids().zip(last).map(at).collect()
     }
 
     /// A block is closed although some nodes have not executed it.
@@ -207,10 +241,8 @@ impl Chain {
 
     /// When all that must come beside an open block was complete at a node that waited for it, ns.
     pub fn parts_awaited_until(&self, ix: BlockIx, node: NodeId) -> Option<u64> {
-        let access_list = self.payloads.as_ref().and_then(|payloads| payloads.awaited_until(ix, node));
-        let proofs = self.proofs.as_ref().and_then(|proofs| proofs.awaited_until(ix, node));
         let batches = self.batches.as_ref().and_then(|batches| batches.awaited_until(ix, node));
-        let latest = access_list.max(proofs).max(batches).max(self.core.slices.completed_at(ix, node));
+        let latest = self.core.sidecars.awaited_until(ix, self.core.validator(node)).max(batches);
         self.blobs_awaited_until(ix, node).max(latest.map(|at| at.0))
     }
 
@@ -294,9 +326,12 @@ impl Chain {
             epochs.attestations.summarise_before(slot, records);
         }
         self.slots.forget_aggregates(&self.ledger, slot.min(self.last_slot));
-        if let Some((proofs, records)) = self.proofs.as_mut().zip(self.core.records.as_mut()) {
-            proofs.summarise(&self.ledger, SimDuration(self.plan.slot_ns), SimTime(now_ns), records);
-        }
+        self.core.sidecars.summarise(
+            &self.ledger,
+            SimDuration(self.plan.slot_ns),
+            SimTime(now_ns),
+            self.core.records.as_mut(),
+        );
     }
 
     /// The records of all slots that began before `end_ns`, once all blocks are closed.
@@ -306,10 +341,17 @@ impl Chain {
             .epochs
             .iter_mut()
             .for_each(|own| own.attestations.summarise_before(u32::MAX, &mut records));
-        self.proofs.iter_mut().for_each(|own| {
-            own.summarise(&self.ledger, SimDuration(self.plan.slot_ns), SimTime::MAX, &mut records)
-        });
-        let slots = (1..=self.last_slot).take_while(|slot| u64::from(*slot) * self.plan.slot_ns < end_ns);
+        self.core.sidecars.summarise(
+            &self.ledger,
+            SimDuration(self.plan.slot_ns),
+            SimTime::MAX,
+            Some(&mut records),
+        );
+        let last_view = self.has_views().then(|| self.latest_proposal().0);
+        let has_begun = |slot: &u32| {
+            last_view.map_or(u64::from(*slot) * self.plan.slot_ns < end_ns, |last| *slot <= last)
+        };
+        let slots = (1..=self.last_slot).take_while(has_begun);
         let latest = canonical.last().map_or(0, |head| self.ledger.id(*head).slot);
         let has_halted = slots.clone().last().is_some_and(|last| last > latest + EXTRA_SLOTS);
         let complete = |slot: u32| {

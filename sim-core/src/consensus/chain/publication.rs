@@ -19,21 +19,21 @@
 //! transactions to builders (they choose from what has reached the proposer); the cutoff for requests, which are all made at the slot's start;
 //! several relays that publish one block; the relay's own execution of it.
 //!
-//! **Parameters.** [`PublicationPlan`], [`RelaysPlan`]. **Source.** The builder specification (MEV-Boost: `getHeader`,
+//! **Parameters.** [`PublicationPlan`], [`Builders`]. **Source.** The builder specification (MEV-Boost: `getHeader`,
 //! `submitBlindedBlock`). **Checked against** times worked out by hand in `tests/it/publication.rs`.
 
+use super::builders::{Builders, Publisher};
 use super::offers::Offers;
 use super::{Context, Next, ROUTED, two_thirds};
 use crate::chain::schedule::{Schedule, Varying};
 use crate::chain::tree::BlockIx;
-use crate::consensus::beacon::{PublicationPlan, PublicationTime, RelaysPlan};
+use crate::consensus::beacon::{PublicationPlan, PublicationTime};
 use crate::consensus::building::BidsPlan;
 use crate::consensus::ledger::Ledger;
 use crate::consensus::slots::attestations::Attestations;
 use crate::execution::host::ChainTimer;
 use crate::execution::params::Pipeline;
 use crate::kernel::ids::NodeId;
-use crate::kernel::random::uniform_below;
 use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::fabric::Fabric;
@@ -45,11 +45,8 @@ pub(super) const TAG: u32 = 1 << 29;
 const SIGNED_BYTES: u64 = 8_000;
 /// A builder or relay that lacks the parent tries again after this long.
 const RETRY: SimDuration = SimDuration::from_millis(50);
-/// The same for the builder of a bid, where slots are much shorter.
+/// The same for the builder of a bid and without a clock, where slots are much shorter.
 const BID_RETRY: SimDuration = SimDuration::from_millis(2);
-/// Kinds of [`Schedule::choice`].
-const BUILDER: u64 = 16;
-const RELAY: u64 = 17;
 
 /// A message on a block's route.
 #[derive(Clone, Copy)]
@@ -61,9 +58,11 @@ enum Step {
 
 /// The builder and the relay of a block.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Route {
-    pub builder: NodeId,
-    pub relay: NodeId,
+struct Route {
+    builder: NodeId,
+    relay: NodeId,
+    /// The proposer executes the block before it signs.
+    is_executed: bool,
     /// How many of the block and the signature the relay has.
     received: u8,
     /// The builder or the relay did not get the parent in time, or the relay refused the signature.
@@ -75,43 +74,17 @@ pub(super) struct Route {
 /// The publication rule of a chain, and the routes of its open blocks.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Publication {
-    plan: Option<PublicationPlan>,
-    relayed_ppm: u64,
-    /// The share of the users that local blocks lack, parts per million.
-    pub(super) hidden_ppm: u64,
-    cutoff: Option<SimDuration>,
-    pub(super) bids: Option<BidsPlan>,
-    builders: Vec<NodeId>,
-    relays: Vec<NodeId>,
+    pub plan: Option<PublicationPlan>,
+    pub builders: Builders,
+    /// A leader takes transactions and sends slices for this long; zero if it publishes as soon as it can.
+    pub stream: SimDuration,
     routes: SortedMap<BlockIx, Route>,
 }
 
 impl Publication {
-    /// Nothing is published yet.
-    pub fn new(
-        plan: Option<PublicationPlan>,
-        relays: Option<&RelaysPlan>,
-        [builders, nodes]: [Vec<NodeId>; 2],
-    ) -> Self {
-        let relayed_ppm = relays.map_or(0, |own| own.share_ppm);
-        let (hidden_ppm, cutoff) =
-            relays.map_or((0, None), |own| (own.hidden_ppm(), own.cutoff_ns.map(SimDuration)));
-        Self { plan, relayed_ppm, hidden_ppm, cutoff, builders, relays: nodes, ..Self::default() }
-    }
-
-    /// Every block comes from one of these builders, directly.
-    pub(super) fn of_bids(bids: BidsPlan, builders: Vec<NodeId>) -> Self {
-        Self { relayed_ppm: 1_000_000, bids: Some(bids), builders, ..Self::default() }
-    }
-
-    /// Whether a block's proposer signs it without having executed it.
+    /// Whether a block's proposer publishes it without having executed it.
     pub(super) fn is_unexecuted(&self, ix: BlockIx) -> bool {
-        self.bids.is_some_and(|bids| !bids.is_executed) && self.routes.contains_key(&ix)
-    }
-
-    /// Its builders and its relays.
-    pub fn machines(&self) -> [&[NodeId]; 2] {
-        [&self.builders, &self.relays]
+        self.builders.bids().is_some() && self.routes.get(&ix).is_some_and(|own| !own.is_executed)
     }
 
     /// Whether the slot's proposer publishes nothing.
@@ -119,40 +92,18 @@ impl Publication {
         self.plan.as_ref().is_some_and(|plan| schedule.varying_ppm(Varying::Missed, slot) < plan.missed_ppm)
     }
 
-    fn is_relayed(&self, schedule: &Schedule, slot: u32) -> bool {
-        self.relayed_ppm > 0 && schedule.varying_ppm(Varying::Relayed, slot) < self.relayed_ppm
+    /// A new block goes from a builder to its publisher. The proposer can execute it if it `has_state`.
+    pub(super) fn send_by(&mut self, ix: BlockIx, [builder, relay]: [NodeId; 2], has_state: bool) {
+        let is_executed = has_state && self.builders.bids().is_some_and(|bids| bids.is_executed);
+        self.routes.insert(
+            ix,
+            Route { builder, relay, is_executed, received: 0, is_given_up: false, is_pushed: false },
+        );
     }
 
-    /// The builder and relay of a slot; `None` if its proposer builds locally.
-    pub(super) fn route(
-        &self,
-        schedule: &Schedule,
-        slot: u32,
-        is_available: impl Fn(NodeId) -> bool,
-    ) -> Option<Route> {
-        if !self.is_relayed(schedule, slot) {
-            return None;
-        }
-        let proposer = schedule.proposer(slot);
-        let is_available = |node: NodeId| is_available(node) && (self.bids.is_none() || node != proposer);
-        // The proposer asks all relays, so one of those that answer has the best bid.
-        let pick = |kind: u64, nodes: &[NodeId]| {
-            let nodes: Vec<NodeId> = nodes.iter().copied().filter(|node| is_available(*node)).collect();
-            let at = uniform_below(schedule.choice(kind, slot, 0), nodes.len().max(1) as u64);
-            nodes.get(at as usize).copied()
-        };
-        let builder = pick(BUILDER, &self.builders)?;
-        let relay = match self.bids {
-            Some(_) => proposer,
-            None if self.relays.is_empty() => builder,
-            None => pick(RELAY, &self.relays)?,
-        };
-        Some(Route { builder, relay, received: 0, is_given_up: false, is_pushed: false })
-    }
-
-    /// A new block goes through a relay.
-    pub(super) fn send_by(&mut self, ix: BlockIx, route: Route) {
-        self.routes.insert(ix, route);
+    /// Whether the proposer of a slot holds its block back until a time of its choice.
+    pub(super) fn waits(&self, schedule: &Schedule, slot: u32) -> bool {
+        self.rule(schedule, slot).is_some_and(|rule| *rule != PublicationTime::At { ns: 0 })
     }
 
     /// The builder of a block that goes through a relay.
@@ -182,7 +133,9 @@ impl Publication {
         match self.rule(schedule, slot) {
             Some(PublicationTime::At { ns }) => SimDuration(*ns),
             Some(PublicationTime::Measured { relayed, local }) => {
-                let times = if self.is_relayed(schedule, slot) { relayed } else { local };
+                let is_relayed = self.builders.are_drawn()
+                    && self.builders.are_wanted(schedule, slot, schedule.proposer(slot));
+                let times = if is_relayed { relayed } else { local };
                 SimDuration(times.quantile(schedule.varying_ppm(Varying::Publication, slot)))
             }
             Some(PublicationTime::Latest { .. }) | None => SimDuration::ZERO,
@@ -225,7 +178,8 @@ impl Publication {
         ix: BlockIx,
     ) -> Option<Next> {
         if let Some(route) = self.routes.get_mut(&ix) {
-            route.is_pushed = self.bids.is_some_and(|bids| are_pushed(bids, cx.fabric))
+            route.is_pushed = route.is_executed
+                && self.builders.bids().is_some_and(|bids| are_pushed(bids, cx.fabric))
                 && has_bid_arrived(cx, route.builder, ix);
             let Route { builder, is_pushed, .. } = *route;
             // Nothing is published before the signature.
@@ -234,12 +188,13 @@ impl Publication {
                 self.on_submission(cx, ix);
             }
         }
-        let delay = (cx.ledger.slot_start(ix) + self.signing(cx, clients, ix)).saturating_since(cx.now.time)
-            + SimDuration(cx.core.nodes.behaviour(cx.node).publication_delay_ns);
-        // The decomposition of time counts the wait as the leader's, not as building.
-        let earliest_ns = cx.ledger.slot_start(ix).0;
+        let (start, late) =
+            (cx.ledger.slot_start(ix), SimDuration(cx.core.nodes.behaviour(cx.node).publication_delay_ns));
+        let due = start + self.signing(cx, clients, ix).max(self.stream);
+        let delay = due.saturating_since(cx.now.time) + late;
+        // The decomposition of time counts the wait as the leader's, not as building, and so all that fits into a stream.
         let start_ns = &mut cx.ledger.get_mut(ix).build_start_ns;
-        *start_ns = (*start_ns + delay.0).max(earliest_ns);
+        *start_ns = if self.stream.is_zero() { (*start_ns + delay.0).max(start.0) } else { (due + late).0 };
         if delay.is_zero() {
             return self.sign(cx, market, ix);
         }
@@ -300,7 +255,9 @@ impl Publication {
         let deadline = cx.ledger.slot_start(ix) + cx.core.voting.due(cx.plan, cx.ledger.id(ix).slot);
         // The cutoff moves with a deadline that an intervention changes.
         let is_late = |cutoff| cx.now.time + SimDuration(cx.plan.attest_by_ns) > deadline + cutoff;
-        if step == Step::Signature as u32 && self.cutoff.is_some_and(is_late) {
+        if step == Step::Signature as u32
+            && matches!(self.builders.publisher, Publisher::Relays(_, Some(cutoff)) if is_late(cutoff))
+        {
             route.is_given_up = true;
             return None;
         }
@@ -312,7 +269,7 @@ impl Publication {
     }
 
     fn on_submission(&mut self, cx: &mut Context<'_>, ix: BlockIx) -> Option<Next> {
-        if self.bids.is_some_and(|bids| bids.is_executed) {
+        if self.routes.get(&ix)?.is_executed {
             let (now_ns, duration) = (cx.now.time.0, cx.execution_time(ix));
             let (_, end_ns) = cx.cpu().run(now_ns, duration.0);
             cx.timer_at(cx.node, SimTime(end_ns), ChainTimer::Validated, ix.0);
@@ -337,7 +294,11 @@ impl Publication {
         if cx.now.time < cx.ledger.slot_start(ix) + patience {
             // A bid that is already very late is tried less often.
             let late = SimDuration(cx.now.time.saturating_since(cx.ledger.slot_start(ix)).0 / 20);
-            cx.timer(if self.bids.is_some() { BID_RETRY.max(late) } else { RETRY }, retry, ix.0);
+            cx.timer(
+                if self.builders.bids().is_some() || !cx.has_clock() { BID_RETRY.max(late) } else { RETRY },
+                retry,
+                ix.0,
+            );
         } else if let Some(route) = self.routes.get_mut(&ix) {
             route.is_given_up = true;
         }
@@ -371,7 +332,7 @@ impl Publication {
     pub(super) fn relay(&mut self, cx: &mut Context<'_>, ix: BlockIx) -> Option<Next> {
         (self.routes.contains_key(&ix) && self.has_parent(cx, ChainTimer::Relay, ix)).then(|| {
             // Behind a relay, building is part of the wait for the leader.
-            let passes = self.bids.map_or(0, |bids| 1 + u64::from(bids.is_executed));
+            let passes = self.builders.bids().map_or(0, |_| 1 + u64::from(self.routes[&ix].is_executed));
             let start_ns = cx.now.time.0.saturating_sub(passes * cx.execution_time(ix).0);
             cx.ledger.get_mut(ix).build_start_ns = start_ns.max(cx.ledger.slot_start(ix).0);
             Next::Publish(ix)

@@ -37,6 +37,11 @@ impl Outlook<'_> {
         Some(Turn { slot, is_last: latest >= self.0.last_slot || view > self.0.last_slot })
     }
 
+    /// Until when the leader of a block took transactions, ns.
+    fn chosen_ns(&self, ix: BlockIx) -> u64 {
+        (self.0.ledger.slot_start(ix) + self.0.publication.stream).0
+    }
+
     /// The times between the last blocks up to `head`, ns.
     fn recent_intervals_ns(&self, head: BlockIx) -> impl Iterator<Item = u64> {
         let ledger = &self.0.ledger;
@@ -66,10 +71,10 @@ impl Outlook<'_> {
         let (first, with_margin) = (view.max(latest + 1), |ns: u64| ns / 100 * margin_percent);
         // While a block is overdue, the later ones come no nearer. A node that lags may still know the view.
         let since_head_ns =
-            now_ns.saturating_sub(ledger.slot_start(head).0).min(interval_ns + with_margin(OVERDUE_NS));
+            now_ns.saturating_sub(self.chosen_ns(head)).min(interval_ns + with_margin(OVERDUE_NS));
         let elapsed_ns = since_head_ns.max(u64::from(first - 1 - latest) * interval_ns);
         // A builder may begin as soon as the parent is there.
-        let building_ns = if self.0.publication.bids.is_some() { interval_ns } else { 0 };
+        let building_ns = if self.0.publication.builders.bids().is_some() { interval_ns } else { 0 };
         (first..).find(|slot| {
             let proposer = self.0.schedule.proposer(*slot);
             // The announcement and the request come before the body.
@@ -95,7 +100,7 @@ impl Outlook<'_> {
         }
         let (view, latest) = (protocol.slot(node)?, ledger.id(head).slot);
         let interval_ns = self.recent_intervals_ns(head).min().unwrap_or(0).max(self.0.plan.slot_ns);
-        let since_head_ns = now_ns.saturating_sub(ledger.slot_start(head).0).min(interval_ns + OVERDUE_NS);
+        let since_head_ns = now_ns.saturating_sub(self.chosen_ns(head)).min(interval_ns + OVERDUE_NS);
         let elapsed_ns = since_head_ns.max(u64::from(view.saturating_sub(latest + 1)) * interval_ns);
         if slot <= latest || slot < view {
             return None;
@@ -124,7 +129,7 @@ impl Outlook<'_> {
             return latest;
         }
         let is_too_late = |slot: &u32| {
-            let start_ns = ledger.slot_start(head).0 + u64::from(slot - latest) * interval_ns;
+            let start_ns = self.chosen_ns(head) + u64::from(slot - latest) * interval_ns;
             start_ns < now_ns + fabric.base_latency_ns(node, self.0.schedule.proposer(*slot))
         };
         (latest + 1..).take_while(is_too_late).last().unwrap_or(latest)
@@ -177,7 +182,7 @@ impl Outlook<'_> {
         (leader, slot): (NodeId, u32),
         (parent, due_ns): (BlockIx, u64),
     ) -> u64 {
-        let Some(bids) = self.0.publication.bids else { return 0 };
+        let Some(bids) = self.0.publication.builders.bids() else { return 0 };
         let has_based = self.0.offers.as_ref().is_some_and(|offers| offers.has_based);
         if !has_based && self.0.opaque.is_none() && !matches!(self.0.source, Source::Users(_)) {
             return u64::MAX;
@@ -188,11 +193,12 @@ impl Outlook<'_> {
         // A margin for jitter and for a larger block.
         let with_margin = |ns: u64| ns + ns / 4;
         let own_ns = with_margin(if bids.is_executed { execution_ns(leader) } else { 0 }).max(BID_CUTOFF_NS);
-        let route = self.0.publication.route(&self.0.schedule, slot, |node| !fabric.is_down(node));
-        let bid_ns = route.map_or(0, |route| {
-            fabric.base_latency_ns(leader, route.builder)
-                + execution_ns(route.builder)
-                + bid_way_ns(fabric, [route.builder, leader], block.block.size_bytes)
+        let route =
+            self.0.publication.builders.choose(&self.0.schedule, slot, leader, &|node| !fabric.is_down(node));
+        let bid_ns = route.map_or(0, |[builder, _]| {
+            fabric.base_latency_ns(leader, builder)
+                + execution_ns(builder)
+                + bid_way_ns(fabric, [builder, leader], block.block.size_bytes)
         });
         let asked_ns = with_margin(bid_ns) + own_ns;
         let has_slack = self.0.ledger.accepted_ns(parent, leader) + asked_ns <= due_ns;

@@ -1,13 +1,15 @@
-//! Streamed blocks: building, sending and replay overlap, slice by slice.
+//! Blocks and payloads in slices: building, sending and replay overlap.
 //!
-//! **Captures.** A proposer publishes each slice as soon as it has built it, and each propagates like a block. A node replays the
-//! slices in order as they arrive, once it has the parent's state, so that only the last is left when the block is complete. The
-//! block's own item is its last slice: its publication and arrival are those of the block.
+//! **Captures.** A proposer that need not wait publishes each slice as soon as it has built it. A relay, the builder of a payload and a
+//! proposer that signs later publish all at once. Each slice propagates like a block. A node replays the slices in order as they
+//! arrive, once it has the parent's state. The item of the block or payload is its last slice, and gives the time of publication. It
+//! has arrived when all slices have.
 //!
-//! **Leaves out.** Slices have equal sizes and equal shares of the block's execution time, so a parallel schedule spans them all.
-//! The transactions are chosen when the first slice begins.
+//! **Leaves out.** Slices have equal sizes and equal shares of the block's execution time, so a parallel schedule spans them all. A leader
+//! that takes transactions until the end of its slot does not know its block before. Its slices have the size of the parent's, and the
+//! last one has what is left.
 //!
-//! **Source.** Solana's entries and Alpenglow's slices (its white paper, section 2.1). **Checked against** times worked out by
+//! **Source.** Solana's entries, Alpenglow's slices (its white paper, section 2.1) and EIP-8101. **Checked against** times worked out by
 //! hand in `tests/it/building.rs`.
 
 use super::Context;
@@ -16,126 +18,178 @@ use crate::execution::host::ChainTimer;
 use crate::kernel::ids::NodeId;
 use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::SimTime;
-use crate::net::message::MessageKind;
+use crate::net::fabric::Fabric;
+use crate::net::items::Slot;
+use crate::net::message::{MessageKind, Topic};
 
-/// Marks the item of a slice before the last. Its number is above the bits of its block.
-const SLICE: u32 = 1 << 29;
-const BLOCK_BITS: u32 = 22;
-
-/// The block and the number of a slice before the last, if an item's content names one.
-pub(super) fn of_content(content: u32) -> Option<(BlockIx, u32)> {
-    (content & SLICE != 0).then_some((BlockIx(content % (1 << BLOCK_BITS)), (content & !SLICE) >> BLOCK_BITS))
-}
-
-/// A block at one node.
-#[derive(Clone, Copy, Default)]
-struct Progress {
-    received: u32,
-    /// The earliest start from which the replay never waits for a slice, ns.
-    since_ns: u64,
-    /// When the last of all slices came, ns.
-    complete_ns: u64,
-}
+/// Marks the item of a slice before the last. Its position is above the bits of its stream.
+pub(super) const SLICE: u32 = 1 << 29;
+const STREAM_BITS: u32 = 22;
 
 #[derive(Clone)]
 struct Stream {
-    count: u32,
-    sent: u32,
-    by_node: Vec<Progress>,
+    slot: u32,
+    proposer: NodeId,
+    opened: SimTime,
+    /// `None` until it is built.
+    block: Option<BlockIx>,
+    count: usize,
+    slice_bytes: u64,
+    /// The published slices before the last.
+    items: Vec<Slot>,
+    /// By node and slice, ns; 0: not yet.
+    arrived_ns: Vec<u64>,
+}
+
+impl Stream {
+    fn at(&mut self, node: NodeId) -> &mut [u64] {
+        &mut self.arrived_ns[node.index() * self.count..][..self.count]
+    }
 }
 
 /// The open blocks of a chain that are streamed.
 #[derive(Clone, Default)]
-pub(in crate::consensus) struct Slices {
+pub(crate) struct Slices {
     /// The most slices of a block; 0 if blocks come whole.
-    pub most: u32,
-    streams: SortedMap<BlockIx, Stream>,
+    pub(super) most: u32,
+    last_number: u32,
+    streams: SortedMap<u32, Stream>,
+    numbers: SortedMap<BlockIx, u32>,
 }
 
 impl Slices {
-    /// The node builds a block during a span of time.
-    pub fn begin(cx: &mut Context<'_>, ix: BlockIx, [start_ns, end_ns]: [u64; 2]) {
-        let count = cx.core.slices.most.min(cx.ledger.get(ix).transactions);
-        if count < 2 {
-            return;
+    /// The node opens a stream in a slot, for a block of the size of `like`. If it builds during a span, it sends slices meanwhile.
+    pub(super) fn open(
+        cx: &mut Context<'_>,
+        slot: u32,
+        like: BlockIx,
+        span_ns: Option<[u64; 2]>,
+    ) -> Option<u32> {
+        let (block, own) = (cx.ledger.get(like), &mut cx.core.slices);
+        let count = Some(u64::from(own.most.min(block.transactions))).filter(|count| *count > 1)?;
+        own.last_number = (own.last_number + 1) % (1 << STREAM_BITS);
+        let stream = Stream {
+            slot,
+            proposer: cx.node,
+            opened: cx.now.time,
+            block: None,
+            count: count as usize,
+            slice_bytes: (cx.core.sidecars.contents_bytes(block) / count).max(1),
+            items: Vec::new(),
+            arrived_ns: vec![0; cx.core.nodes.count() * count as usize],
+        };
+        let (number, late_ns) = (own.last_number, cx.core.nodes.behaviour(cx.node).publication_delay_ns);
+        own.streams.insert(number, stream);
+        if let Some([start_ns, end_ns]) = span_ns {
+            for at_ns in (1..count).map(|built| start_ns + (end_ns - start_ns) * built / count) {
+                cx.timer_at(cx.node, SimTime(at_ns.max(cx.now.time.0) + late_ns), ChainTimer::Slice, number);
+            }
         }
-        let by_node = vec![Progress::default(); cx.core.nodes.count()];
-        cx.core.slices.streams.insert(ix, Stream { count, sent: 0, by_node });
-        let late_ns = cx.core.nodes.behaviour(cx.node).publication_delay_ns;
-        for built in 1..u64::from(count) {
-            let at_ns = start_ns + (end_ns - start_ns) * built / u64::from(count);
-            cx.timer_at(cx.node, SimTime(at_ns.max(cx.now.time.0) + late_ns), ChainTimer::Slice, ix.0);
+        Some(number)
+    }
+
+    /// The node has chosen the contents of a block, whose stream it may have opened before.
+    pub(super) fn begin(cx: &mut Context<'_>, ix: BlockIx, span_ns: Option<[u64; 2]>) {
+        let slot = cx.ledger.id(ix).slot;
+        let opened = cx.core.slices.streams.iter().rev().find(|(_, own)| {
+            (own.slot, own.proposer) == (slot, cx.node) && own.opened == cx.ledger.slot_start(ix)
+        });
+        if let Some(number) = opened.map(|(number, _)| *number).or_else(|| Self::open(cx, slot, ix, span_ns))
+        {
+            cx.core.slices.numbers.insert(ix, number);
+            cx.core.slices.streams.entry(number).and_modify(|own| own.block = Some(ix));
         }
     }
 
-    /// Publishes the next slice before the last. Returns whether there was one.
-    pub fn publish_next(cx: &mut Context<'_>, ix: BlockIx) -> bool {
-        let Some(own) = cx.core.slices.streams.get_mut(&ix).filter(|own| own.sent + 1 < own.count) else {
-            return false;
-        };
-        let (number, bytes) = (own.sent, cx.ledger.get(ix).block.size_bytes / u64::from(own.count));
-        own.sent += 1;
-        let item =
-            cx.create_item(MessageKind::Block, SLICE | number << BLOCK_BITS | ix.0, bytes.max(1), false);
+    /// Publishes the next slice before the last, if there is one.
+    pub(super) fn publish_next(cx: &mut Context<'_>, number: u32) -> Option<()> {
+        let own = cx.core.slices.streams.get(&number).filter(|own| own.items.len() + 1 < own.count)?;
+        let content = SLICE | (own.items.len() as u32) << STREAM_BITS | number;
+        let item = cx.create_item(MessageKind::Block, content, own.slice_bytes, true);
+        if cx.plan.payload.is_some() {
+            cx.fabric.file_under(item, Topic::Payload);
+        }
         cx.publish(item);
-        true
+        cx.core.slices.streams.get_mut(&number).map(|own| own.items.push(item))
     }
 
     /// Publishes all slices but the last, and returns the size of that one, bytes.
-    pub fn finish(cx: &mut Context<'_>, ix: BlockIx) -> u64 {
-        while Self::publish_next(cx, ix) {}
-        let (bytes, count) =
-            (cx.ledger.get(ix).block.size_bytes, cx.core.slices.streams.get(&ix).map_or(1, |own| own.count));
-        bytes - bytes / u64::from(count) * u64::from(count - 1)
+    pub(super) fn finish(cx: &mut Context<'_>, ix: BlockIx) -> u64 {
+        let bytes = cx.core.sidecars.contents_bytes(cx.ledger.get(ix));
+        let Some(&number) = cx.core.slices.numbers.get(&ix) else { return bytes };
+        while Self::publish_next(cx, number).is_some() {}
+        let own = cx.core.slices.streams.get_mut(&number).expect("it is open");
+        own.at(cx.node).fill(cx.now.time.0);
+        bytes.saturating_sub(own.slice_bytes * own.items.len() as u64).max(1)
     }
 
-    /// A slice has arrived; `None` is the last one. Returns whether that has completed the block.
-    pub fn on_slice(cx: &mut Context<'_>, ix: BlockIx, number: Option<u32>) -> bool {
-        if !cx.core.slices.streams.contains_key(&ix) {
-            return number.is_none();
-        }
-        let (now_ns, execution_ns) = (cx.now.time.0, cx.execution_time(ix).0);
-        let Stream { count, by_node, .. } = cx.core.slices.streams.get_mut(&ix).expect("it is streamed");
-        let own = &mut by_node[cx.node.index()];
-        if own.received == *count {
-            return false;
-        }
-        let before_ns = execution_ns * u64::from(number.unwrap_or(*count - 1)) / u64::from(*count);
-        *own = Progress {
-            received: own.received + 1,
-            since_ns: own.since_ns.max(now_ns.saturating_sub(before_ns)),
-            complete_ns: now_ns,
+    /// An item with transactions has arrived. Returns its block if the node has all of them now.
+    pub(super) fn on_item(&mut self, node: NodeId, now: SimTime, content: u32) -> Option<BlockIx> {
+        let (number, position) = match self.numbers.get(&BlockIx(content)) {
+            _ if content & SLICE != 0 => {
+                (content % (1 << STREAM_BITS), Some((content & !SLICE) >> STREAM_BITS))
+            }
+            Some(number) => (*number, None),
+            None => return Some(BlockIx(content)),
         };
-        own.received == *count
+        let own = self.streams.get_mut(&number)?;
+        let (block, times_ns) = (own.block, own.at(node));
+        let position = position.map_or(times_ns.len() - 1, |position| position as usize);
+        *Some(&mut times_ns[position]).filter(|ns| **ns == 0)? = now.0;
+        block.filter(|_| !times_ns.contains(&0))
     }
 
-    /// A node has fetched a whole block.
-    pub fn on_fetched(&mut self, ix: BlockIx, node: NodeId, now: SimTime) {
-        if let Some(Stream { count, by_node, .. }) = self.streams.get_mut(&ix) {
-            by_node[node.index()] = Progress { received: *count, since_ns: now.0, complete_ns: now.0 };
+    /// Whether the stream of a slice before the last is open.
+    pub(super) fn is_open(&self, content: u32) -> bool {
+        self.streams.contains_key(&(content % (1 << STREAM_BITS)))
+    }
+
+    /// A node has fetched all transactions of a block in a direct message.
+    pub(super) fn on_fetched(
+        &mut self,
+        fabric: &mut Fabric,
+        ix: BlockIx,
+        node: NodeId,
+        (now, message): (SimTime, u32),
+    ) {
+        if let Some(own) = self.numbers.get(&ix).and_then(|number| self.streams.get_mut(number)) {
+            own.items.iter().for_each(|item| fabric.obtain(node, *item, message));
+            own.at(node).iter_mut().filter(|ns| **ns == 0).for_each(|ns| *ns = now.0);
         }
     }
 
-    fn completed(&self, ix: BlockIx, node: NodeId) -> Option<&Progress> {
-        let stream = self.streams.get(&ix)?;
-        Some(&stream.by_node[node.index()]).filter(|own| own.received == stream.count)
+    /// When each slice of an open block arrived at a node, ns; none if the block comes whole.
+    pub(super) fn arrived_ns(&self, ix: BlockIx, node: NodeId) -> &[u64] {
+        let own = self.numbers.get(&ix).map(|number| &self.streams[number]);
+        own.map_or(&[], |own| &own.arrived_ns[node.index() * own.count..][..own.count])
     }
 
     /// Whether a node lacks some slice of an open block.
     pub fn lacks(&self, ix: BlockIx, node: NodeId) -> bool {
-        self.streams.contains_key(&ix) && self.completed(ix, node).is_none()
+        self.arrived_ns(ix, node).contains(&0)
     }
 
-    /// From when a node could replay a block that it has received in slices.
-    pub fn replayable_since(&self, ix: BlockIx, node: NodeId) -> Option<SimTime> {
-        self.completed(ix, node).map(|own| SimTime(own.since_ns))
+    /// The published slices of an open block before its last.
+    pub fn items(&self, ix: BlockIx) -> &[Slot] {
+        self.numbers.get(&ix).map_or(&[], |number| &self.streams[number].items)
     }
 
-    pub fn completed_at(&self, ix: BlockIx, node: NodeId) -> Option<SimTime> {
-        self.completed(ix, node).map(|own| SimTime(own.complete_ns))
+    /// The slice that completed a block at a node, unless that was its last.
+    pub fn straggler(&self, ix: BlockIx, node: NodeId) -> Option<Slot> {
+        let (position, _) = self.arrived_ns(ix, node).iter().enumerate().max_by_key(|(_, ns)| **ns)?;
+        self.items(ix).get(position).copied().filter(|_| !self.lacks(ix, node))
     }
 
-    pub fn forget(&mut self, ix: BlockIx) {
-        self.streams.remove(&ix);
+    /// Forgets the stream of a block in a slot, and earlier streams that never got a block.
+    pub(super) fn close(&mut self, fabric: &mut Fabric, ix: BlockIx, slot: u32) {
+        self.numbers.remove(&ix);
+        self.streams.retain(|_, own| {
+            let is_over = own.block.map_or(own.slot < slot, |block| block == ix);
+            for item in own.items.iter().filter(|_| is_over) {
+                let arrivals = fabric.take_arrivals(*item);
+                fabric.spare_arrivals(arrivals);
+            }
+            !is_over
+        });
     }
 }

@@ -51,6 +51,8 @@ struct Lead {
     /// The block to build on, and how many of the view's blocks exist.
     tip: BlockIx,
     made: u32,
+    /// From when until when it takes transactions for the block that it streams, ns.
+    stream_ns: Option<[u64; 2]>,
 }
 
 /// What a node keeps beside its [`Replica`].
@@ -63,8 +65,8 @@ struct Node {
     deadline_ns: u64,
     /// Blocks that are final as soon as it has accepted them.
     finalising: Vec<BlockIx>,
-    /// When its cores can begin to verify another message, and when it may send its next paced vote, ns.
-    verifies_ns: u64,
+    cores: VoteCores,
+    /// When it may send its next paced vote, ns.
     votes_ns: u64,
     /// The view of the vote that waits for that time.
     held: Option<u32>,
@@ -89,15 +91,27 @@ pub struct Bft {
 }
 
 /// One event at one node.
-struct At<'a, 'b, D> {
-    chain: &'a mut Chain,
-    host: &'a mut Host<'b, D>,
-    now: Moment,
-    node: NodeId,
+pub(super) struct At<'a, 'b, D> {
+    pub chain: &'a mut Chain,
+    pub host: &'a mut Host<'b, D>,
+    pub now: Moment,
+    pub node: NodeId,
+}
+
+/// When a node's cores can begin to verify another message, ns.
+#[derive(Clone, Copy, Default)]
+pub(super) struct VoteCores(u64);
+
+impl VoteCores {
+    pub fn verify<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, rules: &VotingRules, number: u32) {
+        let start_ns = at.now.time.0.max(self.0);
+        self.0 = start_ns + rules.verify_ns / u64::from(rules.verify_cores);
+        at.timer(start_ns - at.now.time.0 + rules.verify_ns, ViewTimer::Verified, number);
+    }
 }
 
 impl<D: Dissemination> At<'_, '_, D> {
-    fn timer(&mut self, delay_ns: u64, timer: ViewTimer, number: u32) {
+    pub fn timer(&mut self, delay_ns: u64, timer: ViewTimer, number: u32) {
         self.host.set_timer(self.now, SimDuration(delay_ns), self.node, timer, (self.chain.chain, number));
     }
 }
@@ -326,7 +340,8 @@ impl Bft {
         let own = &mut self.nodes[at.node.index()];
         if is_leader && turn.view > own.led && own.lead.is_none_or(|lead| lead.turn.view <= turn.view) {
             let tip = self.blocks[&turn.parent];
-            own.lead = Some(Lead { turn, is_optimistic, tip, made: 0 });
+            let stream_ns = own.lead.filter(|lead| lead.turn == turn).and_then(|lead| lead.stream_ns);
+            own.lead = Some(Lead { turn, is_optimistic, tip, made: 0, stream_ns });
             if let Some(peer) = own.informant {
                 at.chain.fetch(
                     at.host,
@@ -383,15 +398,26 @@ impl Bft {
             }
             return Ok(());
         }
+        let Lead { turn, is_optimistic, tip, made, stream_ns } = lead;
+        if stream_ns.is_some_and(|[_, end_ns]| now_ns < end_ns) {
+            return Ok(());
+        }
         self.nodes[node.index()].lead = None;
-        let Lead { turn, is_optimistic, tip, made } = lead;
         let proposes = if turn.again.is_some() {
             at.chain.behaviour(node).proposes()
         } else {
             at.chain.will_propose(tip, node)
         };
         // Nobody would vote for a proposal in a view that has ended.
-        if !proposes || self.replicas[node.index()].view() > view {
+        if !proposes || self.replicas[node.index()].view() > view || at.chain.misses(self.next_slot(&lead)) {
+            return Ok(());
+        }
+        if turn.again.is_none()
+            && stream_ns.is_none()
+            && let Some(span) = at.chain.begin_stream(at.host, at.now, node, (self.next_slot(&lead), tip))
+        {
+            self.nodes[node.index()].lead = Some(Lead { stream_ns: Some([now_ns, now_ns + span.0]), ..lead });
+            at.timer(span.0, ViewTimer::Turn, view);
             return Ok(());
         }
         self.nodes[node.index()].led = view;
@@ -404,10 +430,11 @@ impl Bft {
             self.consider(at, view);
             return Ok(());
         }
-        let slot = (self.next_slot(&lead), due_ns.max(now_ns));
+        let slot = (self.next_slot(&lead), stream_ns.map_or(due_ns.max(now_ns), |[start_ns, _]| start_ns));
         let block = at.chain.propose(at.host, at.now, node, slot, tip)?;
         if made + 1 < self.rules.every {
-            self.nodes[node.index()].lead = Some(Lead { tip: block, made: made + 1, ..lead });
+            self.nodes[node.index()].lead =
+                Some(Lead { tip: block, made: made + 1, stream_ns: None, ..lead });
         } else {
             self.links.insert(
                 view,
@@ -518,10 +545,7 @@ impl Consensus for Bft {
             return self.on_letter(at, number);
         }
         if self.replicas[node.index()].wants(&self.letters[number as usize].message) {
-            let free_ns = &mut self.nodes[node.index()].verifies_ns;
-            let start_ns = now.time.0.max(*free_ns);
-            *free_ns = start_ns + self.rules.verify_ns / u64::from(self.rules.verify_cores);
-            at.timer(start_ns - now.time.0 + self.rules.verify_ns, ViewTimer::Verified, number);
+            self.nodes[node.index()].cores.verify(at, &self.rules, number);
         }
     }
 

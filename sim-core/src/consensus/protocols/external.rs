@@ -266,6 +266,7 @@ impl Consensus for External {
                     && view > pending.last_proposed_view
                     && view == self.replicas.view(node)
                     && chain.will_propose(parent, node)
+                    && !chain.misses(view)
                 {
                     pending.last_proposed_view = view;
                     chain.propose(host, now, node, (view, now.time.0), parent)?;

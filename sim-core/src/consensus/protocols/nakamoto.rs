@@ -122,6 +122,7 @@ impl Consensus for Nakamoto {
         // What a node would have found while it was down, somebody else did not find either.
         let is_lost = host.fabric.is_down(node) || chain.ledger.id(longest).slot >= slot;
         if is_lost
+            || chain.misses(slot)
             || chain.is_behind(node, now)
             || !chain.is_ready(longest, node)
             || !chain.will_propose(longest, node)

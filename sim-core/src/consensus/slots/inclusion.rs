@@ -8,8 +8,9 @@
 //! specification (Heze): 16 lists of at most 8 KiB, due after two thirds of the slot.
 
 use crate::consensus::chain::Context;
+use crate::consensus::params::SlotsPlan;
 use crate::execution::host::SlotTimer;
-use crate::kernel::time::SimDuration;
+use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::items::Slot;
 use crate::net::message::{MessageKind, Topic};
 use std::ops::RangeInclusive;
@@ -35,4 +36,11 @@ pub(super) fn publish(cx: &mut Context<'_>, slot: u32) -> Option<Slot> {
     cx.fabric.file_under(item, Topic::InclusionList);
     cx.publish(item);
     Some(item)
+}
+
+/// Whether attesters still store the lists of a slot. Their view freezes a twelfth of a slot after these are due, as at 9 s in EIP-7805.
+pub(in crate::consensus) fn is_before_freeze(plan: &SlotsPlan, slot: u32, now: SimTime) -> bool {
+    plan.inclusion_lists
+        .as_ref()
+        .is_some_and(|own| now.0 <= u64::from(slot) * plan.slot_ns + own.due_ns + plan.slot_ns / 12)
 }

@@ -10,7 +10,7 @@ use crate::consensus::ledger::Ledger;
 use crate::consensus::signers::AggregatePool;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
-use crate::kernel::sorted::SortedMap;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::SimTime;
 
 /// A proposer reorgs a late block only if it signs within this part of its slot (`PROPOSER_REORG_CUTOFF_BPS`).
@@ -25,6 +25,8 @@ pub(in crate::consensus) struct SlotsState {
     pub(super) fork_choice: ForkChoice,
     pub confirmations: Confirmations,
     pub(super) log: Log,
+    /// Open blocks, and the nodes whose inclusion lists they do not satisfy.
+    pub unsatisfied: SortedSet<(BlockIx, NodeId)>,
     /// By node: the slot in which it proposes as soon as it has the parent's state.
     late_proposals: SortedMap<NodeId, u32>,
 }
@@ -83,6 +85,7 @@ impl Slots {
             pool: epochs.map_or(&self.slots.aggregation.pool, |own| &own.attestations.pool),
             epochs,
             payloads: self.payloads.as_deref(),
+            unsatisfied: &self.slots.unsatisfied,
             root: self.core.nodes.root(node),
             boost_ppm: self.plan.boost_ppm,
         };

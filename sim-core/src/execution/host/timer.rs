@@ -97,9 +97,9 @@ define_timers! {
         BlobRetry = 55 as BLOB_RETRY,
         /// A node has fetched a block's cells from its own blobpool.
         Cells = 56 as CELLS,
-        /// A prover has proved a block.
+        /// A sender has made a sidecar, such as a proof.
         Prove = 57 as PROVE,
-        /// A node has verified a proof of a block.
+        /// A node has verified a sidecar.
         Proof = 58 as PROOF,
         /// A consensus client has imported a block.
         Import = 59 as IMPORT,

@@ -20,6 +20,8 @@ pub(super) enum Lever {
     Publication,
     Proving,
     Attestations,
+    /// The time to make and to verify its sidecars.
+    Sidecars,
     /// Caps of the first chain, which the chain's metrics describe.
     GasLimit,
     SizeLimit,
@@ -62,6 +64,14 @@ impl Lever {
             (Self::Loss, has_loss),
             (Self::Publication, is_late),
             (Self::Proving, has(|own| own.proofs.as_ref().map(|own| own.delay_ns + own.per_mgas_ns > 0))),
+            (
+                Self::Sidecars,
+                plan.chains
+                    .iter()
+                    .take(1)
+                    .flat_map(|own| &own.path.sidecars)
+                    .any(|own| [&own.delay, &own.verify] != ["0 s"; 2]),
+            ),
             (Self::Attestations, has(|own| Some(own.epochs.is_some()))),
         ];
         levers.into_iter().filter_map(|(lever, applies)| applies.then_some(lever)).collect()
@@ -117,6 +127,7 @@ impl Lever {
             Self::Window => "network.connections.window",
             Self::Loss => "packet loss",
             Self::Publication => "chain.publication",
+            Self::Sidecars => "chain.sidecars",
             Self::Proving => "chain.proofs",
             Self::Attestations => "chain.attestations",
             Self::GasLimit => "chain.gas_limit",
@@ -135,6 +146,7 @@ impl Lever {
             Self::Latency | Self::Loss => format!("1/{factor} {}", self.name()),
             Self::Execution => format!("{factor}x execution speed"),
             Self::Publication => format!("1/{factor} publication time"),
+            Self::Sidecars => format!("1/{factor} time to make and verify sidecars"),
             Self::Proving => format!("1/{factor} proving time"),
             Self::Attestations => format!("{factor}x consensus client speed"),
             Self::Window => format!("{factor}x connection window"),
@@ -206,6 +218,13 @@ impl Lever {
             Self::Publication | Self::Proving | Self::Attestations => {
                 if let Some(beacon) = &mut plan.chains[0].beacon {
                     self.shorten(beacon, factor);
+                }
+            }
+            Self::Sidecars => {
+                for text in
+                    plan.chains[0].path.sidecars.iter_mut().flat_map(|own| [&mut own.delay, &mut own.verify])
+                {
+                    *text = format!("({text}) / {factor}");
                 }
             }
             Self::GasLimit => plan.chains[0].gas_limit *= factor,

@@ -2,9 +2,10 @@
 //! whether their missing times are censored. `docs/user-metrics.md` states the rules.
 
 use super::defined::{Measured, defined};
-use super::evaluation::{Datum, Row};
+use super::evaluation::Row;
 use super::statistic::{Accumulator, Term};
 use super::{Missing, Value};
+use crate::kernel::expression::{Cells as _, Datum, Expression};
 use crate::kernel::sorted::SortedSet;
 use crate::observe::format::count;
 use crate::observe::latency::stops_early;
@@ -13,7 +14,6 @@ use crate::observe::record::{Ending, RunRecord};
 use crate::observe::tables::scan::{Cell, Table};
 use crate::observe::warnings::{RunWarning, RunWarningKind};
 use crate::scenario::metrics::columns::{Column, JOINED};
-use crate::scenario::metrics::expression::Expression;
 use crate::scenario::metrics::{Formula, MetricDefinition, Statistic};
 use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::WorkloadPlan;

@@ -110,14 +110,14 @@ fn blob_transactions(chain: &ChainModel) -> f64 {
     pool.map_or(0.0, |own| f64::from(other_blobs(chain)) / f64::from(own.per_transaction.max(1)))
 }
 
-/// The events for attestations, blob transactions and proofs, in a graph of this mean degree.
+/// The events for attestations, blob transactions and sidecars, in a graph of this mean degree.
 pub(crate) fn events(plan: &Model, chain: &ChainModel, degree: f64) -> Events {
-    let Some(beacon) = chain.beacon.as_ref() else { return Events::default() };
     let (nodes, copies) =
         (f64::from(plan.nodes.count), plan.network.gossip.carrier().messages_per_node(degree as u128) as f64);
-    let proofs = beacon.proofs.as_ref().map_or(0.0, |own| f64::from(own.provers) * copies * LARGE);
+    let sidecars: f64 = chain.sidecars().map(|own| f64::from(own.rule.from.count()) * copies * LARGE).sum();
     let announcements = degree / 2.0 * SMALL * if plan.network.counts_redundant { NOT_COUNTED } else { 1.0 };
-    let mut events = Events { all: proofs + blob_transactions(chain) * (announcements + FETCH), small: 0.0 };
+    let mut events =
+        Events { all: sidecars + blob_transactions(chain) * (announcements + FETCH), small: 0.0 };
     if let Some([votes, aggregates]) = attestations(plan, chain) {
         let peers = (votes.received / votes.count * nodes).min(MESH);
         // Small messages cause no IDONTWANT.

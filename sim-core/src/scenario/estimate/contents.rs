@@ -47,6 +47,14 @@ pub(crate) fn largest_block(plan: &Model, chain: &ChainModel) -> Volume {
     block_after(plan, chain, super::views::interval_ns(plan, chain) as f64 * super::load_factor(plan))
 }
 
+/// Roughly what an expression sees of such a block: an access takes 30 B of an access list, and a unit of gas 1 ns.
+pub(crate) fn facts(chain: &ChainModel, block: Volume) -> crate::consensus::formula::Facts {
+    let [bytes, count, gas, keys] =
+        [block.wire_bytes, block.transactions, block.gas, block.accesses].map(|own| own.ceil() as u64);
+    let list_bytes = if chain.has_access_lists() { (30 * keys).min(bytes / 2) } else { 0 };
+    [list_bytes, bytes.max(1), count, gas, chain.gas_limit, 1, gas, keys, keys.div_ceil(2), 2 * keys]
+}
+
 /// The block that follows when users have sent at their usual rate for a span of time.
 pub(super) fn block_after(plan: &Model, chain: &ChainModel, span_ns: f64) -> Volume {
     if let ConsensusPlan::Broadcast(broadcast) = &chain.consensus {

@@ -3,6 +3,7 @@
 use super::contents::{largest_block, sent};
 use super::{load_factor, views};
 use crate::net::connections::PACKET_BYTES;
+use crate::scenario::formula::Measure;
 use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::{Delivery, GossipPlan, Sampling, Topic};
 use crate::scenario::proposals::coded_chunks;
@@ -96,15 +97,10 @@ fn messages(plan: &Model, chain: &ChainModel) -> Vec<(Topic, f64, f64)> {
         return vec![(Topic::Block, 1.0, block.wire_bytes)];
     }
     let (clock, block_bytes) = (chain.consensus.clock(), HEADER_BYTES + block.wire_bytes);
-    let mut all = match &clock.payload {
-        Some(payload) => {
-            vec![(Topic::Block, 1.0, payload.block_bytes as f64), (Topic::Payload, 1.0, block_bytes)]
-        }
-        None => {
-            let slices = f64::from(chain.building.slices.unwrap_or(1)).min(block.transactions).max(1.0);
-            vec![(Topic::Block, slices, block_bytes / slices)]
-        }
-    };
+    let slices = f64::from(chain.building.slices.unwrap_or(1)).min(block.transactions).max(1.0);
+    let mut all: Vec<_> =
+        clock.payload.iter().map(|payload| (Topic::Block, 1.0, payload.block_bytes as f64)).collect();
+    all.push((chain.consensus.contents_topic(), slices, block_bytes / slices));
     all.push(chain.layout().map_or(
         (Topic::Votes, clock.committees.into(), clock.aggregate_bytes as f64),
         |own| {
@@ -113,9 +109,10 @@ fn messages(plan: &Model, chain: &ChainModel) -> Vec<(Topic, f64, f64)> {
             (Topic::Votes, (own.subnets * own.aggregate_messages).into(), bytes)
         },
     ));
-    if let Some(proofs) = chain.beacon.as_ref().and_then(|own| own.proofs.as_ref()) {
-        all.push((Topic::Proof, proofs.provers.into(), proofs.bytes as f64));
-    }
+    all.extend(chain.sidecars().filter_map(|own| {
+        let bytes = Measure::Size.parse(&own.size).ok()?.value(&super::contents::facts(chain, block)).ok()?;
+        Some((own.rule.topic.on_the_wire(), own.rule.from.count().into(), bytes.max(1) as f64))
+    }));
     if let Some(lists) = &clock.inclusion_lists {
         all.push((Topic::InclusionList, lists.committee.into(), lists.list_bytes as f64));
     }

@@ -4,6 +4,7 @@
 //! finds type errors only in the rows that reach them.
 
 use super::columns::Columns;
+use crate::kernel::expression::{Expression, Operation};
 use crate::scenario::error::closest;
 use crate::scenario::tree::shorten;
 use evalexpr::{Node, Operator, Value};
@@ -56,33 +57,6 @@ impl Type {
     }
 }
 
-/// An operator or a function.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Operation {
-    Add,
-    Subtract,
-    Multiply,
-    Divide,
-    Remainder,
-    Negate,
-    Abs,
-    Floor,
-    Min,
-    Max,
-    Less,
-    AtMost,
-    Greater,
-    AtLeast,
-    Equal,
-    Unequal,
-    And,
-    Or,
-    Not,
-    If,
-    IsNull,
-    Coalesce,
-}
-
 impl Operation {
     /// The types of its operands and of its result, given the types of the operands that were `found`.
     fn signature(self, found: &[Type]) -> (Vec<Type>, Type) {
@@ -103,17 +77,6 @@ impl Operation {
             Self::Coalesce => (vec![like(0); 2], like(0)),
         }
     }
-}
-
-/// An expression whose operands all have the right number and types.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Expression {
-    Number(f64),
-    Bool(bool),
-    Text(String),
-    /// An index into [`Columns::used`].
-    Column(usize),
-    Apply(Operation, Vec<Expression>),
 }
 
 impl Expression {

@@ -1,8 +1,11 @@
 //! A chain as the simulation reads it.
 
-use super::FrontierModel;
+use super::{FrontierModel, PathModel};
 use crate::chain::limits::LimitKind;
 use crate::consensus::beacon::Layout;
+use crate::consensus::path::{
+    AwaitedBy, SidecarContents, SidecarModel, SidecarRule, SidecarSender, Validation,
+};
 use crate::kernel::extensible::extensible;
 use crate::scenario::plan::{
     Algorithm, ApplicationPlan, BeaconPlan, BlobPlan, BlockLimits, BuildingPlan, ChainPlan, ConsensusPlan,
@@ -36,7 +39,7 @@ extensible! {
         added {
             /// The fork, and the limits of a block other than gas.
             pub limits: BlockLimits,
-            /// Mechanisms of Ethereum's beacon chain, such as relays and epochs. They need the consensus `Slots`.
+            /// Mechanisms of Ethereum's beacon chain, of which all but publication, relays and proofs need the consensus `Slots`.
             pub beacon: Option<BeaconPlan>,
             /// The scenario's own contracts. They need the workload `Users`.
             pub application: Option<ApplicationPlan>,
@@ -48,13 +51,22 @@ extensible! {
             pub state: StateModel,
             /// The frontier from which `gas_limit` and `blobs` were taken. A run does not read it; probes take other limits from it.
             pub frontier: Option<FrontierModel>,
+            /// Sidecars, classes of validation, and times that depend on the block.
+            pub path: PathModel,
         }
     }
 }
 
 impl ChainModel {
     pub(super) fn check(&self) -> Result<(), String> {
-        let problem = if self.beacon.is_some() && self.consensus.slots().is_none() {
+        let needs_clock = |own: &BeaconPlan| {
+            own.epochs.is_some()
+                || own.blob_pool.is_some()
+                || own.data_columns.is_some()
+                || own.demand.is_some()
+                || !self.consensus.executes()
+        };
+        let problem = if self.beacon.as_ref().is_some_and(needs_clock) && self.consensus.slots().is_none() {
             "`beacon` needs the consensus `Slots`"
         } else if self.application.is_some() && self.workload.users().is_none() {
             "`application` needs the workload `Users`"
@@ -99,6 +111,38 @@ impl ChainModel {
         let payload = self.consensus.slots().and_then(|slots| slots.payload.as_ref());
         self.execution.algorithm == Algorithm::AccessList
             || payload.is_some_and(|payload| payload.access_lists)
+    }
+
+    /// Whether others build blocks or payloads for its proposers.
+    pub(crate) fn has_builders(&self) -> bool {
+        self.building.bids.is_some()
+            || self.beacon.as_ref().is_some_and(|own| own.relays.is_some())
+            || self.consensus.clock().payload.is_some_and(|own| own.builders > 0)
+    }
+
+    /// The declared sidecars, and then that of `chain.proofs`, whose committee stands for the provers.
+    pub(crate) fn sidecars(&self) -> impl Iterator<Item = SidecarModel> {
+        let proofs = self.beacon.as_ref().and_then(|own| own.proofs.as_ref()).map(|own| {
+            let (needed, awaited_by) = match own.needed {
+                needed if self.path.has_class(Validation::Proof) => (needed.max(1), AwaitedBy::Nothing),
+                0 => (own.provers, AwaitedBy::Nothing),
+                needed => (needed, AwaitedBy::Verification),
+            };
+            SidecarModel {
+                name: String::new(),
+                rule: SidecarRule {
+                    from: SidecarSender::Committee(own.provers),
+                    needed,
+                    awaited_by,
+                    ..SidecarRule::of(SidecarContents::Proof)
+                },
+                size: format!("{} B", own.bytes),
+                delay: format!("min(24 h, {} ns + {} ns * gas_used / 1 Mgas)", own.delay_ns, own.per_mgas_ns),
+                verify: format!("{} ns", own.verify_ns),
+                due: None,
+            }
+        });
+        self.path.sidecars.iter().cloned().chain(proofs)
     }
 
     /// Whether some of its contracts are WASM programs.
@@ -162,6 +206,10 @@ impl ChainModel {
             publication.time.scale(&scale);
         }
         self.building.build_time_ns = self.building.build_time_ns.map(&scale);
+        let deadlines = self.path.sidecars.iter_mut().map(|own| &mut own.due);
+        for text in deadlines.chain([&mut self.path.reveal_at, &mut self.path.due_at]).flatten() {
+            *text = format!("({text}) * {} / 1e9", scale(1_000_000_000));
+        }
         self.consensus.scale_times(scale);
     }
 }

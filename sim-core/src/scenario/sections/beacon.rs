@@ -16,12 +16,12 @@ use crate::scenario::library::{MAINNET, Quantity, distribution, duration};
 use crate::scenario::limits;
 use crate::scenario::model::ChainModel;
 use crate::scenario::plan::{
-    AttestationsPlan, BeaconPlan, BlobPlan, BlobPoolPlan, ConsensusPlan, EpochsPlan, MachinesPlan,
-    ProofsPlan, PublicationPlan, PublicationTime, RelaysPlan, Sampling, SlotsPlan,
+    AttestationsPlan, BeaconPlan, BlobPlan, BlobPoolPlan, EpochsPlan, MachinesPlan, ProofsPlan,
+    PublicationPlan, PublicationTime, RelaysPlan, Sampling, SlotsPlan, WorkloadPlan,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::units::{Duration, Factor, Real, Share, Size};
-use crate::scenario::warnings::if_written;
+use crate::scenario::warnings::{has_written, if_written};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -165,7 +165,8 @@ pub struct ProofsSpec {
     pub provers: Option<u64>,
     /// The provers' links, hardware and regions.
     pub prover: Option<MachinesSpec>,
-    /// Proofs that a node needs before the block counts as executed, so that votes wait for them. Allowed: 0 to `provers`. Default: 0.
+    /// Proofs that a node needs before the block counts as executed, so that votes wait for them. If a class of
+    /// `chain.validation` verifies proofs, only its nodes need them, and at least one. Allowed: 0 to `provers`. Default: 0.
     pub needed: Option<u64>,
     /// Proving time of an empty block, from when the prover has the transactions. Allowed: 0 to 1 h. Default: "0 s".
     pub delay: Option<Duration>,
@@ -188,8 +189,6 @@ const FIRST_BLOCK_IMPORTS: u64 = 3;
 const SERVICE_BPS_MIN: u64 = 500_000_000;
 /// The peak of a varying demand is at most this many times its mean.
 const PEAK_MAX: f64 = 100.0;
-const KEYS: [&str; 8] =
-    ["publication", "relays", "epochs", "attestations", "blob_pool", "data_columns", "proofs", "demand"];
 
 /// A preset's time within the slot, moved in proportion if a chain with epochs has another slot.
 pub(in crate::scenario) fn in_slot(
@@ -275,18 +274,57 @@ impl<'a> Keys<'a> {
     }
 }
 
-/// Adds the mechanisms that `rules` ask for to a chain of slots.
+/// The mechanisms that apply to a chain. Those of a preset yield to another protocol, and its relays to other builders.
+fn applicable(context: &Context<'_>, rules: &ChainRulesSpec, chain: &ChainModel) -> ChainRulesSpec {
+    let (mut rules, has_clock) = (rules.clone(), chain.consensus.slots().is_some());
+    let yields = |key: &str, why: &str| {
+        if_written(context, &format!("chain.{key}"), why);
+        true
+    };
+    // A further chain cannot tell its own keys from the first one's.
+    let is_inherited =
+        |key: &str| !has_written(context, &format!("chain.{key}")) || !context.prefix.is_empty();
+    if is_inherited("relays") && ["bids", "batches"].iter().any(|key| !is_inherited(key)) {
+        rules.relays.take_if(|_| yields("relays", "`chain.bids` or `chain.batches` say who builds"));
+    }
+    if has_clock {
+        return rules;
+    }
+    let why = "it needs the consensus `Slots`";
+    ["epochs", "attestations", "blob_pool", "data_columns", "demand"]
+        .into_iter()
+        .for_each(|key| _ = yields(key, why));
+    let is_idle = |key: &str| (is_inherited(key) || !chain.consensus.executes()) && yields(key, why);
+    let needs_deadline = |own: &PublicationSpec| {
+        own.at.is_none() && own.measured.as_deref().is_none_or(|name| name == MAINNET)
+    };
+    let no_deadline = "`margin` and mainnet's times need the deadline of `Slots`; give `at` or a table";
+    let orders_batches = matches!(chain.workload, WorkloadPlan::Opaque(_)) || !is_inherited("batches");
+    ChainRulesSpec {
+        publication: rules.publication.filter(|own| {
+            !(is_idle("publication") || needs_deadline(own) && yields("publication", no_deadline))
+        }),
+        relays: rules.relays.filter(|_| {
+            !(is_idle("relays") || orders_batches && yields("relays", "a leader orders batches itself"))
+        }),
+        proofs: rules.proofs.filter(|_| !is_idle("proofs")),
+        ..ChainRulesSpec::default()
+    }
+}
+
+/// Adds the mechanisms that `rules` ask for to a chain.
 pub(super) fn resolve(
     context: &Context<'_>,
     rules: &ChainRulesSpec,
     chain: &mut ChainModel,
     around: &mut Surroundings<'_>,
 ) -> Result<(), ScenarioError> {
-    let ConsensusPlan::Slots(slots) = chain.consensus.clone() else {
-        KEYS.iter()
-            .for_each(|key| if_written(context, &format!("chain.{key}"), "it needs the consensus `Slots`"));
+    let (rules, mut slots) = (&applicable(context, rules, chain), chain.consensus.clock());
+    if *rules == ChainRulesSpec::default() {
         return Ok(());
-    };
+    }
+    // A view lasts up to its timeout.
+    slots.slot_ns = slots.slot_ns.max(slots.attest_by_ns);
     refuse_empty_groups(context)?;
     if rules.epochs.is_none() {
         if_written(context, "chain.attestations", "there are no epochs; add `chain.epochs: (slots: 32)`");

@@ -3,7 +3,9 @@
 use super::chain::ChainRulesSpec;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::model::{ChainModel, Model};
-use crate::scenario::plan::{BidsPlan, BuildingPlan, Delivery, ForwardRule, Pipeline, WorkloadPlan};
+use crate::scenario::plan::{
+    BidsPlan, BuildingPlan, ConsensusPlan, Delivery, ForwardRule, Pipeline, SlotsPlan, WorkloadPlan,
+};
 use crate::scenario::resolve::Context;
 use crate::scenario::units::Duration;
 use crate::scenario::warnings::{if_minor, if_written};
@@ -62,6 +64,21 @@ pub(super) fn resolve(
     if (is_opaque || !has_blocks) && yields("chain.bids", "nobody executes this chain's blocks") {
         own.bids = None;
     }
+    if chain.beacon.as_ref().is_some_and(|own| own.relays.is_some()) {
+        own.bids.take_if(|_| yields("chain.bids", "`chain.relays` says who builds"));
+        own.batches.take_if(|_| yields("chain.batches", "`chain.relays` says who builds"));
+    } else if let ConsensusPlan::Slots(SlotsPlan { payload: Some(payload), .. }) = &mut chain.consensus {
+        if !context.written("consensus.payload.builders") {
+            if_written(context, "chain.bids.executed", "under ePBS, a proposer does not see the payload");
+            payload.builders = own.bids.take().map_or(payload.builders, |bids| bids.builders);
+        }
+        own.bids.take_if(|_| yields("chain.bids", "`consensus.payload.builders` says who builds"));
+    }
+    if matches!(chain.execution.pipeline, Pipeline::Deferred { .. })
+        && !context.written("chain.bids.executed")
+    {
+        own.bids.iter_mut().for_each(|bids| bids.is_executed = false);
+    }
     if !has_blocks && yields("chain.slices", "`Broadcast` has no blocks") {
         own.slices = None;
     }
@@ -95,23 +112,16 @@ pub(super) fn resolve(
 pub(in crate::scenario) fn contradiction(chain: &ChainModel) -> Option<(&'static str, &'static str)> {
     let BuildingPlan { slices, bids, batches, .. } = chain.building;
     let is_opaque = matches!(chain.workload, WorkloadPlan::Opaque(_));
-    let is_ethereum =
-        chain.beacon.is_some() || chain.consensus.slots().is_some_and(|slots| slots.payload.is_some());
-    let ethereum =
-        "it does not combine with ePBS, or with the relays, epochs and other mechanisms of `mainnet`";
+    let has_payloads = chain.consensus.clock().payload.is_some();
+    let has_others = has_payloads || chain.beacon.as_ref().is_some_and(|own| own.relays.is_some());
     let used = [
         ("chain.slices", slices.is_some()),
         ("chain.bids", bids.is_some()),
         ("chain.batches", batches.is_some()),
-        ("workload", is_opaque),
     ];
-    let general = used.into_iter().flat_map(|(key, is_used)| {
-        let has_no_blocks = !chain.consensus.executes() && key != "workload";
-        [
-            (key, is_used && is_ethereum, ethereum),
-            (key, is_used && has_no_blocks, "`Broadcast` has no blocks"),
-        ]
-    });
+    let general = used
+        .into_iter()
+        .map(|(key, is_used)| (key, is_used && !chain.consensus.executes(), "`Broadcast` has no blocks"));
     let room = chain.block_limits().room();
     let (is_too_large, is_flooded) = match chain.workload {
         WorkloadPlan::Opaque(own) => {
@@ -128,9 +138,14 @@ pub(in crate::scenario) fn contradiction(chain: &ChainModel) -> Option<(&'static
             "the batches of one `bundle` would fill more than 10,000 blocks; raise the chain's limits",
         ),
         (
-            "chain.slices",
-            slices.is_some() && bids.is_some(),
-            "a builder's block arrives whole, so `chain.bids` cannot be streamed",
+            "chain.bids",
+            bids.is_some() && has_others,
+            "`chain.relays` or `consensus.payload.builders` says who builds too; keep one of them",
+        ),
+        (
+            if is_opaque { "workload" } else { "chain.batches" },
+            has_others && (batches.is_some() || is_opaque),
+            "a leader orders batches that all nodes have, so there is nothing that ePBS or `chain.relays` could hold back",
         ),
         (
             "chain.bids",
@@ -138,8 +153,9 @@ pub(in crate::scenario) fn contradiction(chain: &ChainModel) -> Option<(&'static
             "a leader orders batches itself, so there is nothing to bid for",
         ),
         (
-            "chain.bids",
-            bids.is_some() && matches!(chain.execution.pipeline, Pipeline::Deferred { .. }),
+            "chain.bids.executed",
+            bids.is_some_and(|own| own.is_executed)
+                && matches!(chain.execution.pipeline, Pipeline::Deferred { .. }),
             "under deferred execution, nobody executes a block before it is signed",
         ),
         (

@@ -8,6 +8,8 @@ use super::building::BidsSpec;
 use super::execution::{ExecutionSpec, Executor};
 use super::fees::FeeMarketSpec;
 use super::frontier::FrontierSpec;
+use super::sidecars::{self, SidecarSpec};
+use super::validation::{self, ValidationSpec};
 use super::workload::WorkloadSpec;
 use super::{beacon, blobs, building, execution, fees, frontier, voting, workload};
 use crate::chain::fee_market::Eip1559;
@@ -63,9 +65,9 @@ pub struct ChainRulesSpec {
     /// the base fee steady. Default: Eip1559(); steady in the preset `mainnet` with rollups, unless `base_fee` or `workload` is set,
     /// and under an `economy` with `workload: Empty`.
     pub fee_market: Option<FeeMarketSpec>,
-    /// When proposers publish (timing games). `Slots` only. Default: at the slot's start; as measured in the preset `mainnet`.
+    /// When proposers publish (timing games). Default: at the slot's start; as measured in the preset `mainnet`.
     pub publication: Option<PublicationSpec>,
-    /// Builders and relays. `Slots` only. Default: none; 92.5 % of the blocks in the preset `mainnet`.
+    /// Builders and relays. Default: none; 92.5 % of the blocks in the preset `mainnet`.
     pub relays: Option<RelaysSpec>,
     /// Epochs in place of single-slot finality. `Slots` only. Default: none; 32 slots in the preset `mainnet`.
     pub epochs: Option<EpochsSpec>,
@@ -75,12 +77,12 @@ pub struct ChainRulesSpec {
     pub blob_pool: Option<BlobPoolSpec>,
     /// Custody by stake, and the work on the columns of blobs. `Slots` only. Default: none, except in the preset `mainnet`.
     pub data_columns: Option<DataColumnsSpec>,
-    /// Messages that each block causes, such as zkEVM proofs. `Slots` only. Default: none.
+    /// Messages that each block causes, such as zkEVM proofs. Default: none.
     pub proofs: Option<ProofsSpec>,
     /// How the rate of `Users` varies from slot to slot around its mean: "mainnet", or a table of percentiles, counts or samples in any
     /// unit. `Slots` only. Default: constant; "mainnet" in the preset `mainnet`.
     pub demand: Option<String>,
-    /// Blocks are streamed in this many slices, so that building, sending and replay overlap. A block has at most one slice per
+    /// Blocks or payloads (EIP-8101) are sent in this many slices, so that building, sending and replay overlap. A block has at most one slice per
     /// transaction. Allowed: 1 to 64. Default: 1.
     pub slices: Option<u64>,
     /// A block holds only as much gas as its builder expects to execute in this time, and at most `chain.gas_limit`. Allowed: 1 ms to
@@ -93,6 +95,10 @@ pub struct ChainRulesSpec {
     /// Scales `gas_limit` and `blobs` to what validators sustain at this `execution.speed` and `network.bandwidth`, as in
     /// `(table: "limits.csv")`. Default: none.
     pub frontier: Option<FrontierSpec>,
+    /// Messages that each block causes, such as its access list (EIP-8146), a witness or proofs. Allowed: up to 16. Default: none.
+    pub sidecars: Option<Vec<SidecarSpec>>,
+    /// Classes of nodes that do not execute on their own state (EIP-8025, EIP-8142). A later entry overrides an earlier one. Default: none.
+    pub validation: Option<Vec<ValidationSpec>>,
 }
 
 /// What the rest of a scenario tells a chain.
@@ -163,6 +169,7 @@ pub(in crate::scenario) fn resolve(
         consensus,
         gas_limit,
         frontier,
+        path: Default::default(),
         initial_base_fee_wei: base_fee_wei,
         fee_market,
         limits: block_limits,
@@ -219,6 +226,19 @@ pub(in crate::scenario) fn written(group: Group, plan: &ChainModel, whole: &Mode
     let unset = (!is_l1 && whole.chains[0].frontier.is_some()).then(|| choice("None"));
     let frontier = given.as_ref().and(plan.frontier.as_ref()).map(frontier::written).or(unset);
     let rules = written_rules(given.as_ref().unwrap_or(plan)).maybe("frontier", frontier);
+    let paths = [&plan.path, &whole.chains[0].path].into_iter().filter(|_| plan.consensus.executes());
+    let rules = rules
+        .maybe(
+            "sidecars",
+            paths.clone().any(|own| !own.sidecars.is_empty()).then(|| sidecars::written(&plan.path)),
+        )
+        .maybe(
+            "validation",
+            paths
+                .clone()
+                .any(|own| !own.validation.is_empty())
+                .then(|| validation::written(&plan.path.validation, whole)),
+        );
     group
         .with("chain", beacon::written(building::written(rules, whole, &plan.building), plan, whole).node())
         .with("consensus", consensus::written(plan))
@@ -256,6 +276,7 @@ pub(in crate::scenario) fn described(chain: &ChainModel) -> String {
     let protocol = consensus::described(&chain.consensus)
         + &chain.voting.as_ref().map_or_else(String::new, voting::described)
         + &building::described(&chain.building)
+        + &sidecars::described(&chain.path)
         + &chain.beacon.as_ref().map_or_else(String::new, beacon::described);
     if !chain.consensus.executes() {
         return protocol;

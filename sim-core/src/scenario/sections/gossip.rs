@@ -38,7 +38,7 @@ pub struct ProtocolsSpec {
     pub blobs: Option<GossipSpec>,
     /// Transactions of users, where `workload.delivery` is `Gossip`.
     pub transactions: Option<GossipSpec>,
-    /// The proofs of `chain.proofs`.
+    /// The proofs of `chain.proofs`, and most `chain.sidecars`.
     pub proof: Option<GossipSpec>,
 }
 
@@ -268,7 +268,9 @@ pub(in crate::scenario) fn protocols(
 pub(in crate::scenario) fn check(context: &Context<'_>, plan: &Model) -> Result<(), ScenarioError> {
     let network = &plan.network;
     let own = network.protocols.iter().map(|(topic, own)| (format!("network.protocols.{topic:?}"), own));
-    let executes = plan.chains.iter().any(|chain| chain.consensus.executes());
+    // With classes of validation, those that execute keep all columns.
+    let executes =
+        plan.chains.iter().any(|chain| chain.consensus.executes() && chain.path.validation.is_empty());
     for (path, own) in std::iter::once(("network.gossip".to_owned(), &network.gossip)).chain(own) {
         let GossipPlan::Columns(own) = own else { continue };
         if executes && own.custody < own.columns.div_ceil(2) {
@@ -277,7 +279,7 @@ pub(in crate::scenario) fn check(context: &Context<'_>, plan: &Model) -> Result<
                 own.custody, own.columns
             );
             let help = format!(
-                "let them keep `custody: {}`, or use `consensus: Broadcast(...)`",
+                "let them keep `custody: {}`, let some sample with `chain.validation`, or use `consensus: Broadcast(...)`",
                 own.columns.div_ceil(2)
             );
             return Err(context.error(&path, problem).help(help));
@@ -716,6 +718,14 @@ fn without_items(plan: &Model, topic: Topic) -> Option<&'static str> {
     let payloads = || slots().filter_map(|slots| slots.payload.as_ref());
     let (is_sent, why) = match topic {
         Topic::Block => return None,
+        _ if plan
+            .chains
+            .iter()
+            .flat_map(ChainModel::sidecars)
+            .any(|own| own.rule.topic.on_the_wire() == topic) =>
+        {
+            return None;
+        }
         Topic::Payload => {
             (payloads().count() > 0, "payloads are part of their blocks, so they propagate as `Block`")
         }
@@ -734,10 +744,7 @@ fn without_items(plan: &Model, topic: Topic) -> Option<&'static str> {
         Topic::Transactions => {
             (plan.chains.iter().any(gossips), "no transactions are gossiped; see `workload.delivery`")
         }
-        Topic::Proof => (
-            plan.chains.iter().any(|chain| chain.beacon.as_ref().is_some_and(|own| own.proofs.is_some())),
-            "no chain has proofs",
-        ),
+        Topic::Proof => (false, "no chain has proofs"),
         Topic::Blobs => (plan.chains.iter().any(|chain| chain.blobs.is_some()), "no chain takes blobs"),
     };
     (!is_sent).then_some(why)

@@ -1,7 +1,7 @@
 //! `interventions`: the keys, and how they are resolved, written back, described and warned about.
 
 mod faults;
-mod selector;
+pub(super) mod selector;
 
 pub(in crate::scenario) use faults::contradiction;
 pub use faults::{BehaviourSpec, TimesSpec};

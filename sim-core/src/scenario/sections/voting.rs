@@ -57,6 +57,12 @@ pub struct VotingSpec {
     pub verify: Option<Duration>,
     /// Cores that verify votes. Allowed: 1 to 1024. Default: 1.
     pub verify_cores: Option<u64>,
+    /// Whether a leader takes transactions and sends slices for all of `chain.slot`, from when its parent is ready, as in Solana.
+    /// `optimistic: Always` is then a fast handover. Default: false.
+    pub streams: Option<bool>,
+    /// Other validators propose a block that is this late, and blocks do not wait for votes, as in BSC. `quorum` is then the share of the
+    /// validators that keeps blocks coming, and `timeout` says when a vote is late. Allowed: 1 ms to 1 h. Default: none.
+    pub backups: Option<Duration>,
 }
 
 pub(in crate::scenario) fn resolve(
@@ -76,7 +82,7 @@ pub(in crate::scenario) fn resolve(
     };
     let (quorum_ppm, every) =
         (share("quorum", spec.quorum, TWO_THIRDS_PPM)?, count("every", spec.every, 1, 16)?);
-    let rules = VotingRules {
+    let mut rules = VotingRules {
         rounds: count("rounds", spec.rounds, 2, 3)?,
         is_pipelined: spec.pipelined == Some(true),
         quorum_ppm,
@@ -103,7 +109,17 @@ pub(in crate::scenario) fn resolve(
             Duration,
         )?,
         verify_cores: count("verify_cores", spec.verify_cores, 1, 1_024)?,
+        streams: spec.streams == Some(true),
+        backups_ns: spec
+            .backups
+            .map(|own| context.between(&path("backups"), own.0, (1_000_000, 3_600_000_000_000), Duration))
+            .transpose()?,
     };
+    // A preset's backups yield to rules that only views have.
+    if !suits_backups(&rules, plan) && !context.written(&path("backups")) && rules.backups_ns.take().is_some()
+    {
+        context.warn("consensus", "these rules need views, so a failed leader is skipped and the preset's `consensus.backups` do not step in");
+    }
     if let Some((key, why)) = contradiction(&rules, plan) {
         return Err(context.error(&path(key), why));
     }
@@ -129,6 +145,14 @@ pub(in crate::scenario) fn resolve(
         context.warn(&path(if rules.skip_ppm < rules.quorum_ppm { "skip" } else { "quorum" }), message);
     }
     Ok(rules)
+}
+
+/// Whether the rules say nothing that needs views.
+fn suits_backups(rules: &VotingRules, plan: &BftPlan) -> bool {
+    (rules.is_pipelined, rules.rotates, rules.optimistic, rules.votes_to)
+        == (true, true, Optimistic::Always, VotesTo::All)
+        && (rules.skip_ppm, rules.growth_ppm) == (rules.quorum_ppm, 1_000_000)
+        && !(rules.broadcasts_certificates || rules.streams || plan.recovers)
 }
 
 /// The key of a rule that contradicts the others, and the reason.
@@ -190,6 +214,12 @@ pub(in crate::scenario) fn contradiction(
             rules.paces_votes && runs_ahead,
             "an `optimistic` leader does not wait for votes, so they cannot pace it",
         ),
+        (
+            "backups",
+            rules.backups_ns.is_some() && !suits_backups(rules, plan),
+            "backups replace views, and need `pipelined: true, rotation: true, optimistic: Always`, without `votes_to`, `skip`, `growth`, \
+             `certificates`, `recovers` or `streams`",
+        ),
         ("recovers", plan.recovers && !rules.is_pipelined, "only `pipelined` blocks are proposed again"),
         (
             "timeout",
@@ -222,6 +252,8 @@ pub(in crate::scenario) fn written(rules: &VotingRules, plan: &BftPlan) -> Node 
         .with("vote", quantity(Size(plan.vote_bytes)))
         .with("verify", quantity(Duration(rules.verify_ns)))
         .maybe("verify_cores", (rules.verify_ns > 0).then(|| whole(rules.verify_cores)))
+        .maybe("streams", rules.streams.then(|| flag(true)))
+        .maybe("backups", rules.backups_ns.map(|ns| quantity(Duration(ns))))
         .choice("Voting")
 }
 
@@ -231,7 +263,8 @@ fn leaders_in_a_row(rules: &VotingRules) -> Option<u32> {
     let needed = views + u32::from(rules.votes_to == VotesTo::NextLeader);
     // Keeping two apart takes half of the leaders.
     let can_be_prevented = needed > 2 || needed == 2 && rules.offline_ppm() >= 500_000;
-    (rules.rotates && rules.views_per_window() == 1 && can_be_prevented).then_some(needed)
+    (rules.rotates && rules.backups_ns.is_none() && rules.views_per_window() == 1 && can_be_prevented)
+        .then_some(needed)
 }
 
 /// What the rules add to the description of `Bft`.
@@ -243,6 +276,8 @@ pub(in crate::scenario) fn described(rules: &VotingRules) -> String {
         rules.fast_ppm.map(|ppm| format!(", or one of {}", percent(ppm))),
         (rules.window > 1).then(|| format!(", {} blocks per leader", rules.window)),
         (rules.every > 1).then(|| format!(", votes on one block in {}", rules.every)),
+        rules.streams.then(|| ", leaders stream for their whole slot".to_owned()),
+        rules.backups_ns.map(|ns| format!(", backups after {}", Duration(ns))),
     ];
     format!(
         "; final after {rounds} of {}{}; safe with less than {} Byzantine stake, live with {} offline{}",

@@ -4,9 +4,8 @@ use super::{Builder, SetupError};
 use crate::chain::schedule::Schedule;
 use crate::consensus::chain::Chain;
 use crate::consensus::chain::blob_pool::BlobPool;
+use crate::consensus::chain::builders::Builders;
 use crate::consensus::chain::offers::verification::Verification;
-use crate::consensus::chain::proofs::Proofs;
-use crate::consensus::chain::publication::Publication;
 use crate::consensus::slots::attestations::Attestations;
 use crate::consensus::slots::epochs::Epochs;
 use crate::consensus::verifiers::Verifiers;
@@ -86,11 +85,12 @@ impl Builder<'_> {
     pub(super) fn add_beacon(&self, chain: &ChainModel, state: &mut Chain) {
         let Some(beacon) = chain.beacon.as_ref() else { return };
         let (plan, index) = (self.plan, state.chain as usize);
-        let [builders, relays, provers] = self.machines.services[index].clone();
+        let [builders, relays, _] = self.machines.services[index].clone();
         let all_builders = [builders.clone(), self.machines.payload_builders(plan, state.chain)].concat();
-        let publication =
-            Publication::new(beacon.publication.clone(), beacon.relays.as_ref(), [builders, relays]);
-        let proofs = beacon.proofs.clone().map(|own| Proofs::new(own, provers));
+        state.publication.plan.clone_from(&beacon.publication);
+        if let Some(own) = &beacon.relays {
+            state.publication.builders = Builders::of_relays(own, builders, relays);
+        }
         let senders = self.machines.blob_senders(plan, state.chain);
         let blob_pool = beacon
             .blob_pool
@@ -112,6 +112,6 @@ impl Builder<'_> {
                     if plan.rollups.iter().any(|fleet| fleet.l1 == state.chain) { epochs.slots } else { 0 };
                 Epochs::new(epochs.clone(), attestations, plan.nodes.count, state.last_slot + posting)
             });
-        state.add_beacon(publication, epochs, blob_pool, proofs);
+        state.add_beacon(epochs, blob_pool);
     }
 }

@@ -6,6 +6,7 @@ use crate::kernel::random::{Purpose, draw, uniform_below};
 use crate::net::Topology;
 use crate::net::subnets::Subnets;
 use crate::scenario::model::Model;
+use crate::scenario::population::validation_classes;
 
 /// Peers that a node wants in a subnet where the dissemination protocol does not say.
 const PEERS: u32 = 8;
@@ -47,7 +48,12 @@ pub(super) fn subnets(
     }
     if let Some(own) = plan.network.columns() {
         let seed = plan.seed ^ u64::from(count) << 32 ^ 1 << 62;
-        keepers.push((count, kept(seed, ([own.columns, own.custody, 0], 0), plan, stakes, placement)));
+        let mut nodes = kept(seed, ([own.columns, own.custody, 0], 0), plan, stakes, placement);
+        for chain in plan.chains.iter().filter(|_| 2 * own.custody < own.columns) {
+            let classes = nodes.iter_mut().zip(validation_classes(plan, chain));
+            classes.filter(|(_, by)| by.executes()).for_each(|(kept, _)| *kept = Kept::All);
+        }
+        keepers.push((count, nodes));
         count += own.columns;
     }
     if count == 0 {

@@ -260,7 +260,7 @@ fn quiet(chain: &ChainModel, nodes: u32) -> ChainModel {
     quiet.limits = BlockLimits::default();
     quiet.application = None;
     // Broadcasts of votes and batches are counted, not tried out.
-    (quiet.voting, quiet.building) = Default::default();
+    (quiet.voting, quiet.building, quiet.path) = Default::default();
     // The events of the beacon chain's mechanisms are counted, not tried out.
     quiet.beacon = None;
     quiet.blobs = None;

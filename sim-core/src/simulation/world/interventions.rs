@@ -308,7 +308,7 @@ impl<D: Dissemination> World<D> {
             if Timer::of(event) == Some(Timer::Chain(ChainTimer::Propose)) {
                 slots.ledger.get_mut(ix).build_start_ns = free_ns;
             }
-            free_ns += slots.ledger.get(ix).durations_ns[class];
+            free_ns += slots.retime(ix, node, class);
             event.time = SimTime(free_ns);
         }
         let cpu = &mut self.cpus[node.index()];

@@ -1,6 +1,7 @@
 //! From what proposers see to blocks, and from blocks to what users see.
 
 use super::arrivals::{Fate, Group, Rpc};
+use super::censorship::NOTICE_NS;
 use super::{Left, PINNED_SLOTS, POOL_CAPACITY, Pinned, Users};
 use crate::chain::block::{Block, BlockHeader, Body, wire_size_bytes};
 use crate::chain::fee_market::{FeeRecord, MarketState};
@@ -19,6 +20,7 @@ use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw, uniform_below};
 use crate::net::fabric::Fabric;
 use crate::workload::application::{ApplicationRecord, Included, Usage, Wallets};
+use crate::workload::params::Delivery;
 use crate::workload::{After, BuildRequest, Draft, next_header};
 use parallel_evm::{Address, BlockEnv, ExecuteError};
 use std::collections::BTreeSet;
@@ -42,14 +44,19 @@ pub(crate) struct Inclusion {
 }
 
 impl Users {
-    /// The builder of the next block lacks the transactions of this share of the accounts, parts per million.
-    pub(crate) fn hide(&mut self, hidden_ppm: u64) {
-        self.hidden_ppm = hidden_ppm;
+    /// A local block lacks the private order flow. A backup has learnt by gossip what was sent to the leader.
+    pub(crate) fn set_builder(&mut self, is_local: bool, is_backup: bool) {
+        (self.is_local, self.is_backup) = (is_local, is_backup);
     }
 
-    /// The builder of the next block censors a share of the accounts, and may not order some batches.
-    pub(crate) fn restrict(&mut self, builder: NodeId, censored_ppm: u64, out_of_reach: Option<Vec<u32>>) {
-        (self.censorship.next, self.out_of_reach) = (Some((builder, censored_ppm)), out_of_reach);
+    /// The next block obeys the inclusion lists that a node has, censors a share of the accounts, and may not order some batches.
+    pub(crate) fn restrict(
+        &mut self,
+        lists_of: Option<NodeId>,
+        censored_ppm: u64,
+        out_of_reach: Option<Vec<u32>>,
+    ) {
+        (self.censorship.next, self.out_of_reach) = ((lists_of, censored_ppm), out_of_reach);
     }
 
     /// The bundles in which the transactions of a block came.
@@ -61,9 +68,14 @@ impl Users {
 
     /// Whether the builder lacks the transactions of an account.
     fn is_hidden(&self) -> impl Fn(u32) -> bool + use<> {
-        let (seed, hidden_ppm) = (self.seed, self.hidden_ppm);
+        let (is_local, is_private) = (self.is_local, self.is_private());
+        move |sender| is_local && is_private(sender)
+    }
+
+    pub(super) fn is_private(&self) -> impl Fn(u32) -> bool + use<> {
+        let (seed, private_ppm) = (self.seed, self.private_ppm);
         let lot = move |sender: u32| draw(seed, Purpose::WORKLOAD, PRIVATE, sender.into());
-        move |sender| hidden_ppm > 0 && uniform_below(lot(sender), 1_000_000) < hidden_ppm
+        move |sender| private_ppm > 0 && uniform_below(lot(sender), 1_000_000) < private_ppm
     }
 
     fn rules(&self) -> Rules {
@@ -119,6 +131,11 @@ impl Users {
         let received = self.deliveries.open_for(request.slot, request.proposer, self.log.len(), fabric);
         let (fates, economy, log) = (&self.fates, &self.economy, &self.log);
         let out_of_reach = self.out_of_reach.as_ref();
+        let overhears = self.is_backup && self.plan.delivery != Delivery::Gossip;
+        let is_overheard = |ix: TxIx| {
+            overhears
+                && fates[ix.index()].submitted_ns + self.plan.bundle_ns + NOTICE_NS <= request.slot_start_ns
+        };
         let visible = |ix: TxIx| {
             let (sender, bundle) = (log.get(ix).sender, || fates[ix.index()].bundle);
             let has = || {
@@ -126,7 +143,7 @@ impl Users {
                     .map_or_else(|| received(ix, &bundle), |all| all.binary_search(&bundle()).is_err())
             };
             let [is_listed, is_censored] = verdict(ix, sender);
-            is_listed || (pinned || has()) && !is_censored && !is_hidden(sender)
+            is_listed || (pinned || has() || is_overheard(ix)) && !is_censored && !is_hidden(sender)
         };
         let agent =
             |sender: u32| self.guests.as_ref()?.agents.get(sender.checked_sub(economy.people())? as usize);
@@ -390,7 +407,7 @@ impl Users {
     }
 
     /// Whether a transaction from before `before_ns` could follow the block `last`, and is missing from the block that is
-    /// `settled` for its RPC node. Censored ones count only where the chain `has_lists`.
+    /// `settled` for its RPC node. Censored ones count only if they are public and the chain `has_lists`.
     pub(crate) fn is_awaited(
         &self,
         (before_ns, last): (u64, BlockIx),
@@ -409,7 +426,8 @@ impl Users {
             fate.submitted_ns < before_ns
                 && settled[fate.rpc as usize].is_some_and(|left| left.nonces.get(tx.sender) == tx.nonce)
                 && (tx.nonce < last.nonces.get(tx.sender)
-                    || (has_lists || !self.is_censored(tx.sender)) && can_pay())
+                    || (!self.is_censored(tx.sender) || has_lists && !self.is_private()(tx.sender))
+                        && can_pay())
         })
     }
 

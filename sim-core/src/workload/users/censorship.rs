@@ -2,10 +2,10 @@
 //!
 //! **Captures.** Censoring builders leave out the transactions of a share of the accounts, the same for all of them, unless a list of
 //! the slot before names them. A member who does not censor lists what has waited since before its head first, and otherwise chooses at
-//! random.
+//! random. It does not see private order flow. A builder obeys the lists that have reached it, and attesters hold those that they stored
+//! before their view froze against its block, if that has room for a transaction that it lacks.
 //!
-//! **Leaves out.** Attesters do not check the lists: a builder obeys those that have reached it. With `Leaders` delivery, users are
-//! assumed to reach the members too.
+//! **Leaves out.** Lists are only filled once somebody censors. With `Leaders` delivery, users are assumed to reach the members too.
 
 use super::Users;
 use crate::chain::block::BlockHeader;
@@ -21,22 +21,24 @@ use crate::workload::params::Delivery;
 /// The entity of the draws that say which accounts are censored, and that of the members' choices.
 const CENSORED: u64 = u64::MAX - 59;
 const LISTED: u64 = 1 << 44;
-/// A member knows of a transaction this long after its bundle was closed, ns.
-const NOTICE_NS: u64 = 500_000_000;
+/// A member or a backup knows of a transaction this long after its bundle was closed, ns.
+pub(super) const NOTICE_NS: u64 = 500_000_000;
 
 #[derive(Clone)]
 struct List {
     item: Slot,
     generation: u32,
     transactions: Vec<TxIx>,
+    /// The nodes that had it before their view froze.
+    stored_by: Vec<NodeId>,
 }
 
 #[derive(Clone, Default)]
 pub(super) struct Censorship {
     /// The largest share of the accounts that any node has censored, parts per million.
     most_ppm: u64,
-    /// The builder of the next block, and the share that it censors.
-    pub next: Option<(NodeId, u64)>,
+    /// The builder of the next block if it obeys lists, and the share that it censors.
+    pub next: (Option<NodeId>, u64),
     /// By slot.
     lists: SortedMap<u32, Vec<List>>,
 }
@@ -66,7 +68,7 @@ impl Users {
         censors: u64,
     ) {
         let Some(state) = self.states.get(&ix).filter(|_| self.censorship.most_ppm > 0) else { return };
-        let own = fabric.item(item);
+        let (own, is_private) = (fabric.item(item), self.is_private());
         let (member, now_ns, mut room_bytes) = (NodeId(own.id.producer), own.published_ns, own.bytes);
         let has_gossip = self.deliveries.open_for(u32::MAX, member, self.log.len(), fabric);
         let is_known = |tx: TxIx| match self.plan.delivery {
@@ -79,6 +81,7 @@ impl Users {
             let own = self.log.get(*tx);
             own.nonce >= state.nonces.get(own.sender)
                 && own.max_fee_per_gas >= head.base_fee_wei
+                && !is_private(own.sender)
                 && !(own.sender < self.economy.people() && is_among(self.seed, own.sender, censors))
         };
         let mut transactions: Vec<TxIx> =
@@ -106,14 +109,52 @@ impl Users {
         });
         let lists = &mut self.censorship.lists;
         lists.retain(|own, _| own + 2 >= slot);
-        lists.entry(slot).or_default().push(List { item, generation: own.generation, transactions });
+        lists.entry(slot).or_default().push(List {
+            item,
+            generation: own.generation,
+            transactions,
+            stored_by: vec![member],
+        });
+    }
+
+    /// A node has a list of a slot in time to enforce it.
+    pub(crate) fn store_list(&mut self, (slot, item): (u32, Slot), node: NodeId) {
+        let lists = self.censorship.lists.get_mut(&slot).into_iter().flatten();
+        lists.filter(|list| list.item == item).for_each(|list| list.stored_by.push(node));
+    }
+
+    /// The nodes with a listed transaction that could be appended to the block that was just built.
+    pub(crate) fn unsatisfied(
+        &self,
+        ix: BlockIx,
+        header: &BlockHeader,
+        fabric: &Fabric,
+    ) -> impl Iterator<Item = NodeId> {
+        let (slot, verdict) = (header.id.slot, self.verdicts(header.id.slot, fabric));
+        let after = self.states.get(&ix).filter(|_| self.limiter.reached(slot, header.id.proposer).is_none());
+        let is_missing = move |tx: &TxIx| {
+            let Some((after, own)) = after.zip(self.log.has(*tx).then(|| self.log.get(*tx))) else {
+                return false;
+            };
+            // The builder has tried what is on the lists that it obeys.
+            !verdict(*tx, own.sender)[0]
+                && own.nonce == after.nonces.get(own.sender)
+                && own.max_fee_per_gas >= header.base_fee_wei
+                && header.gas_used + own.gas_limit <= header.gas_limit
+        };
+        let lists = self.censorship.lists.get(&(slot - 1)).into_iter().flatten();
+        lists
+            .filter(move |list| list.transactions.iter().any(&is_missing))
+            .flat_map(|list| list.stored_by.iter().copied())
     }
 
     /// For the block of a slot: whether a transaction of a sender is on a list that its builder has, and whether it is left out.
     pub(super) fn verdicts(&self, slot: u32, fabric: &Fabric) -> impl Fn(TxIx, u32) -> [bool; 2] + use<> {
-        let (seed, (builder, share_ppm)) = (self.seed, self.censorship.next.unwrap_or((NodeId(0), 0)));
+        let (seed, (builder, share_ppm)) = (self.seed, self.censorship.next);
         let has = |list: &&List| {
-            !fabric.items().is_current(list.item, list.generation) || fabric.has(builder, list.item)
+            builder.is_some_and(|node| {
+                !fabric.items().is_current(list.item, list.generation) || fabric.has(node, list.item)
+            })
         };
         let lists = self.censorship.lists.get(&(slot - 1)).into_iter().flatten().filter(has);
         let listed: SortedSet<TxIx> = lists.flat_map(|list| list.transactions.iter().copied()).collect();

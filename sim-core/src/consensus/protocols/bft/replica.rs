@@ -114,7 +114,7 @@ struct View {
 
 #[derive(Clone, Debug)]
 pub(super) struct Replica {
-    /// The view on which its timer runs. Where the next leader collects the votes, a node goes ahead of `turn` by voting.
+    /// The view on which its timer runs. A node goes ahead of `turn` only by joining the skip votes of others.
     view: u32,
     turn: Turn,
     /// The highest views that are certified, that it has voted in, that it has skipped, and whose timer has run out.
@@ -221,9 +221,6 @@ impl Replica {
                 turn: Turn { view: view + 1, parent: view, again: None },
                 is_optimistic: true,
             });
-        }
-        if cx.rules.votes_to == VotesTo::NextLeader {
-            self.enter(cx, view + 1);
         }
         self.fall_back(cx, view);
         self.vote(cx, view + 1);

@@ -1,4 +1,5 @@
 use super::*;
+use crate::kernel::expression::Expression;
 use crate::kernel::random::{Purpose, draw};
 use crate::observe::tables::scan::{CellType, Table};
 use crate::scenario::metrics::columns::{ALL, Columns};

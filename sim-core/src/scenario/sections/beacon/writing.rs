@@ -55,7 +55,8 @@ fn publication(own: &PublicationPlan, plan: &Model) -> Node {
 }
 
 fn relays(own: &RelaysPlan, model: &ChainModel, plan: &Model) -> Node {
-    let (chain, slot_ns) = (model.name.as_str(), model.consensus.interval_ns());
+    let (chain, slot_ns) =
+        (model.name.as_str(), model.consensus.interval_ns().max(model.consensus.clock().attest_by_ns));
     Group::default()
         .with("share", real(own.share_ppm))
         .maybe("count", (own.count > 0).then(|| whole(own.count)))

@@ -6,7 +6,7 @@ use crate::scenario::churn::{Churn, Times};
 use crate::scenario::downtime::expected_outages;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::model::{ChainModel, Model};
-use crate::scenario::plan::{ConsensusPlan, Intervention, Scope, SlotsPlan};
+use crate::scenario::plan::{ConsensusPlan, Intervention, Scope};
 use crate::scenario::resolve::Context;
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Share};
@@ -43,6 +43,8 @@ pub struct BehaviourSpec {
     /// In `Behave`: the share of the users' accounts whose transactions they leave out of their blocks and inclusion lists. All
     /// censors agree on the accounts. Allowed: 0 to 100 %. Default: 0.
     pub censors: Option<Share>,
+    /// In `Behave`: whether the blocks that they build obey inclusion lists. Attesters reject those that do not. Default: true.
+    pub obeys_lists: Option<bool>,
 }
 
 /// A distribution of durations.
@@ -64,6 +66,10 @@ pub enum TimesSpec {
     /// Without end, for nodes without churn.
     #[default]
     Forever,
+}
+
+fn has_lists(chain: &ChainModel) -> bool {
+    chain.consensus.slots().is_some_and(|own| own.inclusion_lists.is_some())
 }
 
 pub(super) fn behaviour(
@@ -88,19 +94,13 @@ pub(super) fn behaviour(
         withheld_ppm: share("withholds", spec.withholds)?,
         dropped_ppm: share("drops", spec.drops)?,
         censored_ppm: share("censors", spec.censors)?,
+        ignores_lists: spec.obeys_lists == Some(false),
     };
     if behaviour.skips_proposals && behaviour.publication_delay_ns > 0 {
         context.warn(&format!("{path}.publishes_late"), "these nodes propose no block that could be late");
     }
     // Builders and the authors of inclusion lists censor without proposing.
-    let has_other_authors = |chain: &ChainModel| {
-        let of_slots = |own: &SlotsPlan| {
-            own.inclusion_lists.is_some() || own.payload.as_ref().is_some_and(|payload| payload.builders > 0)
-        };
-        chain.building.bids.is_some()
-            || chain.beacon.as_ref().is_some_and(|beacon| beacon.relays.is_some())
-            || chain.consensus.slots().is_some_and(of_slots)
-    };
+    let has_other_authors = |chain: &ChainModel| chain.has_builders() || has_lists(chain);
     if behaviour.skips_proposals
         && behaviour.censored_ppm > 0
         && !of.names_sequencers()
@@ -139,6 +139,11 @@ pub(in crate::scenario) fn contradiction(
     let (no_blocks, too_late) =
         ("`Broadcast` has no proposers", "under `Slots`, the delay must be less than `chain.slot`");
     let refusals = [
+        (
+            "obeys_lists",
+            own.ignores_lists && (own.censored_ppm == 0 || !any(&has_lists)),
+            "it needs `censors` and `consensus.inclusion_lists`",
+        ),
         ("proposes", own.skips_proposals && !has_blocks, no_blocks),
         ("publishes_late", own.publication_delay_ns > 0 && !has_blocks, no_blocks),
         ("publishes_late", outlasts_slot(own.publication_delay_ns), too_late),
@@ -219,6 +224,7 @@ pub(super) fn written_behaviour(of: Node, own: &Behaviour) -> Node {
         .maybe("withholds", share(own.withheld_ppm))
         .maybe("drops", share(own.dropped_ppm))
         .maybe("censors", share(own.censored_ppm))
+        .maybe("obeys_lists", own.ignores_lists.then(|| flag(false)))
         .choice("Behave")
 }
 

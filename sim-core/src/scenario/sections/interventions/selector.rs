@@ -87,7 +87,7 @@ impl ScopeSpec {
     }
 }
 
-pub(super) fn resolve(
+pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     path: &str,
     scope: &ScopeSpec,

@@ -1,0 +1,172 @@
+//! What travels beside a block, and how nodes validate it: plain data, as a model carries it.
+
+use crate::net::params::Scope;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The sidecars of a chain, its classes of validation, and the times that depend on a block. Texts are expressions over the block.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PathModel {
+    pub(crate) sidecars: Vec<SidecarModel>,
+    /// A later entry overrides an earlier one.
+    pub(crate) validation: Vec<(Scope, Validation)>,
+    pub(crate) reveal_at: Option<String>,
+    pub(crate) due_at: Option<String>,
+}
+
+impl PathModel {
+    pub(crate) fn has_sidecar(&self, holds: SidecarContents) -> bool {
+        self.sidecars.iter().any(|own| own.rule.holds == holds)
+    }
+
+    pub(crate) fn has_class(&self, by: Validation) -> bool {
+        self.validation.iter().any(|own| own.1 == by)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SidecarModel {
+    pub name: String,
+    pub rule: SidecarRule,
+    pub size: String,
+    pub delay: String,
+    pub verify: String,
+    pub due: Option<String>,
+}
+
+/// What does not depend on the block.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SidecarRule {
+    pub holds: SidecarContents,
+    pub from: SidecarSender,
+    pub after: Trigger,
+    pub topic: SidecarTopic,
+    /// A node has the sidecar with the messages of so many senders.
+    pub needed: u32,
+    pub awaited_by: AwaitedBy,
+}
+
+impl SidecarRule {
+    /// One message, which the publisher sends with the transactions.
+    pub fn of(holds: SidecarContents) -> Self {
+        let topic =
+            if holds == SidecarContents::AccessList { SidecarTopic::AccessList } else { SidecarTopic::Proof };
+        Self {
+            holds,
+            from: SidecarSender::Publisher,
+            after: Trigger::Payload,
+            topic,
+            needed: 1,
+            awaited_by: AwaitedBy::Nothing,
+        }
+    }
+
+    /// What waits for it at a node.
+    pub fn gate(&self, by: Validation) -> AwaitedBy {
+        match (self.holds, by) {
+            (SidecarContents::AccessList, Validation::Execution | Validation::Witness)
+            | (SidecarContents::Witness, Validation::Witness) => AwaitedBy::Execution,
+            (SidecarContents::Proof, Validation::Proof) => AwaitedBy::Verification,
+            _ => self.awaited_by,
+        }
+    }
+}
+
+/// What a sender needs before its delay begins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Trigger {
+    Block,
+    Payload,
+    Execution,
+    /// By its position.
+    Sidecar(usize),
+}
+
+/// What a sidecar holds.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub enum SidecarContents {
+    /// Bytes for which only `awaited_by` waits.
+    #[default]
+    Data,
+    /// The block-level access list, which then leaves the block. Nodes prefetch state as soon as they have it, and need it to execute.
+    AccessList,
+    /// The state that the block touches. Nodes that validate by `Witness` need it to execute.
+    Witness,
+    /// A proof of execution, for the nodes that validate by `Proof`.
+    Proof,
+}
+
+/// Who sends a sidecar.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub enum SidecarSender {
+    /// The node that publishes the transactions: the proposer, its relay, or the builder of a payload.
+    #[default]
+    Publisher,
+    /// The block's proposer.
+    Proposer,
+    /// One message from each of so many seats, drawn by stake for each slot. Allowed: 1 to 512.
+    Committee(u32),
+}
+
+impl SidecarSender {
+    pub(crate) fn count(self) -> u32 {
+        if let Self::Committee(seats) = self { seats } else { 1 }
+    }
+}
+
+/// The entry of `network.protocols` that carries a sidecar.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub enum SidecarTopic {
+    /// That of access lists.
+    AccessList,
+    /// That of inclusion lists.
+    InclusionList,
+    /// That of proofs.
+    Proof,
+}
+
+impl SidecarTopic {
+    pub(crate) fn on_the_wire(self) -> crate::net::message::Topic {
+        use crate::net::message::Topic;
+        [Topic::AccessList, Topic::InclusionList, Topic::Proof][self as usize]
+    }
+}
+
+/// What waits for a sidecar at a node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub enum AwaitedBy {
+    /// It only takes bandwidth.
+    #[default]
+    Nothing,
+    /// The node does not take the transactions without it, as with blobs.
+    Execution,
+    /// The node executes meanwhile, but the block counts as verified only with it.
+    Verification,
+}
+
+/// How a node validates a block.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub enum Validation {
+    /// It executes the block on its own state.
+    #[default]
+    Execution,
+    /// It executes the block on a witness, and neither reads nor writes a disk.
+    Witness,
+    /// It verifies proofs, and executes nothing.
+    Proof,
+    /// It only checks that the data is available.
+    Sampling,
+}
+
+impl Validation {
+    /// Whether it needs all transactions, and not just samples.
+    pub(crate) fn executes(self) -> bool {
+        matches!(self, Self::Execution | Self::Witness)
+    }
+}

@@ -1,0 +1,288 @@
+//! `chain.sidecars` and the times of a payload that depend on it: the keys, and how they are resolved, written back and described.
+
+use super::chain::ChainSpec;
+use crate::consensus::formula::{FIRST_OF_TRIE, Facts};
+use crate::consensus::path::{
+    AwaitedBy, SidecarContents, SidecarModel, SidecarRule, SidecarSender, SidecarTopic, Trigger,
+};
+use crate::execution::profile::follows_trie;
+use crate::scenario::consensus::{ConsensusSpec, PayloadSpec, SlotsSpec};
+use crate::scenario::error::ScenarioError;
+use crate::scenario::estimate::contents::{facts, largest_block};
+use crate::scenario::formula::Measure;
+use crate::scenario::model::{ChainModel, Model, PathModel};
+use crate::scenario::resolve::Context;
+use crate::scenario::tree::Node;
+use crate::scenario::units::{Duration, Size};
+use crate::scenario::warnings::if_written;
+use crate::scenario::written::group::{Group, choice, list, text, whole, with};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+const KEY: &str = "chain.sidecars";
+const SIDECARS_MAX: usize = 16;
+const STEPS: [(&str, Trigger); 3] =
+    [("block", Trigger::Block), ("payload", Trigger::Payload), ("execution", Trigger::Execution)];
+
+/// A message that each block causes. Its size and times may be expressions over the block, such as "1 s + 20 ms * gas_used / 1 Mgas".
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct SidecarSpec {
+    /// The name by which `after` refers to it. Default: its position in the list.
+    pub name: Option<String>,
+    /// What it holds, which decides the classes of `chain.validation` that need it. Default: Data.
+    pub holds: Option<SidecarContents>,
+    /// The size of each sender's message, or an expression over the block. Allowed: up to 1 GB. Default: "access_list_bytes" for an
+    /// access list.
+    #[schemars(with = "Option<Size>")]
+    pub size: Option<String>,
+    /// Who sends it. Default: Publisher.
+    pub from: Option<SidecarSender>,
+    /// What a sender needs first: "payload" (the transactions), "block" (under ePBS, the consensus block), "execution", or the name of
+    /// another sidecar. Default: "payload".
+    pub after: Option<String>,
+    /// The time from then until it is sent, or an expression over the block. Allowed: 0 to 24 h. Default: 0.
+    #[schemars(with = "Option<Duration>")]
+    pub delay: Option<String>,
+    /// The entry of `network.protocols` that carries it. Default: AccessList for an access list, and else Proof.
+    pub topic: Option<SidecarTopic>,
+    /// The time to verify a message before it counts and is forwarded, or an expression over the block. Allowed: 0 to 24 h. Default: 0.
+    #[schemars(with = "Option<Duration>")]
+    pub verify: Option<String>,
+    /// The messages of a committee with which a node has the sidecar. Allowed: 1 to the number of senders. Default: all.
+    pub needed: Option<u64>,
+    /// What waits for it at the nodes whose class does not need it anyway. Default: Nothing.
+    pub awaited_by: Option<AwaitedBy>,
+    /// Under ePBS, the payload timeliness committee (PTC) denies a payload whose sidecar comes later than this after the slot's start.
+    /// It may be an expression over the block. Allowed: 0 to 24 h. Default: none; the payload's deadline for an access list.
+    #[schemars(with = "Option<Duration>")]
+    pub due: Option<String>,
+}
+
+/// Checks the expressions of one chain.
+struct Formulas<'a> {
+    context: &'a Context<'a>,
+    chain: &'a ChainModel,
+    has_trie: bool,
+    /// The extremes of its blocks, as estimated.
+    blocks: Vec<(&'static str, Facts)>,
+}
+
+impl Formulas<'_> {
+    /// The largest value of an expression.
+    fn largest(&self, path: &str, measure: Measure, text: &str) -> Result<u64, ScenarioError> {
+        let error = |problem: String| self.context.error(path, problem);
+        let formula = measure
+            .parse(text)
+            .map_err(|own| own.help.into_iter().fold(error(own.text), ScenarioError::help))?;
+        if !self.has_trie && formula.columns.iter().any(|fact| *fact >= FIRST_OF_TRIE) {
+            return Err(error(
+                "only a cost profile that follows the trie counts keys and trie nodes".to_owned(),
+            )
+            .help("see `execution.profile`"));
+        }
+        if !self.chain.has_access_lists() && formula.columns.contains(&0) {
+            return Err(error("these blocks have no access lists".to_owned())
+                .help("set `execution.algorithm: AccessList`"));
+        }
+        self.blocks.iter().try_fold(0, |most, (kind, facts)| {
+            let place = if formula.columns.is_empty() { String::new() } else { format!(" for {kind} block") };
+            Ok(formula.value(facts).map_err(|problem| error(problem + &place))?.max(most))
+        })
+    }
+
+    fn checked(&self, path: &str, measure: Measure, text: &str) -> Result<String, ScenarioError> {
+        self.largest(path, measure, text).map(|_| text.to_owned())
+    }
+
+    /// A time after the slot's start that matters to the payload timeliness committee.
+    fn in_slot(&self, path: &str, text: Option<&String>) -> Result<Option<String>, ScenarioError> {
+        let Some((text, payload)) = text.zip(self.chain.consensus.clock().payload) else {
+            if_written(self.context, path, "only ePBS has a payload timeliness committee; see `awaited_by`");
+            return Ok(None);
+        };
+        if self.largest(path, Measure::Time, text)? > payload.votes_ns {
+            let votes = Duration(payload.votes_ns);
+            self.context.warn(path, format!("this can be after `consensus.payload.votes`, and whatever comes after those {votes} is late"));
+        }
+        Ok(Some(text.clone()))
+    }
+
+    fn sidecar(
+        &self,
+        position: usize,
+        spec: &SidecarSpec,
+        names: &[String],
+    ) -> Result<SidecarModel, ScenarioError> {
+        let (context, name, path) =
+            (self.context, &names[position], |key: &str| format!("{KEY}.{position}.{key}"));
+        let triggers =
+            || STEPS.into_iter().chain(names.iter().map(String::as_str).zip((0..).map(Trigger::Sidecar)));
+        if triggers().filter(|own| own.0 == name).count() > 1 {
+            return Err(context.error(&path("name"), format!("the name `{name}` is taken")));
+        }
+        let wanted = spec.after.as_deref().unwrap_or("payload");
+        let after = match triggers().find(|own| own.0 == wanted) {
+            Some((_, Trigger::Block)) if self.chain.consensus.clock().payload.is_none() => Trigger::Payload,
+            Some((_, trigger)) => trigger,
+            None => {
+                let error = context.error(&path("after"), format!("there is no step or sidecar `{wanted}`"));
+                return Err(error.allowed(wanted, triggers().map(|own| own.0)));
+            }
+        };
+        let (usual, from) = (SidecarRule::of(spec.holds.unwrap_or_default()), spec.from.unwrap_or_default());
+        let senders = context.count_u32(&path("from"), Some(from.count().into()), 1, 512)?.into();
+        let of_list = (usual.holds == SidecarContents::AccessList).then_some("access_list_bytes");
+        of_list.map(|size| self.largest(&path("holds"), Measure::Size, size)).transpose()?;
+        let size = spec
+            .size
+            .as_deref()
+            .or(of_list)
+            .ok_or_else(|| context.error(&path("size"), "a sidecar needs a size"))?;
+        let time = |key: &str, own: &Option<String>| {
+            self.checked(&path(key), Measure::Time, own.as_deref().unwrap_or("0 s"))
+        };
+        Ok(SidecarModel {
+            name: name.clone(),
+            rule: SidecarRule {
+                from,
+                after,
+                topic: spec.topic.unwrap_or(usual.topic),
+                needed: context.count_u32(&path("needed"), spec.needed.or(Some(senders)), 1, senders)?,
+                awaited_by: spec.awaited_by.unwrap_or_default(),
+                ..usual
+            },
+            size: self.checked(&path("size"), Measure::Size, size)?,
+            delay: time("delay", &spec.delay)?,
+            verify: time("verify", &spec.verify)?,
+            due: self.in_slot(&path("due"), spec.due.as_ref())?,
+        })
+    }
+}
+
+/// All of a chain's path but its classes of validation.
+pub(in crate::scenario) fn resolve(
+    context: &Context<'_>,
+    spec: &ChainSpec,
+    plan: &Model,
+    chain: &ChainModel,
+) -> Result<PathModel, ScenarioError> {
+    if !chain.consensus.executes() {
+        if_written(context, KEY, "`Broadcast` has no blocks");
+        return Ok(PathModel::default());
+    }
+    let specs = spec.chain.sidecars.as_deref().unwrap_or_default();
+    let [reveal_at, due_at] = match &spec.consensus {
+        Some(ConsensusSpec::Slots(SlotsSpec { payload: Some(PayloadSpec::Later(own)), .. })) => {
+            [own.reveal_at.as_ref(), own.due_at.as_ref()]
+        }
+        _ => [None; 2],
+    };
+    if specs.is_empty() && reveal_at.or(due_at).is_none() {
+        return Ok(PathModel::default());
+    }
+    context.at_most(KEY, specs.len(), SIDECARS_MAX, "sidecars")?;
+    let mut blocks = vec![("the largest", facts(chain, largest_block(plan, chain)))];
+    blocks.extend(chain.workload.has_users().then(|| ("an empty", facts(chain, Default::default()))));
+    let formulas = Formulas {
+        context,
+        chain,
+        has_trie: plan.nodes.runs(&chain.execution.profile, follows_trie),
+        blocks,
+    };
+    let names: Vec<String> = specs
+        .iter()
+        .enumerate()
+        .map(|(at, own)| own.name.clone().unwrap_or_else(|| at.to_string()))
+        .collect();
+    let sidecars = specs
+        .iter()
+        .enumerate()
+        .map(|(at, own)| formulas.sidecar(at, own, &names))
+        .collect::<Result<Vec<_>, _>>()?;
+    (0..sidecars.len()).try_for_each(|position| check(context, chain, &sidecars, position))?;
+    Ok(PathModel {
+        sidecars,
+        validation: Vec::new(),
+        reveal_at: formulas.in_slot("consensus.payload.reveal_at", reveal_at)?,
+        due_at: formulas.in_slot("consensus.payload.due_at", due_at)?,
+    })
+}
+
+/// Refuses a sidecar that waits for itself, and a second access list.
+fn check(
+    context: &Context<'_>,
+    chain: &ChainModel,
+    all: &[SidecarModel],
+    position: usize,
+) -> Result<(), ScenarioError> {
+    let refuse = |key: &str, problem: &str| Err(context.error(&format!("{KEY}.{position}.{key}"), problem));
+    let (rule, is_list) =
+        (all[position].rule, |own: &SidecarModel| own.rule.holds == SidecarContents::AccessList);
+    let is_apart = chain.consensus.clock().payload.is_some_and(|own| own.access_list_apart);
+    if is_list(&all[position]) && (is_apart || all[..position].iter().any(is_list)) {
+        return refuse(
+            "holds",
+            "the access list is a sidecar already, in this list or by `consensus.payload.access_list_apart`",
+        );
+    }
+    let before =
+        |own: &Trigger| if let Trigger::Sidecar(other) = own { Some(all[*other].rule.after) } else { None };
+    let needs = |step: Trigger| {
+        std::iter::successors(Some(rule.after), before).take(all.len()).any(|own| own == step)
+    };
+    // A publisher has the state, and needs no witness.
+    let is_witness_of_others =
+        rule.holds == SidecarContents::Witness && rule.from != SidecarSender::Publisher;
+    if needs(Trigger::Sidecar(position)) {
+        refuse("after", "this sidecar waits for itself")
+    } else if needs(Trigger::Execution)
+        && (is_witness_of_others || rule.gate(Default::default()) == AwaitedBy::Execution)
+    {
+        refuse("after", "this sidecar waits for itself: it is sent after the execution that needs it")
+    } else {
+        Ok(())
+    }
+}
+
+pub(super) fn written(path: &PathModel) -> Node {
+    let sidecar = |own: &SidecarModel| {
+        let SidecarRule { holds, from, after, topic, needed, awaited_by } = own.rule;
+        let after = match after {
+            Trigger::Sidecar(other) => &path.sidecars[other].name,
+            step => STEPS.iter().find(|own| own.1 == step).map_or("", |own| own.0),
+        };
+        let sender = if let SidecarSender::Committee(seats) = from {
+            with("Committee", whole(seats))
+        } else {
+            choice(&format!("{from:?}"))
+        };
+        Group::default()
+            .with("name", text(&own.name))
+            .with("holds", choice(&format!("{holds:?}")))
+            .with("size", text(&own.size))
+            .with("from", sender)
+            .with("after", text(after))
+            .with("delay", text(&own.delay))
+            .with("topic", choice(&format!("{topic:?}")))
+            .with("verify", text(&own.verify))
+            .with("needed", whole(needed))
+            .with("awaited_by", choice(&format!("{awaited_by:?}")))
+            .maybe("due", own.due.as_deref().map(text))
+            .node()
+    };
+    list(path.sidecars.iter().map(sidecar).collect())
+}
+
+pub(super) fn described(path: &PathModel) -> String {
+    let sidecars =
+        path.sidecars.iter().map(|own| format!("; a sidecar of {} ({:?})", own.size, own.rule.holds));
+    let times = [("revealed", &path.reveal_at), ("due", &path.due_at)].into_iter();
+    let times =
+        times.filter_map(|(what, own)| Some(format!("; each payload is {what} at {}", own.as_ref()?)));
+    times
+        .chain(sidecars)
+        .chain(path.validation.iter().map(|(_, by)| format!("; validation by {by:?}")))
+        .collect()
+}

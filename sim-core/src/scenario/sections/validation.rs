@@ -1,0 +1,136 @@
+//! `chain.validation`: the keys, and how they are resolved, checked and written back.
+
+use super::interventions::{ScopeSpec, selector, written_scope};
+use crate::consensus::path::{AwaitedBy, SidecarContents, Validation};
+use crate::scenario::error::ScenarioError;
+use crate::scenario::model::{ChainModel, Model};
+use crate::scenario::plan::{GossipPlan, Role, Scope, Selector, ShareOf};
+use crate::scenario::population::{Population, validation_classes};
+use crate::scenario::resolve::Context;
+use crate::scenario::tree::Node;
+use crate::scenario::warnings::if_written;
+use crate::scenario::written::group::{Group, choice, list};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::cell::LazyCell;
+
+const KEY: &str = "chain.validation";
+
+/// How some nodes validate blocks.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ValidationSpec {
+    /// The nodes, selected as by `interventions.change.of`. Builders, relays and provers always execute. Default: All.
+    pub of: Option<ScopeSpec>,
+    /// How they validate a block. Default: Execution.
+    pub by: Option<Validation>,
+}
+
+/// Gives the classes to the chain at `index`, which has its sidecars.
+pub(in crate::scenario) fn resolve(
+    context: &Context<'_>,
+    specs: &[ValidationSpec],
+    plan: &mut Model,
+    index: usize,
+) -> Result<(), ScenarioError> {
+    if !plan.chains[index].consensus.executes() {
+        if_written(context, KEY, "`Broadcast` has no blocks");
+        return Ok(());
+    }
+    context.at_most(KEY, specs.len(), 64, "classes")?;
+    let classes = {
+        let population = LazyCell::new(|| Population::of(plan));
+        let class = |(at, spec): (usize, &ValidationSpec)| {
+            let (path, of) = (format!("{KEY}.{at}.of"), spec.of.as_ref().unwrap_or(&ScopeSpec::All));
+            let of = selector::resolve(context, &path, of, plan, &population)?;
+            population.inexact(of, plan).into_iter().for_each(|message| context.warn(&path, message));
+            Ok((of, spec.by.unwrap_or_default()))
+        };
+        specs.iter().enumerate().map(class).collect::<Result<_, ScenarioError>>()?
+    };
+    plan.chains[index].path.validation = classes;
+    let chain = &plan.chains[index];
+    for (holds, by) in
+        [(SidecarContents::Witness, Validation::Witness), (SidecarContents::Proof, Validation::Proof)]
+    {
+        let is_idle = |at: &usize| {
+            let own = &chain.path.sidecars[*at];
+            own.rule.holds == holds
+                && own.rule.awaited_by == AwaitedBy::Nothing
+                && own.due.is_none()
+                && !chain.path.has_class(by)
+        };
+        for at in (0..chain.path.sidecars.len()).filter(is_idle) {
+            context.warn(
+                &format!("chain.sidecars.{at}.holds"),
+                format!("no node validates by `{by:?}`, so this only takes bandwidth; see `{KEY}`"),
+            );
+        }
+    }
+    if specs.is_empty() { Ok(()) } else { check(context, plan, chain) }
+}
+
+fn check(context: &Context<'_>, plan: &Model, chain: &ChainModel) -> Result<(), ScenarioError> {
+    let (population, classes) = (Population::of(plan), validation_classes(plan, chain));
+    let has = |holds| chain.sidecars().any(|own| own.rule.holds == holds);
+    let is_sampled = matches!(plan.network.gossip_of_contents(&chain.consensus), GossipPlan::Columns(own) if 2 * own.custody < own.columns);
+    for (at, (of, by)) in chain.path.validation.iter().enumerate() {
+        let path = format!("{KEY}.{at}.by");
+        match by {
+            Validation::Proof if !has(SidecarContents::Proof) => {
+                return Err(context
+                    .error(&path, "nobody proves this chain's blocks")
+                    .help("add `chain.proofs`, or a sidecar with `holds: Proof`"));
+            }
+            Validation::Witness if !has(SidecarContents::Witness) => {
+                return Err(context
+                    .error(&path, "nobody sends a witness")
+                    .help("add a sidecar with `holds: Witness`"));
+            }
+            _ if !population
+                .select(*of)
+                .iter()
+                .zip(&classes)
+                .any(|(is_selected, own)| *is_selected && own == by) =>
+            {
+                context.warn(
+                    &path,
+                    "this selects no node, or only builders, relays, provers and the nodes of later entries",
+                );
+            }
+            Validation::Sampling if !is_sampled => {
+                context.warn(&path, "these nodes still download all transactions; send those in `Columns()` under `network.protocols`");
+            }
+            _ => {}
+        }
+    }
+    let nodes =
+        |is_wanted: fn(Validation) -> bool| classes.iter().map(|by| is_wanted(*by)).collect::<Vec<_>>();
+    let stake = Selector { share: Some((ShareOf::StakeWithServices, 0)), ..Selector::default() };
+    let (checking, stateless) =
+        (nodes(|by| by != Validation::Sampling), nodes(|by| by != Validation::Execution));
+    let services: usize = [Role::Builder, Role::Relay, Role::Prover]
+        .map(|role| population.with_role(role, &checking).0)
+        .iter()
+        .sum();
+    if classes.contains(&Validation::Sampling) && checking.iter().filter(|is| **is).count() <= services {
+        let error = context.error(KEY, "no validator executes the blocks or verifies proofs of them, so nobody would notice an invalid one");
+        return Err(error.help("let some validate by `Execution`, `Witness` or `Proof`"));
+    }
+    if !chain.has_builders() && population.share(&stateless, stake) > 0.0 {
+        let error = context
+            .error(KEY, "proposers without the state cannot build blocks, and this chain has no builders");
+        return Err(
+            error.help("add `chain.relays: (share: 1)`, `chain.bids` or `consensus.payload.builders`")
+        );
+    }
+    Ok(())
+}
+
+pub(super) fn written(classes: &[(Scope, Validation)], plan: &Model) -> Node {
+    let class = |(of, by): &(Scope, Validation)| {
+        Group::default().with("of", written_scope(*of, plan)).with("by", choice(&format!("{by:?}"))).node()
+    };
+    list(classes.iter().map(class).collect())
+}

@@ -1,0 +1,36 @@
+//! The sidecars and the classes of validation of a chain. `chain.proofs` is one of the sidecars.
+
+use crate::consensus::chain::Chain;
+use crate::consensus::chain::sidecars::Sidecar;
+use crate::consensus::path::SidecarModel;
+use crate::kernel::ids::NodeId;
+use crate::scenario::formula::Measure;
+use crate::scenario::model::{ChainModel, Model};
+use crate::scenario::population::validation_classes;
+
+pub(super) fn add(
+    plan: &Model,
+    chain: &ChainModel,
+    provers: &[NodeId],
+    state: &mut Chain,
+) -> Result<(), String> {
+    let time = |text: &str| Measure::Time.parse(text).map_err(|problem| problem.text);
+    let optional = |text: &Option<String>| text.as_deref().map(time).transpose();
+    let sidecar = |(position, own): (usize, SidecarModel)| {
+        Ok(Sidecar {
+            rule: own.rule,
+            provers: if position < chain.path.sidecars.len() { Vec::new() } else { provers.to_vec() },
+            size: Measure::Size.parse(&own.size).map_err(|problem| problem.text)?,
+            delay: time(&own.delay)?,
+            verify: time(&own.verify)?,
+            due: optional(&own.due)?,
+        })
+    };
+    let sidecars = chain.sidecars().enumerate().map(sidecar).collect::<Result<_, String>>()?;
+    state.set_path(
+        sidecars,
+        validation_classes(plan, chain),
+        [optional(&chain.path.reveal_at)?, optional(&chain.path.due_at)?],
+    );
+    Ok(())
+}
