@@ -168,8 +168,9 @@ impl PlainBytes {
     }
 
     /// The length of the largest message, if that exceeds [`MESSAGE_BYTES_MAX`]. `is_apart`: the access list has its own.
-    pub fn oversized_message(self, is_apart: bool) -> Option<u64> {
-        Some(if is_apart { self.access_list } else { self.sum() }).filter(|bytes| *bytes > MESSAGE_BYTES_MAX)
+    pub fn oversized_message(self, is_apart: bool, slices: u32) -> Option<u64> {
+        Some(if is_apart { self.access_list } else { self.sum() / u64::from(slices.max(1)) })
+            .filter(|bytes| *bytes > MESSAGE_BYTES_MAX)
     }
 }
 

@@ -10,8 +10,9 @@ pub use backups::Backups;
 pub use external::External;
 
 use super::chain::Chain;
-use super::params::ConsensusPlan;
+use super::params::{BftPlan, ConsensusPlan};
 use super::slots::Slotted;
+use super::voting_rules::VotingRules;
 use super::{Consensus, Host, RunError};
 use crate::chain::tree::BlockIx;
 use crate::gossip::Dissemination;
@@ -54,6 +55,13 @@ macro_rules! of {
 }
 
 impl Protocol {
+    pub(crate) fn voting(plan: BftPlan, rules: VotingRules) -> Self {
+        match rules.backups_ns {
+            Some(delay_ns) => Self::Backups(Box::new(Backups::new(plan, rules, delay_ns))),
+            None => Self::Bft(Box::new(Bft::with_rules(plan, rules))),
+        }
+    }
+
     /// The protocol of a plan; `None` where nothing is agreed on, or the protocol is an extension.
     pub fn new(plan: &ConsensusPlan) -> Option<Self> {
         match plan {

@@ -4,7 +4,7 @@ use super::metrics::columns::Columns;
 use super::metrics::expression::{Problem, Type};
 use super::units::{Dimension, Duration, GasAmount, Size};
 use crate::consensus::formula::{FACTS, Formula};
-use crate::kernel::expression::Expression;
+use crate::kernel::expression::{Expression, Operation};
 
 /// What a formula gives.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -15,11 +15,12 @@ pub(crate) enum Measure {
 
 impl Measure {
     pub fn parse(self, text: &str) -> Result<Formula, Problem> {
-        let (dimension, unit, limit) = match self {
-            Self::Size => (Size::DIMENSION, "byte", (1_000_000_000, "1 GB")),
-            Self::Time => (Duration::DIMENSION, "ns", (24 * 3_600_000_000_000, "24 h")),
+        let (dimension, (unit, marker), limit) = match self {
+            Self::Size => (Size::DIMENSION, ("byte", "size_bytes"), (1_000_000_000, "1 GB")),
+            Self::Time => (Duration::DIMENSION, ("ns", "scheduled_ns"), (24 * 3_600_000_000_000, "24 h")),
         };
-        let ((plain, has_unit), mut columns) = (in_base_units(text, dimension)?, Columns::of("blocks")?);
+        let ([plain, marked], mut columns) =
+            (in_base_units(text, dimension, marker)?, Columns::of("blocks")?);
         let help = Some(format!("an expression can use numbers with units, and {}", FACTS.join(", ")));
         let expression = Expression::parse(&plain, Type::Number, &mut columns)
             .map_err(|own| Problem { help: help.clone(), ..own })?;
@@ -31,9 +32,10 @@ impl Measure {
                 .ok_or_else(|| refused(format!("`{name}` cannot be used here")))
         };
         let positions = columns.used.iter().map(|column| position(column.name)).collect::<Result<_, _>>()?;
-        if !has_unit && columns.used.iter().all(|column| column.unit != unit) {
+        let marked = Expression::parse(&marked, Type::Number, &mut columns)?;
+        if power(&marked, &|column| columns.used[column].unit == unit) != Some(1) {
             return Err(refused(format!(
-                "this is not {}; give a number its unit, as in \"{}\"",
+                "this is not {}; give every term its unit, as in \"{}\"",
                 dimension.what, dimension.example
             )));
         }
@@ -41,10 +43,28 @@ impl Measure {
     }
 }
 
-/// The text with its quantities as numbers of ns, bytes and gas, and whether one of them is of the `wanted` dimension.
-fn in_base_units(text: &str, wanted: &Dimension) -> Result<(String, bool), String> {
+/// The power of a unit in an expression, given the columns that have it; `None` if its terms differ in that.
+fn power(expression: &Expression, has_unit: &dyn Fn(usize) -> bool) -> Option<i32> {
+    let of = |operand: &Expression| power(operand, has_unit);
+    match expression {
+        Expression::Column(column) => Some(has_unit(*column).into()),
+        Expression::Apply(Operation::Multiply, operands) => Some(of(&operands[0])? + of(&operands[1])?),
+        Expression::Apply(Operation::Divide, operands) => Some(of(&operands[0])? - of(&operands[1])?),
+        Expression::Apply(operation, operands) => {
+            let terms = operands
+                .iter()
+                .skip((*operation == Operation::If).into())
+                .filter(|own| **own != Expression::Number(0.0));
+            terms.map(of).reduce(|a, b| a.filter(|_| a == b))?
+        }
+        _ => Some(0),
+    }
+}
+
+/// The text with its quantities as numbers of ns, bytes and gas, and the same with a `marker` for those of the `wanted` dimension.
+fn in_base_units(text: &str, wanted: &Dimension, marker: &str) -> Result<[String; 2], String> {
     let is_of_word = |c: char| c.is_alphanumeric() || c == '_' || c == '.';
-    let (mut plain, mut rest, mut has_unit) = (String::new(), text, false);
+    let (mut plain, mut rest, mut marked) = (String::new(), text, String::new());
     while let Some(first) = rest.chars().next() {
         let mut after =
             if is_of_word(first) { rest.trim_start_matches(is_of_word) } else { &rest[first.len_utf8()..] };
@@ -58,17 +78,18 @@ fn in_base_units(text: &str, wanted: &Dimension) -> Result<(String, bool), Strin
             && !(token.ends_with('e') && after.starts_with(['-', '+']))
         {
             let own = wanted.parse(token);
-            has_unit |= own.is_ok();
+            marked += if own.is_ok() { marker } else { "slot" };
             let others = [Duration::DIMENSION, Size::DIMENSION, GasAmount::DIMENSION];
             let value =
                 own.or_else(|error| others.iter().find_map(|other| other.parse(token).ok()).ok_or(error));
             plain += &format!("{}.0", value.map_err(|error| error.to_string())?);
         } else {
             plain += token;
+            marked += token;
         }
         rest = after;
     }
-    Ok((plain, has_unit))
+    Ok([plain, marked])
 }
 
 #[cfg(test)]
@@ -83,6 +104,7 @@ mod tests {
         assert_eq!(time("min(1 min, 5e-1 * 2 µs * gas_used / 1 Mgas)"), Ok(30_000));
         for (text, cause) in [
             ("3000", "its unit"),
+            ("3 s + size_bytes / 1 MB", "its unit"),
             ("3 sec", "not a unit"),
             ("published_ns", "cannot be used"),
             ("1 s / slot", "by zero"),

@@ -90,16 +90,10 @@ impl Model {
                 && (slots.is_some_and(|own| own.inclusion_lists.is_some()) && chain.workload.has_users()
                     || beacon.is_some_and(|own| own.blob_pool.is_some()))
         };
-        let has_backups = |chain: &ChainModel| {
-            chain.voting.as_ref().is_some_and(|own| own.backups_ns.is_some())
-                && (chain.workload.has_users() || chain.blobs.is_some())
-        };
         if self.applications().any(ApplicationPlan::reads_state) {
             Some("wallets share what they learn")
         } else if self.fleets_with_l1().iter().any(FleetModel::is_carried) {
             Some("users and traders react to the L1's blocks")
-        } else if self.chains.iter().any(has_backups) {
-            Some("a backup knows what was sent to its leader")
         } else {
             self.chains
                 .iter()

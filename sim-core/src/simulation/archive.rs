@@ -160,7 +160,7 @@ impl Archive {
                 // one, whose numbers must still be there.
                 let unfinished = open.iter().position(|&number| {
                     let ix = BlockIx(number);
-                    !slots.is_finished(ix) && slots.ledger.id(ix).slot + slots.open_slots() > newest
+                    !slots.is_finished(ix) && !slots.has_expired(ix, newest)
                 });
                 for number in open.drain(..unfinished.unwrap_or(open.len())) {
                     self.close_block(slots, BlockIx(number), fabric, &[]);

@@ -20,8 +20,7 @@ use crate::consensus::chain::offers::Offers;
 use crate::consensus::chain::payload::Payloads;
 use crate::consensus::ledger::Ledger;
 use crate::consensus::params::ConsensusPlan;
-use crate::consensus::protocols::bft::Bft;
-use crate::consensus::protocols::{Backups, Protocol};
+use crate::consensus::protocols::Protocol;
 use crate::execution::builder::BlockExecutor;
 use crate::gossip::Dissemination;
 use crate::gossip::params::ForwardRule;
@@ -216,12 +215,7 @@ impl Builder<'_> {
                     ConsensusPlan::External(own) => Protocol::External(
                         registry::consensus(&own.extension, count).map_err(SetupError::Plan)?.0,
                     ),
-                    ConsensusPlan::Bft(own) => match rules.backups_ns {
-                        Some(delay_ns) => {
-                            Protocol::Backups(Box::new(Backups::new(own.clone(), rules, delay_ns)))
-                        }
-                        None => Protocol::Bft(Box::new(Bft::with_rules(own.clone(), rules))),
-                    },
+                    ConsensusPlan::Bft(own) => Protocol::voting(own.clone(), rules),
                     built_in => Protocol::new(built_in).unwrap_or_default(),
                 };
                 let mut state = Chain::new(index, clock, forward, schedule, ledger, source, count, run)

@@ -36,7 +36,6 @@ pub(super) fn count(chains: &[ChainState], record: &mut RunRecord) {
 /// Whether gossipsub's limit on messages applies to a chain. A scenario that allows blocks beyond it has lifted it.
 pub(super) fn has_message_limit(plan: &Model, chain: &ChainModel) -> bool {
     chain.block_limits().size_bytes <= MESSAGE_BYTES_MAX
-        && chain.building.slices.is_none()
         && matches!(plan.network.gossip_of_contents(&chain.consensus), GossipPlan::Gossipsub(_))
 }
 
@@ -46,5 +45,7 @@ fn oversized_message(plan: &Model, chain: usize, bytes: PlainBytes) -> Option<u6
     let payload = chain.consensus.slots().and_then(|slots| slots.payload.as_ref());
     let is_apart = payload.is_some_and(|payload| payload.access_list_apart)
         || chain.path.has_sidecar(SidecarContents::AccessList);
-    bytes.oversized_message(is_apart).filter(|_| has_message_limit(plan, chain))
+    bytes
+        .oversized_message(is_apart, chain.building.slices.unwrap_or(1))
+        .filter(|_| has_message_limit(plan, chain))
 }

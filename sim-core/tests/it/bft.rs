@@ -242,14 +242,14 @@ fn a_block_takes_two_message_delays_and_is_final_after_five() {
 }
 
 #[test]
-fn a_failed_leader_costs_a_timeout_and_no_block() {
+fn a_failed_leader_costs_two_timeouts_and_no_block() {
     let record = uniform("300 ms", ", interventions: [(at: \"1 s\", change: Kill(Node(3)))]");
     let gaps: Vec<u64> =
         record.blocks.windows(2).map(|b| (b[1].slot_start_ns - b[0].slot_start_ns) / 1_000_000).collect();
     let long: Vec<u64> = gaps.iter().copied().filter(|ms| *ms > 700).collect();
     assert!(!long.is_empty(), "its turn never came: {gaps:?}");
-    // 1.2 s from the view's start, and the complaints' way.
-    assert!(long.iter().all(|ms| (1_300..2_000).contains(ms)), "{gaps:?}");
+    // Twice 1.2 s and the way of the skip votes: for the votes that it should have collected, and for its own view.
+    assert!(long.iter().all(|ms| (2_600..3_300).contains(ms)), "{gaps:?}");
     let lost: Vec<u32> = record.blocks.iter().filter(|b| !b.canonical).map(|b| b.slot).collect();
     assert!(lost.is_empty(), "lost: {lost:?}");
 }

@@ -179,7 +179,8 @@ fn late_votes_under_bft_are_put_down_to_the_outage_or_the_timeout() {
     assert_eq!(bottlenecks(&run("hotstuff", &[&four[..], &outage].concat())), ["interventions"]);
     let slow = [
         "workload=Fill(Calldata)",
-        r#"nodes.hardware={ "datacenter": 3, "slow": (share: 1, up: "1 Gbit/s", down: "1 Mbit/s", cores: 4) }"#,
+        "nodes.count=6",
+        r#"nodes.hardware={ "datacenter": 2, "slow": (share: 1, up: "1 Gbit/s", down: "1 Mbit/s", cores: 4) }"#,
     ];
     assert_eq!(bottlenecks(&run("hotstuff", &[&four[..], &slow].concat())), ["consensus.timeout"]);
     let warnings = scenario("hotstuff", &[r#"network.forward=AfterHeaderCheck(check: "5 s")"#], "").warnings;

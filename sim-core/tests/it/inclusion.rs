@@ -34,7 +34,7 @@ fn assert_closed_form(preset: &str, set: &[&str], interval_ms: f64, until_publis
 fn every_preset_meets_the_closed_form() {
     for preset in presets::all() {
         let (set, interval_ms, until_published_ms): (&[&str], _, _) = match preset.name {
-            "aptos" => (&[], 50.0, 0.0),
+            "aptos" => (&[], 20.0, 0.0),
             "monad" => (&[], 300.0, 0.0),
             "solana-alpenglow" => (&[], 400.0, 0.0),
             // The proposer stops taking bids before its block is due.

@@ -39,7 +39,13 @@ fn a_leader_that_streams_takes_transactions_and_sends_slices_until_its_slot_ends
         "execution.speed=0.2",
     ];
     let record = run(&[&STREAMS[..], &users].concat());
-    let left_ms = median_ms(record.node_blocks.iter().map(|own| own.executing_ns));
+    let left_ms = median_ms(
+        record
+            .node_blocks
+            .iter()
+            .filter(|own| own.sender.is_some() && record.blocks[own.block as usize].measured)
+            .map(|own| own.executing_ns),
+    );
     assert_eq!(left_ms, median_ms(measured(&record).map(|block| block.execution.scheduled_ns / 8)));
     // Half of a bundle, the way to the leader, half of a slot, and the way back.
     let waited_ms = number(&summarise(&record), "user_included_p50_ms");
@@ -129,4 +135,25 @@ fn aptos_is_as_fast_as_its_network_and_its_execution() {
     let full = "workload=Fill(Mainnet)";
     let [usual, fast] = [interval_ms(&[full]), interval_ms(&[full, "execution.speed=10"])];
     assert!(usual > 1.3 * fast, "{usual} and {fast} ms");
+}
+
+#[test]
+fn a_long_fault_costs_only_the_blocks_of_the_lost_branch_and_finality_returns() {
+    let split =
+        r#"interventions=[(at: "10 s", change: Partition(Nodes(share: 0.45))), (at: "40 s", change: Heal)]"#;
+    let stale =
+        run_text(BSC, &["run.blocks=128", split]).blocks.iter().filter(|block| block.is_stale()).count();
+    assert!((1..=30_000 / 450).contains(&stale), "{stale}");
+    let silent = r#"interventions=[(at: "10 s", change: Behave(of: Stake(share: "60 %"), votes: false)), (at: "110 s", change: Behave())]"#;
+    assert!(measured(&run_text(BSC, &[silent])).all(|block| block.final_quantiles_ns[3].is_some()));
+}
+
+#[test]
+fn proposers_do_not_wait_for_a_builder_that_has_fallen_behind() {
+    let slow = from_the_start(["Only(of: Where(role: Builder), change: ExecutionSpeed(0.001))"]);
+    let record = run_text(
+        BSC,
+        &["run.blocks=48", "chain.bids.builders=1", r#"workload=Users(rate: "20 tx/s")"#, &slow],
+    );
+    assert_eq!(median_ms(intervals_ns(&record)), 450);
 }

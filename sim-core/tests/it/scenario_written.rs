@@ -53,7 +53,7 @@ fn a_plan_written_out_as_a_file_asks_for_the_same_run() {
 }
 
 /// What a chain may say, in two versions: those choices that exclude each other stand in different ones.
-const CHAINS: [&str; 34] = [
+const CHAINS: [&str; 37] = [
     r#"chain: (slot: "4 s", slices: 4, build_time: "1 s", gas_counted: Used), workload: Fill(Transfers)"#,
     r#"chain: (slot: "4 s"), execution: (profile: "trie-2026", state: (keys: 90000000, accounts: 0.3, contracts: 40, cache: "2 GiB", locality: 0.8),
      disk: (latency: "200 us", iops: 3000, write: "400 Mbit/s", backlog: 4), root: Serial, conflicts: Pevm)"#,
@@ -65,10 +65,9 @@ const CHAINS: [&str; 34] = [
     r#"chain: (slot: "1 s"), workload: Empty, consensus: Voting(timeout: "4 s", pipelined: true, rounds: 2, every: 2, votes_to: NextLeader)"#,
     r#"chain: (slot: "1 s", relays: (share: 1), publication: (at: "1 s")), consensus: Voting(timeout: "4 s", streams: true)"#,
     r#"consensus: Voting(pipelined: true, rotation: true, optimistic: Always, backups: "2 s")"#,
-    r#"consensus: Slots(inclusion_lists: 4), interventions: [(at: "5 s", change: Behave(censors: 0.2, obeys_lists: false))]"#,
-    r#"base: "glamsterdam", consensus: Slots(payload: Later(builders: 2, reveal_at: "3 s", due_at: "4 s + 1 s * size_bytes / 1 MB")),
-       chain: (validation: [(of: Nodes(share: 0.5), by: Proof)], sidecars: [(name: "list", holds: AccessList, after: "block", due: "5 s"),
-       (holds: Proof, size: "1 kB", from: Committee(3), needed: 2, after: "list", delay: "1 s", topic: InclusionList, verify: "1 ms",
+    r#"execution: (pipeline: AfterVoting), consensus: Slots(payload: Later(builders: 2, reveal_at: "3 s", due_at: "5 s")),
+       chain: (validation: [(of: Nodes(share: 0.5), by: Proof)], sidecars: [(name: "list", holds: Data, size: "2 kB", after: "block", due: "5 s"),
+       (holds: Proof, size: "1 kB", from: Committee(3), needed: 2, after: "payload", delay: "1 s", topic: InclusionList, verify: "1 ms",
        awaited_by: Verification)])"#,
     r#"chain: (slot: "1 s"), workload: Empty, consensus: Voting(timeout: "4 s", pipelined: true, paced_votes: true)"#,
     r#"chain: (slot: "12 s", relays: (relay: (hardware: "attester"), builder: (hardware: "attester")), proofs: (prover: (hardware: "attester")))"#,
@@ -182,7 +181,8 @@ const FLEETS: [&str; 14] = [
     "name: \"six\", count: 4, on_demand: false, demand: (wasm: [\"erc20\"])",
 ];
 
-const SECTIONS: [&str; 6] = [
+const SECTIONS: [&str; 7] = [
+    r#"consensus: Slots(inclusion_lists: 4), interventions: [(at: "5 s", change: Behave(censors: 0.2, obeys_lists: false))]"#,
     r#"rollups: [Fleet(name: "a", count: 2), Fleet(name: "b")],
      economy: (l1: (users: 0.2, liquidity: 0.2, tip: "1 gwei", appeal: 2), arbitrageur_regions: ["us-east-1"],
      classes: [(name: "bots", rate: "4 tx/s", mix: { "swap": 1 }, home: "a", regions: { "us-east-1": 1 }, policy: Choice(scale: "8 gwei"),
@@ -265,7 +265,8 @@ const FIXED: [(&str, &str); 26] = [
 ];
 
 /// Values to try where a number with a unit or a plain choice is not what stands there.
-const OTHERS: [(&str, &str); 51] = [
+const OTHERS: [(&str, &str); 52] = [
+    ("after", "execution"),
     ("target", "b"),
     ("strategy", "Local"),
     ("arbitrageur_regions", r#"["eu-central-1"]"#),

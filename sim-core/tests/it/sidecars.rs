@@ -78,7 +78,7 @@ fn a_sidecar_takes_its_bytes_and_can_follow_another() {
 
 #[test]
 fn an_early_access_list_hides_the_disk_for_as_long_as_its_head_start() {
-    let listed: &[&str] = &["execution.algorithm=AccessList", "execution.prefetch=4"];
+    let listed: &[&str] = &["execution.algorithm=AccessList", "execution.prefetch=2"];
     let whole = full(&[&EPBS, &COLD, listed]);
     assert!((400..3_000).contains(&disk_ms(&whole)), "{}", disk_ms(&whole));
     // The builder has the block after 100 ms, and reveals the payload at 4 s.
@@ -113,18 +113,18 @@ fn nodes_that_verify_proofs_download_only_their_columns() {
     let set = [
         "nodes.count=40",
         "workload=Fill(Calldata)",
-        r#"network.protocols={"Payload": Columns(columns: 16, custody: 2, over: Direct)}"#,
+        r#"network.protocols={"Payload": Columns(columns: 16, custody: 2, over: Flood)}"#,
         r#"chain.proofs=(provers: 1, size: "1 B")"#,
         "chain.validation=[(by: Proof)]",
         "consensus.payload.block=1 B",
     ];
     let record = full(&[&EPBS, &set]);
-    let all: u64 = record.blocks.iter().map(|block| block.size_bytes).sum();
-    let mut percent: Vec<u64> =
-        record.nodes.iter().map(|node| (100 * node.received_bytes[0] + all / 2) / all).collect();
-    percent.sort_unstable();
-    // The columns are twice the payload, and the prover keeps all.
-    assert_eq!([percent[20], percent[39]], [25, 200]);
+    let executing = record.nodes.iter().filter(|node| node.execution_busy_ns > 0);
+    assert_eq!(executing.count(), 2, "only the builder and the prover");
+    // A larger custody adds one first copy per column and block.
+    let copies = |record: &RunRecord| record.nodes.iter().map(|node| node.first_arrivals).sum::<u64>();
+    let more = full(&[&EPBS, &set, &["network.protocols.Payload.custody=3"]]);
+    assert_eq!(copies(&more) - copies(&record), 38 * record.blocks.len() as u64);
     assert!(measured(&record).all(|block| !block.empty));
 }
 
@@ -166,7 +166,7 @@ fn what_cannot_work_is_refused_with_its_place() {
             "sidecars.1.after: this sidecar waits",
         ),
         (
-            r#"sidecars=[(size: "1 B", after: "execution", awaited_by: Execution)]"#,
+            r#"sidecars=[(size: "1 B", from: Committee(2), after: "execution", awaited_by: Execution)]"#,
             "the execution that needs it",
         ),
         (r#"sidecars=[(size: "1 kB - size_bytes")]"#, "is negative for the largest block"),
@@ -182,9 +182,9 @@ fn what_cannot_work_is_refused_with_its_place() {
         let error = scenario(&[&FULL[..], &[&format!("chain.{set}")]].concat()).map(drop).expect_err(set);
         assert!(error.contains(cause), "{error}");
     }
-    let plan = scenario(&[r#"chain.sidecars=[(size: "2 B - slot")]"#]).unwrap().base;
+    let plan = scenario(&[r#"chain.sidecars=[(size: "2 B - 1 B * slot")]"#]).unwrap().base;
     let error = sim_core::Simulation::new(plan).unwrap().run().map(drop).unwrap_err().to_string();
-    assert!(error.contains("slot 3: `2 B - slot` is negative"), "{error}");
+    assert!(error.contains("slot 3: `2 B - 1 B * slot` is negative"), "{error}");
 }
 
 #[test]
@@ -213,4 +213,20 @@ fn publication_relays_and_proofs_work_without_a_clock() {
         [700, 800, 200]
     );
     assert_near(validation_ms(&full(&[&[r#"chain.proofs=(provers: 1, needed: 1, delay: "1 s")"#]])), 1_107);
+}
+
+#[test]
+fn a_deadline_that_no_sidecar_can_meet_is_named_and_no_payload_counts() {
+    let early: &[&str] = &[r#"chain.sidecars=[(size: "1 kB", due: "1 s")]"#];
+    let warnings = scenario(&[&FULL[..], &EPBS, early].concat()).unwrap().warnings;
+    assert!(warnings.iter().any(|own| own.path == "chain.sidecars.0.due"), "{warnings:?}");
+    let record = full(&[&EPBS, early]);
+    assert!(record.blocks.iter().all(|block| block.empty));
+    assert!(
+        sim_core::observe::analyse(&[record])
+            .found
+            .limits
+            .iter()
+            .any(|found| found.limit.key == "chain.sidecars")
+    );
 }

@@ -474,9 +474,13 @@ fn every_protocol_is_registered() {
     let is_declared = |name: &String| name == "protocols" || registry.contains(&format!("mod {name};"));
     let gossip: Vec<String> = gossip.into_iter().filter(|name| !is_declared(name)).collect();
     let mut findings = unregistered("gossip", &gossip, &registry);
-    // The list of them makes each from its variant of the plan.
+    // The list of them makes each from its variant of the plan, or from voting rules.
     let list = read("sim-core/src/consensus/protocols.rs").to_lowercase();
-    let unlisted = |name: &&String| !list.contains(&format!("consensusplan::{}(", name.replace('_', "")));
+    let unlisted = |name: &&String| {
+        ["consensusplan", "=> self"]
+            .iter()
+            .all(|before| !list.contains(&format!("{before}::{}(", name.replace('_', ""))))
+    };
     let unlisted = consensus.iter().filter(unlisted);
     findings.extend(
         unlisted.map(|p| format!("consensus/{p}.rs: no variant of `ConsensusPlan` in the list of protocols")),

@@ -134,6 +134,16 @@ impl Chain {
                 && (!fabric.were_apart_since([node, other], 0) || self.ledger.is_accepted(parent, other))
         };
         let builders = &self.publication.builders;
+        // No bids come from a builder that lacks a block whose votes were due long ago.
+        let is_old = |ix: &BlockIx| self.ledger.slot_start(*ix).0 + self.plan.attest_by_ns < now.time.0;
+        let old = builders.bids().and_then(|_| self.ledger.tree.ancestors(parent).skip(2).find(is_old));
+        let known_ns = |other: NodeId| now.time.0.saturating_sub(fabric.base_latency_ns(other, node));
+        let is_available = |other| {
+            is_available(other)
+                && old.is_none_or(|ix| {
+                    (1..=known_ns(other).max(1)).contains(&self.ledger.accepted_ns(ix, other))
+                })
+        };
         let among =
             |is_available: &dyn Fn(NodeId) -> bool| builders.choose(&self.schedule, slot, node, is_available);
         match self.core.validators.has_state(node) {
@@ -159,7 +169,9 @@ impl Chain {
         self.source.users_mut().into_iter().for_each(|users| users.set_builder(route.is_none(), is_backup));
         let mut room = self.room(slot, node);
         room.gas_limit = room.gas_limit.min(self.affordable_gas(built_on, host.fabric.cost_class(builder)));
-        let contents = self.offers.as_mut().map(|market| market.choose(&self.ledger, slot, built_on, room));
+        // No offer has reached a backup.
+        let inbox = if is_backup { 0 } else { slot };
+        let contents = self.offers.as_mut().map(|market| market.choose(&self.ledger, inbox, built_on, room));
         let gas_limit = room.gas_limit - contents.as_ref().map_or(0, Contents::gas);
         let request = BuildRequest {
             chain: self.chain,
@@ -456,6 +468,7 @@ impl Chain {
         let fetched = self.catch_up.on_answer(cx, self.payloads.as_deref(), content);
         if fetched.payload || fetched.block && self.payloads.is_none() {
             self.core.slices.on_fetched(host.fabric, ix, node, (now.time, message));
+            Sidecars::trigger(cx!(self, host, now, node), ix, Trigger::Payload);
         }
         if fetched.block {
             if let Some(item) = self.ledger.get(ix).item {

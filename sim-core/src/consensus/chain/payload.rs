@@ -32,7 +32,7 @@ use crate::consensus::params::{PayloadPlan, SlotsPlan};
 use crate::consensus::path::{SidecarContents, Trigger};
 use crate::execution::host::{ChainTimer, SlotTimer};
 use crate::kernel::ids::NodeId;
-use crate::kernel::sorted::SortedMap;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::items::Slot;
 use crate::net::message::{MessageKind, Topic};
@@ -99,6 +99,8 @@ pub struct Payloads {
     /// By open block: the votes on its payload that have reached the next proposer, and those on its parent's that it carries.
     received: SortedMap<BlockIx, Verdict>,
     carried: SortedMap<BlockIx, Verdict>,
+    /// The closed blocks whose payloads the committee had denied.
+    denied: SortedSet<BlockIx>,
     /// When a payload is revealed and when it is due after its slot's start, where that depends on it, and their values by open block.
     pub(super) formulas: [Option<Formula>; 2],
     times: SortedMap<BlockIx, [Option<SimDuration>; 2]>,
@@ -117,6 +119,7 @@ impl Payloads {
             votes: Vec::new(),
             received: SortedMap::new(),
             carried: SortedMap::new(),
+            denied: SortedSet::new(),
             formulas: [None, None],
             times: SortedMap::new(),
         }
@@ -142,6 +145,11 @@ impl Payloads {
         self.received
             .get(&ix)
             .is_some_and(|own| own.is_present[0].max(own.is_available[0]) > self.plan.committee / 2)
+    }
+
+    /// The same for a block that may be closed.
+    pub(super) fn was_denied(&self, ix: BlockIx) -> bool {
+        self.is_denied(ix) || self.denied.contains(&ix)
     }
 
     /// A proposer has built a block, with the votes on its parent's payload if that is of the slot before.
@@ -180,7 +188,9 @@ impl Payloads {
         (builder, bytes): (NodeId, Option<PlainBytes>),
     ) -> Payload {
         let is_dropped = |bytes: PlainBytes| {
-            bytes.oversized_message(core.sidecars.has(SidecarContents::AccessList)).is_some()
+            bytes
+                .oversized_message(core.sidecars.has(SidecarContents::AccessList), core.slices.most)
+                .is_some()
         };
         let withheld = self.is_capped && bytes.is_some_and(is_dropped)
             || !core.nodes.behaviour(builder).reveals(schedule.lot(slot));
@@ -241,6 +251,7 @@ impl Payloads {
     }
 
     pub(super) fn forget(&mut self, ix: BlockIx) {
+        self.denied.extend(self.is_denied(ix).then_some(ix));
         self.times.remove(&ix);
         self.received.remove(&ix);
         self.carried.remove(&ix);

@@ -27,6 +27,8 @@ pub(super) const OPEN_SLOTS_MAX: u32 = 24;
 const OPEN_SLOTS_A_BLOCK: u32 = 4;
 /// And epochs, so that blocks are still open when finality returns.
 const OPEN_EPOCHS: u32 = 16;
+/// Backups extend a chain without finality, as for over 5,000 blocks in bnb-chain/bsc#2590.
+const OPEN_SLOTS_WITH_BACKUPS: u32 = 8_192;
 
 /// A certified batch of users' transactions counts as known everywhere after this long, ns.
 const BATCHES_KEPT_NS: u64 = 60_000_000_000;
@@ -126,8 +128,10 @@ impl Chain {
         let Some(mut at) = canonical.last().copied().filter(|_| self.payloads.is_some()) else {
             return count;
         };
-        // The last one counts if it was revealed: nobody has built on it yet.
-        if self.ledger.get(at).payload.is_some_and(|payload| payload.published_ns == 0) {
+        // The last one counts if it was revealed and not denied: nobody has built on it yet.
+        if self.payloads.as_ref().is_some_and(|own| own.was_denied(at))
+            || self.ledger.get(at).payload.is_some_and(|payload| payload.published_ns == 0)
+        {
             at = self.ledger.get(at).built_on;
         }
         for (place, ix) in canonical.iter().enumerate().rev() {
@@ -166,6 +170,15 @@ impl Chain {
         };
         let epoch = self.epochs().map_or(0, |own| own.plan.slots);
         OPEN_SLOTS_MAX + OPEN_SLOTS_A_BLOCK * deferred + 2 * buried + OPEN_EPOCHS * epoch
+    }
+
+    /// Whether a block is closed although not all nodes are done with it, now that there is one in the `newest` slot.
+    pub(crate) fn has_expired(&self, ix: BlockIx, newest: u32) -> bool {
+        let (slot, nodes) = (self.ledger.id(ix).slot, &self.core.nodes);
+        let is_undecided =
+            || nodes.ids().any(|node| !nodes.is_down(node) && self.ledger.id(self.root(node)).slot < slot);
+        slot + self.open_slots() <= newest
+            && !(self.has_backups && slot + OPEN_SLOTS_WITH_BACKUPS > newest && is_undecided())
     }
 
     /// Nothing more happens to a block: what is needed only for that goes.

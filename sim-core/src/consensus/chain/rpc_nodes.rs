@@ -124,8 +124,12 @@ impl Outlook<'_> {
         let (count, interval_ns) = self
             .recent_intervals_ns(head)
             .fold((0, self.0.plan.slot_ns), |(count, most), ns| (count + 1, ns.max(most)));
-        // Skipping a leader that could be reached costs a whole interval, so one sample is too few.
-        if count < 2 || now_ns > ledger.accepted_ns(head, node) + 2 * interval_ns {
+        // Skipping a leader that could be reached costs a whole interval, so one sample is too few. No pace predicts a late publication.
+        if count < 2
+            || self.0.publication.plan.is_some()
+            || !self.0.publication.builders.machines()[1].is_empty()
+            || now_ns > ledger.accepted_ns(head, node) + 2 * interval_ns
+        {
             return latest;
         }
         let is_too_late = |slot: &u32| {

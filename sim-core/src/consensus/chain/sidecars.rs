@@ -2,7 +2,7 @@
 //!
 //! **Captures.** A sender begins when it has what its [`SidecarRule`] names, and publishes after a delay. Nodes verify a message before
 //! they forward and count it. A node's execution may wait for a sidecar, or the moment at which the block counts as verified, and with
-//! them the vote on the block, or under ePBS the vote on the next one.
+//! them the vote on the block, or under ePBS the vote on the next one. A publisher that has executed its block waits for none.
 //!
 //! **Leaves out.** Making and verifying take time but no cores, so a sender works on any number of blocks at once. Every node receives
 //! every sidecar. Fetching one costs nothing: a node that was down needs none for the blocks that it missed, and an overdue one comes

@@ -7,7 +7,7 @@
 //!
 //! **Leaves out.** Slices have equal sizes and equal shares of the block's execution time, so a parallel schedule spans them all. A leader
 //! that takes transactions until the end of its slot does not know its block before. Its slices have the size of the parent's, and the
-//! last one has what is left.
+//! last one has what is left, so a block that is much smaller than its parent takes too much bandwidth.
 //!
 //! **Source.** Solana's entries, Alpenglow's slices (its white paper, section 2.1) and EIP-8101. **Checked against** times worked out by
 //! hand in `tests/it/building.rs`.

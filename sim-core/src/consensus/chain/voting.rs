@@ -6,6 +6,7 @@ use crate::consensus::ledger::Ledger;
 use crate::consensus::params::SlotsPlan;
 use crate::consensus::votes::Vote;
 use crate::kernel::ids::NodeId;
+use crate::kernel::sorted::SortedSet;
 use crate::kernel::time::{SimDuration, SimTime};
 use std::ops::RangeInclusive;
 
@@ -124,7 +125,7 @@ impl Voting {
         }
     }
 
-    /// The records at the end of a run in which a vote was due for every block of a measured view. Votes for a block that is
+    /// The records at the end of a run in which a vote was due in every measured slot with a block. Votes for a block that is
     /// neither final nor past its deadline are censored: they count neither as due nor as timely.
     pub fn duty_by_views(
         &self,
@@ -135,7 +136,12 @@ impl Voting {
         end: SimTime,
     ) -> Vec<Duty> {
         let counts = |ix: BlockIx| self.counts(plan, ledger, ix, end);
-        let due = ledger.handles().filter(|ix| counts(*ix)).count() as u64;
+        let due = ledger
+            .handles()
+            .filter(|ix| counts(*ix))
+            .map(|ix| ledger.id(ix).slot)
+            .collect::<SortedSet<_>>()
+            .len() as u64;
         let of = |node: usize| Duty {
             due: if schedule.stake(NodeId(node as u32)) > 0 { due } else { 0 },
             timely: self.dropped_timely.get(node).copied().unwrap_or(0),

@@ -7,7 +7,7 @@
 //! their head, with that block as the source. A quorum justifies a block, and finalises its votes' source if all between is justified.
 //!
 //! **Leaves out.** Attestations in headers: a node counts only the votes that reach it (BEP-648). Slashing, and changes of the validator
-//! set. Rollups offer their batches only to the leader whose turn it is.
+//! set. Rollups offer their batches only to the leader whose turn it is. A validator that fails while it builds does not try that height again.
 //!
 //! **Parameters.** [`VotingRules`]. **Source.** bnb-chain/bsc: `backOffTime` in `consensus/parlia/parlia.go`, and `SignRecently` in
 //! `snapshot.go`; BEP-126. **Checked against** closed forms in `tests/it/leaders.rs`.
@@ -47,6 +47,8 @@ struct Node {
     /// The slot of its head, and that at its last timeout.
     slot: u32,
     slot_before: u32,
+    /// When it took that head, ns.
+    followed_ns: u64,
     justified: BlockIx,
     voted: u32,
     signed: SortedSet<u32>,
@@ -116,14 +118,18 @@ impl Backups {
         if self.delays_ns.as_ref().is_none_or(|(parent, _)| *parent != head) {
             self.delays_ns = Some((head, self.delays_after(at.chain, head)));
         }
-        let due_ns = at.chain.ledger.slot_start(head).0
-            + self.plan.pace_ns
-            + self.delays_ns.as_ref()?.1.get(&at.node)?;
-        if at.chain.schedule.proposer(slot) != at.node {
-            return Some([due_ns; 2]);
+        let is_leader = at.chain.schedule.proposer(slot) == at.node;
+        // A leader that misses its slot comes after all backups, because nobody else may be left.
+        let missed_ns =
+            if is_leader && at.chain.misses(slot) { self.delay_ns * self.validators.len() as u64 } else { 0 };
+        let delay_ns = self.delays_ns.as_ref()?.1.get(&at.node)? + missed_ns;
+        let due_ns = at.chain.ledger.slot_start(head).0 + self.plan.pace_ns + delay_ns;
+        if is_leader && delay_ns == 0 {
+            let lead_ns = Outlook(at.chain).lead_ns(at.host.fabric, (at.node, slot), (head, due_ns));
+            return Some([due_ns.saturating_sub(lead_ns), due_ns]);
         }
-        let lead_ns = Outlook(at.chain).lead_ns(at.host.fabric, (at.node, slot), (head, due_ns));
-        (!at.chain.misses(slot)).then_some([due_ns.saturating_sub(lead_ns), due_ns])
+        // A node that catches up does not take every old block for an outage.
+        Some([if own.followed_ns > due_ns { own.followed_ns + delay_ns } else { due_ns }; 2])
     }
 
     fn wake<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>) {
@@ -168,7 +174,7 @@ impl Backups {
     fn follow<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, head: BlockIx) {
         let (node, slot, own) = (at.node, at.chain.ledger.id(head).slot, &mut self.nodes[at.node.index()]);
         at.chain.follow(node, head);
-        own.slot = slot;
+        (own.slot, own.followed_ns) = (slot, at.now.time.0);
         let oldest = slot.saturating_sub(SLOTS_KEPT).max(at.chain.ledger.id(at.chain.root(node)).slot + 1);
         while own.votes.first_key_value().is_some_and(|((slot, _), _)| *slot < oldest) {
             own.votes.pop_first();
@@ -273,7 +279,16 @@ impl Backups {
 impl Consensus for Backups {
     fn start<D: Dissemination>(&mut self, chain: &mut Chain, host: &mut Host<'_, D>) {
         let (signed, votes, cores) = Default::default();
-        let fresh = Node { slot: 0, slot_before: 0, justified: GENESIS, voted: 0, signed, votes, cores };
+        let fresh = Node {
+            slot: 0,
+            slot_before: 0,
+            followed_ns: 0,
+            justified: GENESIS,
+            voted: 0,
+            signed,
+            votes,
+            cores,
+        };
         self.nodes = vec![fresh; chain.core.nodes.count()];
         (self.validators, self.quorum) =
             (chain.voters().collect(), self.rules.needed_stake(chain.schedule.total_stake()));

@@ -475,6 +475,7 @@ impl Consensus for Bft {
         let at = &mut At { chain, host, now, node };
         let steps = match timer {
             ViewTimer::Turn => return self.propose(at, number),
+            ViewTimer::Timeout if now.time.0 < self.deadline_ns(node) => Vec::new(),
             ViewTimer::Timeout => {
                 self.ask(at.chain, node, |replica, setting| replica.on_timeout(setting, number))
             }

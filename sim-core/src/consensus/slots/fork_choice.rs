@@ -4,8 +4,8 @@
 //! boost. Under epochs, the search starts at the node's justified checkpoint and leaves out branches with an outdated one, and a
 //! node rejects blocks that conflict with its finalised checkpoint. With single-slot finality it starts at the latest final block.
 //! Under ePBS every block has an empty and a full variant. Votes decide between them; in the next slot, the payload committee does.
-//! A proposer leaves out a late block with few votes. Until the end of the next slot, a node passes over a head or a payload that lacks
-//! transactions of its inclusion lists (EIP-7805).
+//! A proposer leaves out a late block with few votes. A node passes over a block that lacks transactions of its inclusion lists until
+//! others build on it, and over such a payload in the next slot (EIP-7805).
 //!
 //! **Leaves out.** Equivocation. Of two branches with equal weight the earlier one wins, and not the higher hash. A node gives up a
 //! branch whose last block has been closed, which takes 16 epochs without finality, as soon as it knows a newer branch.
@@ -46,6 +46,13 @@ pub(super) struct Knowledge<'a> {
 }
 
 impl Knowledge<'_> {
+    /// A leaf, or its parent if the node holds its inclusion lists against it.
+    fn satisfying(&self, leaf: BlockIx) -> BlockIx {
+        let is_passed_over =
+            self.unsatisfied.contains(&(leaf, self.node)) && self.payloads.is_none() && leaf != self.root;
+        if is_passed_over { self.ledger.parent(leaf) } else { leaf }
+    }
+
     /// A part of the weight of one slot's votes.
     pub fn of_a_slot(&self, weights: Option<&Checkpoint>, ppm: u64) -> u64 {
         let beacon = self.epochs.zip(weights);
@@ -106,15 +113,6 @@ impl Store {
             }
             None => tree.is_ancestor(known.root, ix),
         }
-    }
-
-    /// A leaf, or its parent while the node holds its inclusion lists against it.
-    fn satisfying(&self, known: &Knowledge<'_>, leaf: BlockIx) -> BlockIx {
-        let is_passed_over = known.unsatisfied.contains(&(leaf, known.node))
-            && known.payloads.is_none()
-            && leaf != known.root
-            && self.slot <= known.ledger.id(leaf).slot + 1;
-        if is_passed_over { known.ledger.parent(leaf) } else { leaf }
     }
 
     /// The only leaf, unless it lacks the justified checkpoint, as after a leak has let two branches finalise.
@@ -252,11 +250,11 @@ impl ForkChoice {
     pub fn head(&mut self, known: &Knowledge<'_>) -> Head {
         let (ledger, tree, store) = (known.ledger, &known.ledger.tree, &mut self.stores[known.node.index()]);
         if let (None, Some(block)) = (known.payloads, store.only_leaf(known)) {
-            return Head { block: store.satisfying(known, block), is_full: true };
+            return Head { block: known.satisfying(block), is_full: true };
         }
         let root = store.justified().map_or(known.root, |own| own.block);
         let leaves: Vec<BlockIx> =
-            store.viable_leaves(known).into_iter().map(|leaf| store.satisfying(known, leaf)).collect();
+            store.viable_leaves(known).into_iter().map(|leaf| known.satisfying(leaf)).collect();
         // The choices begin where the branches part. Under ePBS, every open block has one of its own.
         let mut block = leaves.iter().copied().reduce(|a, b| tree.common_ancestor(a, b)).unwrap_or(root);
         while known.payloads.is_some() && block > root && !ledger.get(ledger.parent(block)).closed {

@@ -31,7 +31,8 @@ use std::collections::BTreeMap;
 #[serde(default, deny_unknown_fields)]
 pub struct PublicationSpec {
     /// The distribution of publication times after the slot's start: "mainnet", which scales with `chain.attest_by`, or a table of
-    /// percentiles, counts or samples with the unit in the heading, such as "times.csv" or "times.csv#relay_ms". Default: "mainnet".
+    /// percentiles, counts or samples with the unit in the heading, such as "times.csv" or "times.csv#relay_ms". Default: "mainnet"
+    /// under `Slots`.
     pub measured: Option<String>,
     /// A fixed time after the slot's start at which proposers sign. Allowed: less than `chain.slot`. Default: none.
     pub at: Option<Duration>,
@@ -295,9 +296,8 @@ fn applicable(context: &Context<'_>, rules: &ChainRulesSpec, chain: &ChainModel)
         .into_iter()
         .for_each(|key| _ = yields(key, why));
     let is_idle = |key: &str| (is_inherited(key) || !chain.consensus.executes()) && yields(key, why);
-    let needs_deadline = |own: &PublicationSpec| {
-        own.at.is_none() && own.measured.as_deref().is_none_or(|name| name == MAINNET)
-    };
+    let needs_deadline =
+        |own: &PublicationSpec| own.margin.is_some() || own.measured.as_deref() == Some(MAINNET);
     let no_deadline = "`margin` and mainnet's times need the deadline of `Slots`; give `at` or a table";
     let orders_batches = matches!(chain.workload, WorkloadPlan::Opaque(_)) || !is_inherited("batches");
     ChainRulesSpec {
@@ -404,6 +404,10 @@ fn publication(
     }
     let inside = |field: &str, ns: u64| match ns < slots.slot_ns {
         true => Ok(ns),
+        false if slots.committees == 0 => Err(keys.error(
+            field,
+            format!("{} is too late: the chain moves on after {}", duration(ns), duration(slots.slot_ns)),
+        )),
         false => {
             let problem = format!("{} is not inside the slot of {}", duration(ns), duration(slots.slot_ns));
             Err(keys
@@ -417,6 +421,7 @@ fn publication(
             margin_ns: inside("margin", margin.0)?,
             per_mb_ns: keys.time("per_mb", spec.per_mb, 2_500_000_000, HOUR_NS)?,
         },
+        (.., MAINNET) if slots.committees == 0 => PublicationTime::At { ns: 0 },
         (.., MAINNET) => {
             let moved = |ns: u64| scaled(ns, slots.attest_by_ns, MAINNET_DEADLINE_NS).min(slots.slot_ns - 1);
             let times = |quantity| keys.distribution("measured", MAINNET, quantity).map(|own| own.map(moved));

@@ -1,9 +1,10 @@
 //! `chain.sidecars` and the times of a payload that depend on it: the keys, and how they are resolved, written back and described.
 
 use super::chain::ChainSpec;
+use crate::chain::limits::MESSAGE_BYTES_MAX;
 use crate::consensus::formula::{FIRST_OF_TRIE, Facts};
 use crate::consensus::path::{
-    AwaitedBy, SidecarContents, SidecarModel, SidecarRule, SidecarSender, SidecarTopic, Trigger,
+    AwaitedBy, SidecarContents, SidecarModel, SidecarRule, SidecarSender, SidecarTopic, Trigger, Validation,
 };
 use crate::execution::profile::follows_trie;
 use crate::scenario::consensus::{ConsensusSpec, PayloadSpec, SlotsSpec};
@@ -11,6 +12,7 @@ use crate::scenario::error::ScenarioError;
 use crate::scenario::estimate::contents::{facts, largest_block};
 use crate::scenario::formula::Measure;
 use crate::scenario::model::{ChainModel, Model, PathModel};
+use crate::scenario::plan::Pipeline;
 use crate::scenario::resolve::Context;
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Size};
@@ -109,6 +111,32 @@ impl Formulas<'_> {
         Ok(Some(text.clone()))
     }
 
+    fn warn_of_early_deadlines(&self, path: &PathModel) {
+        let Some(payload) = self.chain.consensus.clock().payload else { return };
+        let key =
+            if path.due_at.is_some() { "consensus.payload.due_at" } else { "consensus.payload.reveal_at" };
+        let later = path
+            .sidecars
+            .iter()
+            .enumerate()
+            .filter(|(_, own)| own.rule.after == Trigger::Payload && own.due.is_some());
+        for (key, due) in later
+            .map(|(at, own)| (format!("{KEY}.{at}.due"), &own.due))
+            .chain([(key.to_owned(), &path.due_at)])
+        {
+            let early = self.blocks.iter().find(|(_, facts)| {
+                let ns = |text: &Option<String>| Measure::Time.parse(text.as_ref()?).ok()?.value(facts).ok();
+                ns(due).unwrap_or(payload.due_ns) <= ns(&path.reveal_at).unwrap_or(payload.reveal_ns)
+            });
+            if let Some((kind, _)) = early {
+                self.context.warn(
+                    &key,
+                    format!("for {kind} block, the deadline has passed when the payload is revealed"),
+                );
+            }
+        }
+    }
+
     fn sidecar(
         &self,
         position: usize,
@@ -143,6 +171,9 @@ impl Formulas<'_> {
         let time = |key: &str, own: &Option<String>| {
             self.checked(&path(key), Measure::Time, own.as_deref().unwrap_or("0 s"))
         };
+        if self.largest(&path("size"), Measure::Size, size)? > MESSAGE_BYTES_MAX {
+            context.warn(&path("size"), "this can exceed the 10 MiB of a message in Ethereum's gossipsub, and is delivered all the same");
+        }
         Ok(SidecarModel {
             name: name.clone(),
             rule: SidecarRule {
@@ -153,7 +184,7 @@ impl Formulas<'_> {
                 awaited_by: spec.awaited_by.unwrap_or_default(),
                 ..usual
             },
-            size: self.checked(&path("size"), Measure::Size, size)?,
+            size: size.to_owned(),
             delay: time("delay", &spec.delay)?,
             verify: time("verify", &spec.verify)?,
             due: self.in_slot(&path("due"), spec.due.as_ref())?,
@@ -202,12 +233,14 @@ pub(in crate::scenario) fn resolve(
         .map(|(at, own)| formulas.sidecar(at, own, &names))
         .collect::<Result<Vec<_>, _>>()?;
     (0..sidecars.len()).try_for_each(|position| check(context, chain, &sidecars, position))?;
-    Ok(PathModel {
+    let path = PathModel {
         sidecars,
         validation: Vec::new(),
         reveal_at: formulas.in_slot("consensus.payload.reveal_at", reveal_at)?,
         due_at: formulas.in_slot("consensus.payload.due_at", due_at)?,
-    })
+    };
+    formulas.warn_of_early_deadlines(&path);
+    Ok(path)
 }
 
 /// Refuses a sidecar that waits for itself, and a second access list.
@@ -232,14 +265,32 @@ fn check(
     let needs = |step: Trigger| {
         std::iter::successors(Some(rule.after), before).take(all.len()).any(|own| own == step)
     };
-    // A publisher has the state, and needs no witness.
-    let is_witness_of_others =
-        rule.holds == SidecarContents::Witness && rule.from != SidecarSender::Publisher;
+    // A publisher has the state, and has usually executed the block before.
+    let has_executed =
+        chain.building.bids.is_none() && !matches!(chain.execution.pipeline, Pipeline::Deferred { .. });
+    let is_from_publisher = |own: &SidecarModel| {
+        own.rule.after != Trigger::Execution || own.rule.from == SidecarSender::Publisher
+    };
+    let is_needed = rule.gate(Validation::Witness) == AwaitedBy::Execution
+        && !(has_executed && all.iter().all(is_from_publisher));
+    let is_awaited = rule.holds != SidecarContents::Data || rule.awaited_by != AwaitedBy::Nothing;
+    if is_awaited && rule.needed > 1 && !context.written(&format!("{KEY}.{position}.needed")) {
+        context.warn(
+            &format!("{KEY}.{position}.from"),
+            "nodes wait for all senders, so one that is down can halt the chain; see `needed`",
+        );
+    }
     if needs(Trigger::Sidecar(position)) {
         refuse("after", "this sidecar waits for itself")
-    } else if needs(Trigger::Execution)
-        && (is_witness_of_others || rule.gate(Default::default()) == AwaitedBy::Execution)
+    } else if rule.after == Trigger::Block
+        && rule.holds != SidecarContents::Data
+        && rule.from != SidecarSender::Publisher
     {
+        refuse(
+            "after",
+            "before the payload is revealed, only its builder (`from: Publisher`) knows what this holds",
+        )
+    } else if needs(Trigger::Execution) && is_needed {
         refuse("after", "this sidecar waits for itself: it is sent after the execution that needs it")
     } else {
         Ok(())

@@ -128,7 +128,9 @@ impl Users {
         let pool = pinned_pool.as_ref().unwrap_or(&self.pool);
         let pinned = pinned_pool.is_some();
         let (is_hidden, verdict) = (self.is_hidden(), self.verdicts(request.slot, fabric));
-        let received = self.deliveries.open_for(request.slot, request.proposer, self.log.len(), fabric);
+        // What has reached the leader stays there.
+        let inbox = if self.is_backup { u32::MAX } else { request.slot };
+        let received = self.deliveries.open_for(inbox, request.proposer, self.log.len(), fabric);
         let (fates, economy, log) = (&self.fates, &self.economy, &self.log);
         let out_of_reach = self.out_of_reach.as_ref();
         let overhears = self.is_backup && self.plan.delivery != Delivery::Gossip;

@@ -70,7 +70,7 @@ pub(super) enum Step {
         is_needed: bool,
     },
     Send(Message, To),
-    /// Calls [`Replica::on_timeout`] later.
+    /// Calls [`Replica::on_timeout`] later, in place of any earlier call.
     Wait(u32),
     /// Proposes, if it leads this view. The turn is no proof if the leader is optimistic.
     Lead {
@@ -221,6 +221,13 @@ impl Replica {
                 turn: Turn { view: view + 1, parent: view, again: None },
                 is_optimistic: true,
             });
+        }
+        // The certificate comes only with the next block, whose leader waits for `chain.slot`.
+        if cx.rules.votes_to == VotesTo::NextLeader
+            && view == self.view
+            && !cx.steps.contains(&Step::Wait(view))
+        {
+            cx.steps.push(Step::Wait(view));
         }
         self.fall_back(cx, view);
         self.vote(cx, view + 1);

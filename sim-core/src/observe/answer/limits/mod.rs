@@ -40,7 +40,7 @@ pub struct Binding {
 type Rule = fn(&Run<'_>) -> Vec<Limit>;
 
 /// All rules, in the order in which what they find is told.
-const RULES: [Rule; 14] = [
+const RULES: [Rule; 15] = [
     rollups::execution,
     rollups::followers,
     rollups::gas_limit,
@@ -55,6 +55,7 @@ const RULES: [Rule; 14] = [
     stalls::undecoded,
     stalls::attestations,
     chain::deadline,
+    chain::sidecars,
 ];
 
 /// Runs that are named one by one; of more it is told how many.
