@@ -195,7 +195,10 @@ impl Row {
     /// # Errors
     /// As [`value::ron`].
     pub fn ron(&self, typed: &str) -> Result<String, String> {
-        let inner = value::ron(self.shape, typed)?;
+        // The scenario checks an expression, because its value depends on the chain.
+        let takes_expressions =
+            matches!(self.shape, Shape::Quantity(_)) && self.help.contains("an expression over the block");
+        let inner = value::ron(if takes_expressions { &Shape::Text } else { self.shape }, typed)?;
         Ok(self.within.iter().rev().fold(inner, |inner, variant| format!("{variant}({inner})")))
     }
 

@@ -78,6 +78,29 @@ const ON_POOLS: [Part; 5] = [
     ("another fee", "economy.market.pool_fee=0.0005"),
 ];
 
+const PROTOCOLS: [Part; 5] = [
+    ("`Slots`", ""),
+    ("with epochs", "chain.epochs=(slots: 32)"),
+    ("ePBS", "consensus=Slots(payload: Later());execution.pipeline=AfterVoting"),
+    ("`Voting`", "consensus=Voting()"),
+    ("`Nakamoto`", "consensus=Nakamoto()"),
+];
+
+const ON_THE_PATH: [Part; 9] = [
+    ("relays", "chain.relays=(share: 1)"),
+    ("bids", "chain.bids=(builders: 2)"),
+    ("late publication", r#"chain.publication=(at: "1 s")"#),
+    ("slices", "chain.slices=4"),
+    ("slices from builders", "chain.slices=4;chain.bids=(builders: 2)"),
+    ("batches", "chain.batches=Certified"),
+    ("sidecars", r#"chain.sidecars=[(size: "1 kB", awaited_by: Execution)]"#),
+    (
+        "validation by proofs, with builders",
+        "chain.proofs=(provers: 2);chain.validation=[(by: Proof)];chain.relays=(share: 1)",
+    ),
+    ("the same without builders", "chain.proofs=(provers: 2);chain.validation=[(by: Proof)]"),
+];
+
 /// Why two parts are refused together.
 fn refusal(keys: &str, row: Part, column: Part) -> Option<String> {
     let [venue, fees, fork] = if column == ORDERINGS[3] {
@@ -122,6 +145,7 @@ fn table(title: &str, keys: &str, rows: &[Part], columns: &[Part]) -> String {
 fn the_page_of_combinations_is_what_scenarios_resolve_to() {
     let page = [
         "# What combines with what\n\nThis page is generated: each cell is a small scenario, and each reason is the message with which it is refused.\n".to_owned(),
+        table("The path of a block", "", &ON_THE_PATH, &PROTOCOLS),
         table("Venues of an economy", ECONOMY, &IN_AN_ECONOMY, &ORDERINGS),
         table("Venues and their L1", ECONOMY, &ON_THE_L1, &ORDERINGS),
         table("Fleets with a demand of their own", OWN_DEMAND, &OF_A_FLEET, &ORDERINGS[..3]),

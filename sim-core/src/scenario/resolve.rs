@@ -67,6 +67,7 @@ pub(super) fn audited(
     let asks_for_finality =
         answer::of(tree, sources)?.is_some_and(|name| answer::needs_finality(name, &metrics));
     let mut around = chain::Surroundings {
+        scenario: tree,
         nodes: &mut nodes,
         latency: &network.latency,
         bandwidth_ppm: network.bandwidth_scale_ppm,

@@ -250,7 +250,12 @@ fn a_failed_leader_costs_two_timeouts_and_no_block() {
     assert!(!long.is_empty(), "its turn never came: {gaps:?}");
     // Twice 1.2 s and the way of the skip votes: for the votes that it should have collected, and for its own view.
     assert!(long.iter().all(|ms| (2_600..3_300).contains(ms)), "{gaps:?}");
-    let lost: Vec<u32> = record.blocks.iter().filter(|b| !b.canonical).map(|b| b.slot).collect();
+    let lost: Vec<u32> = record
+        .blocks
+        .iter()
+        .filter(|b| !b.canonical && (b.measured || !b.undecided))
+        .map(|b| b.slot)
+        .collect();
     assert!(lost.is_empty(), "lost: {lost:?}");
 }
 

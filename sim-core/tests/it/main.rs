@@ -43,6 +43,7 @@ mod idle_settings;
 mod inclusion;
 mod inclusion_lists;
 mod leaders;
+mod path_questions;
 mod sidecars;
 mod intervals;
 mod interventions;

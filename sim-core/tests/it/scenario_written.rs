@@ -66,7 +66,7 @@ const CHAINS: [&str; 37] = [
     r#"chain: (slot: "1 s", relays: (share: 1), publication: (at: "1 s")), consensus: Voting(timeout: "4 s", streams: true)"#,
     r#"consensus: Voting(pipelined: true, rotation: true, optimistic: Always, backups: "2 s")"#,
     r#"execution: (pipeline: AfterVoting), consensus: Slots(payload: Later(builders: 2, reveal_at: "3 s", due_at: "5 s")),
-       chain: (validation: [(of: Nodes(share: 0.5), by: Proof)], sidecars: [(name: "list", holds: Data, size: "2 kB", after: "block", due: "5 s"),
+       chain: (validation: [(of: Nodes(share: 0.5), by: Proof)], sidecars: [(name: "list", holds: Data, from: Publisher, size: "2 kB", after: "block", due: "5 s"),
        (holds: Proof, size: "1 kB", from: Committee(3), needed: 2, after: "payload", delay: "1 s", topic: InclusionList, verify: "1 ms",
        awaited_by: Verification)])"#,
     r#"chain: (slot: "1 s"), workload: Empty, consensus: Voting(timeout: "4 s", pipelined: true, paced_votes: true)"#,

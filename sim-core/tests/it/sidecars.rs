@@ -19,7 +19,7 @@ const EPBS: [&str; 2] = [
 ];
 const PROTOCOLS: [&[&str]; 4] =
     [&[SLOTS], &EPBS, &["consensus=Voting()"], &["consensus=Nakamoto(confirmations: 2)"]];
-const COLD: [&str; 3] = ["execution.profile=trie-2026", "execution.cached=0", "execution.disk.latency=1 ms"];
+const COLD: [&str; 3] = ["execution.profile=trie-2026", "execution.cached=0", "execution.disk.latency=2 ms"];
 
 fn full(set: &[&[&str]]) -> RunRecord {
     run(&[&FULL, &set.concat()[..]].concat())
@@ -213,6 +213,9 @@ fn publication_relays_and_proofs_work_without_a_clock() {
         [700, 800, 200]
     );
     assert_near(validation_ms(&full(&[&[r#"chain.proofs=(provers: 1, needed: 1, delay: "1 s")"#]])), 1_107);
+    let further = r#"chains=[(name: "own", chain: (relays: (share: 1))), (name: "heir")]"#;
+    let chains = sim_core::Model::from(scenario(&[relays, further]).unwrap().base).chains;
+    assert_eq!(chains.iter().map(|chain| chain.beacon.is_some()).collect::<Vec<_>>(), [true, true, false]);
 }
 
 #[test]

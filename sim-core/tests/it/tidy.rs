@@ -792,3 +792,21 @@ fn the_root_documents_agree() {
         assert!(architecture.contains(&format!("`{module}`")), "ARCHITECTURE.md does not name `{module}`");
     }
 }
+
+#[test]
+fn no_library_has_unit_tests_that_never_run() {
+    let is_untested = |name: &&str| {
+        let manifest = read(&format!("{name}/Cargo.toml"));
+        let library = manifest.split("\n\n").find(|section| section.contains("[lib]"));
+        library.is_some_and(|section| section.contains("\ntest = false"))
+            && files(&format!("{name}/src"), "rs").iter().any(|path| read(path).contains("#[test]"))
+    };
+    tidy(
+        CRATES
+            .iter()
+            .map(|own| own.0)
+            .filter(is_untested)
+            .map(|name| format!("{name}: `test = false`"))
+            .collect(),
+    );
+}

@@ -275,16 +275,22 @@ impl<'a> Keys<'a> {
     }
 }
 
-/// The mechanisms that apply to a chain. Those of a preset yield to another protocol, and its relays to other builders.
-fn applicable(context: &Context<'_>, rules: &ChainRulesSpec, chain: &ChainModel) -> ChainRulesSpec {
+/// The mechanisms that apply to a chain. Inherited ones yield to another protocol, and their relays to other builders.
+fn applicable(
+    context: &Context<'_>,
+    rules: &ChainRulesSpec,
+    chain: &ChainModel,
+    around: &Surroundings<'_>,
+) -> ChainRulesSpec {
     let (mut rules, has_clock) = (rules.clone(), chain.consensus.slots().is_some());
     let yields = |key: &str, why: &str| {
         if_written(context, &format!("chain.{key}"), why);
         true
     };
-    // A further chain cannot tell its own keys from the first one's.
-    let is_inherited =
-        |key: &str| !has_written(context, &format!("chain.{key}")) || !context.prefix.is_empty();
+    let is_inherited = |key: &str| {
+        let path = format!("chain.{key}");
+        !has_written(context, &path) || around.scenario.find(&context.full(&path)).is_none()
+    };
     if is_inherited("relays") && ["bids", "batches"].iter().any(|key| !is_inherited(key)) {
         rules.relays.take_if(|_| yields("relays", "`chain.bids` or `chain.batches` say who builds"));
     }
@@ -295,6 +301,11 @@ fn applicable(context: &Context<'_>, rules: &ChainRulesSpec, chain: &ChainModel)
     ["epochs", "attestations", "blob_pool", "data_columns", "demand"]
         .into_iter()
         .for_each(|key| _ = yields(key, why));
+    let why = if chain.consensus.executes() {
+        "only `Slots` inherits it; write it for this chain"
+    } else {
+        "`Broadcast` has no blocks"
+    };
     let is_idle = |key: &str| (is_inherited(key) || !chain.consensus.executes()) && yields(key, why);
     let needs_deadline =
         |own: &PublicationSpec| own.margin.is_some() || own.measured.as_deref() == Some(MAINNET);
@@ -319,7 +330,7 @@ pub(super) fn resolve(
     chain: &mut ChainModel,
     around: &mut Surroundings<'_>,
 ) -> Result<(), ScenarioError> {
-    let (rules, mut slots) = (&applicable(context, rules, chain), chain.consensus.clock());
+    let (rules, mut slots) = (&applicable(context, rules, chain, around), chain.consensus.clock());
     if *rules == ChainRulesSpec::default() {
         return Ok(());
     }

@@ -22,6 +22,7 @@ use crate::scenario::plan::{
     GasCounted, LatencyTable, Pipeline, WorkloadPlan,
 };
 use crate::scenario::resolve::{Context, thousands};
+use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, GasAmount, Price, Size};
 use crate::scenario::warnings::{Subject, broadcasts, if_minor, if_unreached, if_written};
 use crate::scenario::written::group::{Group, choice, quantity, whole};
@@ -106,6 +107,8 @@ pub(in crate::scenario) struct Surroundings<'a> {
     /// The hardware classes of the chain's relays, builders and provers are added to them.
     pub nodes: &'a mut NodesModel,
     pub latency: &'a LatencyTable,
+    /// The whole scenario, in which a further chain has only its own keys.
+    pub scenario: &'a Node,
     /// `network.bandwidth`.
     pub bandwidth_ppm: u64,
     /// `run.blocks`.

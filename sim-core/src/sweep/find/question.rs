@@ -393,7 +393,7 @@ impl Question {
         }
         let own = self.number(self.number_path(), &self.changes(cell))?.or_else(|| self.usual());
         let Some(from) = own.filter(|own| *own > 0) else {
-            let problem = "the scenario does not set it: give a range to search";
+            let problem = "the scenario does not set it to a number: give a range to search";
             let error = ScenarioError::new(Place::whole(self.path.clone()), "", problem);
             return Err(error.help(format!(
                 "write '{0}=LOW..HIGH'; `lightcone explain {0}` gives the default",

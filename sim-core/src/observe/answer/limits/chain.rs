@@ -211,6 +211,30 @@ fn late_clients(run: &Run<'_>) -> String {
     if words.is_empty() { String::new() } else { format!("; late votes of {}", words.join(", ")) }
 }
 
+/// Payloads are missed on a chain that waits for more than them.
+pub(super) fn sidecars(run: &Run<'_>) -> Vec<Limit> {
+    let limit = |(index, chain): (usize, &crate::scenario::model::ChainModel)| {
+        let is_awaited = |own: &SidecarModel| {
+            let mut classes = chain.path.validation.iter().map(|class| class.1).chain([Default::default()]);
+            own.due.is_some() || classes.any(|by| own.rule.gate(by) != AwaitedBy::Nothing)
+        };
+        let (position, sidecar) = chain.sidecars().enumerate().find(|(_, own)| is_awaited(own))?;
+        let all = || {
+            run.record
+                .blocks
+                .iter()
+                .filter(|block| block.chain as usize == index && block.measured && block.canonical)
+        };
+        let missed = all().filter(|block| block.empty).count() as f64 / all().count().max(1) as f64;
+        (missed >= LATE).then(|| Limit {
+            key: key(index, if position < chain.path.sidecars.len() { "chain.sidecars" } else { "chain.proofs" }),
+            value: format!("{} needed", sidecar.rule.needed),
+            shows: format!("{} of the payloads were missed, because they or the sidecars that they need were late or never came", percent(missed)),
+        })
+    };
+    run.record.model().chains.iter().enumerate().filter_map(limit).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -239,28 +263,4 @@ mod tests {
         }
         assert_eq!(low_offers(1, &users, 0.6).key, "chains.0.workload.max_fee");
     }
-}
-
-/// Payloads are missed on a chain that waits for more than them.
-pub(super) fn sidecars(run: &Run<'_>) -> Vec<Limit> {
-    let limit = |(index, chain): (usize, &crate::scenario::model::ChainModel)| {
-        let is_awaited = |own: &SidecarModel| {
-            let mut classes = chain.path.validation.iter().map(|class| class.1).chain([Default::default()]);
-            own.due.is_some() || classes.any(|by| own.rule.gate(by) != AwaitedBy::Nothing)
-        };
-        let (position, sidecar) = chain.sidecars().enumerate().find(|(_, own)| is_awaited(own))?;
-        let all = || {
-            run.record
-                .blocks
-                .iter()
-                .filter(|block| block.chain as usize == index && block.measured && block.canonical)
-        };
-        let missed = all().filter(|block| block.empty).count() as f64 / all().count().max(1) as f64;
-        (missed >= LATE).then(|| Limit {
-            key: key(index, if position < chain.path.sidecars.len() { "chain.sidecars" } else { "chain.proofs" }),
-            value: format!("{} needed", sidecar.rule.needed),
-            shows: format!("{} of the payloads were missed, because they or the sidecars that they need were late or never came", percent(missed)),
-        })
-    };
-    run.record.model().chains.iter().enumerate().filter_map(limit).collect()
 }

@@ -97,8 +97,11 @@ impl Network {
         if self.random(4, 0).is_multiple_of(2) {
             return from % 2 != to % 2;
         }
-        let alone = self.random(5, self.now / (2 * DELAY)) as usize % self.replicas.len();
-        [from, to].contains(&alone) && self.random(6, self.count) % 4 < 3
+        // A leader must stay away for two timeouts to keep its certificate to itself.
+        let (period, lost_of_four) =
+            if self.random(8, 0).is_multiple_of(2) { (2 * DELAY, 3) } else { (3 * TIMEOUT, 4) };
+        let alone = self.random(5, self.now / period) as usize % self.replicas.len();
+        [from, to].contains(&alone) && self.random(6, self.count) % 4 < lost_of_four
     }
 
     fn schedule(&mut self, delay: u64, node: usize, event: Event) {
