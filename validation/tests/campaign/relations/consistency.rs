@@ -81,7 +81,10 @@ fn a_longer_run_leaves_earlier_blocks_unchanged(trial: &Trial<'_>) -> Checked {
         .unwrap_or(0)
         .saturating_sub(6 * trial.slot_ns());
     for block in measured(record) {
-        let other = longer.blocks.iter().find(|other| other.chain == 0 && other.slot == block.slot);
+        let other = longer
+            .blocks
+            .iter()
+            .find(|other| (other.chain, other.slot, other.proposer) == (0, block.slot, block.proposer));
         if block.slot < same_until && (1..same_until_ns).contains(&block.published_ns) {
             let content =
                 |b: &BlockRecord| (b.proposer, b.height, b.published_ns, b.size_bytes, b.base_fee_wei);
