@@ -66,7 +66,7 @@ golden! {
     concentrated_liquidity: ["rollups.0.demand.accounts=60"],
     early_access_lists: ["chain.gas_limit=10 Mgas"],
     enforced_lists: [],
-    leader_handover: ["nodes.count=24", "run.blocks=8"],
+    leader_handover: ["nodes.count=24", "run.blocks=8", "workload=Fill(Transfers)", "chain.gas_limit=2 Mgas"],
     payload_chunks: ["chain.gas_limit=10 Mgas"],
     stateless_attesters: ["chain.gas_limit=10 Mgas"],
     variable_deadline: ["chain.gas_limit=10 Mgas"],

@@ -218,8 +218,9 @@ fn nobody_disagrees_and_everybody_goes_on_whatever_the_network_does() {
 
 #[test]
 fn what_was_certified_is_never_lost_where_leaders_recover_it() {
+    // Such a loss is too rare for the small sample.
     let lose =
-        |recovers| seeds().filter(move |seed| Network::run(*seed, recovers).has_lost_a_certified_block());
+        |recovers| (0..3_000).filter(move |seed| Network::run(*seed, recovers).has_lost_a_certified_block());
     assert_eq!(lose(true).collect::<Vec<_>>(), [0; 0]);
     assert!(lose(false).next().is_some(), "without recovery some are lost, or this would show nothing");
 }
