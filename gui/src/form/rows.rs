@@ -195,11 +195,15 @@ impl Row {
     /// # Errors
     /// As [`value::ron`].
     pub fn ron(&self, typed: &str) -> Result<String, String> {
-        // The scenario checks an expression, because its value depends on the chain.
+        let inner = value::ron(self.typed_shape(), typed)?;
+        Ok(self.within.iter().rev().fold(inner, |inner, variant| format!("{variant}({inner})")))
+    }
+
+    /// What its field accepts. The scenario checks an expression, because its value depends on the chain.
+    fn typed_shape(&self) -> &'static Shape {
         let takes_expressions =
             matches!(self.shape, Shape::Quantity(_)) && self.help.contains("an expression over the block");
-        let inner = value::ron(if takes_expressions { &Shape::Text } else { self.shape }, typed)?;
-        Ok(self.within.iter().rev().fold(inner, |inner, variant| format!("{variant}({inner})")))
+        if takes_expressions { &Shape::Text } else { self.shape }
     }
 
     /// A new item, if it is a list.
@@ -227,7 +231,7 @@ mod tests {
             let is_typed = |row: &&Row| row.has_field() && !matches!(row.shape, Shape::Choice(_));
             for row in all(&rows).into_iter().filter(is_typed) {
                 let Some(node) = &row.value else { continue };
-                let typed = value::ron(row.shape, &row.shown()).expect(&row.path);
+                let typed = value::ron(row.typed_shape(), &row.shown()).expect(&row.path);
                 // A whole number and a text of it are the same argument of a contract.
                 let unquoted = |ron: &str| content(ron).replace('"', "");
                 assert_eq!(unquoted(&typed), unquoted(&node.to_ron()), "{}: {}", shipped.name, row.id());

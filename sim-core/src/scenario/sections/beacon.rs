@@ -432,7 +432,10 @@ fn publication(
             margin_ns: inside("margin", margin.0)?,
             per_mb_ns: keys.time("per_mb", spec.per_mb, 2_500_000_000, HOUR_NS)?,
         },
-        (.., MAINNET) if slots.committees == 0 => PublicationTime::At { ns: 0 },
+        (.., MAINNET) if slots.committees == 0 => {
+            if_written(context, "chain.publication.share", "no proposer waits; give `at` or a table");
+            PublicationTime::At { ns: 0 }
+        }
         (.., MAINNET) => {
             let moved = |ns: u64| scaled(ns, slots.attest_by_ns, MAINNET_DEADLINE_NS).min(slots.slot_ns - 1);
             let times = |quantity| keys.distribution("measured", MAINNET, quantity).map(|own| own.map(moved));
