@@ -289,6 +289,12 @@ pub const UNRESOLVED: &str = "unresolved";
 /// The resource that binds most blocks, unless those are the fast ones: then the one that takes the most time. A median does not
 /// follow the slow blocks, so it gets the resource of the block nearest to it.
 fn largest_part(metric: &Metric, base: &ArmSummary) -> Option<Resource> {
+    let is_measured = |part: &&Part| metric.name == format!("mean_{}_ms", part.name().replace(' ', "_"));
+    if let Some(part) =
+        Part::ALL.iter().find(is_measured).filter(|part| part.resource() != Resource::Protocol)
+    {
+        return Some(part.resource());
+    }
     let verdict = &base.verdict;
     if !base.executes && verdict.leader().is_some_and(|(leader, _)| leader == Resource::Execution) {
         // That time is the check before forwarding, which faster execution does not shorten. Over all nodes, another part may be larger.
@@ -490,7 +496,13 @@ impl Bottleneck {
         let is_of_outage = base.has_outages()
             && !is_overloaded
             && (is_halted || metric.read(base).missing() == Some(metrics::Missing::Failed));
-        // Nor for a censor.
+        // Only the delays of canonical blocks are split into parts. They say little if many stale blocks never spread.
+        let is_of_stale_blocks = is_of_arrival
+            && !base.has_outages()
+            && base.verdict.unresolved == 0
+            && busy("stale_share") > Some(0.25)
+            && 4 * base.to_verified.missing > base.to_verified.samples;
+        // No resource makes up for a censor either.
         let filter = metric.definition().and_then(|own| own.filter.as_deref());
         let is_of_censors = filter.is_some_and(|own| own.replace(' ', "").contains("=='censored'"));
         let value = metric.read(base).number();
@@ -505,6 +517,7 @@ impl Bottleneck {
         let resource = match (lever, saturated) {
             _ if is_of_outage || is_of_censors => "interventions".to_owned(),
             _ if is_at_best => NONE.to_owned(),
+            _ if is_of_stale_blocks => UNRESOLVED.to_owned(),
             _ if is_paced => "chain.slot".to_owned(),
             (Some(Lever::Execution), _) if is_of_delay && !base.executes => "network.forward".to_owned(),
             (Some(lever), _) => lever.name(),

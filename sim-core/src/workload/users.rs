@@ -151,6 +151,8 @@ pub struct Users {
 pub(crate) struct Turn {
     /// The last slot whose proposer it can no longer reach in time.
     pub slot: u32,
+    /// So many further proposers may be out of reach too. They get its bundles, but do not count as the leaders ahead.
+    pub doubtful: u32,
     /// Whether the last slot has begun, so that its users stop.
     pub is_last: bool,
 }
@@ -325,25 +327,25 @@ impl Users {
         at: Standpoint,
     ) {
         let rpc = self.rpc_of_node[&node];
-        let Turn { slot, is_last } =
+        let Turn { slot, doubtful, is_last } =
             self.turn.take().unwrap_or(self.turn_of((now.time.0 / self.slot_ns) as u32));
         // A backlog ends with the run. Other transactions are sent on until a block has them, at the price that users last saw.
         let has_backlog = self.states.get(&at.head).is_some_and(Left::has_backlog);
         let last_slot = self.last_slot;
         let until = |last: u32| if has_backlog { last.min(last_slot) } else { last };
         let (ahead_slot, closing_fee_wei) = match self.plan.delivery {
-            Delivery::Leaders { ahead } => (until(slot + ahead), self.rpcs[rpc].closing_fee_wei),
+            Delivery::Leaders { ahead } => (until(slot + doubtful + ahead), self.rpcs[rpc].closing_fee_wei),
             Delivery::Gossip => (slot, None),
         };
         let at = Standpoint { base_fee_wei: at.base_fee_wei.max(closing_fee_wei.unwrap_or(0)), ..at };
         if let Delivery::Leaders { ahead } = self.plan.delivery
-            && self.rpcs[rpc].last_leftovers < slot
+            && self.rpcs[rpc].last_leftovers < slot + doubtful
         {
             // The chain may have moved on by several slots since the last bundle.
-            let known_slot = std::mem::replace(&mut self.rpcs[rpc].last_leftovers, slot) + ahead;
+            let known_slot = std::mem::replace(&mut self.rpcs[rpc].last_leftovers, slot + doubtful) + ahead;
             // The leaders after the node's head take the best transactions first, and the last one still has to fill its block.
             let head_slot = self.states.get(&at.head).map_or(slot, |left| left.slot);
-            let blocks = ahead + slot.saturating_sub(head_slot).min(LAG_MAX_SLOTS);
+            let blocks = ahead + (slot + doubtful).saturating_sub(head_slot).min(LAG_MAX_SLOTS);
             let leftovers = self.leftovers(rpc, at, blocks.max(2).into());
             let bytes = BUNDLE_BYTES + wire::message_len(leftovers.iter().map(|ix| self.log.get(*ix)));
             self.send_letter(
@@ -376,7 +378,7 @@ impl Users {
                 }
                 Delivery::Leaders { ahead } => {
                     // The estimate of the slot can go back, and leftovers go only to the leaders beyond its furthest reach.
-                    let ahead_slot = until(slot.max(self.rpcs[rpc].last_leftovers) + ahead);
+                    let ahead_slot = until(self.rpcs[rpc].last_leftovers + ahead);
                     let new: Vec<TxIx> = (first..self.log.len())
                         .map(|i| TxIx(i as u32))
                         .filter(|ix| !self.is_too_large(*ix))
@@ -532,7 +534,7 @@ impl Users {
     }
 
     fn turn_of(&self, slot: u32) -> Turn {
-        Turn { slot, is_last: slot >= self.last_slot }
+        Turn { slot, doubtful: 0, is_last: slot >= self.last_slot }
     }
 
     /// Most gas in the blocks to come, for what is worth sending to their proposers.

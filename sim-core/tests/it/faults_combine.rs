@@ -150,6 +150,8 @@ fn execution_is_not_the_bottleneck_where_nothing_is_executed() {
     let text = r#"(version: 1, run: (blocks: 6, warm_up: 0), nodes: (count: 200), workload: Empty,
         network: (forward: AfterHeaderCheck(check: "500 ms")), consensus: Broadcast(payload: "1 kB", interval: "20 s"))"#;
     assert_eq!(estimated(text, &[], "arrived_p95_ms"), "network.forward");
+    // A metric that is one part of the delay depends on that part's resource, however small it is.
+    assert_eq!(estimated(text, &[], "mean_propagation_ms"), "latency");
 }
 
 #[test]

@@ -233,3 +233,20 @@ fn a_deadline_that_no_sidecar_can_meet_is_named_and_no_payload_counts() {
             .any(|found| found.limit.key == "chain.sidecars")
     );
 }
+
+#[test]
+fn keys_of_a_sidecar_that_change_nothing_are_named() {
+    for (key, idle, active) in [
+        ("needed", "from: Committee(3), needed: 2", "chain.sidecars.0.awaited_by=Execution"),
+        ("topic", "topic: AccessList", "network.protocols=(AccessList: Announce())"),
+        ("from", "from: Proposer", "chain.relays=(share: 1, builders: 1)"),
+        ("after", r#"after: "execution""#, "chain.sidecars.0.from=Committee(1)"),
+    ] {
+        let sidecar = format!(r#"chain.sidecars=[(size: "1 kB", {idle})]"#);
+        let is_named = |more: &[&str]| {
+            let warnings = scenario(&[&FULL[..], &[&sidecar], more].concat()).unwrap().warnings;
+            warnings.iter().any(|own| own.path == format!("chain.sidecars.0.{key}"))
+        };
+        assert!(is_named(&[]) && !is_named(&[active]), "{key}");
+    }
+}

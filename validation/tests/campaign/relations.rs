@@ -174,6 +174,13 @@ impl<'a> Trial<'a> {
         !self.has_outage() && !self.has_faulty_nodes() && self.has_slack() && !is_second_late
     }
 
+    /// A gas limit that follows a disk of 4 Mbit/s is 900 kgas, in which arbitrageurs leave no room for all users' swaps.
+    fn has_congested_rollups(&self) -> bool {
+        let follows_disk = self.case.has("merged flashblocks") && self.case.has("trie and disk");
+        self.case.has("congested")
+            || follows_disk && self.summary.metrics.metrics["rollup_full_blocks_share"] > Some(0.75)
+    }
+
     /// Whether the run warns that nodes have finalised conflicting blocks.
     fn has_split(&self) -> bool {
         self.summary.typed_warnings().iter().any(|own| own.kind == RunWarningKind::Inconsistent)

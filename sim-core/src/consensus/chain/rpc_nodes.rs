@@ -14,6 +14,9 @@ use crate::workload::users::{BACKLOG_BLOCKS, Turn};
 /// The number of recent block intervals from which a node estimates the next ones.
 const RECENT_INTERVALS: usize = 4;
 
+/// An RPC node sends to at most so many leaders that may be out of reach, however short the slots are.
+const DOUBTFUL_MAX: u32 = 16;
+
 /// A batcher takes a block to be overdue this long after the expected start of its slot (our assumption).
 const OVERDUE_NS: u64 = 500_000_000;
 
@@ -30,11 +33,33 @@ impl Outlook<'_> {
         let (protocol, latest) = (self.0.protocol.as_ref()?, self.0.ledger.id(head).slot);
         let view = protocol.slot(node)?;
         if matches!(protocol, Protocol::Nakamoto(_)) {
-            return Some(Turn { slot: view, is_last: view >= self.0.last_slot });
+            return Some(Turn { slot: view, doubtful: 0, is_last: view >= self.0.last_slot });
         }
         let slot =
             if view > latest + 1 { view - 1 } else { self.last_out_of_reach(fabric, now_ns, node, head) };
-        Some(Turn { slot, is_last: latest >= self.0.last_slot || view > self.0.last_slot })
+        let doubtful = (latest + self.doubtful(fabric, now_ns, node, head)).saturating_sub(slot);
+        Some(Turn { slot, doubtful, is_last: latest >= self.0.last_slot || view > self.0.last_slot })
+    }
+
+    /// Whether blocks are published at times that no pace predicts.
+    fn is_irregular(&self) -> bool {
+        self.0.publication.plan.is_some() || !self.0.publication.builders.machines()[1].is_empty()
+    }
+
+    /// How many blocks after `head` may have been built when a message from `node` reaches their leaders, if the pace is irregular.
+    fn doubtful(&self, fabric: &Fabric, now_ns: u64, node: NodeId, head: BlockIx) -> u32 {
+        if !self.is_irregular() {
+            return 0;
+        }
+        let (latest, slot_ns) = (self.0.ledger.id(head).slot, self.0.plan.slot_ns);
+        let way_ns = |step: u32| fabric.base_latency_ns(node, self.0.schedule.proposer(latest + step));
+        let (mut count, mut start_ns) = (0, self.chosen_ns(head) + slot_ns);
+        while count < DOUBTFUL_MAX && start_ns < now_ns + way_ns(count + 1) {
+            count += 1;
+            // A leader needs the parent, which the node would have if it had been published earlier.
+            start_ns = (start_ns + slot_ns).max(now_ns.saturating_sub(way_ns(count)));
+        }
+        count
     }
 
     /// Until when the leader of a block took transactions, ns.
@@ -124,12 +149,8 @@ impl Outlook<'_> {
         let (count, interval_ns) = self
             .recent_intervals_ns(head)
             .fold((0, self.0.plan.slot_ns), |(count, most), ns| (count + 1, ns.max(most)));
-        // Skipping a leader that could be reached costs a whole interval, so one sample is too few. No pace predicts a late publication.
-        if count < 2
-            || self.0.publication.plan.is_some()
-            || !self.0.publication.builders.machines()[1].is_empty()
-            || now_ns > ledger.accepted_ns(head, node) + 2 * interval_ns
-        {
+        // Skipping a leader that could be reached costs a whole interval, so one sample is too few.
+        if count < 2 || self.is_irregular() || now_ns > ledger.accepted_ns(head, node) + 2 * interval_ns {
             return latest;
         }
         let is_too_late = |slot: &u32| {

@@ -240,6 +240,10 @@ impl Sidecars {
         let complete = &mut open.instances[position].complete[cx.node.index()];
         let is_new = complete.is_none();
         complete.get_or_insert(cx.now.time);
+        // The wait shows in the tables even if the block is verified no later.
+        if open.instances[position].rule.awaited_by == AwaitedBy::Execution {
+            cx.fabric.witness(cx.node, cx.now.time.0);
+        }
         Self::trigger(cx, ix, Trigger::Sidecar(position));
         is_new
     }

@@ -107,7 +107,7 @@ fn appeals(run: &RunRecord) -> Option<String> {
     let (model, solved) = (run.model(), run.plan.economy()?.equilibrium?);
     let how = match solved.fits_appeal {
         true if model.inherits_appeal() => "are fitted to the shares of the base",
-        true => "are fitted, so the shares of the actions are inputs",
+        true => "are fitted, so the shares of the actions are inputs. The fitted appeals are",
         false => model.has_appeal().then_some("are inputs")?,
     };
     let each: Vec<_> = VenueView::all(run)

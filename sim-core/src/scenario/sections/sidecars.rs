@@ -7,6 +7,7 @@ use crate::consensus::path::{
     AwaitedBy, SidecarContents, SidecarModel, SidecarRule, SidecarSender, SidecarTopic, Trigger, Validation,
 };
 use crate::execution::profile::follows_trie;
+use crate::scenario::WarningKind;
 use crate::scenario::consensus::{ConsensusSpec, PayloadSpec, SlotsSpec};
 use crate::scenario::error::ScenarioError;
 use crate::scenario::estimate::contents::{facts, largest_block};
@@ -243,6 +244,11 @@ pub(in crate::scenario) fn resolve(
     Ok(path)
 }
 
+/// Whether a publisher has the state after a block as soon as it publishes it.
+fn publishes_executed(chain: &ChainModel) -> bool {
+    chain.building.bids.is_none() && !matches!(chain.execution.pipeline, Pipeline::Deferred { .. })
+}
+
 /// Refuses a sidecar that waits for itself, and a second access list.
 fn check(
     context: &Context<'_>,
@@ -265,14 +271,11 @@ fn check(
     let needs = |step: Trigger| {
         std::iter::successors(Some(rule.after), before).take(all.len()).any(|own| own == step)
     };
-    // A publisher has the state, and has usually executed the block before.
-    let has_executed =
-        chain.building.bids.is_none() && !matches!(chain.execution.pipeline, Pipeline::Deferred { .. });
     let is_from_publisher = |own: &SidecarModel| {
         own.rule.after != Trigger::Execution || own.rule.from == SidecarSender::Publisher
     };
     let is_needed = rule.gate(Validation::Witness) == AwaitedBy::Execution
-        && !(has_executed && all.iter().all(is_from_publisher));
+        && !(publishes_executed(chain) && all.iter().all(is_from_publisher));
     let is_awaited = rule.holds != SidecarContents::Data || rule.awaited_by != AwaitedBy::Nothing;
     if is_awaited && rule.needed > 1 && !context.written(&format!("{KEY}.{position}.needed")) {
         context.warn(
@@ -294,6 +297,61 @@ fn check(
         refuse("after", "this sidecar waits for itself: it is sent after the execution that needs it")
     } else {
         Ok(())
+    }
+}
+
+/// Names what the sidecars of a chain say in vain, once it has its classes of validation.
+pub(super) fn warn_of_idle_keys(context: &Context<'_>, plan: &Model, chain: &ChainModel) {
+    let path = &chain.path;
+    for (position, SidecarModel { rule, due, .. }) in path.sidecars.iter().enumerate() {
+        let key = |name: &str| format!("{KEY}.{position}.{name}");
+        let mut classes = path.validation.iter().map(|own| own.1).chain([Validation::Execution]);
+        let is_awaited = due.is_some()
+            || classes.any(|by| rule.gate(by) != AwaitedBy::Nothing)
+            || path.sidecars.iter().any(|own| own.rule.after == Trigger::Sidecar(position));
+        let note = |name: &str, text: &str| context.warn(&key(name), WarningKind::Note.message(text));
+        let class = match rule.holds {
+            SidecarContents::Witness => Some(Validation::Witness),
+            SidecarContents::Proof => Some(Validation::Proof),
+            _ => None,
+        };
+        match class.filter(|by| !path.has_class(*by)) {
+            Some(by) if is_awaited => {
+                note("holds", &format!("no node validates by `{by:?}`, so this saves no work"))
+            }
+            Some(by) => context.warn(
+                &key("holds"),
+                format!(
+                    "no node validates by `{by:?}`, so this only takes bandwidth; see `chain.validation`"
+                ),
+            ),
+            None => {}
+        }
+        let is_proposer_publisher = !chain.has_builders()
+            || chain.building.bids.is_some() && chain.consensus.clock().payload.is_none();
+        if rule.from == SidecarSender::Proposer && is_proposer_publisher {
+            note("from", "on this chain, the proposer is also the publisher");
+        }
+        if rule.after == Trigger::Execution
+            && rule.from == SidecarSender::Publisher
+            && publishes_executed(chain)
+        {
+            note("after", "a block is executed while it is built, so its publisher does not wait for that");
+        }
+        if !is_awaited && rule.needed < rule.from.count() {
+            if_written(context, &key("needed"), "nothing waits for this sidecar; see `awaited_by`");
+        }
+        let (usual, protocol) = (SidecarRule::of(rule.holds).topic, |topic: SidecarTopic| {
+            plan.network.gossip_of(topic.on_the_wire())
+        });
+        if rule.topic != usual && protocol(rule.topic) == protocol(usual) {
+            context.warn(
+                &key("topic"),
+                format!(
+                    "this topic has the same protocol as the default, `{usual:?}`; see `network.protocols`"
+                ),
+            );
+        }
     }
 }
 

@@ -1,7 +1,8 @@
 //! `chain.validation`: the keys, and how they are resolved, checked and written back.
 
 use super::interventions::{ScopeSpec, selector, written_scope};
-use crate::consensus::path::{AwaitedBy, SidecarContents, Validation};
+use super::sidecars::warn_of_idle_keys;
+use crate::consensus::path::{SidecarContents, Validation};
 use crate::scenario::error::ScenarioError;
 use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::{GossipPlan, Role, Scope, Selector, ShareOf};
@@ -51,23 +52,7 @@ pub(in crate::scenario) fn resolve(
     };
     plan.chains[index].path.validation = classes;
     let chain = &plan.chains[index];
-    for (holds, by) in
-        [(SidecarContents::Witness, Validation::Witness), (SidecarContents::Proof, Validation::Proof)]
-    {
-        let is_idle = |at: &usize| {
-            let own = &chain.path.sidecars[*at];
-            own.rule.holds == holds
-                && own.rule.awaited_by == AwaitedBy::Nothing
-                && own.due.is_none()
-                && !chain.path.has_class(by)
-        };
-        for at in (0..chain.path.sidecars.len()).filter(is_idle) {
-            context.warn(
-                &format!("chain.sidecars.{at}.holds"),
-                format!("no node validates by `{by:?}`, so this only takes bandwidth; see `{KEY}`"),
-            );
-        }
-    }
+    warn_of_idle_keys(context, plan, chain);
     if specs.is_empty() { Ok(()) } else { check(context, plan, chain) }
 }
 

@@ -122,7 +122,12 @@ fn walk(schema: &Json, key: &Key, text: &Node, found: &mut Vec<Key>) {
         add(Type::Name(r#"{ "@": 1 }"#));
     } else if schema["items"]["type"] == "string" {
         add(Type::Name(r#"["@"]"#));
-    } else if let Some(Value::List(items)) = key.value.as_ref().map(|own| &own.value) {
+    } else if let Some(whole @ Node { value: Value::List(items), .. }) = &key.value {
+        // A further chain can replace a list that it inherits only as a whole.
+        let mut key = key.clone();
+        if !key.is_set && key.path.starts_with("chains.") && key.path.contains(".chain.") {
+            key.setup.push(key.set_to(&whole.to_ron()));
+        }
         for (index, item) in items.iter().enumerate() {
             walk(&schema["items"], &key.below(&index.to_string(), Some(item), text), text, found);
         }

@@ -43,6 +43,8 @@ const LARGE_BATCHES: &[&str] = &[
 /// Each stress is for the keys that begin with a text, or contain it if that begins with a dot. It is written for the first chain
 /// and the first fleet. `~` stands for the group of the key. A number in angle brackets is for slots of 2 s, and grows with longer ones.
 const STRESSES: &[(&str, &[&str])] = &[
+    // Nodes wait for a sidecar that comes after its block.
+    ("chain.sidecars.", &["interventions=[]", r#"~delay="300 ms""#, "~awaited_by=Verification"]),
     // Blocks have enough keys for their state root to take time.
     (
         "execution.root_batch",

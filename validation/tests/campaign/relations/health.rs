@@ -162,7 +162,7 @@ fn loses_nothing(trial: &Trial<'_>) -> Checked {
         "{served:?} of the rollups' users are served"
     );
     ensure!(
-        served == Some(1.0) || !case.has("sequenced rollups") || case.has("congested"),
+        served == Some(1.0) || !case.has("sequenced rollups") || trial.has_congested_rollups(),
         "{served:?} of the rollups' users are served"
     );
     // If most blocks miss the deadline, no time of publication is early enough.

@@ -70,7 +70,7 @@ fn a_healthy_chain_finalises_every_transaction(trial: &Trial<'_>) -> Checked {
 }
 
 fn healthy_rollups_execute_every_transaction(trial: &Trial<'_>) -> Checked {
-    if trial.model.rollups.is_empty() || !trial.is_healthy() || trial.case.has("congested") {
+    if trial.model.rollups.is_empty() || !trial.is_healthy() || trial.has_congested_rollups() {
         return Ok(false);
     }
     let is_pending = |fate: Fate| matches!(fate, Fate::Travelling | Fate::Queued);
