@@ -45,6 +45,8 @@ const LARGE_BATCHES: &[&str] = &[
 const STRESSES: &[(&str, &[&str])] = &[
     // Nodes wait for a sidecar that comes after its block.
     ("chain.sidecars.", &["interventions=[]", r#"~delay="300 ms""#, "~awaited_by=Verification"]),
+    // Most nodes are neither builders nor relays.
+    ("chain.validation.", &["interventions=[]", "nodes.from=None", "nodes.count=24", "run.blocks=4"]),
     // Blocks have enough keys for their state root to take time.
     (
         "execution.root_batch",
