@@ -180,3 +180,10 @@ fn posting_is_the_bottleneck_of_a_rollup_that_cannot_pay_for_blobs() {
     let limits = sim_core::observe::analyse(&[run_text(text, &[])]).found.limits;
     assert!(limits.iter().any(|found| found.limit.key == "rollups.0.batch.max_blob_fee"));
 }
+
+#[test]
+fn batches_without_users_leave_a_further_chain_its_relays() {
+    let text = r#"(version: 1, base: "mainnet", run: (blocks: 2, warm_up: 0), nodes: (count: 24), workload: Empty,
+        chain: (epochs: None), chains: [(name: "second")])"#;
+    assert_eq!(run_text(text, &["chains.0.chain.batches=Certified"]).digest, run_text(text, &[]).digest);
+}

@@ -291,7 +291,8 @@ fn applicable(
         let path = format!("chain.{key}");
         !has_written(context, &path) || around.scenario.find(&context.full(&path)).is_none()
     };
-    if is_inherited("relays") && ["bids", "batches"].iter().any(|key| !is_inherited(key)) {
+    let has_batches = !is_inherited("batches") && chain.workload.has_users();
+    if is_inherited("relays") && (has_batches || !is_inherited("bids")) {
         rules.relays.take_if(|_| yields("relays", "`chain.bids` or `chain.batches` say who builds"));
     }
     if has_clock {
@@ -310,7 +311,7 @@ fn applicable(
     let needs_deadline =
         |own: &PublicationSpec| own.margin.is_some() || own.measured.as_deref() == Some(MAINNET);
     let no_deadline = "`margin` and mainnet's times need the deadline of `Slots`; give `at` or a table";
-    let orders_batches = matches!(chain.workload, WorkloadPlan::Opaque(_)) || !is_inherited("batches");
+    let orders_batches = matches!(chain.workload, WorkloadPlan::Opaque(_)) || has_batches;
     ChainRulesSpec {
         publication: rules.publication.filter(|own| {
             !(is_idle("publication") || needs_deadline(own) && yields("publication", no_deadline))

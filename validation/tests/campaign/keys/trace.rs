@@ -19,6 +19,8 @@ const READ_THE_PLAN: &[&str] = &[
     // The lower bound is that of the plan's machines, and the turns are those of its schedule.
     "times_physics",
     "turns_measured",
+    // The solver calculates the expected shares from the plan.
+    "equilibrium_departure",
     // It counts from the intervention's time.
     "finality_recovery_ms",
     // They multiply or divide by a price or a capacity.
