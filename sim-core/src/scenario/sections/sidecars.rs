@@ -300,7 +300,7 @@ fn check(
     }
 }
 
-/// Names what the sidecars of a chain say in vain, once it has its classes of validation.
+/// Warns of sidecar keys that have no effect. The chain must already have its classes of validation.
 pub(super) fn warn_of_idle_keys(context: &Context<'_>, plan: &Model, chain: &ChainModel) {
     let path = &chain.path;
     for (position, SidecarModel { rule, due, .. }) in path.sidecars.iter().enumerate() {
