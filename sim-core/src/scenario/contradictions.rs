@@ -10,6 +10,7 @@ use super::plan::{
     PoolsPlan, SequencingPlan, TradePlan, TxKind, UsersPlan, WorkloadPlan,
 };
 use super::resolve::{Context, thousands};
+use super::sections::rollups::shortest_interval_ns;
 use super::sections::workload::KINDS;
 use super::units::{Duration, GasAmount, Price, Size, TxRate};
 use super::warnings::WarningKind;
@@ -56,7 +57,7 @@ pub(super) fn look_over(context: &Context<'_>, plan: &Model) {
     }
     for (index, fleet) in plan.rollups.iter().enumerate() {
         let one = One { context, fleet, section: format!("rollups.{index}"), span_ns: span_ns(plan) };
-        one.blocks();
+        one.blocks(shortest_interval_ns(&plan.nodes, fleet));
         one.fees();
         one.market();
         one.bridges(|number| format!("travellers.{number}.policy"));
@@ -361,8 +362,8 @@ impl One<'_> {
         self.context.warn(&if is_common { format!("economy.{field}") } else { self.path(field) }, message);
     }
 
-    /// What never gets into a block.
-    fn blocks(&self) {
+    /// What never gets into a block, if one begins every `interval_ns`.
+    fn blocks(&self, interval_ns: u64) {
         let FleetModel { rules, demand, .. } = self.fleet;
         let section = self.path("demand");
         room(self.context, demand, (&section, &self.path("gas_limit")), (rules.gas_limit, self.fleet.fork));
@@ -384,13 +385,13 @@ impl One<'_> {
             );
             self.warn("order", message);
         }
-        if rules.timeout_ns > 0 && !rules.on_demand && rules.timeout_ns < rules.soft_ns {
+        if rules.timeout_ns > 0 && !rules.on_demand && rules.timeout_ns < interval_ns {
             let message = format!(
                 "transactions are dropped after {timeout}, but blocks begin every {}: of {} only {} are executed; \
                  raise it, or shorten the block time",
-                Duration(rules.soft_ns),
+                Duration(interval_ns),
                 100,
-                rules.timeout_ns * 100 / rules.soft_ns,
+                rules.timeout_ns * 100 / interval_ns,
             );
             self.warn("timeout", message);
         }

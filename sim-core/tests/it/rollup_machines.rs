@@ -156,6 +156,31 @@ fn the_confirmation_interval_follows_the_fixed_cost() {
 }
 
 #[test]
+fn check_gives_the_merged_interval_and_compares_the_timeout_with_it() {
+    let warnings = |more: &str| {
+        let fleet =
+            format!(r#"sustain: 0.5, flashblock: "10 ms", execution: (profile: "reth-2026"), {more}"#);
+        let all = parse(&fleet, &[]).expect("a scenario").warnings;
+        all.iter().map(ToString::to_string).collect::<String>()
+    };
+    // Four times the fixed cost of 10 ms, on the slower role and for each rollup of a machine.
+    for (machines, interval) in [
+        ("followers: 0", "40 ms"),
+        ("sequencer: (speed: 10), follower: (speed: 0.5)", "100 ms"),
+        ("followers: 0, count: 5, sequencers: 1", "200 ms"),
+    ] {
+        let all = warnings(machines);
+        assert!(
+            all.contains(&format!("merges flashblocks of 10 ms to at least {interval}")),
+            "{machines}: {all}"
+        );
+    }
+    assert!(!warnings("followers: 0, sequencer: (speed: 10)").contains("merges"));
+    let all = warnings(r#"followers: 0, timeout: "20 ms""#);
+    assert!(all.contains("blocks begin every 40 ms: of 100 only 50"), "{all}");
+}
+
+#[test]
 fn full_merged_flashblocks_give_half_of_the_allowed_time_to_transactions() {
     let (record, summary) = with_fixed_cost(0.1, r#"flashblock: "10 ms""#, 500);
     assert!(record.rollups.fleets[0].full_blocks > 50);

@@ -65,8 +65,15 @@ impl Work {
     }
 }
 
+/// The interval in which a fixed cost takes half of the allowed time, within what the sequencer can merge, ns.
+pub(crate) fn least_ns(rules: &RulesPlan, fixed_ns: u64, share_ppm: u64) -> u64 {
+    let is_shared = matches!(rules.sequencing, SequencingPlan::Shared { .. });
+    let longest_ns = if is_shared { rules.soft_ns } else { rules.block_ns };
+    (fixed_ns.saturating_mul(2_000_000) / share_ppm.max(1)).min(longest_ns).max(rules.soft_ns)
+}
+
 /// The shortest run of flashblocks that divides a block and lasts at least so long, ns.
-pub(super) fn merged_ns(rules: &RulesPlan, least_ns: u64) -> u64 {
+pub(crate) fn merged_ns(rules: &RulesPlan, least_ns: u64) -> u64 {
     let parts = (rules.block_ns / rules.soft_ns).max(1);
     (least_ns.div_ceil(rules.soft_ns)..parts).find(|run| parts.is_multiple_of(*run)).unwrap_or(parts)
         * rules.soft_ns
@@ -84,13 +91,7 @@ impl Pace {
         let (work, backlog) = (Work::of(cx, rollup, block), cx.core.pricing.backlog());
         let fixed_ns = work.cpus.iter().map(|(stages, rollups)| stages.fixed_ns * rollups).max().unwrap_or(0);
         let rules = &cx.config().plan.rules;
-        let longest_ns = if matches!(rules.sequencing, SequencingPlan::Shared { .. }) {
-            rules.soft_ns
-        } else {
-            rules.block_ns
-        };
-        let least_ns =
-            (fixed_ns.saturating_mul(2_000_000) / share_ppm.max(1)).min(longest_ns).max(rules.soft_ns);
+        let least_ns = least_ns(rules, fixed_ns, share_ppm);
         // The time that rounding the interval saves stays unused. Otherwise a faster machine could have less capacity.
         let (interval_ns, allowed_ns) =
             (merged_ns(rules, least_ns), least_ns as f64 * share_ppm as f64 / 1e6);

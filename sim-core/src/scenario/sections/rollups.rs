@@ -8,6 +8,7 @@ mod posting;
 mod warnings;
 
 pub(in crate::scenario) use description::described;
+pub(in crate::scenario) use machines::shortest_interval_ns;
 pub(crate) use machines::written_execution;
 pub use machines::{FleetExecutionSpec, MachinesSpec};
 pub use options::{ChoiceSpec, CostsSpec};

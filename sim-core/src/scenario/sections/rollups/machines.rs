@@ -1,8 +1,11 @@
 //! The keys `sequencer`, `follower` and `execution` of a fleet: what its machines are, and how they execute.
 
 use super::Section;
+use crate::execution::block_time::Machine;
 use crate::execution::params::{CACHED_PPM, CLIENT_CACHED_PPM};
-use crate::execution::profile::is_client;
+use crate::execution::profile::{CLIENT_BLOCK, is_client};
+use crate::execution::virtual_cores::stretch;
+use crate::rollup::venue::sustain;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::limits;
 use crate::scenario::model::{ChainModel, FleetModel, NodesModel};
@@ -173,6 +176,25 @@ impl Section<'_> {
         }
         Ok(plan)
     }
+}
+
+/// The shortest interval between confirmations that `sustain` allows, ns. A role without a class is taken to draw the fastest one.
+pub(in crate::scenario) fn shortest_interval_ns(nodes: &NodesModel, fleet: &FleetModel) -> u64 {
+    let FleetModel { rules, options, execution, .. } = fleet;
+    let Some(share_ppm) = options.sustain_ppm else { return rules.soft_ns };
+    let block_ps = execution.profile.unit_ps.get(CLIENT_BLOCK).copied().unwrap_or(0);
+    let fixed_ns = |role: &MachinesPlan, rollups: u64, machines: u32| {
+        let speed_ppm = |class| Machine::of(execution, class).speed_ppm;
+        let fastest_ppm =
+            role.hardware.as_ref().map(speed_ppm).or(nodes.drawn_classes().map(speed_ppm).max());
+        let each_ns = stretch(block_ps, fastest_ppm.unwrap_or(1_000_000)) / 1_000;
+        each_ns.saturating_mul(rollups.div_ceil(machines.max(1).into()))
+    };
+    let count = u64::from(fleet.count);
+    let of_sequencers = fixed_ns(&options.sequencer, count, fleet.sequencers);
+    let of_followers =
+        fixed_ns(&options.follower, count * u64::from(fleet.followers), fleet.follower_machines());
+    sustain::merged_ns(rules, sustain::least_ns(rules, of_sequencers.max(of_followers), share_ppm))
 }
 
 /// Warns if there are more regions in a list than machines to put there.

@@ -10,7 +10,7 @@ use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::sections::execution::Executor;
 use crate::scenario::sections::workload;
 use crate::scenario::units::Duration;
-use crate::scenario::warnings::{if_minor, if_written};
+use crate::scenario::warnings::{WarningKind, if_minor, if_written};
 
 /// Warns about the keys of a fleet that its other keys leave without effect.
 fn idle_keys(context: &Context<'_>, index: usize, fleet: &FleetModel) {
@@ -94,6 +94,15 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
             ("follower", &fleet.options.follower, fleet.follower_machines()),
         ] {
             machines::unused_regions(context, &format!("rollups.{index}.{role}"), own, count);
+        }
+        let interval_ns = machines::shortest_interval_ns(&plan.nodes, fleet);
+        if interval_ns > fleet.rules.soft_ns {
+            let message = format!(
+                "`sustain` merges flashblocks of {} to at least {}, because each costs these machines a fixed time",
+                Duration(fleet.rules.soft_ns),
+                Duration(interval_ns)
+            );
+            context.warn(&format!("rollups.{index}.flashblock"), WarningKind::Note.message(&message));
         }
         if batcher.max_delay_ns >= span_ns
             && !fleet.is_based()
