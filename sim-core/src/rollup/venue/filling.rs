@@ -11,7 +11,7 @@ use super::core::{Core, Parent};
 use super::metering::{self, Meter, Metering};
 use super::paid::Paid;
 use super::queue::{Budget, NoRoom, Selection, Terms, Waiting};
-use super::sizes::FAST_QUALITY;
+use super::sizes::{FAST_QUALITY, Packed};
 use crate::chain::fee_market::{BlockUse, resources};
 use crate::chain::transaction::Transaction;
 use crate::execution::builder::{ExecutedBlock, Rules};
@@ -141,7 +141,7 @@ impl Core {
             compress::encode(&body, self.config.seed, signature, &mut raw);
         }
         let quality = self.config.plan.batcher.brotli_quality.min(FAST_QUALITY);
-        compress::compress(&raw, quality).len() as f64 / f64::from(SAMPLES)
+        Packed::shared(&raw, quality).bytes as f64 / f64::from(SAMPLES)
     }
 
     /// An empty block of a rollup, with a beneficiary and a base fee.

@@ -10,6 +10,8 @@
 use super::compress::compress;
 use crate::kernel::sorted::SortedMap;
 use crate::rollup::model::FleetModel;
+use sha2::{Digest, Sha256};
+use std::sync::{Mutex, PoisonError};
 
 /// All batches are samples up to this many bytes before compression, and then one byte in `INTERVAL`.
 const FIRST_BYTES: u64 = 1 << 20;
@@ -19,6 +21,8 @@ const CALIBRATED_BYTES: usize = 32 << 10;
 /// Beyond this many non-zero bytes, earlier samples lose half their weight, so that the factor follows a changing mix.
 const REMEMBERED_BYTES: u64 = 4 << 20;
 pub(crate) const FAST_QUALITY: u8 = 6;
+/// A process keeps the sizes of this many samples, in about 1 MB, and then starts again.
+const SHARED_MAX: usize = 1 << 14;
 
 /// The bytes of a batch before compression.
 #[derive(Clone, Copy)]
@@ -40,7 +44,7 @@ pub(crate) fn non_zero(raw: &[u8]) -> u64 {
 }
 
 /// A batch after compression.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Packed {
     pub bytes: u64,
     /// How many of them are zeros, which can cost less as calldata.
@@ -51,6 +55,23 @@ impl Packed {
     fn exact(raw: &[u8], quality: u8) -> Self {
         let packed = compress(raw, quality);
         Self { bytes: packed.len() as u64, zeros: packed.len() as u64 - non_zero(&packed) }
+    }
+
+    /// The exact size of a sample that arms and probes with the same seed repeat. It is compressed once for all runs of the process.
+    pub fn shared(raw: &[u8], quality: u8) -> Self {
+        static KNOWN: Mutex<SortedMap<([u8; 32], u8), Packed>> = Mutex::new(SortedMap::new());
+        let known = || KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
+        let key = (Sha256::digest(raw).into(), quality);
+        if let Some(packed) = known().get(&key) {
+            return *packed;
+        }
+        let packed = Self::exact(raw, quality);
+        let mut known = known();
+        if known.len() >= SHARED_MAX {
+            known.clear();
+        }
+        known.insert(key, packed);
+        packed
     }
 
     /// Compressed bytes look random.
@@ -120,7 +141,7 @@ impl Octave {
         let fast_bytes = |raw| compress(raw, FAST_QUALITY).len() as u64;
         if self.calibrated_bytes < CALIBRATED_BYTES {
             let beginning = &raw[..raw.len().min(CALIBRATED_BYTES)];
-            let planned = Packed::exact(beginning, quality);
+            let planned = Packed::shared(beginning, quality);
             self.calibrated_bytes += beginning.len();
             self.planned_bytes += planned.bytes;
             self.fast_bytes += fast_bytes(beginning);
@@ -129,5 +150,21 @@ impl Octave {
             }
         }
         Packed::estimated((fast_bytes(raw) * self.planned_bytes + self.fast_bytes / 2) / self.fast_bytes)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_shared_size_is_that_of_its_own_bytes_and_quality() {
+        let squares: Vec<u8> = (0..500_u32).flat_map(|n| (n * n).to_be_bytes()).collect();
+        let samples = [(&squares, 1), (&squares, 10), (&vec![7; squares.len()], 10)];
+        let exact = samples.map(|(raw, quality)| Packed::exact(raw, quality));
+        assert!(exact[0] != exact[1] && exact[1] != exact[2]);
+        for _ in 0..2 {
+            assert_eq!(samples.map(|(raw, quality)| Packed::shared(raw, quality)), exact);
+        }
     }
 }
