@@ -74,6 +74,10 @@ fn check_all<Name: Ord + Send>(
         // Shared, so that contracts are deployed and equal blocks are executed once.
         let resources = Resources::default();
         for case in std::iter::from_fn(next) {
+            // With `--nocapture`, this shows how far a long campaign has come.
+            if is_thorough() && case.stored.is_none() && case.number.is_multiple_of(100) {
+                eprintln!("checking case {}", case.number);
+            }
             let panicked = |_| Err("a panic, printed above".to_owned());
             match catch_unwind(AssertUnwindSafe(|| check(&case, &resources))).unwrap_or_else(panicked) {
                 Ok(names) => checked.lock().expect("no panic").extend(names),

@@ -120,6 +120,8 @@ const STRESSES: &[(&str, &[&str])] = &[
             "run.blocks=16",
         ],
     ),
+    // Only the end of a run shows whether it waits, and beside a fast chain a long one has too many events to get there.
+    ("chain.epochs.until_final", &["interventions=[]", "run.blocks=2"]),
     // Finality stalls for several epochs.
     (
         "chain.epochs.inactivity_quotient",
