@@ -150,8 +150,8 @@ impl Template {
         Ok((model.into(), warnings))
     }
 
-    /// The keys of the preset that have an effect there and none in this scenario, each with the reason. They draw no warning,
-    /// because nobody wrote them for it.
+    /// The keys of the preset from which this scenario takes the effect, each with the reason. They draw no warning, because nobody
+    /// wrote them for it.
     ///
     /// # Errors
     /// As [`Template::resolve`].
@@ -164,9 +164,13 @@ impl Template {
         };
         let text = format!(r#"(version: 1, base: "{}")"#, self.preset);
         let preset = Self::parse(&text, Path::new(&self.preset), &self.library, Sources::default())?;
-        let known = [denials(&preset, true)?, denials(self, false)?].concat();
+        let (of_preset, warned) = (denials(&preset, true)?, denials(self, false)?);
         let mut dormant = denials(self, true)?;
-        dormant.retain(|own| known.iter().all(|other| other.path != own.path));
+        dormant.retain(|own| warned.iter().all(|other| other.path != own.path));
+        // With another reason, values that would matter in the preset may no longer do so.
+        dormant.retain(|own| {
+            of_preset.iter().all(|other| (&other.path, &other.message) != (&own.path, &own.message))
+        });
         Ok(dormant)
     }
 
