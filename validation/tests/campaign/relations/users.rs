@@ -112,6 +112,7 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
     // A bundle waits at its uplink behind the blobs that the blobpool is sending for the same slot.
     let pooled_ns =
         |block: &BlockRecord| blobs_ns(trial, 0, block.slot).filter(|_| has_blob_pool(trial, 0)).unwrap_or(0);
+    let candidates: Vec<_> = blocks().filter(sees_all).map(|block| (block, pooled_ns(block))).collect();
     // A searcher's probe reserves the gas of four swaps, so a small block can lack the room for it.
     let has_probes = trial.case.has("l1 as a venue") && trial.case.has("searchers and providers");
     let mut due = trial.due_transactions();
@@ -119,12 +120,12 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
     for tx in &due {
         let may_probe = has_probes
             && chain.workload.users().is_some_and(|users| users.mix[tx.kind as usize].0 == TxKind::Swap);
-        let has_room = |block: &&BlockRecord| !may_probe || block.gas_used + 4 * SWAP_GAS <= block.gas_limit;
+        let has_room = |block: &BlockRecord| !may_probe || block.gas_used + 4 * SWAP_GAS <= block.gas_limit;
         let ready_ns = tx.submitted_ns + bundle_ns + ways * way_ns + bidding_ns;
-        let first = blocks()
-            .filter(sees_all)
-            .filter(has_room)
-            .find(|block| block.slot_start_ns >= ready_ns + pooled_ns(block));
+        let first = candidates
+            .iter()
+            .find(|(block, pooled_ns)| block.slot_start_ns >= ready_ns + pooled_ns && has_room(block))
+            .map(|(block, _)| *block);
         let own = tx.block.map(|at| &record.blocks[at as usize]);
         // A transaction in a block that loses a race is sent again only after its RPC node has left that branch.
         let may_have_lost = |first: &BlockRecord| {
