@@ -165,6 +165,7 @@ impl Tokens {
             Part::Aggregation => (0xe3e9f1, 0x8f959b),
             Part::Offline => (0xbd4c4c, 0x730015),
             Part::MissingParent => (0xf808e8, 0x6810b0),
+            Part::Host => (0xe08850, 0xc02840),
         };
         rgb(if self.dark { dark } else { light })
     }

@@ -201,7 +201,7 @@ struct RunArgs {
     /// Skip the probe runs and only estimate the bottleneck
     #[arg(long, conflicts_with = "probes")]
     no_probes: bool,
-    /// Repeat the runs under five other plausible network models, and give the range of the main metric
+    /// Repeat the runs under other plausible models of the network and the hosts, and give the range of the main metric
     #[arg(long)]
     network_models: bool,
     /// Also print every arm, every fleet of rollups and every warning in full

@@ -44,6 +44,7 @@ impl Cause {
         Self::Part(Part::Propagation),
         Self::Part(Part::QueueDown),
         Self::Part(Part::SerialisationDown),
+        Self::Part(Part::Host),
         Self::Import,
         Self::Part(Part::MissingParent),
         Self::Part(Part::CpuWait),

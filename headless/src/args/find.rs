@@ -44,7 +44,7 @@ pub struct FindArgs {
     /// Most by which runs are lengthened if they are not in a steady state, or if a single block decides the limit [default: 4]
     #[arg(long, value_name = "FACTOR", value_parser = clap::value_parser!(u32).range(1..=1_000), conflicts_with_all = ["minimize", "maximize"])]
     longer_by: Option<u32>,
-    /// Search again under five other plausible network models, and give the range of each limit
+    /// Search again under other plausible models of the network and the hosts, and give the range of each limit
     #[arg(long, conflicts_with_all = ["minimize", "maximize"])]
     network_models: bool,
     #[command(flatten)]

@@ -71,9 +71,3 @@ fn warn(warnings: &[RunWarning], out: &mut dyn Write) -> std::io::Result<()> {
     }
     Ok(())
 }
-
-/// Refuses `--network-models` for a scenario that has none.
-fn check_network_models(scenario: &sim_core::scenario::Scenario) -> Result<(), Failure> {
-    sim_core::sweep::network_models::check(scenario)
-        .map_err(|problem| Failure::BadInput(format!("--network-models: {problem}")))
-}

@@ -40,9 +40,6 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     scenario.replications = task.replications.unwrap_or(scenario.replications);
     scenario.warnings.retain(|warning| !is_note(warning));
     affordable(&scenario, task.threads)?;
-    if task.network_models {
-        super::check_network_models(&scenario)?;
-    }
     for line in columns(&scenario)? {
         writeln!(out, "columns of {line}")?;
     }

@@ -103,11 +103,14 @@ fn large_blocks_draw_a_warning_and_the_range_over_network_models_is_given_on_req
     );
     let (code, text) = run(&["--network-models"]);
     assert!(
-        code == Some(0) && text.contains("Over 6 network models, arrived_p95_ms of `base` ranges from"),
+        code == Some(0) && text.contains("Over 8 network models, arrived_p95_ms of `base` ranges from"),
         "{text}"
     );
     let (code, text) = run(&["--network-models", "--set", "network.connections.transport=None"]);
-    assert!(code == Some(2) && text.contains("variants of congestion control"), "{text}");
+    assert!(
+        code == Some(0) && text.contains("Over 3 network models") && text.contains("mainnet's pauses"),
+        "{text}"
+    );
 }
 
 #[test]
@@ -127,5 +130,5 @@ fn a_limit_has_a_range_over_network_models() {
     let question = sample(&small[..], &["chain.gas_limit", "--until", "accepted_p95 <= 2 s"]);
     let output = find(folder.path(), &[question, &["--no-gains", "--network-models"]].concat());
     let text = String::from_utf8(output.stdout).unwrap();
-    assert!(text.contains("Over 6 network models, the limit ranges from"), "{text}");
+    assert!(text.contains("Over 8 network models, the limit ranges from"), "{text}");
 }

@@ -19,6 +19,10 @@ pub fn assert_current(name: &str, text: &str) {
     assert!(is_current, "docs/{name} is stale; regenerate it with LIGHTCONE_BLESS=1");
 }
 
+/// Groups whose keys the reference lists in another place.
+const REPEATED: [&str; 4] =
+    ["chains.", "chain.validation.of.", "chain.data_columns.observers.", "host.classes.of."];
+
 #[test]
 fn the_key_reference_is_what_explain_prints() {
     let mut text = "# Scenario keys\n\nThis page is generated from the source. `lightcone explain KEY` also prints a key's form and default. \
@@ -26,10 +30,7 @@ fn the_key_reference_is_what_explain_prints() {
                     describes the format.\n"
         .to_owned();
     let cell = |text: &str| text.replace('|', "\\|").replace('\n', " ");
-    for key in explain::keys()
-        .iter()
-        .filter(|key| !key.starts_with("chains.") && !key.starts_with("chain.validation.of."))
-    {
+    for key in explain::keys().iter().filter(|key| !REPEATED.iter().any(|group| key.starts_with(group))) {
         let found = explain::explain(key).expect("a key");
         let choices: Vec<String> = found.choices.iter().map(|(name, _)| format!("`{name}`")).collect();
         let choices =

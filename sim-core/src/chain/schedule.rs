@@ -2,6 +2,8 @@
 
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, STRATA, draw, stratified_ppm, uniform_below};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// What is drawn once per slot.
 #[derive(Clone, Copy, Debug)]
@@ -12,6 +14,17 @@ pub(crate) enum Varying {
     Relayed,
     Blobs,
     Demand,
+}
+
+/// What a table says of a slot, in place of those draws.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct ReplayedSlot {
+    /// Its number on the chain where it was measured.
+    pub slot: Option<u64>,
+    /// After the slot's start; `None` if the slot is missed.
+    pub published_ns: Option<u64>,
+    pub blobs: Option<u32>,
+    pub is_relayed: Option<bool>,
 }
 
 /// The duties of every slot of one chain.
@@ -29,6 +42,7 @@ pub struct Schedule {
     window: u32,
     /// The proposers, if they take turns.
     rotation: Vec<NodeId>,
+    replayed: Arc<[ReplayedSlot]>,
 }
 
 impl Schedule {
@@ -53,6 +67,7 @@ impl Schedule {
             first_measured_slot: 1,
             window: 1,
             rotation: Vec::new(),
+            replayed: Arc::default(),
         }
     }
 
@@ -81,6 +96,17 @@ impl Schedule {
         });
         let proposers = sums.collect();
         (total > 0).then_some(Self { proposers, ..self })
+    }
+
+    /// The same duties, where the measured slots take these rows in turn. The warm-up takes the first ones too.
+    pub(crate) fn replaying(self, rows: &[ReplayedSlot]) -> Self {
+        Self { replayed: rows.into(), ..self }
+    }
+
+    /// A slot's row, if a table is replayed.
+    pub(crate) fn replayed(&self, slot: u32) -> Option<ReplayedSlot> {
+        let row = slot.checked_sub(self.first_measured_slot).unwrap_or(slot.saturating_sub(1));
+        Some(self.replayed[(row as usize).checked_rem(self.replayed.len())?])
     }
 
     /// A stratified number below a million for something that varies from slot to slot.

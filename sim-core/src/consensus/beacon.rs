@@ -1,8 +1,9 @@
 //! Parameters of the mechanisms that make `Slots` behave like Ethereum's beacon chain. Each is optional.
 
+use super::measured_slots::{DrawnSlots, ReplayedSlots};
 use super::params::SlotsPlan;
 use crate::kernel::random::Empirical;
-use crate::net::params::MachinesPlan;
+use crate::net::params::{MachinesPlan, Scope};
 use serde::{Deserialize, Serialize};
 
 /// What a chain of slots has beyond [`SlotsPlan`]. Start from the default and assign to the fields.
@@ -28,6 +29,11 @@ pub struct BeaconPlan {
 }
 
 impl BeaconPlan {
+    /// The table of slots that it replays.
+    pub(crate) fn replayed(&self) -> Option<&ReplayedSlots> {
+        if let PublicationTime::Replayed(own) = &self.publication.as_ref()?.time { Some(own) } else { None }
+    }
+
     /// The number and the machines of its builders, relays and provers.
     pub(crate) fn services(&self) -> [(u32, MachinesPlan); 3] {
         let (relays, proofs) = (self.relays.as_ref(), self.proofs.as_ref());
@@ -52,6 +58,9 @@ pub struct PublicationPlan {
     pub missed_ppm: u64,
     /// The only region that proposes, as a position in the latency table.
     pub region: Option<u16>,
+    /// The delay for each blob that a block has beyond those that its time was measured with, ns.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub per_blob_ns: u64,
 }
 
 /// A rule for the time of publication.
@@ -77,6 +86,10 @@ pub enum PublicationTime {
         /// Expected propagation time per MB of the block, ns.
         per_mb_ns: u64,
     },
+    /// The block is published at a random time that depends on its blobs and on its position in the epoch.
+    Drawn(Box<DrawnSlots>),
+    /// The block is published at the time of its row in a table.
+    Replayed(ReplayedSlots),
 }
 
 impl PublicationTime {
@@ -86,6 +99,10 @@ impl PublicationTime {
             Self::At { ns } => *ns = scale(*ns),
             Self::Measured { relayed, local } => {
                 (*relayed, *local) = (relayed.map(&scale), local.map(&scale))
+            }
+            Self::Drawn(own) => own.scale(scale),
+            Self::Replayed(own) => {
+                own.rows.iter_mut().flat_map(|row| &mut row.published_ns).for_each(|ns| *ns = scale(*ns))
             }
             Self::Latest { .. } => {}
         }
@@ -321,6 +338,9 @@ pub struct DataColumnsPlan {
     pub extend_ns: u64,
     /// Recovering the cells and proofs of a blob from half of the columns, ns.
     pub reconstruct_ns: u64,
+    /// The nodes whose first sightings of columns are recorded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub observers: Option<Scope>,
 }
 
 /// Proofs of each block's execution (EIP-8025), or any other messages that a block causes.

@@ -56,6 +56,7 @@ use crate::kernel::event::{Event, Moment};
 use crate::kernel::ids::NodeId;
 use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
+use crate::net::fabric::Fabric;
 use crate::net::items::{Item, Slot};
 use crate::net::message::{MessageKind, Topic};
 use crate::workload::opaque::Opaque;
@@ -384,11 +385,23 @@ impl Chain {
         self.core.execution.note_running(ix, node, SimDuration(duration_ns));
     }
 
-    /// Costs have changed before an execution has begun at a node of a cost class. Returns its duration, ns.
-    pub(crate) fn retime(&mut self, ix: BlockIx, node: NodeId, class: usize) -> u64 {
-        let ns =
+    /// Costs have changed before an execution has begun at a node. Returns its duration, ns. Building does not depend on the host.
+    pub(crate) fn retime(
+        &mut self,
+        fabric: &mut Fabric,
+        at: (NodeId, SimTime),
+        ix: BlockIx,
+        is_build: bool,
+    ) -> u64 {
+        let (node, class) = (at.0, fabric.cost_class(at.0));
+        let usual_ns =
             self.core.validators.duration_ns(ix, (node, class), self.ledger.get(ix).durations_ns[class], 0);
-        self.core.execution.retime(ix, node, SimDuration(ns));
+        let ns = if is_build {
+            usual_ns
+        } else {
+            self.core.execution.on_host_ns(fabric, at, self.ledger.id(ix), usual_ns)
+        };
+        self.core.execution.retime(ix, node, SimDuration(ns), ns == usual_ns);
         ns
     }
 
@@ -609,7 +622,7 @@ impl Chain {
             }
             (MessageKind::Blob, _) => {
                 let cx = cx!(self, host, now, node);
-                let pass_on = self.offers.as_mut().map_or(PassOn::Now, |market| market.on_part(cx, ix));
+                let pass_on = self.offers.as_mut().map_or(PassOn::Now, |market| market.on_part(cx, ix, slot));
                 self.on_blobs(host, now, node, ix);
                 pass_on
             }

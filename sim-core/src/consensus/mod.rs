@@ -18,6 +18,7 @@ pub mod chain;
 pub(crate) mod formula;
 pub mod l1;
 pub mod ledger;
+pub(crate) mod measured_slots;
 mod measurement;
 pub(crate) mod node;
 pub mod params;
@@ -32,7 +33,7 @@ pub mod voting_rules;
 
 pub use behaviour::Behaviour;
 pub use measurement::{Ending, LimitedBlocks, Measurement, OversizedBlocks};
-pub use slot_record::SlotRecord;
+pub use slot_record::{Sighting, SlotRecord};
 
 pub use crate::execution::host::{Host, PassOn, RunError, Task, Tasks, timers};
 

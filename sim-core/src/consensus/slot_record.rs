@@ -46,6 +46,27 @@ pub struct SlotRecord {
     pub effective_balance_gwei: Option<u64>,
     /// When the slot's block was first confirmed by the fast confirmation rule, or final, at 50 % and 95 % of the nodes.
     pub confirmed_ns: [Option<u64>; 2],
+    /// By subnet. Empty without observers or columns.
+    pub sightings: Vec<Sighting>,
+}
+
+/// When any observer first had the columns of a subnet, in ns after the slot's start.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Sighting {
+    /// It had received them by gossip.
+    pub seen_ns: Option<u64>,
+    /// It had also verified their proofs.
+    pub verified_ns: Option<u64>,
+    /// It had computed them from its blobpool, after which it does not receive them any more.
+    pub computed_ns: Option<u64>,
+}
+
+impl SlotRecord {
+    /// When observers had seen a share of the columns, and at least one.
+    pub(crate) fn seen_ns(&self, permille: u32) -> Option<u64> {
+        percentiles(self.sightings.iter().map(|own| own.seen_ns.map(SimTime)), SimTime(0), [permille])[0]
+    }
 }
 
 /// Percentiles of times, as ns after `start`. A time that was not reached ranks last.

@@ -250,6 +250,11 @@ impl BlockTimer {
         Self { share_ppm, ..self }
     }
 
+    /// The cores that a block keeps busy on a machine with so many.
+    pub(crate) fn threads(&self, cores: u32) -> u32 {
+        if self.algorithm == Algorithm::Serial { 1 } else { cores }
+    }
+
     pub(crate) fn share_ppm(&self) -> u64 {
         self.share_ppm
     }

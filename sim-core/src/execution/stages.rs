@@ -151,6 +151,12 @@ impl Stages {
         self.times_ns().into_iter().fold(0, u64::saturating_add)
     }
 
+    /// The same stages on a host that is slower or faster. Work in the background keeps its time.
+    pub(crate) fn stretched(self, by: Stretch) -> Self {
+        let state = self.state.map(|own| StateWork { disk_ns: by.of(own.disk_ns), ..own });
+        Self { state, ..Self::of(self.times_ns().map(|ns| by.of(ns)), None) }
+    }
+
     /// The least interval between such blocks on a machine with this limit of unwritten ones, ns.
     pub(crate) fn pace_ns(&self, backlog: Option<usize>) -> u64 {
         match backlog {
@@ -161,6 +167,23 @@ impl Stages {
 
     pub(crate) fn background_ns(&self) -> u64 {
         self.state.map_or(0, |own| own.background_ns)
+    }
+}
+
+/// What a host made of the time of a block.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Stretch {
+    pub usual_ns: u64,
+    pub taken_ns: u64,
+}
+
+impl Stretch {
+    /// A part of that time, ns.
+    pub fn of(self, ns: u64) -> u64 {
+        if self.usual_ns == self.taken_ns {
+            return ns;
+        }
+        (u128::from(ns) * u128::from(self.taken_ns) / u128::from(self.usual_ns.max(1))) as u64
     }
 }
 

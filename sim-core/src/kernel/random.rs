@@ -60,6 +60,8 @@ impl Purpose {
     pub const WINDOW_LOSS: Self = Self(16);
     /// What varies from slot to slot: publication times, relays, blobs and demand.
     pub const SLOT: Self = Self(17);
+    /// The pauses of hosts, and their factors on execution.
+    pub(crate) const HOST: Self = Self(18);
     /// The first number free for purposes defined outside this crate.
     pub const FIRST_CUSTOM: u32 = 1 << 16;
 }

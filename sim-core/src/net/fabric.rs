@@ -28,6 +28,7 @@ mod changes;
 mod confined;
 mod fair_share;
 mod history;
+mod inboxes;
 mod look_ahead;
 mod max_min;
 mod outages;
@@ -52,12 +53,13 @@ use super::books::Books;
 pub use super::books::Traffic;
 use super::connections::{Connections, ConnectionsPlan};
 use super::downlink::{Downlink, Earlier};
+use super::hosts::{HostModel, Hosts};
 use super::items::{Arrival, INLINE_SLOTS, Item, Items, Slot};
 pub use super::links::LinkRates;
 use super::links::transfer_ns;
 pub use super::message::Direct;
 use super::message::{CONTROL_BYTES, ID_BYTES, MessageKind, class, timer, wire};
-use super::params::{LinkDiscipline, Scope, TransportPlan};
+use super::params::{HardwareClass, LinkDiscipline, Scope, TransportPlan};
 use super::scheduler::Scheduler;
 use super::selection::{Candidate, ClassLabel, Roles, Selector};
 use super::subnets::Subnets;
@@ -192,6 +194,10 @@ pub struct Fabric {
     cost_classes: Vec<usize>,
     /// By further cost class: the class from which it was split.
     cost_parents: SortedMap<usize, usize>,
+    /// Absent if all hosts are ideal.
+    inboxes: Option<Box<inboxes::Inboxes>>,
+    /// For how long the message that is being delivered has waited for its host, ns.
+    host_ns: u64,
 }
 
 type DelaysByEnds = SortedMap<(u32, u32), [u64; 2]>;
@@ -261,6 +267,8 @@ impl Fabric {
             roles: Arc::default(),
             cost_classes: Vec::new(),
             cost_parents: SortedMap::new(),
+            inboxes: None,
+            host_ns: 0,
         }
     }
 
@@ -289,6 +297,26 @@ impl Fabric {
     pub(crate) fn with_labels(mut self, labels: Vec<ClassLabel>, roles: Vec<Roles>) -> Self {
         (self.labels, self.roles) = (labels.into(), roles.into());
         self
+    }
+
+    /// The same network on these hosts. Call it once the nodes have their stakes and roles, and before anything is sent.
+    pub(crate) fn with_hosts(mut self, model: &HostModel, hardware: &[&HardwareClass]) -> Self {
+        if !model.is_ideal() {
+            let classes = self.nodes.iter().map(|node| usize::from(node.class));
+            let hosts = Hosts::new(self.seed, model, (hardware, classes), |of| self.select(of));
+            self.inboxes = Some(Box::new(inboxes::Inboxes::new(hosts, self.nodes.len())));
+        }
+        self
+    }
+
+    /// See [`Hosts::execution_ns`].
+    pub(crate) fn execution_ns(&mut self, at: (NodeId, u64), key: (u32, u64), ns: u64, threads: u32) -> u64 {
+        self.inboxes.as_mut().map_or(ns, |own| own.hosts.execution_ns(at, key, ns, threads))
+    }
+
+    /// The longest time for which a message has waited for a core, ns.
+    pub(crate) fn longest_wait_for_cores_ns(&self) -> u64 {
+        self.inboxes.as_ref().map_or(0, |own| own.hosts.longest_wait_ns)
     }
 
     /// By node, those outside the overlay included: whether a scope selects it.
@@ -612,6 +640,7 @@ impl Fabric {
             }
             self.forget_part(slot);
             self.held_back.iter_mut().for_each(|all| drop(all.remove(&slot.0)));
+            self.inboxes.iter_mut().for_each(|own| own.forget(slot));
             self.items.retire(slot);
         }
         if inline != 0 {
@@ -710,6 +739,7 @@ impl Fabric {
             + self.direct.capacity() * size_of::<Direct>()
             + self.scheduler.heap_bytes()
             + self.parts.heap_bytes()
+            + self.inboxes.as_ref().map_or(0, |own| own.heap_bytes())
             + match &self.sharing {
                 None => 0,
                 Some(Sharing::Uplinks(uplinks)) => uplinks.heap_bytes(),

@@ -121,6 +121,8 @@ pub struct Direct {
     pub(super) down_start_ns: u64,
     /// Complete, ns; 0: not yet.
     pub delivered_ns: u64,
+    /// The time before that for which it waited for the receiver's host, ns.
+    pub(crate) host_ns: u64,
     /// What its latency is drawn by.
     pub(super) key: u64,
     pub(super) channel: Channel,
@@ -163,6 +165,8 @@ pub mod timer {
     pub const ITEM: u8 = 4;
     /// An item has been put together from its parts.
     pub const WHOLE: u8 = 5;
+    /// A host is done with the first message in its inbox.
+    pub(crate) const HOST: u8 = 6;
 }
 
 /// Wire types (`aux` of classes `ARRIVE` and `DELIVER`).

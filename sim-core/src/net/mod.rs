@@ -20,6 +20,7 @@ pub mod data;
 pub mod downlink;
 pub mod fabric;
 pub mod geography;
+pub(crate) mod hosts;
 pub mod topology;
 pub mod items;
 pub mod latency;

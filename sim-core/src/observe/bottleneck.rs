@@ -320,6 +320,21 @@ fn largest_part(metric: &Metric, base: &ArmSummary) -> Option<Resource> {
         .map(|(resource, _)| resource)
 }
 
+/// Whether hosts take more time for receiving blocks than all else that counts as the resource "execution".
+pub(super) fn is_led_by_hosts(base: &ArmSummary) -> bool {
+    mean_ns(base, &[Part::Host])
+        > mean_ns(base, &[Part::Build, Part::Execution, Part::CpuWait, Part::ForwardCheck])
+}
+
+/// The same, unless a metric is one of these parts itself.
+fn waits_for_hosts(metric: &Metric, base: &ArmSummary) -> bool {
+    let is_measured = |part: &Part| metric.name == format!("mean_{}_ms", part.name().replace(' ', "_"));
+    match Part::ALL.into_iter().find(is_measured) {
+        Some(part) => part == Part::Host && mean_ns(base, &[part]) > 0.0,
+        None => is_led_by_hosts(base),
+    }
+}
+
 /// Whether blocks spend more time in the consensus client than in execution. Both count as the resource "execution", and a wait
 /// for cores that are mostly idle is the client's, unless blocks wait longer than that for earlier ones to be written.
 fn waits_for_import(plan: &Model, base: &ArmSummary) -> bool {
@@ -480,6 +495,7 @@ impl Bottleneck {
         };
         let is_of_delay = metric.scope == Scope::Chain && !depends_on_capacity(metric);
         let lever = match lever {
+            Some(Lever::Execution) if is_of_delay && waits_for_hosts(metric, base) => Some(Lever::Host),
             Some(Lever::Execution) if is_of_delay && waits_for_import(plan, base) => {
                 Some(Lever::Attestations)
             }
@@ -543,7 +559,7 @@ impl Bottleneck {
             NONE | UNRESOLVED => None,
             "bandwidth" => Some(Resource::Uplink),
             "latency" => Some(Resource::Latency),
-            "execution" => Some(Resource::Execution),
+            "execution" | "host" => Some(Resource::Execution),
             _ => Some(Resource::Protocol),
         }
     }

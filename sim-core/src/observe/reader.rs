@@ -222,9 +222,12 @@ pub fn read_results(dir: &Path) -> Result<ResultFolder, ReadError> {
     // Earlier releases wrote no slots.
     let has_slots = records.iter().flat_map(|run| run.model().chains).any(|chain| chain.beacon.is_some());
     let has_economy = records.iter().any(|run| run.model().economy.is_some());
+    let has_observers =
+        records.iter().any(|run| run.model().chains.iter().any(|chain| chain.observers().is_some()));
     for name in Table::all().iter().map(Table::name) {
         let is_written = match name {
             "slots" => has_slots,
+            "sightings" => has_observers,
             "venues" | "demand" | "equilibria" => has_economy,
             _ => !TALLIES.contains(&name),
         };

@@ -8,7 +8,9 @@ use super::format::{count, duration};
 use super::measure::{ArmSummary, timed_node_blocks, to_verified_ns};
 use super::record::{Ending, RunRecord};
 pub(super) use crate::records::warnings::block_limits;
-use crate::records::warnings::{CONFLICTING_FINALITY, LOST_DEMAND, OTHER_BLOCKS, UNWRITTEN, of_record};
+use crate::records::warnings::{
+    CONFLICTING_FINALITY, LOST_DEMAND, OTHER_BLOCKS, OVERLOADED_HOSTS, UNWRITTEN, of_record,
+};
 pub use crate::records::warnings::{RunWarning, RunWarningKind};
 use crate::scenario::plan::{Change, GossipPlan, Intervention, WorkloadPlan};
 use RunWarningKind as Kind;
@@ -19,6 +21,7 @@ pub(super) fn all(record: &RunRecord, summary: &ArmSummary) -> Vec<RunWarning> {
     known.push(RunWarning::new(Kind::LostDemand, LOST_DEMAND));
     known.push(RunWarning::new(Kind::Inconsistent, CONFLICTING_FINALITY));
     known.push(RunWarning::new(Kind::Drift, UNWRITTEN));
+    known.push(RunWarning::new(Kind::Drift, OVERLOADED_HOSTS));
     known.push(RunWarning::new(Kind::Unpaired, OTHER_BLOCKS));
     let recorded = record.warnings.iter().map(|message| {
         let same = known.iter().find(|warning| warning.message == *message);

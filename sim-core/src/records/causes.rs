@@ -3,7 +3,7 @@
 //!
 //! The first copy of an item at a node was sent by a node whose own first copy was sent by another, back to
 //! the producer. Each hop is cut at known instants: complete at the sender, passed on, on the wire, off the
-//! wire, at the downlink, complete. Nothing is estimated and nothing is left over.
+//! wire, at the downlink, at the host, complete. Nothing is estimated and nothing is left over.
 //!
 //! Definitions: serialisation is bytes over the uplink's own rate, or the rates it had while they passed, and on the
 //! downlink what comes on top because it is slower; copies that wait for others queue, and copies that share the line
@@ -106,7 +106,9 @@ fn add_hop(
     breakdown.add(Part::Congestion, congestion_ns);
     breakdown.add(Part::Propagation, arrival.arrive_ns - sent_ns - congestion_ns);
     breakdown.add(Part::QueueDown, legs.down_start_ns - arrival.arrive_ns);
-    breakdown.add(Part::SerialisationDown, arrival.delivered_ns - legs.down_start_ns);
+    let host_ns = fabric.host_wait_ns((slot, node), arrival);
+    breakdown.add(Part::SerialisationDown, arrival.delivered_ns - legs.down_start_ns - host_ns);
+    breakdown.add(Part::Host, host_ns);
 }
 
 /// An item whose parts nodes pass on before they have the whole.
@@ -209,5 +211,6 @@ pub fn add_direct(breakdown: &mut Breakdown, message: &Direct, down_start_ns: u6
     breakdown.add(Part::Sharing, shared_ns);
     breakdown.add(Part::Propagation, message.arrive_ns - message.up_start_ns - line_ns - shared_ns);
     breakdown.add(Part::QueueDown, down_start_ns - message.arrive_ns);
-    breakdown.add(Part::SerialisationDown, message.delivered_ns - down_start_ns);
+    breakdown.add(Part::SerialisationDown, message.delivered_ns - down_start_ns - message.host_ns);
+    breakdown.add(Part::Host, message.host_ns);
 }

@@ -5,7 +5,7 @@
 
 use super::spool::Spool;
 pub use crate::chain::fee_market::FeeRecord;
-pub use crate::consensus::{Ending, LimitedBlocks, Measurement, OversizedBlocks, SlotRecord};
+pub use crate::consensus::{Ending, LimitedBlocks, Measurement, OversizedBlocks, Sighting, SlotRecord};
 pub use crate::execution::draft::Paid;
 pub use crate::execution::growth::{GrowthRates, StateGrowth};
 pub use crate::execution::record::ExecutionRecord;
@@ -198,11 +198,13 @@ pub enum Part {
     Congestion = 15,
     /// The node had the block and idle cores, and waited for an ancestor to arrive or to be fetched, or a payload for its block.
     MissingParent = 16,
+    /// A received message waited for the end of a pause, for a core or for its own CPU time (`host`).
+    Host = 17,
 }
 
 impl Part {
     /// Number of parts.
-    pub const COUNT: usize = 17;
+    pub const COUNT: usize = 18;
     /// All parts in order.
     pub const ALL: [Self; Self::COUNT] = [
         Self::LeaderWait,
@@ -222,6 +224,7 @@ impl Part {
         Self::Sharing,
         Self::Congestion,
         Self::MissingParent,
+        Self::Host,
     ];
     /// Name used in tables and plots.
     pub fn name(self) -> &'static str {
@@ -243,6 +246,7 @@ impl Part {
             Self::Sharing => "uplink sharing",
             Self::Congestion => "congestion control",
             Self::MissingParent => "missing parent",
+            Self::Host => "host",
         }
     }
     /// The physical resource behind the part, for the verdict.
@@ -251,7 +255,9 @@ impl Part {
             Self::SerialisationUp | Self::QueueUp | Self::Sharing => Resource::Uplink,
             Self::SerialisationDown | Self::QueueDown => Resource::Downlink,
             Self::Propagation | Self::Congestion => Resource::Latency,
-            Self::Build | Self::CpuWait | Self::Execution | Self::ForwardCheck => Resource::Execution,
+            Self::Build | Self::CpuWait | Self::Execution | Self::ForwardCheck | Self::Host => {
+                Resource::Execution
+            }
             Self::LeaderWait
             | Self::Protocol
             | Self::VoteWait

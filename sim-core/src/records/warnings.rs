@@ -24,6 +24,9 @@ pub(crate) const CONFLICTING_FINALITY: &str = "Nodes have finalised conflicting 
 /// The engine's warning that machines fall behind with writing.
 pub(crate) const UNWRITTEN: &str = "On some machines, writing the state or a pipelined state root takes nearly all the time, or \
     cannot keep up with the blocks. Up to `execution.disk.backlog` blocks hide that, so a short run can look faster than a long one.";
+/// The engine's warning that hosts fall behind with messages.
+pub(crate) const OVERLOADED_HOSTS: &str = "On some machines, messages waited for a core for longer than a second and a block interval. \
+    `host.per_message` and `host.per_mb` then take more CPU time than these machines have, and delays may grow with the length of the run.";
 /// The engine's warning that worst-case blocks rest on a pessimistic assumption.
 pub(crate) const HIDDEN_SLOTS: &str = "These worst-case blocks are assumed to defeat prefetching, so each core reads their slots from the \
     disk one at a time. `execution.prefetch` gives blocks whose slots can be foreseen.";
@@ -80,6 +83,7 @@ pub(crate) fn of_record(record: &RunRecord) -> Vec<RunWarning> {
     let selections = plan.selection_warnings(&nodes).into_iter();
     warnings.extend(selections.map(|message| RunWarning::new(Kind::Intervention, message)));
     warnings.extend(below_quorum(record, plan));
+    warnings.extend(unseen_columns(record));
     let lost: u64 = record.lost_bytes.iter().sum();
     let drops =
         |change: &Change| matches!(change, Change::Behave { behaviour, .. } if behaviour.dropped_ppm > 0);
@@ -164,6 +168,23 @@ fn below_quorum(record: &RunRecord, plan: &Model) -> Option<RunWarning> {
     );
     let has_stalled = record.measurements.iter().any(|own| own.ending == Ending::Stalled);
     Some(RunWarning::new(if has_stalled { Kind::Stalled } else { Kind::Intervention }, message))
+}
+
+/// A warning if observers never received more than 1 % of the measured slots' columns.
+fn unseen_columns(record: &RunRecord) -> Option<RunWarning> {
+    let observed = record.slots.iter().filter(|own| !own.sightings.is_empty());
+    let times = observed
+        .filter(|own| record.measurement(own.chain as usize).contains(own.slot))
+        .flat_map(|own| &own.sightings);
+    let (unseen, all) = (times.clone().filter(|own| own.seen_ns.is_none()).count(), times.count());
+    let message = || {
+        format!(
+            "No observer received {} of the columns by gossip, because none keeps them or all computed them from their blobpools first. \
+             The other sightings are the early ones; choose more observers.",
+            percent(unseen as f64 / all as f64)
+        )
+    };
+    (100 * unseen > all).then(|| RunWarning::new(Kind::MissingValues, message()))
 }
 
 /// A warning if users could not pay for their transactions.

@@ -68,6 +68,12 @@ pub(crate) fn check_applies(name: &str, plans: impl IntoIterator<Item: AsModel>)
             "transactions" => lacking_in_chains("user_included_share", &plans),
             "slots" => lacking_in_chains("received_per_slot_bytes", &plans)
                 .map(|_| "mechanism of the preset `mainnet`"),
+            "sightings" => {
+                let mut chains = plans.iter().flat_map(|plan| &plan.chains);
+                chains
+                    .all(|own| own.observers().is_none())
+                    .then_some("observers; see `chain.data_columns.observers`")
+            }
             "venues" | "demand" => lacking_in_rollups("effective_venues", &plans),
             "equilibria" => lacking_in_rollups("equilibrium_residual", &plans),
             "trips" => lacking_in_rollups("journeys_ended", &plans),

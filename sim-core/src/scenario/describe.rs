@@ -3,7 +3,7 @@
 use super::inputs::Changed;
 use super::plan::{Plan, TxKind};
 use super::resolve::thousands;
-use super::sections::{chain, economy, execution, fees, network, nodes, rollups, workload};
+use super::sections::{chain, economy, execution, fees, host, network, nodes, rollups, workload};
 use super::settings::different_settings;
 use super::units::Duration;
 use crate::kernel::encode;
@@ -17,6 +17,7 @@ pub fn describe(plan: &impl AsModel) -> Vec<(String, String)> {
         ("nodes".to_owned(), nodes::described(plan)),
         ("network".to_owned(), network::described(plan)),
     ];
+    lines.extend(host::described(&plan.host).map(|text| ("host".to_owned(), text)));
     for chain in &plan.chains {
         lines.push((format!("chain {}", chain.name), chain::described(chain)));
         if chain.consensus.slots().is_some() && chain.epochs().is_none() {

@@ -65,7 +65,13 @@ pub fn explain(key: &str) -> Result<Explanation, UnknownKey> {
     let mut named: Vec<String> = keys.iter().filter(ends_with).cloned().collect();
     // `chain` and each of `chains` have the same fields, the network's gossip and that of each topic too: one explanation
     // serves both.
-    for again in ["chains.", "network.protocols.", "chain.validation.of."] {
+    for again in [
+        "chains.",
+        "network.protocols.",
+        "chain.validation.of.",
+        "chain.data_columns.observers.",
+        "host.classes.",
+    ] {
         if named.iter().any(|path| !path.starts_with(again)) {
             named.retain(|path| !path.starts_with(again));
         }

@@ -22,6 +22,7 @@ mod one_way;
 mod regions;
 pub(super) mod series;
 mod sheet;
+mod slots;
 mod state_dump;
 mod weights;
 
@@ -31,6 +32,7 @@ pub(super) use distribution::{MAINNET, Quantity, distribution};
 pub use latencies::Latencies;
 pub use node_table::{Machine, NodeTable};
 pub(super) use one_way::measured_round_trips;
+pub(super) use slots::{mainnet_slots, slots};
 pub(super) use state_dump::StateDump;
 pub(super) use weights::integer_weights;
 
@@ -148,6 +150,11 @@ impl Library {
                     "{name}: {}",
                     self.edge_columns(name, plan.nodes.count.into(), table, edges)?
                 ));
+            }
+            for table in plan.chains.iter().filter_map(|chain| chain.beacon.as_ref()?.replayed()) {
+                if seen.insert((None, Some(&table.name))) {
+                    lines.push(format!("{}: {}", table.name, slots(self, &table.name)?.summary));
+                }
             }
             for (name, quantity) in plan.chains.iter().flat_map(distribution::files_of) {
                 if distributions.insert((name, quantity)) {

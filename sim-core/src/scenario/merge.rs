@@ -1,13 +1,13 @@
 //! Laying one tree over another: a file over its preset, `--set` and arms over the file.
 //!
-//! The rule: fields of the sections (`run`, `nodes`, `network`, `chain`, `execution`, `economy`) replace one by one;
+//! The rule: fields of the sections (`run`, `nodes`, `network`, `host`, `chain`, `execution`, `economy`) replace one by one;
 //! everything else, lists and choices above all, replaces as a whole.
 
 use super::tree::{Entry, Node, Span, Value, starts_upper};
 use super::units::Factor;
 
 /// Parts of a scenario whose fields are merged one by one.
-const SECTIONS: [&str; 6] = ["run", "nodes", "network", "chain", "execution", "economy"];
+const SECTIONS: [&str; 7] = ["run", "nodes", "network", "host", "chain", "execution", "economy"];
 
 /// Lays `top` over `base`.
 pub fn over(base: &Node, top: &Node) -> Node {
@@ -19,8 +19,12 @@ pub fn over(base: &Node, top: &Node) -> Node {
                 old.value = fields_over(&old.value, &entry.value);
                 old.span = entry.span;
             }
-            // Only an economy can be absent.
-            Some(old) if section && matches!(entry.value.value, Value::Null) && entry.key != "economy" => {
+            // Only an economy and the hosts can be absent.
+            Some(old)
+                if section
+                    && matches!(entry.value.value, Value::Null)
+                    && !["economy", "host"].contains(&entry.key.as_str()) =>
+            {
                 old.span = entry.span
             }
             Some(old) => *old = entry.clone(),

@@ -539,6 +539,9 @@ macro_rules! metric_table {
             $entry!("equilibrium_departure", Share, Less, Fleet, Detail, "departure of the run from the solver",
                 "largest difference between a venue's share of the considered actions in the run and by the solver",
                 |s| of_economy(s, |e| e.departure.into())),
+            $entry!("mean_host_ms", Milliseconds, Less, Chain, Detail, "mean host delay",
+                "mean part of the time until verified: pauses of the hosts on the block's way, and their CPU time for receiving it",
+                |s| mean_part(s, Part::Host)),
         ]
     };
 }

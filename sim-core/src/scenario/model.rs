@@ -15,6 +15,7 @@ mod origin;
 mod released;
 
 pub use crate::consensus::path::PathModel;
+pub use crate::net::hosts::{HostModel, HostRule};
 pub use crate::rollup::economy::params::{
     ClassModel, EconomyModel, EquilibriumModel, L1VenueModel, LogNormalWei, Policy, VenueBridge, VenueModel,
 };
@@ -62,6 +63,8 @@ extensible! {
             pub economy: Option<EconomyModel>,
             /// The base whose equilibrium this one continues from or is compared with. It is solved with this model's seed.
             pub origin: Option<Box<Plan>>,
+            /// How the machines depart from ideal ones.
+            pub host: HostModel,
         }
     }
 }
@@ -139,6 +142,7 @@ impl Model {
         self.interventions.iter().all(|made| made.change.restores_the_scenario())
             && chain.consensus.clock().payload.is_none()
             && chain.beacon.is_none()
+            && !self.host.any(HostRule::varies)
             && chain.path == PathModel::default()
     }
 

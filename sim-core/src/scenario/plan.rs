@@ -15,6 +15,7 @@ pub use crate::consensus::beacon::{
     PublicationPlan, PublicationTime, RelaysPlan,
 };
 pub use crate::consensus::building::{BatchOrder, BidsPlan, BuildingPlan};
+pub use crate::consensus::measured_slots::{DrawnSlots, ReplayedSlots};
 pub use crate::consensus::params::{
     BftPlan, BroadcastPlan, ConsensusPlan, ExternalPlan, InclusionPlan, NakamotoPlan, PayloadPlan, SlotsPlan,
 };

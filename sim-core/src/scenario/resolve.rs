@@ -11,7 +11,7 @@ use super::merge;
 use super::plan::{Plan, RunPlan};
 use super::sections::workload::WorkloadSpec;
 use super::sections::{
-    blobs, building, chain, economy, execution, gossip, interventions, metrics, network, nodes, rollups,
+    blobs, building, chain, economy, execution, gossip, host, interventions, metrics, network, nodes, rollups,
 };
 use super::spec::Spec;
 use super::tree::{Node, Sources, Value};
@@ -139,15 +139,20 @@ pub(super) fn audited(
         metrics,
         economy: None,
         origin: None,
+        host: Default::default(),
     };
     economy.iter().try_for_each(|economy| economy::resolve(&context, economy, fleets, &mut plan))?;
     blobs::check(&context, &plan.chains, &plan.nodes, &plan.network)?;
     execution::check(&context, &plan.run, &plan.chains)?;
+    if let Some(own) = &spec.host {
+        plan.host = host::resolve(&context, own, &plan)?;
+    }
     plan.interventions = interventions::resolve(&context, spec.interventions.as_deref(), &plan)?;
     for (index, own) in std::iter::once(&first).chain(&further).enumerate() {
         let spec =
             if index == 0 { main.clone() } else { extensions::spec(own.tree, own.sources, &own.prefix)? };
         plan.chains[index].path = super::sections::sidecars::resolve(own, &spec, &plan, &plan.chains[index])?;
+        super::sections::beacon::complete(own, &spec.chain, &mut plan, index)?;
         super::sections::validation::resolve(
             own,
             spec.chain.validation.as_deref().unwrap_or_default(),
@@ -181,6 +186,7 @@ fn further_tree(tree: &Node, index: usize) -> Node {
         "run",
         "nodes",
         "network",
+        "host",
         "chains",
         "rollups",
         "economy",

@@ -44,6 +44,7 @@ pub(super) mod execution;
 pub(super) mod fees;
 mod frontier;
 pub(super) mod gossip;
+pub(super) mod host;
 pub(super) mod interventions;
 pub(super) mod markets;
 pub(super) mod metrics;

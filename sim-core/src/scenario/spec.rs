@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 pub use super::consensus::*;
 pub use super::sections::{
     application::*, beacon::*, blobs::*, bridges::*, building::*, chain::*, connections::*, economy::*,
-    execution::*, fees::*, gossip::*, interventions::*, markets::*, metrics::*, network::*, nodes::*,
-    rollups::*, sidecars::*, state::*, validation::*, voting::*, workload::*,
+    execution::*, fees::*, gossip::*, host::*, interventions::*, markets::*, metrics::*, network::*,
+    nodes::*, rollups::*, sidecars::*, state::*, validation::*, voting::*, workload::*,
 };
 pub use crate::consensus::path::{AwaitedBy, SidecarContents, SidecarSender, SidecarTopic, Validation};
 
@@ -37,6 +37,9 @@ pub struct Spec {
     pub nodes: NodesSpec,
     /// The network model: latency, bandwidth, topology and gossip.
     pub network: NetworkSpec,
+    /// Pauses, CPU time for messages, and varying execution times, as in `(pause: "10 ms", per_mb: "5 ms", execution_p90: 2)`.
+    /// Default: none; machines are ideal.
+    pub host: Option<HostSpec>,
     /// Timing and limits of the chain `main`.
     pub chain: ChainRulesSpec,
     /// The consensus protocol: how blocks are proposed and finalised.

@@ -13,7 +13,7 @@ use super::contradictions;
 use super::error::Warning;
 use super::plan::WorkloadPlan;
 use super::resolve::Context;
-use super::sections::{economy, gossip, network, nodes, rollups};
+use super::sections::{economy, gossip, host, network, nodes, rollups};
 use super::tree::{Entry, Node, Value};
 use crate::scenario::model::{ChainModel, FleetModel, Model};
 
@@ -23,6 +23,7 @@ pub(super) fn look_over(context: &Context<'_>, plan: &Model) {
     nodes::warnings(context, plan);
     gossip::warnings(context, plan);
     network::warnings(context, plan);
+    host::warnings(context, plan);
     rollups::warnings(context, plan);
     economy::warnings(context, plan);
     contradictions::look_over(context, plan);

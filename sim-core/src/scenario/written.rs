@@ -13,7 +13,7 @@ pub use file::file;
 pub(crate) use file::file_without;
 
 use super::plan::{FillPlan, WorkloadPlan};
-use super::sections::{chain, economy, interventions, metrics, network, nodes, rollups, workload};
+use super::sections::{chain, economy, host, interventions, metrics, network, nodes, rollups, workload};
 use super::tree::Node;
 use crate::scenario::model::{AsModel, FleetModel};
 use group::{Group, text, whole};
@@ -35,7 +35,8 @@ pub fn written(plan: &impl AsModel) -> Node {
         .with("seed", whole(plan.seed))
         .with("run", run.node())
         .with("nodes", nodes::written(&plan.nodes, latency))
-        .with("network", network::written(&plan.network, &plan.nodes));
+        .with("network", network::written(&plan.network, &plan.nodes))
+        .maybe("host", host::written(plan));
     let fleet = |fleet: &FleetModel| rollups::written(fleet, plan);
     let mut chains = plan.chains.iter();
     if let Some(main) = chains.next() {

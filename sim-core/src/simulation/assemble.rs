@@ -90,6 +90,8 @@ pub fn assemble<D: Dissemination>(
         fabric.with_stakes(Arc::clone(&stakes)).with_labels(class_labels(&plan.nodes), machines.roles(plan));
     let fabric = fabric.with_sharing(plan.network.links, network.transport, plan.network.connections);
     let fabric = fabric.counting_redundant(plan.network.counts_redundant).with_subnets(subnets);
+    let hardware: Vec<_> = plan.nodes.hardware.iter().map(|(class, _)| class).collect();
+    let fabric = fabric.with_hosts(&plan.host, &hardware);
     let start = economy::start(plan);
     let builder = Builder {
         economy: start.as_ref(),
@@ -198,6 +200,8 @@ impl Builder<'_> {
                 let clock = consensus.clock();
                 let schedule = Schedule::new(plan.seed, index, self.stakes, clock.committees);
                 let schedule = self.with_proposers(chain, schedule.measured_from(run.0 + 1))?;
+                let replayed = chain.beacon.as_ref().and_then(|own| own.replayed());
+                let schedule = schedule.replaying(replayed.map_or(&[], |own| &own.rows));
                 let rules = chain.voting.clone().unwrap_or_default();
                 let schedule = schedule.with_windows(rules.window, rules.rotates);
                 let last_slot = run.0 + run.1;

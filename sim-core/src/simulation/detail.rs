@@ -18,7 +18,7 @@ use crate::records::record::{Breakdown, NodeBlockRecord, Part};
 use std::borrow::Cow;
 
 /// Parts of a hop in the order in which they happen: at the sender, on the way, at the receiver.
-const HOP: [Part; 13] = [
+const HOP: [Part; 14] = [
     Part::MissingParent,
     Part::CpuWait,
     Part::Execution,
@@ -32,6 +32,7 @@ const HOP: [Part; 13] = [
     Part::Propagation,
     Part::QueueDown,
     Part::SerialisationDown,
+    Part::Host,
 ];
 
 /// Describes a node; `snapshot` already shows the block.
@@ -143,7 +144,8 @@ fn way<D: Dissemination>(
         let after = to_arrived(to);
         for part in HOP {
             let ns = difference(&after, &before, part);
-            let at_receiver = matches!(part, Part::Propagation | Part::QueueDown | Part::SerialisationDown);
+            let at_receiver =
+                matches!(part, Part::Propagation | Part::QueueDown | Part::SerialisationDown | Part::Host);
             push(if at_receiver { to.node } else { from.node }, part, ns);
         }
         before = after;

@@ -87,6 +87,10 @@ fn chains(fold: &mut DigestFold, record: &RunRecord) {
             [slot.quorum_ns, slot.columns_ns, slot.proofs_ns, slot.confirmed_ns].into_iter().flatten(),
         );
         absorb_times(fold, slot.attested_ns);
+        absorb_times(
+            fold,
+            slot.sightings.iter().flat_map(|own| [own.seen_ns, own.verified_ns, own.computed_ns]),
+        );
     }
 }
 

@@ -44,6 +44,7 @@ fn name(class: u8, aux: u8) -> &'static str {
         (class::STREAM | class::UPLINK, _) => "a stream ends or is rescheduled",
         (class::TIMER, timer::GOSSIP | timer::ITEM) => "a timer of the dissemination protocol",
         (class::TIMER, timer::FORWARD | timer::WHOLE) => "an item is validated",
+        (class::TIMER, timer::HOST) => "a host is done with a message",
         _ => "another timer",
     }
 }

@@ -160,7 +160,9 @@ fn same_demand(a: &ChainModel, b: &ChainModel) -> bool {
         let private = relays
             .filter(|own| own.hidden_ppm() > 0)
             .map(|own| (own.share_ppm, own.private_ppm, chain.path.validation.clone()));
-        (demand, private, publication.map_or((0, None), |own| (own.missed_ppm, own.region)))
+        let rows = chain.beacon.iter().filter_map(|own| own.replayed()).flat_map(|own| &own.rows);
+        let rows: Vec<_> = rows.map(|row| (row.published_ns.is_some(), row.is_relayed)).collect();
+        (demand, private, rows, publication.map_or((0, None), |own| (own.missed_ppm, own.region)))
     };
     key(a) == key(b)
 }

@@ -272,6 +272,12 @@ impl<D: Dissemination> Run for World<D> {
         let hides_slots = self.chains.iter().any(|chain| defeats_prefetching(chain, &record));
         further.extend(hides_slots.then(|| warnings::HIDDEN_SLOTS.to_owned()));
         further.extend(falls_behind(&self, &record).then(|| warnings::UNWRITTEN.to_owned()));
+        let interval_ns =
+            record.plan.chains.iter().map(|own| own.consensus.interval_ns()).fold(1_000_000_000, u64::max);
+        further.extend(
+            (self.fabric.longest_wait_for_cores_ns() > interval_ns)
+                .then(|| warnings::OVERLOADED_HOSTS.to_owned()),
+        );
         let (archive, late) = (std::mem::take(&mut self.archive), executed_late(&self));
         // The rows take the memory that the world leaves.
         drop(self);

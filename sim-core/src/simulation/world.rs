@@ -240,6 +240,20 @@ impl<D: Dissemination> World<D> {
 
     #[inline(always)]
     fn deliver(&mut self, event: Event) {
+        if !self.fabric.waits_for_host(event) {
+            self.complete(event);
+        }
+    }
+
+    #[inline(never)]
+    fn empty_inbox(&mut self, now: Moment, node: NodeId) {
+        while let Some(event) = self.fabric.take_from_host(now, node) {
+            self.complete(event);
+        }
+    }
+
+    #[inline(always)]
+    fn complete(&mut self, event: Event) {
         let (now, node, from) = (event.moment(), event.destination(), event.source);
         match self.fabric.deliver(event) {
             Delivery::First(slot) if self.fabric.item(slot).part_of.is_some() => self.part(event, slot),
@@ -367,6 +381,7 @@ impl<D: Dissemination> World<D> {
                 self.fabric.release(Slot(slot));
                 self.whole(now, node, Slot(slot), NodeId(from));
             }
+            timer::HOST => self.empty_inbox(now, node),
             code => return self.chain_timer(&event, Timer::decode(code)),
         }
         Ok(())

@@ -9,50 +9,83 @@ use super::{RunOptions, Store};
 use crate::kernel::cold_sort::ColdSort;
 use crate::observe::outcome::{Estimate, metric_of};
 use crate::scenario::Scenario;
-use crate::scenario::model::Model;
+use crate::scenario::model::{HostModel, Model};
 use crate::scenario::plan::{Plan, Stack, TransportPlan};
 use crate::simulation::experiment::{ExperimentError, Hosting, Monitor};
 
-/// One change to a scenario's congestion control.
+/// One change to a scenario's congestion control or to its hosts.
 #[derive(Clone, Copy, Debug)]
 pub struct Assumption {
     /// What it assumes.
     pub name: &'static str,
-    change: fn(&mut TransportPlan),
+    change: Change,
 }
 
-/// The models that are tried beside the scenario's own.
+#[derive(Clone, Copy, Debug)]
+enum Change {
+    Transport(fn(&mut TransportPlan)),
+    Hosts(fn(&mut HostModel)),
+}
+
+/// The variants of congestion control that are tried beside the scenario's own model.
 pub const ASSUMPTIONS: [Assumption; 5] = [
-    Assumption { name: "56 % TCP", change: |own| own.tcp_ppm = 560_000 },
-    Assumption { name: "quic-go", change: |own| own.stack = Stack::QuicGo },
-    Assumption { name: "buffers of 30 ms", change: |own| own.buffer_ns = 30_000_000 },
-    Assumption { name: "buffers of 300 ms", change: |own| own.buffer_ns = 300_000_000 },
-    Assumption { name: "validation of 100 ms per MB", change: |own| own.validation_ns_per_mb = 100_000_000 },
+    Assumption { name: "56 % TCP", change: Change::Transport(|own| own.tcp_ppm = 560_000) },
+    Assumption { name: "quic-go", change: Change::Transport(|own| own.stack = Stack::QuicGo) },
+    Assumption { name: "buffers of 30 ms", change: Change::Transport(|own| own.buffer_ns = 30_000_000) },
+    Assumption { name: "buffers of 300 ms", change: Change::Transport(|own| own.buffer_ns = 300_000_000) },
+    Assumption {
+        name: "validation of 100 ms per MB",
+        change: Change::Transport(|own| own.validation_ns_per_mb = 100_000_000),
+    },
 ];
+
+/// The variants of the hosts. `docs/hosts.md` says what their values were fitted to.
+const OF_HOSTS: [Assumption; 3] = [
+    Assumption {
+        name: "mainnet's pauses",
+        change: Change::Hosts(|own| {
+            (own.all.pause_ns, own.all.pause_p90_ppm, own.all.pause_every_ns) =
+                (10_000_000, 6_000_000, 200_000_000);
+        }),
+    },
+    Assumption {
+        name: "execution with a p90 of 2",
+        change: Change::Hosts(|own| own.all.execution_p90_ppm = 2_000_000),
+    },
+    Assumption { name: "ideal hosts", change: Change::Hosts(|own| *own = HostModel::default()) },
+];
+
+/// The assumptions for these plans: those about congestion control if one has that, and those about hosts that not all make already.
+fn assumptions(plans: &[Plan]) -> Vec<Assumption> {
+    let is_other = |own: &Assumption| plans.iter().any(|plan| own.applied(plan.clone()) != *plan);
+    let is_controlled = plans.iter().any(|plan| Model::from(plan).network.transport.is_some());
+    ASSUMPTIONS.into_iter().filter(|_| is_controlled).chain(OF_HOSTS.into_iter().filter(is_other)).collect()
+}
 
 /// The name of the model that the scenario has.
 const OWN: &str = "the scenario's own";
 
 impl Assumption {
-    /// A plan under this assumption. One without congestion control stays as it is.
+    /// A plan under this assumption. A variant of congestion control leaves a plan without that as it is.
     pub fn applied(&self, mut plan: Plan) -> Plan {
         plan.edit(|model| {
-            model.network.transport.iter_mut().for_each(self.change);
+            match self.change {
+                Change::Transport(change) => model.network.transport.iter_mut().for_each(change),
+                Change::Hosts(change) => change(&mut model.host),
+            }
             model.origin = model.origin.take().map(|base| Box::new(self.applied(*base)));
         });
         plan
     }
 }
 
-/// Refuses a scenario that has no network model to vary.
+/// Refused a scenario without congestion control.
 ///
 /// # Errors
-/// None of its plans has congestion control.
-pub fn check(scenario: &Scenario) -> Result<(), String> {
-    let is_controlled = scenario.plans().any(|plan| Model::from(plan).network.transport.is_some());
-    is_controlled.then_some(()).ok_or_else(|| {
-        "the network models are variants of congestion control, and this scenario has no `network.connections.transport`".to_owned()
-    })
+/// None any more.
+#[deprecated(note = "every scenario has hosts to vary")]
+pub fn check(_: &Scenario) -> Result<(), String> {
+    Ok(())
 }
 
 /// An answer under one model.
@@ -73,6 +106,9 @@ pub fn sentence(subject: &str, found: &[Found]) -> String {
     valued.cold_sort_by(|a, b| a.value.partial_cmp(&b.value).expect("a value is a number"));
     let range = match valued[..] {
         [low, .., high] if low.value < high.value => {
+            // Of equal answers the first is named, which is the scenario's own if a model changes nothing.
+            let [low, high] =
+                [low, high].map(|end| found.iter().find(|own| own.value == end.value).unwrap_or(end));
             format!("ranges from {} with {} to {} with {}", low.text, low.model, high.text, high.model)
         }
         [only, ..] => format!("is {}", only.text),
@@ -83,6 +119,9 @@ pub fn sentence(subject: &str, found: &[Found]) -> String {
         .filter(|_| !valued.is_empty())
         .map(|own| format!(" With {}: {}.", own.model, own.text))
         .collect();
+    if let [_] = found {
+        return format!("No other network model applies, and {subject} {range}.");
+    }
     format!("Over {} network models, {subject} {range}.{open}", found.len())
 }
 
@@ -105,7 +144,7 @@ pub fn of_runs(
         }
     };
     add(OWN, own);
-    for assumption in &ASSUMPTIONS {
+    for assumption in assumptions(&scenario.plans().cloned().collect::<Vec<_>>()) {
         let arms = scenario.arms.iter().map(|plan| assumption.applied(plan.clone())).collect();
         let varied = Scenario { base: assumption.applied(scenario.base.clone()), arms, ..scenario.clone() };
         let whole = Hosting { keeps_partial: false, ..hosting.clone() };
@@ -135,8 +174,29 @@ pub fn of_limits(
         }
     };
     add(OWN, own);
-    for assumption in ASSUMPTIONS {
+    let plan_of = |answer: &Answer| question.plan(&answer.cell, answer.tried.first()?.0, None, 0).ok();
+    let plans: Vec<Plan> = own.iter().filter_map(plan_of).collect();
+    // A variant of the hosts would overwrite their key that is searched.
+    let is_free =
+        |own: &Assumption| matches!(own.change, Change::Transport(_)) || !question.path.starts_with("host.");
+    for assumption in assumptions(&plans).into_iter().filter(is_free) {
         add(assumption.name, &answer_with(&question.assuming(assumption), store, options, progress)?);
     }
     Ok(found)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_model_that_changes_nothing_is_not_named_as_an_end_of_the_range() {
+        let found = [(OWN, 5.0), ("idle", 5.0), ("faster", 3.0)].map(|(model, value)| Found {
+            model,
+            value: Some(value),
+            text: value.to_string(),
+        });
+        let expected = "Over 3 network models, it ranges from 3 with faster to 5 with the scenario's own.";
+        assert_eq!(sentence("it", &found), expected);
+    }
 }

@@ -189,6 +189,11 @@ impl Pricing {
         (self.timer_of(class), self.machines[class].cores)
     }
 
+    /// The cores that a block keeps busy in a class.
+    pub(crate) fn threads(&self, class: usize) -> u32 {
+        self.machines.get(class).map_or(1, |machine| self.timer_of(class).threads(machine.cores))
+    }
+
     /// Execution on each of `machines`, ns.
     pub fn durations_ns(&self, trace: &BlockTrace) -> Vec<u64> {
         self.stages(trace).iter().map(Stages::total_ns).collect()

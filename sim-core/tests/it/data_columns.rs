@@ -1,7 +1,9 @@
 //! Custody by stake, and the work on data columns.
 
-use crate::beacon_support::{assert_within, columns_ms, run};
+use crate::beacon_support::{assert_within, columns_ms, measured, run};
+use sim_core::observe::reader::read_results;
 use sim_core::observe::record::RunRecord;
+use sim_core::observe::{ReportMeta, WriteOptions, analyse, write_results};
 
 /// Six blobs that are in no blobpool, on supernodes.
 fn supernodes(columns: &str, more: &[&str]) -> RunRecord {
@@ -53,4 +55,67 @@ fn a_node_keeps_a_column_for_every_32_eth() {
     assert_within(more(4, 0), -1.0, 1.0);
     assert_within(more(4, 256), 2.0, 4.5);
     assert_within(more(40, 256), 14.0, 16.0);
+}
+
+#[test]
+fn observers_see_the_columns_as_they_leave_the_publisher() {
+    let pair = ["nodes.count=2", "network.topology=FullMesh", "network.jitter=Off"];
+    let (watched, plain) = (supernodes("observers=All", &pair), supernodes("verify=0 s", &pair));
+    assert_eq!((&watched.blocks, &watched.node_blocks), (&plain.blocks, &plain.node_blocks));
+    assert!(plain.slots.iter().all(|slot| slot.sightings.is_empty()));
+    let (subnets, bytes) = watched.plan.chains[0].blobs.as_ref().unwrap().messages(6);
+    for (_, slot) in measured(&watched) {
+        let mut times: Vec<u64> = slot.sightings.iter().filter_map(|own| own.seen_ns).collect();
+        times.sort_unstable();
+        // At 1 Gbit/s a byte takes 8 ns.
+        assert!(
+            times.len() == subnets as usize && times.windows(2).all(|own| own[1] - own[0] == 8 * bytes),
+            "{times:?}"
+        );
+    }
+}
+
+#[test]
+fn an_observer_verifies_its_first_columns_at_once_and_later_ones_in_turn() {
+    let pair = [
+        "nodes.count=2",
+        "network.topology=FullMesh",
+        "chain.blobs.subnets=128",
+        "chain.data_columns.verify=20 ms",
+        "chain.data_columns.verify_cell=0 s",
+    ];
+    for (_, slot) in measured(&supernodes("observers=All", &pair)) {
+        let waits_ms =
+            slot.sightings.iter().map(|own| (own.verified_ns.unwrap() - own.seen_ns.unwrap()) as f64 / 1e6);
+        assert_eq!(waits_ms.clone().fold(f64::MAX, f64::min), 20.0);
+        assert!(waits_ms.fold(0.0, f64::max) > 100.0);
+    }
+}
+
+#[test]
+fn columns_that_observers_compute_first_are_told_apart() {
+    let slow = ["chain.blobs.pooled=1", "chain.blobs.others=1", "chain.data_columns.verify=1 s"];
+    let record = supernodes("observers=Node(7)", &slow);
+    let times: Vec<_> = measured(&record).into_iter().flat_map(|(_, own)| &own.sightings).collect();
+    assert!(times.iter().any(|own| own.computed_ns.is_some()));
+    assert!(times.iter().all(|own| own.seen_ns.is_some() != own.computed_ns.is_some()));
+    assert!(record.warnings.iter().any(|text| text.starts_with("No observer received")));
+}
+
+#[test]
+fn only_observers_count_and_their_sightings_are_stored() {
+    let [all, one] = ["observers=All", "observers=Node(7)"].map(|key| supernodes(key, &[]));
+    let pairs = || {
+        all.slots
+            .iter()
+            .zip(&one.slots)
+            .flat_map(|(all, one)| all.sightings.iter().zip(&one.sightings))
+            .map(|(all, one)| (all.seen_ns, one.seen_ns))
+    };
+    assert!(pairs().all(|(all, one)| all <= one || one.is_none()) && pairs().any(|(all, one)| all < one));
+    let (records, folder) = (std::slice::from_ref(&one), tempfile::tempdir().unwrap());
+    let path = folder.path().join("results");
+    write_results(&path, records, &analyse(records), &ReportMeta::default(), &WriteOptions::default())
+        .unwrap();
+    assert_eq!(read_results(&path).unwrap().records[0].slots, one.slots);
 }

@@ -53,7 +53,7 @@ fn a_plan_written_out_as_a_file_asks_for_the_same_run() {
 }
 
 /// What a chain may say, in two versions: those choices that exclude each other stand in different ones.
-const CHAINS: [&str; 37] = [
+const CHAINS: [&str; 38] = [
     r#"chain: (slot: "4 s", slices: 4, build_time: "1 s", gas_counted: Used), workload: Fill(Transfers)"#,
     r#"chain: (slot: "4 s"), execution: (profile: "trie-2026", state: (keys: 90000000, accounts: 0.3, contracts: 40, cache: "2 GiB", locality: 0.8),
      disk: (latency: "200 us", iops: 3000, write: "400 Mbit/s", backlog: 4), root: Serial, conflicts: Pevm)"#,
@@ -71,11 +71,12 @@ const CHAINS: [&str; 37] = [
        awaited_by: Verification)])"#,
     r#"chain: (slot: "1 s"), workload: Empty, consensus: Voting(timeout: "4 s", pipelined: true, paced_votes: true)"#,
     r#"chain: (slot: "12 s", relays: (relay: (hardware: "attester"), builder: (hardware: "attester")), proofs: (prover: (hardware: "attester")))"#,
-    r#"chain: (slot: "12 s", publication: (measured: "mainnet", share: 0.5, missed: 0.1, region: "us-east-1"), demand: "mainnet",
+    r#"chain: (slot: "12 s", publication: (measured: "mainnet", per_blob: "10 ms", share: 0.5, missed: 0.1, region: "us-east-1"), demand: "mainnet",
      relays: (share: 0.5, private: 0.2, cutoff: "3 s", count: 3, builders: 3, relay: (up: "500 Mbit/s", down: "500 Mbit/s", cores: 4, speed: 2, regions: ["us-east-1"]),
      builder: (up: "500 Mbit/s", down: "500 Mbit/s", cores: 4, speed: 2, regions: ["us-east-1"])), blobs: "bpo2",
      blob_pool: (blobs: "mainnet", per_transaction: 2, private: 0.1, providers: 0.2, cells: true, min_age: "1 s", max_age: "3 s"),
-     data_columns: (smallest_stake_eth: 32, verify: "1 ms", verify_cell: "1 ms", extend: "1 ms", reconstruct: "1 s"))"#,
+     data_columns: (smallest_stake_eth: 32, verify: "1 ms", verify_cell: "1 ms", extend: "1 ms", reconstruct: "1 s", observers: Nodes(share: 0.2)))"#,
+    r#"chain: (slot: "12 s", publication: (slots: "mainnet"))"#,
     r#"chain: (slot: "12 s", publication: (at: "1 s"), epochs: (slots: 8, transition: "300 ms", first_block: "1 s", until_final: true), attestations:
      (validators: 100000, aggregators: 4, aggregator_hardware: "datacenter", subnets_per_node: 4, verify: "2 ms", verify_aggregate: "4 ms",
      aggregation: "5 us", import: "100 ms", import_p90: 2, clients: { "teku": 2, "nimbus": 1 }, signing: "50 ms", waiting: 0.4, in_block: "9 kB", bundle: "10 kB"))"#,
@@ -181,7 +182,9 @@ const FLEETS: [&str; 14] = [
     "name: \"six\", count: 4, on_demand: false, demand: (wasm: [\"erc20\"])",
 ];
 
-const SECTIONS: [&str; 7] = [
+const SECTIONS: [&str; 8] = [
+    r#"host: (pause: "5 ms", pause_p90: 3, pause_every: "1 s", execution_p90: 2, per_message: "1 ms", per_mb: "4 ms", classes: [
+     (of: Nodes(share: 0.2), pause: "9 ms", pause_p90: 4, pause_every: "2 s", execution_p90: 3, per_message: "2 ms", per_mb: "8 ms")])"#,
     r#"consensus: Slots(inclusion_lists: 4), interventions: [(at: "5 s", change: Behave(censors: 0.2, obeys_lists: false))]"#,
     r#"rollups: [Fleet(name: "a", count: 2), Fleet(name: "b")],
      economy: (l1: (users: 0.2, liquidity: 0.2, tip: "1 gwei", appeal: 2), arbitrageur_regions: ["us-east-1"],
@@ -235,10 +238,11 @@ fn scenarios() -> Vec<String> {
 }
 
 /// Keys that no scenario can change, and why.
-const FIXED: [(&str, &str); 26] = [
+const FIXED: [(&str, &str); 27] = [
     ("chain.frontier", "needs a file, and is written back in `frontier.rs`"),
     ("economy.bridges.kind.between", "is refused, because it stands beside `kind`"),
     ("chain.publication.measured", "needs a file"),
+    ("chain.publication.slots", "needs a file"),
     ("chain.blob_pool.blobs", "needs a file"),
     ("chain.demand", "needs a file"),
     ("run.replications", "makes further plans"),
@@ -265,7 +269,7 @@ const FIXED: [(&str, &str); 26] = [
 ];
 
 /// Values to try where a number with a unit or a plain choice is not what stands there.
-const OTHERS: [(&str, &str); 52] = [
+const OTHERS: [(&str, &str); 53] = [
     ("after", "execution"),
     ("target", "b"),
     ("strategy", "Local"),
@@ -310,6 +314,7 @@ const OTHERS: [(&str, &str); 52] = [
     ("between", "[0, 1]"),
     ("bridge", "f"),
     ("of", "Node(7)"),
+    ("observers", "Node(7)"),
     ("change", "Kill(Region(\"us-east-1\"))"),
     ("order", "FirstCome"),
     ("sequencing", "Based(lead: \"3 s\")"),

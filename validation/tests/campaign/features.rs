@@ -108,6 +108,9 @@ pub const DIMENSIONS: &[Dimension] = &[
     of("", &["capped burst", "wasm pools", "appeal", "metered fees"]),
     of("chain.frontier", &["frontier", "merged flashblocks"]),
     of("chain.sidecars", &["sidecars", "stateless nodes"]),
+    of("host", &["hosts"]),
+    of("chain.publication", &["measured slots"]),
+    of("chain.data_columns", &["observers"]),
 ];
 
 /// The features of which one must hold the keys of this one. A case that has none of their dimension gets the first.
@@ -132,6 +135,7 @@ pub fn needs(feature: &str) -> &'static [&'static str] {
         | "wasm pools"
         | "travellers"
         | "ranged pools" => &["one economy", "equilibrium"],
+        "observers" => &["blobpool"],
         "appeal" => &["equilibrium"],
         "faulty sequencers" | "merged flashblocks" => &["sequenced rollups"],
         "own contracts" => USERS,

@@ -28,6 +28,12 @@ const PUBLICATIONS: [&str; 3] = [r#"at: "100 ms""#, r#"margin: "450 ms""#, r#"me
 /// With one chunk per peer, all four peers of a node may send it the same one, and it then waits 1 s for the repair.
 const RLNC: [&str; 2] = ["Rlnc(chunks: 2, peers: 4)", "Rlnc(chunks: 2, peers: 4, per_peer: 2)"];
 
+/// No pause is likely to outlast the shortest latency.
+const HOSTS: [&str; 2] = [
+    r#"(pause: "1 ms", pause_p90: 2, pause_every: "5 ms", execution_p90: 1.2, per_message: "20 us", per_mb: "5 ms")"#,
+    r#"(per_mb: "5 ms", classes: [(of: Nodes(share: 0.5), pause: "2 ms", pause_p90: 1, pause_every: "10 ms", execution_p90: 1.2)])"#,
+];
+
 const VOTING_RULES: [&str; 5] = [
     "optimistic: Always, growth: 1.2",
     "pipelined: true, votes_to: BothLeaders, paced_votes: true, recovers: true",
@@ -55,6 +61,7 @@ pub fn write_tables(folder: &Path) {
     let rows = format!("us-east-1,{LATENCY_MS},{ATLANTIC_MS}\neu-central-1,{ATLANTIC_MS},{LATENCY_MS}\n");
     write("atlantic.csv", &format!(",us-east-1,eu-central-1\n{rows}"));
     write("times.csv", "percentile,ms\n0,0\n100,150\n");
+    write("slots.csv", "published_ms,blobs,relay\n20,1,a\n35,0,\n10,3,b\n0,2,a\n25,1,a\n");
     let scales = [(0.001, 0.5), (1.0, 1.0), (1_000.0, 2.0)];
     let rows = scales.iter().flat_map(|(speed, gas)| {
         scales.map(|(bandwidth, blobs)| {
@@ -212,6 +219,7 @@ impl Writer<'_> {
             false => self.set("nodes.count", nodes),
         }
         self.set("nodes.stake", "Equal");
+        self.set_if("hosts", "host", self.case.variant(&HOSTS));
         self.set_if(
             "narrow links",
             "nodes.hardware",
@@ -346,6 +354,8 @@ impl Writer<'_> {
         if case.preset().1.chains[0].epochs().is_some() && !case.has("relays") && !case.has_timing_games() {
             self.set("chain.publication", format!(r#"(at: "{} ms", missed: 0)"#, case.slot_ms() / 20));
         }
+        let slots = if case.has_timing_games() { "mainnet" } else { "slots.csv" };
+        self.set_if("measured slots", "chain.publication", format!(r#"(slots: "{slots}")"#));
         let pool = case.variant(&[
             "",
             "providers: 0.5, cells: true,",
@@ -358,6 +368,11 @@ impl Writer<'_> {
         if case.variant(&["", "columns"]) == "columns" {
             self.set_if("blobpool", "chain.data_columns", r#"(verify: "300 us", verify_cell: "50 us")"#);
         }
+        self.set_if(
+            "observers",
+            "chain.data_columns.observers",
+            case.variant(&["All", "Nodes(share: 0.5)", "Node(1)"]),
+        );
         self.set_if("slices", "chain.slices", 3);
         self.set_if("bids", "chain.bids", format!("(executed: {})", case.variant(&["true", "false"])));
         self.set_if("batches", "chain.batches", case.variant(&["Certified", "Optimistic"]));

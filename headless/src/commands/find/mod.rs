@@ -7,7 +7,6 @@ use crate::failure::Failure;
 use crate::task::FindTask;
 use runs::{Finished, Unit, failure};
 use sim_core::observe::warnings::{RunWarning, RunWarningKind};
-use sim_core::scenario::Scenario;
 use sim_core::scenario::units::Factor;
 use sim_core::sweep::find::figures::{answer_in_words, asked, open_in_words};
 use sim_core::sweep::find::kept::Kept;
@@ -19,9 +18,6 @@ use std::io::Write;
 pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
     let runs = &task.runs;
     let question = Question::read_with(&task.file, &task.asked, &task.extras)?;
-    if task.network_models {
-        super::check_network_models(&Scenario::load_with(&task.file, &task.asked.changes)?)?;
-    }
     if let Some(emit) = runs.emit {
         let rows = question.cells().len() / question.row_length();
         let size = format!("{rows} rows of limits, each with {} parallel runs,", question.replications);

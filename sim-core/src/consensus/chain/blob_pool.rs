@@ -24,7 +24,7 @@ use crate::chain::tree::BlockIx;
 use crate::consensus::beacon::BlobPoolPlan;
 use crate::execution::host::ChainTimer;
 use crate::kernel::ids::NodeId;
-use crate::kernel::random::{Purpose, draw, uniform_below};
+use crate::kernel::random::{Empirical, Purpose, draw, uniform_below};
 use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::SimDuration;
 use crate::net::message::{CONTROL_BYTES, MessageKind};
@@ -82,11 +82,34 @@ struct Cells {
     waiting: SortedSet<(NodeId, NodeId)>,
 }
 
+/// The blobs that parties which are not simulated submit for each block.
+#[derive(Clone, Debug)]
+pub(crate) struct OtherBlobs {
+    /// They are those of the schedule's table.
+    pub are_replayed: bool,
+    /// In millionths.
+    pub drawn: Option<Empirical>,
+    pub fixed: u32,
+    pub most: u32,
+}
+
+impl OtherBlobs {
+    pub(super) fn in_slot(&self, schedule: &Schedule, slot: u32) -> u32 {
+        let replayed = schedule.replayed(slot).and_then(|row| row.blobs).filter(|_| self.are_replayed);
+        let drawn = |own: &Empirical| {
+            (own.quantile(schedule.varying_ppm(Varying::Blobs, slot)) + 500_000) / 1_000_000
+        };
+        let blobs = replayed.map(u64::from).or_else(|| self.drawn.as_ref().map(drawn));
+        blobs.unwrap_or(self.fixed.into()).min(self.most.into()) as u32
+    }
+}
+
 /// The blobpools of a chain's nodes.
 #[derive(Clone, Debug)]
 pub(crate) struct BlobPool {
     plan: BlobPoolPlan,
     blobs: BlobPlan,
+    others: OtherBlobs,
     /// The nodes at which transactions are submitted.
     senders: Vec<NodeId>,
     /// By number.
@@ -102,10 +125,15 @@ pub(crate) struct BlobPool {
 
 impl BlobPool {
     /// Empty pools.
-    pub fn new(plan: BlobPoolPlan, blobs: BlobPlan, [senders, builders]: [Vec<NodeId>; 2]) -> Self {
+    pub fn new(
+        plan: BlobPoolPlan,
+        (blobs, others): (BlobPlan, OtherBlobs),
+        [senders, builders]: [Vec<NodeId>; 2],
+    ) -> Self {
         Self {
             plan,
             blobs,
+            others,
             senders,
             builders,
             transactions: SortedMap::new(),
@@ -117,10 +145,7 @@ impl BlobPool {
 
     /// The number of these blobs that are submitted for a slot's block.
     pub(super) fn blobs_in(&self, schedule: &Schedule, slot: u32) -> u32 {
-        let drawn =
-            self.plan.blobs.as_ref().map(|own| own.quantile(schedule.varying_ppm(Varying::Blobs, slot)));
-        let blobs = drawn.map_or(self.blobs.others.into(), |millionths| (millionths + 500_000) / 1_000_000);
-        blobs.min(self.blobs.max_blobs().into()) as u32
+        self.others.in_slot(schedule, slot)
     }
 
     /// The public transactions of a slot: number and blobs.

@@ -68,8 +68,12 @@ impl Builders {
 
     /// Whether the proposer of a slot wants a builder. As in BSC, only the one whose turn it is gets bids.
     pub(super) fn are_wanted(&self, schedule: &Schedule, slot: u32, proposer: NodeId) -> bool {
+        let is_relayed = |ppm: u64| {
+            let replayed = schedule.replayed(slot).and_then(|row| row.is_relayed);
+            replayed.unwrap_or_else(|| schedule.varying_ppm(Varying::Relayed, slot) < ppm)
+        };
         !self.nodes.is_empty()
-            && self.drawn_ppm.is_none_or(|ppm| schedule.varying_ppm(Varying::Relayed, slot) < ppm)
+            && self.drawn_ppm.is_none_or(is_relayed)
             && (self.bids().is_none() || proposer == schedule.proposer(slot))
     }
 

@@ -20,6 +20,7 @@
 //! **Checked against.** Times worked out by hand, and the sum of the parts of each time, in `tests/it/pipeline.rs`.
 
 use super::Context;
+use crate::chain::block::BlockId;
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::{GENESIS, Ledger};
 use crate::consensus::path::AwaitedBy;
@@ -29,6 +30,7 @@ use crate::gossip::params::ForwardRule;
 use crate::kernel::ids::NodeId;
 use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
+use crate::net::fabric::Fabric;
 
 /// The order of executing, voting and forwarding on a chain, and the executions that an intervention has met.
 #[derive(Clone, Debug)]
@@ -37,10 +39,12 @@ pub(in crate::consensus) struct Execution {
     forward: ForwardRule,
     /// An intervention has changed the pipeline, so blocks that were taken under another may be in progress.
     has_changed: bool,
-    /// The durations of executions that had begun when their costs changed, or that take less than the whole block.
+    /// The durations of executions that had begun when their costs changed, or that differ from those of their cost class.
     running: SortedMap<(BlockIx, NodeId), SimDuration>,
     /// Of the open blocks that came before their ancestors were executed.
     waits: SortedMap<(BlockIx, NodeId), Wait>,
+    /// By cost class: the cores that an execution keeps busy.
+    pub threads: Vec<u32>,
 }
 
 /// For how long a node's cores were idle while a block waited for its ancestors.
@@ -55,7 +59,14 @@ struct Wait {
 
 impl Execution {
     pub fn new(pipeline: Pipeline, forward: ForwardRule) -> Self {
-        Self { pipeline, forward, has_changed: false, running: SortedMap::new(), waits: SortedMap::new() }
+        Self {
+            pipeline,
+            forward,
+            has_changed: false,
+            running: SortedMap::new(),
+            waits: SortedMap::new(),
+            threads: Vec::new(),
+        }
     }
 
     pub fn pipeline(&self) -> Pipeline {
@@ -112,9 +123,23 @@ impl Execution {
         self.running.insert((ix, node), duration);
     }
 
-    /// An execution that has not begun gets another duration.
-    pub fn retime(&mut self, ix: BlockIx, node: NodeId, duration: SimDuration) {
-        self.running.entry((ix, node)).and_modify(|own| *own = duration);
+    /// The time that a node's host takes for `ns` of a block's execution.
+    pub fn on_host_ns(
+        &self,
+        fabric: &mut Fabric,
+        (node, now): (NodeId, SimTime),
+        id: BlockId,
+        ns: u64,
+    ) -> u64 {
+        let threads = self.threads.get(fabric.cost_class(node)).copied().unwrap_or(1);
+        fabric.execution_ns((node, now.0), (id.chain, id.slot.into()), ns, threads)
+    }
+
+    /// An execution that has not begun gets another duration, which may be that of its cost class.
+    pub fn retime(&mut self, ix: BlockIx, node: NodeId, duration: SimDuration, is_usual: bool) {
+        if !is_usual || self.running.contains_key(&(ix, node)) {
+            self.note_running(ix, node, duration);
+        }
     }
 
     /// The duration of an execution that ends at `end`, at a node of a hardware class.
@@ -187,11 +212,12 @@ pub(super) fn execute(cx: &mut Context<'_>, ix: BlockIx) {
     let head_start_ns = listed.map_or(0, |at| first.saturating_since(at.max(has_state())).0);
     let duration_ns =
         core.validators.duration_ns(ix, (node, cx.fabric.cost_class(node)), whole_ns, head_start_ns);
+    let duration_ns = core.execution.on_host_ns(cx.fabric, (node, now), cx.ledger.id(ix), duration_ns);
     let start_for =
         |(before, ns): (u64, &u64)| SimTime(ns.saturating_sub(duration_ns * before / slices_ns.len() as u64));
     let since = (0..).zip(slices_ns).map(start_for).fold(first, SimTime::max).min(now);
     let end = cx.execute(ix, since, duration_ns);
-    if since < now || duration_ns < whole_ns {
+    if since < now || duration_ns != whole_ns {
         cx.core.execution.note_running(ix, node, SimDuration(duration_ns).min(end - now));
     }
     cx.timer_at(node, end, ChainTimer::Verified, ix.0);

@@ -159,6 +159,8 @@ pub struct Offers {
     given_fees_wei: Vec<u64>,
     /// Without it, columns take no work.
     pub(crate) verification: Option<Verification>,
+    /// By node: whether its sightings of columns are recorded. Empty if nobody's are.
+    pub(crate) observers: Vec<bool>,
 }
 
 impl Offers {
@@ -183,6 +185,7 @@ impl Offers {
             gas_market: Eip1559::MAINNET,
             given_fees_wei: Vec::new(),
             verification: None,
+            observers: Vec::new(),
         }
     }
 

@@ -1,6 +1,6 @@
 //! When blocks are published, and by whom: timing games, builders and relays.
 //!
-//! **Captures.** A proposer signs its block at a fixed time, at a measured random time, or as late as it expects to be safe. For
+//! **Captures.** A proposer signs its block at a fixed time, at a [measured](crate::consensus::measured_slots) time, or as late as it expects to be safe. For
 //! a share of the slots it asks a builder at the slot's start. The builder has been building since it executed the parent, and sends
 //! the block and its blobs to a relay. The relay publishes when it also has the proposer's signature, and the proposer receives the
 //! block like every other node. Under ePBS there is no relay: the builder reveals the payload. A proposer builds locally if the
@@ -22,6 +22,7 @@
 //! **Parameters.** [`PublicationPlan`], [`Builders`]. **Source.** The builder specification (MEV-Boost: `getHeader`,
 //! `submitBlindedBlock`). **Checked against** times worked out by hand in `tests/it/publication.rs`.
 
+use super::blob_pool::OtherBlobs;
 use super::builders::{Builders, Publisher};
 use super::offers::Offers;
 use super::{Context, Next, ROUTED, two_thirds};
@@ -78,6 +79,10 @@ pub(crate) struct Publication {
     pub builders: Builders,
     /// A leader takes transactions and sends slices for this long; zero if it publishes as soon as it can.
     pub stream: SimDuration,
+    /// `None` if blocks have no blobs, as under ePBS.
+    pub other_blobs: Option<OtherBlobs>,
+    /// The slots of an epoch, if it has several.
+    pub epoch_slots: Option<u32>,
     routes: SortedMap<BlockIx, Route>,
 }
 
@@ -90,6 +95,7 @@ impl Publication {
     /// Whether the slot's proposer publishes nothing.
     pub(in crate::consensus) fn is_missed(&self, schedule: &Schedule, slot: u32) -> bool {
         self.plan.as_ref().is_some_and(|plan| schedule.varying_ppm(Varying::Missed, slot) < plan.missed_ppm)
+            || schedule.replayed(slot).is_some_and(|row| row.published_ns.is_none())
     }
 
     /// A new block goes from a builder to its publisher. The proposer can execute it if it `has_state`.
@@ -103,7 +109,12 @@ impl Publication {
 
     /// Whether the proposer of a slot holds its block back until a time of its choice.
     pub(super) fn waits(&self, schedule: &Schedule, slot: u32) -> bool {
-        self.rule(schedule, slot).is_some_and(|rule| *rule != PublicationTime::At { ns: 0 })
+        self.rule(schedule, slot)
+            .is_some_and(|rule| *rule != PublicationTime::At { ns: 0 } || self.per_blob_ns() > 0)
+    }
+
+    fn per_blob_ns(&self) -> u64 {
+        self.plan.as_ref().filter(|_| self.other_blobs.is_some()).map_or(0, |plan| plan.per_blob_ns)
     }
 
     /// The builder of a block that goes through a relay.
@@ -130,25 +141,49 @@ impl Publication {
 
     /// When a slot's block is due after the slot's start, as far as that does not depend on the block.
     pub(in crate::consensus) fn planned(&self, schedule: &Schedule, slot: u32) -> SimDuration {
-        match self.rule(schedule, slot) {
-            Some(PublicationTime::At { ns }) => SimDuration(*ns),
-            Some(PublicationTime::Measured { relayed, local }) => {
-                let is_relayed = self.builders.are_drawn()
-                    && self.builders.are_wanted(schedule, slot, schedule.proposer(slot));
-                let times = if is_relayed { relayed } else { local };
-                SimDuration(times.quantile(schedule.varying_ppm(Varying::Publication, slot)))
-            }
-            Some(PublicationTime::Latest { .. }) | None => SimDuration::ZERO,
-        }
+        let others = self.other_blobs.as_ref().filter(|_| self.per_blob_ns() > 0);
+        self.due(schedule, slot, others.map_or(0, |own| own.in_slot(schedule, slot)))
     }
 
-    /// When the proposer signs a block after its slot's start.
-    fn signing(&self, cx: &Context<'_>, clients: Option<&Attestations>, ix: BlockIx) -> SimDuration {
+    /// The same for a block with so many blobs.
+    fn due(&self, schedule: &Schedule, slot: u32, blobs: u32) -> SimDuration {
+        let is_relayed =
+            || self.builders.are_drawn() && self.builders.are_wanted(schedule, slot, schedule.proposer(slot));
+        let ppm = |what| schedule.varying_ppm(what, slot);
+        let (ns, measured_blobs) = match self.rule(schedule, slot) {
+            Some(PublicationTime::At { ns }) => (*ns, 0),
+            Some(PublicationTime::Measured { relayed, local }) => {
+                (if is_relayed() { relayed } else { local }.quantile(ppm(Varying::Publication)), 0)
+            }
+            Some(PublicationTime::Drawn(own)) => {
+                let is_first = self.epoch_slots.is_some_and(|slots| slot.is_multiple_of(slots));
+                own.draw([Varying::Publication, Varying::Blobs].map(ppm), is_relayed(), is_first)
+            }
+            Some(PublicationTime::Replayed(_)) => schedule
+                .replayed(slot)
+                .map_or((0, 0), |row| (row.published_ns.unwrap_or(0), row.blobs.unwrap_or(0))),
+            Some(PublicationTime::Latest { .. }) | None => return SimDuration::ZERO,
+        };
+        let [own_ns, measured_ns] =
+            [blobs, measured_blobs].map(|count| u64::from(count) * self.per_blob_ns());
+        SimDuration((ns + own_ns).saturating_sub(measured_ns))
+    }
+
+    /// When the proposer signs a block with so many blobs, after its slot's start.
+    fn signing(
+        &self,
+        cx: &Context<'_>,
+        clients: Option<&Attestations>,
+        ix: BlockIx,
+        blobs: u32,
+    ) -> SimDuration {
         let (id, block, fabric) = (cx.ledger.id(ix), cx.ledger.get(ix), &*cx.fabric);
         let (proposer, publisher) = (NodeId(id.proposer), block.publisher);
-        let planned = self.planned(cx.schedule, id.slot);
+        let planned = self.due(cx.schedule, id.slot, blobs);
         let published = match self.rule(cx.schedule, id.slot) {
-            Some(PublicationTime::Measured { .. }) => planned,
+            Some(
+                PublicationTime::Measured { .. } | PublicationTime::Drawn(_) | PublicationTime::Replayed(_),
+            ) => planned,
             Some(&PublicationTime::Latest { margin_ns, per_mb_ns }) => {
                 let bytes = cx.plan.payload.as_ref().map_or(block.block.size_bytes, |plan| plan.block_bytes);
                 let executes = cx.core.execution.pipeline() == Pipeline::BeforeVoting;
@@ -190,7 +225,8 @@ impl Publication {
         }
         let (start, late) =
             (cx.ledger.slot_start(ix), SimDuration(cx.core.nodes.behaviour(cx.node).publication_delay_ns));
-        let due = start + self.signing(cx, clients, ix).max(self.stream);
+        let blobs = market.map_or(0, |market| market.contents(ix).blobs);
+        let due = start + self.signing(cx, clients, ix, blobs).max(self.stream);
         let delay = due.saturating_since(cx.now.time) + late;
         // The decomposition of time counts the wait as the leader's, not as building, and so all that fits into a stream.
         let start_ns = &mut cx.ledger.get_mut(ix).build_start_ns;

@@ -342,13 +342,24 @@ impl Fabric {
                 self.direct[event.payload as usize].arrive_ns = event.time.0;
             }
         }
-        // A part's departure is worked out only when it is complete, so those queued at a downlink need it too.
+        // A part's departure is worked out only when it is complete, so those queued at a downlink or a host need it too.
+        let left_ns = |event: &Event, arrive_ns: u64| {
+            let arrived = event.moved(class::ARRIVE, Moment::at(SimTime(arrive_ns)));
+            changes.left_ns(event).unwrap_or_else(|| self.left_ns(&arrived))
+        };
         for event in events.iter().filter(|e| e.class() == class::DELIVER && e.aux() < wire::DIRECT) {
             if let Some(arrive_ns) = self.parts.queued_since_ns(event) {
-                let arrived = event.moved(class::ARRIVE, Moment::at(SimTime(arrive_ns)));
-                in_the_air
-                    .insert(key(event), changes.left_ns(event).unwrap_or_else(|| self.left_ns(&arrived)));
+                in_the_air.insert(key(event), left_ns(event, arrive_ns));
             }
+        }
+        let at_hosts = self.inboxes.iter().flat_map(|own| own.iter()).map(|(event, _)| event);
+        for event in
+            at_hosts.filter(|e| e.aux() < wire::DIRECT && self.item(Slot(e.payload)).part_of.is_some())
+        {
+            in_the_air.insert(
+                key(event),
+                left_ns(event, self.parts.queued_since_ns(event).unwrap_or(event.time.0)),
+            );
         }
         changes.left = in_the_air;
         self.scheduler.put_back(&events);

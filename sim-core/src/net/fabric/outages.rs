@@ -14,7 +14,7 @@ use super::{Fabric, Sharing};
 use crate::kernel::event::{Event, Kind, Moment};
 use crate::kernel::ids::NodeId;
 use crate::net::items::Slot;
-use crate::net::message::{MessageKind, class, wire};
+use crate::net::message::{MessageKind, class, timer, wire};
 use crate::net::params::Scope;
 
 impl Fabric {
@@ -56,6 +56,7 @@ impl Fabric {
                 Event::at(Moment::default(), kind, m.to, m.from, 0, m.payload)
             };
             lost.extend(streams.into_iter().map(pending));
+            lost.extend(self.inboxes.iter_mut().flat_map(|own| own.fail(*node)));
         }
         let (mut pending, mut own) = (Vec::new(), Vec::new());
         for event in self.scheduler.take_all() {
@@ -66,6 +67,7 @@ impl Fabric {
                 class::DELIVER if hit[to] => &mut lost,
                 class::DELIVER => &mut pending,
                 class::STREAM if hit[to] => continue,
+                class::TIMER if hit[to] && event.aux() == timer::HOST => continue,
                 _ if hit[to] => &mut own,
                 _ => &mut pending,
             };

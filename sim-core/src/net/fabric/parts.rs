@@ -116,6 +116,12 @@ impl Ways {
     }
 }
 
+/// Whether an entry of a downlink's queue is the part that leaves it with `event`. While one copy waits for the host, a later one
+/// from the same sender may join that queue.
+fn is_queued_as(event: &Event, (slot, from, arrive_ns): &(u32, u32, u64)) -> bool {
+    (*slot, *from) == (event.payload, event.source.0) && *arrive_ns <= event.time.0
+}
+
 impl Parts {
     /// A part is waiting for the downlink: its last bit came with `event`.
     #[inline(never)]
@@ -130,8 +136,7 @@ impl Parts {
     /// When the last bit came of the part that a pending delivery completes, ns; `None` if it is no part.
     pub fn queued_since_ns(&self, event: &Event) -> Option<u64> {
         let queued = self.queued.get(event.destination().index())?;
-        let is_it = |(slot, from, _): &&(u32, u32, u64)| (*slot, *from) == (event.payload, event.source.0);
-        queued.iter().find(is_it).map(|(.., arrive_ns)| *arrive_ns)
+        queued.iter().find(|own| is_queued_as(event, own)).map(|(.., arrive_ns)| *arrive_ns)
     }
 
     /// What was waiting for a node's downlink is lost.
@@ -145,9 +150,11 @@ impl Parts {
     #[inline(never)]
     pub fn arrived_ns(&mut self, event: &Event) -> u64 {
         let Some(queued) = self.queued.get_mut(event.destination().index()) else { return event.time.0 };
-        let is_it = |(slot, from, _): &(u32, u32, u64)| (*slot, *from) == (event.payload, event.source.0);
         // Those before it are complete by now, or nearly so.
-        queued.iter().position(is_it).map_or(event.time.0, |place| queued.remove(place).2)
+        queued
+            .iter()
+            .position(|own| is_queued_as(event, own))
+            .map_or(event.time.0, |place| queued.remove(place).2)
     }
 
     #[inline(always)]
@@ -354,7 +361,8 @@ impl Fabric {
 
     /// The first copy of a part is complete at a node. True: it can be put together with this one.
     pub(crate) fn land(&mut self, event: &Event, part: Slot) -> bool {
-        let arrive_ns = self.parts.arrived_ns(event);
+        let past_downlink = event.moved(event.class(), Moment::at(SimTime(event.time.0 - self.host_ns)));
+        let arrive_ns = self.parts.arrived_ns(&past_downlink);
         let Some((slot, number)) = self.items.get(part).part_of else { return false };
         if self.items.is_tracked(slot) {
             self.parts.landed = Some(Landed { event: *event, arrive_ns, is_noted: false });
@@ -403,6 +411,7 @@ impl Fabric {
         }
         let mut arrival = self.arrival_of(&landed);
         arrival.forwarded_ns = landed.event.time.0;
+        self.note_host_wait((slot, node), landed.arrive_ns, self.host_ns);
         if let Some(ways) = self.parts.whole_mut(slot).and_then(|whole| whole.ways.as_mut()) {
             ways.by_part[number as usize].push((node.0, arrival));
         }
@@ -422,7 +431,7 @@ impl Fabric {
         arrival.shared_ns = departure.shared_ns;
         arrival.latency_ns = u32::try_from(arrive_ns - departure.finish_ns).unwrap_or(u32::MAX);
         arrival.delivered_ns = event.time.0;
-        arrival.down_start_ns = self.down_start_ns(&arrived, arrive_ns, event.time.0);
+        arrival.down_start_ns = self.down_start_ns(&arrived, arrive_ns, event.time.0 - self.host_ns);
         arrival
     }
 
@@ -433,6 +442,7 @@ impl Fabric {
         if let Some(landed) = self.parts.landed {
             let mut arrival = self.arrival_of(&landed);
             arrival.delivered_ns = 0;
+            self.note_host_wait((slot, node), landed.arrive_ns, self.host_ns);
             if self.ways(slot).is_some() {
                 // Nodes that complete each other's items are nobody's senders: the ways tell more.
                 arrival = arrival.sent_by(NodeId(self.item(slot).id.producer));

@@ -1,9 +1,11 @@
-//! Messages on their way in: over the downlink, until they are complete.
+//! Messages on their way in: over the downlink and through the host, until they are complete.
 
+use super::inboxes::Admission;
 use super::outgoing::{Outgoing, shared_ns, spread_of};
 use super::redundant::BACKLOG_MAX;
 use super::{
-    Arrival, CONTROL_BYTES, Delivery, Fabric, MessageKind, NodeId, Sharing, Slot, class, transfer_ns, wire,
+    Arrival, CONTROL_BYTES, Delivery, Fabric, MessageKind, NodeId, Sharing, Slot, class, timer, transfer_ns,
+    wire,
 };
 use crate::kernel::event::{Event, Moment};
 use crate::kernel::random::{Purpose, draw, uniform_below};
@@ -112,6 +114,66 @@ impl Fabric {
         if let Some(done) = self.take_in(event) {
             self.scheduler.push(done);
         }
+    }
+
+    /// Whether the receiver's host keeps a message that has passed its downlink. It then comes from [`Fabric::take_from_host`].
+    #[inline(always)]
+    pub(crate) fn waits_for_host(&mut self, event: Event) -> bool {
+        self.inboxes.is_some() && self.give_to_host(&{ event })
+    }
+
+    #[inline(never)]
+    fn give_to_host(&mut self, event: &Event) -> bool {
+        let (to, slot, is_item) = (event.destination(), Slot(event.payload), event.aux() < wire::DIRECT);
+        if is_item && self.has(to, slot) {
+            return false;
+        }
+        let is_duplicate = is_item && self.inboxes.as_ref().is_some_and(|own| own.holds(to, slot));
+        if is_duplicate && self.counts_redundant && self.item(slot).counts_duplicates {
+            self.count_copy(to, slot);
+            return true;
+        }
+        let work = (event.aux() <= wire::DIRECT && !is_duplicate).then(|| {
+            let bytes = self.bytes_of(event);
+            // A bundle of datagrams stands for its packets.
+            (if self.is_datagram(event) { bytes.div_ceil(PACKET_BYTES) } else { 1 }, bytes)
+        });
+        match self.inboxes.as_mut().map_or(Admission::Now, |own| own.admit(event, work)) {
+            Admission::Now => return false,
+            Admission::First(ns) => self.timer(event.moment(), SimTime(ns) - event.time, to, timer::HOST, 0),
+            Admission::Behind => {}
+        }
+        true
+    }
+
+    /// The delivery of the next message that a node's host is done with. After its timer, call this until there is none, and deliver
+    /// each message before the next call.
+    pub(crate) fn take_from_host(&mut self, now: Moment, node: NodeId) -> Option<Event> {
+        self.host_ns = 0;
+        let inboxes = self.inboxes.as_mut()?;
+        let next = SimTime(inboxes.next_ns(node)?);
+        if next > now.time {
+            self.timer(now, next - now.time, node, timer::HOST, 0);
+            return None;
+        }
+        let event = inboxes.pop(node)?;
+        self.host_ns = now.time.0 - event.time.0;
+        Some(event.moved(class::DELIVER, now))
+    }
+
+    /// Notes for the decomposition of time that a copy or a part of a tracked item waited for the host.
+    #[inline]
+    pub(super) fn note_host_wait(&mut self, place: (Slot, NodeId), arrive_ns: u64, host_ns: u64) {
+        if let Some(inboxes) = self.inboxes.as_mut().filter(|_| host_ns > 0) {
+            inboxes.note_wait(place, arrive_ns, host_ns);
+        }
+    }
+
+    /// For how long the first copy of a tracked item, or a part of it, waited for a node's host, ns.
+    pub(crate) fn host_wait_ns(&self, place: (Slot, NodeId), arrival: &Arrival) -> u64 {
+        // Two parts can arrive at the same time.
+        let most_ns = arrival.delivered_ns - arrival.down_start_ns;
+        self.inboxes.as_ref().map_or(0, |own| own.wait_ns(place, arrival.arrive_ns).min(most_ns))
     }
 
     #[inline(always)]
@@ -334,8 +396,9 @@ impl Fabric {
     fn note_delivered(&mut self, event: &Event, slot: Slot) {
         let (index, at_ns) = (event.destination().index(), event.time.0);
         let arrive_ns = self.items.arrivals(slot)[index].arrive_ns;
-        let down_start_ns = self.down_start_ns(event, arrive_ns, at_ns);
+        let down_start_ns = self.down_start_ns(event, arrive_ns, at_ns - self.host_ns);
         self.items.note_delivered(slot, index, at_ns, down_start_ns);
+        self.note_host_wait((slot, event.destination()), arrive_ns, self.host_ns);
     }
 
     #[inline(never)]
@@ -344,9 +407,10 @@ impl Fabric {
         let bytes = self.control_bytes(aux, event.payload);
         if aux == wire::DIRECT {
             let (arrive_ns, at_ns) = (self.direct[event.payload as usize].arrive_ns, event.time.0);
-            let down_start_ns = self.down_start_ns(&event, arrive_ns, at_ns);
+            let down_start_ns = self.down_start_ns(&event, arrive_ns, at_ns - self.host_ns);
             let record = &mut self.direct[event.payload as usize];
-            (record.delivered_ns, record.down_start_ns) = (at_ns, down_start_ns);
+            (record.delivered_ns, record.down_start_ns, record.host_ns) =
+                (at_ns, down_start_ns, self.host_ns);
         }
         let hot = &mut self.nodes[index];
         hot.digest.mix(event.time.0 ^ u64::from(event.source.0) ^ (u64::from(aux) << 56));
@@ -378,5 +442,6 @@ impl Fabric {
         arrival.shared_ns = message.shared_ns;
         arrival.latency_ns = u32::try_from(message.arrive_ns - message.up_finish_ns).unwrap_or(u32::MAX);
         self.items.note_arrival(slot, node.index(), arrival);
+        self.note_host_wait((slot, node), message.arrive_ns, message.host_ns);
     }
 }

@@ -540,6 +540,7 @@ impl Fabric {
             shared_ns: 0,
             down_start_ns: 0,
             delivered_ns: 0,
+            host_ns: 0,
             key,
             channel,
         };

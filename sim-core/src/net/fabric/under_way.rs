@@ -1,6 +1,6 @@
 //! What is on the links at one instant: every message that has been handed to its sender's uplink and is not yet
-//! complete at its receiver has exactly one pending event, from which its place is read, or is one of the streams that
-//! share lines.
+//! complete at its receiver has exactly one pending event, from which its place is read, is one of the streams that
+//! share lines, or waits for its host.
 //!
 //! Looks only; costs a pass over all pending events.
 
@@ -21,7 +21,7 @@ pub enum Leg {
     Uplink,
     /// Between the two.
     Flight,
-    /// Behind others on the receiver's downlink.
+    /// Behind others on the receiver's downlink, or waiting for its host.
     DownlinkQueue,
     /// Coming in.
     Downlink,
@@ -64,6 +64,16 @@ impl Fabric {
                 f(self.place(event, now_ns));
             }
         });
+        for (event, until_ns) in self.inboxes.iter().flat_map(|own| own.iter()) {
+            if wanted(event.source, event.destination()) {
+                f(UnderWay {
+                    leg: Leg::DownlinkQueue,
+                    since_ns: 0,
+                    until_ns: *until_ns,
+                    ..self.place(event, now_ns)
+                });
+            }
+        }
         let mut stream = |message: &Outgoing, start_ns: u64, until_ns: u64| {
             if wanted(message.from, message.to) {
                 f(self.stream_at(message, start_ns, until_ns, now_ns));

@@ -142,7 +142,11 @@ impl Subject for Blocks {
             Some((resource, _)) => no_verdict_of(run).unwrap_or_else(|| {
                 let is_check = resource == Resource::Execution && !run.summary.executes;
                 bottleneck(resource, verdict.bound_blocks[resource as usize], verdict.blocks)
-                    + if is_check {
+                    + if resource == Resource::Execution
+                        && crate::observe::bottleneck::is_led_by_hosts(run.summary)
+                    {
+                        " Most of that is the hosts' pauses and their CPU time for messages."
+                    } else if is_check {
                         " It is the check before forwarding, because no block is executed."
                     } else {
                         ""

@@ -16,6 +16,8 @@ pub(super) enum Lever {
     Window,
     /// The packet loss that congestion control reacts to.
     Loss,
+    /// Pauses, the CPU time of messages, and the spread of execution times.
+    Host,
     /// The first chain's time of publication, its provers' time, and its work on attestations.
     Publication,
     Proving,
@@ -42,7 +44,7 @@ const FULL_BLOCKS: f64 = 0.05;
 const INCLUDED: f64 = 0.99;
 
 impl Lever {
-    /// The hardware, and those of the connection window, packet loss and the beacon chain's delays that the plan has.
+    /// The hardware, and those of the connection window, packet loss, the hosts' and the beacon chain's delays that the plan has.
     pub fn physical(plan: &impl AsModel) -> Vec<Self> {
         let plan = &*plan.model();
         let executes = !plan.rollups.is_empty() || plan.chains.iter().any(|chain| chain.consensus.executes());
@@ -55,13 +57,16 @@ impl Lever {
         let waits = |time: &PublicationTime| {
             !matches!(time, PublicationTime::At { ns: 0 } | PublicationTime::Latest { .. })
         };
-        let is_late = first.and_then(|own| own.publication.as_ref()).is_some_and(|own| waits(&own.time));
+        let is_late = first
+            .and_then(|own| own.publication.as_ref())
+            .is_some_and(|own| waits(&own.time) || own.per_blob_ns > 0);
         let levers = [
             (Self::Bandwidth, true),
             (Self::Latency, true),
             (Self::Execution, executes),
             (Self::Window, has_window),
             (Self::Loss, has_loss),
+            (Self::Host, !plan.host.is_ideal()),
             (Self::Publication, is_late),
             (Self::Proving, has(|own| own.proofs.as_ref().map(|own| own.delay_ns + own.per_mgas_ns > 0))),
             (
@@ -126,6 +131,7 @@ impl Lever {
             Self::Execution => "execution",
             Self::Window => "network.connections.window",
             Self::Loss => "packet loss",
+            Self::Host => "host",
             Self::Publication => "chain.publication",
             Self::Sidecars => "chain.sidecars",
             Self::Proving => "chain.proofs",
@@ -145,6 +151,7 @@ impl Lever {
         match self {
             Self::Latency | Self::Loss => format!("1/{factor} {}", self.name()),
             Self::Execution => format!("{factor}x execution speed"),
+            Self::Host => format!("1/{factor} host delays"),
             Self::Publication => format!("1/{factor} publication time"),
             Self::Sidecars => format!("1/{factor} time to make and verify sidecars"),
             Self::Proving => format!("1/{factor} proving time"),
@@ -162,6 +169,10 @@ impl Lever {
         }
         let times = match (self, beacon) {
             (Self::Publication, BeaconPlan { publication: Some(own), .. }) => {
+                own.per_blob_ns /= factor;
+                if let PublicationTime::Drawn(slots) = &mut own.time {
+                    slots.per_blob_ns /= factor;
+                }
                 return own.time.scale(|ns| ns / factor);
             }
             (Self::Proving, BeaconPlan { proofs: Some(own), .. }) => {
@@ -208,6 +219,7 @@ impl Lever {
                     execution.speed_ppm = scaled(execution.speed_ppm);
                 }
             }
+            Self::Host => plan.host.improve(factor),
             Self::Window => plan.network.connections.window_bytes *= factor,
             Self::Loss => {
                 plan.network.connections.loss_ppm /= factor;

@@ -81,6 +81,7 @@ pub fn part_colour(part: Part) -> &'static str {
         Part::Aggregation => "#cfcfcf",
         Part::Offline => "#1a1a1a",
         Part::MissingParent => "#e9e9e9",
+        Part::Host => "#c9a227",
     }
 }
 

@@ -212,6 +212,8 @@ columns! {
             "ns", TO_VERIFIED, or Some(0);
         let final_missing_parent_ns = Some(r.record.to_final?.get(Part::MissingParent)),
             "ns", TO_FINAL, or Some(0);
+        let verified_host_ns = r.if_arrived(r.record.to_verified.get(Part::Host)), "ns", TO_VERIFIED, or Some(0);
+        let final_host_ns = Some(r.record.to_final?.get(Part::Host)), "ns", TO_FINAL, or Some(0);
     }
 
     fn read_node_block(run) {
@@ -220,10 +222,10 @@ columns! {
             executing_ns: executing_ns.unwrap_or(0),
             offline_ns: down_ns.unwrap_or(0),
             blobs_ns: blobs_ns.unwrap_or(0),
-            to_verified: breakdown(to_verified, [verified_uplink_sharing_ns, verified_congestion_control_ns, verified_missing_parent_ns])
+            to_verified: breakdown(to_verified, [verified_uplink_sharing_ns, verified_congestion_control_ns, verified_missing_parent_ns, verified_host_ns])
                 .or(arrived_ns.is_none().then(Breakdown::default))
                 .ok_or("a part of the time to verified has no value")?,
-            to_final: breakdown(to_final, [final_uplink_sharing_ns, final_congestion_control_ns, final_missing_parent_ns]),
+            to_final: breakdown(to_final, [final_uplink_sharing_ns, final_congestion_control_ns, final_missing_parent_ns, final_host_ns]),
         };
         if block as usize >= run.blocks.len() || node as usize >= run.nodes.len() {
             return Err(format!("there is no block {block}, or no node {node}").as_str().into());

@@ -18,6 +18,7 @@ pub mod reader;
 pub mod rollups;
 pub mod scan;
 pub mod series;
+mod sightings;
 pub mod slots;
 mod tallies;
 pub mod transactions;
@@ -107,13 +108,13 @@ macro_rules! tables {
     (@reader) => { None };
     (@reader $read:path) => { Some($read) };
     ($($file:expr, $row:expr, $columns:path, |$records:ident| $rows:expr $(, $read:path)?;)*) => {
-        const TABLES: [scan::Table; 21] = [$(scan::Table {
+        const TABLES: [scan::Table; 22] = [$(scan::Table {
             file: $file,
             row: $row,
             open: |$records| Box::new(scan::Source($columns(), $rows)),
             read: tables!(@reader $($read)?),
         }),*];
-        const FILES: [TableFile; 21] = [$(TableFile {
+        const FILES: [TableFile; 22] = [$(TableFile {
             file: $file,
             row: $row,
             write: |$records, sink| writer::write(sink, &$columns(), || $rows),
@@ -165,6 +166,8 @@ tables! {
         economy::demand_columns, |records| rollups::rows(records, |r| &r.demand), economy::read_demand;
     "equilibria.parquet", "One row per arm whose economy starts in an equilibrium.",
         economy::equilibrium_columns, |records| rollups::rows(records, |r| &r.equilibria), economy::read_equilibrium;
+    "sightings.parquet", "One row per arm, slot with data columns and subnet, if a chain has `chain.data_columns.observers`.",
+        sightings::columns, |records| sightings::rows(records), sightings::read;
 }
 
 /// All tables, in the order in which they are documented.
@@ -174,7 +177,7 @@ pub fn all() -> impl Iterator<Item = TableFile> {
 
 /// The tables of the second release. Later ones are not added, because the length is part of the type: use [`all`].
 pub const ALL: [TableFile; 15] = {
-    let [released @ .., _, _, _, _, _, _] = FILES;
+    let [released @ .., _, _, _, _, _, _, _] = FILES;
     released
 };
 

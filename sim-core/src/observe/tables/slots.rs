@@ -53,6 +53,10 @@ columns! {
         let confirmed_p50_ns = r.record.confirmed_ns[0],
             "ns", "the block was confirmed by the fast confirmation rule, or final, at half of the nodes, after the slot's start", or None;
         let confirmed_p95_ns = r.record.confirmed_ns[1], "ns", "the same for 95 % of the nodes", or None;
+        derived first_column_ns = r.record.seen_ns(1),
+            "ns", "any of `chain.data_columns.observers` had received a column by gossip, after the slot's start; see `sightings`";
+        derived half_columns_ns = r.record.seen_ns(500), "ns", "the same for half of the columns";
+        derived last_column_ns = r.record.seen_ns(1_000), "ns", "the same for all columns";
     }
 
     fn read(run) {
@@ -62,6 +66,7 @@ columns! {
             columns_ns: [columns_p50_ns, columns_p95_ns],
             confirmed_ns: [confirmed_p50_ns, confirmed_p95_ns],
             proofs_ns: [proofs_p50_ns, proofs_p95_ns],
+            sightings: Vec::new(),
         };
         run.slots.push(record);
     }

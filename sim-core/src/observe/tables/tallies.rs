@@ -50,6 +50,10 @@ fn by_resource(prefix: &str) -> [String; Resource::ALL.len()] {
     Resource::ALL.map(|resource| format!("{prefix}_{}_ns", resource.name()))
 }
 
+fn joined(first: &[u64], later: [u64; 2]) -> Breakdown {
+    Breakdown(std::array::from_fn(|n| first.get(n).copied().unwrap_or_else(|| later[n - first.len()])))
+}
+
 fn complete([a, b, c, d, e]: [Option<u64>; 5]) -> Option<[u64; 5]> {
     Some([a?, b?, c?, d?, e?])
 }
@@ -70,12 +74,14 @@ columns! {
         field is_awaited as "censored", "-", "the run ended while a node was still waiting";
         let verified_missing_parent_ns = r.record.verified_parts.get(Part::MissingParent),
             "ns", "this part of the time to verified, summed over the nodes that got there", or 0;
+        let verified_host_ns = r.record.verified_parts.get(Part::Host),
+            "ns", "this part of the time to verified, summed over the nodes that got there", or 0;
     }
 
     fn read_total(run) {
         let record = BlockTally {
             bins: Vec::new(),
-            verified_parts: Breakdown(std::array::from_fn(|n| verified.get(n).copied().unwrap_or(verified_missing_parent_ns))),
+            verified_parts: joined(&verified, [verified_missing_parent_ns, verified_host_ns]),
             closing_ns: complete(closing),
             bound: complete(least).map(|verified_ns| Bound { verified_ns, final_ns: least_final_ns }),
         };

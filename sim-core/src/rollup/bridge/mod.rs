@@ -137,7 +137,7 @@ impl Bridges {
             site.rollups.followers.execute(cx, node, &block.stages);
             return;
         }
-        let work = cx.run_dedicated(node, Role::Sequencer, &block.stages);
+        let (work, _) = cx.run_dedicated(node, Role::Sequencer, &block.stages);
         site.rollups.sequencing.note_work(node, work);
         for number in self.unverified.remove(&((source, block.number), node)).unwrap_or_default() {
             self.transfers.schedule(venues, work.end_ns - venues.now_ns, node, Timer::Verified(number));

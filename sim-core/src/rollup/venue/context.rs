@@ -6,7 +6,7 @@ use super::core::{Config, Core};
 use super::stages::Role;
 use crate::execution::host::{FleetTimer, Host, Task};
 use crate::execution::pipeline::CpuState;
-use crate::execution::stages::Stages;
+use crate::execution::stages::{Stages, Stretch};
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
@@ -95,12 +95,21 @@ impl<'a> Context<'a> {
     }
 
     /// Queues a block on the CPU of a sequencer or a follower. `stages` holds its time by cost class.
-    pub fn run_dedicated(&mut self, node: NodeId, role: Role, stages: &[Stages]) -> CpuWork {
-        let (mut own, core) = (self.stages_at(node, stages), &mut *self.core);
+    pub fn run_dedicated(&mut self, node: NodeId, role: Role, stages: &[Stages]) -> (CpuWork, Stretch) {
+        let usual = self.stages_at(node, stages);
+        let (usual_ns, number) = (usual.total_ns(), self.core.dedicated.blocks_of(node));
+        let stretch = Stretch { usual_ns, taken_ns: self.on_host_ns(node, 2 * number, usual_ns) };
+        let (mut own, core) = (usual.stretched(stretch), &mut *self.core);
         let work = core.dedicated.run(node, self.now_ns, &mut own, core.pricing.backlog());
         core.dedicated.note(role, self.now_ns / core.config.slot_ns, &own);
         self.machines.fabric().witness(node, work.end_ns);
-        work
+        (work, stretch)
+    }
+
+    /// The time that a node's host takes for an execution of `ns`, whose factor is drawn by `number`.
+    fn on_host_ns(&mut self, node: NodeId, number: u64, ns: u64) -> u64 {
+        let (class, key) = (self.class(node), (self.core.config.chain, number));
+        self.machines.fabric().execution_ns((node, self.now_ns), key, ns, self.core.pricing.threads(class))
     }
 
     /// A node's entry in the stages of a block.
@@ -120,7 +129,8 @@ impl<'a> Context<'a> {
 
     /// Queues work on the CPU with which a node executes the L1. `durations` holds its time by hardware class, ns, and is empty for no work.
     pub fn run(&mut self, node: NodeId, durations: &[u64]) -> CpuWork {
-        let duration_ns = self.machines.fabric().entry_at(node, durations).unwrap_or(0);
+        let usual_ns = self.machines.fabric().entry_at(node, durations).unwrap_or(0);
+        let duration_ns = self.on_host_ns(node, 2 * (self.now_ns / self.core.config.slot_ns) + 1, usual_ns);
         let (start_ns, end_ns) = self.machines.cpu(node).run(self.now_ns, duration_ns);
         CpuWork { duration_ns, start_ns, end_ns }
     }

@@ -143,7 +143,7 @@ impl Followers {
 
     /// Queues a block on a follower's CPU.
     pub fn execute(&mut self, cx: &mut Context<'_>, node: NodeId, stages: &[Stages]) -> CpuWork {
-        let work = cx.run_dedicated(node, Role::Follower, stages);
+        let (work, _) = cx.run_dedicated(node, Role::Follower, stages);
         self.cpus.note(node, work);
         work
     }

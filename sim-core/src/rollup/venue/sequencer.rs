@@ -495,12 +495,13 @@ impl Sequencers {
         };
         let (sequencer, trace) = (&mut self.by_place[place], &filled.executed.trace);
         let stages: Arc<[Stages]> = cx.core.pricing.stages(trace).into();
-        let work = cx.run_dedicated(cx.core.sequencer(place), Role::Sequencer, &stages);
+        let (work, stretch) = cx.run_dedicated(cx.core.sequencer(place), Role::Sequencer, &stages);
         let class = cx.class(cx.core.sequencer(place));
-        cx.core.active[place].totals.critical_path_ns += critical_path_ns(cx.core, trace, class);
+        cx.core.active[place].totals.critical_path_ns += stretch.of(critical_path_ns(cx.core, trace, class));
         cx.core.active[place].totals.execution_ns += work.duration_ns;
         if cx.config().plan.venue.is_some() {
-            cx.core.active[place].totals.fixed_ns += cx.stages_at(cx.core.sequencer(place), &stages).fixed_ns;
+            cx.core.active[place].totals.fixed_ns +=
+                stretch.of(cx.stages_at(cx.core.sequencer(place), &stages).fixed_ns);
         }
         sequencer.executions.retain(|earlier| earlier.end_ns > cx.now_ns);
         sequencer.executions.push(work);

@@ -18,7 +18,8 @@ pub(crate) enum Role {
 /// The dedicated machines of a fleet.
 #[derive(Clone, Default)]
 pub(crate) struct Dedicated {
-    machines: SortedMap<NodeId, (CpuState, Backlog)>,
+    /// Each with the number of its blocks.
+    machines: SortedMap<NodeId, (CpuState, Backlog, u64)>,
     /// By role and slot of the L1.
     sums: SortedMap<(Role, u64), StageSum>,
     writers: BusyTime,
@@ -27,7 +28,9 @@ pub(crate) struct Dedicated {
 impl Dedicated {
     /// Queues a block on a machine. Its wait for earlier writes counts as a part of the work. `limit` is that of the backlog.
     pub fn run(&mut self, node: NodeId, now_ns: u64, stages: &mut Stages, limit: Option<usize>) -> CpuWork {
-        let ((cpu, backlog), duration_ns) = (self.machines.entry(node).or_default(), stages.total_ns());
+        let ((cpu, backlog, blocks), duration_ns) =
+            (self.machines.entry(node).or_default(), stages.total_ns());
+        *blocks += 1;
         stages.writing_ns = limit.map_or(0, |limit| backlog.hold(cpu, now_ns, limit));
         let (start_ns, end_ns) = cpu.run(now_ns, duration_ns);
         if limit.is_some() {
@@ -35,6 +38,11 @@ impl Dedicated {
             self.writers.note(node, CpuWork { duration_ns: end_ns - start_ns, start_ns, end_ns });
         }
         CpuWork { duration_ns: stages.total_ns(), start_ns: start_ns - stages.writing_ns, end_ns }
+    }
+
+    /// How many blocks a machine has been given.
+    pub fn blocks_of(&self, node: NodeId) -> u64 {
+        self.machines.get(&node).map_or(0, |own| own.2)
     }
 
     pub fn note(&mut self, role: Role, slot: u64, stages: &Stages) {

@@ -36,8 +36,13 @@ pub(crate) fn direct_committees(chain: &ChainModel) -> u32 {
 /// The mean number of blobs per block from parties that are not simulated.
 pub(crate) fn mean_other_blobs(chain: &ChainModel) -> f64 {
     let drawn = chain.beacon.as_ref().and_then(|own| own.blob_pool.as_ref()?.blobs.as_ref());
+    let replayed = chain.beacon.as_ref().and_then(|own| own.replayed()).filter(|own| own.sets_blobs);
+    let replayed = replayed.map(|own| {
+        own.rows.iter().filter_map(|row| row.blobs).map(f64::from).sum::<f64>() / own.rows.len() as f64
+    });
     let of = |rules: &crate::scenario::plan::BlobPlan| {
-        drawn.map_or(rules.others.into(), |own| (own.mean() / 1e6).min(rules.max_blobs().into()))
+        let mean = replayed.or(drawn.map(|own| own.mean() / 1e6));
+        mean.map_or(rules.others.into(), |mean| mean.min(rules.max_blobs().into()))
     };
     chain.blobs.as_ref().map_or(0.0, of)
 }

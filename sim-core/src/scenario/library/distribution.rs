@@ -1,7 +1,7 @@
 //! Distributions from tables: percentiles, a CDF, a histogram, or a column of samples.
 
 mod layout;
-mod unit;
+pub(super) mod unit;
 
 use super::columns::{has, terms};
 use super::sheet::Sheet;
@@ -83,6 +83,11 @@ pub(in crate::scenario) fn distribution(
     read.map_err(|error| Missing::in_file(file, &error))
 }
 
+/// A column of times in a built-in table of percentiles.
+pub(super) fn percentiles_of(text: &str, column: &str) -> Empirical {
+    read(MAINNET, text, column, Quantity::Relayed).expect("a built-in table").distribution
+}
+
 /// The names of the distributions that a chain has from files.
 pub(super) fn files_of(chain: &ChainModel) -> Vec<(&str, Quantity)> {
     let Some(beacon) = chain.beacon.as_ref() else { return Vec::new() };
@@ -100,7 +105,7 @@ pub(super) fn files_of(chain: &ChainModel) -> Vec<(&str, Quantity)> {
 
 /// A single column has no separator, so the blank in a heading such as `time (ms)` would be taken for one. Nor does its width
 /// tell a title from the heading: an empty line or a comment between them does.
-fn with_quoted_heading(text: &str) -> Option<String> {
+pub(super) fn with_quoted_heading(text: &str) -> Option<String> {
     let lines: Vec<&str> = text.lines().map(str::trim).collect();
     let is_empty = |line: &str| line.trim_matches('"').is_empty() || line.starts_with('#');
     let is_number = |line: &&str| line.parse::<f64>().is_ok();

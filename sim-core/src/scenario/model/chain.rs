@@ -9,7 +9,7 @@ use crate::consensus::path::{
 use crate::kernel::extensible::extensible;
 use crate::scenario::plan::{
     Algorithm, ApplicationPlan, BeaconPlan, BlobPlan, BlockLimits, BuildingPlan, ChainPlan, ConsensusPlan,
-    EpochsPlan, ExecutionPlan, FeeMarketPlan, StateModel, VotingRules, WorkloadPlan,
+    EpochsPlan, ExecutionPlan, FeeMarketPlan, Scope, StateModel, VotingRules, WorkloadPlan,
 };
 use crate::scenario::sections::{building, voting};
 use crate::scenario::units::Size;
@@ -159,6 +159,11 @@ impl ChainModel {
     /// The epochs, if finality takes them.
     pub fn epochs(&self) -> Option<&EpochsPlan> {
         self.beacon.as_ref()?.epochs.as_ref()
+    }
+
+    /// The nodes whose sightings of its columns are recorded.
+    pub(crate) fn observers(&self) -> Option<Scope> {
+        self.beacon.as_ref()?.data_columns?.observers
     }
 
     /// The rules that give its quorum, if one is known. `Slots` has the two thirds of the default ones.

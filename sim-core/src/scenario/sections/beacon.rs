@@ -2,6 +2,7 @@
 
 mod clients;
 mod data_columns;
+mod replay;
 mod writing;
 
 pub use data_columns::DataColumnsSpec;
@@ -12,12 +13,12 @@ use super::rollups::{MachinesSpec, Section};
 use crate::consensus::beacon::{adversary_ppm, blob_ages_ns, inactivity_quotient};
 use crate::kernel::random::Empirical;
 use crate::scenario::error::ScenarioError;
-use crate::scenario::library::{MAINNET, Quantity, distribution, duration};
+use crate::scenario::library::{MAINNET, Quantity, distribution, duration, mainnet_slots};
 use crate::scenario::limits;
-use crate::scenario::model::ChainModel;
+use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::{
     AttestationsPlan, BeaconPlan, BlobPlan, BlobPoolPlan, EpochsPlan, MachinesPlan, ProofsPlan,
-    PublicationPlan, PublicationTime, RelaysPlan, Sampling, SlotsPlan, WorkloadPlan,
+    PublicationPlan, PublicationTime, RelaysPlan, ReplayedSlots, Sampling, SlotsPlan, WorkloadPlan,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::units::{Duration, Factor, Real, Share, Size};
@@ -26,7 +27,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// When proposers publish their blocks. Give at most one of `measured`, `at` and `margin`.
+/// When proposers publish their blocks. Give at most one of `measured`, `slots`, `at` and `margin`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct PublicationSpec {
@@ -34,6 +35,13 @@ pub struct PublicationSpec {
     /// percentiles, counts or samples with the unit in the heading, such as "times.csv" or "times.csv#relay_ms". Default: "mainnet"
     /// under `Slots`.
     pub measured: Option<String>,
+    /// Measured slots. With "mainnet", times are drawn together with the blobs, an epoch's first block is later, and times scale with
+    /// `chain.attest_by`. A table such as "slots.csv" or "slots.csv#published_ms" is replayed row by row. It has a column of times
+    /// with their unit, and may have `slot`, `blobs`, `relay` and `missed`. Default: none.
+    pub slots: Option<String>,
+    /// The delay for each blob of a block. With `slots`, only the difference from the measured slot's blobs counts. Allowed: 0 to
+    /// 1 s. Default: "14 ms" with `slots: "mainnet"`, as measured within one operator; otherwise "0 s".
+    pub per_blob: Option<Duration>,
     /// A fixed time after the slot's start at which proposers sign. Allowed: less than `chain.slot`. Default: none.
     pub at: Option<Duration>,
     /// Proposers publish as late as is safe: at the deadline, less this margin, `per_mb` for the block's size, and the latency,
@@ -43,7 +51,8 @@ pub struct PublicationSpec {
     pub per_mb: Option<Duration>,
     /// Share of the slots whose proposer follows this rule; the others publish at once. Allowed: 0 to 1. Default: 1.
     pub share: Option<Real>,
-    /// Share of the slots whose proposer publishes nothing. Allowed: 0 to 1. Default: 0; 0.0026 in the preset `mainnet`.
+    /// Share of the slots whose proposer publishes nothing. Allowed: 0 to 1. Default: 0; 0.0026 in the preset `mainnet`, unless
+    /// a table of `slots` is replayed.
     pub missed: Option<Real>,
     /// The only region of the latency table whose nodes propose. Default: all.
     pub region: Option<String>,
@@ -273,6 +282,14 @@ impl<'a> Keys<'a> {
         read.warnings.iter().for_each(|warning| context.warn(&path, format!("{name}: {warning}")));
         Ok(read.distribution)
     }
+
+    fn slots(&self, field: &str, name: &str) -> Result<ReplayedSlots, ScenarioError> {
+        let (context, path) = (self.0.context, self.0.path(field));
+        let read = crate::scenario::library::slots(context.library, name)
+            .map_err(|missing| context.missing(&path, name, missing))?;
+        read.warnings.iter().for_each(|warning| context.warn(&path, format!("{name}: {warning}")));
+        Ok(ReplayedSlots { name: name.to_owned(), rows: read.rows, sets_blobs: false })
+    }
 }
 
 /// The mechanisms that apply to a chain. Inherited ones yield to another protocol, and their relays to other builders.
@@ -308,8 +325,10 @@ fn applicable(
         "`Broadcast` has no blocks"
     };
     let is_idle = |key: &str| (is_inherited(key) || !chain.consensus.executes()) && yields(key, why);
-    let needs_deadline =
-        |own: &PublicationSpec| own.margin.is_some() || own.measured.as_deref() == Some(MAINNET);
+    let needs_deadline = |own: &PublicationSpec| {
+        own.margin.is_some()
+            || [&own.measured, &own.slots].iter().any(|name| name.as_deref() == Some(MAINNET))
+    };
     let no_deadline = "`margin` and mainnet's times need the deadline of `Slots`; give `at` or a table";
     let orders_batches = matches!(chain.workload, WorkloadPlan::Opaque(_)) || has_batches;
     ChainRulesSpec {
@@ -371,10 +390,22 @@ pub(super) fn resolve(
     }
     if plan != BeaconPlan::default() {
         report_moved_times(context, &slots, &plan);
-        report_refusals(context, &plan);
+        report_refusals(context, &plan, &slots, chain.blobs.as_ref());
         chain.beacon = Some(plan);
     }
     Ok(())
+}
+
+/// Completes the mechanisms of the chain at `index`, now that the plan has all its nodes and chains.
+pub(in crate::scenario) fn complete(
+    context: &Context<'_>,
+    rules: &ChainRulesSpec,
+    plan: &mut Model,
+    index: usize,
+) -> Result<(), ScenarioError> {
+    replay::fit(context, plan, index);
+    let observers = rules.data_columns.as_ref().and_then(|own| own.observers.as_ref());
+    observers.map_or(Ok(()), |scope| data_columns::add_observers(context, scope, plan, index))
 }
 
 fn refuse_empty_groups(context: &Context<'_>) -> Result<(), ScenarioError> {
@@ -406,8 +437,12 @@ fn publication(
     around: &Surroundings<'_>,
 ) -> Result<PublicationPlan, ScenarioError> {
     let keys = Keys::of(context, "chain.publication");
-    let rules =
-        [("measured", spec.measured.is_some()), ("at", spec.at.is_some()), ("margin", spec.margin.is_some())];
+    let rules = [
+        ("measured", spec.measured.is_some()),
+        ("at", spec.at.is_some()),
+        ("margin", spec.margin.is_some()),
+        ("slots", spec.slots.is_some()),
+    ];
     let given: Vec<&str> = rules.into_iter().filter_map(|(key, is_given)| is_given.then_some(key)).collect();
     if let [first, second, ..] = given[..] {
         return Err(keys
@@ -427,27 +462,38 @@ fn publication(
                 .help("publication times count from the slot's start and must be less than `chain.slot`"))
         }
     };
-    let time = match (spec.at, spec.margin, spec.measured.as_deref().unwrap_or(MAINNET)) {
-        (Some(at), ..) => PublicationTime::At { ns: inside("at", at.0)? },
-        (_, Some(margin), _) => PublicationTime::Latest {
-            margin_ns: inside("margin", margin.0)?,
-            per_mb_ns: keys.time("per_mb", spec.per_mb, 2_500_000_000, HOUR_NS)?,
-        },
-        (.., MAINNET) if slots.committees == 0 => {
-            if_written(context, "chain.publication.share", "no proposer waits; give `at` or a table");
-            PublicationTime::At { ns: 0 }
-        }
-        (.., MAINNET) => {
-            let moved = |ns: u64| scaled(ns, slots.attest_by_ns, MAINNET_DEADLINE_NS).min(slots.slot_ns - 1);
-            let times = |quantity| keys.distribution("measured", MAINNET, quantity).map(|own| own.map(moved));
-            PublicationTime::Measured { relayed: times(Quantity::Relayed)?, local: times(Quantity::Local)? }
-        }
-        (.., name) => {
-            let times = keys.distribution("measured", name, Quantity::Relayed)?;
-            inside("measured", times.max())?;
-            PublicationTime::Measured { relayed: times.clone(), local: times }
-        }
-    };
+    let moved = |ns: u64| scaled(ns, slots.attest_by_ns, MAINNET_DEADLINE_NS).min(slots.slot_ns - 1);
+    let time =
+        match (spec.at, spec.margin, spec.slots.as_deref().or(spec.measured.as_deref()).unwrap_or(MAINNET)) {
+            (Some(at), ..) => PublicationTime::At { ns: inside("at", at.0)? },
+            (_, Some(margin), _) => PublicationTime::Latest {
+                margin_ns: inside("margin", margin.0)?,
+                per_mb_ns: keys.time("per_mb", spec.per_mb, 2_500_000_000, HOUR_NS)?,
+            },
+            (.., MAINNET) if slots.committees == 0 => {
+                if_written(context, "chain.publication.share", "no proposer waits; give `at` or a table");
+                PublicationTime::At { ns: 0 }
+            }
+            (.., MAINNET) if spec.slots.is_some() => {
+                let mut own = mainnet_slots();
+                own.scale(moved);
+                PublicationTime::Drawn(Box::new(own))
+            }
+            (.., name) if spec.slots.is_some() => PublicationTime::Replayed(keys.slots("slots", name)?),
+            (.., MAINNET) => {
+                let times =
+                    |quantity| keys.distribution("measured", MAINNET, quantity).map(|own| own.map(moved));
+                PublicationTime::Measured {
+                    relayed: times(Quantity::Relayed)?,
+                    local: times(Quantity::Local)?,
+                }
+            }
+            (.., name) => {
+                let times = keys.distribution("measured", name, Quantity::Relayed)?;
+                inside("measured", times.max())?;
+                PublicationTime::Measured { relayed: times.clone(), local: times }
+            }
+        };
     if spec.margin.is_none() {
         if_written(context, "chain.publication.per_mb", "it belongs to `margin`");
     }
@@ -468,10 +514,21 @@ fn publication(
             .allowed(name, names())
         })
     };
+    let has_own_misses =
+        matches!(time, PublicationTime::Replayed(_)) && !context.written("chain.publication.missed");
+    if has_own_misses {
+        if_written(
+            context,
+            "chain.publication.missed",
+            "`chain.publication.slots` says which slots are missed",
+        );
+    }
+    let per_blob_ns = if let PublicationTime::Drawn(own) = &time { own.per_blob_ns } else { 0 };
     Ok(PublicationPlan {
         time,
+        per_blob_ns: keys.time("per_blob", spec.per_blob, per_blob_ns, 1_000_000_000)?,
         share_ppm: keys.share("share", spec.share, 1_000_000)?,
-        missed_ppm: keys.share("missed", spec.missed, 0)?,
+        missed_ppm: keys.share("missed", spec.missed.filter(|_| !has_own_misses), 0)?,
         region: spec.region.as_ref().map(region).transpose()?,
     })
 }
@@ -728,14 +785,45 @@ fn demand(context: &Context<'_>, name: &str, chain: &ChainModel) -> Result<Optio
     Ok(chain.workload.users().map(|_| demand))
 }
 
-/// Reports where the relays' defaults decide a scenario that does not mention them.
-fn report_refusals(context: &Context<'_>, plan: &BeaconPlan) {
-    let Some(relays) = plan.relays.as_ref().filter(|own| own.share_ppm > 0) else { return };
-    let late_ns = match plan.publication.as_ref().map(|own| &own.time) {
-        Some(PublicationTime::At { ns }) => *ns,
-        Some(PublicationTime::Measured { relayed, .. }) => relayed.quantile(900_000),
-        _ => 0,
+/// A time of publication that some relayed blocks reach, ns. `blobs` is their number, unless they have none or the measured ones.
+fn late_ns(publication: &PublicationPlan, blobs: Option<u64>) -> u64 {
+    let with_blobs = |(ns, measured): (u64, u32)| {
+        let [own_ns, measured_ns] =
+            [blobs.unwrap_or(measured.into()), measured.into()].map(|count| count * publication.per_blob_ns);
+        (ns + own_ns).saturating_sub(measured_ns)
     };
+    match &publication.time {
+        PublicationTime::At { ns } => with_blobs((*ns, 0)),
+        PublicationTime::Measured { relayed, .. } => with_blobs((relayed.quantile(900_000), 0)),
+        PublicationTime::Drawn(own) => with_blobs(own.draw([900_000, 500_000], true, false)),
+        PublicationTime::Replayed(own) => {
+            let relayed = own.rows.iter().filter(|row| row.is_relayed != Some(false));
+            relayed
+                .filter_map(|row| Some(with_blobs((row.published_ns?, row.blobs.unwrap_or(0)))))
+                .max()
+                .unwrap_or(0)
+        }
+        PublicationTime::Latest { .. } => 0,
+    }
+}
+
+/// Reports where the blobs or the relays' defaults make blocks too late in a scenario that does not say so.
+fn report_refusals(context: &Context<'_>, plan: &BeaconPlan, slots: &SlotsPlan, rules: Option<&BlobPlan>) {
+    let drawn = plan.blob_pool.as_ref().and_then(|own| own.blobs.as_ref());
+    let has_measured = drawn.is_some_and(|own| own.name == MAINNET) && plan.replayed().is_some();
+    let blobs = rules.filter(|_| slots.payload.is_none() && !has_measured).map(|rules| {
+        drawn.map_or(rules.others.into(), |own| own.quantile(500_000) / 1_000_000).min(rules.market.max_blobs)
+    });
+    let [late_ns, measured_ns] =
+        [blobs, None].map(|blobs| plan.publication.as_ref().map_or(0, |own| late_ns(own, blobs)));
+    if let Some(blobs) = blobs.filter(|_| (measured_ns + 1..=late_ns).contains(&slots.attest_by_ns)) {
+        let (late, deadline) = (Duration(late_ns / 1_000_000 * 1_000_000), Duration(slots.attest_by_ns));
+        context.warn(
+            "chain.publication.per_blob",
+            format!("with {blobs} blobs, this delays blocks until {late}, and votes are due at {deadline}"),
+        );
+    }
+    let Some(relays) = plan.relays.as_ref().filter(|own| own.share_ppm > 0) else { return };
     if let Some(cutoff_ns) = relays.cutoff_ns.filter(|ns| late_ns >= *ns)
         && !context.written("chain.relays.cutoff")
     {
@@ -776,16 +864,19 @@ fn report_moved_times(context: &Context<'_>, slots: &SlotsPlan, plan: &BeaconPla
     times.retain(|(key, ns)| follows(key) && plan.epochs.is_some() && *ns > 0 && !context.written(key));
     let mut moved: Vec<String> =
         times.into_iter().map(|(key, ns)| format!("`{key}` to {}", Duration(ns / 1_000 * 1_000))).collect();
-    if let Some(PublicationTime::Measured { relayed, .. }) = plan.publication.as_ref().map(|own| &own.time)
-        && relayed.name == MAINNET
+    let median_ns = plan.publication.as_ref().and_then(|own| match &own.time {
+        PublicationTime::Measured { relayed, .. } if relayed.name == MAINNET => {
+            Some(relayed.quantile(500_000))
+        }
+        PublicationTime::Drawn(own) => Some(own.draw([500_000; 2], true, false).0),
+        _ => None,
+    });
+    if let Some(median_ns) = median_ns
         && slots.attest_by_ns != MAINNET_DEADLINE_NS
         && (has_slot || context.written("chain.attest_by"))
         && !context.written("chain.publication.measured")
     {
-        moved.push(format!(
-            "the median publication time to {}",
-            Duration(relayed.quantile(500_000) / 1_000_000 * 1_000_000)
-        ));
+        moved.push(format!("the median publication time to {}", Duration(median_ns / 1_000_000 * 1_000_000)));
     }
     if !moved.is_empty() {
         let kept =

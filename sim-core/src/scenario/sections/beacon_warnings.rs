@@ -3,7 +3,9 @@
 use super::execution::Executor;
 use crate::chain::blob::COLUMNS;
 use crate::execution::profile::has_fixed_cost;
-use crate::scenario::plan::{AttestationsPlan, BlobPlan, EpochsPlan, Sampling, WorkloadPlan};
+use crate::scenario::plan::{
+    AttestationsPlan, BlobPlan, EpochsPlan, PublicationTime, Sampling, WorkloadPlan,
+};
 use crate::scenario::resolve::Context;
 use crate::scenario::warnings::{Subject, if_minor, if_written};
 
@@ -29,7 +31,10 @@ pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
         if_written(context, "chain.proofs.per_mgas", "blocks are empty");
     }
     if beacon.publication.as_ref().is_some_and(|publication| publication.share_ppm == 0) {
-        for key in ["measured", "at", "margin", "per_mb"] {
+        for key in ["measured", "at", "margin", "per_mb", "per_blob"]
+            .into_iter()
+            .chain(beacon.replayed().is_none().then_some("slots"))
+        {
             if_written(
                 context,
                 &format!("chain.publication.{key}"),
@@ -37,6 +42,12 @@ pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
             );
         }
     }
+    let why = match beacon.publication.as_ref().map(|own| &own.time) {
+        Some(PublicationTime::Latest { .. }) => Some("`margin` does not depend on the blobs"),
+        _ if chain.blobs.is_none() => Some("the chain takes no blobs"),
+        _ => chain.consensus.clock().payload.map(|_| "under ePBS, the blobs come with the payload"),
+    };
+    why.into_iter().for_each(|why| if_written(context, "chain.publication.per_blob", why));
     // These machines still replace nodes, so their keys are not wholly without effect.
     let is_described = |key: &&str| context.written(&format!("chain.relays.{key}"));
     if beacon.relays.as_ref().is_some_and(|relays| relays.share_ppm == 0)

@@ -93,7 +93,7 @@ pub struct InlineHardware {
     pub up: BitRate,
     /// Download bandwidth of the access link, shared by all connections. Allowed: 1 kbit/s to 1000 Gbit/s.
     pub down: BitRate,
-    /// Cores usable for execution when `execution.cores` is not given. Allowed: 1 to 1024.
+    /// Cores for the messages that `host` charges, and for execution when `execution.cores` is not given. Allowed: 1 to 1024.
     pub cores: u64,
     /// Speed of one core relative to the reference core of the cost profile. Allowed: 0.001 to 1000.
     /// Default: 1.

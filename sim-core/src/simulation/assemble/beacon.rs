@@ -3,7 +3,7 @@
 use super::{Builder, SetupError};
 use crate::chain::schedule::Schedule;
 use crate::consensus::chain::Chain;
-use crate::consensus::chain::blob_pool::BlobPool;
+use crate::consensus::chain::blob_pool::{BlobPool, OtherBlobs};
 use crate::consensus::chain::builders::Builders;
 use crate::consensus::chain::offers::verification::Verification;
 use crate::consensus::slots::attestations::Attestations;
@@ -12,6 +12,7 @@ use crate::consensus::verifiers::Verifiers;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw};
 use crate::scenario::model::{ChainModel, Model};
+use crate::scenario::population::Population;
 use std::cmp::Reverse;
 
 /// Entities of the placement draws.
@@ -92,15 +93,27 @@ impl Builder<'_> {
             state.publication.builders = Builders::of_relays(own, builders, relays);
         }
         let senders = self.machines.blob_senders(plan, state.chain);
+        let others = chain.blobs.as_ref().map(|rules| OtherBlobs {
+            are_replayed: beacon.replayed().is_some_and(|own| own.sets_blobs),
+            drawn: beacon.blob_pool.as_ref().and_then(|own| own.blobs.clone()),
+            fixed: rules.others,
+            most: rules.max_blobs(),
+        });
+        state.publication.other_blobs = others.clone().filter(|_| state.plan.payload.is_none());
+        state.publication.epoch_slots =
+            beacon.epochs.as_ref().map(|own| own.slots).filter(|slots| *slots > 1);
         let blob_pool = beacon
             .blob_pool
             .clone()
-            .zip(chain.blobs.clone())
+            .zip(chain.blobs.clone().zip(others))
             .map(|(own, blobs)| BlobPool::new(own, blobs, [senders, all_builders]));
         let verifiers =
             || Verifiers::new(plan.nodes.hardware.iter().map(|(class, _)| class), plan.nodes.count);
         if let Some(market) = &mut state.offers {
             market.verification = beacon.data_columns.map(|own| Verification::new(own, verifiers()));
+            if let Some(of) = beacon.data_columns.and_then(|own| own.observers) {
+                market.observers = Population::of(plan).select(of);
+            }
         }
         let epochs =
             beacon.epochs.as_ref().zip(self.committees[index].as_ref()).map(|(epochs, committees)| {

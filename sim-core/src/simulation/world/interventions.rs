@@ -294,7 +294,6 @@ impl<D: Dissemination> World<D> {
     /// One node's pending executions, in order: only the first has begun.
     fn requeue_executions(&mut self, queue: &[Pending], events: &mut [Event]) {
         let (at_ns, node) = (self.now.0, queue[0].node);
-        let class = self.fabric.cost_class(node);
         let mut free_ns = queue[0].end_ns - queue[0].duration_ns;
         for (place, execution) in queue.iter().enumerate() {
             let Pending { ix, duration_ns, .. } = *execution;
@@ -305,10 +304,11 @@ impl<D: Dissemination> World<D> {
                 free_ns = execution.end_ns;
                 continue;
             }
-            if Timer::of(event) == Some(Timer::Chain(ChainTimer::Propose)) {
+            let is_build = Timer::of(event) == Some(Timer::Chain(ChainTimer::Propose));
+            if is_build {
                 slots.ledger.get_mut(ix).build_start_ns = free_ns;
             }
-            free_ns += slots.retime(ix, node, class);
+            free_ns += slots.retime(&mut self.fabric, (node, self.now), ix, is_build);
             event.time = SimTime(free_ns);
         }
         let cpu = &mut self.cpus[node.index()];

@@ -45,6 +45,13 @@ const LARGE_BATCHES: &[&str] = &[
 const STRESSES: &[(&str, &[&str])] = &[
     // Nodes wait for a sidecar that comes after its block.
     ("chain.sidecars.", &["interventions=[]", r#"~delay="300 ms""#, "~awaited_by=Verification"]),
+    // Nodes pause often, and have something to execute.
+    (
+        "host.",
+        &["interventions=[]", "workload=Fill(Transfers)", r#"host.pause_every="5 ms""#, "run.blocks=8"],
+    ),
+    // Blocks have blobs of their own.
+    ("chain.publication.per_blob", &["interventions=[]", "chain.blobs.others=2"]),
     // Most nodes are neither builders nor relays.
     ("chain.validation.", &["interventions=[]", "nodes.from=None", "nodes.count=24", "run.blocks=4"]),
     // Blocks have enough keys for their state root to take time.

@@ -23,9 +23,9 @@ use super::verification::Received;
 use super::{Message, Offers};
 use crate::chain::blob::{COLUMNS, Sampling};
 use crate::chain::tree::BlockIx;
-use crate::consensus::PassOn;
 use crate::consensus::chain::{Context, Next};
 use crate::consensus::slot_record::percentiles;
+use crate::consensus::{PassOn, Sighting};
 use crate::execution::host::ChainTimer;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, draw, uniform_below};
@@ -47,6 +47,9 @@ impl Offers {
         }
         self.verification.iter_mut().for_each(|own| own.open(cx, ix, blobs - omitted));
         let (count, bytes) = self.plan.messages(blobs - omitted);
+        if let Some(record) = cx.core.record(cx.ledger.id(ix).slot).filter(|_| !self.observers.is_empty()) {
+            record.sightings = vec![Sighting::default(); count as usize];
+        }
         let mut items = Vec::new();
         for part in 0..count {
             let item = cx.create_item(MessageKind::Blob, ix.0, bytes, false);
@@ -78,17 +81,35 @@ impl Offers {
     }
 
     /// A part of a block's blobs has propagated to the node.
-    pub(in super::super) fn on_part(&mut self, cx: &mut Context<'_>, ix: BlockIx) -> PassOn {
+    pub(in super::super) fn on_part(&mut self, cx: &mut Context<'_>, ix: BlockIx, item: Slot) -> PassOn {
         let received = self.verification.is_some().then(|| self.received(cx.fabric, cx.node, ix));
         let columns = COLUMNS.div_ceil(self.plan.custody.subnets.max(1).into());
-        match self
-            .verification
-            .as_mut()
-            .zip(received)
-            .map(|(own, received)| own.verify(cx, ix, columns, received))
+        let verification = self.verification.as_mut().zip(received);
+        let delay =
+            verification.map_or(SimDuration::ZERO, |(own, received)| own.verify(cx, ix, columns, received));
+        self.note_sighting(cx, ix, item, |sighting, ns| {
+            keep_earlier(&mut sighting.seen_ns, ns);
+            keep_earlier(&mut sighting.verified_ns, ns + delay.0);
+        });
+        if delay == SimDuration::ZERO { PassOn::Now } else { PassOn::After(delay.0) }
+    }
+
+    /// The node has got the columns of a subnet. If it is an observer, `note` gets their sighting and the time in the slot, ns.
+    fn note_sighting(
+        &self,
+        cx: &mut Context<'_>,
+        ix: BlockIx,
+        item: Slot,
+        note: impl FnOnce(&mut Sighting, u64),
+    ) {
+        let is_observer = self.observers.get(cx.node.index()) == Some(&true);
+        let Some(subnet) = cx.fabric.item(item).subnet.filter(|_| is_observer) else { return };
+        let ns = (cx.now.time - cx.ledger.slot_start(ix)).0;
+        let record = cx.core.record(cx.ledger.id(ix).slot);
+        if let Some(sighting) =
+            record.and_then(|own| own.sightings.get_mut((subnet - self.first_subnet) as usize))
         {
-            None | Some(SimDuration::ZERO) => PassOn::Now,
-            Some(delay) => PassOn::After(delay.0),
+            note(sighting, ns);
         }
     }
 
@@ -107,6 +128,9 @@ impl Offers {
             }
         }
         kept.retain(|item| cx.fabric.work_out(cx.now, cx.node, *item));
+        for item in &kept {
+            self.note_sighting(cx, ix, *item, |sighting, ns| keep_earlier(&mut sighting.computed_ns, ns));
+        }
         publish_in_turn(cx, kept);
     }
 
@@ -220,6 +244,11 @@ impl Offers {
         let subnets = fabric.subnets().filter(|_| self.is_sampled());
         subnets.is_none_or(|subnets| subnets.has(node.0, self.first_subnet + part as u32))
     }
+}
+
+/// Partitions handle events out of the order of time, so the first to be noted need not be the earliest.
+fn keep_earlier(first_ns: &mut Option<u64>, ns: u64) {
+    *first_ns = Some(first_ns.map_or(ns, |other_ns| other_ns.min(ns)));
 }
 
 /// Publishes items from a random one on, so that no subnet always comes first.

@@ -6,7 +6,7 @@ use crate::net::separated::ParseError;
 use crate::net::separated::heading::words;
 
 /// A unit of time: its symbol, and its length in ns.
-pub(super) type Unit = (&'static str, f64);
+pub(in super::super) type Unit = (&'static str, f64);
 
 const MICROSECONDS: Unit = ("µs", 1e3);
 /// `us` is missing here because it also names a country.
@@ -33,14 +33,18 @@ fn units(heading: &str) -> Vec<(Unit, bool)> {
 }
 
 /// Whether a heading has a unit of time, other than that of a rate.
-pub(super) fn names_a_time(heading: &str) -> bool {
+pub(in super::super) fn names_a_time(heading: &str) -> bool {
     let words = words(heading);
     let is_rate = heading.contains('/') || words.iter().any(|word| word == "per");
     !is_rate && (!units(heading).is_empty() || words.ends_with(&["time".to_owned(), "us".to_owned()]))
 }
 
 /// The unit at the end of a column's heading, or else the only one in it. `largest` is the column's largest number.
-pub(super) fn of_column(sheet: &Sheet<'_>, column: usize, largest: f64) -> Result<Unit, ParseError> {
+pub(in super::super) fn of_column(
+    sheet: &Sheet<'_>,
+    column: usize,
+    largest: f64,
+) -> Result<Unit, ParseError> {
     let heading = sheet.headings.get(column).map_or("", String::as_str);
     let (found, own) = (units(heading), words(heading));
     let problem = match found.last() {

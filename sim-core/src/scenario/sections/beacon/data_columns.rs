@@ -2,12 +2,16 @@
 
 use super::{Keys, MINUTE_NS};
 use crate::scenario::error::ScenarioError;
+use crate::scenario::model::Model;
 use crate::scenario::plan::{BlobPlan, DataColumnsPlan, Sampling};
+use crate::scenario::population::Population;
 use crate::scenario::resolve::Context;
+use crate::scenario::sections::interventions::{ScopeSpec, selector, written_scope};
 use crate::scenario::units::Duration;
 use crate::scenario::warnings::if_written;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::cell::LazyCell;
 
 /// Custody by stake, and the work on the columns of blobs (PeerDAS). Times are those of c-kzg on the reference core.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -25,6 +29,9 @@ pub struct DataColumnsSpec {
     pub extend: Option<Duration>,
     /// Time to recover the cells and proofs of a blob from half of the columns. Allowed: 0 to 1 min. Default: "340 ms".
     pub reconstruct: Option<Duration>,
+    /// The nodes whose first sightings of columns the table `sightings` holds, selected as by `interventions.change.of`. They behave
+    /// like other nodes. Default: none.
+    pub observers: Option<ScopeSpec>,
 }
 
 pub(super) fn resolve(
@@ -48,5 +55,33 @@ pub(super) fn resolve(
         verify_cell_ns: keys.time("verify_cell", spec.verify_cell, 450_000, MINUTE_NS)?,
         extend_ns: keys.time("extend", spec.extend, 7_000_000, MINUTE_NS)?,
         reconstruct_ns: keys.time("reconstruct", spec.reconstruct, 340_000_000, MINUTE_NS)?,
+        observers: None,
     }))
+}
+
+/// Gives the chain at `index` its observers, if it has columns.
+pub(super) fn add_observers(
+    context: &Context<'_>,
+    scope: &ScopeSpec,
+    plan: &mut Model,
+    index: usize,
+) -> Result<(), ScenarioError> {
+    const KEY: &str = "chain.data_columns.observers";
+    if plan.chains[index].beacon.as_ref().is_none_or(|own| own.data_columns.is_none()) {
+        return Ok(());
+    }
+    let of = {
+        let population = LazyCell::new(|| Population::of(plan));
+        let of = selector::resolve(context, KEY, scope, plan, &population)?;
+        if !population.select(of).contains(&true) {
+            context.warn(KEY, format!("{} selects no node", written_scope(of, plan).to_ron()));
+        }
+        of
+    };
+    plan.chains[index]
+        .beacon
+        .iter_mut()
+        .flat_map(|own| &mut own.data_columns)
+        .for_each(|own| own.observers = Some(of));
+    Ok(())
 }

@@ -1,12 +1,14 @@
 //! A [`BeaconPlan`] in scenario syntax and in words.
 
 use crate::consensus::beacon::{is_adversary_ppm, is_inactivity_quotient};
+use crate::scenario::library::MAINNET;
 use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::{
     AttestationsPlan, BeaconPlan, BlobPoolPlan, DataColumnsPlan, EpochsPlan, ProofsPlan, PublicationPlan,
     PublicationTime, RelaysPlan,
 };
 use crate::scenario::resolve::thousands;
+use crate::scenario::sections::interventions::written_scope;
 use crate::scenario::sections::nodes::region_name;
 use crate::scenario::sections::rollups::machines;
 use crate::scenario::tree::Node;
@@ -17,13 +19,17 @@ use crate::scenario::written::group::{Group, choice, flag, names, quantity, real
 pub(in crate::scenario) fn written(group: Group, chain: &ChainModel, plan: &Model) -> Group {
     let none = BeaconPlan::default();
     let (own, is_epbs) = (chain.beacon.as_ref().unwrap_or(&none), chain.consensus.clock().payload.is_some());
+    let has_table = own.replayed().is_some_and(|own| own.sets_blobs);
     let groups = [
         ("publication", own.publication.as_ref().map(|own| publication(own, plan))),
         ("relays", own.relays.as_ref().map(|own| relays(own, chain, plan))),
         ("epochs", own.epochs.as_ref().map(epochs)),
         ("attestations", own.epochs.as_ref().map(|own| attestations(&own.attestations, is_epbs))),
-        ("blob_pool", own.blob_pool.as_ref().map(|own| blob_pool(own, chain.consensus.interval_ns()))),
-        ("data_columns", own.data_columns.as_ref().map(data_columns)),
+        (
+            "blob_pool",
+            own.blob_pool.as_ref().map(|own| blob_pool(own, chain.consensus.interval_ns(), has_table)),
+        ),
+        ("data_columns", own.data_columns.as_ref().map(|own| data_columns(own, plan))),
         ("proofs", own.proofs.as_ref().map(|own| proofs(own, &chain.name, plan))),
         ("demand", own.demand.as_ref().map(|own| text(&own.name))),
     ];
@@ -42,13 +48,17 @@ fn time(ns: u64) -> Node {
 fn publication(own: &PublicationPlan, plan: &Model) -> Node {
     let rule = match &own.time {
         PublicationTime::Measured { relayed, .. } => Group::default().with("measured", text(&relayed.name)),
+        PublicationTime::Drawn(_) => Group::default().with("slots", text(MAINNET)),
+        PublicationTime::Replayed(table) => Group::default().with("slots", text(&table.name)),
         PublicationTime::At { ns } => Group::default().with("at", time(*ns)),
         PublicationTime::Latest { margin_ns, per_mb_ns } => {
             Group::default().with("margin", time(*margin_ns)).with("per_mb", time(*per_mb_ns))
         }
     };
     let region = own.region.map(|region| text(&region_name(&plan.network.latency, region.into())));
-    rule.with("share", real(own.share_ppm))
+    let usual_ns = if let PublicationTime::Drawn(slots) = &own.time { slots.per_blob_ns } else { 0 };
+    rule.maybe("per_blob", (own.per_blob_ns != usual_ns).then(|| time(own.per_blob_ns)))
+        .with("share", real(own.share_ppm))
         .with("missed", real(own.missed_ppm))
         .maybe("region", region)
         .node()
@@ -102,11 +112,12 @@ fn attestations(own: &AttestationsPlan, is_epbs: bool) -> Node {
         .node()
 }
 
-fn blob_pool(own: &BlobPoolPlan, slot_ns: u64) -> Node {
+/// If it `has_table`, the blobs are those of `chain.publication.slots`.
+fn blob_pool(own: &BlobPoolPlan, slot_ns: u64, has_table: bool) -> Node {
     // Only a default can be longer than the slot, and it would be refused if it were written.
     let age = |at: usize| (own.ages_ns[at] <= slot_ns).then(|| time(own.ages_ns[at]));
     Group::default()
-        .maybe("blobs", own.blobs.as_ref().map(|blobs| text(&blobs.name)))
+        .maybe("blobs", own.blobs.as_ref().filter(|_| !has_table).map(|blobs| text(&blobs.name)))
         .with("per_transaction", whole(own.per_transaction))
         .with("private", real(own.private_ppm))
         .with("providers", real(own.providers_ppm))
@@ -116,13 +127,14 @@ fn blob_pool(own: &BlobPoolPlan, slot_ns: u64) -> Node {
         .node()
 }
 
-fn data_columns(own: &DataColumnsPlan) -> Node {
+fn data_columns(own: &DataColumnsPlan, plan: &Model) -> Node {
     Group::default()
         .with("smallest_stake_eth", whole(own.smallest_stake_eth))
         .with("verify", time(own.verify_ns))
         .with("verify_cell", time(own.verify_cell_ns))
         .with("extend", time(own.extend_ns))
         .with("reconstruct", time(own.reconstruct_ns))
+        .maybe("observers", own.observers.map(|of| written_scope(of, plan)))
         .node()
 }
 
@@ -145,6 +157,10 @@ pub(in crate::scenario) fn described(plan: &BeaconPlan) -> String {
             PublicationTime::Measured { relayed, .. } => {
                 format!("publication times from \"{}\"", relayed.name)
             }
+            PublicationTime::Drawn(_) => {
+                "publication times drawn with the blobs of mainnet's slots".to_owned()
+            }
+            PublicationTime::Replayed(table) => format!("the slots of \"{}\"", table.name),
             PublicationTime::At { ns } => format!("blocks signed at {}", Duration(*ns)),
             PublicationTime::Latest { margin_ns, .. } => {
                 format!("latest safe publication with a margin of {}", Duration(*margin_ns))

@@ -1,0 +1,120 @@
+//! Messages that have passed their downlink and wait for the receiver's [host](crate::net::hosts).
+//!
+//! Such a message is not complete yet: the node does not have its item, and loses it in an outage. A node with waiting messages has one
+//! timer, for the first of them.
+
+use super::{NodeId, Slot, wire};
+use crate::kernel::event::Event;
+use crate::kernel::sorted::SortedMap;
+use crate::net::hosts::Hosts;
+use std::collections::VecDeque;
+
+#[derive(Clone)]
+pub(super) struct Inboxes {
+    pub hosts: Hosts,
+    /// By machine: the events with which messages left the downlink, and when the host hands each on, ns.
+    waiting: Vec<VecDeque<(Event, u64)>>,
+    /// By slot: a bit for each node at which a copy waits.
+    copies: Vec<Vec<u64>>,
+    /// By slot of a tracked item, and by node and time of arrival: for how long its first copy or a part of it waited, ns.
+    waits_ns: SortedMap<u32, SortedMap<(u32, u64), u64>>,
+}
+
+/// What a host does with a message.
+pub(super) enum Admission {
+    /// It hands it on at once.
+    Now,
+    /// It keeps it until this time, ns, and has no other.
+    First(u64),
+    /// It keeps it behind others.
+    Behind,
+}
+
+impl Inboxes {
+    pub fn new(hosts: Hosts, machines: usize) -> Self {
+        Self {
+            hosts,
+            waiting: vec![VecDeque::new(); machines],
+            copies: Vec::new(),
+            waits_ns: SortedMap::new(),
+        }
+    }
+
+    /// Whether a copy of an item waits at a node.
+    pub fn holds(&self, node: NodeId, slot: Slot) -> bool {
+        let word = self.copies.get(slot.index()).and_then(|bits| bits.get(node.index() / 64));
+        word.is_some_and(|word| word >> (node.0 % 64) & 1 == 1)
+    }
+
+    fn note_copy(&mut self, event: &Event, waits: bool) {
+        if event.aux() >= wire::DIRECT {
+            return;
+        }
+        let (slot, node) = (event.payload as usize, event.destination().index());
+        if self.copies.len() <= slot {
+            self.copies.resize(slot + 1, Vec::new());
+        }
+        self.copies[slot].resize(self.waiting.len().div_ceil(64), 0);
+        let word = &mut self.copies[slot][node / 64];
+        *word = *word & !(1 << (node % 64)) | u64::from(waits) << (node % 64);
+    }
+
+    /// A message has passed the downlink. `work` is the number of messages that it stands for and its bytes, unless it is free.
+    pub fn admit(&mut self, event: &Event, work: Option<(u64, u64)>) -> Admission {
+        let (to, now_ns) = (event.destination(), event.time.0);
+        let done_ns = match work {
+            Some((messages, bytes)) => self.hosts.work(to, now_ns, messages, bytes),
+            None => self.hosts.awake_ns(to, now_ns),
+        };
+        let before_ns = self.waiting[to.index()].back().map(|(_, ns)| *ns);
+        if before_ns.is_none() && done_ns == now_ns {
+            return Admission::Now;
+        }
+        self.note_copy(event, true);
+        self.waiting[to.index()].push_back((*event, done_ns.max(before_ns.unwrap_or(0))));
+        if before_ns.is_none() { Admission::First(done_ns) } else { Admission::Behind }
+    }
+
+    /// When a node's host hands on its next message, ns.
+    pub fn next_ns(&self, node: NodeId) -> Option<u64> {
+        self.waiting[node.index()].front().map(|(_, ns)| *ns)
+    }
+
+    pub fn pop(&mut self, node: NodeId) -> Option<Event> {
+        let (event, _) = self.waiting[node.index()].pop_front()?;
+        self.note_copy(&event, false);
+        Some(event)
+    }
+
+    /// Returns the messages that a node loses as it goes down.
+    pub fn fail(&mut self, node: NodeId) -> Vec<Event> {
+        self.hosts.fail(node);
+        std::iter::from_fn(|| self.pop(node)).collect()
+    }
+
+    /// All waiting messages, with the times at which they will be complete, ns.
+    pub fn iter(&self) -> impl Iterator<Item = &(Event, u64)> {
+        self.waiting.iter().flatten()
+    }
+
+    /// Keeps for the decomposition of time how long a copy or a part of a tracked item has waited.
+    pub fn note_wait(&mut self, (slot, node): (Slot, NodeId), arrive_ns: u64, host_ns: u64) {
+        self.waits_ns.entry(slot.0).or_default().insert((node.0, arrive_ns), host_ns);
+    }
+
+    pub fn wait_ns(&self, (slot, node): (Slot, NodeId), arrive_ns: u64) -> u64 {
+        self.waits_ns.get(&slot.0).and_then(|all| all.get(&(node.0, arrive_ns))).copied().unwrap_or(0)
+    }
+
+    pub fn forget(&mut self, slot: Slot) {
+        self.waits_ns.remove(&slot.0);
+    }
+
+    pub fn heap_bytes(&self) -> usize {
+        let of_queue =
+            |own: &VecDeque<(Event, u64)>| size_of_val(own) + own.capacity() * size_of::<(Event, u64)>();
+        self.hosts.heap_bytes()
+            + self.waiting.iter().map(of_queue).sum::<usize>()
+            + self.copies.iter().map(|bits| 8 * bits.capacity()).sum::<usize>()
+    }
+}

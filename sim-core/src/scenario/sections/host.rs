@@ -1,0 +1,240 @@
+//! `host`: the keys, and how they are resolved, written back, described and warned about.
+
+use super::interventions::{ScopeSpec, selector, written_scope};
+use crate::execution::profile::has_fixed_cost;
+use crate::net::hosts::{HostModel, HostRule};
+use crate::net::params::Scope;
+use crate::scenario::error::ScenarioError;
+use crate::scenario::model::{ChainModel, Model};
+use crate::scenario::plan::WorkloadPlan;
+use crate::scenario::population::Population;
+use crate::scenario::resolve::Context;
+use crate::scenario::tree::Node;
+use crate::scenario::units::{Duration, Factor};
+use crate::scenario::warnings::{broadcasts, if_minor, if_written};
+use crate::scenario::written::group::{Group, quantity};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::cell::LazyCell;
+
+/// How the nodes' machines depart from ideal ones: they pause, spend CPU time on messages, and execute at a speed that varies.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct HostSpec {
+    /// Median duration of a pause, in which a node takes no messages. Durations are log-normal. Allowed: 0 to `pause_every`.
+    /// Default: "0 s".
+    pub pause: Option<Duration>,
+    /// Ratio of the p90 of `pause` to its median. Allowed: 1 to 100. Default: 6.
+    pub pause_p90: Option<Factor>,
+    /// A node pauses once in each such period, at a random time. Allowed: 1 ms to 1 h. Default: "200 ms".
+    pub pause_every: Option<Duration>,
+    /// The p90 of a log-normal factor with median 1 on the time of execution. It is drawn for each node and block, and anew for each
+    /// second of the block's work. Building a block of an L1 does not vary. Allowed: 1 to 10. Default: 1.
+    pub execution_p90: Option<Factor>,
+    /// CPU time of a received message on the reference core, before the node uses or forwards it. Duplicates and control messages of
+    /// gossip are free. Allowed: 0 to 1 s. Default: "0 s".
+    pub per_message: Option<Duration>,
+    /// Further CPU time per MB of the message, for decoding, hashing and storing. Allowed: 0 to 1 min. Default: "0 s".
+    pub per_mb: Option<Duration>,
+    /// Other values for some nodes, as in `[(of: Client("besu"), execution_p90: 3)]`. Entries apply in order. Default: none.
+    pub classes: Option<Vec<HostClassSpec>>,
+}
+
+/// Other values of `host` for some nodes. A key that is left out keeps its value.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct HostClassSpec {
+    /// The nodes, selected as by `interventions.change.of`. Default: All.
+    pub of: Option<ScopeSpec>,
+    /// As `host.pause`. Default: unchanged.
+    pub pause: Option<Duration>,
+    /// As `host.pause_p90`. Default: unchanged.
+    pub pause_p90: Option<Factor>,
+    /// As `host.pause_every`. Default: unchanged.
+    pub pause_every: Option<Duration>,
+    /// As `host.execution_p90`. Default: unchanged.
+    pub execution_p90: Option<Factor>,
+    /// As `host.per_message`. Default: unchanged.
+    pub per_message: Option<Duration>,
+    /// As `host.per_mb`. Default: unchanged.
+    pub per_mb: Option<Duration>,
+}
+
+const SECOND_NS: u64 = 1_000_000_000;
+
+/// A key's name and bounds, and how a value is written.
+type Key = (&'static str, (u64, u64), fn(u64) -> String);
+
+/// In the order of [`HostRule::values`].
+const KEYS: [Key; 6] = [
+    ("pause", (0, 3_600 * SECOND_NS), time),
+    ("pause_p90", (1_000_000, 100_000_000), factor),
+    ("pause_every", (1_000_000, 3_600 * SECOND_NS), time),
+    ("execution_p90", (1_000_000, 10_000_000), factor),
+    ("per_message", (0, SECOND_NS), time),
+    ("per_mb", (0, 60 * SECOND_NS), time),
+];
+
+fn time(ns: u64) -> String {
+    Duration(ns).to_string()
+}
+
+fn factor(ppm: u64) -> String {
+    Factor(ppm).to_string()
+}
+
+/// The numbers of a [`HostSpec`] or a [`HostClassSpec`].
+macro_rules! numbers {
+    ($spec:expr) => {
+        [
+            $spec.pause.map(|own| own.0),
+            $spec.pause_p90.map(|own| own.0),
+            $spec.pause_every.map(|own| own.0),
+            $spec.execution_p90.map(|own| own.0),
+            $spec.per_message.map(|own| own.0),
+            $spec.per_mb.map(|own| own.0),
+        ]
+    };
+}
+
+/// Checks the numbers at `path`, which change the rule `before`.
+fn checked(
+    context: &Context<'_>,
+    path: &str,
+    numbers: [Option<u64>; 6],
+    before: HostRule,
+) -> Result<HostRule<Option<u64>>, ScenarioError> {
+    for ((key, bounds, show), number) in KEYS.into_iter().zip(numbers) {
+        number.map(|own| context.between(&format!("{path}.{key}"), own, bounds, show)).transpose()?;
+    }
+    let (own, rule) = (HostRule::of(numbers), before.with(HostRule::of(numbers)));
+    if rule.pause_ns > rule.pause_every_ns {
+        let key = if own.pause_ns.is_some() { "pause" } else { "pause_every" };
+        let (pause, every) = (time(rule.pause_ns), time(rule.pause_every_ns));
+        let problem =
+            format!("a node that pauses for {pause} every {every} would hardly ever take a message");
+        return Err(context
+            .error(&format!("{path}.{key}"), problem)
+            .help("make `pause_every` longer than `pause`"));
+    }
+    Ok(own)
+}
+
+/// The hosts of a plan that has its nodes and roles.
+pub(in crate::scenario) fn resolve(
+    context: &Context<'_>,
+    spec: &HostSpec,
+    plan: &Model,
+) -> Result<HostModel, ScenarioError> {
+    let all = HostRule::default().with(checked(context, "host", numbers!(spec), HostRule::default())?);
+    let specs = spec.classes.as_deref().unwrap_or_default();
+    context.at_most("host.classes", specs.len(), 64, "classes")?;
+    let population = LazyCell::new(|| Population::of(plan));
+    let class = |(at, spec): (usize, &HostClassSpec)| {
+        let path = format!("host.classes.{at}");
+        let (of_path, scope) = (format!("{path}.of"), spec.of.as_ref().unwrap_or(&ScopeSpec::All));
+        let of = selector::resolve(context, &of_path, scope, plan, &population)?;
+        let rule = checked(context, &path, numbers!(spec), all)?;
+        if rule.values().iter().all(Option::is_none) {
+            if_written(context, &path, "it changes no value");
+        } else if !population.select(of).contains(&true) {
+            context.warn(&path, format!("{} selects no node", written_scope(of, plan).to_ron()));
+        } else if let Some(message) = population.inexact(of, plan) {
+            context.warn(&of_path, message);
+        }
+        Ok((of, rule))
+    };
+    Ok(HostModel { all, classes: specs.iter().enumerate().map(class).collect::<Result<_, ScenarioError>>()? })
+}
+
+pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
+    let classes = (0..plan.host.classes.len()).map(|at| format!("host.classes.{at}"));
+    let takes_no_time = |chain: &ChainModel| {
+        matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_))
+            && !plan.nodes.runs(&chain.execution.profile, has_fixed_cost)
+    };
+    for path in std::iter::once("host".to_owned()).chain(classes) {
+        if !plan.host.any(HostRule::pauses) {
+            for key in ["pause_p90", "pause_every"] {
+                if_written(context, &format!("{path}.{key}"), "no node pauses; see `host.pause`");
+            }
+        }
+        let key = format!("{path}.execution_p90");
+        if plan.chains.iter().all(broadcasts) {
+            if_written(context, &key, "`Broadcast` has no blocks");
+        } else if plan.rollups.is_empty()
+            && plan.chains.iter().all(|own| broadcasts(own) || takes_no_time(own))
+        {
+            if_minor(context, &key, "no transaction is executed");
+        }
+    }
+    report_overridden(context, &plan.host);
+    for key in ["cores", "speed"].into_iter().filter(|_| plan.host.any(HostRule::charges)) {
+        if context.written(&format!("execution.{key}")) {
+            context.warn(
+                "host",
+                format!("messages use the `{key}` of `nodes.hardware`, and not `execution.{key}`"),
+            );
+        }
+    }
+    let is_slower = plan.host.any(|rule| rule.varies() || rule.charges());
+    if is_slower && plan.rollups.iter().any(|fleet| fleet.options.sustain_ppm.is_some()) {
+        context.warn(
+            "host",
+            "a rollup's `sustain` takes the times of ideal hosts, so these may not keep up with its limits",
+        );
+    }
+    if !plan.host.is_ideal() && plan.chains.iter().any(|chain| chain.frontier.is_some()) {
+        context.warn(
+            "chain.frontier",
+            "its limits were searched without these hosts, so validators may not sustain them",
+        );
+    }
+}
+
+/// Names the keys that a later class sets again for all their nodes.
+fn report_overridden(context: &Context<'_>, host: &HostModel) {
+    let classes = host.classes.iter().enumerate().map(|(at, (of, _))| (format!("host.classes.{at}"), *of));
+    for (first_later, (path, own)) in
+        std::iter::once(("host".to_owned(), Scope::All)).chain(classes).enumerate()
+    {
+        let later = host.classes.iter().enumerate().skip(first_later);
+        for (at, (_, rule)) in later.filter(|(_, (of, _))| [Scope::All, own].contains(of)) {
+            for ((key, ..), _) in KEYS.into_iter().zip(rule.values()).filter(|(_, value)| value.is_some()) {
+                if_written(context, &format!("{path}.{key}"), &format!("`host.classes.{at}` overrides it"));
+            }
+        }
+    }
+}
+
+/// The values that differ from those of an ideal machine.
+pub(in crate::scenario) fn written(plan: &Model) -> Option<Node> {
+    let with = |group: Group, numbers: [Option<u64>; 6]| {
+        let keys = KEYS.into_iter().zip(numbers);
+        keys.fold(group, |group, ((key, _, show), number)| {
+            group.maybe(key, number.map(|own| quantity(show(own))))
+        })
+    };
+    let classes = plan.host.classes.iter();
+    let classes = classes
+        .map(|(of, rule)| with(Group::default().with("of", written_scope(*of, plan)), rule.values()).node());
+    let (all, ideal) = (plan.host.all.values(), HostRule::default().values());
+    let all = with(Group::default(), std::array::from_fn(|at| Some(all[at]).filter(|own| *own != ideal[at])));
+    (plan.host != HostModel::default()).then(|| all.listed("classes", classes.collect()).node())
+}
+
+/// The hosts in words, unless they are ideal.
+pub(in crate::scenario) fn described(host: &HostModel) -> Option<String> {
+    let all = &host.all;
+    let clauses = [
+        all.pauses()
+            .then(|| format!("a median pause of {} every {}", time(all.pause_ns), time(all.pause_every_ns))),
+        all.charges()
+            .then(|| format!("{} per message and {} per MB", time(all.per_message_ns), time(all.per_mb_ns))),
+        all.varies().then(|| format!("execution with a p90 of {} the median", factor(all.execution_p90_ppm))),
+        (!host.classes.is_empty()).then(|| format!("classes with other values: {}", host.classes.len())),
+    ];
+    (!host.is_ideal()).then(|| clauses.into_iter().flatten().collect::<Vec<_>>().join("; "))
+}
