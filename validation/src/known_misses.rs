@@ -13,6 +13,9 @@ const BAND_SHARE: f64 = 0.02;
 pub type Pin = (&'static str, &'static str, f64);
 
 const FULL: &[Pin] = &[
+    ("host-execution", "predicted: nethermind: p99", 199.3),
+    ("host-execution", "predicted: erigon: p99", 1_183.0),
+    ("mainnet-sightings", "fitted: 11 December, blobs 1: p95", 76.17),
     ("reality-single-stream", "Quic: rust-libp2p", 1_270.0),
     ("reality-single-stream", "QuicGo: go-libp2p", 1_332.0),
     ("reality-single-stream", "Tcp: rust-libp2p", 2_130.0),
@@ -88,6 +91,8 @@ const FULL: &[Pin] = &[
 
 /// The quick effort has smaller samples and fewer rows.
 const QUICK: &[Pin] = &[
+    ("host-execution", "predicted: nethermind: p99", 168.3),
+    ("host-execution", "predicted: erigon: p99", 1221.0),
     ("reality-single-stream", "Quic: rust-libp2p", 1270.0),
     ("reality-single-stream", "QuicGo: go-libp2p", 1332.0),
     ("reality-single-stream", "Tcp: rust-libp2p", 2130.0),

@@ -4,8 +4,8 @@
 use crate::check::Check;
 use crate::checks::{
     amm, beacon, bitcoin, bounds, bridges, clients, columns, concentrated, duplicates, fees, forks, gains,
-    hops, libp2p, liquidity, markets, mix, praos, proposals, published, queue, reality, rollups, rotor,
-    rumour, schedules, searchers, tails, voting,
+    hops, hosts, libp2p, liquidity, markets, mix, praos, proposals, published, queue, reality, rollups,
+    rotor, rumour, schedules, searchers, sightings, tails, voting,
 };
 
 /// All checks.
@@ -56,6 +56,9 @@ pub fn all() -> Vec<Check> {
         reality::MAINNET,
         reality::RELAYS,
         columns::COLUMNS,
+        sightings::COLUMNS,
+        hosts::PAUSES,
+        hosts::EXECUTION,
         beacon::SLOTS,
         tails::LATE_BLOCKS,
         tails::SLOT_KINDS,

@@ -9,6 +9,7 @@ use crate::nets::{Study, arrivals, gossipsub, machine, run};
 use anyhow::{Context, Result};
 use sim_core::kernel::random::{Purpose, draw};
 use sim_core::observe::record::RunRecord;
+use sim_core::scenario::model::{HostModel, Model};
 use sim_core::scenario::plan::{
     ConnectionsPlan, GossipPlan, GossipsubPlan, HardwareClass, LatencyTable, LinkDiscipline, PlacedPlan,
     Plan, Region, StakePlan, TopologyPlan,
@@ -302,10 +303,21 @@ pub struct Dispersion {
 /// # Errors
 /// The run cannot be made.
 pub fn dispersion(wires: &Wires, kilobytes: u64, messages: u32) -> Result<Dispersion> {
+    dispersion_on(wires, &HostModel::default(), kilobytes, messages)
+}
+
+pub(super) fn dispersion_on(
+    wires: &Wires,
+    host: &HostModel,
+    kilobytes: u64,
+    messages: u32,
+) -> Result<Dispersion> {
     let nodes = 1_500;
     let mut study = study(nodes, PEERS, kilobytes * 1_000, messages, Vec::new());
     study.gossip = mainnet_gossip();
-    let record = wires.run(published_by_relays(&mut study)?)?;
+    let mut model = Model::from(published_by_relays(&mut study)?);
+    model.host = host.clone();
+    let record = wires.run(model.into())?;
     let mut behind = Vec::new();
     for (block, arrived) in arrivals(&record).into_iter().enumerate() {
         let observer = |n| draw(study.seed, Purpose::STATISTICS, block as u64, n) % u64::from(nodes);

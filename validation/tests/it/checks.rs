@@ -109,6 +109,8 @@ check_tests! {
     gossipsub_duplicates
     graham_list_scheduling
     half_life
+    host_execution
+    host_pauses
     liquidity_arbitrage
     liquidity_lvr
     liquidity_routing
@@ -126,6 +128,7 @@ check_tests! {
     mainnet_slot_kinds
     #[ignore = "slow; run by .ci/full"]
     mainnet_blobs
+    mainnet_sightings
     md1_uplink_wait
     praos_cluster
     push_rumour_rounds
