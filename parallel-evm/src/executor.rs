@@ -41,6 +41,7 @@ pub(crate) struct Options {
     pub(crate) stress: Option<Stress>,
     pub(crate) unlimited: bool,
     pub(crate) keeps_hashed: bool,
+    pub(crate) revm_only: bool,
     #[cfg(feature = "wasm")]
     pub(crate) programs: bool,
     #[cfg(feature = "wasm")]
@@ -59,6 +60,7 @@ impl Executor {
             stress: None,
             unlimited: false,
             keeps_hashed: false,
+            revm_only: false,
             #[cfg(feature = "wasm")]
             programs: false,
             #[cfg(feature = "wasm")]
@@ -98,6 +100,14 @@ impl Executor {
     #[must_use]
     pub const fn with_small_blocks_serial(mut self, serially: bool) -> Self {
         self.options.small_serially = serially;
+        self
+    }
+
+    /// Sets whether revm's interpreter takes every step (default: false). The results are identical, but common opcodes are slower.
+    /// Use it to measure what revm costs.
+    #[must_use]
+    pub const fn with_revm_only(mut self, revm_only: bool) -> Self {
+        self.options.revm_only = revm_only;
         self
     }
 

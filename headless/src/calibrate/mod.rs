@@ -43,9 +43,14 @@ pub struct Work<'a> {
     pub reported: &'a BlockOutput,
 }
 
+/// The executor that is timed. A calibrated profile describes revm's interpreter, as the shipped ones do, and not our faster one.
+fn as_revm(executor: Executor) -> Executor {
+    executor.with_reports(false).with_revm_only(true)
+}
+
 /// Executes all of it several times, in turn: a machine that is slow for a while is so for all alike.
 pub fn measured(works: &[Work<'_>]) -> Result<Vec<Sample>, ExecuteError> {
-    let serial = Executor::serial().with_reports(false);
+    let serial = as_revm(Executor::serial());
     let mut times = vec![Vec::with_capacity(ROUNDS); works.len()];
     for _ in 0..ROUNDS {
         for (work, times) in works.iter().zip(&mut times) {

@@ -1,6 +1,6 @@
 //! What several threads cost each other, and what it costs to schedule transactions on them.
 
-use super::{PASSES, REPETITIONS, timed};
+use super::{PASSES, REPETITIONS, as_revm, timed};
 use crate::failure::Failure;
 use parallel_evm::evm_block::LoadedBlock;
 use parallel_evm::{BlockAccessList, ExecuteError, Executor, is_small};
@@ -25,8 +25,8 @@ pub struct Took {
 /// Measures a block on one thread and on several, in turn.
 fn took(loaded: &LoadedBlock, threads: NonZeroUsize) -> Result<Took, ExecuteError> {
     let (block, state) = (&loaded.block, &loaded.pre_state);
-    let serial = Executor::serial().with_reports(false);
-    let parallel = Executor::parallel(threads).with_reports(false);
+    let serial = as_revm(Executor::serial());
+    let parallel = as_revm(Executor::parallel(threads));
     let list = parallel_evm::access_list(block, state)?;
     // We have just made it.
     let list = BlockAccessList::decode(&list).expect("a list that can be read");
@@ -66,7 +66,7 @@ pub fn predicted_ps(trace: &BlockTrace, algorithm: Algorithm, cores: u32, rates:
 
 /// Speed of each of several threads that execute the same blocks at once, by that of one thread alone.
 pub fn efficiency(blocks: &[&LoadedBlock], threads: usize) -> f64 {
-    let serial = Executor::serial().with_reports(false);
+    let serial = as_revm(Executor::serial());
     let at_once = |loaded: &LoadedBlock, threads: usize| {
         let ready = Barrier::new(threads);
         std::thread::scope(|scope| {

@@ -18,7 +18,7 @@ const INK_PER_GAS: f64 = 1e4;
 /// The programs cannot be executed.
 pub fn prices(unit_ps: &[f64]) -> Result<[f64; 2], ExecuteError> {
     let blocks = blocks();
-    let executor = Executor::serial().with_programs(true);
+    let executor = Executor::serial().with_programs(true).with_revm_only(true);
     let mut least_ps = [f64::INFINITY; 2];
     for _ in 0..ROUNDS {
         for ((block, state), least) in blocks.iter().zip(&mut least_ps) {

@@ -3,7 +3,7 @@
 //! A transaction that has fetched the beneficiary's account for any reason pays the fee itself, exactly as
 //! revm does; any other leaves it to whoever commits the transaction.
 
-use super::{Ctx, TxEvm};
+use super::{Ctx, TxEvm, run_frame};
 use crate::StateError;
 use revm::{
     context::{
@@ -31,7 +31,7 @@ impl<'v> Handler for FeeApartHandler<'v> {
             return Ok(result);
         }
         loop {
-            let ended = match evm.frame_run()? {
+            let ended = match run_frame(evm)? {
                 ItemOrResult::Result(result) => result,
                 ItemOrResult::Item(inner) => {
                     let ItemOrResult::Result(result) = evm.frame_init(inner)? else { continue };

@@ -1,15 +1,15 @@
 //! One transaction on revm: run it against a view, log what it looks at, turn its journal into writes.
 //!
-//! Nothing here knows of other transactions or of threads. revm is used as it is, save for four changes: without
-//! reports, ordinary transfers are executed without it;
-//! opcodes that observe balances or nonces are noted, the beneficiary's fee is kept apart where possible, and,
-//! when reports are wanted, every opcode and precompile is counted.
+//! Nothing here knows of other transactions or of threads. revm is used as it is, except for five changes. Without reports, ordinary
+//! transfers are executed without it. Common opcodes have faster handlers. Opcodes that observe balances or nonces are noted. The
+//! beneficiary's fee is kept apart where possible. With reports, every opcode and precompile is counted.
 
 mod codes;
 mod effects;
 mod fee;
 mod frames;
 mod instructions;
+mod interpreter;
 mod observation;
 mod precompiles;
 #[cfg(feature = "wasm")]
@@ -37,7 +37,8 @@ use view::TxDb;
 type Ctx<'v> = Context<BlockEnv, TxEnv, CfgEnv, TxDb<'v>, Journal<TxDb<'v>>, ()>;
 type PlainEvm<'v> = Evm<
     Ctx<'v>,
-    (),
+    // In the place of an inspector, which is never used.
+    interpreter::Shortcuts,
     EthInstructions<EthInterpreter, Ctx<'v>>,
     CountingPrecompiles<'v>,
     EthFrame<EthInterpreter>,
@@ -46,3 +47,11 @@ type PlainEvm<'v> = Evm<
 type TxEvm<'v> = PlainEvm<'v>;
 #[cfg(feature = "wasm")]
 type TxEvm<'v> = programs::ProgramEvm<'v>;
+
+/// Runs the top frame until it ends or calls.
+fn run_frame(evm: &mut TxEvm<'_>) -> interpreter::FrameOutcome {
+    #[cfg(feature = "wasm")]
+    return revm::handler::EvmTr::frame_run(evm);
+    #[cfg(not(feature = "wasm"))]
+    interpreter::run_frame(evm)
+}

@@ -7,7 +7,7 @@
 mod loading;
 mod running;
 
-use super::{Ctx, PlainEvm};
+use super::{Ctx, PlainEvm, interpreter};
 use crate::{
     StateError,
     executor::Options,
@@ -16,10 +16,7 @@ use crate::{
 use loading::Recent;
 use revm::{
     context::{Block as _, Cfg, ContextError, FrameStack, Transaction},
-    handler::{
-        EthFrame, EvmTr, FrameData, FrameInitOrResult, FrameResult, evm::FrameInitResult,
-        instructions::InstructionProvider,
-    },
+    handler::{EthFrame, EvmTr, FrameData, FrameInitOrResult, FrameResult, evm::FrameInitResult},
     interpreter::{
         InstructionResult, InterpreterAction, interpreter::EthInterpreter, interpreter_action::FrameInit,
     },
@@ -276,23 +273,13 @@ impl<'v> EvmTr for ProgramEvm<'v> {
 
     fn frame_run(&mut self) -> Result<FrameInitOrResult<Frame>, ContextError<StateError>> {
         if !self.enabled {
-            return self.plain.frame_run();
+            return interpreter::run_frame(&mut self.plain);
         }
         self.enter();
-        let action = if self.is_program() {
-            self.run_program()
-        } else {
-            let PlainEvm { ctx, instruction, frame_stack, .. } = &mut self.plain;
-            let table = (instruction.instruction_table(), instruction.gas_table());
-            frame_stack.get().interpreter.run_plain(table.0, table.1, ctx)
-        };
+        let action =
+            if self.is_program() { self.run_program() } else { interpreter::run_code(&mut self.plain) };
         let action = self.activate(action);
-        let frame = self.plain.frame_stack.get();
-        frame.process_next_action(&mut self.plain.ctx, action).inspect(|next| {
-            if next.is_result() {
-                frame.set_finished(true);
-            }
-        })
+        interpreter::follow(&mut self.plain, action)
     }
 
     fn frame_return_result(

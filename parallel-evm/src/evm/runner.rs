@@ -6,6 +6,7 @@ use super::{
     fee::FeeApartHandler,
     frames::Frames,
     instructions::{counting_table, hashing_table, observing_table, plain_table},
+    interpreter::Shortcuts,
     observation::{Loaded, is_huge},
     precompiles::CountingPrecompiles,
     trace::Trace,
@@ -271,12 +272,13 @@ fn build<'v>(block: &Block, view: &'v dyn View, options: Options, speculates: bo
         (false, false) if options.keeps_hashed => hashing_table(),
         (false, false) => plain_table(),
     };
-    let instructions = EthInstructions::new(table, gas_table_spec(block.spec), block.spec);
+    let costs = gas_table_spec(block.spec);
+    let instructions = EthInstructions::new(table, costs, block.spec);
     let precompiles = CountingPrecompiles::new(block.spec, options.reports, view.host());
     let Frames { stack, local } = Frames::take();
     let evm = Evm {
         ctx: ctx.with_local(local),
-        inspector: (),
+        inspector: Shortcuts::new(options, &costs),
         instruction: instructions,
         precompiles,
         frame_stack: stack,

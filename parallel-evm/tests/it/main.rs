@@ -8,6 +8,7 @@ mod chain_tests;
 mod contracts;
 mod equivalence;
 mod errors;
+mod interpreter;
 mod listed;
 mod precompiles;
 mod programs;
