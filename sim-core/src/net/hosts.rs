@@ -13,6 +13,7 @@
 use super::params::{HardwareClass, Scope};
 use crate::kernel::ids::NodeId;
 use crate::kernel::math;
+use crate::kernel::prefetch::prefetch_wide;
 use crate::kernel::random::{Purpose, draw, draw_pair, log_normal, uniform_below};
 use crate::kernel::sorted::SortedMap;
 use serde::{Deserialize, Serialize};
@@ -150,13 +151,15 @@ struct Kind {
 }
 
 #[derive(Clone, Debug, Default)]
+#[repr(align(64))]
 struct Host {
     kind: u32,
     /// The first period whose pause has not begun, and a time before which it will not, ns.
     period: u64,
     next_pause_ns: u64,
     paused_until_ns: u64,
-    /// When each busy core is free, ns.
+    /// When one core is free, and when each further busy one is, ns. Mostly there is none, and the list's memory is not touched.
+    first_free_ns: u64,
     free_ns: Vec<u64>,
     /// The last second in which messages came, and their CPU time in it and in the one before, ns.
     second: u64,
@@ -207,31 +210,44 @@ impl Hosts {
                 });
                 kinds.len() as u32 - 1
             });
-            Host { kind, ..Host::default() }
+            Host { kind, next_pause_ns: if rule.pauses() { 0 } else { u64::MAX }, ..Host::default() }
         });
         let hosts = hosts.collect();
         Self { seed, kinds, hosts, longest_wait_ns: 0 }
     }
 
     /// When a node next takes messages, from `now_ns` on.
+    #[inline]
     pub fn awake_ns(&mut self, node: NodeId, now_ns: u64) -> u64 {
+        if self.hosts[node.index()].next_pause_ns <= now_ns {
+            self.draw_pauses(node, now_ns);
+        }
+        now_ns.max(self.hosts[node.index()].paused_until_ns)
+    }
+
+    /// A message is about to reach a node.
+    #[inline(always)]
+    pub fn prefetch(&self, node: NodeId) {
+        prefetch_wide(&self.hosts, node.index());
+    }
+
+    /// Draws the pauses that have begun by `now_ns`.
+    #[inline(never)]
+    fn draw_pauses(&mut self, node: NodeId, now_ns: u64) {
         let host = &mut self.hosts[node.index()];
         let Kind { rule, pause_sigma, .. } = &self.kinds[host.kind as usize];
-        if rule.pauses() && host.next_pause_ns <= now_ns {
-            let every_ns = rule.pause_every_ns.max(1);
-            host.period = host.period.max((now_ns / every_ns).saturating_sub(PAUSE_PERIODS_MAX));
-            loop {
-                let [start, length] = draw_pair(self.seed, Purpose::HOST, node.0.into(), host.period);
-                host.next_pause_ns = host.period * every_ns + uniform_below(start, every_ns);
-                if host.next_pause_ns > now_ns {
-                    break;
-                }
-                let pause_ns = log_normal(length, rule.pause_ns as f64, *pause_sigma) as u64;
-                let end_ns = host.next_pause_ns + pause_ns.min(PAUSE_PERIODS_MAX * every_ns);
-                (host.paused_until_ns, host.period) = (host.paused_until_ns.max(end_ns), host.period + 1);
+        let every_ns = rule.pause_every_ns.max(1);
+        host.period = host.period.max((now_ns / every_ns).saturating_sub(PAUSE_PERIODS_MAX));
+        loop {
+            let [start, length] = draw_pair(self.seed, Purpose::HOST, node.0.into(), host.period);
+            host.next_pause_ns = host.period * every_ns + uniform_below(start, every_ns);
+            if host.next_pause_ns > now_ns {
+                break;
             }
+            let pause_ns = log_normal(length, rule.pause_ns as f64, *pause_sigma) as u64;
+            let end_ns = host.next_pause_ns + pause_ns.min(PAUSE_PERIODS_MAX * every_ns);
+            (host.paused_until_ns, host.period) = (host.paused_until_ns.max(end_ns), host.period + 1);
         }
-        now_ns.max(host.paused_until_ns)
     }
 
     /// Gives a core the work on so many messages of `bytes` together, which came at `now_ns`. Returns when it is done, ns.
@@ -247,21 +263,29 @@ impl Hosts {
         let work_ns = (reference_fs / *speed_ppm as f64).round() as u64;
         host.turn_to(now_ns / SECOND_NS);
         host.work_ns[0] = host.work_ns[0].saturating_add(work_ns);
+        // Far beyond the end of any run, and far from overflowing.
+        let after = |start_ns: u64| start_ns.saturating_add(work_ns).min(1 << 62);
+        if host.first_free_ns <= ready_ns && host.free_ns.is_empty() {
+            host.first_free_ns = after(ready_ns);
+            return host.first_free_ns;
+        }
+        host.free_ns.push(host.first_free_ns);
         host.free_ns.retain(|free_ns| *free_ns > ready_ns);
         if host.free_ns.len() < *cores as usize {
             host.free_ns.push(ready_ns);
         }
         let first_ns = host.free_ns.iter_mut().min().expect("a machine has a core");
         self.longest_wait_ns = self.longest_wait_ns.max(*first_ns - ready_ns);
-        // Far beyond the end of any run, and far from overflowing.
-        *first_ns = first_ns.saturating_add(work_ns).min(1 << 62);
-        *first_ns
+        *first_ns = after(*first_ns);
+        let done_ns = *first_ns;
+        host.first_free_ns = host.free_ns.pop().unwrap_or(done_ns);
+        done_ns
     }
 
     /// The node goes down and drops its work.
     pub fn fail(&mut self, node: NodeId) {
         let host = &mut self.hosts[node.index()];
-        (host.free_ns, host.work_ns) = (Vec::new(), [0; 2]);
+        (host.first_free_ns, host.free_ns, host.work_ns) = (0, Vec::new(), [0; 2]);
     }
 
     /// The duration of an execution that is queued at `now_ns` and would take `ns` on `threads` cores of an ideal machine. Its factor is

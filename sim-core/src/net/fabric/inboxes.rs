@@ -5,6 +5,7 @@
 
 use super::{NodeId, Slot, wire};
 use crate::kernel::event::Event;
+use crate::kernel::prefetch::{Step, prefetch};
 use crate::kernel::sorted::SortedMap;
 use crate::net::hosts::Hosts;
 use std::collections::VecDeque;
@@ -64,6 +65,25 @@ impl Inboxes {
             copies: Vec::new(),
             waits_ns: SortedMap::new(),
         }
+    }
+
+    /// A message is about to reach a node, or its host is about to hand one on.
+    #[inline(always)]
+    pub fn prefetch(&self, node: NodeId, step: Step) {
+        match step {
+            Step::First => {
+                self.hosts.prefetch(node);
+                prefetch(&self.waiting, node.index());
+            }
+            Step::Second => prefetch(self.waiting[node.index()].as_slices().0, 0),
+            Step::Third | Step::Fourth => {}
+        }
+    }
+
+    /// The message that a node's host hands on next.
+    #[inline(always)]
+    pub fn first(&self, node: NodeId) -> Option<&Event> {
+        self.waiting[node.index()].front().map(|own| &own.event)
     }
 
     /// Whether a copy of an item waits at a node.

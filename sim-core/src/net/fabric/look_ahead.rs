@@ -4,7 +4,7 @@
 //! its other streams, and so on. The misses of different events are independent, so each [`Step`] follows one more pointer for a
 //! whole batch of events, and their misses overlap.
 
-use super::{Fabric, Sharing, Slot, class, wire};
+use super::{Fabric, Sharing, Slot, class, timer, wire};
 use crate::kernel::event::Event;
 use crate::kernel::ids::NodeId;
 use crate::kernel::prefetch::{Step, prefetch, prefetch_all};
@@ -81,6 +81,14 @@ pub(super) fn step_through_batch(fabric: &Fabric, expect: impl Fn(NodeId, bool, 
 #[inline(always)]
 fn prefetch_message(fabric: &Fabric, event: &Event, is_news: bool, step: Step) {
     let (node, payload) = (event.destination(), event.payload as usize);
+    let prefetch_direct = |index: usize| prefetch_all(&fabric.direct[index..=index]);
+    if let Some(inboxes) = &fabric.inboxes {
+        inboxes.prefetch(node, step);
+        if step == Step::Third && (event.class(), event.aux()) == (class::TIMER, timer::HOST) {
+            let first = inboxes.first(node).filter(|first| first.aux() == wire::DIRECT);
+            first.inspect(|first| prefetch_direct(first.payload as usize));
+        }
+    }
     if !matches!(event.class(), class::ARRIVE | class::DELIVER) {
         return;
     }
@@ -89,7 +97,10 @@ fn prefetch_message(fabric: &Fabric, event: &Event, is_news: bool, step: Step) {
             fabric.items.prefetch_arrival(Slot(event.payload), node.index());
             prefetch(&fabric.idle, node.index());
         }
-        (wire::DIRECT, Step::First) => prefetch(&fabric.direct, payload),
+        (wire::DIRECT, Step::First) => {
+            prefetch_direct(payload);
+            prefetch(&fabric.idle, node.index());
+        }
         (wire::LIST..wire::CONTROL, Step::First) => {
             prefetch(&fabric.lists, payload);
             prefetch(&fabric.idle, node.index());

@@ -45,6 +45,9 @@ const RATE_MAX: f64 = 1e3;
 pub(super) struct MaxMin {
     nodes: u32,
     links: Vec<Link>,
+    /// By link: the rate of streams that nothing else holds back; the link's own where it has room for all. They are apart from
+    /// the links, so that they stay in the cache.
+    levels: Vec<f64>,
     streams: Vec<Stream>,
     free: Vec<u32>,
     pub queues: Queues,
@@ -67,8 +70,6 @@ pub(super) struct MaxMin {
 #[repr(align(64))]
 struct Link {
     bits_per_ns: f64,
-    /// The rate of streams that nothing else holds back; the link's own where it has room for all.
-    level: f64,
     /// The sum of its streams' rates.
     load: f64,
     over: Vec<Over>,
@@ -158,11 +159,12 @@ impl MaxMin {
     /// Lines of these rates, up and down by node, bit/s.
     pub fn new(rates: impl Iterator<Item = [u64; 2]>) -> Self {
         let rates: Vec<[u64; 2]> = rates.collect();
-        let link =
-            |bps: u64| Link { bits_per_ns: bps as f64 / 1e9, level: bps as f64 / 1e9, ..Link::default() };
+        let levels: Vec<f64> =
+            (0..2).flat_map(|end| rates.iter().map(move |own| own[end] as f64 / 1e9)).collect();
         Self {
             nodes: rates.len() as u32,
-            links: (0..2).flat_map(|end| rates.iter().map(move |own| link(own[end]))).collect(),
+            links: levels.iter().map(|&bits_per_ns| Link { bits_per_ns, ..Link::default() }).collect(),
+            levels,
             streams: Vec::new(),
             free: Vec::new(),
             queues: Queues::default(),
@@ -187,10 +189,9 @@ impl MaxMin {
             return 0;
         }
         let of_link = |line: u32| {
-            let level = self.links[line as usize].level;
+            let level = self.levels[line as usize];
             let streams = self.links[line as usize].over.iter();
-            let held =
-                streams.filter(|own| level < own.most && level <= self.links[own.other as usize].level);
+            let held = streams.filter(|own| level < own.most && level <= self.levels[own.other as usize]);
             let queued = |own: &Over| {
                 progress[own.stream as usize].queued_bits(self.streams[own.stream as usize].rate)
             };
@@ -372,7 +373,7 @@ impl MaxMin {
 
     /// Something on the line waits for something else on it.
     fn is_full(&self, line: u32) -> bool {
-        self.links[line as usize].level < self.links[line as usize].bits_per_ns || self.is_overloaded(line)
+        self.levels[line as usize] < self.links[line as usize].bits_per_ns || self.is_overloaded(line)
     }
 
     /// The link's streams have more than its rate, beyond rounding.
@@ -384,7 +385,7 @@ impl MaxMin {
     fn level(&mut self, line: u32) -> f64 {
         let own = &self.links[line as usize].over;
         self.limits.clear();
-        let limit = |own: &Over| (lower(self.links[own.other as usize].level, own.most), own.weight);
+        let limit = |own: &Over| (lower(self.levels[own.other as usize], own.most), own.weight);
         self.limits.extend(own.iter().map(limit));
         let mut left = self.links[line as usize].bits_per_ns;
         let mut weights: f64 = own.iter().map(|stream| stream.weight).sum();
@@ -395,19 +396,50 @@ impl MaxMin {
         if self.limits.iter().map(|(limit, weight)| limit * weight).sum::<f64>() < left * (1.0 - 1e-6) {
             return left;
         }
-        // Positive numbers have the order of their bits.
-        self.limits
-            .sort_unstable_by_key(|own| u128::from(own.0.to_bits()) << 64 | u128::from(own.1.to_bits()));
-        for (limit, weight) in &self.limits {
-            let share = left / weights.max(*weight);
-            if *limit >= share {
-                return share;
-            }
-            left -= limit * weight;
-            weights -= weight;
+        // Streams count in ascending order up to the first that the link holds back, which mostly is the first from its old level on.
+        let (old, mut below) = (self.levels[line as usize], 0);
+        for place in 0..self.limits.len() {
+            let is_below = self.limits[place].0 < old;
+            self.limits.swap(place, below);
+            below += usize::from(is_below);
         }
-        // Everybody is held back elsewhere.
-        self.links[line as usize].bits_per_ns
+        let (low, high) = self.limits.split_at_mut(below);
+        // Positive numbers have the order of their bits.
+        let order = |own: &(f64, f64)| u128::from(own.0.to_bits()) << 64 | u128::from(own.1.to_bits());
+        let mut holds_back = |&(limit, weight): &(f64, f64)| {
+            let share = left / weights.max(weight);
+            (left, weights) = (left - limit * weight, weights - weight);
+            (limit >= share).then_some(share)
+        };
+        let mut among = |limits: &mut [(f64, f64)], first_suffices: bool| {
+            let least = first_suffices
+                .then(|| (0..limits.len()).min_by_key(|place| order(&limits[*place])))
+                .flatten();
+            least.inspect(|least| limits.swap(0, *least));
+            let (first, rest) = limits.split_at_mut(usize::from(least.is_some()));
+            first.iter().find_map(&mut holds_back).or_else(|| {
+                rest.sort_unstable_by_key(order);
+                rest.iter().find_map(&mut holds_back)
+            })
+        };
+        // Without one, everybody is held back elsewhere.
+        among(low, false).or_else(|| among(high, true)).unwrap_or(self.links[line as usize].bits_per_ns)
+    }
+
+    /// Whether a link that is not overloaded would be so at a level [`TOLERANCE`] above its own. Then [`MaxMin::level`] would find
+    /// one in between. Most links are in this state, and a few of their streams prove it.
+    fn is_nearly_level(&self, line: u32) -> bool {
+        // Far more than rounding, so that no case is decided otherwise than by the level itself.
+        const MARGIN: f64 = 1e-6;
+        let (Link { bits_per_ns, load, over, .. }, level) =
+            (&self.links[line as usize], self.levels[line as usize]);
+        let (higher, mut room) =
+            (level * (1.0 + TOLERANCE * (1.0 - MARGIN)), bits_per_ns * (1.0 + MARGIN) - load);
+        over.iter().any(|own| {
+            let limit = lower(self.levels[own.other as usize], own.most);
+            room -= own.weight * (lower(limit, higher) - lower(limit, level));
+            room < 0.0
+        })
     }
 
     /// Whether [`MaxMin::settle`] and [`MaxMin::expect`] have nothing to do.
@@ -440,12 +472,18 @@ impl MaxMin {
         while let Some(&line) = work.get(next) {
             next += 1;
             self.links[line as usize].is_queued = false;
-            self.prefetch_streams_of(line as usize);
-            let (level, old) = (self.level(line), self.links[line as usize].level);
-            if next > first && (level - old).abs() <= TOLERANCE * old && !self.is_overloaded(line) {
+            let (old, may_stay) = (self.levels[line as usize], next > first && !self.is_overloaded(line));
+            let stays = |level: f64| may_stay && (level - old).abs() <= TOLERANCE * old;
+            if may_stay && self.is_nearly_level(line) {
+                debug_assert!(!cfg!(test) || stays(self.level(line)));
                 continue;
             }
-            self.links[line as usize].level = level;
+            self.prefetch_streams_of(line as usize);
+            let level = self.level(line);
+            if stays(level) {
+                continue;
+            }
+            self.levels[line as usize] = level;
             for place in 0..self.links[line as usize].over.len() {
                 let Over { stream, other, .. } = self.links[line as usize].over[place];
                 let matters = self.set_rate(stream, now_ns) && !self.links[other as usize].is_queued;
@@ -463,7 +501,7 @@ impl MaxMin {
     fn set_rate(&mut self, index: u32, now_ns: u64) -> bool {
         let stream = &mut self.streams[index as usize];
         let [up, down] = stream.lines;
-        let level = lower(self.links[up as usize].level, self.links[down as usize].level);
+        let level = lower(self.levels[up as usize], self.levels[down as usize]);
         let rate = lower(level * stream.weight, stream.most);
         if rate == stream.rate {
             return false;
@@ -583,7 +621,7 @@ impl MaxMin {
         }
         for (line, bps) in lines.into_iter().zip(rates) {
             self.links[line as usize].bits_per_ns = bps as f64 / 1e9;
-            self.links[line as usize].level = bps as f64 / 1e9;
+            self.levels[line as usize] = bps as f64 / 1e9;
             for place in 0..self.links[line as usize].over.len() {
                 let Over { stream, other, .. } = self.links[line as usize].over[place];
                 self.set_rate(stream, now_ns);
@@ -625,7 +663,7 @@ impl MaxMin {
     pub fn heap_bytes(&self) -> usize {
         let lists: usize = self.links.iter().map(|link| link.over.capacity() * size_of::<Over>()).sum();
         lists
-            + self.links.len() * size_of::<Link>()
+            + self.links.len() * (size_of::<Link>() + size_of::<f64>())
             + self.queues.heap_bytes()
             + self.streams.capacity() * size_of::<Stream>()
             + self

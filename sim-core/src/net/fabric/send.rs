@@ -8,11 +8,15 @@ use super::{
     wire,
 };
 use crate::kernel::event::{Event, Kind, Moment};
+use crate::kernel::prefetch::prefetch_all;
 use crate::kernel::random::{Purpose, draw};
 use crate::kernel::time::SimTime;
 use crate::net::bodies::{Bodies, Paths, pair};
 use crate::net::connections::{ConnectionsPlan, PACKET_BYTES};
 use crate::net::message::Channel;
+
+/// How many direct messages ahead a record is prefetched.
+const DIRECT_AHEAD: usize = 4;
 
 impl Fabric {
     /// Sends an item's body to each of `targets` in order.
@@ -546,6 +550,12 @@ impl Fabric {
         };
         let index = match self.direct_free.pop() {
             Some(index) => {
+                // Votes go to many nodes at once, and free records are scattered.
+                if let Some(later) =
+                    self.direct_free.len().checked_sub(DIRECT_AHEAD).map(|at| self.direct_free[at] as usize)
+                {
+                    prefetch_all(&self.direct[later..=later]);
+                }
                 self.direct[index as usize] = record;
                 index
             }

@@ -11,6 +11,7 @@ impl MaxMin {
         if step == Step::First {
             prefetch_wide(&self.streams, index);
             prefetch(&self.links, node);
+            prefetch(&self.levels, node);
             if let Some((_, progress)) = self.control.as_deref() {
                 prefetch_all(progress.get(index..index + 2).unwrap_or_default());
             }
@@ -24,6 +25,7 @@ impl MaxMin {
         match step {
             Step::Second => {
                 prefetch(&self.links, down);
+                prefetch(&self.levels, down);
                 prefetch_all(&self.links[node].over);
                 self.queues.prefetch(stream.queue);
                 if let Some((windows, progress)) = self.control.as_deref() {
@@ -42,7 +44,7 @@ impl MaxMin {
     /// A full link will share its rate anew.
     #[inline(always)]
     fn prefetch_rivals(&self, link: usize) {
-        if self.links[link].level < self.links[link].bits_per_ns {
+        if self.levels[link] < self.links[link].bits_per_ns {
             self.prefetch_streams_of(link);
         }
     }
