@@ -265,6 +265,8 @@ struct Draft<'a> {
     follows: bool,
     /// Others may build the same.
     is_shared: bool,
+    /// The last piece that was offered, the state before it and its key, which is then not hashed again.
+    offered: Option<(Vec<Offer>, B256, B256)>,
 }
 
 fn gas_uses(output: &BlockOutput) -> impl Iterator<Item = GasUse> {
@@ -317,6 +319,7 @@ impl<'a> Draft<'a> {
             pieces: Vec::new(),
             follows: false,
             is_shared: false,
+            offered: None,
         }
     }
 
@@ -408,6 +411,7 @@ impl<'a> Draft<'a> {
             return self.add(engine, offered);
         }
         let key = self.piece_key(&offered);
+        self.offered = Some((offered.clone(), self.state.id(), key));
         let _turn = match engine.piece(key) {
             Ok(piece) if self.follows || self.accepted.is_empty() => {
                 self.follows = true;
@@ -517,7 +521,11 @@ impl<'a> Draft<'a> {
             let keys = self.keys_after(offer.ix, report);
             self.accept(*offer, &keys, used);
         }
-        let key = if self.is_shared { self.piece_key(offers) } else { B256::ZERO };
+        let key = match self.offered.take() {
+            Some((offered, before, key)) if offered == offers && before == self.state.id() => key,
+            _ if self.is_shared => self.piece_key(offers),
+            _ => B256::ZERO,
+        };
         self.state = self.state.apply(&output.state, key);
         self.pieces.push(output);
     }

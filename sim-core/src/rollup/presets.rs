@@ -3,6 +3,7 @@
 use super::params::{BatcherPlan, ProofPlan, RulesPlan};
 use crate::workload::application::Stack;
 use serde::Deserialize;
+use std::sync::LazyLock;
 
 const TEXT: &str = include_str!("../../data/rollups/presets.ron");
 
@@ -53,20 +54,23 @@ pub(crate) fn stack(name: &str) -> Stack {
     }
 }
 
+/// A test reads the file, so a broken one cannot be committed.
+static ALL: LazyLock<Vec<Preset>> =
+    LazyLock::new(|| ron::from_str(TEXT).expect("data/rollups/presets.ron is sound"));
+
 /// All designs.
 pub fn all() -> Vec<Preset> {
-    // A test reads the file, so a broken one cannot be committed.
-    ron::from_str(TEXT).expect("data/rollups/presets.ron is sound")
+    ALL.clone()
 }
 
 /// A design by name.
 pub fn named(name: &str) -> Option<Preset> {
-    all().into_iter().find(|preset| preset.name == name)
+    ALL.iter().find(|preset| preset.name == name).cloned()
 }
 
 /// Names of all designs.
 pub fn names() -> Vec<String> {
-    all().into_iter().map(|preset| preset.name).collect()
+    ALL.iter().map(|preset| preset.name.clone()).collect()
 }
 
 #[cfg(test)]

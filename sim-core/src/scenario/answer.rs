@@ -8,7 +8,7 @@ use super::tree::{Node, Sources, Value};
 use crate::kernel::cold_sort::ColdSort;
 use crate::scenario::model::{AsModel, ChainModel, FleetModel, Model};
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{LazyLock, Mutex, PoisonError};
 
 macro_rules! name {
     ($name:literal, $($rest:tt)*) => {
@@ -219,9 +219,11 @@ pub fn named(name: &str) -> Result<&'static str, String> {
 
 /// The result of [`named`] without the search for a similar name, which is slow.
 pub(super) fn built_in(name: &str) -> Option<&'static str> {
+    static WORDS: LazyLock<Vec<Vec<String>>> =
+        LazyLock::new(|| NAMES.iter().map(|metric| words(metric)).collect());
     let wanted = words(name);
-    let exact = NAMES.iter().find(|metric| **metric == name);
-    exact.or_else(|| NAMES.iter().find(|metric| words(metric) == wanted)).copied()
+    let exact = NAMES.iter().position(|metric| *metric == name);
+    Some(NAMES[exact.or_else(|| WORDS.iter().position(|own| *own == wanted))?])
 }
 
 /// Like [`named`], among the built-in metrics and the `defined` ones.

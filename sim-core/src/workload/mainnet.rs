@@ -191,7 +191,9 @@ impl Mainnet {
         let work =
             |step: &Step| empty + units(step).iter().zip(each).map(|(units, gas)| units * gas).sum::<u64>();
         let gas = call + 32 * 16 * payload_words + steps.iter().map(work).sum::<u64>();
-        let floor = input.iter().map(|byte| self.fork.floor_gas()[usize::from(*byte != 0)]).sum::<u64>();
+        let (non_zero, [zero_gas, other_gas]) =
+            (input.iter().map(|byte| u32::from(*byte != 0)).sum::<u32>(), self.fork.floor_gas());
+        let floor = input.len() as u64 * zero_gas + u64::from(non_zero) * (other_gas - zero_gas);
         // An inner call gets 63/64 of the gas (EIP-150).
         (gas + gas / 32).max(self.fork.call_gas() + floor)
     }

@@ -10,6 +10,7 @@ use crate::kernel::cold_sort::ColdSort;
 use crate::net::separated::ParseError;
 use crate::net::separated::number::excerpt;
 use crate::scenario::resolve::thousands;
+use std::sync::LazyLock;
 
 const SLOT: Role = Role { what: "slot", names: &["slot"], qualifiers: "number no id", vetoes: "ms s" };
 const BLOBS: Role = Role {
@@ -41,6 +42,11 @@ const BLOBS_MAX: f64 = 1e6;
 
 /// The built-in distribution.
 pub(in crate::scenario) fn mainnet_slots() -> DrawnSlots {
+    static SLOTS: LazyLock<DrawnSlots> = LazyLock::new(read_mainnet_slots);
+    SLOTS.clone()
+}
+
+fn read_mainnet_slots() -> DrawnSlots {
     let times = |column: &str| percentiles_of(include_str!("../../../data/mainnet/slots.csv"), column);
     let route = |name: &str, classes: &[u32], others: &str| RouteTimes {
         by_blobs: classes.iter().map(|from| (*from, times(&format!("{name}_{from}_ms")))).collect(),
