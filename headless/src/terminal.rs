@@ -79,12 +79,21 @@ pub fn stderr() -> Shown<io::Stderr> {
 pub fn progress(quiet: bool) -> ProgressDrawTarget {
     if quiet {
         ProgressDrawTarget::hidden()
-    } else if std::env::var_os(PROGRESS_VARIABLE).is_some_and(|value| value == "json") {
+    } else if is_json() {
         ProgressDrawTarget::term_like_with_hz(Box::new(Lines::default()), LINES_HZ)
     } else {
         // Hidden where that is no terminal.
         ProgressDrawTarget::stderr()
     }
+}
+
+fn is_json() -> bool {
+    std::env::var_os(PROGRESS_VARIABLE).is_some_and(|value| value == "json")
+}
+
+/// The characters in a line of progress.
+pub fn progress_width() -> usize {
+    if is_json() { LINE_WIDTH } else { console::Term::stderr().size().1 }.into()
 }
 
 /// A terminal that writes each picture as a line of JSON.

@@ -24,6 +24,7 @@
 //! | `equilibrium/forecaster.rs` | solves many plans from one run of `equilibrium/calibration.rs`, without runs of their own |
 //! | `worst.rs` | the search of `Fill(Worst)`, which runs trial simulations while a world is assembled |
 //! | `experiment.rs`, `lockstep.rs` | share work between arms; run arms on one clock |
+//! | `previews.rs` | records the beginning of a run that goes on, for the first rows of an answer |
 //! | `streaming.rs` | keeps memory flat in long runs, by writing to `records/spool.rs` |
 //! | `observer.rs` | takes snapshots between events, for `Simulation::snapshot` |
 //! | `digest.rs` | hashes every machine's history in node order, and the results |
@@ -65,6 +66,7 @@ pub mod graph;
 pub mod lockstep;
 mod observer;
 mod packed_rows;
+mod previews;
 pub mod snapshot;
 mod streaming;
 mod timeline;

@@ -1,6 +1,7 @@
 """Progress of a run: below a notebook's cell, or in a terminal."""
 
 import html
+import shutil
 import sys
 from collections.abc import Sequence
 from types import TracebackType
@@ -37,6 +38,9 @@ class Progress:
             else:
                 self._cell.update(picture)
         elif self._terminal:
+            # Lines that wrap or scroll away could not be redrawn.
+            size = shutil.get_terminal_size()
+            lines = [line[: size.columns - 1] for line in lines[: size.lines - 1]]
             up = f"\x1b[{self._height}A" if self._height else ""
             sys.stderr.write(f"{up}\x1b[J" + "".join(f"{line}\n" for line in lines))
             sys.stderr.flush()

@@ -281,8 +281,18 @@ struct Watched<'a> {
 type Outcome = Result<(Replicated, Vec<String>), ExperimentError>;
 
 impl Watched<'_> {
-    fn work(&self, hosting: &Hosting) -> Outcome {
-        let mut own = replicated::run_hosted(self.scenario, self.probing, hosting, self.monitor)?;
+    /// `interim` is where the table so far is drawn, if anywhere.
+    fn work(&self, hosting: &Hosting, interim: Option<&ProgressBar>) -> Outcome {
+        let (scenario, probing, monitor) = (self.scenario, self.probing, self.monitor);
+        let mut own = match interim {
+            None => replicated::run_hosted(scenario, probing, hosting, monitor)?,
+            Some(bar) => replicated::run_previewing(scenario, probing, hosting, monitor, &|table, basis| {
+                let width = terminal::progress_width();
+                bar.set_message(
+                    terminal::shown(&format!("\nSo far, from {basis}:\n{table:width$}")).into_owned(),
+                );
+            })?,
+        };
         if !self.varies || own.partial.is_some() {
             return Ok((own, Vec::new()));
         }
@@ -307,22 +317,23 @@ impl Watched<'_> {
 
     /// Runs the experiment beside its progress lines; also the wall time of each run, s.
     fn run(&self, hosting: &Hosting) -> (Outcome, Vec<f64>) {
+        let (bars, interim) = self.bars().unzip();
+        let bars = bars.unwrap_or_default();
         thread::scope(|scope| {
-            let worker = scope.spawn(|| self.work(hosting));
+            let worker = scope.spawn(|| self.work(hosting, interim.as_ref()));
             let mut clocks = vec![Clock::default(); self.monitor.runs.len()];
-            let bars = self.bars();
             while !worker.is_finished() {
                 if self.interrupted.load(Ordering::Relaxed)
                     && !self.monitor.cancel.swap(true, Ordering::Relaxed)
                 {
-                    let _ = writeln!(
-                        terminal::stderr(),
-                        "\nWriting what was measured so far. Press Ctrl+C again to discard it."
-                    );
+                    let message = "\nWriting what was measured so far. Press Ctrl+C again to discard it.";
+                    let say = || writeln!(terminal::stderr(), "{message}");
+                    let _ = interim.as_ref().map_or_else(say, |bar| bar.suspend(say));
                 }
                 self.redraw(&bars, &mut clocks, true);
                 thread::sleep(REDRAW.min(Duration::from_millis(20)));
             }
+            interim.iter().for_each(ProgressBar::finish_and_clear);
             self.redraw(&bars, &mut clocks, false);
             bars.iter().for_each(ProgressBar::finish);
             let outcome = worker.join().expect("the experiment does not panic");
@@ -333,10 +344,11 @@ impl Watched<'_> {
         })
     }
 
-    fn bars(&self) -> Vec<ProgressBar> {
+    /// A progress line for each arm, and below them the place of the table so far; `None` if nobody sees them.
+    fn bars(&self) -> Option<(Vec<ProgressBar>, ProgressBar)> {
         let target = terminal::progress(self.quiet);
         if target.is_hidden() {
-            return Vec::new();
+            return None;
         }
         let group = MultiProgress::with_draw_target(target);
         let width = self.scenario.plans().map(|p| p.name.chars().count()).max().unwrap_or(4);
@@ -348,7 +360,8 @@ impl Watched<'_> {
             bar.set_message(if has_recorded(plan) { "reading and executing blocks" } else { "waiting" });
             bar
         };
-        self.scenario.plans().map(bar).collect()
+        let bars = self.scenario.plans().map(bar).collect();
+        Some((bars, group.add(ProgressBar::new(1).with_style(ProgressStyle::with_template("{msg}").ok()?))))
     }
 
     fn redraw(&self, bars: &[ProgressBar], clocks: &mut [Clock], is_running: bool) {

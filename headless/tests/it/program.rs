@@ -394,6 +394,29 @@ fn progress_is_told_as_json_to_a_program_that_asks() {
 }
 
 #[test]
+fn rows_are_shown_while_a_run_goes_on_and_change_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let run = |out: &str, progress: &str| {
+        let mut program = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+        program.args(["run", "quickstart", "--no-probes", "--threads", "1", "--out", out]);
+        for change in ["nodes.count=100", "workload=Users(rate: \"5 tx/s\", accounts: 100)"] {
+            program.args(["--set", change]);
+        }
+        let (code, _, lines) =
+            told(program.current_dir(folder.path()).env("LIGHTCONE_PROGRESS", progress).output().unwrap());
+        assert_eq!(code, Some(0), "{lines}");
+        (lines, std::fs::read_to_string(folder.path().join(out).join("summary.json")).unwrap())
+    };
+    let ((shown, watched), (silent, unwatched)) = (run("a", "json"), run("b", ""));
+    assert_eq!((silent.as_str(), watched), ("", unwatched));
+    assert!(
+        shown.lines().any(|line| line.contains("So far, from ") && line.contains("\"  base ")),
+        "{shown}"
+    );
+    assert!(!shown.lines().last().unwrap().contains("So far"), "{shown}");
+}
+
+#[test]
 fn a_scenario_without_its_command_is_told_how_it_is_run() {
     assert!(refused(&["quickstart"]).contains("`lightcone run quickstart`"));
     assert!(refused(&["scenarios/quickstart.ron"]).contains("`lightcone run scenarios/quickstart.ron`"));

@@ -3,6 +3,7 @@
 //! Arms share the base's seeds, so latencies, proposers and users use common random numbers. Arms with the same workload also
 //! reuse the base's block contents, and each distinct block is then executed once for all of them.
 
+use super::previews::Previews;
 use super::{Resources, RunError, SetupError, Simulation, is_long};
 use crate::kernel::threads::in_parallel;
 use crate::kernel::time::SimTime;
@@ -262,6 +263,17 @@ impl Base {
         progress: &Progress,
         cancel: &AtomicBool,
     ) -> Result<(RunRecord, Self), ExperimentError> {
+        Self::previewed(plan, (hosting, shared), is_repeated, (progress, cancel), None)
+    }
+
+    /// The same. `preview` is given the records of a few [beginnings](Previews) of the run.
+    pub(crate) fn previewed(
+        plan: &Plan,
+        (hosting, shared): (&Hosting, &Resources),
+        is_repeated: bool,
+        (progress, cancel): (&Progress, &AtomicBool),
+        preview: Option<&dyn Fn(&RunRecord)>,
+    ) -> Result<(RunRecord, Self), ExperimentError> {
         let resources = Resources {
             economies: Arc::clone(&shared.economies),
             recorded: Arc::clone(&shared.recorded),
@@ -274,7 +286,9 @@ impl Base {
         }
         let rollup_spool = hosting.spool.clone().filter(|_| hosting.streams_rollups);
         rollup_spool.iter().for_each(|folder| simulation.stream_rollups_to(folder));
-        match advance(&mut simulation, progress, cancel) {
+        let mut previews = preview.map(|show| Previews::new(plan, show));
+        let mut look = |simulation: &Simulation| previews.iter_mut().for_each(|own| own.look_at(simulation));
+        match advance(&mut simulation, (progress, cancel), &mut look) {
             Err(ExperimentError::Cancelled) if hosting.keeps_partial => {}
             other => other?,
         }
@@ -344,7 +358,7 @@ impl Base {
             simulation.stream_to(folder, false);
         }
         self.rollup_spool.iter().for_each(|folder| simulation.stream_rollups_to(folder));
-        advance(&mut simulation, progress, cancel)?;
+        advance(&mut simulation, (progress, cancel), &mut |_| ())?;
         let mut record = simulation.finish();
         if has_other_blocks {
             record.warnings.push(crate::records::warnings::OTHER_BLOCKS.to_owned());
@@ -358,11 +372,11 @@ fn set_up(plan: &Plan, resources: &Resources) -> Result<Simulation, ExperimentEr
     Simulation::with_resources(plan.clone(), resources).map_err(failed)
 }
 
-/// Runs a simulation to its end, unless it is cancelled.
+/// Runs a simulation to its end, unless it is cancelled. `look` is shown it between slices.
 fn advance(
     simulation: &mut Simulation,
-    progress: &Progress,
-    cancel: &AtomicBool,
+    (progress, cancel): (&Progress, &AtomicBool),
+    look: &mut dyn FnMut(&Simulation),
 ) -> Result<(), ExperimentError> {
     progress.end_ns.store(simulation.end().0, Ordering::Relaxed);
     while !simulation.is_finished() {
@@ -376,6 +390,7 @@ fn advance(
         progress.end_ns.store(simulation.end().0, Ordering::Relaxed);
         progress.now_ns.store(simulation.now().0, Ordering::Relaxed);
         progress.events.store(simulation.events(), Ordering::Relaxed);
+        look(simulation);
     }
     progress.done.store(true, Ordering::Relaxed);
     Ok(())

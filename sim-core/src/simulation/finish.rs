@@ -246,6 +246,10 @@ impl<D: Dissemination> Run for World<D> {
             // Fleets take their utilisation over the measured time.
             record.cut_measurements();
         }
+        // A preview shares the precedent with the run that goes on, which has more to offer.
+        if !is_early {
+            set_precedents(&self);
+        }
         transactions(&mut self, &canonical, &mut record);
         record.streamed.tallies =
             std::mem::take(&mut self.archive.tallies).into_values().map(Arc::unwrap_or_clone).collect();
@@ -292,6 +296,17 @@ impl<D: Dissemination> Run for World<D> {
 }
 
 type Key = (u32, u32, u32);
+
+/// Lets other runs of the same users reuse the transactions of this one.
+fn set_precedents<D: Dissemination>(world: &World<D>) {
+    for chain in &world.chains {
+        if let ChainState::Blocks(chain) = chain
+            && let Source::Users(users) = &chain.source
+        {
+            users.set_precedent();
+        }
+    }
+}
 
 /// The chain that wins, genesis first; empty where blocks do not compete.
 fn canonical_chain(chain: &ChainState) -> Vec<BlockIx> {
@@ -500,7 +515,6 @@ fn transactions<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx
             }));
         }
         let Source::Users(users) = &slots.source else { continue };
-        users.set_precedent();
         record.transactions.reserve_exact(users.fates().count());
         // By transaction: its block, or the genesis for none, and its place there. Zeros take no memory until they are written.
         let mut included = vec![[0; 2]; users.submitted()];

@@ -107,6 +107,35 @@ pub fn run_reporting(
     monitor: &Monitor,
     so_far: Option<&dyn Fn(&Outcome)>,
 ) -> Result<Replicated, ExperimentError> {
+    run_watched(scenario, probing, (hosting, monitor), so_far, None)
+}
+
+/// Like [`run_reporting`], but `so_far` is also called while the base runs. It is told in words what each table rests on, such as
+/// "2 of 20 slots of the base".
+///
+/// # Errors
+/// As [`run_hosted`].
+pub fn run_previewing(
+    scenario: &Scenario,
+    probing: Probing,
+    hosting: &Hosting,
+    monitor: &Monitor,
+    so_far: &dyn Fn(&Outcome, &str),
+) -> Result<Replicated, ExperimentError> {
+    let of_seeds =
+        |table: &Outcome| so_far(table, &format!("{} of {} seeds", table.seeds.len(), scenario.replications));
+    run_watched(scenario, probing, (hosting, monitor), Some(&of_seeds), Some(so_far))
+}
+
+type Preview<'a> = &'a dyn Fn(&Outcome, &str);
+
+fn run_watched(
+    scenario: &Scenario,
+    probing: Probing,
+    (hosting, monitor): (&Hosting, &Monitor),
+    so_far: Option<&dyn Fn(&Outcome)>,
+    preview: Option<Preview<'_>>,
+) -> Result<Replicated, ExperimentError> {
     let metric = metric_of(scenario.answer, &scenario.base);
     let table = |arms: &[Arm]| {
         let seeds: Vec<u64> = (0..arms[0].1.len() as u32).map(|n| seed_of(&scenario.base, n)).collect();
@@ -116,14 +145,23 @@ pub fn run_reporting(
         || probing == Probing::IfCheap && is_cheap(&scenario.base, scenario.replications);
     let (threads, is_repeated) = (hosting.threads, is_probed || !scenario.arms.is_empty());
     let shared = Resources::default();
-    let (record, base) =
-        Base::hosted(&scenario.base, (hosting, &shared), is_repeated, &monitor.runs[0], &monitor.cancel)?;
+    let of_base = |record: &RunRecord| table(&[(record.plan.name.clone(), vec![measured(record).0])]);
+    let show = |record: &RunRecord| {
+        // A chain that has made no block for a while counts all its slots, although the run may still change them.
+        let part = measured_slots(record).filter(|[slots, planned]| slots < planned);
+        if let Some((preview, [slots, planned])) = preview.zip(part) {
+            preview(&of_base(record), &format!("{slots} of {planned} slots of the base"));
+        }
+    };
+    let (watchers, show) =
+        ((&monitor.runs[0], &monitor.cancel), preview.map(|_| &show as &dyn Fn(&RunRecord)));
+    let (record, base) = Base::previewed(&scenario.base, (hosting, &shared), is_repeated, watchers, show)?;
     let mut missing = Vec::new();
     if !monitor.runs[0].done.load(Ordering::Relaxed) {
         missing.push(measured_part(&record).ok_or(ExperimentError::Cancelled)?);
     }
     if let Some(so_far) = so_far.filter(|_| !scenario.arms.is_empty()) {
-        so_far(&table(&[(record.plan.name.clone(), vec![measured(&record).0])]));
+        so_far(&of_base(&record));
     }
     let mut records = vec![record];
     for (plan, outcome) in scenario.arms.iter().zip(base.each_arm(&scenario.arms, threads, monitor)) {
@@ -276,13 +314,18 @@ fn warn(arm: &mut ArmSummary, kind: RunWarningKind, message: String) {
 
 /// How much of a run that was cut short is measured, in words; `None` if nothing is.
 fn measured_part(record: &RunRecord) -> Option<String> {
-    record.blocks.iter().find(|block| block.measured)?;
-    let (measured, planned) = (record.measurement(0), record.plan.slots_of(&record.plan.chains[0]).1);
+    let [slots, planned] = measured_slots(record)?;
     Some(format!(
-        "the base was stopped after {}, and {} of its {planned} slots are measured",
-        Duration(record.end_ns),
-        measured.last_slot + 1 - measured.first_slot
+        "the base was stopped after {}, and {slots} of its {planned} slots are measured",
+        Duration(record.end_ns)
     ))
+}
+
+/// The slots that such a run has measured, and those that it was to; `None` if it has no measured block.
+fn measured_slots(record: &RunRecord) -> Option<[u32; 2]> {
+    record.blocks.iter().find(|block| block.measured)?;
+    let measured = record.measurement(0);
+    Some([measured.last_slot + 1 - measured.first_slot, record.plan.slots_of(&record.plan.chains[0]).1])
 }
 
 fn seed_of(plan: &Plan, replication: u32) -> u64 {

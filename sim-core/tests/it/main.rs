@@ -76,6 +76,7 @@ mod parts;
 mod payload;
 mod physics;
 mod pipeline;
+mod previews;
 mod proofs;
 mod publication;
 mod redundant;
