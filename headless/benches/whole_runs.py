@@ -23,12 +23,18 @@ FIXED_STATE = 'workload=Users(rate: "24 tx/s", accounts: 5000, mix: { "transfer"
 
 
 @dataclass(frozen=True)
-class Run:
-    """What a run cost and gave."""
+class Cost:
+    """What a command cost."""
 
     cpu_s: float
     wall_s: float
     peak_mb: float
+
+
+@dataclass(frozen=True)
+class Run(Cost):
+    """What a run cost and gave."""
+
     events: int
     digest: str
 
@@ -37,23 +43,34 @@ class Run:
         return f"{self.cpu_s:.1f} s of CPU time, {self.wall_s:.1f} s, {self.peak_mb:,.0f} MB, {self.events:,} events"
 
 
-def run(program: Path, scenario: str, threads: int = 1, changes: Sequence[str] = ()) -> Run:
-    """Runs a scenario of this folder, or a shipped one, without probes."""
+def cost(command: Sequence[str]) -> Cost:
+    """Runs a command, which must succeed."""
+    started_s = time.monotonic()
+    process = subprocess.Popen(command, stdout=subprocess.DEVNULL)
+    _, status, usage = os.wait4(process.pid, 0)
+    wall_s = time.monotonic() - started_s
+    process.returncode = os.waitstatus_to_exitcode(status)
+    if process.returncode != 0:
+        raise SystemExit(f"failed: {' '.join(command)}")
+    return Cost(usage.ru_utime + usage.ru_stime, wall_s, usage.ru_maxrss * 1024 / 1e6)
+
+
+def run_command(program: Path, scenario: str, threads: int, changes: Sequence[str]) -> list[str]:
+    """The command that runs a scenario of this folder, or a shipped one."""
     file = HERE / f"{scenario}.ron"
     command = [str(program), "run", str(file) if file.exists() else scenario, "--quiet", "--threads", str(threads)]
+    return command + [word for change in changes for word in ("--set", change)]
+
+
+def run(program: Path, scenario: str, threads: int = 1, changes: Sequence[str] = ()) -> Run:
+    """Runs a scenario without probes."""
+    command = run_command(program, scenario, threads, changes)
     if "--no-probes" in subprocess.run([program, "run", "--help"], capture_output=True, text=True, check=True).stdout:
         command.append("--no-probes")
-    command += [word for change in changes for word in ("--set", change)]
     with tempfile.TemporaryDirectory() as folder:
-        started_s = time.monotonic()
-        process = subprocess.Popen([*command, "--out", f"{folder}/out"], stdout=subprocess.DEVNULL)
-        _, status, usage = os.wait4(process.pid, 0)
-        wall_s = time.monotonic() - started_s
-        process.returncode = os.waitstatus_to_exitcode(status)
-        if process.returncode != 0:
-            raise SystemExit(f"failed: {' '.join(command)}")
+        own = cost([*command, "--out", f"{folder}/out"])
         base = json.loads(Path(folder, "out/manifest.json").read_text())["arms"][0]
-    return Run(usage.ru_utime + usage.ru_stime, wall_s, usage.ru_maxrss * 1024 / 1e6, base["events"], base["digest"])
+    return Run(own.cpu_s, own.wall_s, own.peak_mb, base["events"], base["digest"])
 
 
 def build(checkout: Path, target: Path) -> Path:
