@@ -31,7 +31,7 @@ jobs:
       - uses: actions/checkout@v4
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       - name: Install a software renderer for the GUI's tests
-        run: sudo apt-get update && sudo apt-get install -y --no-install-recommends mesa-vulkan-drivers
+        run: sudo apt-get update && sudo apt-get install -y --no-install-recommends mesa-vulkan-drivers valgrind
       - run: .ci/run
 
   web:
@@ -74,3 +74,48 @@ jobs:
         with:
           name: lightcone-${{ matrix.os }}
           path: target/release-files
+
+  publish:
+    if: github.ref_type == 'tag'
+    needs: release
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: lightcone-*
+          path: built
+      - run: .ci/publish notes "$GITHUB_REF_NAME" >notes.md
+      - run: .ci/publish files built files
+      - run: gh release create "$GITHUB_REF_NAME" files/* --verify-tag --title "Lightcone ${GITHUB_REF_NAME#v}" --notes-file notes.md
+        env:
+          GH_TOKEN: ${{ github.token }}
+
+  site:
+    needs: publish
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    permissions:
+      contents: read
+      pages: write
+      id-token: write
+    environment:
+      name: github-pages
+      url: ${{ steps.deployment.outputs.page_url }}
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          name: lightcone-ubuntu-latest
+          path: built
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - run: cargo install --locked --version '^0.5' mdbook
+      - run: .ci/publish site built site
+      - uses: actions/upload-pages-artifact@v3
+        with:
+          path: site
+      - id: deployment
+        uses: actions/deploy-pages@v4
