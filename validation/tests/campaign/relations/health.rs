@@ -56,7 +56,7 @@ pub(super) fn has_blob_pool(trial: &Trial<'_>, chain: u32) -> bool {
 }
 
 /// The round trips for which the erasure-coded blobs of a block wait for the window of the longest connection, ns.
-fn window_waits_ns(trial: &Trial<'_>, block: &BlockRecord) -> u64 {
+pub(super) fn window_waits_ns(trial: &Trial<'_>, block: &BlockRecord) -> u64 {
     let (network, mut blobs) = (&trial.model.network, trial.record.rollups.blob_blocks.iter());
     let of_block = blobs.find(|of| (of.chain, of.slot) == (block.chain, block.slot));
     let bytes = of_block.map_or(0, |of| 2 * u64::from(of.blobs) * BLOB_BYTES);

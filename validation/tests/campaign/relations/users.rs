@@ -1,6 +1,6 @@
 //! What becomes of the users' transactions, and how long they wait.
 
-use super::health::{blobs_ns, has_blob_pool};
+use super::health::{blobs_ns, has_blob_pool, window_waits_ns};
 use super::{Checked, Relation, Trial};
 use sim_core::observe::record::{BlockRecord, Fate, Group, TransactionRecord};
 use sim_core::scenario::plan::{TxKind, WorkloadPlan};
@@ -113,6 +113,22 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
     let pooled_ns =
         |block: &BlockRecord| blobs_ns(trial, 0, block.slot).filter(|_| has_blob_pool(trial, 0)).unwrap_or(0);
     let candidates: Vec<_> = blocks().filter(sees_all).map(|block| (block, pooled_ns(block))).collect();
+    // A block takes the fastest path, but a batch only the direct connection. Its fixed window may still be busy with the blobs of
+    // earlier blocks. By time of publication: when it is free again at the latest.
+    let mut published: Vec<_> = record
+        .blocks
+        .iter()
+        .filter(|block| block.published_ns > 0 && chain.building.batches.is_some())
+        .collect();
+    published.sort_by_key(|block| block.published_ns);
+    let backlog = |free_ns: &mut u64, block: &&BlockRecord| {
+        *free_ns = block.published_ns.max(*free_ns) + window_waits_ns(trial, block);
+        Some((block.published_ns, *free_ns))
+    };
+    let windows: Vec<(u64, u64)> = published.iter().scan(0, backlog).collect();
+    let sent_ns = |ns: u64| {
+        windows[..windows.partition_point(|own| own.0 <= ns)].last().map_or(ns, |own| own.1.max(ns))
+    };
     // A searcher's probe reserves the gas of four swaps, so a small block can lack the room for it.
     let has_probes = trial.case.has("l1 as a venue") && trial.case.has("searchers and providers");
     let mut due = trial.due_transactions();
@@ -121,7 +137,7 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
         let may_probe = has_probes
             && chain.workload.users().is_some_and(|users| users.mix[tx.kind as usize].0 == TxKind::Swap);
         let has_room = |block: &BlockRecord| !may_probe || block.gas_used + 4 * SWAP_GAS <= block.gas_limit;
-        let ready_ns = tx.submitted_ns + bundle_ns + ways * way_ns + bidding_ns;
+        let ready_ns = sent_ns(tx.submitted_ns + bundle_ns) + ways * way_ns + bidding_ns;
         let first = candidates
             .iter()
             .find(|(block, pooled_ns)| block.slot_start_ns >= ready_ns + pooled_ns && has_room(block))
