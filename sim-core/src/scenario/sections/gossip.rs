@@ -32,7 +32,7 @@ pub struct ProtocolsSpec {
     pub access_list: Option<GossipSpec>,
     /// Inclusion lists.
     pub inclusion_list: Option<GossipSpec>,
-    /// Broadcast votes, and the reproposals of `consensus.recovers`. Votes addressed to one node are sent directly.
+    /// Gossiped attestations and aggregates, and the reproposals of `consensus.recovers`. Votes addressed to one node are sent directly.
     pub votes: Option<GossipSpec>,
     /// Blobs, or columns of them.
     pub blobs: Option<GossipSpec>,

@@ -20,14 +20,14 @@ pub(in crate::scenario) fn described(fleet: &FleetModel) -> String {
         format!(", built by the proposers of the L1 {} before their slots,", Duration(lead_ns))
     } else if let SequencingPlan::Shared { atomic } = rules.sequencing {
         format!(
-            ", one sequencer for all with atomic {}, confirmed every {}",
+            ", one sequencer for all with atomic {}, confirmed every {},",
             if atomic == Atomic::Inclusion { "inclusion" } else { "execution" },
             Duration(rules.soft_ns)
         )
     } else if rules.soft_ns == rules.block_ns {
         String::new()
     } else {
-        format!(", confirmed every {}", Duration(rules.soft_ns))
+        format!(", confirmed every {},", Duration(rules.soft_ns))
     };
     let proof = fleet.proof.map_or("no proofs".to_owned(), |proof| {
         format!("proofs after {} and {}", Duration(proof.latency_ns), Duration(proof.window_ns))
