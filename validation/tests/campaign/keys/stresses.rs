@@ -124,6 +124,16 @@ const STRESSES: &[(&str, &[&str])] = &[
             r#"workload=Users(rate: "50 tx/s", accounts: 2, mix: { "compute": 1 }, max_fee: "4000 gwei")"#,
         ],
     ),
+    // The same on a rollup.
+    (
+        "rollups.0.execution.conflicts",
+        &[
+            "interventions=[]",
+            "run.blocks=2",
+            "rollups.0.execution.algorithm=BlockStm",
+            r#"rollups.0.demand=(rate: "20 tx/s", accounts: 2, mix: { "compute": 1 })"#,
+        ],
+    ),
     // Blocks are on time, and few validators confirm them.
     (
         "chain.epochs.",
