@@ -55,7 +55,7 @@ impl Meter {
     }
 }
 
-/// What handlers share through memory.
+/// The state of a call frame that is not passed in registers.
 struct Frame<'a> {
     code: Code<'a>,
     memory: &'a mut [u8],
