@@ -105,7 +105,16 @@ pub fn calibrate(task: &CalibrateTask, out: &mut dyn Write) -> Result<(), Failur
     };
     let by_state = match of_state {
         Some(measured) => measured.put_into(&mut made, &base, out)?,
-        None => format!("state root as in {}", base.name),
+        None => {
+            if profile::is_client(&base) {
+                let name = &base.name;
+                writeln!(
+                    out,
+                    "the new profile describes revm on this machine, so it leaves out the fixed cost per block of {name}, and its costs of cached state"
+                )?;
+            }
+            format!("state root as in {}", base.name)
+        }
     };
     made.source = format!(
         "measured on {} with {} microbenchmarks and {} recorded blocks, all state in memory; {by_threads}; {by_state}",

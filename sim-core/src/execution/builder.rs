@@ -17,10 +17,11 @@ use crate::chain::fork::Fork;
 use crate::chain::limits::GasCounted;
 use crate::chain::wire;
 use crate::kernel::sorted::{SortedMap, SortedSet};
+use crate::kernel::threads::both;
 use parallel_evm::evm_block::{self, LoadedBlock};
 use parallel_evm::{
-    AccountChange, Address, B256, Block, BlockEnv, BlockGas, BlockOutput, ExecuteError, Executor, PreState,
-    Receipt, SpecId, StateDelta, TxEnv, TxReport, U256, WorkVector,
+    AccountChange, Address, B256, Block, BlockEnv, BlockGas, BlockOutput, Engine, ExecuteError, Executor,
+    PreState, Receipt, SpecId, StateDelta, TxEnv, TxReport, U256, WorkVector,
 };
 use std::collections::VecDeque;
 use std::path::PathBuf;
@@ -51,14 +52,10 @@ pub struct ExecutedBlock {
 }
 
 impl ExecutedBlock {
-    fn new(mut output: BlockOutput, block: &Block, before: &dyn PreState) -> Self {
+    pub(super) fn new(mut output: BlockOutput, block: &Block, before: &dyn PreState) -> Self {
         let reports = std::mem::take(&mut output.transactions);
-        let growth = Some(StateGrowth::of(&output, before, block.env.beneficiary));
-        let trace = BlockTrace {
-            growth,
-            ..BlockTrace::of_block(block, before, &reports, touched_keys(&output.state))
-        };
-        Self::made(output, Arc::new(trace))
+        let trace = trace_of(&output, &reports, block, before);
+        Self::made(output, trace)
     }
 
     fn made(output: BlockOutput, trace: Arc<BlockTrace>) -> Self {
@@ -66,6 +63,22 @@ impl ExecutedBlock {
         Self { output, trace, state: None, wire_bytes, access_list_bytes }
     }
 }
+
+fn trace_of(
+    output: &BlockOutput,
+    reports: &[TxReport],
+    block: &Block,
+    before: &dyn PreState,
+) -> Arc<BlockTrace> {
+    let growth = Some(StateGrowth::of(output, before, block.env.beneficiary));
+    Arc::new(BlockTrace {
+        growth,
+        ..BlockTrace::of_block(block, before, reports, touched_keys(&output.state))
+    })
+}
+
+/// From this many transactions on, a block's trace and its state are made on two threads.
+const WORTH_A_THREAD: usize = 128;
 
 /// Changed accounts and changed slots: what a state root has to visit.
 pub fn touched_keys(delta: &StateDelta) -> u64 {
@@ -452,13 +465,19 @@ impl BlockExecutor {
         mut output: BlockOutput,
         after: Option<WorldState>,
     ) -> Result<Arc<ExecutedBlock>, ExecuteError> {
-        let key = content_key(parent.id(), block, surcharges);
         burn(&mut output, surcharges, block.env.beneficiary);
-        let mut executed = ExecutedBlock::new(output, block, parent);
-        executed.state = Some(match after {
-            Some(after) if surcharges.iter().all(|wei| *wei == 0) => after.with_id(key),
-            _ => parent.apply(&executed.output.state, key),
-        });
+        let reports = std::mem::take(&mut output.transactions);
+        let state = || {
+            let key = content_key(parent.id(), block, surcharges);
+            match after {
+                Some(after) if surcharges.iter().all(|wei| *wei == 0) => after.with_id(key),
+                _ => parent.apply(&output.state, key),
+            }
+        };
+        let is_parallel = self.executor.engine() != Engine::Serial && reports.len() >= WORTH_A_THREAD;
+        let (trace, state) = both(is_parallel, || trace_of(&output, &reports, block, parent), state);
+        let key = state.id();
+        let executed = ExecutedBlock { state: Some(state), ..ExecutedBlock::made(output, trace) };
         self.measure(&executed, block, parent)?;
         let executed = Arc::new(executed);
         self.cache.keep(key, &executed);

@@ -13,15 +13,15 @@ pub(crate) struct GrowingBlock<'a> {
     parent: &'a WorldState,
     /// All transactions so far.
     block: Block,
-    /// What they came to, and the state after them.
+    /// What they came to, and the state after them. That of a first piece is left to whoever needs it.
     output: Option<BlockOutput>,
-    state: WorldState,
+    state: Option<WorldState>,
 }
 
 impl<'a> GrowingBlock<'a> {
     pub fn new(executor: &'a BlockExecutor, rules: Rules, env: BlockEnv, parent: &'a WorldState) -> Self {
         let block = Block { spec: rules.spec, chain_id: rules.chain_id, env, transactions: Vec::new() };
-        Self { executor, parent, block, output: None, state: parent.clone() }
+        Self { executor, parent, block, output: None, state: None }
     }
 
     /// What its transactions count towards the gas limit.
@@ -38,8 +38,11 @@ impl<'a> GrowingBlock<'a> {
     pub fn extend(&mut self, transactions: Vec<TxEnv>) -> Result<(), ExecuteError> {
         let Block { spec, chain_id, .. } = self.block;
         let mut piece = Block { spec, chain_id, env: self.block.env.clone(), transactions };
-        let output = self.executor.run(&piece, &self.state)?;
-        self.state = self.state.apply(&output.state, B256::ZERO);
+        if let Some(first) = &self.output {
+            self.state.get_or_insert_with(|| self.parent.apply(&first.state, B256::ZERO));
+        }
+        let output = self.executor.run(&piece, self.state.as_ref().unwrap_or(self.parent))?;
+        self.state = self.state.as_ref().map(|state| state.apply(&output.state, B256::ZERO));
         self.block.transactions.append(&mut piece.transactions);
         self.output = Some(match self.output.take() {
             Some(earlier) => joined(earlier, output),
@@ -50,7 +53,7 @@ impl<'a> GrowingBlock<'a> {
 
     /// The whole block; `None` if it is empty.
     pub fn finish(self) -> Result<Option<Arc<ExecutedBlock>>, ExecuteError> {
-        let keep = |output| self.executor.keep(&self.block, &[], self.parent, output, Some(self.state));
+        let keep = |output| self.executor.keep(&self.block, &[], self.parent, output, self.state);
         self.output.map(keep).transpose()
     }
 }

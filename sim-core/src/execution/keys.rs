@@ -15,7 +15,7 @@ pub(super) struct Keys {
 }
 
 /// Stand-ins for an account, and for a slot of it or 0. They sort much faster than the keys themselves.
-fn fingerprint(location: &Location) -> (u64, u64) {
+pub(super) fn fingerprint(location: &Location) -> (u64, u64) {
     let mix = |sum: u64, word: u64| {
         let product = u128::from(sum ^ word) * 0x9e37_79b9_7f4a_7c15;
         product as u64 ^ (product >> 64) as u64

@@ -403,7 +403,7 @@ impl Rates {
             .sum();
         // Counters end at their greatest value: then the parts of a class can add up to more than the whole.
         let mut left = *work.counts();
-        for (precompile, price) in &self.precompile_ps {
+        for (precompile, price) in self.precompile_ps.iter().filter(|(own, _)| work.of_precompile(*own) > 0) {
             let class = precompile.class() as usize;
             let units = work.of_precompile(*precompile).min(left[class]);
             left[class] -= units;
@@ -411,9 +411,11 @@ impl Rates {
                 - u128::from(units) * u128::from(self.unit_ps[class]);
         }
         let (wasm, [gas_ps, call_ps]) = (work.wasm(), self.wasm_ps);
-        let total = total
-            + u128::from(wasm.ink) * u128::from(gas_ps) / INK_PER_GAS
-            + u128::from(wasm.calls) * u128::from(call_ps);
+        // Most work has none, and a division of this width is slow.
+        if wasm.ink > 0 {
+            total += u128::from(wasm.ink) * u128::from(gas_ps) / INK_PER_GAS;
+        }
+        total += u128::from(wasm.calls) * u128::from(call_ps);
         u64::try_from(total).unwrap_or(u64::MAX)
     }
 }

@@ -9,11 +9,11 @@
 
 use super::commuting::Commuting;
 use super::growth::StateGrowth;
-use super::keys::Keys;
+use super::keys::{Keys, fingerprint};
 use super::profile::Rates;
 use super::state_model::ConflictRule;
 use super::virtual_cores::{BlockWork, TxWork};
-use crate::kernel::sorted::SortedMap;
+use hashbrown::HashTable;
 use parallel_evm::{Address, Block, Location, PreState, TxReport, WorkClass, WorkVector};
 use serde::{Deserialize, Serialize};
 
@@ -87,24 +87,25 @@ impl BlockTrace {
         assert_eq!(reports.len(), senders.len(), "one report a transaction");
         let relevant = |location: &Location, tx: usize| *location != Location::Nonce(senders[tx]);
         // By location: readers and writers that are different transactions?
-        let mut uses: SortedMap<Location, Use> = SortedMap::new();
+        let mut uses = Uses(HashTable::with_capacity(reports.iter().map(|own| own.writes.len()).sum()));
         for (tx, report) in reports.iter().enumerate() {
             for write in report.writes.iter().filter(|write| relevant(write, tx)) {
-                uses.entry(*write).or_default().add(tx as u32);
+                uses.add_write(write, tx as u32);
             }
         }
         for (tx, report) in reports.iter().enumerate() {
             for read in &report.reads {
-                if let Some(found) = uses.get_mut(&read.location) {
-                    found.add(tx as u32);
-                }
+                uses.add_read(&read.location, tx as u32);
             }
         }
-        uses.retain(|_, found| found.shared);
-        for (number, found) in uses.values_mut().enumerate() {
-            found.number = number as u32;
+        let shared = uses.into_shared();
+        let mut numbers = HashTable::with_capacity(shared.len());
+        for (number, location) in (0..).zip(&shared) {
+            numbers.insert_unique(hash(location), number, |own: &u32| hash(&shared[*own as usize]));
         }
-        let number = |location: &Location| uses.get(location).map(|found| found.number);
+        let number = |location: &Location| {
+            numbers.find(hash(location), |own| shared[*own as usize] == *location).copied()
+        };
         let transactions = reports.iter().enumerate().map(|(tx, report)| {
             let reads: Vec<(u32, WorkVector)> = report
                 .reads
@@ -124,7 +125,6 @@ impl BlockTrace {
             }
         });
         let transactions = transactions.collect();
-        let shared: Vec<Location> = uses.into_keys().collect();
         let commuting = Commuting::of(reports, senders, &shared, before);
         let accesses = Accesses { keys: Some(Keys::of(reports)), commuting: Some(commuting) };
         Self { transactions, locations: shared.len() as u32, touched_keys, shared, growth: None, accesses }
@@ -232,20 +232,40 @@ impl BlockTrace {
     }
 }
 
-#[derive(Clone, Copy, Debug, Default)]
+/// A written location, its first writer, and whether another transaction uses it.
 struct Use {
-    first: Option<u32>,
-    shared: bool,
-    number: u32,
+    location: Location,
+    writer: u32,
+    is_shared: bool,
 }
 
-impl Use {
-    /// Notes a use. Writers come first, so a location is shared once a second transaction appears.
-    fn add(&mut self, tx: u32) {
-        match self.first {
-            None => self.first = Some(tx),
-            Some(first) => self.shared |= first != tx,
+/// The uses of a block's locations. All writes are added before any read.
+struct Uses(HashTable<Use>);
+
+fn hash(location: &Location) -> u64 {
+    let (account, slot) = fingerprint(location);
+    account ^ slot.rotate_right(1)
+}
+
+impl Uses {
+    fn add_write(&mut self, location: &Location, tx: u32) {
+        let entry = self.0.entry(hash(location), |own| own.location == *location, |own| hash(&own.location));
+        let own = entry.or_insert(Use { location: *location, writer: tx, is_shared: false }).into_mut();
+        own.is_shared |= own.writer != tx;
+    }
+
+    fn add_read(&mut self, location: &Location, tx: u32) {
+        if let Some(own) = self.0.find_mut(hash(location), |own| own.location == *location) {
+            own.is_shared |= own.writer != tx;
         }
+    }
+
+    /// The shared locations, sorted, so that the order of the table never shows.
+    fn into_shared(self) -> Vec<Location> {
+        let mut shared: Vec<Location> =
+            self.0.iter().filter(|own| own.is_shared).map(|own| own.location).collect();
+        shared.sort_unstable();
+        shared
     }
 }
 

@@ -232,8 +232,8 @@ impl Gossipsub {
                 self.count_idontwants(redundancy, node, &mut peers, (slot, generation));
             }
             for peer in &peers {
-                let is_urgent =
-                    is_library && fabric.queued_bytes(node, *peer) >= self.client(node).buffer_bytes;
+                let is_urgent = is_library
+                    && fabric.queued_bytes(node, *peer) >= self.client(node).buffer_bytes(node.0, *peer);
                 fabric.queue_item_control(now, [node, NodeId(*peer)], IDONTWANT, slot, is_urgent);
             }
             self.targets = peers;
@@ -256,7 +256,7 @@ impl Gossipsub {
             let is_needed = !redundancy.is_holding(peer, item.0)
                 || is_validated && self.waiting[peer.index()].held.contains(&item)
                 || self.client(peer).withdraws
-                    && redundancy.has_queued(peer, node, self.client(peer).buffer_bytes);
+                    && redundancy.has_queued(peer, node, self.client(peer).buffer_bytes(peer.0, node.0));
             if !is_needed {
                 redundancy.count_control(node, peer, 1);
             }
@@ -332,13 +332,15 @@ impl Gossipsub {
     /// Pushes an item to `targets`.
     fn push(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, is_own: bool) {
         let generation = fabric.item(slot).generation;
-        let &Client { is_library, queue_max, expiry_ns, buffer_bytes, .. } = self.client(node);
         let state = &self.nodes[node.index()];
+        let client @ &Client { is_library, queue_max, expiry_ns, .. } =
+            &self.clients[usize::from(state.client)];
         if is_library && self.repairs && fabric.item(slot).subnet.is_none() {
             let before = self.targets.len();
             self.targets.retain(|to| fabric.queued(node, *to) < queue_max);
             self.tally.cancelled += (before - self.targets.len()) as u64;
-            let is_blocked = |fabric: &Fabric, to: u32| fabric.queued_bytes(node, to) >= buffer_bytes;
+            let is_blocked =
+                |fabric: &Fabric, to: u32| fabric.queued_bytes(node, to) >= client.buffer_bytes(node.0, to);
             if let Some(ns) = expiry_ns
                 && self.targets.iter().any(|to| is_blocked(fabric, *to))
             {
@@ -541,7 +543,8 @@ impl Dissemination for Gossipsub {
             IDONTWANT => {
                 let slot = Slot(event.payload);
                 self.note_unwanted(fabric, now, node, peer.0, slot);
-                let &Client { withdraws, buffer_bytes, .. } = self.client(node);
+                let client = self.client(node);
+                let (withdraws, buffer_bytes) = (client.withdraws, client.buffer_bytes(node.0, peer.0));
                 while withdraws && fabric.withdraw([node, peer], slot, buffer_bytes) {
                     self.tally.cancelled += 1;
                 }

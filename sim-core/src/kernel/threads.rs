@@ -4,6 +4,21 @@ use crate::kernel::cold_sort::ColdSort;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+/// The results of two jobs, which run side by side if `is_parallel`.
+pub(crate) fn both<A, B: Send>(
+    is_parallel: bool,
+    first: impl FnOnce() -> A,
+    second: impl FnOnce() -> B + Send,
+) -> (A, B) {
+    if !is_parallel {
+        return (first(), second());
+    }
+    std::thread::scope(|scope| {
+        let other = scope.spawn(second);
+        (first(), other.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+    })
+}
+
 /// The results of `count` jobs, which run on up to `threads` threads, the caller's included.
 pub(crate) fn in_parallel<T: Send>(
     count: usize,

@@ -49,6 +49,7 @@ pub use parts::{Cut, Rebuild, Ways};
 pub(crate) use queues::Queueing;
 pub(crate) use redundant::Redundancy;
 pub use under_way::{Leg, UnderWay};
+pub(crate) use windows::Stacks;
 
 use super::books::Books;
 pub use super::books::Traffic;

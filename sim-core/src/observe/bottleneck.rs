@@ -354,7 +354,7 @@ fn waits_for_import(plan: &Model, base: &ArmSummary) -> bool {
         && mean_ns(base, &[Part::CpuWait]) > mean_ns(base, &[Part::Build, Part::Execution])
 }
 
-/// Whether blocks wait at uplinks for longer than the links are busy. They then wait behind messages that a congestion window holds
+/// Whether blocks wait at uplinks for longer than the links are busy. They then wait behind messages that a window or a loss holds
 /// back, which takes round trips and no bandwidth.
 fn waits_for_windows(plan: &Model, base: &ArmSummary) -> bool {
     /// Allows for nodes that receive more than the mean.
@@ -366,7 +366,8 @@ fn waits_for_windows(plan: &Model, base: &ArmSummary) -> bool {
         |change: &Change| matches!(change, Change::Bandwidth { factor_ppm, .. } if *factor_ppm < 1_000_000);
     let keeps_rates =
         !plan.interventions.iter().any(|made| made.at_ns < base.end_ns && narrows(made.change.unscoped()));
-    plan.network.transport.is_some()
+    let connections = &plan.network.connections;
+    (plan.network.transport.is_some() || connections.window_bytes > 0 || connections.loss_ppm > 0)
         && keeps_rates
         && mean_ns(base, &[Part::QueueUp, Part::Sharing]) * base.blocks_measured as f64 > busy_ns
 }

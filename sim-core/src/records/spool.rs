@@ -3,7 +3,7 @@
 //! The transactions wait in a temporary file until `transactions.parquet` is written, because the numbers of their blocks are known only at
 //! the end of the run.
 
-mod file;
+pub(crate) mod file;
 pub(crate) mod rollups;
 
 use super::record::{Group, Paid, TransactionRecord};

@@ -18,16 +18,18 @@ use crate::execution::pipeline::CpuState;
 use crate::gossip::params::ForwardRule;
 use crate::kernel::ids::NodeId;
 use crate::kernel::math::nearest_rank;
-use crate::kernel::sorted::SortedMap;
+use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::net::fabric::Fabric;
 use crate::net::items::Arrival;
 use crate::records::causes::{Checked, Holding, Spread, add_direct, follow};
 use crate::records::record::{BlockRecord, Breakdown, NodeBlockRecord, Part};
+use crate::records::spool::file::SpoolFile;
 use crate::records::tally::{BlockTally, Tallier};
 use crate::scenario::model::Model;
 use crate::workload::Source;
 use std::borrow::Cow;
 use std::ops::Range;
+use std::path::Path;
 use std::sync::Arc;
 
 /// About this many per-node records are kept in a run; above, every k-th node is observed, and all are tallied.
@@ -46,8 +48,9 @@ pub struct Archive {
     pub blocks: SortedMap<(u32, u32, u32), BlockRecord>,
     /// Blocks at observed nodes.
     pub node_blocks: SortedMap<(u32, u32, u32), Arc<Vec<NodeBlockRecord>>>,
-    /// The same for the blocks that a streaming run has packed.
+    /// The same for the blocks that a streaming run has moved to `file`.
     packed: SortedMap<(u32, u32, u32), PackedRows>,
+    file: Option<SpoolFile>,
     /// Every k-th node is observed.
     pub observed_every: u32,
     /// Blocks at all nodes, unless all are observed.
@@ -104,20 +107,30 @@ impl Archive {
         }
     }
 
-    /// Packs the rows of closed blocks, and forgets what only snapshots need.
-    pub fn pack(&mut self) {
-        let rows = std::mem::take(&mut self.node_blocks).into_iter();
-        self.packed.extend(rows.map(|(key, rows)| (key, PackedRows::new(&rows))));
+    /// Moves the rows of closed blocks to a temporary file in `folder`, and forgets what only snapshots need.
+    pub fn pack(&mut self, folder: &Path) -> std::io::Result<()> {
+        let file = self.file.get_or_insert_with(|| SpoolFile::new(folder));
+        for (key, rows) in std::mem::take(&mut self.node_blocks) {
+            self.packed.insert(key, PackedRows::new(&rows, file)?);
+        }
         self.listed.clear();
+        Ok(())
     }
 
     /// The rows of all blocks in order. `late` gives their `late_ns` by block and node.
     pub fn into_rows(mut self, late: &SortedMap<((u32, u32, u32), u32), u64>) -> Vec<NodeBlockRecord> {
-        self.pack();
-        let mut all = Vec::with_capacity(self.packed.values().map(PackedRows::len).sum());
-        for (block, (key, packed)) in (0..).zip(self.packed) {
-            let late_ns = |node: u32| late.get(&(key, node)).copied();
-            all.extend(packed.rows().map(|row| NodeBlockRecord { block, late_ns: late_ns(row.node), ..row }));
+        let held = self.node_blocks.values().map(|rows| rows.len());
+        let mut all = Vec::with_capacity(self.packed.values().map(PackedRows::len).chain(held).sum());
+        let keys: SortedSet<_> = self.packed.keys().chain(self.node_blocks.keys()).copied().collect();
+        for (block, key) in (0..).zip(keys) {
+            let first = all.len();
+            match (self.node_blocks.remove(&key), self.packed.get(&key).zip(self.file.as_ref())) {
+                (Some(rows), _) => all.extend_from_slice(&rows),
+                (None, packed) => all.extend(packed.into_iter().flat_map(|(packed, file)| packed.rows(file))),
+            }
+            for row in &mut all[first..] {
+                (row.block, row.late_ns) = (block, late.get(&(key, row.node)).copied());
+            }
         }
         all
     }

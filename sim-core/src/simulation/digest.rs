@@ -155,6 +155,8 @@ fn rollups(fold: &mut DigestFold, rollups: &RollupsRecord) {
     }
     for block in &rollups.blob_blocks {
         absorb(fold, [block.excess, block.blobs.into(), block.max.into(), block.target.into()]);
+        // Where nobody pays it, no other number shows the fee.
+        absorb(fold, [block.blob_fee_wei as u64]);
     }
 }
 

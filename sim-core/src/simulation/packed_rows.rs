@@ -1,18 +1,20 @@
-//! The rows of `node_blocks` in a quarter of their size, for the time until a streaming run ends.
+//! The rows of `node_blocks` in a quarter of their size, as a streaming run keeps them on disk until it ends.
 //!
 //! Most parts of a breakdown are zero and the other numbers are small, so each is stored in as few bytes as it needs (LEB128).
 
 use crate::records::record::{Breakdown, NodeBlockRecord};
+use crate::records::spool::file::{Segment, SpoolFile};
+use std::io;
 
 /// The rows of one block.
 #[derive(Clone)]
 pub(super) struct PackedRows {
-    bytes: Box<[u8]>,
+    segment: Segment,
     len: usize,
 }
 
 impl PackedRows {
-    pub fn new(rows: &[NodeBlockRecord]) -> Self {
+    pub fn new(rows: &[NodeBlockRecord], file: &mut SpoolFile) -> io::Result<Self> {
         let mut bytes = Vec::new();
         let mut put = |mut number: u64| {
             while number >= 0x80 {
@@ -54,20 +56,20 @@ impl PackedRows {
                 }
             }
         }
-        Self { bytes: bytes.as_slice().into(), len: rows.len() }
+        Ok(Self { segment: file.append(&bytes)?, len: rows.len() })
     }
 
     pub fn len(&self) -> usize {
         self.len
     }
 
-    pub fn rows(&self) -> impl Iterator<Item = NodeBlockRecord> {
-        let mut bytes = self.bytes.iter();
+    pub fn rows(&self, file: &SpoolFile) -> impl Iterator<Item = NodeBlockRecord> {
+        let mut bytes = file.read(self.segment).into_iter();
         let mut take = move || {
             let mut number = 0;
             for (shift, byte) in (0..).step_by(7).zip(&mut bytes) {
                 number |= u64::from(byte & 0x7f) << shift;
-                if *byte < 0x80 {
+                if byte < 0x80 {
                     break;
                 }
             }
@@ -137,6 +139,8 @@ mod tests {
             }
         };
         let rows: Vec<_> = (0..256).map(row).collect();
-        assert_eq!(PackedRows::new(&rows).rows().collect::<Vec<_>>(), rows);
+        let mut file = SpoolFile::new(&std::env::temp_dir());
+        let packed = [&rows[..100], &rows[100..]].map(|own| PackedRows::new(own, &mut file).unwrap());
+        assert_eq!(packed.iter().flat_map(|own| own.rows(&file)).collect::<Vec<_>>(), rows);
     }
 }

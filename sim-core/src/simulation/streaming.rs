@@ -57,10 +57,11 @@ impl Streaming {
         chain.drop_votes_before(*open, fabric, now_ns);
         let Some(base) = common_base(chain) else { return Ok(()) };
         let rows = settle(chain, std::mem::replace(unsettled, base), base, fabric);
-        self.spool.append(&rows).map_err(|error| RunError::Storage {
-            folder: self.spool.folder().display().to_string(),
-            reason: error.to_string(),
-        })
+        self.spool.append(&rows).map_err(|error| self.failure(&error))
+    }
+
+    pub fn failure(&self, error: &std::io::Error) -> RunError {
+        RunError::Storage { folder: self.spool.folder().display().to_string(), reason: error.to_string() }
     }
 }
 

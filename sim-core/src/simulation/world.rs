@@ -439,7 +439,7 @@ impl<D: Dissemination> World<D> {
             if let Some(streaming) = &mut self.streaming {
                 streaming.sweep(chain, &mut self.fabric, now_ns)?;
                 self.trail.forget();
-                self.archive.pack();
+                self.archive.pack(streaming.spool.folder()).map_err(|error| streaming.failure(&error))?;
             }
         }
         let (gossip, chains) = (&self.gossip, &self.chains);

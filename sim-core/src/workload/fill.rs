@@ -17,10 +17,12 @@
 
 mod calls;
 mod codes;
+mod kept;
 mod layout;
 mod precompiles;
 
 pub use codes::input;
+pub(super) use kept::KeptSeries;
 pub(crate) use layout::Layout;
 
 use super::params::{FillPlan, FillWork};
@@ -162,7 +164,13 @@ impl Fill {
         };
         if self.plan.is_mix() {
             let seed = draw(self.seed, Purpose::CONTENT, 1 << 43, variant);
-            return calls::make(self.plan, seed, env, self.limiter.room, &self.executor);
+            return calls::make(
+                (self.plan, seed),
+                env,
+                self.limiter.room,
+                &self.executor,
+                &self.shared.series,
+            );
         }
         let kind = (self.plan, fork_of(self.plan, self.executor.fork()));
         let layout = Layout::new(kind, gas_limit, self.limiter.room, self.base_fee_wei);
@@ -314,6 +322,10 @@ mod tests {
     }
 
     fn made_under(fork: Fork, plan: FillPlan, gas_limit: u64) -> Entry {
+        fill(fork, plan).make(gas_limit, 0).expect("it is executed")
+    }
+
+    fn fill(fork: Fork, plan: FillPlan) -> Fill {
         let execution = ExecutionPlan {
             algorithm: Algorithm::Serial,
             cores: None,
@@ -335,7 +347,18 @@ mod tests {
         };
         let executor = BlockExecutor::new(Executor::new(Engine::Serial), Arc::new(ExecutionCache::new(0)));
         let executor = executor.with_fork(fork).with_access_lists(fork == Fork::Amsterdam);
-        Fill::new(plan, 7, executor, pricing).make(gas_limit, 0).expect("it is executed")
+        Fill::new(plan, 7, executor, pricing)
+    }
+
+    #[test]
+    fn a_block_of_a_mix_does_not_depend_on_those_made_before() {
+        for (fork, plan) in [(Fork::Osaka, FillPlan::Mainnet), (Fork::Amsterdam, FillPlan::Calls)] {
+            let shared = fill(fork, plan);
+            for gas_limit in [3_000_000, 9_000_000, 20_000, 5_000_000, 12_000_000] {
+                let [own, alone] = [shared.make(gas_limit, 0).unwrap(), made_under(fork, plan, gas_limit)];
+                assert_eq!(format!("{own:?}"), format!("{alone:?}"), "{plan:?}, {gas_limit}");
+            }
+        }
     }
 
     #[test]

@@ -6,6 +6,7 @@
 //!
 //! **Parameters.** The files ([`BlocksPlan`](super::params::BlocksPlan)).
 
+use super::fill::KeptSeries;
 use super::fused::{Fused, Parts};
 use super::{BuildRequest, Draft, Pricing, next_header};
 use crate::chain::block::{Block, BlockHeader, Body};
@@ -13,7 +14,7 @@ use crate::chain::fee_market::FeeRecord;
 use crate::chain::limits::{BlockLimits, ENVELOPE_BYTES, LimitKind, PlainBytes, Room, in_block_bytes};
 use crate::chain::transaction::signed_len;
 use crate::chain::wire;
-use crate::execution::builder::BlockExecutor;
+use crate::execution::builder::{BlockExecutor, ExecutedBlock};
 use crate::execution::host::RunError;
 use crate::execution::trace::BlockTrace;
 use crate::kernel::sorted::SortedMap;
@@ -90,6 +91,7 @@ pub struct RecordedBlocks {
     whole: Mutex<SortedMap<String, Arc<Entry>>>,
     parts: Mutex<SortedMap<String, Arc<Parts>>>,
     full: Mutex<SortedMap<String, Arc<Variants>>>,
+    pub(super) series: KeptSeries,
 }
 
 impl RecordedBlocks {
@@ -277,7 +279,21 @@ impl Entry {
         state: &impl parallel_evm::PreState,
         executor: &BlockExecutor,
     ) -> Result<Self, ExecuteError> {
-        let executed = executor.without_lists().execute_apart(block, state)?;
+        Self::of_executed(
+            name,
+            (block, executor.without_lists().execute_apart(block, state)?),
+            state,
+            executor,
+        )
+    }
+
+    /// The same for one that has been executed on `state`.
+    pub(super) fn of_executed(
+        name: &str,
+        (block, executed): (&parallel_evm::Block, ExecutedBlock),
+        state: &impl parallel_evm::PreState,
+        executor: &BlockExecutor,
+    ) -> Result<Self, ExecuteError> {
         let list = executor.list_bytes(block, state)?;
         let (mut bytes, mut rlp_bytes) = (Vec::new(), ENVELOPE_BYTES);
         for transaction in &block.transactions {

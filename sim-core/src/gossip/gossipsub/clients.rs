@@ -5,7 +5,7 @@
 
 use crate::gossip::params::GossipsubPlan;
 use crate::kernel::random::{Purpose, draw};
-use crate::net::fabric::Fabric;
+use crate::net::fabric::{Fabric, Stacks};
 use crate::net::geography::assign;
 use crate::net::transport::Stack;
 
@@ -32,14 +32,21 @@ pub(super) struct Client {
     pub expiry_ns: Option<[u64; 2]>,
     /// Whether an IDONTWANT takes a copy out of the send queue.
     pub withdraws: bool,
-    /// What its transport accepts at once, bytes. These messages have left the send queue: they neither expire nor can be withdrawn
-    /// or overtaken.
-    pub buffer_bytes: u64,
+    /// The stacks of its connections, if they have send buffers.
+    buffers: Option<Stacks>,
     /// Whether it publishes the first copy of every chunk before any second copy.
     pub batches: bool,
 }
 
 impl Client {
+    /// What a connection's transport accepts at once, bytes. These messages have left the send queue: they neither expire nor can be
+    /// withdrawn or overtaken.
+    #[inline]
+    pub fn buffer_bytes(&self, from: u32, to: u32) -> u64 {
+        let of_stack = |stack| if stack == Stack::Tcp { YAMUX_BUFFER_BYTES } else { QUINN_BUFFER_BYTES };
+        self.buffers.map_or(0, |stacks| of_stack(stacks.between(from, to)))
+    }
+
     fn specification(plan: &GossipsubPlan) -> Self {
         Self {
             plan: plan.clone(),
@@ -49,7 +56,7 @@ impl Client {
             queue_max: usize::MAX,
             expiry_ns: None,
             withdraws: false,
-            buffer_bytes: 0,
+            buffers: None,
             batches: false,
         }
     }
@@ -59,9 +66,9 @@ impl Client {
         Self { is_library: true, remembers_ns, queue_max: 1_000, batches: true, ..Self::specification(plan) }
     }
 
-    fn rust(plan: &GossipsubPlan, stack: Option<Stack>) -> Self {
+    fn rust(plan: &GossipsubPlan, buffers: Option<Stacks>) -> Self {
         Self {
-            buffer_bytes: if stack == Some(Stack::Tcp) { YAMUX_BUFFER_BYTES } else { QUINN_BUFFER_BYTES },
+            buffers,
             is_library: true,
             remembers_ns: 3 * SECOND_NS,
             patience_ns: Some(3 * SECOND_NS),
@@ -72,10 +79,10 @@ impl Client {
         }
     }
 
-    fn lighthouse(plan: &GossipsubPlan, stack: Option<Stack>) -> Self {
+    fn lighthouse(plan: &GossipsubPlan, stacks: Option<Stacks>) -> Self {
         Self::rust(
             &GossipsubPlan { mesh: 5, mesh_low: 3, mesh_high: 10, lazy: 3, heartbeat_ns: SECOND_NS, ..*plan },
-            stack,
+            stacks,
         )
     }
 }
@@ -83,11 +90,11 @@ impl Client {
 /// The clients of a network, and by node its index among them.
 pub(super) fn of(plan: &GossipsubPlan, fabric: &Fabric) -> (Vec<Client>, Vec<u32>) {
     let mix = fabric.transport().map(|own| own.clients).unwrap_or_default();
-    let stack = fabric.transport().map(|own| own.stack);
+    let stacks = fabric.transport().map(|own| Stacks::new(own, fabric.seed()));
     let all = [
         (Client::go(plan), mix.go),
-        (Client::rust(plan, stack), mix.rust),
-        (Client::lighthouse(plan, stack), mix.lighthouse),
+        (Client::rust(plan, stacks), mix.rust),
+        (Client::lighthouse(plan, stacks), mix.lighthouse),
     ];
     let (clients, shares): (Vec<Client>, Vec<u64>) = all
         .into_iter()
@@ -97,5 +104,33 @@ pub(super) fn of(plan: &GossipsubPlan, fabric: &Fabric) -> (Vec<Client>, Vec<u32
     match assign(&shares, fabric.node_count(), |k| draw(fabric.seed(), Purpose::GOSSIP, CLIENTS, k)) {
         Ok(by_node) => (clients, by_node),
         Err(_) => (vec![Client::specification(plan)], vec![0; fabric.node_count() as usize]),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::net::params::TransportPlan;
+
+    #[test]
+    fn a_connection_has_the_send_buffer_of_its_own_stack() {
+        let transport = TransportPlan { tcp_ppm: 250_000, ..TransportPlan::new(Stack::Quic, SECOND_NS) };
+        let plan = GossipsubPlan {
+            mesh: 8,
+            mesh_low: 6,
+            mesh_high: 12,
+            lazy: 6,
+            heartbeat_ns: SECOND_NS,
+            history_gossip: 3,
+            history_length: 6,
+            idontwant: true,
+            idontwant_threshold_bytes: 1_000,
+            flood_publish: false,
+        };
+        let client = Client::rust(&plan, Some(Stacks::new(&transport, 1)));
+        let count = |bytes| (1..=4_000).filter(|peer| client.buffer_bytes(0, *peer) == bytes).count();
+        // Three standard deviations are 82.
+        assert!(count(YAMUX_BUFFER_BYTES).abs_diff(1_000) < 82);
+        assert_eq!(count(YAMUX_BUFFER_BYTES) + count(QUINN_BUFFER_BYTES), 4_000);
     }
 }

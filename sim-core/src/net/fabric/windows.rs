@@ -75,11 +75,32 @@ struct Connection {
     window: Window,
 }
 
+/// Which stack each connection uses.
+#[derive(Clone, Copy)]
+pub(crate) struct Stacks {
+    usual: Stack,
+    tcp_ppm: u64,
+    seed: u64,
+}
+
+impl Stacks {
+    pub fn new(plan: &TransportPlan, seed: u64) -> Self {
+        Self { usual: plan.stack, tcp_ppm: plan.tcp_ppm, seed }
+    }
+
+    /// The stack of a connection, which is the same in both directions.
+    #[inline]
+    pub fn between(&self, from: u32, to: u32) -> Stack {
+        let ends = u64::from(from.min(to)) << 32 | u64::from(from.max(to));
+        let lot = || uniform_below(draw(self.seed, Purpose::WINDOW_LOSS, ends, u64::MAX), 1_000_000);
+        if self.tcp_ppm > 0 && lot() < self.tcp_ppm { Stack::Tcp } else { self.usual }
+    }
+}
+
 /// All windows.
 #[derive(Clone)]
 pub(super) struct Windows {
-    stack: Stack,
-    tcp_ppm: u64,
+    stacks: Stacks,
     pub buffer_ns: u64,
     warm_bytes: f64,
     is_cold: bool,
@@ -100,30 +121,12 @@ fn until_loss_bytes(seed: u64, loss: f64, [from, to, nth]: [u32; 3]) -> f64 {
 impl Windows {
     pub fn new(plan: TransportPlan, seed: u64, nodes: usize) -> Self {
         Self {
-            stack: plan.stack,
-            tcp_ppm: plan.tcp_ppm,
+            stacks: Stacks::new(&plan, seed),
             buffer_ns: plan.buffer_ns,
             warm_bytes: plan.warm_bytes as f64,
             is_cold: plan.is_cold,
             seed,
             of: vec![Vec::new(); nodes],
-        }
-    }
-
-    /// The stack of a connection, which is the same in both directions.
-    fn stack_of(&self, from: u32, to: u32) -> Stack {
-        let lot = || {
-            draw(
-                self.seed,
-                Purpose::WINDOW_LOSS,
-                u64::from(from.min(to)) << 32 | u64::from(from.max(to)),
-                u64::MAX,
-            )
-        };
-        if self.tcp_ppm > 0 && uniform_below(lot(), 1_000_000) < self.tcp_ppm {
-            Stack::Tcp
-        } else {
-            self.stack
         }
     }
 
@@ -136,7 +139,7 @@ impl Windows {
         [bits, slower]: [f64; 2],
     ) -> Progress {
         let path = Path {
-            stack: self.stack_of(message.from.0, message.to.0),
+            stack: self.stacks.between(message.from.0, message.to.0),
             buffer_ns: self.buffer_ns as f64,
             round_trip_ns: route.round_trip_ns as f64,
             loss: f64::from(route.loss_ppm) / 1e6,

@@ -7,14 +7,14 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 /// Where a byte string is in the file.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Segment {
+pub(crate) struct Segment {
     offset: u64,
     pub bytes: usize,
 }
 
 /// Clones share the file, which is created when the first string is appended.
 #[derive(Clone, Debug, Default)]
-pub(super) struct SpoolFile {
+pub(crate) struct SpoolFile {
     folder: PathBuf,
     file: Option<Arc<Mutex<File>>>,
 }

@@ -1,7 +1,7 @@
 //! The compressed sizes of batches, estimated from a sample of real compressions.
 //!
 //! **Captures** that a batch's size is nearly proportional to its non-zero bytes, by a factor that depends on its contents and
-//! falls with its length. Each node measures that factor on its own batches, for each octave of lengths: on the first megabyte, and
+//! falls with its length. Each node measures that factor on its own batches, for each octave of lengths: on the first 256 KiB, and
 //! then on one byte in [`INTERVAL`]. Brotli's highest qualities are too slow for that, so samples are compressed at
 //! [`FAST_QUALITY`] and corrected by what the planned quality gains on the first ones. **Leaves out** how single batches
 //! deviate from the mean. **Parameters** the constants below, and `batch.exact`. **Checked against** exact compression, within
@@ -14,7 +14,7 @@ use sha2::{Digest, Sha256};
 use std::sync::{Mutex, PoisonError};
 
 /// All batches are samples up to this many bytes before compression, and then one byte in `INTERVAL`.
-const FIRST_BYTES: u64 = 1 << 20;
+const FIRST_BYTES: u64 = 256 << 10;
 const INTERVAL: u64 = 16;
 /// The gain of the planned quality is measured on this many bytes.
 const CALIBRATED_BYTES: usize = 32 << 10;

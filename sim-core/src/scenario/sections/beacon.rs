@@ -328,8 +328,11 @@ fn applicable(
     };
     let is_idle = |key: &str| (is_inherited(key) || !chain.consensus.executes()) && yields(key, why);
     let needs_deadline = |own: &PublicationSpec| {
-        own.margin.is_some()
-            || [&own.measured, &own.slots].iter().any(|name| name.as_deref() == Some(MAINNET))
+        let mut tables = [&own.measured, &own.slots].into_iter().flatten();
+        // Beside a time that does apply, the conflict is refused later. Dropping the group would drop that time too.
+        own.at.is_none()
+            && tables.clone().all(|name| name == MAINNET)
+            && (own.margin.is_some() || tables.next().is_some())
     };
     let no_deadline = "`margin` and mainnet's times need the deadline of `Slots`; give `at` or a table";
     let orders_batches = matches!(chain.workload, WorkloadPlan::Opaque(_)) || has_batches;

@@ -1,14 +1,16 @@
 //! A block of users' transactions: the default mix, or the mainnet-like one.
 
-use super::Entry;
+use super::{Entry, KeptSeries};
 use crate::chain::fork::Fork;
 use crate::chain::limits::{GasCounted, Room};
+use crate::chain::transaction::signed_len;
 use crate::execution::builder::BlockExecutor;
+use crate::execution::series::Series;
 use crate::kernel::random::{Purpose, Weighted, Zipf, draw};
 use crate::workload::economy::{Economies, EconomyPlan, RULES};
 use crate::workload::mainnet;
 use crate::workload::params::{Delivery, FillPlan, TxKind, UsersPlan};
-use parallel_evm::{BlockEnv, ExecuteError, TxEnv};
+use parallel_evm::{Block, BlockEnv, BlockGas, ExecuteError, TxEnv};
 use std::sync::LazyLock;
 
 /// What people do, by weight: as where a scenario does not say.
@@ -54,11 +56,11 @@ fn users(mix: &[(TxKind, u64)]) -> UsersPlan {
 
 /// As many transactions as there is gas and room for. With the same seed, a smaller block is the beginning of a larger one.
 pub(super) fn make(
-    plan: FillPlan,
-    seed: u64,
+    (plan, seed): (FillPlan, u64),
     env: BlockEnv,
-    room: Room,
+    mut room: Room,
     executor: &BlockExecutor,
+    kept: &KeptSeries,
 ) -> Result<Entry, ExecuteError> {
     let mix = if plan == FillPlan::Mainnet { &[(TxKind::Mainnet, 1)][..] } else { &MIX };
     let (users, fork) = (users(mix), executor.fork());
@@ -86,13 +88,20 @@ pub(super) fn make(
             ..TxEnv::default()
         }
     };
-    let mut count = env.gas_limit / (mean_gas(plan, fork, room.gas_counted) * 5 / 6) + 1;
-    loop {
-        let entry =
-            Entry::fitting(plan.name(), env.clone(), room, (0..count).map(transaction), &genesis, executor)?;
-        if u64::from(entry.transactions) < count {
-            return Ok(entry);
-        }
-        count *= 2;
-    }
+    let (mut counted, mut reached) = (BlockGas::default(), None);
+    let mut fits = |transaction: &TxEnv, gas: BlockGas| {
+        reached = room.take(signed_len(transaction)).err();
+        counted += room.gas_counted.block_gas(gas, transaction.gas_limit);
+        reached.is_none() && counted.used() <= env.gas_limit
+    };
+    let new = || {
+        let (rules, env) = (executor.rules(), BlockEnv { gas_limit: u64::MAX / 2, ..env.clone() });
+        let empty = Block { spec: rules.spec, chain_id: rules.chain_id, env, transactions: Vec::new() };
+        Series::new(empty, genesis.clone())
+    };
+    let name = format!("{:?}", (plan, seed, env.basefee, fork));
+    let (block, executed) =
+        kept.with(&name, new, |series| series.beginning(executor, &transaction, &mut fits))?;
+    let entry = Entry::of_executed(plan.name(), (&block, executed), &genesis, executor)?;
+    Ok(Entry { gas_limit: env.gas_limit, reached, ..entry })
 }

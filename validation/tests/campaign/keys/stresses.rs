@@ -314,6 +314,8 @@ const STRESSES: &[(&str, &[&str])] = &[
         &["interventions=[]", "rollups.0.count=1", r#"rollups.0.demand.rate="2000 tx/s""#, "run.blocks=2"],
     ),
     ("chain.blobs.max_per_transaction", LARGE_BATCHES),
+    // The blob fee is above its minimum.
+    ("chain.blobs.update_fraction", &["interventions=[]", "chain.blobs.excess=30"]),
     // The blobs in a node's pool are ready before their columns are verified.
     (
         "chain.data_columns.extend",
