@@ -15,13 +15,13 @@ from pathlib import Path
 from whole_runs import FIXED_STATE, ROOT, TARGET, baseline, build, cores, cost, memory, run
 
 RELEASE = "d97e6862"
-SEARCH = ["find", "chain.gas_limit", "how-fast", "--until", "accepted_p95 <= 4 s", "--set", "compare=[]"]
+SEARCH = ["find", "chain.gas_limit", "how-fast", "--until", "accepted_p95 <= 4 s", "--set", "compare=[]", "--jobs", "1"]
 
 
 def command_s(program: Path, *words: str) -> float:
-    """The CPU time of a command on one thread."""
+    """The CPU time of a command."""
     with tempfile.TemporaryDirectory() as folder:
-        return cost([str(program), *words, "--quiet", "--threads", "1", "--out", f"{folder}/out"]).cpu_s
+        return cost([str(program), *words, "--quiet", "--out", f"{folder}/out"]).cpu_s
 
 
 def slot_s(program: Path) -> float:
@@ -37,7 +37,7 @@ def search_s(program: Path) -> float:
 
 
 CPU_TIMES: dict[str, Callable[[Path], float]] = {
-    "quickstart": lambda program: command_s(program, "run", "quickstart"),
+    "quickstart": lambda program: command_s(program, "run", "quickstart", "--threads", "1"),
     "slot": slot_s,
     "columns": lambda program: run(program, "columns").cpu_s,
     "rollups": lambda program: run(program, "rollups").cpu_s,

@@ -260,7 +260,9 @@ impl Hosts {
         }
         let reference_fs =
             messages as f64 * rule.per_message_ns as f64 * 1e6 + bytes as f64 * rule.per_mb_ns as f64;
-        let work_ns = (reference_fs / *speed_ppm as f64).round() as u64;
+        // Rounded by hand, because `round` is a function call on baseline x86-64.
+        let exact_ns = reference_fs / *speed_ppm as f64;
+        let work_ns = (exact_ns as u64).saturating_add(u64::from(exact_ns - (exact_ns as u64) as f64 >= 0.5));
         host.turn_to(now_ns / SECOND_NS);
         host.work_ns[0] = host.work_ns[0].saturating_add(work_ns);
         // Far beyond the end of any run, and far from overflowing.

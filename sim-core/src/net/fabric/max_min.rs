@@ -29,7 +29,6 @@ use super::outgoing::{Outgoing, Route, receiver_of};
 use super::queues::{Queue, Queueing, Queues};
 use super::windows::{Progress, Windows};
 use crate::kernel::ids::NodeId;
-use crate::kernel::prefetch::prefetch;
 use crate::net::transport::is_small;
 
 /// Relative change of a level that others do not hear of.
@@ -58,8 +57,6 @@ pub(super) struct MaxMin {
     work: Vec<u32>,
     /// Scratch: the level from which each stream of a link is held back elsewhere, and its weight.
     limits: Vec<(f64, f64)>,
-    /// Scratch: the streams of a link whose rates may change, with their other links.
-    affected: Vec<[u32; 2]>,
     /// Streams that began since [`MaxMin::settle`].
     begun: Vec<u32>,
     /// Streams whose rate changed since [`MaxMin::expect`].
@@ -174,7 +171,6 @@ impl MaxMin {
             touched: Vec::new(),
             work: Vec::new(),
             limits: Vec::new(),
-            affected: Vec::new(),
             begun: Vec::new(),
             changed: Vec::new(),
             control: None,
@@ -482,21 +478,14 @@ impl MaxMin {
                 debug_assert!(!cfg!(test) || stays(self.level(line)));
                 continue;
             }
+            self.prefetch_streams_of(line as usize);
             let level = self.level(line);
             if stays(level) {
                 continue;
             }
             self.levels[line as usize] = level;
-            // A stream that something else holds below both levels keeps its rate.
-            let mut affected = std::mem::take(&mut self.affected);
-            let is_affected =
-                |own: &&Over| lower(self.levels[own.other as usize], own.most) >= lower(old, level);
-            affected.extend(self.links[line as usize].over.iter().filter(is_affected).map(|own| {
-                prefetch(&self.streams, own.stream as usize);
-                prefetch(&self.links, own.other as usize);
-                [own.stream, own.other]
-            }));
-            for [stream, other] in affected.drain(..) {
+            for place in 0..self.links[line as usize].over.len() {
+                let Over { stream, other, .. } = self.links[line as usize].over[place];
                 let matters = self.set_rate(stream, now_ns) && !self.links[other as usize].is_queued;
                 // Relieving an overloaded link only lowers rates, which overloads no other: this ends.
                 if matters && self.is_full(other) && (work.len() < LINES_MAX || self.is_overloaded(other)) {
@@ -504,7 +493,6 @@ impl MaxMin {
                     work.push(other);
                 }
             }
-            self.affected = affected;
         }
         self.work = work;
     }

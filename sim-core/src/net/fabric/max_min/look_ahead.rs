@@ -45,10 +45,15 @@ impl MaxMin {
     #[inline(always)]
     fn prefetch_rivals(&self, link: usize) {
         if self.levels[link] < self.links[link].bits_per_ns {
-            for own in &self.links[link].over {
-                prefetch(&self.streams, own.stream as usize);
-                prefetch(&self.links, own.other as usize);
-            }
+            self.prefetch_streams_of(link);
+        }
+    }
+
+    #[inline(always)]
+    pub(super) fn prefetch_streams_of(&self, link: usize) {
+        for own in &self.links[link].over {
+            prefetch(&self.streams, own.stream as usize);
+            prefetch(&self.links, own.other as usize);
         }
     }
 
