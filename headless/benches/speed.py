@@ -15,6 +15,7 @@ from pathlib import Path
 from whole_runs import FIXED_STATE, ROOT, TARGET, baseline, build, cores, cost, memory, run
 
 RELEASE = "d97e6862"
+TOLERANCE = "network.sharing_tolerance"
 SEARCH = ["find", "chain.gas_limit", "how-fast", "--until", "accepted_p95 <= 4 s", "--set", "compare=[]", "--jobs", "1"]
 
 
@@ -36,10 +37,17 @@ def search_s(program: Path) -> float:
     return command_s(program, *SEARCH, *["--no-network-models"] * ("--no-network-models" in usage))
 
 
+def columns_s(program: Path) -> float:
+    """The CPU time of many columns, with the approximations that a program offers for them."""
+    has_tolerance = subprocess.run([program, "explain", TOLERANCE], capture_output=True, check=False).returncode == 0
+    return run(program, "columns", 1, [f"{TOLERANCE}=0.1", "network.redundant=Counted"] * has_tolerance).cpu_s
+
+
 CPU_TIMES: dict[str, Callable[[Path], float]] = {
     "quickstart": lambda program: command_s(program, "run", "quickstart", "--threads", "1"),
     "slot": slot_s,
-    "columns": lambda program: run(program, "columns").cpu_s,
+    "columns": columns_s,
+    "exact-columns": lambda program: run(program, "columns").cpu_s,
     "rollups": lambda program: run(program, "rollups").cpu_s,
     "throughput": lambda program: run(program, "throughput").cpu_s,
     "votes": lambda program: run(program, "votes").cpu_s,

@@ -3,6 +3,8 @@
 use crate::kernel::cold_sort::ColdSort;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, PoisonError};
+use std::thread::ScopedJoinHandle;
 
 /// The results of two jobs, which run side by side if `is_parallel`.
 pub(crate) fn both<A, B: Send>(
@@ -13,9 +15,15 @@ pub(crate) fn both<A, B: Send>(
     if !is_parallel {
         return (first(), second());
     }
+    // The job stays at hand in case the system refuses a thread.
+    let second = Mutex::new(Some(second));
+    let take = || second.lock().unwrap_or_else(PoisonError::into_inner).take().expect("it runs once");
     std::thread::scope(|scope| {
-        let other = scope.spawn(second);
-        (first(), other.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+        let other = std::thread::Builder::new().spawn_scoped(scope, || take()());
+        let joined = |other: ScopedJoinHandle<'_, B>| {
+            other.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        };
+        (first(), other.map_or_else(|_| take()(), joined))
     })
 }
 

@@ -351,6 +351,14 @@ impl Fabric {
         self.with_sharing(links, links.transport(), connections).counting_redundant(links.counts_redundant())
     }
 
+    /// Under `MaxMin`, a link is shared anew only when its load is this far from its rate.
+    pub(crate) fn with_sharing_tolerance(mut self, ppm: u64) -> Self {
+        if let Some(Sharing::Ends(links)) = &mut self.sharing {
+            links.load_tolerance = ppm as f64 / 1e6;
+        }
+        self
+    }
+
     /// Counts redundant messages instead of delivering them.
     pub(crate) fn counting_redundant(mut self, counts_redundant: bool) -> Self {
         self.counts_redundant = counts_redundant;

@@ -24,6 +24,8 @@ pub const RATE_MIN_BPS: u64 = 1_000;
 pub const RATE_MAX_BPS: u64 = 1_000_000_000_000;
 /// Least and greatest factor on latencies, rates and speeds, ppm: a thousandth and a thousand times.
 pub const SCALE_PPM: (u64, u64) = (1_000, 1_000_000_000);
+/// The largest `network.sharing_tolerance`, whose error `docs/large-runs.md` gives.
+pub(crate) const SHARING_TOLERANCE_MAX_PPM: u64 = 200_000;
 /// Least and greatest number of cores.
 pub const CORES: (u64, u64) = (1, 1_024);
 /// Least and greatest slot time, ns: 1 ms to 1 h.

@@ -89,6 +89,7 @@ pub fn assemble<D: Dissemination>(
     let fabric =
         fabric.with_stakes(Arc::clone(&stakes)).with_labels(class_labels(&plan.nodes), machines.roles(plan));
     let fabric = fabric.with_sharing(plan.network.links, network.transport, plan.network.connections);
+    let fabric = fabric.with_sharing_tolerance(plan.network.sharing_tolerance_ppm);
     let fabric = fabric.counting_redundant(plan.network.counts_redundant).with_subnets(subnets);
     let hardware: Vec<_> = plan.nodes.hardware.iter().map(|(class, _)| class).collect();
     let fabric = fabric.with_hosts(&plan.host, &hardware);

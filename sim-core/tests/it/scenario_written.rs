@@ -138,7 +138,7 @@ const NETWORKS: [&str; 11] = [
      part: \"1 kB\", fan_out: 20, repair: \"200 ms\", decode: \"1 ms\"), protocols: { \"Votes\": Flood })",
     "nodes: (count: 100), network: (redundant: Counted, connections: (transport: Quic, buffer: \"50 ms\", warm: \"1 MB\", class_loss: { \"home-staker\": 0.002 }, \
      clients: { \"rust-libp2p\": 1 }, validation: \"20 ms\", tcp: 0.3), gossip: Chunks(push: 2, timeout: \"1 s\"))",
-    "nodes: (count: 100), network: (connections: (transport: Quic, cold: true), gossip: Chunks(chunks: 64, needed: 32, over: Flood))",
+    "nodes: (count: 100), network: (sharing_tolerance: 0.1, connections: (transport: Quic, cold: true), gossip: Chunks(chunks: 64, needed: 32, over: Flood))",
     "nodes: (count: 100), network: (gossip: Columns(columns: 64, custody: 32, over: Flood))",
     "nodes: (count: 100), network: (gossip: Announce(push: Chosen(3), timeout: \"10 s\", compact: true, sketch: 0.1, lacking: 0.2, missing: \
      0.3))",

@@ -11,6 +11,9 @@
 //! the test below, every single stream is within 1 % of its exact rate. That is measured, not proved: a stream that takes
 //! what many others leave of a link can inherit the sum of their errors.
 //!
+//! `network.sharing_tolerance` is a coarser approximation, and off by default: a link then keeps its level while its load is that close
+//! to its rate, above or below.
+//!
 //! Datagrams and single packets go ahead on an uplink, whose streams stand still meanwhile. On a downlink, streams stand
 //! still for datagrams by as much as the link has no room for both.
 //!
@@ -44,6 +47,8 @@ const RATE_MAX: f64 = 1e3;
 #[derive(Clone)]
 pub(super) struct MaxMin {
     nodes: u32,
+    /// A link keeps its level while its load is this close to its rate, relative to that rate.
+    pub load_tolerance: f64,
     links: Vec<Link>,
     /// By link: the rate of streams that nothing else holds back; the link's own where it has room for all. They are apart from
     /// the links, so that they stay in the cache.
@@ -163,6 +168,7 @@ impl MaxMin {
             (0..2).flat_map(|end| rates.iter().map(move |own| own[end] as f64 / 1e9)).collect();
         Self {
             nodes: rates.len() as u32,
+            load_tolerance: 0.0,
             links: levels.iter().map(|&bits_per_ns| Link { bits_per_ns, ..Link::default() }).collect(),
             levels,
             streams: Vec::new(),
@@ -472,6 +478,10 @@ impl MaxMin {
         while let Some(&line) = work.get(next) {
             next += 1;
             self.links[line as usize].is_queued = false;
+            let Link { load, bits_per_ns, .. } = self.links[line as usize];
+            if (load - bits_per_ns).abs() < self.load_tolerance * bits_per_ns {
+                continue;
+            }
             let (old, may_stay) = (self.levels[line as usize], next > first && !self.is_overloaded(line));
             let stays = |level: f64| may_stay && (level - old).abs() <= TOLERANCE * old;
             if may_stay && self.is_nearly_level(line) {
@@ -779,6 +789,26 @@ mod tests {
         net.add(30 * MS, message([0, 1], 5 * MS), FREE, kept);
         net.settle(30 * MS);
         assert_eq!(net.free_ns(0, 30 * MS), 35 * MS);
+    }
+
+    #[test]
+    fn a_link_is_shared_anew_only_when_its_load_leaves_the_tolerance() {
+        let mut net = MaxMin::new([[1_000_000_000; 2]; 30].into_iter());
+        let join = |net: &mut MaxMin, to: u32| {
+            net.add(0, message([0, to], 1_000_000), FREE, Queueing::InOrder);
+            net.settle(0);
+            (net.links[0].load * 100.0).round()
+        };
+        (1..=20).for_each(|to| assert_eq!(join(&mut net, to), 100.0));
+        net.load_tolerance = 0.12;
+        // Each stream has 5 % of the link, and then 1/23 of it.
+        assert_eq!([21, 22, 23].map(|to| join(&mut net, to)), [105.0, 110.0, 100.0]);
+        let leave = |stream: u32| {
+            net.remove(stream);
+            net.settle(0);
+            (net.links[0].load * 100.0).round()
+        };
+        assert_eq!([0, 1, 2].map(leave), [96.0, 91.0, 100.0]);
     }
 
     /// The relative errors of single streams' rates under random traffic, sorted. No link may be overloaded meanwhile.

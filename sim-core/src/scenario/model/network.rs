@@ -36,6 +36,8 @@ extensible! {
             pub transport: Option<TransportPlan>,
             /// Whether messages that their receivers do not need are counted instead of delivered. This needs `MaxMin` too.
             pub counts_redundant: bool,
+            /// Under `MaxMin`: how far a link's load may be from its rate before it is shared anew, parts per million.
+            pub sharing_tolerance_ppm: u64,
         }
     }
 }
@@ -44,6 +46,9 @@ impl NetworkModel {
     pub(super) fn check(&self) -> Result<(), String> {
         if (self.transport.is_some() || self.counts_redundant) && !self.links.shares_both_ends() {
             return Err("`transport` and `counts_redundant` need the link model `MaxMin`".to_owned());
+        }
+        if self.sharing_tolerance_ppm > crate::scenario::limits::SHARING_TOLERANCE_MAX_PPM {
+            return Err("`sharing_tolerance_ppm` is above 20 %".to_owned());
         }
         Ok(())
     }

@@ -13,7 +13,7 @@ use crate::scenario::plan::{
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
-use crate::scenario::units::{Duration, Factor, Real};
+use crate::scenario::units::{Duration, Factor, Real, Share};
 use crate::scenario::warnings::{broadcasts, if_minor, if_written};
 use crate::scenario::written::group::{Group, choice, quantity, real, text, whole, with};
 use schemars::JsonSchema;
@@ -41,6 +41,9 @@ pub struct NetworkSpec {
     pub links: Option<LinksSpec>,
     /// Whether messages of gossipsub and the blobpool that their receiver does not need are delivered. Default: `Simulated`.
     pub redundant: Option<RedundantSpec>,
+    /// An approximation that saves CPU time where many streams saturate links: their rates stay as they are while their sum is this
+    /// close to the link's bandwidth, above or below. It needs `links: MaxMin`. Allowed: 0 to 0.2. Default: 0.
+    pub sharing_tolerance: Option<Share>,
     /// Transport effects on top of bandwidth and latency: congestion control or a fixed window, packet loss, header
     /// overhead and the clients' networking libraries. Default: none.
     pub connections: Option<ConnectionsSpec>,
@@ -246,6 +249,13 @@ pub(in crate::scenario) fn resolve(
     if is_asked && !links.shares_both_ends() {
         if_written(context, "network.redundant", "it needs `network.links: MaxMin`");
     }
+    let (path, tolerance_ppm) =
+        ("network.sharing_tolerance", spec.sharing_tolerance.map_or(0, |share| share.0));
+    let tolerance_ppm =
+        context.between(path, tolerance_ppm, (0, limits::SHARING_TOLERANCE_MAX_PPM), Share)?;
+    if tolerance_ppm > 0 && !links.shares_both_ends() {
+        if_written(context, path, "it needs `network.links: MaxMin`");
+    }
     Ok(NetworkModel {
         latency: latency.table,
         latency_scale_ppm: scale("network.latency_scale", spec.latency_scale)?,
@@ -254,6 +264,7 @@ pub(in crate::scenario) fn resolve(
         links,
         transport,
         counts_redundant: is_asked && links.shares_both_ends(),
+        sharing_tolerance_ppm: if links.shares_both_ends() { tolerance_ppm } else { 0 },
         connections,
         topology: topology(context, spec.topology.as_ref(), nodes, &main)?,
         protocols: gossip::protocols(context, &main, spec.protocols.as_ref(), count)?,
@@ -442,6 +453,10 @@ pub(in crate::scenario) fn written(plan: &NetworkModel, nodes: &NodesModel) -> N
         .with("bandwidth", quantity(Factor(plan.bandwidth_scale_ppm)))
         .with("links", choice(links))
         .with("redundant", choice(if plan.counts_redundant { "Counted" } else { "Simulated" }))
+        .maybe(
+            "sharing_tolerance",
+            (plan.sharing_tolerance_ppm > 0).then(|| quantity(Share(plan.sharing_tolerance_ppm))),
+        )
         .with("connections", connections::written(plan, nodes))
         .with("topology", topology)
         .with("gossip", gossip::written(&plan.gossip))
@@ -488,8 +503,12 @@ pub(in crate::scenario) fn described(plan: &Model) -> String {
     };
     let transport = connections::described(network);
     let counted = if network.counts_redundant { "; redundant messages only counted" } else { "" };
+    let tolerance = match network.sharing_tolerance_ppm {
+        0 => String::new(),
+        ppm => format!("; links shared within {}", Share(ppm)),
+    };
     format!(
-        "latencies {} at {}, jitter p90 {}; bandwidth {}{transport}; {topology}; {gossip}; {forward}{counted}",
+        "latencies {} at {}, jitter p90 {}; bandwidth {}{transport}; {topology}; {gossip}; {forward}{counted}{tolerance}",
         network.latency.name,
         Factor(network.latency_scale_ppm),
         Factor((network.jitter.p90_ppm + 500) / 1_000 * 1_000),
@@ -570,6 +589,7 @@ fn bypassed(context: &Context<'_>, plan: &Model) {
     {
         let of_streams = [
             "links",
+            "sharing_tolerance",
             "connections.buffer",
             "connections.cold",
             "connections.tcp",

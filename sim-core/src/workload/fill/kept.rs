@@ -6,14 +6,16 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 /// The most transactions that are kept, at about 4 kB each.
 const TRANSACTIONS_MAX: usize = 64_000;
-/// The most names that are remembered.
-const NAMES_MAX: usize = 4_096;
+/// A series is forgotten after this many uses of others.
+const IDLE_MAX: u32 = 512;
 
 #[derive(Debug, Default)]
 struct Kept {
     /// Threads wait only for the series that they need.
     series: Arc<Mutex<Option<Series>>>,
     transactions: usize,
+    /// The uses of others since its last one.
+    idle: u32,
 }
 
 /// Series by name. One is kept from its second use on, because most runs have a single gas limit.
@@ -32,9 +34,10 @@ impl KeptSeries {
         let all = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let (is_known, place) = {
             let mut all = all();
-            if all.len() >= NAMES_MAX {
-                all.clear();
-            }
+            all.retain(|own, kept| {
+                kept.idle = if own == name { 0 } else { kept.idle + 1 };
+                kept.idle < IDLE_MAX
+            });
             (all.contains_key(name), Arc::clone(&all.entry(name.to_owned()).or_default().series))
         };
         let mut place = place.lock().unwrap_or_else(PoisonError::into_inner);
