@@ -645,10 +645,11 @@ impl Fabric {
         self.write_off(before_ns);
         self.forget_history(before_ns);
         let items = &self.items;
-        let old = items.live().filter(|&s| {
-            let item = items.get(s);
-            item.published_ns < before_ns && item.in_flight == 0 && item.parts == 0 && !keep(s, item)
-        });
+        let is_old = |slot: Slot| {
+            let item = items.get(slot);
+            item.published_ns < before_ns && item.in_flight == 0 && item.parts == 0 && !keep(slot, item)
+        };
+        let old = items.live().filter(|slot| is_old(*slot) && !self.is_still_sent(*slot, &is_old));
         let old: Vec<Slot> = old.collect();
         let mut inline = 0;
         for slot in old {

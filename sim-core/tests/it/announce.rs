@@ -108,3 +108,21 @@ fn who_gets_no_answer_asks_another_and_the_run_ends_if_nobody_has_it() {
     let none = fails(&format!("{} ms", start + 150));
     assert!(none.iter().all(Option::is_none), "{none:?}");
 }
+
+#[test]
+fn a_node_that_completes_a_compact_block_long_after_the_others_passes_on_that_block() {
+    // On these links the missing transactions take seconds, in which the next blocks appear.
+    let text = r#"(version: 1, seed: 1, run: (blocks: 40, warm_up: 0), nodes: (count: 30, stake: Equal),
+        network: (topology: RandomRegular(degree: 8), gossip: Announce(push: Chosen(3), compact: true), bandwidth: 0.03),
+        chain: (slot: "10 s", gas_limit: "60 Mgas"), consensus: Nakamoto(confirmations: 6), workload: Fill(Calldata))"#;
+    let scenario = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
+    let mut simulation = Simulation::new(scenario.unwrap().base).unwrap();
+    simulation.run().unwrap();
+    let rows = simulation.finish().node_blocks;
+    let received: Vec<_> = rows.iter().filter_map(|row| Some((row, row.sender?))).collect();
+    assert!(received.len() > 1_000);
+    for (row, sender) in received {
+        let sender = rows.iter().find(|own| (own.block, own.node) == (row.block, sender)).unwrap();
+        assert!(sender.arrived_ns.is_some() && sender.arrived_ns < row.arrived_ns, "{row:?}");
+    }
+}

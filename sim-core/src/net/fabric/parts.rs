@@ -292,6 +292,15 @@ impl Fabric {
         self.parts.whole(slot).filter(|_| self.item(slot).parts > 0).map_or(&[], |whole| &whole.parts)
     }
 
+    /// Whether a part has to stay although it `is_old`. A node that completes a compact block sends its first part, even if all others
+    /// have that already, so such parts are forgotten together.
+    pub(super) fn is_still_sent(&self, part: Slot, is_old: &dyn Fn(Slot) -> bool) -> bool {
+        let Some((slot, _)) = self.item(part).part_of else { return false };
+        let whole = self.parts.whole(slot).filter(|whole| matches!(whole.rebuild, Rebuild::Protocol));
+        whole
+            .is_some_and(|whole| self.item(slot).in_flight > 0 || !whole.parts.iter().all(|own| is_old(*own)))
+    }
+
     /// Ways on which the parts of an item came, where they matter for its own.
     pub fn ways(&self, slot: Slot) -> Option<&Ways> {
         self.parts.whole(slot)?.ways.as_ref()
