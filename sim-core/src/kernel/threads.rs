@@ -15,7 +15,7 @@ pub(crate) fn both<A, B: Send>(
     if !is_parallel {
         return (first(), second());
     }
-    // The job stays at hand in case the system refuses a thread.
+    // If the system refuses a thread, the caller runs this job itself.
     let second = Mutex::new(Some(second));
     let take = || second.lock().unwrap_or_else(PoisonError::into_inner).take().expect("it runs once");
     std::thread::scope(|scope| {
