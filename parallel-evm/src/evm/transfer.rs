@@ -51,14 +51,13 @@ struct Plain {
 }
 
 impl Transfers {
-    /// None if the block is such that all of its transactions are invalid, or of rules by which touching an empty
-    /// account makes it exist.
+    /// None if the block is such that all of its transactions are invalid.
     pub(super) fn new(block: &Block) -> Option<Self> {
         let Block { spec, chain_id, env, .. } = block;
         let complete = (!spec.is_enabled_in(SpecId::MERGE) || env.prevrandao.is_some())
             && (!spec.is_enabled_in(SpecId::CANCUN) || env.blob_excess_gas_and_price.is_some());
         // Later rules than are tested may charge otherwise.
-        let known = spec.is_enabled_in(SpecId::SPURIOUS_DRAGON) && *spec <= SpecId::OSAKA;
+        let known = *spec <= SpecId::OSAKA;
         (complete && known).then(|| Self {
             spec: *spec,
             chain_id: *chain_id,
@@ -100,9 +99,9 @@ impl Transfers {
             beneficiary if beneficiary == plain.to => got += fee,
             _ => effects.fee = Some(fee),
         }
-        let nonce = Some(tx.nonce + 1);
-        effects.accounts.push(effect(tx.caller, place, given, given.balance - paid, nonce));
-        effects.accounts.push(effect(plain.to, payee_place, payee, payee.balance + got, None));
+        let (nonce, clearing) = (Some(tx.nonce + 1), self.spec.is_enabled_in(SpecId::SPURIOUS_DRAGON));
+        effects.accounts.push(effect(tx.caller, place, given, given.balance - paid, nonce, clearing));
+        effects.accounts.push(effect(plain.to, payee_place, payee, payee.balance + got, None, clearing));
         let block_gas = BlockGas { execution: GAS, state: 0 };
         Ok(Some(Receipt {
             tx_type: tx.tx_type,
@@ -159,10 +158,10 @@ fn effect(
     given: AccountRead,
     balance: U256,
     nonce: Option<u64>,
+    clearing: bool,
 ) -> AccountEffect {
     let shift = Shift::between(given.balance, balance);
     let change = Change { reset: None, shift, nonce, code: None };
-    // Where EIP-161 holds.
-    let expected = { given }.apply(&change, true);
+    let expected = { given }.apply(&change, clearing);
     AccountEffect { address, place, given, change, slots: 0, expected }
 }
