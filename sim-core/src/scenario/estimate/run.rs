@@ -69,7 +69,8 @@ pub(crate) fn totals<T: Trials>(plan: &Model, shared: bool, trials: &mut T) -> R
         let rhythm = trials.rhythm(plan, chain)?;
         idle = rhythm.idle;
         let slots = f64::from(plan.last_slot_of(chain)) + views::blocks_while_draining(plan, chain);
-        let (sending, beacon) = (sending(plan, chain), beacon::events(plan, chain, degree(plan)));
+        let (sending, beacon) =
+            (sending(plan, chain, end_ns / 1e9 / slots), beacon::events(plan, chain, degree(plan)));
         let saturated = SATURATED_EVENTS_PER_S * sending.mean_s;
         // Events of large messages, per node and slot.
         let mut large = beacon.all - beacon.small;
@@ -179,7 +180,8 @@ struct Sending {
     longest_s: f64,
 }
 
-fn sending(plan: &Model, chain: &ChainModel) -> Sending {
+/// The run has `available_s` for each block. The mean leaves out what a slow uplink could only send later.
+fn sending(plan: &Model, chain: &ChainModel, available_s: f64) -> Sending {
     if plan.network.transport.is_none() {
         return Sending::default();
     }
@@ -193,11 +195,11 @@ fn sending(plan: &Model, chain: &ChainModel) -> Sending {
     let bytes: f64 =
         parts::whole(plan, chain).into_iter().map(|(gossip, bytes)| copies(gossip) * bytes).sum();
     let classes = || plan.nodes.hardware.iter().map(|(class, share)| (class.up_bps as f64, *share as f64));
-    let s_per_bit = classes().map(|(bps, share)| share / bps).sum::<f64>()
-        / classes().map(|(_, share)| share).sum::<f64>().max(1.0);
     let slowest_bps = plan.nodes.drawn_classes().map(|class| class.up_bps).min().unwrap_or(u64::MAX);
     let bits = 8.0 * bytes * 1e6 / plan.network.bandwidth_scale_ppm as f64;
-    Sending { mean_s: bits * s_per_bit, longest_s: bits / slowest_bps as f64 }
+    let mean_s = classes().map(|(bps, share)| share * (bits / bps).min(available_s)).sum::<f64>()
+        / classes().map(|(_, share)| share).sum::<f64>().max(1.0);
+    Sending { mean_s, longest_s: bits / slowest_bps as f64 }
 }
 
 /// Events of a part at a node.
