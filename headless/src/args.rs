@@ -180,7 +180,7 @@ impl ScenarioArgs {
 struct RunArgs {
     #[command(flatten)]
     scenario: ScenarioArgs,
-    /// Folder for the results; must not exist [default: results/NAME; an earlier run there moves to results/NAME-2]
+    /// Folder for the results; an existing one needs --overwrite or --keep [default: results/NAME; an earlier run there moves to results/NAME-2]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     /// Replace existing results in the output folder

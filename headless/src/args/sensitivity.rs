@@ -7,6 +7,8 @@ use clap::Args;
 use sim_core::sweep::sensitivity::Asked;
 
 #[derive(Debug, Args)]
+// It is refused, with a hint.
+#[command(mut_arg("vs", |vs| vs.hide(true)))]
 pub struct SensitivityArgs {
     #[command(flatten)]
     scenario: ScenarioArgs,

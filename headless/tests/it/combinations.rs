@@ -144,7 +144,8 @@ fn table(title: &str, keys: &str, rows: &[Part], columns: &[Part]) -> String {
 #[test]
 fn the_page_of_combinations_is_what_scenarios_resolve_to() {
     let page = [
-        "# What combines with what\n\nThis page is generated: each cell is a small scenario, and each reason is the message with which it is refused.\n".to_owned(),
+        "# What combines with what\n\nThis page is generated: each cell is a small scenario, and each reason is the message with which it is refused.\n\
+         A \"yes\" means that the scenario is accepted. The page of each feature says what its model leaves out.\n".to_owned(),
         table("The path of a block", "", &ON_THE_PATH, &PROTOCOLS),
         table("Venues of an economy", ECONOMY, &IN_AN_ECONOMY, &ORDERINGS),
         table("Venues and their L1", ECONOMY, &ON_THE_L1, &ORDERINGS),

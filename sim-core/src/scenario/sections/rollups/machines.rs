@@ -45,7 +45,7 @@ pub struct MachinesSpec {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct FleetExecutionSpec {
-    /// Serial or BlockStm. Default: `execution.algorithm`.
+    /// The scheduling algorithm. A sequencer has no access list for its block, so `AccessList` is refused. Default: `execution.algorithm`.
     pub algorithm: Option<AlgorithmSpec>,
     /// Cores used on each machine. Allowed: 1 to 1024. Default: `execution.cores`.
     pub cores: Option<u64>,
