@@ -111,6 +111,7 @@ pub const DIMENSIONS: &[Dimension] = &[
     of("host", &["hosts"]),
     of("chain.publication", &["measured slots"]),
     of("chain.data_columns", &["observers"]),
+    of("network.sharing_tolerance", &["sharing tolerance"]),
 ];
 
 /// The features of which one must hold the keys of this one. A case that has none of their dimension gets the first.

@@ -284,6 +284,7 @@ impl Writer<'_> {
         );
         self.set_if("clients", "network.connections.validation", r#""50 ms""#);
         self.set_if("redundant counted", "network.redundant", "Counted");
+        self.set_if("sharing tolerance", "network.sharing_tolerance", "0.1");
     }
 
     fn consensus(&mut self) {
