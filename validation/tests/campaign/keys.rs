@@ -4,6 +4,7 @@
 //! keys whose names begin like that.
 
 mod schema;
+mod stated;
 mod stresses;
 mod trace;
 mod values;

@@ -27,6 +27,8 @@ pub struct Key {
     /// The path without positions in lists, and with the choices that it passes.
     pub name: String,
     pub takes: Type,
+    /// Its description in the reference.
+    pub meaning: &'static str,
     /// The value in the plan, if it has one.
     pub value: Option<Node>,
     /// Whether the scenario's text sets it.
@@ -56,6 +58,7 @@ impl Key {
             pattern: "@".to_owned(),
             setup: self.setup.clone(),
             takes: Type::Flag,
+            meaning: self.meaning,
             path,
         }
     }
@@ -67,6 +70,7 @@ pub fn keys(text: &Node, written: &Node) -> Vec<Key> {
         path: String::new(),
         name: String::new(),
         takes: Type::Flag,
+        meaning: "",
         value: Some(written.clone()),
         is_set: true,
         text: None,
@@ -78,7 +82,7 @@ pub fn keys(text: &Node, written: &Node) -> Vec<Key> {
     found
 }
 
-fn walk(schema: &Json, key: &Key, text: &Node, found: &mut Vec<Key>) {
+fn walk(schema: &'static Json, key: &Key, text: &Node, found: &mut Vec<Key>) {
     let mut add = |takes: Type| found.push(Key { takes, ..key.clone() });
     let list = |name: &str| schema[name].as_array().into_iter().flatten();
     let is = |kind: &str| schema["type"] == kind || list("type").any(|own| own == kind);
@@ -103,12 +107,9 @@ fn walk(schema: &Json, key: &Key, text: &Node, found: &mut Vec<Key>) {
             if list("required").any(|own| own == name) && name.starts_with(char::is_uppercase) {
                 choice(name, field, key, text, found);
             } else {
-                walk(
-                    field,
-                    &key.below(name, key.value.as_ref().and_then(|own| own.get(name)), text),
-                    text,
-                    found,
-                );
+                let below = key.below(name, key.value.as_ref().and_then(|own| own.get(name)), text);
+                let meaning = field["description"].as_str().unwrap_or_default();
+                walk(field, &Key { meaning, ..below }, text, found);
             }
         }
     } else if is("integer") {
@@ -135,7 +136,7 @@ fn walk(schema: &Json, key: &Key, text: &Node, found: &mut Vec<Key>) {
 }
 
 /// Adds the keys inside a choice, if the plan has made it.
-fn choice(name: &str, payload: &Json, key: &Key, text: &Node, found: &mut Vec<Key>) {
+fn choice(name: &str, payload: &'static Json, key: &Key, text: &Node, found: &mut Vec<Key>) {
     let Some(whole @ Node { value: Value::Variant(made, Some(inner)), .. }) = &key.value else { return };
     if made != name {
         return;

@@ -113,6 +113,6 @@ fn example(kind: NumberKind) -> u64 {
     }
 }
 
-fn written(kind: NumberKind, value: u64) -> String {
+pub fn written(kind: NumberKind, value: u64) -> String {
     kind.node(value, Span::default()).to_ron()
 }
