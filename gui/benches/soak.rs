@@ -1,10 +1,9 @@
-//! Memory of the window over a long run: a scenario of an hour of simulated time at full speed, drawn all the
-//! while, with a seek back now and then.
+//! The GUI's memory over an hour of simulated time, which runs at full speed and is drawn all the while.
 //!
 //!     cargo bench -p gui --profile dist --bench soak -- --minutes 3
 //!
-//! Prints resident memory over simulated time, and how much of it the plan accounts for (transactions, votes and
-//! blocks are kept for the record). Without `--minutes` it runs for some seconds only.
+//! Prints the resident memory and its peak over simulated time, and at last the peak relative to that after a tenth of the
+//! time. Linux only. Without `--minutes` it runs for some seconds only.
 
 use eframe::egui::{Context, Pos2, RawInput, Rect, vec2};
 use gui::app::App;
@@ -14,9 +13,9 @@ use std::time::{Duration, Instant};
 const HOUR: &str = "(version: 1, base: \"ethereum-2026\", run: (blocks: 1800, warm_up: 1), nodes: (count: 200), \
     chain: (slot: \"2 s\", attest_by: \"1 s\", gas_limit: \"20 Mgas\"), workload: Users(rate: \"20 tx/s\"))";
 
-fn resident_mib() -> Option<u64> {
+fn status_mib(field: &str) -> Option<u64> {
     let text = std::fs::read_to_string("/proc/self/status").ok()?;
-    let line = text.lines().find_map(|l| l.strip_prefix("VmRSS:"))?;
+    let line = text.lines().find_map(|l| l.strip_prefix(field))?;
     let kib: u64 = line.trim().strip_suffix("kB")?.trim().parse().ok()?;
     Some(kib / 1024)
 }
@@ -34,7 +33,8 @@ fn main() {
     app.open(&path);
     app.set_speed(f64::INFINITY);
     let (started, mut said, mut frames) = (Instant::now(), None::<u64>, 0_u64);
-    println!("simulated  resident  checkpoints  frames");
+    let mut early_peak_mib = None;
+    println!("simulated  resident      peak  checkpoints  frames");
     loop {
         let screen_rect = Some(Rect::from_min_size(Pos2::ZERO, vec2(1600.0, 1000.0)));
         let time = Some(started.elapsed().as_secs_f64());
@@ -46,11 +46,20 @@ fn main() {
         let (now_ns, end_ns) = app.times_ns();
         let minute = now_ns / 60_000_000_000;
         let over = started.elapsed() > limit || (end_ns > 0 && now_ns >= end_ns);
-        if said.is_none_or(|last| minute >= last + 5) || over {
+        if said.is_none_or(|last| minute >= last + 6) || over {
             said = Some(minute);
-            let resident = resident_mib().map_or("unknown".to_owned(), |mib| format!("{mib} MiB"));
+            let [resident, peak] = ["VmRSS:", "VmHWM:"].map(|field| status_mib(field).expect("Linux"));
             let checkpoints = app.checkpoint_bytes() >> 20;
-            println!("{minute:>5} min  {resident:>8}  {checkpoints:>7} MiB  {frames}");
+            println!("{minute:>5} min  {resident:>4} MiB  {peak:>4} MiB  {checkpoints:>7} MiB  {frames}");
+            if minute >= 6 {
+                let early_mib = *early_peak_mib.get_or_insert(peak);
+                if minute >= 60 && over {
+                    println!(
+                        "peak memory relative to a tenth of the time: {:.2}",
+                        peak as f64 / early_mib as f64
+                    );
+                }
+            }
         }
         if over {
             return;

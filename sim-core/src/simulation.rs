@@ -26,6 +26,7 @@
 //! | `experiment.rs`, `lockstep.rs` | share work between arms; run arms on one clock |
 //! | `previews.rs` | records the beginning of a run that goes on, for the first rows of an answer |
 //! | `streaming.rs` | keeps memory flat in long runs, by writing to `records/spool.rs` |
+//! | `past.rs` | keeps on disk what snapshots show of the blocks that streaming has freed |
 //! | `observer.rs` | takes snapshots between events, for `Simulation::snapshot` |
 //! | `digest.rs` | hashes every machine's history in node order, and the results |
 //!
@@ -66,6 +67,7 @@ pub mod graph;
 pub mod lockstep;
 mod observer;
 mod packed_rows;
+mod past;
 mod previews;
 pub mod snapshot;
 mod streaming;
@@ -98,6 +100,7 @@ use crate::net::geography::PlacementError;
 use crate::net::links::LatencyError;
 use crate::net::topology::{Topology, TopologyError};
 use crate::records::record::RunRecord;
+use crate::records::spool::file::SpoolFile;
 use crate::rollup::economy::observed::Observed;
 use crate::scenario::intervention::{ChangeError, with_deadlines};
 use crate::scenario::limits::INTERVENTIONS_MAX;
@@ -107,6 +110,7 @@ use crate::scenario::registry;
 use crate::workload::economy::Economies;
 use crate::workload::recorded::{RecordedBlocks, RecordedError};
 use crate::workload::users::Pinned;
+use past::Past;
 use serde::{Deserialize, Serialize};
 use snapshot::{Request, Snapshot};
 use std::num::NonZeroUsize;
@@ -227,7 +231,7 @@ trait Run: Send {
     fn state_digest(&self) -> Digest;
     fn contents(&self) -> Vec<Arc<Pinned>>;
     fn pin(&mut self, contents: &[Arc<Pinned>]);
-    fn stream_to(&mut self, folder: &Path, with_contents: bool);
+    fn stream_to(&mut self, folder: &Path, with_contents: bool, past: Option<Past>);
     fn stream_rollups_to(&mut self, folder: &Path, lot: Option<usize>);
     fn observe_every(&mut self, plan: &Model, every: u32);
     fn node_digests(&self) -> Vec<NodeDigest>;
@@ -369,7 +373,17 @@ impl Simulation {
     /// Such a run shares no executions with others, has no [`Simulation::trail`], and must not be asked for snapshots.
     /// [`Simulation::contents`] stays empty unless it is run `with_contents`.
     pub fn stream_to(&mut self, folder: &Path, with_contents: bool) {
-        self.world.stream_to(folder, with_contents);
+        self.world.stream_to(folder, with_contents, None);
+    }
+
+    /// Like [`Simulation::stream_to`] without contents, for a run that is asked for snapshots. They stay the same, because what they
+    /// show of old blocks is read from disk. Call it before the first event.
+    ///
+    /// # Errors
+    /// No file can be created in `folder`. The simulation is unchanged.
+    pub fn stream_watched_to(&mut self, folder: &Path) -> std::io::Result<()> {
+        self.world.stream_to(folder, false, Some(Past::new(SpoolFile::created(folder)?)));
+        Ok(())
     }
 
     /// Moves the settled transactions of rollups' users to a temporary file in `folder`, once there are some tens of thousands.

@@ -18,7 +18,7 @@ use sim_core::scenario::estimate::estimate;
 use sim_core::scenario::plan::Plan;
 use sim_core::simulation::lockstep::Lockstep;
 use sim_core::simulation::snapshot::Request;
-use sim_core::simulation::{Iteration, Observer, Resources, SetupError, Simulation};
+use sim_core::simulation::{Iteration, Observer, Resources, SetupError, Simulation, is_long};
 use std::any::Any;
 use std::collections::{BTreeMap, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -311,8 +311,9 @@ impl Runner {
         // A panic here is that of a plan, not of a run.
         let made = catch_unwind(AssertUnwindSafe(|| match <[Plan; 1]>::try_from(plans) {
             Ok([plan]) => {
+                let is_long = is_long(&plan);
                 match Simulation::watched(plan, &resources, &mut |iteration| self.solves(iteration)) {
-                    Ok(run) => Ok(Lockstep::apart(vec![run])),
+                    Ok(run) => Ok(Lockstep::apart(vec![if is_long { streamed(run) } else { run }])),
                     Err(error) => Err((0, error)),
                 }
             }
@@ -587,6 +588,14 @@ impl Live {
     pub(super) fn is_over(&self) -> bool {
         self.finished
     }
+}
+
+/// The same run, which keeps its past on disk where there is one. Otherwise its past stays in memory, with the same results.
+fn streamed(mut run: Simulation) -> Simulation {
+    if cfg!(not(target_family = "wasm")) {
+        _ = run.stream_watched_to(&std::env::temp_dir());
+    }
+    run
 }
 
 /// The outcome of a future, or its panic.

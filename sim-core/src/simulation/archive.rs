@@ -23,7 +23,7 @@ use crate::net::fabric::Fabric;
 use crate::net::items::Arrival;
 use crate::records::causes::{Checked, Holding, Spread, add_direct, follow};
 use crate::records::record::{BlockRecord, Breakdown, NodeBlockRecord, Part};
-use crate::records::spool::file::SpoolFile;
+use crate::records::spool::file::{Segment, SpoolFile};
 use crate::records::tally::{BlockTally, Tallier};
 use crate::scenario::model::Model;
 use crate::workload::Source;
@@ -57,6 +57,8 @@ pub struct Archive {
     pub tallies: SortedMap<(u32, u32, u32), Arc<BlockTally>>,
     /// With tallies: blocks at every k-th node from node 0, which are the nodes that a snapshot lists.
     listed: SortedMap<(u32, u32, u32), Arc<[NodeState]>>,
+    /// The same in `file`, if a streaming run is watched.
+    packed_listed: SortedMap<(u32, u32, u32), Segment>,
     tallier: Option<Arc<Tallier>>,
     /// By chain: what may still have to be closed.
     open: SortedMap<u32, Open>,
@@ -101,19 +103,29 @@ impl Archive {
 
     /// A closed block at every `observed_every`-th node, from node 0.
     pub fn states(&self, key: (u32, u32, u32)) -> Vec<NodeState> {
-        match self.listed.get(&key) {
-            Some(states) => states.to_vec(),
-            None => self.node_blocks.get(&key).map_or_else(Vec::new, |rows| rows.iter().map(state).collect()),
+        match (self.listed.get(&key), self.packed_listed.get(&key).zip(self.file.as_ref())) {
+            (Some(states), _) => states.to_vec(),
+            (None, Some((segment, file))) => file.read_values(*segment),
+            (None, None) => self.rows(key).map_or_else(Vec::new, |rows| rows.iter().map(state).collect()),
         }
     }
 
-    /// Moves the rows of closed blocks to a temporary file in `folder`, and forgets what only snapshots need.
-    pub fn pack(&mut self, folder: &Path) -> std::io::Result<()> {
+    /// A closed block at its observed nodes.
+    pub fn rows(&self, key: (u32, u32, u32)) -> Option<Cow<'_, [NodeBlockRecord]>> {
+        let packed = || Some(self.packed.get(&key)?.rows(self.file.as_ref()?).collect());
+        self.node_blocks.get(&key).map(|rows| Cow::Borrowed(&rows[..])).or_else(packed)
+    }
+
+    /// Moves the rows of closed blocks to a temporary file in `folder`. What only snapshots need is forgotten unless the run
+    /// `is_watched`.
+    pub fn pack(&mut self, folder: &Path, is_watched: bool) -> std::io::Result<()> {
         let file = self.file.get_or_insert_with(|| SpoolFile::new(folder));
         for (key, rows) in std::mem::take(&mut self.node_blocks) {
             self.packed.insert(key, PackedRows::new(&rows, file)?);
         }
-        self.listed.clear();
+        for (key, states) in std::mem::take(&mut self.listed).into_iter().filter(|_| is_watched) {
+            self.packed_listed.insert(key, file.append_values(&states)?);
+        }
         Ok(())
     }
 

@@ -168,7 +168,7 @@ fn records<'a, D: Dissemination>(
         }
         ChainState::Blocks(_) | ChainState::Broadcast(_) | ChainState::Fleet(_) => {
             let key = (request.chain, block.key.slot, block.key.proposer);
-            world.archive.node_blocks.get(&key).map(|records| Cow::Borrowed(&records[..]))
+            world.archive.rows(key)
         }
     }
 }

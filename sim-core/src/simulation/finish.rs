@@ -1,6 +1,7 @@
 //! From a finished world to its record.
 
 use super::archive::Archive;
+use super::past::Past;
 use super::snapshot::{Request, Snapshot};
 use super::streaming::{RollupStreaming, Streaming};
 use super::timeline::Timeline;
@@ -110,13 +111,14 @@ impl<D: Dissemination> Run for World<D> {
         }
     }
 
-    fn stream_to(&mut self, folder: &Path, with_contents: bool) {
-        self.streaming.get_or_insert_with(|| Streaming::new(folder));
+    fn stream_to(&mut self, folder: &Path, with_contents: bool, past: Option<Past>) {
+        let is_watched = past.is_some();
+        self.streaming.get_or_insert_with(|| Streaming::new(folder, past));
         for chain in &mut self.chains {
             if let ChainState::Blocks(chain) = chain
                 && let Some(users) = chain.source.users_mut()
             {
-                users.keep_little(with_contents);
+                users.keep_little(with_contents, is_watched);
             }
         }
     }

@@ -4,6 +4,7 @@
 //! snapshots; what is open is counted anew. A snapshot of 10,000 nodes costs about a millisecond.
 
 use super::archive;
+use super::past::{Past, votes_from, votes_in};
 use super::snapshot::{
     BlockKey, BlockSummary, Confirmation, NO_SENDER, NodeState, Progress, Request, SlotVotes, Snapshot,
     Standing,
@@ -37,6 +38,8 @@ pub struct Observer {
     /// Nodes that are up now.
     up: u32,
     confirmation: Arc<Confirmation>,
+    /// The version of the freed transactions' waits that it includes.
+    past_version: u32,
     /// Votes by slot, and how many entries of the chain's log are counted.
     votes: Arc<Vec<SlotVotes>>,
     votes_seen: usize,
@@ -129,7 +132,10 @@ impl Observer {
         request: &Request,
         into: &mut Snapshot,
     ) {
-        self.count_votes(slots, into.now_ns);
+        self.count_votes(slots, world.past(), into.now_ns);
+        let freed = world.past().and_then(|past| past.waits(slots.chain));
+        let version = freed.map_or(0, |(version, _)| version);
+        let mut are_waits_stale = std::mem::replace(&mut self.past_version, version) != version;
         into.epoch = slots.epochs().map(|own| {
             let slot = ((into.now_ns / slots.plan.slot_ns) as u32).min(slots.last_slot);
             let [since_justification, since_finality] = own.lag(&slots.ledger.tree, slots.decided(), slot);
@@ -146,6 +152,7 @@ impl Observer {
                 Some(done) => {
                     let summary = Arc::new(BlockSummary { standing, missed_payload, ..(**done).clone() });
                     self.remember(ix.index(), &summary);
+                    are_waits_stale = true;
                     summary
                 }
                 None => {
@@ -155,12 +162,21 @@ impl Observer {
                         ..self.summarise(world, slots, ix)
                     });
                     if summary.closed {
-                        self.close(slots, ix, &summary);
+                        self.remember(ix.index(), &summary);
+                        self.count_waits(slots, ix, &summary);
                     }
                     summary
                 }
             };
             into.blocks.push(summary);
+        }
+        if are_waits_stale {
+            self.confirmation = Arc::new(freed.map(|(_, waits)| waits.clone()).unwrap_or_default());
+            for (ix, summary) in
+                slots.ledger.handles().skip(1).zip(&into.blocks).filter(|(_, own)| own.closed)
+            {
+                self.count_waits(slots, ix, summary);
+            }
         }
         into.focus = focus(request, &into.blocks);
         let Some(ix) = into.focus.map(|at| BlockIx(at as u32 + 1)) else { return };
@@ -197,18 +213,16 @@ impl Observer {
                 into.states.push(state);
             }
         }
-        let first = slots.votes.partition_point(|v| v.slot < key.slot);
-        let votes = slots.votes[first..].iter().take_while(|v| v.slot == key.slot);
-        for vote in votes.filter(|v| v.block == ix) {
-            if let Some(state) = listed(&mut into.states, into.states_every, vote.voter.0) {
-                state.voted_ns = vote.cast_ns;
+        for vote in votes_in(world.past(), slots, key.slot).filter(|vote| vote.block == ix.0) {
+            if let Some(state) = listed(&mut into.states, into.states_every, vote.voter) {
+                state.voted_ns = vote.at_ns;
             }
         }
         count_regions(world, into);
     }
 
     /// Counts the votes that were cast since the last time, of slots whose deadline has passed.
-    fn count_votes(&mut self, slots: &Slots, now_ns: u64) {
+    fn count_votes(&mut self, slots: &Slots, past: Option<&Past>, now_ns: u64) {
         let has_views = slots.has_views();
         let over = match has_views {
             // Every node that has finalised a block has voted for it, or never will.
@@ -216,7 +230,7 @@ impl Observer {
             false => now_ns.saturating_sub(slots.plan.attest_by_ns + 1) / slots.plan.slot_ns,
         };
         let over = over.min(slots.last_slot.into()) as usize;
-        let new = slots.votes[self.votes_seen..].iter().take_while(|vote| vote.slot as usize <= over);
+        let new = votes_from(past, slots, self.votes_seen).take_while(|vote| vote.slot as usize <= over);
         if over == self.votes.len() {
             return;
         }
@@ -228,7 +242,7 @@ impl Observer {
         votes.resize(over, SlotVotes { due: *due, timely: 0 });
         for vote in new {
             self.votes_seen += 1;
-            if slots.is_timely(vote)
+            if vote.is_timely
                 && let Some(slot) = (vote.slot as usize).checked_sub(1).and_then(|at| votes.get_mut(at))
             {
                 slot.timely += 1;
@@ -276,8 +290,8 @@ impl Observer {
                         summary.network_ns = record.arrival_quantiles_ns;
                         summary.progress.arrived = into.nodes;
                     }
-                    if let Some(records) = world.archive.node_blocks.get(&id) {
-                        let closing = closing(records, &world.stakes);
+                    if let Some(records) = world.archive.rows(id) {
+                        let closing = closing(&records, &world.stakes);
                         summary.closing_node = closing.map(|c| c.node);
                         summary.spent = closing.map(|c| c.spent);
                     }
@@ -377,8 +391,7 @@ impl Observer {
                 fill(&mut summary.executed_ns, executed);
                 fill(&mut summary.final_ns, finalised);
             }
-            let records = world.archive.node_blocks.get(&id);
-            let closing = records.and_then(|records| closing(records, &world.stakes));
+            let closing = world.archive.rows(id).and_then(|records| closing(&records, &world.stakes));
             let closing = closing.or_else(|| self.closing.remove(&ix.index()));
             (summary.closing_node, summary.spent) = (closing.map(|c| c.node), closing.map(|c| c.spent));
             return summary;
@@ -408,24 +421,18 @@ impl Observer {
         summary
     }
 
-    /// A block is closed: its summary stays, and its users have seen what they will see.
-    fn close(&mut self, slots: &Slots, ix: BlockIx, summary: &Arc<BlockSummary>) {
-        self.remember(ix.index(), summary);
-        let (Source::Users(users), true) = (&slots.source, summary.progress.finalised > 0) else { return };
-        let confirmation = Arc::make_mut(&mut self.confirmation);
-        for tx in slots.ledger.get(ix).block.body.transactions() {
-            let fate = users.fate(*tx);
-            let region = fate.region as usize;
-            let regions = confirmation.included.len().max(region + 1);
-            confirmation.included.resize_with(regions, Default::default);
-            confirmation.finalised.resize_with(regions, Default::default);
-            let [included_ns, final_ns] = users.user_saw(ix, fate);
-            if let Some(ns) = included_ns {
-                confirmation.included[region].add(ns.saturating_sub(fate.submitted_ns));
-            }
-            if let Some(ns) = final_ns {
-                confirmation.finalised[region].add(ns.saturating_sub(fate.submitted_ns));
-            }
+    /// Counts what the users of a closed block have seen, unless their transactions were freed or are left for another block.
+    fn count_waits(&mut self, slots: &Slots, ix: BlockIx, summary: &BlockSummary) {
+        let block = slots.ledger.get(ix);
+        let counts =
+            block.final_nodes > 0 && summary.standing == Standing::Canonical && !summary.missed_payload;
+        let (Source::Users(users), true) = (&slots.source, counts) else { return };
+        for fate in block.block.body.transactions().iter().filter_map(|tx| users.held_fate(*tx)) {
+            Arc::make_mut(&mut self.confirmation).add(
+                fate.region,
+                fate.submitted_ns,
+                users.user_saw(ix, fate),
+            );
         }
     }
 
@@ -472,8 +479,7 @@ pub(super) fn checkpoint_bytes<D: Dissemination>(world: &World<D>) -> usize {
                     + block.execution.work.len() * 8
             });
             let users = match &slots.source {
-                // Its fate, its place at the RPC node and in the pool; bodies are shared.
-                Source::Users(users) => users.submitted() * 150,
+                Source::Users(users) => users.checkpoint_bytes(),
                 _ => 0,
             };
             blocks.sum::<usize>()

@@ -277,6 +277,18 @@ pub struct Confirmation {
     pub finalised: Vec<Histogram>,
 }
 
+impl Confirmation {
+    /// Counts a transaction. `seen_ns` is when its user saw it included and final.
+    pub(super) fn add(&mut self, region: u32, submitted_ns: u64, seen_ns: [Option<u64>; 2]) {
+        for (regions, at_ns) in [&mut self.included, &mut self.finalised].into_iter().zip(seen_ns) {
+            regions.resize_with(regions.len().max(region as usize + 1), Default::default);
+            if let Some(at_ns) = at_ns {
+                regions[region as usize].add(at_ns.saturating_sub(submitted_ns));
+            }
+        }
+    }
+}
+
 /// One node, described in full.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct NodeDetail {

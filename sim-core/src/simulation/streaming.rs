@@ -2,6 +2,7 @@
 //!
 //! Invariant: streaming changes neither an event nor a number in the record. Only the order of its transactions differs.
 
+use super::past::Past;
 use super::world::ChainState;
 use crate::chain::block::Body;
 use crate::chain::tree::BlockIx;
@@ -30,13 +31,15 @@ pub fn is_long(plan: &impl AsModel) -> bool {
 #[derive(Clone)]
 pub(super) struct Streaming {
     pub spool: Spool,
+    /// If snapshots are taken.
+    pub past: Option<Past>,
     /// By chain: its first open block at the last sweep, and the first block whose transactions were not settled then.
     swept: SortedMap<u32, (BlockIx, BlockIx)>,
 }
 
 impl Streaming {
-    pub fn new(folder: &Path) -> Self {
-        Self { spool: Spool::new(folder), swept: SortedMap::new() }
+    pub fn new(folder: &Path, past: Option<Past>) -> Self {
+        Self { spool: Spool::new(folder), past, swept: SortedMap::new() }
     }
 
     /// Frees what a chain no longer needs.
@@ -54,9 +57,13 @@ impl Streaming {
         }
         let is_open = |ix: &BlockIx| !chain.ledger.get(*ix).closed;
         *open = chain.ledger.handles().skip(due.index()).find(is_open).unwrap_or(chain.ledger.last());
-        chain.drop_votes_before(*open, fabric, now_ns);
-        let Some(base) = common_base(chain) else { return Ok(()) };
-        let rows = settle(chain, std::mem::replace(unsettled, base), base, fabric);
+        let votes = chain.drop_votes_before(*open, fabric, now_ns);
+        let rows = common_base(chain)
+            .map_or_else(Vec::new, |base| settle(chain, std::mem::replace(unsettled, base), base, fabric));
+        if let Some(past) = &mut self.past {
+            past.keep_waits(chain, &rows);
+            past.keep_votes(chain, &votes).map_err(|error| self.failure(&error))?;
+        }
         self.spool.append(&rows).map_err(|error| self.failure(&error))
     }
 

@@ -24,6 +24,7 @@ pub use horizon::Horizon;
 pub use interventions::Levers;
 
 use super::event_counts::EventCounts;
+use super::past::Past;
 use super::streaming::{RollupStreaming, Streaming};
 use super::timeline::Timeline;
 use crate::consensus::broadcast::Broadcast;
@@ -149,6 +150,11 @@ impl<D: Dissemination> World<D> {
     /// Simulated time: everything before it has happened.
     pub fn now(&self) -> SimTime {
         self.now
+    }
+
+    /// What a watched run has freed.
+    pub(super) fn past(&self) -> Option<&Past> {
+        self.streaming.as_ref()?.past.as_ref()
     }
 
     /// When the run ends, unless it is extended.
@@ -439,7 +445,8 @@ impl<D: Dissemination> World<D> {
             if let Some(streaming) = &mut self.streaming {
                 streaming.sweep(chain, &mut self.fabric, now_ns)?;
                 self.trail.forget();
-                self.archive.pack(streaming.spool.folder()).map_err(|error| streaming.failure(&error))?;
+                let packed = self.archive.pack(streaming.spool.folder(), streaming.past.is_some());
+                packed.map_err(|error| streaming.failure(&error))?;
             }
         }
         let (gossip, chains) = (&self.gossip, &self.chains);

@@ -114,6 +114,8 @@ pub struct Users {
     keeps_contents: bool,
     /// Old transactions are freed, so that this run is no precedent.
     is_streaming: bool,
+    /// How many were freed.
+    settled: usize,
     gas_limit: u64,
     pub(super) limiter: Limiter,
     /// The relative demand of a slot, where it varies.
@@ -273,6 +275,7 @@ impl Users {
             chosen: Pinned::new(),
             keeps_contents: true,
             is_streaming: false,
+            settled: 0,
             gas_limit: setup.gas_limit,
             #[allow(
                 deprecated,

@@ -15,7 +15,7 @@ const SMALL: &str = r#"(version: 1, base: "ethereum-2026", host: None, seed: 5, 
     network: (links: Fifo, connections: (), topology: RandomRegular(degree: 10)),
     chain: (slot: "12 s", attest_by: "4 s"), consensus: Slots(committees: 2, boost: 0.4), workload: Empty)"#;
 
-fn parse(text: &str, set: &[&str]) -> Result<Scenario, String> {
+pub fn parse(text: &str, set: &[&str]) -> Result<Scenario, String> {
     let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
     Scenario::parse(text, Path::new("a.ron"), &Library::default(), &changes).map_err(|e| e.to_string())
 }

@@ -1,10 +1,12 @@
 //! Streaming frees memory and changes no result. The campaign in `validation` checks that for all combinations of features.
 
-use super::beacon_support::mainnet;
+use super::beacon_support::{mainnet, parse};
+use sim_core::kernel::time::SimTime;
 use sim_core::observe::measure::summarise;
 use sim_core::observe::record::RunRecord;
 use sim_core::scenario::plan::Plan;
-use sim_core::simulation::{Resources, Simulation};
+use sim_core::simulation::snapshot::{Request, Snapshot};
+use sim_core::simulation::{Observer, Resources, Simulation};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -82,4 +84,73 @@ fn events_by_kind_add_up() {
     let kinds = simulation.events_by_kind();
     assert_eq!(kinds.iter().map(|(_, count)| count).sum::<u64>(), simulation.events());
     assert!(kinds.len() >= 6 && kinds.is_sorted_by(|a, b| a.1 >= b.1), "{kinds:?}");
+}
+
+/// A snapshot as text, without the size of the simulation.
+fn shown(simulation: &Simulation, observer: &mut Observer, request: &Request) -> String {
+    let mut snapshot = Snapshot::default();
+    simulation.snapshot(observer, request, &mut snapshot);
+    format!("{:?}", Snapshot { heap_bytes: 0, ..snapshot })
+}
+
+#[test]
+fn a_watched_run_shows_the_same_when_it_streams_and_after_going_back() {
+    let late = r#"interventions=[(at: "0 s", change: Behave(of: Nodes(share: 0.2), publishes_late: "5 s"))]"#;
+    let plan = |base: &str, rate: u32, set: &str| {
+        let text = format!(
+            r#"(version: 1, base: "{base}", run: (blocks: {BLOCKS}), nodes: (count: 16), network: (topology: RandomRegular(degree: 6)),
+            workload: Users(rate: "{rate} tx/s", accounts: 500, mix: {{ "transfer": 1 }}))"#
+        );
+        parse(&text, &[set]).unwrap_or_else(|error| panic!("{error}")).base
+    };
+    let plans = [
+        (small(&[late]), 3),
+        // The transactions of a withheld payload are freed with a later block.
+        (plan("glamsterdam", 3, "consensus.payload.withheld=0.1"), 1),
+        // Its votes are not in the order of their slots.
+        (plan("bsc", 80, "consensus.every=2"), 1),
+    ];
+    for (plan, every) in plans {
+        let folder = tempfile::tempdir().expect("a folder");
+        let mut runs = [true, false].map(|streams| {
+            let mut run = Simulation::new(plan.clone()).expect("a sound plan");
+            run.observe_every(every);
+            if streams {
+                run.stream_watched_to(folder.path()).expect("a temporary file");
+            }
+            (run, Observer::default())
+        });
+        let (end_ns, mut saved) = (runs[0].0.end().0, Vec::new());
+        // Steps of one tenth free transactions that no snapshot has counted yet.
+        for tenth in (1..=10).chain([8, 10]) {
+            let until = SimTime(end_ns / 10 * tenth);
+            for (at, (run, _)) in runs.iter_mut().enumerate() {
+                if until < run.now() {
+                    run.restore(&saved[at]);
+                }
+                run.run_until(until, u64::MAX).expect("it runs");
+                if tenth == 7 {
+                    saved.push(run.checkpoint());
+                }
+            }
+            let mut now = Snapshot::default();
+            runs[1].0.snapshot(&mut Observer::default(), &Request::default(), &mut now);
+            for block in now.blocks.iter().step_by(23) {
+                let request = Request { block: Some(block.key), node: Some(6), ..Request::default() };
+                let [streamed, kept] = runs.each_mut().map(|(run, observer)| shown(run, observer, &request));
+                assert!(streamed == kept, "at {until:?}, {:?}", block.key);
+            }
+        }
+        let [streamed, kept] = runs.map(|(run, _)| run.finish());
+        assert_same(&streamed, &kept);
+    }
+}
+
+#[test]
+fn a_run_that_cannot_be_watched_on_disk_stays_in_memory() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let mut simulation = Simulation::new(small(&["run.blocks=30"])).expect("a sound plan");
+    simulation.stream_watched_to(&folder.path().join("gone")).expect_err("nothing can be written");
+    simulation.run().expect("it runs");
+    assert!(simulation.finish().streamed.is_empty());
 }

@@ -294,7 +294,7 @@ impl Chain {
     }
 
     /// Sums up and drops the votes of slots that ended before the block `open`. All earlier blocks are closed.
-    pub(crate) fn drop_votes_before(&mut self, open: BlockIx, fabric: &mut Fabric, now_ns: u64) {
+    pub(crate) fn drop_votes_before(&mut self, open: BlockIx, fabric: &mut Fabric, now_ns: u64) -> Vec<Vote> {
         let (now, nodes) = (SimTime(now_ns), &self.core.nodes);
         let (old, recent) =
             self.votes.split_at(self.core.voting.count_old(&self.plan, &self.ledger, &self.votes, open, now));
@@ -316,7 +316,12 @@ impl Chain {
             }
         }
         self.core.voting.summarise(&self.plan, &self.ledger, &self.schedule, old, &oldest, now);
-        self.votes.drain(..old.len());
+        self.votes.drain(..old.len()).collect()
+    }
+
+    /// How many votes were dropped. `votes` holds the later ones.
+    pub(crate) fn dropped_votes(&self) -> usize {
+        self.core.voting.dropped() as usize
     }
 
     /// The record of a slot so far, if the chain keeps such records.

@@ -1,5 +1,6 @@
 //! A temporary file of byte strings. It has no name, so the system removes it however the process ends.
 
+use serde::{Serialize, de::DeserializeOwned};
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
@@ -24,6 +25,12 @@ impl SpoolFile {
         Self { folder: folder.to_owned(), file: None }
     }
 
+    /// Like [`SpoolFile::new`], but creates the file at once.
+    pub fn created(folder: &Path) -> io::Result<Self> {
+        let mut own = Self::new(folder);
+        own.append(&[]).map(|_| own)
+    }
+
     pub fn folder(&self) -> &Path {
         &self.folder
     }
@@ -37,6 +44,16 @@ impl SpoolFile {
         let offset = file.seek(SeekFrom::End(0))?;
         file.write_all(bytes)?;
         Ok(Segment { offset, bytes: bytes.len() })
+    }
+
+    pub fn append_values<T: Serialize>(&mut self, values: &[T]) -> io::Result<Segment> {
+        self.append(&postcard::to_extend(values, Vec::new()).map_err(io::Error::other)?)
+    }
+
+    /// # Panics
+    /// As [`SpoolFile::read`], or if the segment holds other values.
+    pub fn read_values<T: DeserializeOwned>(&self, segment: Segment) -> Vec<T> {
+        postcard::from_bytes(&self.read(segment)).expect("the segment comes from `append_values`")
     }
 
     /// # Panics

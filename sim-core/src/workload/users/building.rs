@@ -34,6 +34,8 @@ const LIST_RATIO_MAX: u64 = 4;
 const PRIVATE: u64 = u64::MAX - 58;
 /// Executed blocks that a streaming run keeps.
 const CACHED_BLOCKS: usize = 2;
+/// The same if it is watched, so that going back a few blocks executes nothing again.
+const CACHED_BLOCKS_WATCHED: usize = 16;
 
 /// What became of a transaction in a block.
 pub(crate) struct Inclusion {
@@ -501,9 +503,22 @@ impl Users {
         self.log.len()
     }
 
+    /// The fate of a transaction, unless it has been taken out.
+    pub(crate) fn held_fate(&self, tx: TxIx) -> Option<&Fate> {
+        self.fates.has(tx.index()).then(|| self.fate(tx))
+    }
+
+    /// An estimate of the memory that a copy keeps for transactions.
+    pub(crate) fn checkpoint_bytes(&self) -> usize {
+        // A fate and a place in the pool. Bodies are shared, unless the run itself goes on to free them.
+        let each = if self.is_streaming { 500 } else { 150 };
+        (self.submitted() - self.settled) * each + self.settled * size_of::<TxIx>()
+    }
+
     /// Keeps no executions and transactions for other runs, and the contents of blocks only `with_contents`.
-    pub(crate) fn keep_little(&mut self, with_contents: bool) {
-        self.executor = self.executor.clone().with_cache(Arc::new(ExecutionCache::new(CACHED_BLOCKS)));
+    pub(crate) fn keep_little(&mut self, with_contents: bool, is_watched: bool) {
+        let blocks = if is_watched { CACHED_BLOCKS_WATCHED } else { CACHED_BLOCKS };
+        self.executor = self.executor.clone().with_cache(Arc::new(ExecutionCache::new(blocks)));
         (self.is_streaming, self.keeps_contents) = (true, with_contents);
     }
 
@@ -536,6 +551,7 @@ impl Users {
             }
         }
         self.seen.remove(&ix);
+        self.settled += settled.len();
         Some(settled)
     }
 

@@ -9,9 +9,9 @@ use sim_core::observe::record::{BlockRecord, Ending, RunRecord};
 use sim_core::observe::{ReportMeta, WriteOptions, analyse, read_results, write_results};
 use sim_core::scenario::plan::LinkDiscipline;
 use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
 use sim_core::simulation::experiment::Monitor;
-use sim_core::simulation::snapshot::Standing;
+use sim_core::simulation::snapshot::{Request, Snapshot, Standing};
+use sim_core::simulation::{Observer, Simulation};
 use sim_core::sweep::{find, metrics, replicated};
 use std::num::NonZeroUsize;
 
@@ -185,13 +185,27 @@ fn streaming_changes_nothing(trial: &Trial<'_>) -> Checked {
     }
     // Transactions stay in memory for 64 blocks after theirs is closed.
     let case = Case { blocks: 100, ..trial.case.clone() };
-    let kept = trial.run(&case)?;
-    let mut simulation =
-        Simulation::with_resources(kept.plan.clone(), trial.resources).map_err(|e| e.to_string())?;
-    simulation.stream_to(trial.folder, false);
+    let (plan, is_watched) = (case.plan(trial.folder)?, case.number.is_multiple_of(2));
+    let kept = simulate(plan.clone(), trial.resources)?;
+    let mut simulation = Simulation::with_resources(plan, trial.resources).map_err(|e| e.to_string())?;
+    if is_watched {
+        simulation.stream_watched_to(trial.folder).map_err(|error| error.to_string())?;
+    } else {
+        simulation.stream_to(trial.folder, false);
+    }
     simulation.stream_rollups_in_lots(trial.folder, 8);
     simulation.run().map_err(|error| error.to_string())?;
-    let streamed = simulation.finish();
+    // With the details of an early block, which has been freed.
+    let shown = |run: &Simulation| {
+        let (mut observer, mut snapshot) = (Observer::default(), Snapshot::default());
+        run.snapshot(&mut observer, &Request::default(), &mut snapshot);
+        let request =
+            Request { block: snapshot.blocks.get(2).map(|own| own.key), node: Some(1), ..Request::default() };
+        run.snapshot(&mut observer, &request, &mut snapshot);
+        format!("{:?}", Snapshot { heap_bytes: 0, ..snapshot })
+    };
+    ensure!(!is_watched || shown(&simulation) == shown(&kept), "another snapshot");
+    let (streamed, kept) = (simulation.finish(), kept.finish());
     let sorted = |record: &RunRecord| {
         let mut all: Vec<_> = record.all_transactions().collect();
         // An arbitrageur sends several at once.
