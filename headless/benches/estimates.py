@@ -40,7 +40,7 @@ class Cost:
     peak_mib: float
 
     def ratios(self, measured: "Cost") -> tuple[float, float]:
-        """This estimate's time and memory relative to the measured ones."""
+        """The estimated time and memory relative to the measured ones."""
         # `check` prints no time below a second.
         return self.cpu_s / max(measured.cpu_s, 1), self.peak_mib / measured.peak_mib
 
