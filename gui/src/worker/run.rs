@@ -36,6 +36,8 @@ const SLICE: Duration = Duration::from_millis(8);
 const EVENTS: u64 = 2_000;
 /// Least simulated time between checkpoints, ns.
 const SPACING_NS: u64 = 250_000_000;
+/// The most memory for the checkpoints of a long run, which would fill any budget.
+const LONG_RUN_CHECKPOINT_BYTES: u64 = 256 << 20;
 
 /// Places that were left whose digests are remembered.
 const MARKS_MAX: usize = 1_000;
@@ -308,12 +310,14 @@ impl Runner {
             1 => error.to_string(),
             _ => format!("arm `{}`: {error}", names[at]),
         };
+        let streams = matches!(&plans[..], [plan] if is_long(plan));
+        let checkpoint_bytes =
+            self.limits.checkpoint_bytes.min(if streams { LONG_RUN_CHECKPOINT_BYTES } else { u64::MAX });
         // A panic here is that of a plan, not of a run.
         let made = catch_unwind(AssertUnwindSafe(|| match <[Plan; 1]>::try_from(plans) {
             Ok([plan]) => {
-                let is_long = is_long(&plan);
                 match Simulation::watched(plan, &resources, &mut |iteration| self.solves(iteration)) {
-                    Ok(run) => Ok(Lockstep::apart(vec![if is_long { streamed(run) } else { run }])),
+                    Ok(run) => Ok(Lockstep::apart(vec![if streams { streamed(run) } else { run }])),
                     Err(error) => Err((0, error)),
                 }
             }
@@ -328,7 +332,7 @@ impl Runner {
             generation: self.generation,
             observers: runs.runs().iter().map(|_| Observer::default()).collect(),
             runs,
-            checkpoints: Checkpoints::new(self.limits.checkpoint_bytes),
+            checkpoints: Checkpoints::new(checkpoint_bytes),
             checkpoint_cost: Duration::ZERO,
             checkpointed: now,
             script,
