@@ -98,6 +98,8 @@ pub struct Ledger {
     /// Parents and children.
     pub tree: BlockTree,
     blocks: Vec<LedgerBlock>,
+    /// For each block, the highest slot of it and of those created before it.
+    highest_slots: Vec<u32>,
     nodes: usize,
     /// Closed blocks that a node has not executed (it was down, it executes after voting, or the payload never came), and
     /// when it accepted them, ns; 0: not yet.
@@ -136,7 +138,15 @@ impl Ledger {
             votes_stake: 0,
             closed: true,
         }];
-        Self { tree, blocks, nodes: nodes as usize, lacking: SortedMap::new(), accepts_apart: false }
+        let highest_slots = vec![blocks[0].block.header.id.slot];
+        Self {
+            tree,
+            blocks,
+            highest_slots,
+            nodes: nodes as usize,
+            lacking: SortedMap::new(),
+            accepts_apart: false,
+        }
     }
 
     /// The same ledger, whose nodes may accept a block before they have executed it.
@@ -157,6 +167,7 @@ impl Ledger {
     pub fn insert(&mut self, block: LedgerBlock, parent: BlockIx) -> BlockIx {
         let ix = self.tree.insert(block.block.header.id, parent).expect("one block a slot and proposer");
         debug_assert_eq!(ix.index(), self.blocks.len());
+        self.highest_slots.push(self.highest_slots[ix.index() - 1].max(block.block.header.id.slot));
         let accepted_ns = vec![0; if self.accepts_apart { self.nodes } else { 0 }];
         self.blocks.push(LedgerBlock { views: vec![View::default(); self.nodes], accepted_ns, ..block });
         ix
@@ -285,6 +296,12 @@ impl Ledger {
     /// All handles in the order of insertion.
     pub fn handles(&self) -> impl Iterator<Item = BlockIx> + use<> {
         (0..self.blocks.len() as u32).map(BlockIx)
+    }
+
+    /// The blocks of later slots than `slot`.
+    pub(crate) fn after(&self, slot: u32) -> impl Iterator<Item = BlockIx> {
+        let first = self.highest_slots.partition_point(|highest| *highest <= slot);
+        self.handles().skip(first).filter(move |ix| self.id(*ix).slot > slot)
     }
 }
 

@@ -21,6 +21,7 @@ mod pool;
 mod sort;
 mod tuning;
 
+use super::cold_sort::ColdSort;
 use super::event::{Event, EventKey};
 use super::time::SimTime;
 use late::{Earliest, precedes};
@@ -284,6 +285,45 @@ impl<E: Timed> Wheel<E> {
         self.late.iter().for_each(|late| f(&late.0));
         let buckets = self.buckets.iter().filter(|c| !c.is_empty());
         buckets.for_each(|bucket| self.pool.visit(*bucket, |_, event| f(event)));
+    }
+
+    /// Removes the events that are `wanted`, and returns those that were not cancelled, in order. Only their buckets are rewritten.
+    pub(crate) fn extract(&mut self, wanted: &dyn Fn(&E) -> bool) -> Vec<E> {
+        let mut taken = Vec::new();
+        let mut keeps = |event: &E| {
+            let is_wanted = wanted(event);
+            taken.extend(is_wanted.then_some(*event));
+            !is_wanted
+        };
+        self.open.retain(|key| keeps(self.pool.get(!*key as u32)));
+        self.late.retain(|late| keeps(&late.0));
+        let mut others = Vec::new();
+        for (level, word) in (0..LEVELS).flat_map(|level| (0..BUCKETS / 64).map(move |word| (level, word))) {
+            let mut bits = self.occupied[level][word];
+            while bits != 0 {
+                let bit = bits.trailing_zeros() as usize;
+                bits &= bits - 1;
+                let bucket = &mut self.buckets[level * BUCKETS + word * 64 + bit];
+                others.clear();
+                let mut is_changed = false;
+                self.pool.visit(*bucket, |_, event| match keeps(event) {
+                    true => others.push(*event),
+                    false => is_changed = true,
+                });
+                if is_changed {
+                    self.pool.release_all(bucket);
+                    others.iter().for_each(|event| _ = self.pool.push(bucket, *event));
+                    self.occupied[level][word] &= !(u64::from(others.is_empty()) << bit);
+                }
+            }
+            self.levels &= !(u32::from(self.occupied[level] == [0; BUCKETS / 64]) << level);
+        }
+        self.stored -= taken.len();
+        self.least_on_levels = 0;
+        taken.retain(|event| !self.tombstones.remove(&(event.time_ns(), event.tie())));
+        self.update_first_tombstone();
+        taken.cold_sort_by_key(|event| (event.time_ns(), event.tie()));
+        taken
     }
 
     /// Events stored, including those cancelled but not yet due.
@@ -560,5 +600,37 @@ impl Wheel<Event> {
     /// Cancels an event by its key: see [`Wheel::cancel_at`].
     pub fn cancel(&mut self, key: EventKey) -> bool {
         self.cancel_at(key.time, key.tie())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::kernel::{Kind, Moment, NodeId};
+    use proptest::prelude::*;
+
+    proptest! {
+        /// Each step pushes an event, with a delay of any order of magnitude, and may pop or extract some.
+        #[test]
+        fn extracting_agrees_with_a_sorted_list(steps in prop::collection::vec((0..40_u32, any::<u64>(), 0..12_u32), 0..400)) {
+            let (mut wheel, mut list) = (Wheel::new(), Vec::new());
+            for (sequence, (bits, random, action)) in (0..).zip(steps) {
+                let time = SimTime(wheel.now().0 + random % (1 << bits));
+                wheel.push(Event::at(Moment::at(time), Kind::new(1, 0), NodeId(0), NodeId(0), sequence, 0));
+                list.push((time, sequence));
+                list.sort_unstable();
+                let shown = |event: Event| (event.time, event.sequence);
+                if action == 0 {
+                    let divisor = u64::from(bits % 5 + 1);
+                    let taken = wheel.extract(&|event| event.sequence.is_multiple_of(divisor));
+                    let expected = list.extract_if(.., |own| own.1.is_multiple_of(divisor));
+                    prop_assert!(taken.into_iter().map(shown).eq(expected.collect::<Vec<_>>()));
+                } else if action < 4 {
+                    prop_assert_eq!(wheel.pop().map(shown), Some(list.remove(0)));
+                }
+                prop_assert_eq!((wheel.len(), wheel.next_time()), (list.len(), list.first().map(|own| own.0)));
+            }
+            prop_assert!(std::iter::from_fn(|| wheel.pop()).map(|event| (event.time, event.sequence)).eq(list));
+        }
     }
 }

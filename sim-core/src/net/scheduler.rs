@@ -189,6 +189,15 @@ impl Scheduler {
         events
     }
 
+    /// Takes out the pending events that are `wanted`, in the order of [`Scheduler::take_all`]. Call it between windows.
+    pub(crate) fn extract(&mut self, wanted: &dyn Fn(&Event) -> bool) -> Vec<Event> {
+        self.flush();
+        std::iter::once(&mut self.first)
+            .chain(&mut self.others)
+            .flat_map(|wheel| wheel.extract(wanted))
+            .collect()
+    }
+
     /// Schedules what [`Scheduler::take_all`] took out, wherever it belongs.
     pub fn put_back(&mut self, events: &[Event]) {
         for event in events {

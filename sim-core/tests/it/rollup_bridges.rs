@@ -3,6 +3,7 @@
 
 use crate::common::assert_partition_invariant;
 use proptest::prelude::*;
+use sim_core::kernel::time::SimTime;
 use sim_core::observe::record::{CrossingRecord, Outcome, RunRecord, Stage, TripRecord};
 use sim_core::scenario::plan::Plan;
 use sim_core::scenario::{Changes, Library, Scenario};
@@ -196,6 +197,23 @@ fn without_inventory_orders_wait_for_repayment_and_those_it_comes_too_late_for_a
         assert!((40 * SECOND..43 * SECOND).contains(&back), "{back}");
     }
     assert!(record.rollups.trips.iter().all(|trip| trip.outcome.is_some()), "nothing is left open");
+}
+
+#[test]
+fn a_relayer_whose_advances_are_refused_at_once_tries_them_once_per_round() {
+    // With this seed, the relayer runs on the node of the destination's sequencer, whose queue is full.
+    let text = r#"(version: 1, seed: 8, run: (blocks: 3, warm_up: 0), nodes: (count: 4, hardware: "attester"),
+        network: (topology: RandomRegular(degree: 2)), chain: (slot: "12 s"), workload: Empty,
+        rollups: [Fleet(count: 3, preset: "op-like", liquidity: Equal, sequencers: 2, queue: 10, gas_limit: "1 Mgas", proof: Off,
+            demand: (rate: "100 tx/s", mix: { "swap": 90, "erc20": 10 }, instances: 3, accounts: 60, trade: (median: 0.00001, p90: 4)),
+            batch: (max_delay: "15 s", compression: 1), bridges: [Intents(inventory: 0.5, relayers: 1, repay: "10 s")],
+            travellers: [(policy: Move(), rate: "4 tx/s", value: 0.0001, value_p90: 1, deadline: "30 s", target: 2)])])"#;
+    let scenario = Scenario::parse(text, Path::new("mine.ron"), &Library::default(), &Changes::default());
+    let mut simulation = Simulation::new(scenario.unwrap().base).unwrap();
+    // Other seeds take 18,000 to 30,000 events.
+    simulation.run_until(SimTime::MAX, 60_000).unwrap();
+    assert!(simulation.is_finished());
+    all_accounted_for(&simulation.finish());
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //!
 //! The first cases cover every pair of features, and later ones are random. `LIGHTCONE_CAMPAIGN=3000` runs more cases, and
 //! `LIGHTCONE_CAMPAIGN=17..18` only those numbers; both give every case every check. A failure prints its number and its
-//! scenario, as an entry for `regressions.ron`. To cover a new feature, add it to `features.rs` and its keys to `text.rs`, and
+//! scenario, as an entry for `regressions.ron`. A single case prints its scenario first. To cover a new feature, add it to `features.rs` and its keys to `text.rs`, and
 //! run with `LIGHTCONE_BLESS=1`.
 
 mod case;
@@ -77,6 +77,10 @@ fn check_all<Name: Ord + Send>(
             // With `--nocapture`, this shows how far a long campaign has come.
             if is_thorough() && case.stored.is_none() && case.number.is_multiple_of(100) {
                 eprintln!("checking case {}", case.number);
+            }
+            // A case that does not end has no failure that would print it.
+            if numbers().count() == 1 {
+                eprintln!("{}", case.text());
             }
             let panicked = |_| Err("a panic, printed above".to_owned());
             match catch_unwind(AssertUnwindSafe(|| check(&case, &resources))).unwrap_or_else(panicked) {

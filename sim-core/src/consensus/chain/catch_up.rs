@@ -117,7 +117,7 @@ impl CatchUp {
         if wanted.is_empty() {
             return false;
         }
-        let known = ledger.handles().filter(|ix| is_newer(ix) && self.has_block(cx, *ix)).count() as u64;
+        let known = ledger.after(ledger.id(root).slot).filter(|ix| self.has_block(cx, *ix)).count() as u64;
         let (number, round) = (self.requests.len() as u32, ledger.id(of).slot.into());
         self.requests.push(Request { node, of, wanted });
         cx.send(peer, MessageKind::Control, CONTROL_BYTES + ROOT_BYTES * known, number, round);

@@ -59,7 +59,10 @@ impl Fabric {
             lost.extend(self.inboxes.iter_mut().flat_map(|own| own.fail(*node)));
         }
         let (mut pending, mut own) = (Vec::new(), Vec::new());
-        for event in self.scheduler.take_all() {
+        let is_concerned = |event: &Event| {
+            hit[event.destination().index()] || event.class() == class::ARRIVE && hit[event.source.index()]
+        };
+        for event in self.scheduler.extract(&is_concerned) {
             let (from, to) = (event.source.index(), event.destination().index());
             let list = match event.class() {
                 class::ARRIVE if hit[from] && self.left_in(&changes, &event) > at_ns => &mut lost,

@@ -32,6 +32,8 @@ struct Relayer {
     balances: SortedMap<(u32, u32), U256>,
     /// Orders it could not pay yet.
     waiting: Vec<u32>,
+    /// When it next tries the orders that were refused, ns.
+    poll_ns: u64,
 }
 
 /// A payment of a relayer, or one back to it.
@@ -189,8 +191,13 @@ impl Relayers {
         let transfer = &transfers[number];
         let (delay_ns, node) =
             (retry_ns(venues.config(transfer.to)), transfer.node(venues, Operator::Relayer));
-        self.waiting(transfer.relayer).insert(0, number);
-        transfers.schedule(venues, delay_ns, node, Timer::Poll(transfer.relayer));
+        let relayer = self.relayers.entry(transfer.relayer).or_default();
+        relayer.waiting.insert(0, number);
+        // A poll tries all orders. One for each refusal would multiply them in every round.
+        if !(venues.now_ns + 1..=venues.now_ns + delay_ns).contains(&relayer.poll_ns) {
+            relayer.poll_ns = venues.now_ns + delay_ns;
+            transfers.schedule(venues, delay_ns, node, Timer::Poll(transfer.relayer));
+        }
     }
 
     /// A relayer still has what it tried to advance.

@@ -355,12 +355,9 @@ impl<D: Dissemination> World<D> {
 
     /// Gives the blob transactions that are still to come to the nodes that are up now.
     fn resubmit_blobs(&mut self) {
-        self.fabric.scheduler.flush();
-        let mut events = self.fabric.scheduler.take_all();
-        events
-            .extract_if(.., |event| is_blob_transaction(event))
-            .for_each(|event| _ = self.tasks.take(event.payload));
-        self.fabric.scheduler.put_back(&events);
+        for event in self.fabric.scheduler.extract(&is_blob_transaction) {
+            self.tasks.take(event.payload);
+        }
         for slots in self.chains.iter_mut().filter_map(ChainState::slots_mut) {
             slots.resubmit(&mut host!(self), Moment::at(self.now));
         }
