@@ -100,7 +100,7 @@ fn between(rows: &[&Row], from: &str, to: &str) -> Vec<Option<f64>> {
 
 /// Whether the run does not wait for the epochs of a chain. Percentiles of finality then need all their samples.
 fn stops_early(tables: &Tables, chain: usize) -> bool {
-    sim_core::Model::from(&tables.run.plan).chains[chain].epochs().is_some_and(|epochs| !epochs.until_final)
+    tables.model.chains[chain].epochs().is_some_and(|epochs| !epochs.until_final)
 }
 
 /// The rows of `node_blocks`, by the number of their block.

@@ -1,5 +1,6 @@
 //! The tables of one run, read by the names of their columns as a notebook would.
 
+use sim_core::Model;
 use sim_core::observe::reader::{ManifestArm, read_manifest};
 use sim_core::observe::record::RunRecord;
 use sim_core::observe::tables::{self, reader};
@@ -7,17 +8,24 @@ use sim_core::observe::{ReportMeta, json};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::Path;
+use std::rc::Rc;
+
+/// Where the rows of a table have each column. They share it, because a long run has over a million rows.
+struct Columns {
+    numbers: BTreeMap<String, usize>,
+    texts: BTreeMap<String, usize>,
+}
 
 /// The cells of a row. A truth is the number 0 or 1.
-#[derive(Default)]
 pub struct Row {
-    numbers: BTreeMap<String, Option<f64>>,
-    texts: BTreeMap<String, Option<String>>,
+    columns: Rc<Columns>,
+    numbers: Vec<Option<f64>>,
+    texts: Vec<Option<String>>,
 }
 
 impl Row {
     pub fn get(&self, column: &str) -> Option<f64> {
-        *self.numbers.get(column).unwrap_or_else(|| panic!("no column {column}"))
+        self.numbers[*self.columns.numbers.get(column).unwrap_or_else(|| panic!("no column {column}"))]
     }
 
     pub fn number(&self, column: &str) -> f64 {
@@ -29,18 +37,20 @@ impl Row {
     }
 
     pub fn text(&self, column: &str) -> Option<&str> {
-        self.texts.get(column).unwrap_or_else(|| panic!("no column {column}")).as_deref()
+        self.texts[*self.columns.texts.get(column).unwrap_or_else(|| panic!("no column {column}"))].as_deref()
     }
 
     /// The sum of the columns whose names begin with `prefix`.
     pub fn sum(&self, prefix: &str) -> f64 {
-        self.numbers.iter().filter(|(name, _)| name.starts_with(prefix)).filter_map(|(_, cell)| *cell).sum()
+        let named = self.columns.numbers.iter().filter(|(name, _)| name.starts_with(prefix));
+        named.filter_map(|(_, place)| self.numbers[*place]).sum()
     }
 }
 
 /// The manifest's entry of a run, and its rows by table.
 pub struct Tables {
     pub run: ManifestArm,
+    pub model: Model,
     rows: BTreeMap<&'static str, Vec<Row>>,
 }
 
@@ -57,21 +67,29 @@ pub fn write(folder: &Path, record: &RunRecord) {
 impl Tables {
     pub fn read(folder: &Path) -> Self {
         let rows = tables::all().map(|table| {
-            let (columns, mut rows) = ((table.describe)(), Vec::new());
+            let described = (table.describe)();
+            let kinds = described.iter().map(|[name, kind, ..]| (name, kind.split(',').next()));
+            let (numbers, texts): (Vec<_>, Vec<_>) =
+                kinds.partition(|(_, kind)| matches!(kind, Some("u64" | "f64" | "bool")));
+            let places = |of: &[(&String, _)]| of.iter().map(|(name, _)| (*name).clone()).zip(0..).collect();
+            let (columns, mut rows) =
+                (Rc::new(Columns { numbers: places(&numbers), texts: places(&texts) }), Vec::new());
             let take = |group: &reader::Group| {
                 for at in 0..group.rows {
-                    let mut row = Row::default();
-                    for [name, kind, ..] in &columns {
-                        let number = match kind.split(',').next() {
+                    let mut row = Row {
+                        columns: columns.clone(),
+                        numbers: Vec::with_capacity(numbers.len()),
+                        texts: Vec::new(),
+                    };
+                    for (name, kind) in &numbers {
+                        row.numbers.push(match kind {
                             Some("u64") => group.numbers(name)?[at].map(|number| number as f64),
                             Some("f64") => group.reals(name)?[at],
-                            Some("bool") => group.maybe_truths(name)?[at].map(f64::from),
-                            _ => {
-                                row.texts.insert(name.clone(), group.texts(name)?[at].clone());
-                                continue;
-                            }
-                        };
-                        row.numbers.insert(name.clone(), number);
+                            _ => group.maybe_truths(name)?[at].map(f64::from),
+                        });
+                    }
+                    for (name, _) in &texts {
+                        row.texts.push(group.texts(name)?[at].clone());
                     }
                     rows.push(row);
                 }
@@ -80,7 +98,8 @@ impl Tables {
             reader::read(&folder.join(table.file), take).expect("a table");
             (table.file.trim_end_matches(".parquet"), rows)
         });
-        Self { rows: rows.collect(), run: read_manifest(folder).expect("a manifest").arms.remove(0) }
+        let run = read_manifest(folder).expect("a manifest").arms.remove(0);
+        Self { rows: rows.collect(), model: Model::from(&run.plan), run }
     }
 
     pub fn all(&self, table: &str) -> &[Row] {

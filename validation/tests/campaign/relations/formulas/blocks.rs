@@ -79,8 +79,8 @@ fn throughput(tables: &Tables, values: &mut Values) {
         .run
         .measurements
         .iter()
-        .zip(sim_core::Model::from(&tables.run.plan).chains)
-        .map(|(own, chain)| own.slots().div_ceil(chain.voting.map_or(1, |rules| rules.window)));
+        .zip(&tables.model.chains)
+        .map(|(own, chain)| own.slots().div_ceil(chain.voting.as_ref().map_or(1, |rules| rules.window)));
     values.set("turns_measured", f64::from(turns.sum::<u32>()));
     let certified = percentile(canonical.iter().map(|block| block.get("certified_p50_ns")), 50);
     values.set("certified_p50_ms", certified.map(|ns| ns / 1e6));

@@ -93,7 +93,7 @@ fn users(tables: &Tables, values: &mut Values) {
 
     let journeys = tables.measured("trips");
     let took_ns = |trip: &&Row| trip.get("loss").and(between(&[trip], "started_ns", "ended_ns")[0]);
-    let economy = sim_core::scenario::model::Model::from(&tables.run.plan).economy;
+    let economy = &tables.model.economy;
     let uses_no_bridge = |trip: &Row| {
         let mut travellers = economy
             .as_ref()
@@ -156,13 +156,13 @@ fn load(tables: &Tables, values: &mut Values) {
     let capacity = chain.blobs.as_ref().map_or(0, |own| own.max_blobs()) as usize * slots.count();
     values.set("blob_utilisation", over(blobs, capacity as f64));
 
-    let load = |(fleet, plan): (&Row, FleetModel)| {
+    let load = |(fleet, plan): (&Row, &FleetModel)| {
         let batches = || tables.all("batches").iter().filter(|own| own.text("fleet") == fleet.text("fleet"));
         let ratio = over(sum(batches(), "compressed_bytes"), sum(batches(), "raw_bytes"))?;
         let seconds = fleet.number("demand_until_ns") / 1e9;
         over(8.0 * fleet.number("raw_bytes") * ratio, seconds * plan.data_layer?.throughput_bps as f64)
     };
-    let fleets = tables.all("rollups").iter().zip(sim_core::Model::from(&tables.run.plan).rollups);
+    let fleets = tables.all("rollups").iter().zip(&tables.model.rollups);
     values.set("data_layer_load", fleets.filter_map(load).reduce(f64::max));
 }
 

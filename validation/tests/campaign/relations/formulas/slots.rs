@@ -5,7 +5,7 @@ use sim_core::observe::record::Ending;
 use sim_core::scenario::plan::Change;
 
 pub fn set(tables: &Tables, values: &mut Values) {
-    let chain = &sim_core::Model::from(&tables.run.plan).chains[0];
+    let chain = &tables.model.chains[0];
     let consensus = &chain.consensus;
     let (clock, beacon, period) = (consensus.slots(), chain.beacon.as_ref(), tables.run.measurements[0]);
     let of_chain = |row: &Row| clock.is_some() && row.number("chain") == 0.0;
