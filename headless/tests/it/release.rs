@@ -94,6 +94,9 @@ fn shipped_scenarios_of_releases_are_sound_and_run_in_small() {
         match file.file_stem().unwrap().to_str().unwrap() {
             "parallel-chain-at-its-limit" => set.push("rollups.0.demand.rate=20 tx/s"),
             "local-fee-markets" => set.extend(["workload.accounts=500", "workload.burst.accounts=100"]),
+            // No release accepts a run that is shorter than its execution is deferred, or a fan-out beyond its nodes.
+            "deferred-execution" | "monad" | "quorum-store" | "raptorcast-faults" => set[0] = "run.blocks=8",
+            "solana-rotor" => set[2] = "nodes.count=210",
             _ => {}
         }
         let changes = Changes { set: set.into_iter().map(str::to_owned).collect(), ..Changes::default() };
