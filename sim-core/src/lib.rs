@@ -19,8 +19,8 @@
 //! * [`sweep`], [`compare`]: parameter sweeps and comparisons of two runs.
 //! * [`extension`]: user-defined consensus protocols, dissemination protocols and workloads.
 //!
-//! The items re-exported here, with [`extension`] and [`sweep`], are the supported API. The other modules stay compatible, but
-//! are internal to the engine. Modules are declared in dependency order: each imports only those above it.
+//! The items re-exported here, with [`extension`] and [`sweep`], are the supported API. The other modules are internal
+//! to the engine, and may change. Modules are declared in dependency order: each imports only those above it.
 //!
 //! Each module's header lists its main files, with paths relative to its folder unless they begin with another module. The
 //! header of a file that models something lists its omissions under *Leaves out*. Outside `src`, the package has:

@@ -1,4 +1,4 @@
-"""Scripts and folders of earlier releases, from `$LIGHTCONE_DATA/compat`."""
+"""Folders of earlier releases, and a script that follows the manual, from `$LIGHTCONE_DATA/compat`."""
 
 import json
 import os
@@ -9,7 +9,7 @@ import lightcone
 import polars
 import pytest
 
-RELEASES = ["283972c", "edf2b83", "d97e6862"]
+RELEASES = ["283972c", "edf2b83", "d97e6862", "000d4c03"]
 
 
 @pytest.fixture
@@ -23,16 +23,11 @@ def compat(capsys: pytest.CaptureFixture[str]) -> Path:
     return Path(data, "compat").resolve()
 
 
-def test_the_script_of_the_second_release_runs_unchanged(
+def test_a_script_that_follows_the_manual_runs_unchanged(
     compat: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    # `shutil.copytree` would also copy the permissions of read-only folders.
-    for file in filter(Path.is_file, (compat / "283972c").rglob("*")):
-        copy = tmp_path / file.relative_to(compat / "283972c")
-        copy.parent.mkdir(parents=True, exist_ok=True)
-        copy.write_bytes(file.read_bytes())
     monkeypatch.chdir(tmp_path)
-    runpy.run_path("script.py")
+    runpy.run_path(str(compat / "000d4c03/script.py"))
     assert capsys.readouterr().out.endswith("fine\n")
 
 
@@ -46,6 +41,8 @@ def test_the_script_of_the_second_release_runs_unchanged(
         "edf2b83/results/rollups",
         "d97e6862/results/economy",
         "d97e6862/results/voting",
+        "000d4c03/results/economy",
+        "000d4c03/results/hosts",
     ],
 )
 def test_stored_runs_keep_their_values(compat: Path, name: str) -> None:
@@ -85,3 +82,12 @@ def test_the_sweep_and_the_limit_of_the_fourth_release_keep_their_values(compat:
     assert runs.select(stored.columns).equals(stored)
     limits = lightcone.Limits(compat / "d97e6862/find/answers/network.latency_scale-f03cb370")
     assert limits.table("limits", "polars")["limit_x"].item() == pytest.approx(6.46, abs=0.005)
+
+
+def test_the_sweep_and_the_limit_of_the_fifth_release_keep_their_values(compat: Path) -> None:
+    sweep = compat / "000d4c03/sweep"
+    runs, stored = lightcone.Sweep(sweep).table("runs", "polars"), polars.read_parquet(sweep / "runs.parquet")
+    assert runs.height == 8
+    assert runs.select(stored.columns).equals(stored)
+    limits = lightcone.Limits(compat / "000d4c03/find/answers/chain.gas_limit-a14dcf46")
+    assert limits.table("limits", "polars")["limit_gas"].item() == 73_700_000

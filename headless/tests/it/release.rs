@@ -3,7 +3,7 @@
 //! later releases' inputs still give their results.
 //!
 //! The files in `tests/release` come from the first release, and those in its folders `second` and `fourth` from these
-//! releases. They are never written again. Larger ones, and those of the third release, are found in `$LIGHTCONE_DATA/compat`.
+//! releases. They are never written again. Larger ones, and those of the third and fifth, are found in `$LIGHTCONE_DATA/compat`.
 
 mod reruns;
 mod values;
@@ -86,6 +86,7 @@ fn shipped_scenarios_of_releases_are_sound_and_run_in_small() {
         |folder, every| kept(folder).into_iter().flat_map(|folder| files(&folder)).step_by(sample(every, 1));
     for file in of("scenarios", 6)
         .chain(of("d97e6862/scenarios", 17))
+        .chain(of("000d4c03/scenarios", 23))
         .chain([fourth().join("scenarios/quickstart.ron")])
     {
         assert!(fine("check {}", &[&file]).contains("\nfine"), "{}", file.display());
@@ -110,7 +111,8 @@ fn shipped_scenarios_of_releases_are_sound_and_run_in_small() {
 
 #[test]
 fn shipped_scenarios_and_sweeps_of_every_release_are_accepted() {
-    let external = ["scenarios", "283972c/scenarios", "edf2b83/scenarios", "d97e6862/scenarios"];
+    let external =
+        ["scenarios", "283972c/scenarios", "edf2b83/scenarios", "d97e6862/scenarios", "000d4c03/scenarios"];
     for folder in external.into_iter().filter_map(kept).chain([fourth().join("scenarios")]) {
         for file in files(&folder) {
             Scenario::load(&file).unwrap_or_else(|e| panic!("{e}"));

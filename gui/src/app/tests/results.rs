@@ -125,8 +125,13 @@ fn a_folder_with_a_damaged_summary_says_so() {
 fn the_folders_of_all_releases_open_with_their_figures() {
     let own = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../headless/tests/release");
     let mut folders = ["result", "second/result", "fourth/results/small"].map(|name| own.join(name)).to_vec();
-    let external =
-        ["results/bridges", "283972c/results/monad", "edf2b83/results/rollups", "d97e6862/results/economy"];
+    let external = [
+        "results/bridges",
+        "283972c/results/monad",
+        "edf2b83/results/rollups",
+        "d97e6862/results/economy",
+        "000d4c03/results/economy",
+    ];
     match std::env::var_os("LIGHTCONE_DATA") {
         Some(data) => folders.extend(external.map(|name| PathBuf::from(&data).join("compat").join(name))),
         None => {

@@ -1,8 +1,5 @@
 //! The extensions against closed forms and the conformance suite, and the program that registers them.
 
-#[path = "../release/mod.rs"]
-mod release;
-
 mod dissemination;
 
 use sim_core::extension::{RegisterError, conformance, register_workload};

@@ -1,4 +1,4 @@
-//! The inputs of the third and fourth releases still give what those stored.
+//! The inputs of the third and later releases still give what those stored.
 //!
 //! Every stored key metric must stay within a band. Only a corrected result may leave it. The changelog then lists the correction,
 //! and `corrected.txt` gives the new values, or the test sets the keys that the changelog gives for the former behaviour.
@@ -34,13 +34,16 @@ const THIRD_MAINNET: [&str; 11] = [
 ];
 
 /// The keys that the changelog of 0.5.0 gives for the former presets.
-const FORMER: &str = "execution.profile=disk-2026 --set host=None --set network.connections.validation=35ms";
-const FORMER_BSC: &str = "execution.profile=geth-2026 --set host=None";
+const FORMER: &str =
+    " --set execution.profile=disk-2026 --set host=None --set network.connections.validation=35ms";
+const FORMER_BSC: &str = " --set execution.profile=geth-2026 --set host=None";
 const FORMER_PUBLICATION: &str = "chain.publication.measured=mainnet";
 
 /// Those of an input, which is on `bsc` if it is the fourth release's `voting` or its sweep.
 fn former(release: &Path, name: &str) -> &'static str {
-    if release.ends_with("d97e6862") && (name.starts_with("voting") || name == "grid") {
+    if release.ends_with("000d4c03") {
+        ""
+    } else if release.ends_with("d97e6862") && (name.starts_with("voting") || name == "grid") {
         FORMER_BSC
     } else {
         FORMER
@@ -79,12 +82,12 @@ fn source(release: &Path, name: &str) -> String {
 }
 
 /// The stored results of a scenario and those of running it again, in a folder that has to be kept.
-fn run_again(release: &Path, name: &str, set: &[&str]) -> (TempDir, [PathBuf; 2]) {
+fn run_again(release: &Path, name: &str, former: &str, set: &[&str]) -> (TempDir, [PathBuf; 2]) {
     let home = tempfile::tempdir().unwrap();
     let again = home.path().join(name);
     let changes: String = set.iter().map(|change| format!(" --set {change}")).collect();
     fine(
-        &format!("run {{}} --quiet --no-probes --out {{}}{changes}"),
+        &format!("run {{}} --quiet --no-probes --out {{}}{changes}{former}"),
         &[&release.join(format!("{name}.ron")), &again],
     );
     (home, [release.join("results").join(name), again])
@@ -113,8 +116,11 @@ fn runs_give_the_stored_key_metrics() {
     runs.extend(
         kept("d97e6862").into_iter().flat_map(|release| [(release.clone(), "economy"), (release, "voting")]),
     );
+    runs.extend(
+        kept("000d4c03").into_iter().flat_map(|release| [(release.clone(), "economy"), (release, "hosts")]),
+    );
     for (release, name) in runs {
-        let (_home, folders) = run_again(&release, name, &[former(&release, name)]);
+        let (_home, folders) = run_again(&release, name, former(&release, name), &[]);
         assert_eq!(departures_of_runs(&source(&release, name), &folders), [""; 0]);
         let [stored, now] = folders.map(|folder| tables(&folder));
         let trips = (name == "rollups").then_some("trips.started_ns");
@@ -134,7 +140,7 @@ fn runs_give_the_stored_key_metrics() {
 
 #[test]
 fn a_changed_run_leaves_the_bands() {
-    let (_home, folders) = run_again(&fourth(), "small", &[FORMER, "network.latency_scale=1.5"]);
+    let (_home, folders) = run_again(&fourth(), "small", FORMER, &["network.latency_scale=1.5"]);
     let departures = departures_of_runs("small", &folders);
     assert!(
         departures.iter().any(|line| line.starts_with("small | base | arrived_p95_ms | ")),
@@ -146,7 +152,7 @@ fn a_changed_run_leaves_the_bands() {
 fn mainnet_of_the_third_release_differs_only_where_payloads_were_withheld() {
     let Some(release) = kept("edf2b83") else { return };
     let (_home, folders) =
-        run_again(&release, "mainnet", &[&THIRD_MAINNET[..], &[FORMER, FORMER_PUBLICATION]].concat());
+        run_again(&release, "mainnet", FORMER, &[&THIRD_MAINNET[..], &[FORMER_PUBLICATION]].concat());
     assert_eq!(departures_of_runs(&source(&release, "mainnet"), &folders), [""; 0]);
 
     let [stored, now] = folders.map(|folder| read_results(&folder).unwrap().records);
@@ -167,11 +173,12 @@ fn mainnet_of_the_third_release_differs_only_where_payloads_were_withheld() {
 
 #[test]
 fn sweeps_give_the_stored_points_seeds_and_key_metrics() {
-    for release in [Some(fourth()), kept("edf2b83"), kept("d97e6862")].into_iter().flatten() {
+    for release in [Some(fourth()), kept("edf2b83"), kept("d97e6862"), kept("000d4c03")].into_iter().flatten()
+    {
         let home = tempfile::tempdir().unwrap();
         let again = home.path().join("sweep");
         fine(
-            &format!("sweep run {{}} --quiet --out {{}} --set {}", former(&release, "grid")),
+            &format!("sweep run {{}} --quiet --out {{}}{}", former(&release, "grid")),
             &[&release.join("grid.ron"), &again],
         );
         fine("sweep merge {}", &[&again]);
@@ -201,6 +208,13 @@ fn searches_find_the_stored_limit_or_optimum() {
         ),
         (kept("d97e6862"), "voting.ron", format!("{latency} --until final_p50_ms<=2s --set compare=[]")),
         (
+            kept("000d4c03"),
+            "hosts.ron",
+            "chain.gas_limit=2Mgas..400Mgas {} --set compare=[] --set workload=Fill(Calldata) --until verified_p95<=4s \
+             --precision 30% --replications 2 --no-network-models --no-gains"
+                .to_owned(),
+        ),
+        (
             kept("edf2b83"),
             "rollups.ron",
             "rollups.0.count=2..5 {} --minimize action_cost --replications 2".to_owned(),
@@ -211,13 +225,13 @@ fn searches_find_the_stored_limit_or_optimum() {
         let again = tempfile::tempdir().unwrap();
         let former = former(&release, scenario);
         fine(
-            &format!("find {arguments} --set {former} --quiet --out {{}}"),
+            &format!("find {arguments}{former} --quiet --out {{}}"),
             &[&release.join(scenario), again.path()],
         );
         let [stored, now] = [&release.join("find"), again.path()].map(|folder| {
             let answer = fs::read_dir(folder.join("answers")).unwrap().next().unwrap().unwrap().path();
             let limit = json(&answer.join("answers.json"))["places"][0]["limit"].take();
-            limit.as_str().unwrap().trim_end_matches('x').parse::<f64>().unwrap()
+            limit.as_str().unwrap().trim_end_matches('x').trim_end_matches(" Mgas").parse::<f64>().unwrap()
         });
         assert!((now / stored - 1.0).abs() <= BAND, "{scenario}: {stored}, now {now}");
     }
@@ -225,7 +239,9 @@ fn searches_find_the_stored_limit_or_optimum() {
 
 #[test]
 fn a_link_holds_the_scenario_from_which_it_was_made() {
-    for (release, scenario) in [(Some(fourth()), "small.ron"), (kept("d97e6862"), "voting.ron")] {
+    for (release, scenario) in
+        [(Some(fourth()), "small.ron"), (kept("d97e6862"), "voting.ron"), (kept("000d4c03"), "hosts.ron")]
+    {
         let Some(release) = release else { continue };
         let home = tempfile::tempdir().unwrap();
         let (link, saved) =
@@ -239,7 +255,7 @@ fn a_link_holds_the_scenario_from_which_it_was_made() {
 fn calls_meet_the_code_and_the_storage_of_forked_state() {
     // A call that increments a stored 7 pays 2,900 gas for the write; on an empty slot it would pay 20,000.
     for release in [Some(fourth()), kept("d97e6862")].into_iter().flatten() {
-        let (_home, [_, again]) = run_again(&release, "fork", &[]);
+        let (_home, [_, again]) = run_again(&release, "fork", "", &[]);
         let metrics = json(&again.join("summary.json"))["arms"][0]["metrics"].take();
         assert_eq!(metrics["call_gas"], 26_076.0, "{}", release.display());
         assert_eq!(metrics["call_revert_share"], 0.0);

@@ -81,7 +81,7 @@ fn changes(source: &Path, stored: &Values, now: &Values, exempt: &[&str]) -> Str
 #[test]
 fn merging_a_stored_sweep_reproduces_its_tables() {
     let mut found = String::new();
-    let external = ["sweep", "283972c/sweep", "edf2b83/sweep", "d97e6862/sweep"];
+    let external = ["sweep", "283972c/sweep", "edf2b83/sweep", "d97e6862/sweep", "000d4c03/sweep"];
     for stored in folders(&["in-pairs", "second/sweep", "fourth/sweep"], &external) {
         let home = tempfile::tempdir().unwrap();
         let sweep = home.path().join("sweep");
@@ -115,6 +115,8 @@ fn a_result_folder_that_is_read_and_written_again_keeps_its_values() {
         "edf2b83/results/rollups",
         "d97e6862/results/economy",
         "d97e6862/results/voting",
+        "000d4c03/results/economy",
+        "000d4c03/results/hosts",
     ];
     let mut found = String::new();
     for stored in folders(&["result", "second/result", "fourth/results/small"], &external) {
@@ -126,11 +128,10 @@ fn a_result_folder_that_is_read_and_written_again_keeps_its_values() {
         let (then, mut now) = (tables(&stored), tables(&again));
         // Up to the fourth release, these were 0 for a block that a node never verified.
         for column in ["node_blocks.blobs_ns", "node_blocks.down_ns", "node_blocks.executing_ns"] {
-            now.get_mut(column)
-                .into_iter()
-                .flatten()
-                .filter(|cell| *cell == "null")
-                .for_each(|cell| *cell = "0".to_owned());
+            let cells = now.get_mut(column).into_iter().flatten().zip(then.get(column).into_iter().flatten());
+            for (cell, _) in cells.filter(|(cell, stored)| *cell == "null" && *stored == "0") {
+                *cell = "0".to_owned();
+            }
         }
         found += &changes(&stored, &then, &now, &[]);
         for (file, exempt) in [("manifest.json", &[".wall_seconds"][..]), ("summary.json", &[])] {
@@ -156,6 +157,7 @@ fn answers_of_find_keep_their_values_and_their_scenarios_load() {
         "283972c/find/answers/consensus.payload-07a43059",
         "edf2b83/find/answers/rollups.0.count-faca1ef1",
         "d97e6862/find/answers/network.latency_scale-f03cb370",
+        "000d4c03/find/answers/chain.gas_limit-a14dcf46",
     ];
     for stored in folders(&["second/limits", "fourth/find/answers/network.latency_scale-2c608f5d"], &external)
     {
