@@ -16,7 +16,6 @@ pub mod value;
 use crate::files::Document;
 use arms::Arm;
 use rows::Row;
-use sim_core::scenario::Library;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -150,12 +149,7 @@ impl Form {
     fn commit_arms(&mut self, document: &mut Document, except: Option<&str>) {
         for (at, arm) in self.arm_drafts.clone() {
             let written = arm.ron().and_then(|ron| match at.cmp(&self.arms.len()) {
-                Ordering::Less => text::set(
-                    document.text(),
-                    &format!("compare.{at}"),
-                    &ron,
-                    &Library::of(&document.reference()),
-                ),
+                Ordering::Less => text::set(document.text(), &format!("compare.{at}"), &ron),
                 Ordering::Equal => text::append(document.text(), "compare", &ron),
                 Ordering::Greater => Err("the arm before it is unfinished".to_owned()),
             });
@@ -208,7 +202,7 @@ impl Form {
     pub fn edit(&mut self, document: &mut Document, row: &Row, edit: Edit) -> Result<(), String> {
         let before = document.text().to_owned();
         let after = match edit {
-            Edit::Set(ron) => text::set(&before, &row.path, &ron, &Library::of(&document.reference()))?,
+            Edit::Set(ron) => text::set(&before, &row.path, &ron)?,
             Edit::Remove => text::remove(&before, &row.path)?,
             Edit::Append => text::append(&before, &row.path, &row.blank_item())?,
         };

@@ -26,7 +26,13 @@ RUNS = {
         FEW_ACCOUNTS,
         "compare=[]",
     ],
-    "mainnet": ["nodes.count=100", "run.blocks=2", "run.warm_up=0", 'workload=Users(rate: "2 tx/s")', FEW_ACCOUNTS],
+    "mainnet": [
+        "nodes.count=100",
+        "run.blocks=2",
+        "run.warm_up=0",
+        'workload=Users(rate: "2 tx/s", mix: None)',
+        FEW_ACCOUNTS,
+    ],
     "columns": ["nodes.count=100", "run.blocks=1", "workload=Empty"],
     "rollups": [
         "nodes.count=30",

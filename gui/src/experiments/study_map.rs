@@ -1,7 +1,6 @@
 //! The map of the study `fragmentation` over execution speed and bandwidth, from its stored results, and the scenario of each cell.
 
 use crate::form::text;
-use sim_core::scenario::Library;
 use sim_core::scenario::shipped::Shipped;
 use std::sync::LazyLock;
 
@@ -75,7 +74,7 @@ impl Cell {
         let body: Vec<&str> = shipped.text.lines().skip_while(|line| line.starts_with("//")).collect();
         let text = format!("// Question: how many rollups remain at {place}?\n{}\n", body.join("\n"));
         let is_today = [f64::from(*demand), *speed, *bandwidth] == [1.0; 3];
-        text::set(&text, "compare", if is_today { "[]" } else { &arms }, &Library::default())
+        text::set(&text, "compare", if is_today { "[]" } else { &arms })
     }
 }
 

@@ -122,8 +122,7 @@ impl Task {
         let (path, replications) = (&setup.row.path, setup.seeds);
         Ok(match setup.kind {
             Kind::Compare => {
-                let changed =
-                    text::set(&source.text, path, &setup.other_value()?, &Library::of(&source.reference))?;
+                let changed = text::set(&source.text, path, &setup.other_value()?)?;
                 let (other, _) = source.placed(&changed, inputs)?;
                 let out = source
                     .results

@@ -17,7 +17,7 @@ use crate::theme::Tokens;
 use eframe::egui::{Context, ViewportCommand};
 use sim_core::scenario::link::{self, Link};
 use sim_core::scenario::model::Model;
-use sim_core::scenario::{Library, Scenario, shipped};
+use sim_core::scenario::{Scenario, shipped};
 use sim_core::sweep::find::kept;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -210,8 +210,7 @@ impl App {
             )
         });
         let fleet = self.session.selection.fleet as usize;
-        let varied = model(text)
-            .and_then(|own| so_far.with(&own, fleet, (setting, doubles), &Library::of(&reference)));
+        let varied = model(text).and_then(|own| so_far.with(&own, fleet, (setting, doubles)));
         match varied.and_then(|own| model(&own.after).map(|_| own)) {
             Ok(varied) => {
                 self.files.document.set_text(varied.after.clone());

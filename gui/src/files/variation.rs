@@ -3,7 +3,6 @@
 use crate::form::arms::Arm;
 use crate::form::text;
 use crate::format;
-use sim_core::scenario::Library;
 use sim_core::scenario::model::Model;
 use sim_core::scenario::plan::{Intervention, Plan};
 use sim_core::scenario::save;
@@ -102,7 +101,6 @@ impl Variation {
         model: &Model,
         fleet: usize,
         (setting, doubles): (Setting, bool),
-        library: &Library,
     ) -> Result<Self, String> {
         let value = setting.value(model, fleet).ok_or("the fleet has no such setting")?;
         let (path, mut value) =
@@ -115,7 +113,7 @@ impl Variation {
         }
         let value = setting.text(value);
         let ron = if setting == Setting::Speed { value.clone() } else { format!("{value:?}") };
-        self.after = text::set(&self.after, &path, &ron, library)?;
+        self.after = text::set(&self.after, &path, &ron)?;
         let whose = if path.starts_with("rollups") {
             format!("{}: ", format::name(&model.rollups[fleet].name))
         } else {
@@ -162,8 +160,7 @@ mod tests {
         let text = r#"(version: 1, rollups: [Fleet(block: "1 s", flashblock: "200 ms")])"#;
         let model =
             |text: &str| Model::from(&check(text, "a.ron".as_ref()).scenario.expect("it is sound").base);
-        let varied =
-            Variation::of(text).with(&model(text), 0, (Setting::BlockTime, true), &Library::default());
+        let varied = Variation::of(text).with(&model(text), 0, (Setting::BlockTime, true));
         assert_eq!(model(&varied.expect("it is changed").after).rollups[0].rules.soft_ns, 500_000_000);
     }
 
@@ -172,8 +169,7 @@ mod tests {
         let text = "(version: 1, rollups: [Fleet()])";
         let scenario = |text: &str| check(text, "a.ron".as_ref()).scenario.expect("it is sound");
         let base = scenario(text).base;
-        let varied =
-            Variation::of(text).with(&Model::from(&base), 0, (Setting::Speed, true), &Library::default());
+        let varied = Variation::of(text).with(&Model::from(&base), 0, (Setting::Speed, true));
         let mut varied = varied.expect("it is changed");
         let change = sim_core::scenario::plan::Change::Latency { factor_ppm: 2_000_000 };
         let plan =

@@ -6,13 +6,10 @@ use sim_core::scenario::notes::Notes;
 use sim_core::scenario::overrides::Override;
 use sim_core::scenario::tokens::{is_blank, tokens};
 use sim_core::scenario::tree::{Sources, Span};
-use sim_core::scenario::{Library, ScenarioError, Template, reader, written};
+use sim_core::scenario::{Library, Template, merge, reader};
 use std::iter::Peekable;
 use std::ops::Range;
 use std::path::Path;
-
-/// The keys whose fields replace the preset's one by one. Every other value replaces the preset's as a whole.
-const SECTIONS: [&str; 5] = ["run", "nodes", "network", "chain", "execution"];
 
 /// A text over its preset. No file is read.
 ///
@@ -25,56 +22,35 @@ pub fn template(text: &str) -> Result<Template, String> {
     })
 }
 
-/// The text with a value at a path, which has the effect of `--set`. `library` has the files that the text names.
+/// The text with a value at a path, which has the effect of `--set`.
 ///
 /// # Errors
-/// The text is not RON, could not be read afterwards, or cannot say what `--set` would.
-pub fn set(text: &str, path: &str, ron: &str, library: &Library) -> Result<String, String> {
+/// The text is not RON, could not be read afterwards, or has no place for the value.
+pub fn set(text: &str, path: &str, ron: &str) -> Result<String, String> {
     let (root, keys) = (parse(text)?, path.split('.').collect::<Vec<_>>());
     let items = root.walk(&keys);
     let parent = items.last().map_or(&root, |item| &item.value);
     let open = parent.group().filter(|group| items.len() < keys.len() && group.bracket == "(");
-    // What has to be written is the value of the first `depth` keys, or one field of it if it is a section.
+    // What has to be written is the value of the first `depth` keys.
     let depth = items.len() + usize::from(open.is_some());
-    let is_section = depth == 1 && keys.len() > 1 && SECTIONS.contains(&keys[0]);
-    let own = keys[..depth + usize::from(is_section)].join(".");
     let with = |ron: &str| {
-        let ron = if is_section { format!("({}: {ron})", keys[1]) } else { ron.to_owned() };
         readable(match (open, items.last()) {
             (Some(group), _) => group.with(text, &format!("{}: {ron}", keys[items.len()])),
-            (None, item) => item.ok_or(NOT_RON)?.replaced(text, &ron),
+            (None, item) => item.ok_or(NOT_RON)?.replaced(text, ron),
         })
     };
-    if own == path {
+    if depth == keys.len() {
         return with(ron);
     }
-    let problem = |error: ScenarioError| check::in_words(&error);
+    let outer = keys[..depth].join(".");
     let value = reader::read(ron, 0).map_err(|error| error.problem)?;
     let change = [Override { path: path.to_owned(), span: Span::default(), value }];
-    let merged = template(text)?.value(&own, &change).map_err(problem)?;
-    let merged = with(&value::written(&merged.ok_or_else(|| format!("`{own}` has no value"))?))?;
-    if template(text)?.value(&own, &[]).map_err(problem)?.is_none()
-        || !items.is_empty() && open.is_none() && !is_section
-    {
-        return Ok(merged);
+    let merged = template(text)?.value(&outer, &change).map_err(|error| check::in_words(&error))?;
+    let mut merged = merged.ok_or_else(|| format!("`{outer}` has no value"))?;
+    if open.is_some() || parent.brackets.is_none() {
+        merge::keep_only(&mut merged, &keys[depth - 1..]);
     }
-    // The value is the preset's and is replaced as a whole, so its other fields are copied. Some of those apply only once they are
-    // written. The copy is then taken from the resolved plan.
-    let plan = |text: &str, changes: &[Override]| {
-        let mut template = Template::parse(text, Path::new(""), library, Sources::default())?;
-        changes.iter().try_for_each(|change| template.change(change))?;
-        template.resolve("base", &[]).map(|(plan, _)| plan)
-    };
-    let wanted = plan(text, &change).map_err(problem)?;
-    let resolved = reader::read(&written::file(&wanted), 0).ok();
-    let resolved = resolved.and_then(|file| with(&value::written(file.find(&own)?)).ok());
-    let found =
-        [merged].into_iter().chain(resolved).find(|text| plan(text, &[]).is_ok_and(|own| own == wanted));
-    found.ok_or_else(|| {
-        format!(
-            "writing it would change other values of the preset's `{own}`; write that under Scenario text"
-        )
-    })
+    with(&value::written(&merged))
 }
 
 /// The text with a further item in the list at a path.
@@ -90,12 +66,7 @@ pub fn append(text: &str, path: &str, ron: &str) -> Result<String, String> {
     let of_preset = template(text)?.value(path, &[]).ok().flatten();
     let items =
         (0..).map_while(|index: usize| of_preset.as_ref()?.get(&index.to_string())).map(value::written);
-    set(
-        text,
-        path,
-        &format!("[{}]", items.chain([ron.to_owned()]).collect::<Vec<_>>().join(", ")),
-        &Library::default(),
-    )
+    set(text, path, &format!("[{}]", items.chain([ron.to_owned()]).collect::<Vec<_>>().join(", ")))
 }
 
 /// The text without the key or item at a path, if it has one.
@@ -106,9 +77,18 @@ pub fn remove(text: &str, path: &str) -> Result<String, String> {
     let (root, keys) = (parse(text)?, path.split('.').collect::<Vec<_>>());
     let items = root.walk(&keys);
     let Some(item) = items.get(keys.len() - 1) else { return Ok(text.to_owned()) };
-    let is_alone = items[0].value.group().is_some_and(|section| section.items.len() == 1);
-    if keys.len() == 2 && SECTIONS.contains(&keys[0]) && is_alone {
-        return remove(text, keys[0]);
+    // `()` would turn the group off, so one that has nothing left goes too.
+    let parent = keys
+        .len()
+        .checked_sub(2)
+        .and_then(|depth| items[depth].value.brackets.as_ref().map(|group| (depth, group)));
+    if let Some((depth, group)) = parent
+        && group.bracket == "("
+        && group.items.len() == 1
+        && text[items[depth].value.range.clone()].starts_with('(')
+        && items[depth].key.is_some()
+    {
+        return remove(text, &keys[..=depth].join("."));
     }
     let (mut before, mut after) = (&text[..item.start], &text[item.comma.unwrap_or(item.value.range.end)..]);
     let kept = comments(text, item.start..text.len() - after.len());
@@ -300,10 +280,6 @@ mod tests {
   rollups: [Fleet(count: 2)] // last
 )"#;
 
-    fn set(text: &str, path: &str, ron: &str) -> Result<String, String> {
-        super::set(text, path, ron, &Library::default())
-    }
-
     fn read(text: &str, set: &[String]) -> Scenario {
         let changes = Changes { set: set.to_vec(), ..Changes::default() };
         Scenario::parse(text, Path::new("a.ron"), &Library::default(), &changes).expect(text)
@@ -335,6 +311,7 @@ mod tests {
             ("execution.speed", "2.5"),
             // Inside values of the preset, whose other fields have to survive.
             ("network.connections.warm", r#""2 MB""#),
+            ("network.gossip.idontwant", "false"),
             ("workload.accounts", "5000"),
             ("consensus.committees", "2"),
             ("rollups.0.count", "3"),
@@ -359,7 +336,9 @@ mod tests {
     fn only_the_value_changes_and_removing_a_new_key_restores_the_text() {
         assert_eq!(set(TEXT, "nodes.count", "7"), Ok(TEXT.replace("count: 60", "count: 7")));
         let text = TEXT.replace("] // last", "], // last");
-        for path in ["seed", "execution.cores", "nodes.stake", "rollups.0.followers"] {
+        for path in
+            ["seed", "execution.cores", "nodes.stake", "network.connections.loss", "rollups.0.followers"]
+        {
             assert_eq!(remove(&set(&text, path, "1").expect(path), path).as_ref(), Ok(&text), "{path}");
         }
         let longer = append(&text, "rollups", "Fleet()").expect("a list");
@@ -369,12 +348,8 @@ mod tests {
     }
 
     #[test]
-    fn an_edit_that_would_break_the_text_or_change_other_values_is_refused() {
+    fn an_edit_that_would_break_the_text_is_refused() {
         assert!(set(TEXT, "base", r#""no such preset""#).is_err_and(|why| why.contains("no preset")));
-        // A written mesh would replace that of the client `lighthouse`.
-        assert!(
-            set(TEXT, "network.gossip.idontwant", "false").is_err_and(|why| why.contains("other values"))
-        );
         assert_eq!(set(r#"{ "version": 1 }"#, "seed", "2"), Err(NOT_RON.to_owned()));
     }
 }

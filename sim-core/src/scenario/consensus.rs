@@ -518,7 +518,10 @@ fn payload(
     }
     let block = spec.block.map_or(32 << 10, |size| size.0);
     let withheld = spec.withheld.map_or(0, |share| share.0);
-    let (seats, builders) = (Some(spec.committee.unwrap_or(512)), Some(spec.builders.unwrap_or(0)));
+    let seats = Some(spec.committee.unwrap_or(512));
+    // A small network has fewer nodes than the preset has builders.
+    let most = if context.written("consensus.payload.builders") { u64::MAX } else { nodes.count.into() };
+    let builders = Some(spec.builders.unwrap_or(0).min(most));
     Ok(PayloadPlan {
         reveal_ns,
         due_ns,

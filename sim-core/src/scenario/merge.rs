@@ -1,58 +1,170 @@
-//! Laying one tree over another: a file over its preset, `--set` and arms over the file.
+//! Laying one tree over another: a file over its preset, `--set` and arms over the file, and a further chain over the first.
 //!
-//! The rule: fields of the sections (`run`, `nodes`, `network`, `host`, `chain`, `execution`, `economy`) replace one by one;
-//! everything else, lists and choices above all, replaces as a whole.
+//! One rule serves them all. A group is overridden field by field at every depth, and so is a choice that both trees name. Another
+//! choice, `None`, a list and a mix of shares replace what was there.
 
 use super::tree::{Entry, Node, Span, Value, starts_upper};
 use super::units::Factor;
 
-/// Parts of a scenario whose fields are merged one by one.
-const SECTIONS: [&str; 7] = ["run", "nodes", "network", "host", "chain", "execution", "economy"];
+/// The sections that every scenario has, and that `()` therefore leaves as they are.
+const REQUIRED_SECTIONS: [&str; 5] = ["run", "nodes", "network", "chain", "execution"];
+
+/// The keys whose value divides a whole among names. A name that is left out has no share.
+const MIXES: [&str; 5] = ["regions", "hardware", "stake", "clients", "mix"];
+
+/// Fields of a group that say the same thing in different ways, so that setting one removes the others.
+const ALTERNATIVES: [(&str, &[&str]); 4] = [
+    ("publication", &["measured", "slots", "at", "margin"]),
+    ("payload", &["due", "due_at"]),
+    ("payload", &["reveal", "reveal_at"]),
+    ("market", &["cost_ppb", "worth_eth"]),
+];
+
+/// The fields of `chain.blobs` that the name of a fork stands for.
+const BLOB_SCHEDULE: [&str; 4] = ["target", "max", "update_fraction", "max_per_transaction"];
 
 /// Lays `top` over `base`.
 pub fn over(base: &Node, top: &Node) -> Node {
     let mut merged = base.clone();
-    for entry in top.entries() {
-        let section = SECTIONS.contains(&entry.key.as_str());
-        match slot(&mut merged, &entry.key) {
-            Some(old) if section && matches!(entry.value.value, Value::Map(_)) => {
-                old.value = fields_over(&old.value, &entry.value);
+    override_fields(&mut merged, top.entries(), "");
+    merged.span = top.span;
+    merged
+}
+
+/// Lays `top` over the value of `key`.
+fn override_value(base: &mut Node, top: &Node, key: &str) {
+    match (choice(base, key), choice(top, key), &base.value, &top.value) {
+        _ if MIXES.contains(&key) => *base = mix_over(base, top),
+        (Some((name, Some(fields))), Some((top_name, top_fields)), ..) if name == top_name => {
+            let (name, mut fields) = (name.to_owned(), fields.clone());
+            top_fields.into_iter().for_each(|top_fields| override_value(&mut fields, top_fields, key));
+            base.value = Value::Variant(name, Some(Box::new(fields)));
+        }
+        (None, None, Value::Map(_), Value::Map(entries)) => override_fields(base, entries, key),
+        (.., Value::Map(_), Value::Text(_)) if key == "blobs" => {
+            BLOB_SCHEDULE.iter().for_each(|field| _ = take(base, field));
+            override_fields(base, &[schedule(top)], key);
+        }
+        (.., Value::Text(_), Value::Map(entries)) if key == "blobs" => {
+            base.value = Value::Map(vec![schedule(base)]);
+            override_fields(base, entries, key);
+        }
+        _ => *base = top.clone(),
+    }
+    base.span = top.span;
+}
+
+/// Lays `entries` over the fields of the group at `key`, which is empty at the root.
+fn override_fields(group: &mut Node, entries: &[Entry], key: &str) {
+    for entry in entries.iter().filter(|entry| entry.value.value != Value::Null) {
+        remove_alternatives(group, key, &entry.key);
+    }
+    for entry in entries {
+        let scales_latency = key == "network" && entry.key == "latency" && is_scale(&entry.value);
+        let field = if scales_latency { "latency_scale" } else { &entry.key };
+        let is_required = key.is_empty() && REQUIRED_SECTIONS.contains(&field);
+        match slot(group, field) {
+            Some(_) if is_required && entry.value.value == Value::Null => {}
+            Some(old) => {
+                override_value(&mut old.value, &entry.value, field);
                 old.span = entry.span;
             }
-            // Only an economy and the hosts can be absent.
-            Some(old)
-                if section
-                    && matches!(entry.value.value, Value::Null)
-                    && !["economy", "host"].contains(&entry.key.as_str()) =>
-            {
-                old.span = entry.span
+            None => push(group, Entry { key: field.to_owned(), ..entry.clone() }),
+        }
+    }
+}
+
+/// Removes the fields of the group at `key` that setting `field` supersedes.
+fn remove_alternatives(group: &mut Node, key: &str, field: &str) {
+    if group.get(field).is_some_and(|old| old.value != Value::Null) {
+        return;
+    }
+    for (_, fields) in ALTERNATIVES.iter().filter(|(name, fields)| *name == key && fields.contains(&field)) {
+        fields.iter().for_each(|other| _ = take(group, other));
+    }
+    // Under a mix without a share for it, nobody would call the application.
+    if field == "application" && group.find("mix.application").is_none() {
+        take(group, "mix");
+    }
+}
+
+/// The mix `top`, in which a machine that `base` describes under the same name keeps its other fields.
+fn mix_over(base: &Node, top: &Node) -> Node {
+    let mut mix = top.clone();
+    if let Value::Map(entries) = &mut mix.value {
+        for entry in entries {
+            if let Some(mut machine) = base.get(&entry.key).filter(|old| old.get("up").is_some()).cloned() {
+                override_value(&mut machine, &entry.value, "machine");
+                entry.value = machine;
             }
-            Some(old) => *old = entry.clone(),
-            None => push(&mut merged, entry.clone()),
         }
     }
-    merged.span = top.span;
-    merged
+    mix
 }
 
-/// Whether laying `top` over a tree replaces the value at a dotted path.
-pub(super) fn replaces(top: &Node, path: &str) -> bool {
-    let mut keys = path.split('.');
-    match (keys.next().unwrap_or_default(), keys.next()) {
-        (section, Some(field)) if SECTIONS.contains(&section) => {
-            top.get(section).is_some_and(|own| own.get(field).is_some())
+/// The name of a fork as a field of `chain.blobs`.
+fn schedule(name: &Node) -> Entry {
+    Entry { key: "schedule".to_owned(), span: name.span, value: name.clone() }
+}
+
+/// The name and the payload of the choice at `key`, as RON, JSON or the command line writes it.
+fn choice<'n>(node: &'n Node, key: &str) -> Option<(&'n str, Option<&'n Node>)> {
+    let (name, payload) = match &node.value {
+        Value::Variant(name, payload) => (name, payload.as_deref()),
+        Value::Text(name) => (name, None),
+        // The fields of these are capitalised topics and names that users give.
+        Value::Map(_) if ["protocols", "class_loss"].contains(&key) => return None,
+        Value::Map(entries) if entries.len() == 1 => (&entries[0].key, Some(&entries[0].value)),
+        _ => return None,
+    };
+    starts_upper(name).then_some((name, payload.filter(|payload| payload.value != Value::Null)))
+}
+
+/// Whether a change names a choice anew, so that it starts from the preset's fields and not from those in `tree`. One without
+/// fields does, because it could otherwise never change anything.
+pub(super) fn begins_choice(tree: &Node, path: &str, change: &Node) -> bool {
+    let key = path.rsplit('.').next().unwrap_or(path);
+    let Some((name, fields)) = choice(change, key).filter(|_| !MIXES.contains(&key)) else { return false };
+    let is_current =
+        tree.find(path).and_then(|node| choice(node, key)).is_some_and(|(current, _)| current == name);
+    !is_current || fields.is_none_or(|fields| fields.value == Value::Map(Vec::new()))
+}
+
+/// Adds `None` to the value of `key` in `top` for each field that it would otherwise inherit from `base`.
+pub fn disinherit(top: &mut Node, base: &Node, key: &str) {
+    match (&mut top.value, &base.value) {
+        // A class without loss is written as 0.
+        _ if MIXES.contains(&key) || key == "class_loss" => {}
+        (Value::Variant(name, Some(fields)), Value::Variant(base_name, Some(inherited)))
+            if name == base_name =>
+        {
+            disinherit(fields, inherited, key)
         }
-        (key, _) => top.get(key).is_some(),
+        // An empty group is written as `()`, which turns it off.
+        (Value::Map(entries), Value::Map(inherited)) if !entries.is_empty() => {
+            for field in inherited {
+                match entries.iter_mut().find(|entry| entry.key == field.key) {
+                    Some(entry) => disinherit(&mut entry.value, &field.value, &field.key),
+                    None => entries.push(Entry { value: Node::new(Value::Null, top.span), ..field.clone() }),
+                }
+            }
+        }
+        _ => {}
     }
 }
 
-fn fields_over(base: &Node, top: &Node) -> Node {
-    let mut merged = base.clone();
-    for entry in top.entries() {
-        put(&mut merged, entry.clone());
+/// Cuts the value at the first of `keys` down to what a file has to write in order to set the last.
+pub fn keep_only(node: &mut Node, keys: &[&str]) {
+    let [key, inner, ..] = keys else { return };
+    match &mut node.value {
+        _ if MIXES.contains(key) => {}
+        Value::Variant(_, Some(fields)) => keep_only(fields, keys),
+        Value::Map(entries) => {
+            entries.retain(|entry| entry.key == *inner);
+            entries.iter_mut().for_each(|entry| keep_only(&mut entry.value, &keys[1..]));
+        }
+        _ => {}
     }
-    merged.span = top.span;
-    merged
 }
 
 fn slot<'n>(node: &'n mut Node, key: &str) -> Option<&'n mut Entry> {
@@ -69,38 +181,12 @@ fn push(node: &mut Node, entry: Entry) {
     }
 }
 
-/// Adds an entry to a map, or replaces the one with its key.
-fn put(node: &mut Node, entry: Entry) {
-    match slot(node, &entry.key) {
-        Some(old) => *old = entry,
-        None => push(node, entry),
-    }
-}
-
 /// Removes and returns a field.
 pub fn take(node: &mut Node, key: &str) -> Option<Entry> {
     match &mut node.value {
         Value::Map(entries) => entries.iter().position(|e| e.key == key).map(|index| entries.remove(index)),
         _ => None,
     }
-}
-
-/// `latency: "0.5x"` keeps the table and scales it: turns it into `latency_scale`.
-///
-/// The error is the place of a second, contradicting scale.
-pub fn normalise(root: &mut Node) -> Result<(), Span> {
-    let Some(network) = slot(root, "network") else { return Ok(()) };
-    let scales = network.value.get("latency").is_some_and(is_scale);
-    if !scales {
-        return Ok(());
-    }
-    if let Some(scale) = slot(&mut network.value, "latency_scale") {
-        return Err(scale.span);
-    }
-    if let Some(entry) = slot(&mut network.value, "latency") {
-        entry.key = "latency_scale".to_owned();
-    }
-    Ok(())
 }
 
 /// Whether a value of `network.latency` is a factor instead of a table.
@@ -113,27 +199,9 @@ pub(super) fn is_scale(node: &Node) -> bool {
     }
 }
 
-/// Gives a further chain its own copy of the inherited group that `path` leads into. Its entry replaces such a group as a whole, so
-/// changing one key would otherwise reset the others.
-pub(super) fn copy_inherited_group(root: &mut Node, path: &str, span: Span) -> Result<(), String> {
-    let ["chains", index, section, field, _, ..] = path.split('.').collect::<Vec<_>>()[..] else {
-        return Ok(());
-    };
-    let own = format!("chains.{index}.{section}.{field}");
-    let is_inherited = SECTIONS.contains(&section) && root.find(&own).is_none();
-    match root.find(&format!("{section}.{field}")).map(|group| &group.value) {
-        Some(group @ Value::Map(_)) if is_inherited => {
-            let copy = Node::new(group.clone(), span);
-            set(root, &own, span, copy)
-        }
-        _ => Ok(()),
-    }
-}
-
-/// Puts `value` at a dotted path, stepping through choices: `network.gossip.mesh` changes the field inside
+/// Lays `value` over what is at a dotted path, stepping through choices: `network.gossip.mesh` changes the field inside
 /// `Gossipsub(..)`. Fields that do not exist are created; reading the result into types refuses them.
 pub fn set(root: &mut Node, path: &str, span: Span, value: Node) -> Result<(), String> {
-    let path = if path == "network.latency" && is_scale(&value) { "network.latency_scale" } else { path };
     let mut keys = path.split('.').peekable();
     let mut node = root;
     let mut walked: Vec<&str> = Vec::new();
@@ -143,6 +211,7 @@ pub fn set(root: &mut Node, path: &str, span: Span, value: Node) -> Result<(), S
             return Err(format!("`{path}` is not a path; write it as `section.field`"));
         }
         node = inside(node, key);
+        let group = walked.last().copied().unwrap_or_default();
         let here = || if walked.is_empty() { "the scenario".to_owned() } else { walked.join(".") };
         if keys.peek().is_none() {
             if let Value::List(items) = &mut node.value {
@@ -157,9 +226,10 @@ pub fn set(root: &mut Node, path: &str, span: Span, value: Node) -> Result<(), S
             if !matches!(node.value, Value::Map(_)) {
                 return Err(format!("{} is {} and has no field `{key}`", here(), node.describe()));
             }
-            put(node, Entry { key: key.to_owned(), span, value });
+            override_fields(node, &[Entry { key: key.to_owned(), span, value }], group);
             return Ok(());
         }
+        remove_alternatives(node, group, key);
         let description = node.describe();
         node = match &mut node.value {
             Value::Map(entries) => {

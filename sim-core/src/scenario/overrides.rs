@@ -68,8 +68,16 @@ impl Override {
         if FIXED.contains(&first) {
             return Err(refuse(format!("`{first}` cannot be changed from outside or by an arm")));
         }
-        merge::copy_inherited_group(tree, &self.path, self.span).map_err(refuse)?;
-        merge::set(tree, &self.path, self.span, self.value.clone()).map_err(refuse)
+        let mut layers = Vec::new();
+        if merge::begins_choice(tree, &self.path, &self.value) {
+            layers.push(Node::new(Value::Null, self.span));
+            layers.extend(sources.in_preset(&self.path).cloned());
+        }
+        layers.push(self.value.clone());
+        layers
+            .into_iter()
+            .try_for_each(|value| merge::set(tree, &self.path, self.span, value))
+            .map_err(refuse)
     }
 }
 

@@ -59,7 +59,7 @@ impl Preset {
         let name = self.name;
         format!(
             "// Question: how does the preset {name} perform?\n\
-             // Keys that you add replace the preset's.\n\
+             // Keys that you add override the preset's.\n\
              (\n  version: 1,\n  base: \"{name}\",\n)\n"
         )
     }

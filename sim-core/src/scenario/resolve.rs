@@ -3,6 +3,7 @@
 //! Resolving may read files (latency tables, edge lists, block folders); reading a scenario never does.
 
 use super::answer;
+use super::de;
 use super::error::{ScenarioError, Warning};
 use super::extensions;
 use super::library::{Library, Missing};
@@ -17,6 +18,7 @@ use super::spec::Spec;
 use super::tree::{Node, Sources, Value};
 use super::warnings::Subject;
 use crate::scenario::model::{ChainModel, Model};
+use serde::de::DeserializeOwned;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -167,7 +169,9 @@ pub(super) fn audited(
         chain::warnings(own, Subject { plan: &plan, chain, fleets });
     }
     let of_further: Vec<_> = further.iter().map(|own| own.warnings.take()).collect();
-    warnings.borrow_mut().extend(super::warnings::chains::of_all(tree, &of_first.take(), &of_further));
+    let further_trees: Vec<_> = further.iter().map(|chain| chain.tree).collect();
+    let of_chains = super::warnings::chains::of_all(tree, &of_first.take(), &further_trees, &of_further);
+    warnings.borrow_mut().extend(of_chains);
     metrics::warnings(&context, &plan);
     super::warnings::look_over(&context, &plan);
     debug_assert!(Model::from(Plan::from(plan.clone())) == plan, "the model does not survive being stored");
@@ -276,10 +280,14 @@ impl Context<'_> {
         self.tree.find(path).is_some_and(|node| !self.sources.is_default(node.span))
     }
 
+    /// The preset's value, even if the scenario has overridden it.
+    pub fn in_preset<T: DeserializeOwned>(&self, path: &str) -> Option<T> {
+        de::from_node(self.sources.in_preset(path)?, self.sources, path).ok()
+    }
+
     /// A value that the preset gives and nobody may unset.
     pub fn given<T>(&self, path: &str, value: Option<T>) -> Result<T, ScenarioError> {
-        let help = "write it, or set single keys instead of replacing their whole group";
-        value.ok_or_else(|| self.error(path, "a value is needed here").help(help))
+        value.ok_or_else(|| self.error(path, "a value is needed here"))
     }
 
     /// A number between two bounds, which are shown as `show` writes them.

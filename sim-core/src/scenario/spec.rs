@@ -26,8 +26,8 @@ pub mod fees {
 pub struct Spec {
     /// Version of the scenario format. Allowed: 1.
     pub version: Option<u64>,
-    /// Preset that supplies every field omitted here. Fields set in the file override the preset's; lists and variants such
-    /// as `Gossipsub(..)` are replaced as a whole. Default: "ethereum-2026".
+    /// Preset that supplies every field omitted here, at every depth: `Gossipsub(mesh: 6)` keeps the preset's other parameters of
+    /// `Gossipsub`. Default: "ethereum-2026".
     pub base: Option<String>,
     /// Root seed of every random draw. The same seed and plan give the same run, bit for bit.
     pub seed: Option<u64>,

@@ -49,11 +49,14 @@ impl Template {
         check_version(&file, &sources)?;
         let compare = merge::take(&mut file, "compare").map(|e| e.value);
         let (preset, defaults) = base_preset(&file, &mut sources)?;
-        merge::normalise(&mut file).map_err(|span| {
+        if let Some(scale) = file.find("network.latency_scale")
+            && file.find("network.latency").is_some_and(merge::is_scale)
+        {
             let problem = "the latency is scaled twice: by `latency` and by `latency_scale`";
-            ScenarioError::at(&sources, span, "network.latency_scale", problem)
-        })?;
+            return Err(ScenarioError::at(&sources, scale.span, "network.latency_scale", problem));
+        }
         let tree = merge::over(&defaults, &file);
+        sources.preset = Some(defaults);
         let comment = reader::head_comment(text);
         Ok(Self { tree, sources, compare, preset, comment, library: library.clone() })
     }

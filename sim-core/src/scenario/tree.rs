@@ -186,6 +186,8 @@ pub(super) fn shorten(text: &str) -> String {
 #[derive(Clone, Debug, Default)]
 pub struct Sources {
     list: Vec<Source>,
+    /// The preset of the scenario, laid over its own base.
+    pub(super) preset: Option<Node>,
 }
 
 #[derive(Clone, Debug)]
@@ -224,10 +226,9 @@ impl Sources {
         self.list.get(usize::from(span.source)).is_some_and(|s| s.kind == SourceKind::Preset)
     }
 
-    /// The value that a preset among these sources has at a path, even if the scenario has replaced it.
-    pub(super) fn in_preset(&self, path: &str) -> Option<Node> {
-        let mut presets = self.list.iter().filter(|own| own.kind == SourceKind::Preset);
-        presets.find_map(|own| super::reader::read(&own.text, 0).ok()?.find(path).cloned())
+    /// The value that the preset has at a path, even if the scenario has overridden it.
+    pub(super) fn in_preset(&self, path: &str) -> Option<&Node> {
+        self.preset.as_ref()?.find(path)
     }
 
     /// Whether a value was written as `()`, which is read like `None`.

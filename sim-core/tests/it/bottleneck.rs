@@ -14,7 +14,7 @@ use std::num::NonZeroUsize;
 /// A chain that has plenty of everything.
 const AMPLE: &str = r#"(version: 1, host: None, run: (blocks: 4, warm_up: 1),
     nodes: (count: 16, stake: Equal, hardware: { "same": (up: "1 Gbit/s", down: "1 Gbit/s", cores: 4) }),
-    network: (topology: RandomRegular(degree: 6), connections: (window: None, loss: None, background: None), latency_scale: 0.05),
+    network: (topology: RandomRegular(degree: 6), connections: None, latency_scale: 0.05),
     chain: (slot: "4 s", attest_by: "2 s", gas_limit: "3 Mgas"), execution: (algorithm: Serial),
     workload: Users(rate: "10 tx/s", accounts: 100, instances: 1, mix: { "transfer": 1 }))"#;
 
@@ -156,7 +156,7 @@ fn a_metric_that_the_scenario_cannot_produce_is_refused() {
 
 /// The bottleneck if the metric is this function of the factors on bandwidth, latency and execution time.
 fn of(time_ms: impl Fn([f64; 3]) -> Option<f64>) -> Bottleneck {
-    let text = "(version: 1, host: None, workload: Empty, network: (connections: (window: None)))";
+    let text = "(version: 1, host: None, workload: Empty, network: (connections: None))";
     let base =
         Scenario::parse(text, "a.ron".as_ref(), &Library::default(), &Changes::default()).unwrap().base;
     let runs = |plan: &Plan| {

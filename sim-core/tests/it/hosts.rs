@@ -311,12 +311,12 @@ fn the_hosts_of_a_preset_yield_to_what_a_scenario_sets() {
     assert_eq!(of(&["host.classes.1.execution_p90=4", "host.execution_p90=1"]), (35, 3));
     assert_eq!(hosts_of("mainnet", &["host=None"]), HostModel::default());
     assert!(!warnings_of(r#"(version: 1, base: "mainnet", nodes: (count: 22))"#, &[]).contains("host"));
-    let is_warned = |base: &str, key: &str| {
-        let (text, class) = (format!("(version: 1, base: {base:?})"), r#"(of: Node(0), pause: "20 ms")"#);
-        warnings_of(&text, &[&key.replace('_', class)]).contains("`host.classes.3` in")
-    };
-    assert!(is_warned("mainnet", "host.classes=[_]"));
-    assert!(!is_warned("mainnet", "host.classes.3=_") && !is_warned("ethereum-2026", "host.classes=[_]"));
+    let class = r#"(of: Node(0), pause: "20 ms")"#;
+    let appended = hosts_of("mainnet", &[&format!("host.classes.3={class}")]);
+    assert_eq!(hosts_of("mainnet", &[&format!("host.classes=[{class}]")]), appended);
+    assert_eq!(appended.classes.len(), 4);
+    assert_eq!(of(&["host.classes=[]"]), (35, 0));
+    assert_eq!(of(&["host.execution_p90=2"]), (35, 3));
 }
 
 #[test]

@@ -135,7 +135,8 @@ fn a_backlog_of_token_transfers_fills_every_block() {
 fn no_leader_is_skipped_when_the_pace_varies() {
     let text = r#"(version: 1, host: None, base: "monad", seed: 3, run: (blocks: 40, warm_up: 1), nodes: (count: 7, stake: Equal, regions: "even"),
         network: (latency: "uniform-100ms", jitter: Off, latency_scale: 12, gossip: Direct, topology: FullMesh, links: Fifo),
-        chain: (slot: "2 s"), consensus: Voting(timeout: "16 s", quorum: "60 %", fast: "80 %", certificates: true, window: 2, optimistic: InWindow),
+        chain: (slot: "2 s"), consensus: Voting(timeout: "16 s", quorum: "60 %", fast: "80 %", certificates: true, window: 2, optimistic: InWindow,
+          pipelined: false, votes_to: All, paced_votes: false, recovers: false),
         workload: Users(rate: "10 tx/s", max_fee: "4000 gwei", accounts: 5000, mix: { "transfer": 1 }))"#;
     let record = run_text(text, &[]);
     let waits_ns =

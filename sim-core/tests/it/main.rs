@@ -71,6 +71,7 @@ mod observe_report;
 mod observe_results;
 mod observe_support;
 mod outage_support;
+mod overriding;
 mod partitions;
 mod parts;
 mod payload;

@@ -153,8 +153,7 @@ fn what_a_scenario_sets_itself_selects_the_model_of_a_preset() {
     let losses =
         |set: &[&str]| (preset(set).connections.loss_ppm, transport(set).class_loss.iter().flatten().count());
     assert_eq!((losses(&[]), losses(&["network.connections.loss=0.002"])), ((0, 1), (2_000, 0)));
-    let (own, all) = (transport(&[]).clients, transport(&["network.gossip.mesh=4"]).clients);
-    assert!(own.lighthouse > 0 && (all.lighthouse, all.rust) == (0, own.lighthouse), "{all:?}");
+    assert_eq!(transport(&["network.gossip.mesh=4"]).clients, transport(&[]).clients);
     for (count, degree) in [(1_000, 70), (100, 50), (30, 20)] {
         assert_eq!(
             preset(&[&format!("nodes.count={count}")]).topology,
@@ -168,7 +167,6 @@ fn an_arm_that_leaves_the_validated_model_is_warned_about() {
     for (change, warning) in [
         (r#""network.connections.window": "1 GB""#, "selects the fixed window"),
         (r#""network.connections.loss": 0.01"#, "up to 0.5 % loss"),
-        (r#""network.gossip.heartbeat": "1 s""#, "Lighthouse"),
     ] {
         let scenario =
             resolved(&format!(r#"(version: 1, compare: [("own", {{ {change} }})])"#), &[]).unwrap();

@@ -304,11 +304,6 @@ fn parameters_without_effect_are_warned_about() {
             "replaces the base's 2x",
         ),
         (
-            "compare: [(\"x\", { \"network.connections\": (loss: 0.001) })],",
-            "compare \"x\"",
-            "also turns off congestion control",
-        ),
-        (
             "compare: [(\"x\", { \"network.latency\": \"2x\", \"network.latency_scale\": 3 })],",
             "compare \"x\"",
             "only the later one counts",

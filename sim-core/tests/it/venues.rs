@@ -453,7 +453,12 @@ fn users_expect_the_gas_that_bridging_takes_under_either_fork() {
 
 #[test]
 fn relayers_pay_out_no_more_than_they_hold() {
-    let set = [SWAPS, r#"economy.located={"swap": "b"}"#, "economy.demand.trade=(median: 0.000001, p90: 1)"];
+    let set = [
+        SWAPS,
+        "economy.located=None",
+        r#"economy.located={"swap": "b"}"#,
+        "economy.demand.trade=(median: 0.000001, p90: 1)",
+    ];
     let bridge = "kind: Intents(relayers: 1, fee: 0.001, inventory: 0.000005)";
     let arrived = across("a", "b", bridge, &set)
         .rollups

@@ -302,7 +302,7 @@ fn bundles(effort: Effort) -> Result<Finding> {
             format!("chain.attestations.validators={validators}"),
         );
         let set = [
-            r#"chain.publication=(at: "1.5 s")"#,
+            r#"chain.publication=(at: "1.5 s", missed: 0)"#,
             "workload=Empty",
             "chain.demand=None",
             &bundle,

@@ -82,7 +82,7 @@ fn late_blocks(effort: Effort) -> Result<Finding> {
     let mut records = Vec::new();
     // Every other proposer is prompt, and can reorg its predecessor. A signature takes about 50 ms to its relay.
     for signed_ms in effort.pick(&[3_450, 3_800][..], &[3_050, 3_250, 3_450, 3_650, 3_800]) {
-        let late = format!(r#"chain.publication=(at: "{signed_ms} ms", share: 0.5)"#);
+        let late = format!(r#"chain.publication=(at: "{signed_ms} ms", share: 0.5, missed: 0)"#);
         records.extend(runs(nodes, slots, seeds, &[&late])?);
     }
     let between = |from_ms: u64, to_ms: u64| {

@@ -8,6 +8,7 @@
 mod case;
 mod features;
 mod keys;
+mod overriding;
 mod pairs;
 mod regressions;
 mod relations;

@@ -183,7 +183,20 @@ pub fn of(case: &Case) -> String {
     writer.rollups();
     writer.limits_from_physics();
     writer.interventions();
+    own_consensus(&mut writer.tree, &case.preset().0);
     writer.tree.to_ron() + "\n"
+}
+
+/// A feature names a whole protocol, so each chain turns off the fields that it would inherit.
+fn own_consensus(tree: &mut Node, preset: &Template) {
+    let mut inherited = preset.value("consensus", &[]).expect("no changes").expect("a protocol");
+    for path in ["consensus", "chains.0.consensus"] {
+        if let Some(mut consensus) = tree.find(path).cloned() {
+            merge::disinherit(&mut consensus, &inherited, "consensus");
+            merge::set(tree, path, Span::default(), consensus.clone()).expect("a key");
+            inherited = consensus;
+        }
+    }
 }
 
 impl Writer<'_> {
@@ -341,8 +354,11 @@ impl Writer<'_> {
         self.set_if("relays", "chain.relays", "(share: 0.7, builders: 2)");
         self.set_if("relays", "chain.demand", r#""mainnet""#);
         let bundle = case.variant(&["20 kB", "0 B"]);
-        let clients =
-            case.variant(&["", r#"clients: { "teku": 1, "lighthouse": 2 },"#, r#"signing: "0 s","#]);
+        let clients = case.variant(&[
+            "clients: None,",
+            r#"clients: { "teku": 1, "lighthouse": 2 },"#,
+            r#"clients: None, signing: "0 s","#,
+        ]);
         self.set_if("epochs", "chain.epochs", r#"(slots: 2, transition: "50 ms", until_final: true)"#);
         self.set_if(
             "epochs",
@@ -354,7 +370,7 @@ impl Writer<'_> {
         // The attestations of the presets' million validators would be most of the work, and their late blocks hide other faults.
         if !case.has("epochs") && case.preset().1.chains[0].epochs().is_some() && !case.has_timing_games() {
             let validators = if case.has_any(CONSENSUS) { 256 } else { 2_048 };
-            self.set("chain.attestations", format!(r#"(validators: {validators}, aggregators: 3, import: "10 ms", import_p90: 1.5, signing: "0 s")"#));
+            self.set("chain.attestations", format!(r#"(validators: {validators}, aggregators: 3, import: "10 ms", import_p90: 1.5, clients: None, signing: "0 s")"#));
         }
         if case.preset().1.chains[0].epochs().is_some() && !case.has("relays") && !case.has_timing_games() {
             self.set("chain.publication", format!(r#"(at: "{} ms", missed: 0)"#, case.slot_ms() / 20));

@@ -18,8 +18,10 @@ const BAND: f64 = 0.1;
 /// A share near zero may also move by this much, which is about one vote or transaction in these small runs.
 const SHARE_BAND: f64 = 0.005;
 
-/// The keys that the changelog of 0.4.0 gives for the former `mainnet-glamsterdam`.
-const THIRD_MAINNET: [&str; 11] = [
+/// The keys that the changelog gives for the `mainnet-glamsterdam` of 0.3.0, and for a workload without the preset's mix.
+const THIRD_MAINNET: [&str; 13] = [
+    "workload.mix=None",
+    "chain.attestations.clients=None",
     "network.redundant=Simulated",
     "execution.algorithm=Serial",
     "chain.blob_pool.providers=1",

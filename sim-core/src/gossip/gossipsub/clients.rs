@@ -79,11 +79,21 @@ impl Client {
         }
     }
 
+    /// Lighthouse has a mesh of 5 (3 to 10), a `lazy` of 3 and a heartbeat of 1 s, where the specification has 8 (6 to 12), 6 and
+    /// 700 ms. It keeps these ratios to other parameters, so that a change of the mesh reaches every node.
     fn lighthouse(plan: &GossipsubPlan, stacks: Option<Stacks>) -> Self {
-        Self::rust(
-            &GossipsubPlan { mesh: 5, mesh_low: 3, mesh_high: 10, lazy: 3, heartbeat_ns: SECOND_NS, ..*plan },
-            stacks,
-        )
+        let scaled =
+            |peers: u32, lighthouse: u32, specified: u32| (peers * lighthouse + specified / 2) / specified;
+        let mesh = scaled(plan.mesh, 5, 8);
+        let plan = GossipsubPlan {
+            mesh,
+            mesh_low: scaled(plan.mesh_low, 3, 6).min(mesh),
+            mesh_high: scaled(plan.mesh_high, 10, 12).max(mesh),
+            lazy: scaled(plan.lazy, 3, 6),
+            heartbeat_ns: plan.heartbeat_ns * 10 / 7,
+            ..*plan
+        };
+        Self::rust(&plan, stacks)
     }
 }
 

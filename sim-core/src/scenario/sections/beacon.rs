@@ -130,7 +130,7 @@ pub struct AttestationsSpec {
     /// Ratio of the p90 of `import` to its median. Allowed: 1 to 100. Default: 3, fitted.
     pub import_p90: Option<Factor>,
     /// Consensus clients and their weights among the nodes: "lighthouse", "prysm", "teku", "nimbus" or "grandine". Each has a measured
-    /// factor on `import` and on `chain.epochs.first_block`, which is about 1 over mainnet's mix. Default: that mix; none if `import` is set.
+    /// factor on `import` and on `chain.epochs.first_block`, which is about 1 over mainnet's mix. `None` makes all nodes alike. Default: that mix.
     pub clients: Option<BTreeMap<String, u64>>,
     /// Median time from a node's choice of its head until its attestations are published. It is log-normal, with a p90 of three
     /// times the median. Allowed: 0 to 1 min. Default: "330 ms", fitted; at most a sixth of the time from `chain.attest_by` to
@@ -202,17 +202,17 @@ const SERVICE_BPS_MIN: u64 = 500_000_000;
 /// The peak of a varying demand is at most this many times its mean.
 const PEAK_MAX: f64 = 100.0;
 
-/// A preset's time within the slot, moved in proportion if a chain with epochs has another slot.
+/// A preset's time within the slot, moved in proportion if the chain has another slot.
 pub(in crate::scenario) fn in_slot(
     context: &Context<'_>,
     rules: &ChainRulesSpec,
     path: &str,
     time: Duration,
 ) -> u64 {
+    // Without epochs, building may begin more than a slot ahead.
+    let follows_slot = rules.epochs.is_some() || path != "chain.build_ahead";
     match rules.slot {
-        Some(slot) if rules.epochs.is_some() && !context.written(path) => {
-            scaled(time.0, slot.0, MAINNET_SLOT_NS)
-        }
+        Some(slot) if follows_slot && !context.written(path) => scaled(time.0, slot.0, MAINNET_SLOT_NS),
         _ => time.0,
     }
 }

@@ -1,18 +1,20 @@
 //! `network.connections` and `network.links`: the keys, and how they are resolved, written back, described and warned about.
 //!
-//! A preset can describe both models of a connection, congestion control and a fixed window. What a scenario sets itself selects one.
+//! A connection has congestion control or a fixed window. A scenario that turns its preset's congestion control off gets the window.
 
 use super::network::{ForwardSpec, LinksSpec, NetworkSpec};
+use crate::net::data::hardware_class_names;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::duration;
 use crate::scenario::model::{Model, NetworkModel, NodesModel};
 use crate::scenario::plan::{
-    CLASS_LOSSES_MAX, ClassLoss, ClientMix, ConnectionsPlan, LinkDiscipline, Stack, TransportPlan,
+    CLASS_LOSSES_MAX, ClassLoss, ClientMix, ConnectionsPlan, HardwareClass, LinkDiscipline, Stack,
+    TransportPlan,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{BitRate, Duration, Factor, Real, Share, Size};
-use crate::scenario::warnings::if_written;
+use crate::scenario::warnings::{has_written, if_written};
 use crate::scenario::written::group::{Group, choice, flag, names, quantity, real, whole};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -23,17 +25,16 @@ use std::collections::{BTreeMap, BTreeSet};
 #[serde(default, deny_unknown_fields)]
 pub struct ConnectionsSpec {
     /// A fixed window, as a simpler alternative to `transport`: the maximum number of bytes that a connection carries per round
-    /// trip, regardless of bandwidth. Real stacks have no such limit. Setting it turns a preset's `transport` off, and a
-    /// preset's own `window` and `loss` apply only then. Allowed: 1 kB to 1 GB.
-    /// Default: no limit.
+    /// trip, regardless of bandwidth. Real stacks have no such limit. Setting it turns a preset's `transport` off.
+    /// Allowed: 1 kB to 1 GB. Default: no limit; "256 kB" if a preset's `transport` is turned off.
     pub window: Option<Size>,
     /// Idle time after which slow start applies: a connection that has sent nothing large for this long restarts with a
     /// window of ten packets, which doubles every round trip. It belongs to the fixed window's model, so setting it turns a
     /// preset's `transport` off. Allowed: 1 ms to 1 h. Default: never.
     pub slow_start: Option<Duration>,
     /// Packet loss rate of every connection. A lost packet is retransmitted one round trip later, but a lost erasure-coded chunk
-    /// is not. Setting it replaces a preset's `class_loss`, and a preset's own value applies only without `transport`.
-    /// Allowed: 0 to 0.2. Default: 0.
+    /// is not. Setting it replaces a preset's `class_loss`. Allowed: 0 to 0.2. Default: 0; 0.001 if a preset's `transport` is
+    /// turned off.
     pub loss: Option<Real>,
     /// Header overhead, as a share of message bytes. Allowed: 0 to 1. Default: 0.
     pub headers: Option<Real>,
@@ -41,8 +42,8 @@ pub struct ConnectionsSpec {
     /// It takes at most half of a link's bandwidth.
     /// Allowed: less than the bandwidth of the slowest link. Default: none.
     pub background: Option<BitRate>,
-    /// Congestion control: every connection has a congestion window that follows this stack's rules. It replaces a preset's
-    /// `window`, and needs `network.links: MaxMin`; other link models turn a preset's transport off. Default: none.
+    /// Congestion control: every connection has a congestion window that follows this stack's rules. It needs
+    /// `network.links: MaxMin`; other link models turn a preset's transport off. Default: none.
     pub transport: Option<TransportSpec>,
     /// The time for which an access link's buffer holds packets before it drops them. It needs `transport`. Allowed: 1 ms to
     /// 10 s. Default: "100 ms".
@@ -54,8 +55,8 @@ pub struct ConnectionsSpec {
     /// `loss` and the rates at its two ends. It needs `transport`. Allowed: 0 to 0.2 each. Default: none.
     pub class_loss: Option<BTreeMap<String, Real>>,
     /// Shares of the gossipsub implementations, as in `{ "go-libp2p": 47, "lighthouse": 53 }`. `go-libp2p` and `rust-libp2p` follow
-    /// their libraries' rules for requests and send queues. `lighthouse` is `rust-libp2p` with a mesh of 5, but a preset's
-    /// Lighthouse nodes adopt the mesh that a scenario sets. It needs `transport`. Default: the specification, with unbounded queues.
+    /// their libraries' rules for requests and send queues. `lighthouse` is `rust-libp2p` with five eighths of
+    /// `network.gossip.mesh`. It needs `transport`. Default: the specification, with unbounded queues.
     pub clients: Option<BTreeMap<String, u64>>,
     /// Superseded by `host.per_mb`.
     /// Time per megabyte for which a node validates a block before forwarding it, in addition to the check of `network.forward`.
@@ -91,8 +92,9 @@ const LOSS_MAX_PPM: u64 = 200_000;
 const NEED_TRANSPORT: [&str; 7] = ["buffer", "warm", "class_loss", "clients", "validation", "tcp", "cold"];
 /// The names of the shares of a [`ClientMix`].
 const CLIENTS: [&str; 3] = ["go-libp2p", "rust-libp2p", "lighthouse"];
-/// The keys of gossipsub for which Lighthouse has values of its own.
-const MESH_KEYS: [&str; 5] = ["mesh", "mesh_low", "mesh_high", "lazy", "heartbeat"];
+/// What stands in for a preset's congestion control and `class_loss` if a scenario turns its transport off.
+const FIXED_WINDOW: Size = Size(256_000);
+const FIXED_WINDOW_LOSS: Real = Real(1_000);
 
 fn path(field: &str) -> String {
     format!("network.connections.{field}")
@@ -115,12 +117,17 @@ pub(super) fn resolve(
         }
     }
     if spec.transport.is_some() {
-        spec.window.take_if(|_| !is_set("window"));
-        spec.class_loss.take_if(|_| is_set("loss") && !is_set("class_loss"));
-        spec.loss.take_if(|_| !is_set("loss") && (spec.class_loss.is_some() || is_set("class_loss")));
+        spec.class_loss.take_if(|_| is_set("loss") && !has_written(context, &path("class_loss")));
+    } else if network.connections.is_some()
+        && context.in_preset::<TransportSpec>(&path("transport")).is_some()
+    {
+        spec.window = spec.window.or((!is_set("window")).then_some(FIXED_WINDOW));
+        spec.loss = spec.loss.or((!is_set("loss")).then_some(FIXED_WINDOW_LOSS));
     }
     let (links, transport) = match (spec.transport, links) {
-        (None, _) if let Some(field) = NEED_TRANSPORT.iter().find(|field| context.written(&path(field))) => {
+        (None, _)
+            if let Some(field) = NEED_TRANSPORT.iter().find(|field| has_written(context, &path(field))) =>
+        {
             let error =
                 context.error(&path(field), format!("`{field}` has no effect without congestion control"));
             return Err(error.help(format!("add `transport: Quic`, or remove `{field}`")));
@@ -201,12 +208,12 @@ fn transport(
             let known: BTreeSet<&str> =
                 nodes.hardware.iter().map(|(class, _)| class.name.as_str()).take(50).collect();
             let known = known.into_iter().collect::<Vec<_>>().join(", ");
-            // It is not without effect, because the map replaces the preset's.
-            if context.written(&here) {
-                let message = format!(
-                    "no node has this hardware class; the classes are {known}, and those left out here have only `loss`"
+            if context.written(&here) && context.in_preset::<Real>(&here) != Some(*loss) {
+                if_written(
+                    context,
+                    &here,
+                    &format!("no node has this hardware class; the classes are {known}"),
                 );
-                context.warn(&here, message);
             }
             continue;
         };
@@ -218,50 +225,24 @@ fn transport(
         }
     }
     if let Some(shares) = &spec.clients {
-        plan.clients = clients(context, network, shares)?;
+        plan.clients = clients(context, shares)?;
     }
     Ok(plan)
 }
 
-fn clients(
-    context: &Context<'_>,
-    network: &NetworkSpec,
-    shares: &BTreeMap<String, u64>,
-) -> Result<ClientMix, ScenarioError> {
-    let (mut mix, mut is_written) = ([0; CLIENTS.len()], false);
+fn clients(context: &Context<'_>, shares: &BTreeMap<String, u64>) -> Result<ClientMix, ScenarioError> {
+    let mut mix = [0; CLIENTS.len()];
     for (name, share) in shares {
         let here = path(&format!("clients.{name}"));
         let unknown = || context.error(&here, format!("unknown client `{name}`")).allowed(name, CLIENTS);
         let place = CLIENTS.iter().position(|known| known == name).ok_or_else(unknown)?;
         mix[place] = context.between(&here, *share, (0, 1_000_000), thousands)? as u32;
-        is_written |= context.written(&here);
     }
     let [go, rust, lighthouse] = mix;
     if mix == [0; 3] {
         return Err(context.error(&path("clients"), "no client has a share above 0"));
     }
-    let topics = network
-        .protocols
-        .iter()
-        .flat_map(|own| own.given())
-        .map(|(_, key, _)| format!("network.protocols.{key}"));
-    let protocols = std::iter::once("network.gossip".to_owned()).chain(topics);
-    let keys = protocols.flat_map(|protocol| MESH_KEYS.map(|key| format!("{protocol}.{key}")));
-    let set: Vec<String> = keys.filter(|key| context.written(key)).collect();
-    let sets_mesh = !set.is_empty();
-    if let Some(key) = set.first()
-        && lighthouse > 0
-        && !is_written
-        && !set.iter().any(|key| key.ends_with(".mesh"))
-    {
-        let message = "this also gives the preset's Lighthouse nodes the mesh of the others instead of a mesh of 5; to vary \
-                       only this key, set `network.gossip.mesh` in every arm";
-        context.warn(key, message);
-    }
-    Ok(match sets_mesh && !is_written {
-        true => ClientMix { go, rust: rust + lighthouse, lighthouse: 0 },
-        false => ClientMix { go, rust, lighthouse },
-    })
+    Ok(ClientMix { go, rust, lighthouse })
 }
 
 /// What others take of every line: less than the slowest has.
@@ -318,11 +299,25 @@ pub(super) fn written(network: &NetworkModel, nodes: &NodesModel) -> Node {
         .maybe("loss", given(plan.loss_ppm, real(plan.loss_ppm)))
         .maybe("headers", given(plan.headers_ppm, real(plan.headers_ppm)))
         .maybe("background", given(plan.background_bps, quantity(BitRate(plan.background_bps))));
-    let Some(own) = network.transport else { return group.node() };
-    let named = |own: &ClassLoss| {
-        Some((nodes.hardware.get(usize::from(own.class))?.0.name.clone(), real(own.loss_ppm.into())))
+    let Some(own) = network.transport else {
+        // Otherwise these would be the stand-ins for the default preset's transport.
+        let is_ideal = *plan == ConnectionsPlan::default();
+        let none = |value: u64| (value == 0 && !is_ideal).then(|| choice("None"));
+        return group.maybe("window", none(plan.window_bytes)).maybe("loss", none(plan.loss_ppm)).node();
     };
-    let losses: Vec<_> = own.class_loss.iter().flatten().filter_map(named).collect();
+    let has_losses = own.class_loss.iter().any(Option::is_some);
+    let loss_of = |(index, (class, _)): (usize, &(HardwareClass, _))| {
+        let loss_ppm = own
+            .class_loss
+            .iter()
+            .flatten()
+            .find(|loss| usize::from(loss.class) == index)
+            .map(|loss| loss.loss_ppm);
+        // A built-in class that is left out would have the preset's loss.
+        let is_built_in = has_losses && hardware_class_names().contains(&class.name.as_str());
+        Some((class.name.clone(), real(loss_ppm.or(is_built_in.then_some(0))?.into())))
+    };
+    let losses: BTreeMap<_, _> = nodes.hardware.iter().enumerate().rev().filter_map(loss_of).collect();
     let clients: Vec<_> = shares(own.clients).map(|(name, share)| (name.to_owned(), whole(share))).collect();
     group
         .with("transport", choice(stack_name(own.stack)))

@@ -27,7 +27,7 @@ use crate::scenario::plan::{PoolsPlan, TxKind, UsersPlan, WorkloadPlan};
 use crate::scenario::resolve::Context;
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Factor, Price, Real, Share, TxRate};
-use crate::scenario::warnings::{if_minor, if_written};
+use crate::scenario::warnings::{has_written, if_minor, if_written};
 use crate::scenario::written::group::{Group, choice, flag, list, names, quantity, real, text, whole};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -278,7 +278,7 @@ pub(in crate::scenario) fn prepare_l1(
     spec: &mut EconomySpec,
     main: &mut ChainSpec,
 ) -> Result<(), ScenarioError> {
-    if context.written("workload") && main.workload != Some(WorkloadSpec::Empty) {
+    if has_written(context, "workload") && main.workload != Some(WorkloadSpec::Empty) {
         let error = context.error("workload", "with `economy.l1`, the L1 has the users of the economy");
         return Err(error.help(
             "leave it out; users who stay on the L1 are a class with `home: \"main\"` and `policy: Home`",

@@ -15,7 +15,7 @@ use crate::scenario::plan::{
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Real, Size};
-use crate::scenario::warnings::{if_minor, if_written, outages};
+use crate::scenario::warnings::{has_written, if_minor, if_written, outages};
 use crate::scenario::written::group::{Group, choice, flag, names, quantity, real, whole, with};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -790,7 +790,7 @@ fn warn_of_mesh(context: &Context<'_>, plan: &Model) {
     if degree < u64::from(gossip.mesh) {
         let message =
             format!("a mesh of {} cannot be filled: nodes have about {degree} neighbours", gossip.mesh);
-        let topology = context.written("network.topology") && !context.written("network.gossip");
+        let topology = has_written(context, "network.topology") && !has_written(context, "network.gossip");
         context.warn(if topology { "network.topology" } else { "network.gossip" }, message);
     }
 }

@@ -38,8 +38,8 @@ pub struct HostSpec {
     /// Further CPU time per MB of the message, for decoding, hashing and storing. Allowed: 0 to 1 min. Default: the preset's, unless
     /// `network.connections.validation` is set; or else "0 s".
     pub per_mb: Option<Duration>,
-    /// Other values for some nodes, as in `[(of: Client("besu"), execution_p90: 3)]`. Entries apply in order. Default: the
-    /// preset's, for the keys that the scenario does not set for all nodes.
+    /// Other values for some nodes, as in `[(of: Client("besu"), execution_p90: 3)]`. Entries apply in order, after those of the
+    /// preset. `[]`, or another `execution_p90` for all nodes, removes the preset's. Default: none.
     pub classes: Option<Vec<HostClassSpec>>,
 }
 
@@ -124,29 +124,44 @@ fn checked(
     Ok(own)
 }
 
-/// The spec without the preset's values that the scenario has replaced in another way.
+/// The spec with the preset's classes, as far as they still apply, before a list that the scenario has written.
 fn applicable(context: &Context<'_>, spec: &HostSpec, plan: &Model) -> HostSpec {
     let mut spec = spec.clone();
     // Both are the cost of a block's bytes.
     spec.per_mb
         .take_if(|_| context.mentioned("network.connections.validation") && !context.written("host.per_mb"));
-    if !has_written(context, "host.classes") && !is_in_classes(context, &spec) {
-        let population = LazyCell::new(|| Population::of(plan));
-        let selects = |class: &HostClassSpec| {
-            let scope = class.of.as_ref().unwrap_or(&ScopeSpec::All);
-            selector::resolve(context, "host.classes", scope, plan, &population).is_ok()
-        };
-        // The presets' classes set only this key.
-        let is_set = context.mentioned("host.execution_p90");
-        spec.classes.iter_mut().for_each(|classes| classes.retain(|class| !is_set && selects(class)));
-    }
+    let Some(classes) = spec.classes.as_mut().filter(|classes| !classes.is_empty()) else { return spec };
+    let (mut inherited, written) = if context.written("host.classes") {
+        (context.in_preset("host.classes").unwrap_or_default(), std::mem::take(classes))
+    } else if (0..classes.len()).any(|at| has_written(context, &format!("host.classes.{at}"))) {
+        // `--set` or an arm has changed the preset's list itself.
+        return spec;
+    } else {
+        (std::mem::take(classes), Vec::new())
+    };
+    // The presets' classes set only this key.
+    let varies_otherwise = context.mentioned("host.execution_p90")
+        && spec.execution_p90 != context.in_preset("host.execution_p90");
+    let population = LazyCell::new(|| Population::of(plan));
+    inherited.retain(|class: &HostClassSpec| {
+        let scope = class.of.as_ref().unwrap_or(&ScopeSpec::All);
+        !varies_otherwise
+            && !written.iter().any(|later| later.of == class.of && later.execution_p90.is_some())
+            && selector::resolve(context, "host.classes", scope, plan, &population).is_ok()
+    });
+    *classes = [inherited, written].concat();
     spec
 }
 
-/// Whether `--set` or an arm has changed a single key of one of the classes.
-fn is_in_classes(context: &Context<'_>, spec: &HostSpec) -> bool {
-    (0..spec.classes.as_ref().map_or(0, Vec::len))
-        .any(|at| has_written(context, &format!("host.classes.{at}")))
+/// The key of each of `count` classes. Those that precede a written list share one, at which nothing is written.
+fn class_paths(context: &Context<'_>, count: usize) -> Vec<String> {
+    let listed = (0..).take_while(|at| context.tree.find(&format!("host.classes.{at}")).is_some()).count();
+    let inherited = count.saturating_sub(listed);
+    let path = |at: usize| match at.checked_sub(inherited) {
+        Some(at) => format!("host.classes.{at}"),
+        None => "host.classes.preset".to_owned(),
+    };
+    (0..count).map(path).collect()
 }
 
 /// The hosts of a plan that has its nodes and roles.
@@ -160,8 +175,7 @@ pub(in crate::scenario) fn resolve(
     let specs = spec.classes.as_deref().unwrap_or_default();
     context.at_most("host.classes", specs.len(), 64, "classes")?;
     let population = LazyCell::new(|| Population::of(plan));
-    let class = |(at, spec): (usize, &HostClassSpec)| {
-        let path = format!("host.classes.{at}");
+    let class = |(path, spec): (String, &HostClassSpec)| {
         let (of_path, scope) = (format!("{path}.of"), spec.of.as_ref().unwrap_or(&ScopeSpec::All));
         let of = selector::resolve(context, &of_path, scope, plan, &population)?;
         let rule = checked(context, &path, numbers!(spec), all)?;
@@ -180,7 +194,8 @@ pub(in crate::scenario) fn resolve(
         }
         Ok((of, rule))
     };
-    Ok(HostModel { all, classes: specs.iter().enumerate().map(class).collect::<Result<_, ScenarioError>>()? })
+    let classes = class_paths(context, specs.len()).into_iter().zip(specs).map(class);
+    Ok(HostModel { all, classes: classes.collect::<Result<_, ScenarioError>>()? })
 }
 
 /// Warns about a common value for pauses if only classes pause, and each has its own.
@@ -199,9 +214,10 @@ fn report_unshared(context: &Context<'_>, host: &HostModel) {
 }
 
 pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
-    let classes = plan.host.classes.iter().enumerate().map(|(at, (_, rule))| {
+    let paths = class_paths(context, plan.host.classes.len());
+    let classes = paths.into_iter().zip(&plan.host.classes).map(|(path, (_, rule))| {
         let only_varies = rule.execution_p90_ppm.is_some() && rule.values().iter().flatten().count() == 1;
-        (format!("host.classes.{at}"), only_varies)
+        (path, only_varies)
     });
     let takes_no_time = |chain: &ChainModel| {
         matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_))
@@ -228,7 +244,6 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
     }
     report_unshared(context, &plan.host);
     report_overridden(context, &plan.host);
-    report_replaced(context, &plan.host);
     // Without a time per message, the cores are hardly ever busy.
     for key in ["cores", "speed"].into_iter().filter(|_| plan.host.any(|rule| rule.per_message_ns > 0)) {
         if context.written(&format!("execution.{key}")) {
@@ -256,32 +271,17 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
     }
 }
 
-/// A list replaces that of the preset, which a class about something else does not suggest.
-fn report_replaced(context: &Context<'_>, host: &HostModel) {
-    if context.written("host.classes")
-        && !context.mentioned("host.execution_p90")
-        && !host.classes.is_empty()
-        && host.classes.iter().all(|(_, class)| class.execution_p90_ppm.is_none())
-        && let Some(Value::List(own)) = context.sources.in_preset("host.classes").map(|node| node.value)
-    {
-        let message = format!(
-            "this list replaces the preset's, whose clients lose their own `execution_p90`; `host.classes.{}` in `--set` or an arm adds a class",
-            own.len()
-        );
-        context.warn("host.classes", message);
-    }
-}
-
 /// Names the keys that a later class sets again for all their nodes.
 fn report_overridden(context: &Context<'_>, host: &HostModel) {
-    let classes = host.classes.iter().enumerate().map(|(at, (of, _))| (format!("host.classes.{at}"), *of));
+    let paths = class_paths(context, host.classes.len());
+    let classes = paths.iter().cloned().zip(host.classes.iter().map(|(scope, _)| *scope));
     for (first_later, (path, own)) in
         std::iter::once(("host".to_owned(), Scope::All)).chain(classes).enumerate()
     {
         let later = host.classes.iter().enumerate().skip(first_later);
         for (at, (_, rule)) in later.filter(|(_, (of, _))| [Scope::All, own].contains(of)) {
             for ((key, ..), _) in KEYS.into_iter().zip(rule.values()).filter(|(_, value)| value.is_some()) {
-                if_written(context, &format!("{path}.{key}"), &format!("`host.classes.{at}` overrides it"));
+                if_written(context, &format!("{path}.{key}"), &format!("`{}` overrides it", paths[at]));
             }
         }
     }

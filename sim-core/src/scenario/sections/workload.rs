@@ -347,7 +347,11 @@ pub(in crate::scenario) fn users(
             Delivery::Leaders { ahead: count("delivery", Some(ahead), 2, 1, 64)? }
         }
     };
-    let default_bundle = if delivery == Delivery::Gossip { 1_000_000_000 } else { 100_000_000 };
+    // Batches always go to all nodes, so it makes no difference whether the scenario says so.
+    let has_batches = section == "workload"
+        && context.tree.find("chain.batches").is_some_and(|order| order.as_text().is_some());
+    let default_bundle =
+        if delivery == Delivery::Gossip && !has_batches { 1_000_000_000 } else { 100_000_000 };
     let bundle = spec.bundle.map_or(default_bundle, |d| d.0);
     let zipf_ppm = match &spec.hot_spot {
         None => 800_000,

@@ -87,17 +87,6 @@ pub(in crate::scenario) fn of_pair(base: &Model, plan: &Model, arm: &Arm, source
         messages.push("the appeals stay fitted to the base's shares, so this arm's `users` are only where the solver starts".to_owned());
     }
     let change = |path: &str| arm.changes.iter().find(|change| change.path == path);
-    let names_model =
-        |group: &Node| ["transport", "window", "slow_start"].iter().any(|key| group.get(key).is_some());
-    if base.network.transport.is_some()
-        && plan.network.transport.is_none()
-        && change("network.connections")
-            .is_some_and(|own| !own.value.entries().is_empty() && !names_model(&own.value))
-    {
-        let text = "`network.connections` is replaced whole, so this arm also turns off congestion control; change one key \
-                    by its path, as in `network.connections.loss`";
-        messages.push(text.to_owned());
-    }
     if change("network.latency").is_some_and(|own| is_scale(&own.value))
         && change("network.latency_scale").is_some()
     {

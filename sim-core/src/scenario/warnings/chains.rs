@@ -3,13 +3,18 @@
 
 use super::{WarningKind, denies};
 use crate::scenario::error::Warning;
-use crate::scenario::merge;
 use crate::scenario::tree::Node;
 
-/// The warnings of all chains, from those of the first and of each entry of `chains` in `tree`.
-pub(in crate::scenario) fn of_all(tree: &Node, first: &[Warning], further: &[Vec<Warning>]) -> Vec<Warning> {
+/// The warnings of all chains, from those of the first, whose keys are in `tree`, and from the keys and warnings of each further one.
+pub(in crate::scenario) fn of_all(
+    tree: &Node,
+    first: &[Warning],
+    further_trees: &[&Node],
+    further: &[Vec<Warning>],
+) -> Vec<Warning> {
     let prefix = |index: usize| format!("chains.{index}");
-    let inherits = |index: usize, key: &str| !merge::replaces(tree.nearest(&prefix(index)), key);
+    let place = |tree: &Node, key: &str| tree.find(key).map(|node| node.span);
+    let inherits = |index: usize, key: &str| place(further_trees[index], key) == place(tree, key);
     let is_needed = |key: &str| {
         let uses = |(index, own): (usize, &Vec<Warning>)| {
             inherits(index, key) && !denies(own, &format!("{}.{key}", prefix(index)))

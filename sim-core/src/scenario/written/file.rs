@@ -3,6 +3,7 @@
 use super::written;
 use crate::scenario::model::AsModel;
 use crate::scenario::tree::{Entry, Node, Value};
+use crate::scenario::{merge, presets, reader};
 
 /// Longest line that is not broken, characters.
 const WIDTH: usize = 110;
@@ -24,6 +25,7 @@ pub fn file(plan: &impl AsModel) -> String {
 /// The same without some keys, which are given by their paths.
 pub(crate) fn file_without(plan: &impl AsModel, paths: &[&str]) -> String {
     let mut tree = written(plan);
+    disinherit(&mut tree);
     // An intervention needs all of its keys.
     paths.iter().filter(|path| !path.starts_with("interventions.")).for_each(|path| remove(&mut tree, path));
     let Value::Map(entries) = tree.value else { return String::new() };
@@ -36,6 +38,37 @@ pub(crate) fn file_without(plan: &impl AsModel, paths: &[&str]) -> String {
         text += &format!("  {}: {},\n", entry.key, pretty(&entry.key, &entry.value, 2));
     }
     text + ")\n"
+}
+
+/// Turns off what the file would inherit from the default preset, and its further chains from the first.
+fn disinherit(tree: &mut Node) {
+    let preset = presets::named(presets::DEFAULT).and_then(|preset| reader::read(preset.text, 0).ok());
+    let (preset, first_chain) = (preset.expect("the default preset is well-formed"), tree.clone());
+    disinherit_groups(tree, &preset);
+    let Value::Map(sections) = &mut tree.value else { return };
+    for section in sections.iter_mut().filter(|section| section.key == "chains") {
+        if let Value::List(chains) = &mut section.value.value {
+            chains.iter_mut().for_each(|chain| disinherit_groups(chain, &first_chain));
+        }
+    }
+}
+
+/// Does so within groups and choices. Each section writes its own keys as far as they are needed.
+fn disinherit_groups(scenario: &mut Node, base: &Node) {
+    let Value::Map(sections) = &mut scenario.value else { return };
+    for Entry { key, value, .. } in sections {
+        let Some(inherited) = base.get(key) else { continue };
+        let Value::Map(fields) = &mut value.value else {
+            merge::disinherit(value, inherited, key);
+            continue;
+        };
+        for field in fields {
+            inherited
+                .get(&field.key)
+                .into_iter()
+                .for_each(|group| merge::disinherit(&mut field.value, group, &field.key));
+        }
+    }
 }
 
 fn remove(node: &mut Node, path: &str) {
@@ -107,6 +140,7 @@ fn line(key: &str, node: &Node) -> String {
             Value::Map(entries) if !is_named("", entries) => format!("{name}{}", line("", inner)),
             _ => format!("{name}({})", line("", inner)),
         },
+        Value::Null => "None".to_owned(),
         _ => node.to_ron(),
     }
 }

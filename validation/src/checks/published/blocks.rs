@@ -50,7 +50,9 @@ impl Blocks {
 
     /// 6,000 transfers of one token in a state that holds nothing but its accounts.
     pub fn token_transfers(accounts: u64) -> Result<Self> {
-        let set = format!(r#"workload=Users(mix: {{ "erc20": 1 }}, instances: 1, accounts: {accounts})"#);
+        let set = format!(
+            r#"workload=Users(rate: None, mix: {{ "erc20": 1 }}, instances: 1, accounts: {accounts})"#
+        );
         let mix = Mix::of(TxKind::Erc20, &[set, r#"workload.mix={ "erc20": 1 }"#.to_owned()])?;
         let mut blocks = Self::new(traced(&mix.block(1, 6_000), &mix.genesis)?)?;
         let state = &mut blocks.state;

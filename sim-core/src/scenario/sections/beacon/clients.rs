@@ -38,7 +38,7 @@ pub(super) fn resolve(
             Err(context.error(PATH, "no client has a weight above 0"))
         }
         Some(weights) => weights.iter().map(|(name, weight)| client(name, *weight)).collect(),
-        None if spec.import.is_some() => Ok(Vec::new()),
+        None if context.mentioned(PATH) => Ok(Vec::new()),
         None => CLIENTS.iter().map(|(name, weight, _)| client(name, *weight)).collect(),
     }
 }

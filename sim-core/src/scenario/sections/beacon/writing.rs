@@ -104,7 +104,7 @@ fn attestations(own: &AttestationsPlan, is_epbs: bool) -> Node {
         .with("aggregation", time(own.aggregation_ns))
         .with("import", time(own.import_ns))
         .with("import_p90", quantity(Factor(own.import_p90_ppm)))
-        .maybe("clients", (!own.clients.is_empty()).then(|| names(clients)))
+        .with("clients", if own.clients.is_empty() { choice("None") } else { names(clients) })
         .with("signing", time(own.signing_ns))
         .with("waiting", real(own.waiting_ppm))
         .maybe("in_block", (!is_epbs).then(|| quantity(Size(own.block_bytes))))

@@ -52,20 +52,17 @@ pub enum ReplicationSpec {
 /// Gives the L1 of rollups the measured base fee, if it is the preset `mainnet`, whose own is an arbitrary start. The fee of an
 /// `idle` L1 under an economy is held steady in any case, because it would decay and take the price of blobs with it.
 pub(in crate::scenario) fn measured_fees(context: &Context<'_>, rules: &mut ChainRulesSpec, idle: bool) {
-    let steady =
-        || FeeMarketSpec::Eip1559(Eip1559Spec { elasticity: None, denominator: Some(STEADY_DENOMINATOR) });
-    if idle {
-        rules.fee_market.get_or_insert_with(steady);
+    let is_mainnet = context.in_preset::<String>("chain.demand").as_deref() == Some(MAINNET);
+    if is_mainnet && !context.written("chain.base_fee") {
+        rules.base_fee = Some(Price(MEASURED_BASE_FEE_WEI));
     }
-    if rules.demand.as_deref() != Some(MAINNET)
-        || context.written("chain.demand")
-        || context.written("chain.base_fee")
+    let market = rules.fee_market.get_or_insert(FeeMarketSpec::Eip1559(Eip1559Spec::default()));
+    // A written `Eip1559()` asks for the protocol's own rule.
+    if let FeeMarketSpec::Eip1559(market) = market
+        && (is_mainnet || idle)
+        && (market.elasticity.is_some() || !context.written("chain.fee_market"))
     {
-        return;
-    }
-    rules.base_fee = Some(Price(MEASURED_BASE_FEE_WEI));
-    if !context.written("workload") {
-        rules.fee_market.get_or_insert_with(steady);
+        market.denominator.get_or_insert(STEADY_DENOMINATOR);
     }
 }
 
