@@ -183,7 +183,7 @@ struct RunArgs {
     /// Folder for the results; an existing one needs --overwrite or --keep [default: results/NAME; an earlier run there moves to results/NAME-2]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Replace existing results in the output folder
+    /// Replace existing results in the output folder; a folder with added or edited files moves to DIR-2
     #[arg(long)]
     overwrite: bool,
     /// Keep existing results in place and write to a new folder next to them

@@ -7,9 +7,10 @@ use crate::results::outcome::Outcome;
 use crate::worker::available_bytes;
 use sim_core::compare::replications::replicate_in;
 use sim_core::compare::{self, Side};
+use sim_core::observe::Placed;
 use sim_core::observe::outcome::metric_of;
+use sim_core::scenario::Changes;
 use sim_core::scenario::estimate::estimate;
-use sim_core::scenario::{Changes, Scenario};
 use sim_core::sweep::find::{self, Asked, Question};
 use sim_core::sweep::network_models::{self, Scope};
 use sim_core::sweep::{self, RunOptions, Store, Sweep, SweepChanges, SweepProgress};
@@ -74,12 +75,12 @@ pub fn run(task: &Task, progress: &Progress) -> Result<Option<Outcome>, String> 
     let clock_s = || started.elapsed().as_secs_f64();
     let jobs = std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN);
     let call = Call { options: RunOptions::new(jobs, &clock_s), progress, command: task.command() };
-    let mut of_scenarios = Vec::new();
+    let mut warnings = Vec::new();
     let ended = match task {
         Task::Compare { sides, path, names, replications, out } => {
-            call.compare(sides, (path, names), (*replications, out), &mut of_scenarios)
+            call.compare(sides, (path, names), (*replications, out), &mut warnings)
         }
-        Task::Sweep { file, out } => call.sweep(file, out),
+        Task::Sweep { file, out } => call.sweep(file, out, &mut warnings),
         Task::Find { scenario, asked, out } => call.find(scenario, asked, out),
     };
     // The user has not written the files that an error would quote.
@@ -87,8 +88,15 @@ pub fn run(task: &Task, progress: &Progress) -> Result<Option<Outcome>, String> 
         ended.map_err(|error| error.downcast_ref().map_or_else(|| error.to_string(), check::in_words))?;
     let Some(folder) = report.as_deref().and_then(Path::parent) else { return Ok(None) };
     let mut outcome = Outcome::read(&std::path::absolute(folder).unwrap_or_else(|_| folder.to_owned()))?;
-    outcome.warnings.append(&mut of_scenarios);
+    outcome.warnings.append(&mut warnings);
     Ok(Some(outcome))
+}
+
+/// The path of a folder's report. Adds a warning that says where displaced files are.
+fn report_of(placed: Placed, warnings: &mut Vec<String>) -> PathBuf {
+    let moved = placed.moved.iter().map(|moved| moved.display());
+    warnings.extend(moved.map(|moved| format!("Earlier results or edited files are now in {moved}.")));
+    placed.path.join("report.html")
 }
 
 struct Call<'a> {
@@ -111,7 +119,7 @@ impl Call<'_> {
         Ok(Some(find::page::write(&store, &question, asked, &answers, &self.command, false)?))
     }
 
-    fn sweep(&self, file: &Path, out: &Path) -> Ended {
+    fn sweep(&self, file: &Path, out: &Path, warnings: &mut Vec<String>) -> Ended {
         let sweep = Sweep::load(file, &SweepChanges::default())?;
         for (point, cost) in sweep.points.iter().zip(&sweep.estimates) {
             cost.check(&point.describe(&sweep.axes), available_bytes())?;
@@ -121,7 +129,7 @@ impl Call<'_> {
             return Ok(None);
         }
         let merged = sweep::merge(&sweep, std::slice::from_ref(&store))?;
-        Ok(Some(sweep::report::write(&sweep, &merged, &store)?))
+        Ok(Some(report_of(sweep::report::write_plots(&sweep, &merged, &store, false)?, warnings)))
     }
 
     fn compare(
@@ -134,7 +142,7 @@ impl Call<'_> {
         let (mut answer, mut first) = (None, None);
         let mut side = |path: &Path, name: &str| -> Result<Side, Box<dyn Error>> {
             // The arms are not run.
-            let mut scenario = Scenario::load_with(
+            let (mut scenario, input_files) = compare::side::load_scenario(
                 path,
                 &Changes { set: vec!["compare=[]".to_owned()], ..Changes::default() },
             )?;
@@ -144,12 +152,12 @@ impl Call<'_> {
             scenario.base.edit(|model| model.continue_from(base));
             let side = Side::of(&format!("{key} = {name}"), vec![(scenario.base, None)], None)?;
             estimate(side.plan()).check(&side.label, available_bytes())?;
-            Ok(side)
+            Ok(Side { input_files, ..side })
         };
         let sides = [&side(a, &names[0])?, &side(b, &names[1])?];
         warnings.sort();
         warnings.dedup();
-        let (store, _) = compare::page::open(out, sides)?;
+        let (store, moved) = compare::page::open(out, sides)?;
         let options = RunOptions { retry_failed: true, ..self.options };
         let [wanted, done] = &self.progress.pairs;
         wanted.store(pairs as usize, Ordering::Relaxed);
@@ -161,7 +169,9 @@ impl Call<'_> {
             done.store(count as usize, Ordering::Relaxed);
             if count == pairs {
                 let about = (&found, metric_of(answer, sides[0].plan()));
-                return Ok(Some(compare::page::write_about(out, sides, about, &self.command, false)?));
+                let mut placed = compare::page::write_about(out, sides, about, &self.command, false)?;
+                placed.moved.extend(moved);
+                return Ok(Some(report_of(placed, warnings)));
             }
         }
         Ok(None)

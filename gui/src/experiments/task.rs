@@ -11,6 +11,7 @@ use sim_core::observe::outcome::metric_of;
 use sim_core::scenario::{Changes, Library, Scenario, shipped};
 use sim_core::sweep::find::Asked;
 use sim_core::sweep::find::question::PRECISION_PPM;
+use sim_core::sweep::run::run_key;
 use std::path::{Path, PathBuf};
 
 /// A scenario's text at the start of an experiment.
@@ -92,6 +93,11 @@ impl Source {
 }
 
 fn write(path: &Path, text: &str) -> Result<(), String> {
+    // The file is named by its contents, so other contents are the user's edit.
+    if let Some(edited) = std::fs::read(path).ok().filter(|stored| stored != text.as_bytes()) {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        crate::export::write(path.parent().unwrap_or(Path::new("")), &name, &edited)?;
+    }
     let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
     folder.and_then(|()| write_atomically(path, text.as_bytes(), Durability::Synced)).map_err(|error| {
         format!(
@@ -151,7 +157,8 @@ impl Task {
                     axes.collect::<Result<String, String>>()?,
                     metric_of(scenario.answer, &scenario.base).name,
                 );
-                let name = source.tagged(&text);
+                // An edited table changes the plan and not the text, and a folder holds one version of a sweep.
+                let name = source.tagged(&format!("{text}{}", run_key(&scenario.base, None)));
                 let file = source.inputs().join(format!("{name}-sweep.ron"));
                 inputs.push((file.clone(), text));
                 Self::Sweep { file, out: source.results.join("sweeps").join(name) }
@@ -230,5 +237,44 @@ pub fn quoted(argument: &str) -> String {
         argument.to_owned()
     } else {
         format!("'{}'", argument.replace('\'', "'\\''"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::fs;
+
+    const TEXT: &str = r#"(version: 1, nodes: (count: 30, regions: "mix.csv"), workload: Empty)"#;
+
+    /// Prepares a sweep of a scenario in `folder` whose table has this row. Returns its file and its output folder.
+    fn prepared(folder: &Path, table_row: &str) -> (PathBuf, PathBuf) {
+        fs::write(folder.join("mix.csv"), format!("region,share\n{table_row}\n")).expect("written");
+        let (reference, results) = (folder.join("small.ron"), folder.join("results"));
+        let rows = rows::of(TEXT).expect("it can be read");
+        let setup =
+            Setup::new(Kind::Sweep, rows::find(&rows, "network.bandwidth").expect("a row"), TEXT, &rows);
+        match Task::prepare(&setup, &Source { text: TEXT.to_owned(), reference, results }) {
+            Ok(Task::Sweep { file, out }) => (file, out),
+            other => panic!("{other:?}"),
+        }
+    }
+
+    #[test]
+    fn an_edited_sweep_file_survives_a_repeat() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let (file, _) = prepared(folder.path(), "us-east-1,1");
+        fs::write(&file, "edited").expect("written");
+        prepared(folder.path(), "us-east-1,1");
+        let mut files = fs::read_dir(file.parent().expect("a folder")).expect("it is there").flatten();
+        assert!(files.any(|entry| fs::read(entry.path()).is_ok_and(|bytes| bytes == b"edited")));
+    }
+
+    #[test]
+    fn a_sweep_with_an_edited_table_gets_another_folder() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let [first, edited, again] =
+            ["us-east-1,1", "eu-central-1,1", "us-east-1,1"].map(|row| prepared(folder.path(), row).1);
+        assert!(first != edited && first == again);
     }
 }

@@ -38,7 +38,7 @@ impl Opened {
     pub fn read(path: &Path) -> Result<Self, String> {
         let store = Store::open(path).map_err(|e| e.to_string())?;
         let manifest = store.manifest().map_err(|e| e.to_string())?;
-        let sweep = Sweep::of_manifest(&manifest).map_err(|e| e.to_string())?;
+        let sweep = Sweep::of_manifest(&manifest, path).map_err(|e| e.to_string())?;
         let merged =
             merge_of(&sweep, std::slice::from_ref(&store), &Whose::default()).map_err(|e| e.to_string())?;
         let has = |metric: &usize| merged.points.iter().any(|p| !p.values(*metric).is_empty());

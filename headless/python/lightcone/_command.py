@@ -74,6 +74,8 @@ def call(arguments: Sequence[str], *, quiet: bool, tolerated: Sequence[int] = ()
             process.terminate()
             raise
         reader.join()
+    # The user has to learn where displaced files went.
+    messages += [line for line in lines if line.startswith("note: ") and " now in " in line]
     message = "".join(messages).strip()
     if process.returncode in (0, *tolerated):
         if message:

@@ -1,8 +1,10 @@
 """Result folders: the answer, tables as frames, plots that a notebook shows."""
 
+import hashlib
 import html
 import json
 import os
+import re
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, TypeAlias, overload
@@ -80,30 +82,62 @@ class Plot:
         return _library(frames).read_csv(self.path.with_suffix(".csv"))
 
 
+def _hash(file: Path) -> str | None:
+    """The hash of a file's contents, or `None` if there is no such file."""
+    return hashlib.sha256(file.read_bytes()).hexdigest() if file.is_file() else None
+
+
 class _Folder:
     """What result folders of runs and sweeps have in common."""
-
-    path: Path
-    """The folder."""
 
     sentence: str = ""
     """The answer in one sentence, over all seeds. Empty in the folders of earlier releases."""
     _figures: tuple[str, ...] = ()
 
-    def _check(self) -> None:
-        """Raises an error if the folder's contents have been replaced."""
+    def __init__(self, path: str | os.PathLike[str], *identifying: str) -> None:
+        """Opens a folder. The contents of the `identifying` files tell this result from any that replaces it."""
+        self._path = self._opened_at = Path(path)
+        self._hashes = {name: digest for name in identifying if (digest := _hash(self._path / name))}
+        file = self._path / "warnings.json"
+        stored = json.loads(file.read_text(encoding="utf-8")) if file.is_file() else []
+        self._warnings = [Caveat(warning["kind"], warning["message"]) for warning in stored]
+
+    def _locate(self) -> bool:
+        """Whether the result still exists. If a later command moved it to `NAME-2` or the like, it is followed."""
+
+        def is_in(folder: Path) -> bool:
+            return all(_hash(folder / name) == digest for name, digest in self._hashes.items())
+
+        if is_in(self._path):
+            return True
+        numbered = re.compile(re.escape(self._opened_at.name) + r"-\d+")
+        for folder in self._opened_at.parent.glob("*"):
+            if numbered.fullmatch(folder.name) and is_in(folder):
+                self._path = folder
+                return True
+        return False
+
+    def _file_path(self, name: str) -> Path:
+        """The path of a file of this result, and never that of a result which has replaced it."""
+        if not self._locate():
+            raise InputError(f"{self._path} holds another result by now; this one was replaced, edited or moved")
+        return self._path / name
+
+    @property
+    def path(self) -> Path:
+        """The folder."""
+        self._locate()
+        return self._path
 
     @property
     def report(self) -> Path:
         """Path of the HTML report."""
-        return self.path / "report.html"
+        return self._file_path("report.html")
 
     @property
     def warnings(self) -> list[Caveat]:
         """The warnings of the runs behind the result. Empty for the sweeps and limits of earlier releases."""
-        file = self.path / "warnings.json"
-        found = json.loads(file.read_text(encoding="utf-8")) if file.is_file() else []
-        return [Caveat(warning["kind"], warning["message"]) for warning in found]
+        return list(self._warnings)
 
     @property
     def tables(self) -> list[str]:
@@ -124,14 +158,12 @@ class _Folder:
     def table(self, name: str, frames: Frames | None = None) -> Any:
         """Reads a table as a data frame of the library `frames`; by default polars if installed, otherwise pandas."""
         library = _library(frames)
-        self._check()
-        return library.read_parquet(self._file("table", name, self.tables, self.path / f"{name}.parquet"))
+        return library.read_parquet(self._file("table", name, self.tables, f"{name}.parquet"))
 
     def plot(self, name: str | None = None) -> Plot:
         """Loads a plot by name, or the report's first."""
-        self._check()
         name = next(iter([*self._figures, *self.plots]), "") if name is None else name
-        return Plot(self._file("plot", name, self.plots, self.path / "plots" / f"{name}.svg"))
+        return Plot(self._file("plot", name, self.plots, f"plots/{name}.svg"))
 
     def _warning_lines(self) -> list[str]:
         return [f"warning: {message}" for message in dict.fromkeys(warning.message for warning in self.warnings)]
@@ -145,7 +177,7 @@ class _Folder:
             "".join(f"<{tag}>{html.escape(cell)}</{tag}>" for cell in row)
             for row, tag in zip(table, ["th", *["td"] * len(table)], strict=False)
         )
-        report = html.escape(self.report.as_posix())
+        report = html.escape((self.path / "report.html").as_posix())
         try:
             figure = self.plot().svg if self._figures else ""
         except (InputError, KeyError):
@@ -160,7 +192,8 @@ class _Folder:
             ]
         )
 
-    def _file(self, what: str, name: str, names: list[str], path: Path) -> Path:
+    def _file(self, what: str, name: str, names: list[str], file: str) -> Path:
+        path = self._file_path(file)
         if name not in names:
             raise KeyError(f"{self.path} has no {what} {name!r}; it has {', '.join(names) or 'none'}")
         return path
@@ -171,7 +204,7 @@ class Run(_Folder):
 
     def __init__(self, path: str | os.PathLike[str]) -> None:
         """Opens a result folder."""
-        self.path = Path(path)
+        super().__init__(path, "summary.json")
         manifest = self._read("manifest.json")
         self.summary: dict[str, Any] = self._read("summary.json")
         """The contents of `summary.json`. Its `arms` and `comparisons` hold the first seed only; see `estimates`."""
@@ -192,7 +225,6 @@ class Run(_Folder):
 
         It is `None` where it has no value. Empty in the folders of earlier releases.
         """
-        self._digests = [arm["digest"] for arm in manifest["arms"]]
         self._shown: dict[str, Any] = self.summary.get("shown", {})
         self._show(self._shown)
 
@@ -243,16 +275,12 @@ class Run(_Folder):
             raise InputError(f"{self.path} is not a finished result folder: it has no {name}") from None
         return found
 
-    def _check(self) -> None:
-        if [arm["digest"] for arm in self._read("manifest.json")["arms"]] != self._digests:
-            raise InputError(f"{self.path} holds another run by now; this one was moved, or deleted with --overwrite")
-
     def __repr__(self) -> str:
         """The answer, its table, its warnings and the path of the report."""
         table: list[list[str]] = self._shown.get("table", [])
         widths = [max(map(len, column)) for column in zip(*table, strict=True)]
         rows = ("  ".join(map(str.ljust, row, widths)).rstrip() for row in table)
-        return "\n".join([self._opening(), *rows, *self._warning_lines(), str(self.report)])
+        return "\n".join([self._opening(), *rows, *self._warning_lines(), str(self.path / "report.html")])
 
     def _repr_html_(self) -> str:
         return self._html(self._opening(), self._shown.get("table", []))
@@ -290,7 +318,7 @@ class Limits(_Folder):
 
     def __init__(self, path: str | os.PathLike[str]) -> None:
         """Opens a result folder of `find`."""
-        self.path = Path(path)
+        super().__init__(path, "answers.json")
         try:
             kept: dict[str, Any] = json.loads((self.path / "answers.json").read_text(encoding="utf-8"))
         except (FileNotFoundError, NotADirectoryError):
@@ -316,7 +344,7 @@ class Sweep(_Folder):
 
     def __init__(self, path: str | os.PathLike[str]) -> None:
         """Opens the folder of a sweep whose runs were merged."""
-        self.path = Path(path)
+        super().__init__(path, "runs.parquet", "summary.json")
         if not (self.path / "points.parquet").is_file():
             raise InputError(f"{self.path} has no merged sweep; `lightcone sweep merge` makes the tables")
         summary = self.path / "summary.json"

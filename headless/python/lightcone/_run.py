@@ -1,12 +1,13 @@
 """Runs scenarios and sweeps."""
 
 import hashlib
+import itertools
 import os
 import warnings
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
-from ._command import call
+from ._command import InputError, call
 from ._notation import Value, arms, changes, exact, mapping, written
 from ._results import Limits, Run, Sweep
 
@@ -34,7 +35,7 @@ def run(
     are run if they are cheap.
 
     Results go to `out`, which must not exist unless `overwrite`, or to `results/NAME`, `results/NAME-2` and so
-    on: runs with different inputs get separate folders.
+    on: runs with different results get separate folders.
     """
     arguments = ["run", os.fspath(scenario), *changes(set), *arms(compare)]
     arguments += [] if seed is None else ["--seed", str(seed)]
@@ -65,20 +66,19 @@ def sweep(
     times at every combination of their values: `lightcone.sweep("quickstart", axes={"execution.cores": [1, 8]})`.
 
     Completed runs are reused. They are stored in `out`, or in a folder under `results/sweeps` specific to this
-    sweep and these changes.
+    sweep, these changes and these replications.
     """
     file = Path(sweep)
     name = file.name.removesuffix(".ron").removesuffix(".json")
     if axes is not None:
         text = _sweep_file(file, axes)
         name += f"-{_short(text)}"
-        file = Path("results/sweeps") / f"{name}.ron"
-        file.parent.mkdir(parents=True, exist_ok=True)
-        file.write_text(text, encoding="utf-8")
+        file = _write_sweep_file(Path("results/sweeps") / name, text)
+    options = changes(set) + ([] if replications is None else ["--replications", str(replications)])
     if out is None:
-        out = Path("results/sweeps") / (f"{name}-{_short(repr(changes(set)))}" if set else name)
-    target = [os.fspath(file), "--out", os.fspath(out), *changes(set)]
-    target += [] if replications is None else ["--replications", str(replications)]
+        first = Path("results/sweeps") / (f"{name}-{_short(repr(options))}" if options else name)
+        out = next(folder for folder in _numbered(first) if _is_free_for(folder, [os.fspath(file), *options]))
+    target = [os.fspath(file), "--out", os.fspath(out), *options]
     parallel = [] if jobs is None else ["--jobs", str(jobs)]
     said = call(["sweep", "run", *target, *parallel], quiet=quiet, tolerated=[3])
     failed = [line for line in said if line.startswith("failed: ")]
@@ -142,6 +142,32 @@ def _sweep_file(scenario: Path, axes: Mapping[str, Sequence[Value]]) -> str:
         "random_numbers": exact("Common"),
     }
     return mapping(fields) + "\n"
+
+
+def _write_sweep_file(stem: Path, text: str) -> Path:
+    """Writes a sweep file under the first name that holds no other text."""
+    files = (path.with_name(f"{path.name}.ron") for path in _numbered(stem))
+    file = next(file for file in files if not file.exists() or file.read_text(encoding="utf-8") == text)
+    if not file.exists():
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text, encoding="utf-8")
+    return file
+
+
+def _is_free_for(folder: Path, sweep: Sequence[str]) -> bool:
+    """Whether a folder is absent or holds this sweep. After an edit of the scenario or a table, it holds another."""
+    try:
+        if folder.exists():
+            call(["sweep", "status", *sweep, "--out", os.fspath(folder)], quiet=True)
+    except InputError:
+        return False
+    return True
+
+
+def _numbered(path: Path) -> Iterator[Path]:
+    """`NAME`, `NAME-2`, `NAME-3` and so on."""
+    yield path
+    yield from (path.with_name(f"{path.name}-{number}") for number in itertools.count(2))
 
 
 def _short(text: str) -> str:

@@ -1,6 +1,8 @@
 """The package against the real command, in an empty folder."""
 
 import json
+import subprocess
+import sys
 from pathlib import Path
 from typing import Any, Literal
 
@@ -87,8 +89,33 @@ def test_each_run_keeps_its_folder_and_the_same_inputs_find_it_again() -> None:
     assert len(first.table("blocks")) == 4
     # Another run in its place is not taken for it.
     lightcone.run("quickstart", set=ONCE, compare={}, seed=3, out="results/quickstart", overwrite=True)
-    with pytest.raises(lightcone.InputError, match="holds another run by now"):
+    with pytest.raises(lightcone.InputError, match="results/quickstart"):
         first.table("blocks")
+
+
+def test_a_run_of_ten_seeds_keeps_its_result_after_a_run_of_one() -> None:
+    Path("small.ron").write_text("(version: 1, run: (blocks: 3), nodes: (count: 30), workload: Empty)", "utf-8")
+    ten = lightcone.run("small.ron", replications=10, probes=False, quiet=True)
+    before = (ten.report.read_bytes(), ten.plot().svg)
+    one = lightcone.run("small.ron", probes=False, quiet=True)
+    assert ten.path != one.path
+    assert (ten.report.read_bytes(), ten.plot().svg) == before
+    # The command moves the folder aside.
+    subprocess.run([sys.executable, "-m", "lightcone", "run", "small.ron", "--no-probes", "--quiet"], check=True)
+    assert (ten.report.read_bytes(), ten.plot().svg) == before
+
+
+def test_a_sweep_keeps_its_result_after_fewer_replications_or_an_edited_table() -> None:
+    def sweep(replications: int, published_ms: int) -> lightcone.Sweep:
+        Path("times.csv").write_text("published_ms\n" + f"{published_ms}\n" * 4, encoding="utf-8")
+        return lightcone.sweep("replay.ron", axes={"nodes.count": [30, 32]}, set=TINY, replications=replications)
+
+    Path("replay.ron").write_text('(version: 1, chain: (publication: (slots: "times.csv")))', encoding="utf-8")
+    first = sweep(3, 500)
+    report = first.report.read_bytes()
+    assert len({first.path, sweep(1, 500).path, sweep(3, 550).path}) == 3
+    assert len(first.table("runs")) == 6 and first.report.read_bytes() == report
+    assert sweep(3, 500).path == first.path
 
 
 def test_limits_are_found_along_a_field_and_opened_again() -> None:

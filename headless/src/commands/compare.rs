@@ -43,9 +43,11 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
     writeln!(out, "{}\n", found.sentence(metric))?;
     table(&found, out)?;
     super::warn(&found.warnings(&store, [&a, &b]), out)?;
-    let page = page::write_about(&task.out, [&a, &b], (&found, metric), &task.command_line, task.plain_plots)
-        .map_err(|e| of_folder(&e))?;
-    Ok(writeln!(out, "report {}", page.display())?)
+    let placed =
+        page::write_about(&task.out, [&a, &b], (&found, metric), &task.command_line, task.plain_plots)
+            .map_err(|e| of_folder(&e))?;
+    super::note_moved(&task.out, &placed.moved, out)?;
+    Ok(writeln!(out, "report {}", placed.path.join("report.html").display())?)
 }
 
 fn of_folder(error: &StoreError) -> Failure {

@@ -25,6 +25,7 @@ use crate::terminal;
 use sim_core::observe::warnings::RunWarning;
 use sim_core::scenario::shipped;
 use std::io::Write;
+use std::path::{Path, PathBuf};
 
 /// Does a task, writing what it has to say to `out`.
 pub fn execute(task: Task, out: &mut dyn Write) -> Result<(), Failure> {
@@ -70,4 +71,16 @@ fn warn(warnings: &[RunWarning], out: &mut dyn Write) -> std::io::Result<()> {
         writeln!(out, "The report has all {} warnings.", warnings.len())?;
     }
     Ok(())
+}
+
+/// Says where the files are that a new result displaced from `dir`.
+fn note_moved(dir: &Path, moved: &[PathBuf], out: &mut dyn Write) -> std::io::Result<()> {
+    moved.iter().try_for_each(|moved| {
+        writeln!(
+            out,
+            "note: {} held other results or edited files, which are now in {}",
+            dir.display(),
+            moved.display()
+        )
+    })
 }

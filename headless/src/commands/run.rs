@@ -217,9 +217,7 @@ pub(super) fn columns(scenario: &Scenario) -> Result<Vec<String>, Failure> {
 /// Says what somebody has to know who looks for results at `wanted`.
 fn told(wanted: &Path, placed: &Placed, keep: bool, out: &mut dyn Write) -> Result<(), Failure> {
     let shown = wanted.display();
-    for moved in &placed.moved {
-        writeln!(out, "note: {shown} held other results, which are now in {}", moved.display())?;
-    }
+    super::note_moved(wanted, &placed.moved, out)?;
     if placed.path != wanted && !keep {
         writeln!(out, "note: {shown} was taken during this run, so the results are in a folder next to it")?;
     }

@@ -4,12 +4,13 @@ use crate::failure::Failure;
 use crate::memory;
 use crate::task::SideTask;
 use sim_core::compare::Side;
-use sim_core::compare::side::SideError;
+use sim_core::compare::side::{SideError, load_scenario};
 use sim_core::observe::metrics::Metric;
 use sim_core::observe::outcome::metric_of;
 use sim_core::observe::reader::{read_manifest, read_table};
+use sim_core::scenario::Changes;
 use sim_core::scenario::estimate::estimate;
-use sim_core::scenario::{Changes, Scenario};
+use sim_core::scenario::library::InputFiles;
 use std::io::Write;
 
 /// Reads one side.
@@ -20,6 +21,7 @@ pub fn load(task: &SideTask, out: &mut dyn Write) -> Result<Side, Failure> {
 /// Reads one side, and the metric that its scenario is about.
 pub fn load_with_metric(task: &SideTask, out: &mut dyn Write) -> Result<(Side, &'static Metric), Failure> {
     let answer;
+    let mut input_files = InputFiles::default();
     let source = task.path.display().to_string();
     let runs = if task.path.is_dir() {
         let manifest = read_manifest(&task.path).map_err(|e| Failure::BadInput(e.to_string()))?;
@@ -36,7 +38,8 @@ pub fn load_with_metric(task: &SideTask, out: &mut dyn Write) -> Result<(Side, &
         manifest.arms.into_iter().map(|arm| (arm.plan, Some(arm.digest))).collect()
     } else {
         let changes = Changes { set: task.set.clone(), ..Changes::default() };
-        let scenario = Scenario::load_with(&task.path, &changes)?;
+        let scenario;
+        (scenario, input_files) = load_scenario(&task.path, &changes)?;
         for warning in &scenario.warnings {
             writeln!(out, "warning: {source}: {warning}")?;
         }
@@ -45,7 +48,7 @@ pub fn load_with_metric(task: &SideTask, out: &mut dyn Write) -> Result<(Side, &
     };
     let side = Side::of(&source, runs, task.arm.as_deref()).map_err(|e| Failure::BadInput(e.to_string()))?;
     let metric = metric_of(answer, side.plan());
-    Ok((side, metric))
+    Ok((Side { input_files, ..side }, metric))
 }
 
 /// Refuses a side that cannot be run on this machine.

@@ -16,11 +16,14 @@ mod manual;
 mod measuring;
 #[cfg(target_os = "linux")]
 mod oversized;
+mod preserved;
 mod program;
 mod release;
+mod self_contained;
 mod shards;
 mod sweep;
 mod user_metrics;
+mod workspace;
 
 /// The size of a sample: `large` with `LIGHTCONE_SAMPLES=large`, as in `.ci/full`, and `small` otherwise.
 fn sample<T>(small: T, large: T) -> T {

@@ -249,7 +249,7 @@ fn an_earlier_run_of_other_inputs_is_moved_aside_and_its_new_place_told() {
     assert_eq!(names(&results), ["mine"]);
     let (_, text, _) = run(&["--seed", "2"]);
     assert!(
-        text.contains("note: results/mine held other results, which are now in results/mine-2\n"),
+        text.lines().any(|line| line.starts_with("note: ") && line.ends_with("results/mine-2")),
         "{text}"
     );
     let digest = |text: &str| text.split("\ndigest ").nth(1).unwrap()[..32].to_owned();

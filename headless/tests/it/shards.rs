@@ -62,14 +62,17 @@ impl Bench {
         ended(self.start(out, more), 0)
     }
 
-    /// The files of the only answer in a folder, except those that quote the command.
+    /// The files of the only answer in a folder, except those that quote the command and their checksums.
     fn answer(&self, out: &str) -> BTreeMap<PathBuf, Vec<u8>> {
         let root = self.path(out).join("answers");
         let (mut files, mut pending) = (BTreeMap::new(), vec![root.clone()]);
         while let Some(path) = pending.pop() {
             if path.is_dir() {
                 pending.extend(fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()));
-            } else if !path.ends_with("report.html") && !path.ends_with("question.json") {
+            } else if !["report.html", "question.json", ".result.checksums"]
+                .iter()
+                .any(|name| path.ends_with(name))
+            {
                 files.insert(path.strip_prefix(&root).unwrap().to_owned(), fs::read(path).unwrap());
             }
         }

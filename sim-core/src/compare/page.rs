@@ -4,6 +4,7 @@ use super::inputs::Changed;
 use super::replications::{Replicated, Row, STEPS, mean_distribution};
 use super::side::Side;
 use crate::kernel::encode;
+use crate::observe::Placed;
 use crate::observe::format::three_digits;
 use crate::observe::metrics::Metric;
 use crate::observe::outcome::metric_of;
@@ -17,16 +18,19 @@ use crate::observe::report::{document, section, warnings};
 use crate::observe::warnings::RunWarning;
 use crate::scenario::settings::different_settings;
 use crate::sweep::figures::{Figure, named, write_files};
-use crate::sweep::metrics;
 use crate::sweep::store::{ENGINE, Store, StoreError, io_error, write_whole};
+use crate::sweep::{inputs, metrics, outputs};
 use maud::{Markup, html};
 use serde::Serialize;
+use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
 /// Marks `compare.json`.
 const FORMAT: &str = "lightcone-compare/1";
+/// The name under which the checksums of the page and its files are stored.
+const REPORT: &str = "report";
 /// Changed inputs that are listed.
 const LISTED: usize = 200;
 /// Metrics of which the relative difference is drawn.
@@ -83,14 +87,6 @@ pub fn check_destination(dir: &Path) -> Result<(), StoreError> {
     Err(StoreError::Foreign { path: dir.to_owned() })
 }
 
-/// Moves the comparison that lies in a folder aside, unless it is of the same two plans and seed; returns where it is now.
-///
-/// # Errors
-/// It cannot be moved.
-pub fn make_room(dir: &Path, sides: [&Side; 2], found: &Replicated) -> Result<Option<PathBuf>, StoreError> {
-    make_room_for(dir, sides, found.seed)
-}
-
 /// The folder of a comparison that is about to run, and where the comparison that it held was moved.
 ///
 /// # Errors
@@ -98,18 +94,18 @@ pub fn make_room(dir: &Path, sides: [&Side; 2], found: &Replicated) -> Result<Op
 pub fn open(dir: &Path, sides: [&Side; 2]) -> Result<(Store, Option<PathBuf>), StoreError> {
     check_destination(dir)?;
     let seed = sides[0].plan().seed;
-    let moved = make_room_for(dir, sides, seed)?;
-    let mark = dir.join("compare.json");
-    if !mark.exists() {
-        fs::create_dir_all(dir).map_err(io_error("create", dir))?;
+    let moved = make_room(dir, sides, seed)?;
+    if !dir.join("compare.json").exists() {
         let plans = encode::json_value(&sides.map(Side::plan)).expect("plans can be written");
         let text = serde_json::json!({ "format": FORMAT, "seed": seed, "plans": plans });
-        write_whole(&mark, text.to_string().as_bytes())?;
+        let mark = |staging: &Path| write_whole(&staging.join("compare.json"), text.to_string().as_bytes());
+        outputs::update(dir, REPORT, BTreeSet::new(), mark)?;
     }
     Ok((Store { dir: dir.to_owned() }, moved))
 }
 
-fn make_room_for(dir: &Path, sides: [&Side; 2], seed: u64) -> Result<Option<PathBuf>, StoreError> {
+/// Moves the comparison in a folder aside, unless it is of the same two plans and seed; returns where it is now.
+fn make_room(dir: &Path, sides: [&Side; 2], seed: u64) -> Result<Option<PathBuf>, StoreError> {
     let Ok(text) = fs::read_to_string(dir.join("compare.json")) else { return Ok(None) };
     let there: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
     let plans = encode::json_value(&sides.map(Side::plan)).unwrap_or_default();
@@ -144,9 +140,11 @@ pub fn write_plots(
     plain: bool,
 ) -> Result<PathBuf, StoreError> {
     write_about(dir, sides, (found, metric_of(None, sides[0].plan())), command, plain)
+        .map(|placed| placed.path.join("report.html"))
 }
 
-/// Like [`write_plots`], with the metric that the page's first sentence is about.
+/// Like [`write_plots`], with the metric that the page's first sentence is about. Earlier files move aside if they were
+/// edited or show pairs that `found` lacks.
 ///
 /// # Errors
 /// It cannot be written.
@@ -156,11 +154,9 @@ pub fn write_about(
     (found, metric): (&Replicated, &Metric),
     command: &str,
     plain: bool,
-) -> Result<PathBuf, StoreError> {
+) -> Result<Placed, StoreError> {
     check_destination(dir)?;
     let figures = figures(found);
-    write_files(dir, &figures, plain)?;
-    write_whole(&dir.join("differences.csv"), table(&found.rows).csv().as_bytes())?;
     let manifest = Manifest {
         format: FORMAT,
         version: env!("CARGO_PKG_VERSION"),
@@ -174,18 +170,24 @@ pub fn write_about(
         plans: sides.map(Side::plan),
     };
     let text = encode::pretty_json(&manifest).map_err(io::Error::other).map_err(io_error("write", dir))?;
-    write_whole(&dir.join("compare.json"), text.as_bytes())?;
-    let page = dir.join("report.html");
     let warnings = found.warnings(&Store { dir: dir.to_owned() }, sides);
-    crate::sweep::warnings::write(dir, &warnings)?;
     let (sentence, names) = (found.sentence(metric), figures.iter().map(|own| &own.name).collect::<Vec<_>>());
     let shown = serde_json::json!({ "sentence": sentence, "figures": names, "table": found.cells(metric) });
-    write_whole(
-        &dir.join("summary.json"),
-        format!("{:#}\n", serde_json::json!({ "shown": shown })).as_bytes(),
-    )?;
-    write_whole(&page, html(sides, (found, &sentence), &figures, &warnings, command).as_bytes())?;
-    Ok(page)
+    let summary = format!("{:#}\n", serde_json::json!({ "shown": shown }));
+    let pairs = manifest.digests.iter().map(|[a, b]| format!("{ENGINE}/{a}/{b}"));
+    let basis = pairs.chain([outputs::plot_style(plain), metric.name.to_owned()]).collect();
+    let moved = outputs::update(dir, REPORT, basis, |dir| {
+        inputs::copy(&sides[0].input_files, dir, "a")?;
+        inputs::copy(&sides[1].input_files, dir, "b")?;
+        write_files(dir, &figures, plain)?;
+        write_whole(&dir.join("differences.csv"), table(&found.rows).csv().as_bytes())?;
+        write_whole(&dir.join("compare.json"), text.as_bytes())?;
+        crate::sweep::warnings::write(dir, &warnings)?;
+        write_whole(&dir.join("summary.json"), summary.as_bytes())?;
+        let page = html(sides, (found, &sentence), &figures, &warnings, command);
+        write_whole(&dir.join("report.html"), page.as_bytes())
+    })?;
+    Ok(Placed { path: dir.to_owned(), moved: moved.into_iter().collect() })
 }
 
 fn figures(found: &Replicated) -> Vec<Figure> {

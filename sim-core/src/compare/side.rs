@@ -1,8 +1,12 @@
 //! One of the two things that are compared.
 
+use crate::scenario::library::InputFiles;
 use crate::scenario::plan::Plan;
+use crate::scenario::shipped::{self, Kind};
+use crate::scenario::{Changes, Library, Scenario, ScenarioError};
 use crate::simulation::experiment::same_contents;
 use crate::simulation::{Resources, SetupError, Simulation};
+use std::path::Path;
 use std::sync::Arc;
 use thiserror::Error;
 
@@ -17,6 +21,8 @@ pub struct Side {
     pub arm: Option<Plan>,
     /// Digest that was recorded when it was run before.
     pub recorded: Option<String>,
+    /// The scenario and the files that it reads, which a comparison copies into its folder.
+    pub input_files: InputFiles,
 }
 
 /// There is no such arm.
@@ -51,6 +57,16 @@ pub enum SideError {
     },
 }
 
+/// As [`Scenario::load_with`], with the files for [`Side::input_files`].
+///
+/// # Errors
+/// As [`Scenario::load`].
+pub fn load_scenario(path: &Path, changes: &Changes) -> Result<(Scenario, InputFiles), ScenarioError> {
+    let file = shipped::find(Kind::Scenario, path)?;
+    let library = Library::remembering(&file.path, &file.text);
+    Ok((Scenario::parse(&file.text, &file.path, &library, changes)?, library.input_files()))
+}
+
 impl Side {
     /// The base or a named arm of an experiment; `runs` are its plans, the base first, each with the digest
     /// it had where it was run before.
@@ -71,7 +87,7 @@ impl Side {
         let (chosen, recorded) = runs[at].clone();
         let base = runs.into_iter().next().map(|(plan, _)| plan);
         let arm = (at > 0).then(|| chosen.clone());
-        Ok(Self { label, base: base.unwrap_or(chosen), arm, recorded })
+        Ok(Self { label, base: base.unwrap_or(chosen), arm, recorded, input_files: InputFiles::default() })
     }
 
     /// The plan that is run.

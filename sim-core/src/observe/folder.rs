@@ -1,18 +1,17 @@
 //! Writes result folders atomically.
 //!
 //! Files are written into a hidden sibling folder, `manifest.json` last, then synced and renamed into place, so a folder with a
-//! manifest is complete. An existing result folder is replaced only on request, and only if it holds no foreign files; anything
-//! else at the path is left untouched. Only a process killed while writing leaves its hidden folder (`.NAME.partial-PID-N`)
-//! behind, which is safe to delete.
+//! manifest is complete. [`place`](super::place) decides what becomes of an existing folder. Only a process killed while writing
+//! leaves its hidden folder (`.NAME.partial-PID-N`) behind, which is safe to delete.
 
 use super::analysis::Analysis;
 use super::error::OutputError;
 use super::place::{Contents, Earlier, Placed, Staging, check_place, io_error, sync_folder};
-use super::reader::read_manifest;
 use super::record::RunRecord;
 use super::report::Report;
 use super::report::section::Section;
-use super::{figures, json, report, tables};
+use super::{checksums, figures, json, report, tables};
+use crate::kernel::encode;
 use crate::kernel::threads::in_parallel;
 use std::fs;
 use std::io::{self, BufWriter, Write};
@@ -43,7 +42,7 @@ pub struct ReportMeta {
 /// Options for writing a result folder.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct WriteOptions {
-    /// Whether to replace an existing result folder.
+    /// Whether to replace an existing result folder. One with added or edited files moves to `NAME-2` instead of being deleted.
     pub overwrite: bool,
     /// Simulates a full disk after this many bytes in total.
     pub limit_bytes: Option<u64>,
@@ -84,7 +83,7 @@ pub fn write_report(
 ) -> Result<(), OutputError> {
     let earlier = if options.overwrite { Earlier::Replace } else { Earlier::Refuse };
     let mut staging = staged(dir, earlier, records, analysis, report, options.limit_bytes)?;
-    staging.publish(earlier, &|_| false).map(drop)
+    staging.publish(earlier).map(drop)
 }
 
 /// Writes a result folder at `dir`. If that path became occupied during the run, it writes a sibling folder, so a finished run
@@ -100,19 +99,10 @@ pub fn place_results(
     earlier: Earlier,
 ) -> Result<Placed, OutputError> {
     let mut staging = staged(dir, Earlier::Keep, records, analysis, report, None)?;
-    let same = |there: &Path| same_runs(there, records);
-    match staging.publish(earlier, &same) {
-        Err(_) if !staging.is_published() => staging.publish(Earlier::Keep, &same),
+    match staging.publish(earlier) {
+        Err(_) if !staging.is_published() => staging.publish(Earlier::Keep),
         done => done,
     }
-}
-
-/// Whether a result folder holds runs with the same plans, seeds and digests.
-fn same_runs(dir: &Path, records: &[RunRecord]) -> bool {
-    read_manifest(dir).is_ok_and(|manifest| {
-        let there = manifest.arms.iter().map(|arm| (&arm.plan, &arm.digest));
-        there.eq(records.iter().map(|record| (&record.plan, &record.digest)))
-    })
 }
 
 /// Writes all files to a staging folder.
@@ -127,10 +117,14 @@ fn staged(
     if records.is_empty() {
         return Err(OutputError::NoRuns { path: dir.to_owned() });
     }
-    let staging = Staging::new(dir, Contents::Results, earlier)?;
+    let mut staging = Staging::new(dir, Contents::Results, earlier)?;
     // Errors name the place asked for, not the hidden one.
     fill(staging.path(), records, analysis, report, limit_bytes)
         .map_err(|e| e.moved(staging.path(), staging.dir()))?;
+    // Only the manifest has the plans and the version, and it differs between hosts.
+    let plans: Vec<_> = records.iter().map(|record| &record.plan).collect();
+    let plans = encode::json(&plans).map_err(|source| OutputError::Json { path: dir.to_owned(), source })?;
+    staging.seal([checksums::of_bytes(plans.as_bytes()), report.meta.version.clone()].into())?;
     Ok(staging)
 }
 

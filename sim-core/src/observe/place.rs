@@ -3,17 +3,24 @@
 //! A folder is filled under a hidden name beside its place and renamed. Whatever lies there is renamed as well before
 //! anything is deleted, and looked at again once nobody else can reach it. So runs that end at the same moment neither
 //! overwrite nor lose each other.
+//!
+//! A folder is deleted only if its checksums show that nothing in it was added or edited, and if it holds the same result
+//! as the new one or the caller asked to replace it.
 
+use super::checksums::Checksums;
 use super::error::OutputError;
-use super::{json, tables};
+use super::json;
 use crate::kernel::cold_sort::ColdSort;
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Component, Path, PathBuf};
 use std::sync::atomic::{AtomicU32, Ordering};
 
-/// Names at the top of a result folder, besides the tables.
-const OWN_NAMES: [&str; 5] = ["manifest.json", "summary.json", "report.html", "SCHEMA.md", "plots"];
+/// The name under which a result's checksums are stored.
+const RESULT: &str = "result";
+/// Files that hold the command or the host, and therefore differ between two folders of the same result.
+const PROVENANCE: [&str; 3] = ["manifest.json", "question.json", "report.html"];
 
 /// How often an empty place is tried.
 const ATTEMPTS: u32 = 10;
@@ -23,11 +30,11 @@ const ATTEMPTS: u32 = 10;
 pub enum Earlier {
     /// They stay, and there is nothing new.
     Refuse,
-    /// They are deleted.
+    /// They are deleted, or move aside if a file was added or edited.
     Replace,
-    /// They move to a free name beside their place, such as `NAME-2`; results of the same runs are replaced.
+    /// They move to a free name beside their place, such as `NAME-2`, unless they equal the new ones.
     MoveAside,
-    /// They stay, and the new ones go to a free name beside them; results of the same runs are replaced.
+    /// They stay, and the new ones go to a free name beside them, unless they are equal.
     Keep,
 }
 
@@ -73,13 +80,25 @@ pub fn replace_folder<const N: usize>(
             .and_then(|mut file| file.write_all(text.as_bytes()).and_then(|()| file.sync_all()))
             .map_err(io_error("write", dir))?;
     }
-    staging.publish(Earlier::Replace, &|_| false).map(drop)
+    staging.publish(Earlier::Replace).map(drop)
+}
+
+/// Writes a folder atomically at `dir`, or beside it if something else is there, and returns its path.
+pub(crate) fn write_folder<E>(
+    dir: &Path,
+    fill: impl FnOnce(&Path) -> Result<(), E>,
+    of_output: impl Fn(OutputError) -> E,
+) -> Result<PathBuf, E> {
+    let mut staging = Staging::new(dir, Contents::Results, Earlier::Keep).map_err(&of_output)?;
+    fill(staging.path())?;
+    let placed = staging.seal(BTreeSet::new()).and_then(|()| staging.publish(Earlier::Keep));
+    Ok(placed.map_err(of_output)?.path)
 }
 
 /// What a folder holds, and so how an earlier one is recognised.
 #[derive(Clone, Copy)]
 pub(super) enum Contents<'a> {
-    /// The results of a run, with their manifest.
+    /// A result, with its checksums.
     Results,
     /// Files of these names and no others.
     Files(&'a [&'a str]),
@@ -105,8 +124,8 @@ fn destination(dir: &Path) -> Result<PathBuf, OutputError> {
 enum Occupant {
     /// Nothing, or an empty folder.
     Nothing,
-    /// A finished result folder, with something in it that is not ours.
-    Results { foreign: Option<String> },
+    /// A finished result folder, to which the user may have added files.
+    Results,
     /// Something else, and what gave it away.
     Other { found: String },
 }
@@ -136,34 +155,33 @@ fn occupant(dir: &Path, contents: Contents<'_>) -> Result<Occupant, OutputError>
     if let Contents::Files(own) = contents {
         return Ok(match names.iter().find(|name| !own.contains(&name.as_str())) {
             Some(name) => Occupant::Other { found: format!("it holds `{name}`, which is not ours") },
-            None => Occupant::Results { foreign: None },
+            None => Occupant::Results,
         });
     }
-    let ours = |name: &str| OWN_NAMES.contains(&name) || tables::all().any(|t| t.file == name);
-    let foreign = names.into_iter().find(|name| !ours(name));
     let manifest = fs::read_to_string(dir.join("manifest.json")).unwrap_or_default();
     if manifest.contains(json::FORMAT) {
-        return Ok(Occupant::Results { foreign });
+        return Ok(Occupant::Results);
     }
-    let found =
-        foreign.map_or_else(|| "it has no manifest of ours".to_owned(), |name| format!("it holds {name}"));
-    Ok(Occupant::Other { found })
+    let name = names.iter().find(|name| !name.starts_with('.')).unwrap_or(&names[0]);
+    Ok(Occupant::Other { found: format!("it holds {name}, and no manifest of a run") })
 }
 
 /// Refuses a place whose occupant is in the way.
 fn permit(dir: &Path, contents: Contents<'_>, earlier: Earlier) -> Result<(), OutputError> {
-    let found = match (occupant(dir, contents), earlier) {
-        (_, Earlier::Keep) | (Ok(Occupant::Nothing), _) => return Ok(()),
-        (Err(error), _) => return Err(error),
-        (Ok(Occupant::Results { .. }), Earlier::MoveAside) => return Ok(()),
-        (Ok(Occupant::Results { foreign: None }), Earlier::Replace) => return Ok(()),
-        (Ok(Occupant::Results { foreign: None }), Earlier::Refuse) => {
-            return Err(OutputError::Exists { path: dir.to_owned() });
-        }
-        (Ok(Occupant::Results { foreign: Some(name) }), _) => format!("it holds {name}"),
-        (Ok(Occupant::Other { found }), _) => found,
-    };
-    Err(OutputError::NotAResultFolder { path: dir.to_owned(), found })
+    let path = dir.to_owned();
+    match (occupant(dir, contents), earlier) {
+        (_, Earlier::Keep) | (Ok(Occupant::Nothing), _) => Ok(()),
+        (Err(error), _) => Err(error),
+        (Ok(Occupant::Results), Earlier::MoveAside | Earlier::Replace) => Ok(()),
+        (Ok(Occupant::Results), Earlier::Refuse) => Err(OutputError::Exists { path }),
+        (Ok(Occupant::Other { found }), _) => Err(OutputError::NotAResultFolder { path, found }),
+    }
+}
+
+/// Whether two lists describe the same result, whichever command or host computed it.
+fn is_same_result(old: &Checksums, new: &Checksums) -> bool {
+    let is_result = |(name, _): &(&String, &String)| !PROVENANCE.contains(&name.as_str());
+    old.basis == new.basis && old.files.iter().filter(is_result).eq(new.files.iter().filter(is_result))
 }
 
 /// Creates what is missing of a folder's path; notes what it made, innermost first.
@@ -195,6 +213,8 @@ pub(super) struct Staging<'a> {
     /// Parents created for it, innermost first; removed again (if empty) unless published.
     created_parents: Vec<PathBuf>,
     published: bool,
+    /// The list of its files, once it is sealed.
+    checksums: Checksums,
 }
 
 impl<'a> Staging<'a> {
@@ -209,6 +229,7 @@ impl<'a> Staging<'a> {
             path: PathBuf::new(),
             created_parents: Vec::new(),
             published: false,
+            checksums: Checksums::default(),
         };
         let (dir, created) = (&staging.dir, &mut staging.created_parents);
         let parent = dir.parent().unwrap_or_else(|| Path::new("."));
@@ -244,18 +265,23 @@ impl<'a> Staging<'a> {
         self.published
     }
 
-    /// Moves the finished folder to its place; `same` tells whether a folder holds results of the same runs.
-    pub(super) fn publish(
-        &mut self,
-        earlier: Earlier,
-        same: &dyn Fn(&Path) -> bool,
-    ) -> Result<Placed, OutputError> {
+    /// Adds the checksums to the finished folder. `basis` distinguishes results that their files do not.
+    pub(super) fn seal(&mut self, basis: BTreeSet<String>) -> Result<(), OutputError> {
+        self.checksums = Checksums::of_folder(&self.path, basis).map_err(io_error("write", &self.dir))?;
+        self.checksums.write(&self.path, RESULT).map_err(io_error("write", &self.dir))
+    }
+
+    /// Moves the finished folder to its place.
+    pub(super) fn publish(&mut self, earlier: Earlier) -> Result<Placed, OutputError> {
         let contents = self.contents;
         permit(&self.dir, contents, earlier)?;
+        let is_same = |old: &Checksums| earlier != Earlier::Refuse && is_same_result(old, &self.checksums);
         // What may be deleted, once it lies where nobody else can reach it.
-        let spent = |path: &Path| {
-            let clean = matches!(occupant(path, contents), Ok(Occupant::Results { foreign: None }));
-            clean && (earlier == Earlier::Replace || same(path))
+        let spent = |path: &Path| match contents {
+            Contents::Files(_) => matches!(occupant(path, contents), Ok(Occupant::Results)),
+            Contents::Results => Checksums::read(path, RESULT).is_some_and(|old| {
+                (earlier == Earlier::Replace || is_same(&old)) && old.accounts_for(path, RESULT)
+            }),
         };
         let (mut place, mut names, mut moved) = (self.dir.clone(), 2.., Vec::new());
         let mut attempts = 0;
@@ -270,7 +296,16 @@ impl<'a> Staging<'a> {
                 old.iter().for_each(|(lay, is)| drop(fs::rename(is, lay)));
                 return Err(OutputError::Io { action: "create", path: place, source });
             }
-            if spent(&place) {
+            let is_spent = spent(&place);
+            let has_result = |old: Checksums| is_same(&old) && old.is_intact(&place);
+            // If the result is there already, the files that the user added stay in place, and so does a kept folder that
+            // somebody may be reading.
+            if (!is_spent || earlier == Earlier::Keep)
+                && Checksums::read(&place, RESULT).is_some_and(has_result)
+            {
+                let _ = fs::remove_dir_all(&self.path);
+                break;
+            } else if is_spent {
                 let hidden = unused_sibling(&place, "replaced");
                 match fs::rename(&place, &hidden) {
                     Ok(()) if spent(&hidden) => old.push((place.clone(), hidden)),
@@ -282,9 +317,9 @@ impl<'a> Staging<'a> {
                     }
                     Err(source) => return Err(OutputError::Io { action: "replace", path: place, source }),
                 }
-            } else if earlier == Earlier::MoveAside
+            } else if matches!(earlier, Earlier::MoveAside | Earlier::Replace)
                 && place == self.dir
-                && matches!(occupant(&place, contents), Ok(Occupant::Results { .. }))
+                && matches!(occupant(&place, contents), Ok(Occupant::Results))
             {
                 moved.extend(move_aside(&place, &self.dir)?);
             } else if matches!(earlier, Earlier::MoveAside | Earlier::Keep) {

@@ -13,6 +13,7 @@ mod edges;
 pub(super) mod frontier;
 mod graph;
 mod hardware;
+mod input_files;
 mod latencies;
 mod location;
 mod measured;
@@ -29,6 +30,7 @@ mod weights;
 pub(super) use artifacts::{Artifact, Qualified};
 pub(super) use broadcast::{Broadcast, artifact_beside};
 pub(super) use distribution::{MAINNET, Quantity, distribution};
+pub use input_files::InputFiles;
 pub use latencies::Latencies;
 pub use node_table::{Machine, NodeTable};
 pub(super) use one_way::measured_round_trips;
@@ -90,24 +92,37 @@ const NO_FOLDER: &str = "\0";
 pub(super) const FILE_REFUSED: &str = "there are no files here, and so no `";
 
 /// The surroundings of a scenario.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct Library {
     /// Folder relative paths start from.
     pub folder: PathBuf,
     /// Value of `LIGHTCONE_DATA`.
     pub data: Option<PathBuf>,
+    /// Remembers the files that are read; with `None`, each use reads a file again.
+    pub inputs: Option<InputFiles>,
 }
 
 impl Library {
     /// Surroundings of the scenario file at `path`, with the data folder from the environment.
     pub fn of(path: &Path) -> Self {
         let folder = path.parent().map(Path::to_path_buf).unwrap_or_default();
-        Self { folder, data: std::env::var_os(DATA_VARIABLE).filter(|v| !v.is_empty()).map(PathBuf::from) }
+        let data = std::env::var_os(DATA_VARIABLE).filter(|v| !v.is_empty()).map(PathBuf::from);
+        Self { folder, data, inputs: None }
+    }
+
+    /// As [`Library::of`], and remembers the scenario's `text` and every file that it reads, for a folder that keeps them.
+    pub fn remembering(path: &Path, text: &str) -> Self {
+        Self { inputs: Some(InputFiles::of_scenario(path, text)), ..Self::of(path) }
+    }
+
+    /// The files that it remembers.
+    pub fn input_files(&self) -> InputFiles {
+        self.inputs.clone().unwrap_or_default()
     }
 
     /// Surroundings without any file. A scenario that names one is refused with [`FILE_REFUSED`], its name and a backtick.
     pub(super) fn without_files() -> Self {
-        Self { folder: NO_FOLDER.into(), data: None }
+        Self { folder: NO_FOLDER.into(), ..Self::default() }
     }
 
     /// A latency table as `network.latency` names it: built in, or from a file.
@@ -189,6 +204,9 @@ impl Library {
         if self.folder == Path::new(NO_FOLDER) {
             return Err(Missing::new(format!("{FILE_REFUSED}{}`", super::tree::shorten(written))));
         }
+        if let Some(copy) = self.inputs.as_ref().and_then(|inputs| inputs.stored_copy(written)) {
+            return Ok(copy);
+        }
         let mut out = String::new();
         let mut rest = written;
         while let Some(start) = rest.find("${") {
@@ -223,8 +241,22 @@ impl Library {
     }
 
     fn text_up_to(&self, name: &str, most_bytes: u64) -> Result<String, Missing> {
+        self.read(name, most_bytes, |bytes| text_file::decompressed(bytes, most_bytes))
+    }
+
+    /// Reads a file and decodes it. All files but recorded blocks are read here.
+    fn read<T>(
+        &self,
+        name: &str,
+        most_bytes: u64,
+        decode: impl FnOnce(Vec<u8>) -> Result<T, text_file::TextFileError>,
+    ) -> Result<T, Missing> {
         let path = self.expand(name)?;
-        text_file::read_decompressed(&path, most_bytes)
+        let read = || text_file::bytes(&path, most_bytes);
+        self.inputs
+            .as_ref()
+            .map_or_else(read, |inputs| inputs.contents(name, read))
+            .and_then(decode)
             .map_err(|e| Missing::new(format!("cannot read {}: {e}", path.display())))
     }
 }

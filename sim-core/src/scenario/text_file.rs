@@ -50,9 +50,8 @@ const GZIP: [u8; 2] = [0x1f, 0x8b];
 /// The most that any gzip file may expand to.
 const DECOMPRESSED_MAX_BYTES: u64 = 1 << 30;
 
-/// As [`read`], and decompresses gzip. The limit applies to the decompressed text too.
-pub(super) fn read_decompressed(path: &Path, most_bytes: u64) -> Result<String, TextFileError> {
-    let content = bytes(path, most_bytes)?;
+/// The text of a file's contents, which may be gzip data that expand to at most `most_bytes`.
+pub(super) fn decompressed(content: Vec<u8>, most_bytes: u64) -> Result<String, TextFileError> {
     if !content.starts_with(&GZIP) {
         return Ok(text::from_bytes(content)?);
     }

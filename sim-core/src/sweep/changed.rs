@@ -2,7 +2,8 @@
 //! differ: they change no run that is there.
 
 use super::axis::AxisValue;
-use super::load::Sweep;
+use super::load::{Point, Sweep};
+use super::runner::run_key;
 use crate::scenario::ScenarioError;
 use crate::scenario::settings::different_settings;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,7 +16,10 @@ const LISTED: usize = 4;
 /// # Errors
 /// A base scenario cannot be resolved any more.
 pub fn differences(there: &Sweep, here: &Sweep) -> Result<Vec<String>, ScenarioError> {
-    let mut found = Vec::new();
+    let mut found = changed_files(there, here)?;
+    if !found.is_empty() {
+        return Ok(found);
+    }
     // Seeds of runs come from the sweep: the scenario's own decides nothing but the default of that.
     let base = |sweep: &Sweep| sweep.plan_with(&[], 0);
     let changed = different_settings(&base(there)?, &base(here)?);
@@ -48,6 +52,29 @@ pub fn differences(there: &Sweep, here: &Sweep) -> Result<Vec<String>, ScenarioE
     told("random_numbers", format!("{:?}", there.random_numbers), format!("{:?}", here.random_numbers));
     told("pin_contents", there.pin_contents.to_string(), here.pin_contents.to_string());
     Ok(found)
+}
+
+/// The input files that differ, if that changes a run. A new comment or an ignored column does not.
+fn changed_files(there: &Sweep, here: &Sweep) -> Result<Vec<String>, ScenarioError> {
+    let (old, new) = (&there.input_checksums, &here.input_checksums);
+    if old == new {
+        return Ok(Vec::new());
+    }
+    let key =
+        |sweep: &Sweep, point: &Point| sweep.plan_with(&point.changes(), 0).map(|plan| run_key(&plan, None));
+    for (old_point, new_point) in there.points.iter().zip(&here.points) {
+        if key(there, old_point)? != key(here, new_point)? {
+            let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
+            let described = names.into_iter().filter_map(|name| match (old.get(name), new.get(name)) {
+                (before, now) if before == now => None,
+                (None, _) => Some(format!("the file {name} is new")),
+                (_, None) => Some(format!("the file {name} is no longer read")),
+                _ => Some(format!("the file {name} has changed")),
+            });
+            return Ok(described.take(LISTED).collect());
+        }
+    }
+    Ok(Vec::new())
 }
 
 fn axes(there: &Sweep, here: &Sweep, found: &mut Vec<String>) {

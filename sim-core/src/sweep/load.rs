@@ -1,22 +1,23 @@
 //! Reads a sweep file, validates it and expands it into points. Loading resolves every point's plan once, so input errors
-//! cannot occur later.
+//! cannot occur later. A stored sweep also loads if its plans no longer resolve, because its runs are still valid.
 
 mod reading;
 
 use super::axis::{Axis, AxisValue};
 use super::spec::{RandomNumbers, SweepSpec};
 use super::store::SweepManifest;
-use super::{asked, pairing};
+use super::{asked, inputs};
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::digest::DigestFold;
 use crate::kernel::random::{Purpose, draw};
 use crate::scenario::answer::check_applies;
 use crate::scenario::error::{Place, ScenarioError};
 use crate::scenario::estimate::{Estimate, estimate};
+use crate::scenario::library::InputFiles;
 use crate::scenario::overrides::Override;
 use crate::scenario::plan::Plan;
 use crate::scenario::shipped::{self, Found, Kind};
-use crate::scenario::tree::{Node, SourceKind, Sources};
+use crate::scenario::tree::{Node, SourceKind, Sources, Value};
 use crate::scenario::{Library, Template, Warning, de, reader};
 use reading::{Reading, Row};
 use std::collections::BTreeMap;
@@ -172,6 +173,10 @@ pub struct Sweep {
     pub(super) numbers_settled: bool,
     /// The inputs common to all its runs; see [`asked`].
     pub(super) common: String,
+    /// The checksums of the files that its points read.
+    pub(super) input_checksums: BTreeMap<String, String>,
+    /// Why a stored sweep has no plans, if it has none.
+    unresolved: Option<ScenarioError>,
 }
 
 /// Overrides applied when a sweep is loaded.
@@ -190,7 +195,7 @@ enum Start<'t> {
     /// Built in, like the sweep.
     Shipped,
     /// Stored in a sweep folder.
-    Text(&'t str),
+    Stored { manifest: &'t SweepManifest, dir: &'t Path },
 }
 
 impl Sweep {
@@ -204,14 +209,15 @@ impl Sweep {
         Self::read(found.text, &found.path, scenario, changes)
     }
 
-    /// Rebuilds a folder's sweep from the texts stored in its manifest, regardless of the original files.
+    /// Rebuilds a folder's sweep from the texts stored in its manifest, and the copies in `dir`,
+    /// regardless of the original files.
     ///
     /// # Errors
     /// As [`Sweep::load`], if the folder was made by a version that accepted different files.
-    pub fn of_manifest(manifest: &SweepManifest) -> Result<Self, ScenarioError> {
+    pub fn of_manifest(manifest: &SweepManifest, dir: &Path) -> Result<Self, ScenarioError> {
         let changes = SweepChanges { set: manifest.set.clone(), replications: manifest.replications };
         let sweep =
-            Self::read(manifest.text.clone(), &manifest.file, Start::Text(&manifest.scenario), &changes)?;
+            Self::read(manifest.text.clone(), &manifest.file, Start::Stored { manifest, dir }, &changes)?;
         Ok(sweep.continuing(manifest))
     }
 
@@ -240,8 +246,8 @@ impl Sweep {
             .then(|| shipped::shadowed_from(folder, Kind::Scenario, written).map(told))
             .flatten();
         let found = match start {
-            Start::Text(text) => {
-                Ok(Found { path: folder.join(written), text: text.into(), is_shipped: false })
+            Start::Stored { manifest, .. } => {
+                Ok(Found { path: folder.join(written), text: manifest.scenario.clone(), is_shipped: false })
             }
             Start::Shipped => shipped::beside(written),
             Start::File => shipped::find_from(folder, Kind::Scenario, written),
@@ -255,7 +261,12 @@ impl Sweep {
                 .suggest(error.details().suggestion.clone())
                 .help("the path starts from the folder of the sweep file")
         })?;
-        let mut template = Template::parse(&scenario_text, &scenario, &Library::of(&scenario), sources)?;
+        let copies = match start {
+            Start::Stored { manifest, dir } if !manifest.inputs.is_empty() => Some(dir.join(inputs::FOLDER)),
+            _ => None,
+        };
+        let library = Library { inputs: Some(InputFiles::with_copies(copies)), ..Library::of(&scenario) };
+        let mut template = Template::parse(&scenario_text, &scenario, &library, sources)?;
         for entry in root.get("set").map(Node::entries).unwrap_or_default() {
             let change = Override { path: entry.key.clone(), span: entry.span, value: entry.value.clone() };
             template.change(&change)?;
@@ -299,18 +310,22 @@ impl Sweep {
         }
         let (points, rows) = distinct(&axes, kept);
         reading.check_budget(points.len(), &replications)?;
-        let said = root.get("random_numbers").is_some();
-        let random_numbers = pairing::meant(&spec, said, &replications);
-        // A file of version 1 says both, whatever its replications.
-        let paired = if spec.version == 1 { spec.random_numbers } else { random_numbers };
-        if spec.pin_contents && paired != RandomNumbers::Common {
+        let random_numbers = spec.random_numbers.unwrap_or_default();
+        if spec.pin_contents && random_numbers != RandomNumbers::Common {
             return Err(reading.at("pin_contents", "pinned contents need `random_numbers: Common`"));
         }
-        let (base, mut warnings) = template.resolve("base", &[])?;
         let metrics = reading.metrics()?;
         reading.check_columns(&axes)?;
-        let (drawn, answer) = reading.drawn(!base.rollups.is_empty())?;
-        let (metrics_error, replications_error) = (reading.at("metrics", ""), reading.at("replications", ""));
+        let fleets = template.value("rollups", &[])?;
+        let has_rollups =
+            fleets.is_some_and(|node| matches!(&node.value, Value::List(all) if !all.is_empty()));
+        let (drawn, answer) = reading.drawn(has_rollups)?;
+        let named =
+            spec.metrics.iter().flat_map(|_| &drawn).map(|metric| (*metric, reading.at("metrics", "")));
+        let mut required: Vec<_> = named.collect();
+        if let Replications::UntilWidth { metric, .. } = replications {
+            required.push((metric, reading.at("replications", "")));
+        }
         let mut sweep = Self {
             path: path.to_owned(),
             name: path.file_stem().map_or_else(String::new, |s| s.to_string_lossy().into_owned()),
@@ -324,9 +339,9 @@ impl Sweep {
             rows,
             left_out,
             replications,
-            seed: spec.seed.unwrap_or(base.seed),
+            seed: 0,
             random_numbers,
-            numbers_settled: said,
+            numbers_settled: spec.random_numbers.is_some(),
             common: asked::common(&scenario_text, root.get("set"), &changes.set, spec.pin_contents),
             pin_contents: spec.pin_contents,
             time_ns: spec.budget.time.map(|t| t.0),
@@ -337,39 +352,71 @@ impl Sweep {
             answer,
             scenario_text,
             template,
+            input_checksums: BTreeMap::new(),
+            unresolved: None,
         };
-        sweep.estimates.reserve(sweep.points.len());
-        // By metric that the file names: why no point has it so far.
-        let named = spec.metrics.iter().flat_map(|_| &sweep.drawn).map(|metric| (*metric, &metrics_error));
-        let stops = if let Replications::UntilWidth { metric, .. } = sweep.replications {
-            Some(metric)
+        let resolved = sweep.resolve_points(spec.seed, required);
+        if let Start::Stored { manifest, dir } = start {
+            let edited = inputs::first_changed(dir, &manifest.inputs).map(|copy| {
+                let place = Place::whole(dir.join(inputs::FOLDER).join(copy).display().to_string());
+                ScenarioError::new(place, "", "this copy of an input file was changed or removed")
+                    .help("run the sweep by its file, which restores the copy")
+            });
+            sweep.unresolved = edited.or(resolved.err());
+            if sweep.unresolved.is_some() {
+                (sweep.seed, sweep.input_checksums) = (manifest.seed, manifest.inputs.clone());
+            }
         } else {
-            None
-        };
-        let mut lacking: Vec<_> = named
-            .chain(stops.map(|metric| (metric, &replications_error)))
-            .map(|own| (own, String::new()))
-            .collect();
-        for index in 0..sweep.points.len() {
-            let changes = sweep.points[index].changes();
-            let (plan, own) = sweep.template.resolve("base", &changes)?;
-            sweep.estimates.push(estimate(&plan));
-            lacking.retain_mut(|((metric, _), why)| {
-                check_applies(&super::metrics::metric(*metric).name, [&plan])
-                    .map_err(|own| *why = own)
-                    .is_err()
+            resolved?;
+        }
+        sweep.warnings.extend(shadowed);
+        Ok(sweep)
+    }
+
+    /// Resolves every point, and fills in what depends on the plans. Some point must have each `required` metric, or the
+    /// error is at the place that comes with it.
+    fn resolve_points(
+        &mut self,
+        seed: Option<u64>,
+        required: Vec<(usize, ScenarioError)>,
+    ) -> Result<(), ScenarioError> {
+        // Each value by itself: the message then names the value and not a combination.
+        for value in self.axes.iter().flat_map(|axis| &axis.values) {
+            self.template.resolve("base", &value.changes)?;
+        }
+        let (base, mut warnings) = self.template.resolve("base", &[])?;
+        let mut lacking: Vec<_> =
+            required.into_iter().map(|(metric, at)| (metric, at, String::new())).collect();
+        for point in &self.points {
+            let (plan, point_warnings) = self.template.resolve("base", &point.changes())?;
+            self.estimates.push(estimate(&plan));
+            lacking.retain_mut(|(metric, _, why)| {
+                let applies = check_applies(&super::metrics::metric(*metric).name, [&plan]);
+                applies.map_err(|reason| *why = reason).is_err()
             });
             // What has an effect at one point was not written in vain.
-            warnings.retain(|w| own.contains(w));
+            warnings.retain(|warning| point_warnings.contains(warning));
         }
-        if let Some(((_, at), why)) = lacking.into_iter().next() {
+        if let Some((_, at, why)) = lacking.into_iter().next() {
             let details = at.details();
             return Err(ScenarioError::new(details.place.clone(), details.path.clone(), why));
         }
-        sweep.warnings = warnings;
-        sweep.warnings.extend(shadowed);
-        sweep.warn_if_unpaired();
-        Ok(sweep)
+        (self.seed, self.warnings) = (seed.unwrap_or(base.seed), warnings);
+        self.input_checksums = inputs::checksums(&self.input_files());
+        Ok(())
+    }
+
+    /// Checks that its points have plans. Without them, its stored runs can be read, but no further ones made.
+    ///
+    /// # Errors
+    /// The sweep comes from a folder, and its input files are missing or its scenario is no longer valid.
+    pub fn check_resolved(&self) -> Result<(), ScenarioError> {
+        self.unresolved.clone().map_or(Ok(()), Err)
+    }
+
+    /// The files that its points read.
+    pub(super) fn input_files(&self) -> InputFiles {
+        self.template.library.input_files()
     }
 
     /// The positions of all its metrics: the built-in ones, and then those that its scenario defines.
@@ -396,16 +443,15 @@ impl Sweep {
     /// The plan of one run.
     ///
     /// # Errors
-    /// None after a successful [`Sweep::load`], unless a file that the scenario names has changed.
+    /// As [`Sweep::check_resolved`].
     pub fn plan(&self, point: usize, replication: u32) -> Result<Plan, ScenarioError> {
         let point = &self.points[point];
-        let mut plan = self.template.resolve("base", &point.changes())?.0;
-        plan.seed = self.seed_of(point, replication);
-        Ok(plan)
+        self.plan_with(&point.changes(), self.seed_of(point, replication))
     }
 
     /// The scenario's plan with a subset of a point's overrides.
     pub(super) fn plan_with(&self, changes: &[Override], seed: u64) -> Result<Plan, ScenarioError> {
+        self.check_resolved()?;
         let mut plan = self.template.resolve("base", changes)?.0;
         plan.seed = seed;
         Ok(plan)

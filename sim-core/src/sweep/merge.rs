@@ -6,6 +6,7 @@
 use super::contents::Recipe;
 use super::engines::{Maker, Others, Whose};
 use super::load::{Replications, Sweep};
+use super::outputs::back_up;
 use super::run::run_key;
 use super::stats::{Interval, Intervals};
 use super::store::{ENGINE, Found, Outcome, RunFile, Store, StoreError};
@@ -13,6 +14,7 @@ use crate::observe::metrics as registry;
 use crate::observe::precision::{Bounds, Observation};
 use crate::scenario::ScenarioError;
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// A point with the replications that count, in their order.
@@ -130,6 +132,12 @@ impl Merged {
         self.points.iter().map(|point| point.runs.len()).sum()
     }
 
+    /// The names of its runs, each with its engine.
+    pub(super) fn run_names(&self) -> BTreeSet<String> {
+        let runs = self.points.iter().flat_map(|point| &point.runs);
+        runs.map(|run| format!("{}/{}", run.engine, run.key)).collect()
+    }
+
     /// Runs that failed: point, replication, error.
     pub fn failed(&self) -> Vec<(usize, u32, &str)> {
         let mut failed = Vec::new();
@@ -196,6 +204,10 @@ pub(super) trait Finder {
 /// [`MergeError`]. Missing and damaged runs are reported in the result, not as errors.
 pub fn merge(sweep: &Sweep, stores: &[Store]) -> Result<Merged, MergeError> {
     let begun = stores.first().map_or(Cow::Borrowed(sweep), |store| store.begun(sweep));
+    if begun.check_resolved().is_err() {
+        // Without plans the runs have no names, and are found like those of another engine.
+        return gather(&begun, &mut Others::new(&begun, stores, ENGINE)?);
+    }
     gather(&begun, &mut Own { sweep: &begun, stores, recipe: None })
 }
 
@@ -326,7 +338,10 @@ impl Store {
                 Found::Run(ours) if is_done(&ours) => {
                     return Err(MergeError::Conflict { first: self.run_path(&key), second: path });
                 }
-                _ => {
+                replaced => {
+                    if replaced == Found::Damaged {
+                        back_up(&self.dir, "run", &self.run_path(&key))?;
+                    }
                     self.keep_stored(&theirs)?;
                     copied += 1;
                 }

@@ -20,6 +20,8 @@
 //! | file | job |
 //! |---|---|
 //! | `run_file.rs` | the format of a stored run, which holds metrics by name |
+//! | `inputs.rs` | the copies of input files that a folder keeps |
+//! | `outputs.rs` | writes tables and reports, and moves aside what they do not contain |
 //! | `warnings.rs` | the warnings of stored runs |
 //! | `find/locate.rs` | chooses a search's previews and whole runs |
 //! | `find/sentence.rs` | the first sentence of a search's answer |
@@ -45,9 +47,11 @@ pub mod engines;
 pub mod figures;
 pub mod find;
 pub mod grid;
+pub(crate) mod inputs;
 pub mod load;
 pub mod merge;
 pub mod metrics;
+pub(crate) mod outputs;
 mod pairing;
 pub mod network_models;
 pub mod replicated;

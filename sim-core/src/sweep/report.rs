@@ -6,8 +6,10 @@ use super::figures::{self, Figure};
 use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
 use super::metrics;
+use super::outputs;
 use super::sentence::{main_metric, sentence};
 use super::store::{Outcome, Store, StoreError, write_whole};
+use crate::observe::Placed;
 use crate::observe::format::prose;
 use crate::observe::report::{document, section, warnings};
 use crate::scenario::notes::Notes;
@@ -22,30 +24,29 @@ const LISTED: usize = 1_000;
 /// # Errors
 /// The folder cannot be written.
 pub fn write(sweep: &Sweep, merged: &Merged, store: &Store) -> Result<PathBuf, StoreError> {
-    write_plots(sweep, merged, store, false)
+    write_plots(sweep, merged, store, false).map(|placed| placed.path.join("report.html"))
 }
 
-/// As [`write`](fn@write), with plots for a paper, without titles, or with them.
+/// As [`write`](fn@write), with plots for a paper, without titles, or with them. Earlier files move aside if they were
+/// edited or show runs that `merged` lacks.
 ///
 /// # Errors
 /// The folder cannot be written.
-pub fn write_plots(
-    sweep: &Sweep,
-    merged: &Merged,
-    store: &Store,
-    plain: bool,
-) -> Result<PathBuf, StoreError> {
+pub fn write_plots(sweep: &Sweep, merged: &Merged, store: &Store, plain: bool) -> Result<Placed, StoreError> {
     let figures = figures::all(sweep, merged);
-    figures::write_files(&store.dir, &figures, plain)?;
     let sentence =
         main_metric(sweep, merged).map(|metric| sentence(sweep, merged, metric)).unwrap_or_default();
     let shown: Vec<&str> =
         figures::chosen(sweep, merged, &figures).iter().map(|own| own.name.as_str()).collect();
     let summary = serde_json::json!({ "shown": { "sentence": sentence, "figures": shown } });
-    write_whole(&store.dir.join("summary.json"), format!("{summary:#}\n").as_bytes())?;
-    let page = store.dir.join("report.html");
-    write_whole(&page, html(sweep, merged, store, &sentence, &figures).as_bytes())?;
-    Ok(page)
+    let mut basis = merged.run_names();
+    basis.insert(outputs::plot_style(plain));
+    let moved = outputs::update(&store.dir, "report", basis, |dir| {
+        figures::write_files(dir, &figures, plain)?;
+        write_whole(&dir.join("summary.json"), format!("{summary:#}\n").as_bytes())?;
+        write_whole(&dir.join("report.html"), html(sweep, merged, store, &sentence, &figures).as_bytes())
+    })?;
+    Ok(Placed { path: store.dir.clone(), moved: moved.into_iter().collect() })
 }
 
 fn html(sweep: &Sweep, merged: &Merged, store: &Store, sentence: &str, figures: &[Figure]) -> String {
@@ -87,7 +88,7 @@ fn html(sweep: &Sweep, merged: &Merged, store: &Store, sentence: &str, figures: 
     document(&name, &name, body)
 }
 
-/// What to know before the numbers are believed: another engine, points that are not paired, and what the numbers
+/// What to know before the numbers are believed: another engine, the warnings of the scenario, and what the numbers
 /// themselves do not say.
 fn notes(sweep: &Sweep, merged: &Merged) -> Vec<String> {
     let mut notes = Vec::new();

@@ -111,7 +111,7 @@ pub struct RunSummary {
 /// A sweep could not continue.
 #[derive(Debug, thiserror::Error)]
 pub enum SweepError {
-    /// A point's plan can no longer be resolved, because a file that it names has changed.
+    /// A point's plan cannot be resolved; see [`Sweep::check_resolved`].
     #[error(transparent)]
     Scenario(#[from] ScenarioError),
     /// The folder cannot be used.

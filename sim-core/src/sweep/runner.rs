@@ -9,6 +9,7 @@
 use super::claims::Claims;
 use super::contents::{Contents, is_made};
 use super::metrics;
+use super::outputs::back_up;
 use super::run::RunOptions;
 use super::run_file::StoredRun;
 use super::store::{ENGINE, Found, Outcome, RunFile, Store, StoreError, hash};
@@ -20,8 +21,9 @@ use crate::observe::metrics::Missing;
 use crate::observe::record::RunRecord;
 use crate::observe::warnings::RunWarning;
 use crate::observe::{ReportMeta, WriteOptions, analyse, write_results};
-use crate::scenario::plan::Plan;
+use crate::scenario::plan::{Plan, WorkloadPlan};
 use crate::simulation::{Resources, Simulation, is_long};
+use std::borrow::Cow;
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -170,6 +172,9 @@ impl Runner<'_> {
         };
         let make = || {
             let stored = self.make(request, &key)?;
+            if damaged.get() {
+                back_up(&store.dir, "run", &store.run_path(&key))?;
+            }
             store.keep_stored(&stored)?;
             made.fetch_add(1, Ordering::Relaxed);
             Ok(Some((stored, if damaged.get() { Origin::Repaired } else { Origin::Made })))
@@ -295,14 +300,16 @@ fn guarded<T>(f: impl FnOnce() -> Result<T, String>) -> Result<T, String> {
 
 /// Name of a run: a hash of what decides its result, the engine apart.
 pub fn run_key(plan: &Plan, source: Option<&Plan>) -> String {
-    let mut text = encode::json(plan).unwrap_or_default();
-    for chain in &plan.chains {
-        if let Some(recorded) = chain.workload.recorded() {
-            for file in &recorded.files {
-                text.push_str(&file_hash(Path::new(file)));
+    let mut plan = Cow::Borrowed(plan);
+    // Recorded blocks count by their contents, so that a folder finds its runs wherever the files lie.
+    if plan.chains.iter().any(|chain| chain.workload.recorded().is_some()) {
+        for chain in &mut plan.to_mut().chains {
+            if let WorkloadPlan::Blocks(recorded) | WorkloadPlan::Fused(recorded) = &mut chain.workload {
+                recorded.files.iter_mut().for_each(|file| *file = file_hash(Path::new(file)));
             }
         }
     }
+    let mut text = encode::json(&*plan).unwrap_or_default();
     if let Some(source) = source {
         text.push_str("\npinned ");
         text.push_str(&run_key(source, None));

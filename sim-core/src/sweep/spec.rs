@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SweepSpec {
-    /// Version of the sweep format. Allowed: 1 and 2, which differ in the default of `random_numbers`.
+    /// Version of the sweep format. Allowed: 1 and 2, which mean the same.
     pub version: u64,
     /// The scenario all points start from; a path from this file's folder. Its arms are not run.
     pub scenario: String,
@@ -29,12 +29,11 @@ pub struct SweepSpec {
     /// Root of the seeds of all runs. Default: the scenario's seed.
     #[serde(default)]
     pub seed: Option<u64>,
-    /// Whether points share their random numbers. Default: `Common`; in version 1 with several replications
-    /// `Independent`.
+    /// Whether points share their random numbers. Default: `Common`.
     #[serde(default)]
-    pub random_numbers: RandomNumbers,
+    pub random_numbers: Option<RandomNumbers>,
     /// Every point repeats the block contents of the scenario with only those axes applied that change the
-    /// workload; needs `random_numbers: Common`. Default: false.
+    /// workload; not with `random_numbers: Independent`. Default: false.
     #[serde(default)]
     pub pin_contents: bool,
     /// The most it may cost. Default: no bound.
@@ -171,10 +170,10 @@ impl Default for ReplicationsSpec {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RandomNumbers {
     /// The seed depends on (sweep seed, point, replication).
-    #[default]
     Independent,
     /// The seed depends on (sweep seed, replication): points are paired, and differences between them are
     /// estimated more precisely.
+    #[default]
     Common,
 }
 

@@ -1,7 +1,9 @@
 //! The folder of a sweep, with one atomically written, content-addressed file per run.
 //!
 //! ```text
-//! DIR/sweep.json            what is being swept, by which engine: all that is needed to repeat it
+//! DIR/sweep.json            what is being swept, and by which engine
+//! DIR/inputs/               copies of the files that the scenario reads
+//! DIR/earlier/              files that new tables or reports displaced
 //! DIR/runs/ENGINE/KEY.ron   one finished run; KEY hashes the resolved plan and what was pinned
 //! DIR/contents/ENGINE/KEY   block contents that runs repeat
 //! DIR/executions/ENGINE/..  executed blocks by content
@@ -14,9 +16,9 @@
 
 use super::changed::differences;
 use super::load::Sweep;
-use super::pairing;
-use super::run_file;
+use super::merge::merge;
 use super::spec::RandomNumbers;
+use super::{inputs, outputs, pairing, run_file};
 use crate::execution::builder::ExecutionCache;
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::encode;
@@ -196,6 +198,15 @@ pub struct SweepManifest {
     /// The Lightcone version of each engine that has run the sweep.
     #[serde(default)]
     pub engines: BTreeMap<String, String>,
+    /// The checksums of the copies in `inputs`, by path. Releases before 0.6.0 kept no copies.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub inputs: BTreeMap<String, String>,
+}
+
+impl SweepManifest {
+    fn json(&self) -> io::Result<String> {
+        Ok(encode::pretty_json(self).map_err(io::Error::other)? + "\n")
+    }
 }
 
 impl Store {
@@ -207,10 +218,14 @@ impl Store {
         let store = Self { dir: dir.to_owned() };
         let asked = sweep;
         let sweep = &*store.begun(sweep);
-        let mut engines = BTreeMap::new();
+        let (mut engines, mut unedited) = (BTreeMap::new(), None);
         match store.manifest() {
             Ok(found) => {
                 store.check_same(&found, sweep)?;
+                if store.has_more_replications(&found, sweep) {
+                    return Ok(store);
+                }
+                unedited = found.json().ok();
                 engines = found.engines;
                 engines.insert(found.engine, found.version);
             }
@@ -247,16 +262,31 @@ impl Store {
             seed: sweep.seed,
             random_numbers: Some(sweep.random_numbers),
             engines,
+            inputs: sweep.input_checksums.clone(),
         };
-        let mut text =
-            encode::pretty_json(&manifest).map_err(io::Error::other).map_err(io_error("write", dir))?;
-        text.push('\n');
-        let path = dir.join("sweep.json");
-        if fs::read_to_string(&path).is_ok_and(|there| there == text) {
-            return Ok(store);
+        let (path, text) = (dir.join("sweep.json"), manifest.json().map_err(io_error("write", dir))?);
+        let stored = fs::read_to_string(&path).ok();
+        if stored.as_ref() != Some(&text) {
+            if stored.is_some() && stored != unedited {
+                outputs::back_up(dir, "sweep", &path)?;
+            }
+            write_whole(&path, text.as_bytes())?;
         }
-        write_whole(&path, text.as_bytes())?;
+        if sweep.check_resolved().is_ok() {
+            inputs::copy(&sweep.input_files(), dir, "")?;
+        }
         Ok(store)
+    }
+
+    /// Whether the folder holds this sweep in full with more replications. It then goes on describing those.
+    fn has_more_replications(&self, manifest: &SweepManifest, sweep: &Sweep) -> bool {
+        if (&manifest.text, manifest.replications) == (&sweep.text, sweep.changes.replications) {
+            return false;
+        }
+        Sweep::of_manifest(manifest, &self.dir).is_ok_and(|stored| {
+            stored.replications.bounds().1 > sweep.replications.bounds().1
+                && merge(&stored, std::slice::from_ref(self)).is_ok_and(|merged| merged.is_complete())
+        })
     }
 
     /// Rejects a folder that holds another sweep or specifies different runs.
@@ -268,10 +298,11 @@ impl Store {
         }
         let now = (&sweep.text, sweep.scenario_text(), &sweep.changes.set);
         let same_numbers = pairing::of_folder(found) == Some(sweep.random_numbers);
-        if (&found.text, found.scenario.as_str(), &found.set) == now && same_numbers {
+        let same_inputs = found.inputs.is_empty() || found.inputs == sweep.input_checksums;
+        if (&found.text, found.scenario.as_str(), &found.set) == now && same_numbers && same_inputs {
             return Ok(());
         }
-        let differences = match Sweep::of_manifest(found) {
+        let differences = match Sweep::of_manifest(found, &self.dir) {
             Ok(there) => differences(&there, sweep),
             Err(error) => Err(error),
         };
@@ -328,7 +359,9 @@ impl Store {
         let other =
             |found: &SweepManifest| pairing::of_folder(found).is_some_and(|n| n != sweep.random_numbers);
         match self.manifest() {
-            Ok(found) if !sweep.is_settled() && other(&found) => Cow::Owned(sweep.clone().continuing(&found)),
+            Ok(found) if !sweep.numbers_settled && other(&found) => {
+                Cow::Owned(sweep.clone().continuing(&found))
+            }
             _ => Cow::Borrowed(sweep),
         }
     }

@@ -6,6 +6,7 @@ use super::engines::keep_list;
 use super::load::{Design, Sweep};
 use super::merge::Merged;
 use super::metrics;
+use super::outputs;
 use super::stats::{Intervals, deviation, quantile_of};
 use super::store::{Outcome, RunFile, StoreError, io_error, write_whole};
 use super::warnings;
@@ -13,7 +14,7 @@ use crate::observe::metrics as registry;
 use crate::observe::precision::Bounds;
 use crate::observe::tables::{Column, Get, column, describe, writer};
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Confidence of the intervals in tables and reports.
 pub const CONFIDENCE: f64 = 0.95;
@@ -313,12 +314,17 @@ fn index_rows(sweep: &Sweep, merged: &Merged) -> Vec<Row> {
     rows
 }
 
-/// Writes all tables and their `SCHEMA.md` into a folder, each whole or not at all.
+/// Writes the tables, their schema and the warnings into `dir`. Returns the folder to which earlier ones moved, if they were
+/// edited or had runs that `merged` lacks.
 ///
 /// # Errors
 /// The folder cannot be written.
-pub fn write(sweep: &Sweep, merged: &Merged, dir: &Path) -> Result<(), StoreError> {
+pub fn write(sweep: &Sweep, merged: &Merged, dir: &Path) -> Result<Option<PathBuf>, StoreError> {
     keep_list(dir)?;
+    outputs::update(dir, "tables", merged.run_names(), |staging| fill(sweep, merged, staging))
+}
+
+fn fill(sweep: &Sweep, merged: &Merged, dir: &Path) -> Result<(), StoreError> {
     let mut schema = format!("# Tables of the sweep `{}`\n\nEngine {}.\n", sweep.name, merged.made_by());
     table(dir, "runs.parquet", "One row a run.", &run_columns(sweep), run_rows(sweep, merged), &mut schema)?;
     let row = "One row a point and metric.";

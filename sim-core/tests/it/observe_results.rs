@@ -271,7 +271,8 @@ fn the_same_records_give_the_same_bytes() {
     };
     write_results(&b, &records, &analyse(&records), &other_host, &WriteOptions::default()).unwrap();
     for ((name, left), (_, right)) in contents(&a).into_iter().zip(contents(&b)) {
-        assert_eq!(left == right, name != "manifest.json", "{name}: only the manifest knows the host");
+        let knows_host = name == "manifest.json" || name == ".result.checksums";
+        assert_eq!(left != right, knows_host, "{name}");
     }
     assert_eq!(names(place.path()), ["a", "b"], "nothing temporary is left");
 }
@@ -314,9 +315,8 @@ fn finished_results_are_replaced_only_on_request() {
     assert_eq!(names(place.path()), ["out"]);
 
     fs::write(dir.join("notes.txt"), "mine").unwrap();
-    let refused = write(&dir, alone, &overwrite).unwrap_err();
-    assert!(refused.to_string().contains("it holds notes.txt"), "{refused}");
-    assert_eq!(fs::read_to_string(dir.join("notes.txt")).unwrap(), "mine");
+    write(&dir, &arms(), &overwrite).unwrap();
+    assert_eq!(fs::read_to_string(place.path().join("out-2/notes.txt")).unwrap(), "mine");
 }
 
 #[test]
@@ -442,8 +442,8 @@ fn what_somebody_added_to_a_finished_run_moves_with_it() {
     let dir = folder.path().join("run");
     place(&dir, &other(1), Earlier::MoveAside);
     fs::write(dir.join("thesis.txt"), "mine").unwrap();
-    // Even the same run does not replace it.
-    let placed = place(&dir, &other(1), Earlier::MoveAside);
+    assert!(place(&dir, &other(1), Earlier::MoveAside).moved.is_empty());
+    let placed = place(&dir, &other(2), Earlier::MoveAside);
     assert_eq!(placed.moved, [folder.path().join("run-2")]);
     assert_eq!(fs::read_to_string(folder.path().join("run-2/thesis.txt")).unwrap(), "mine");
 }

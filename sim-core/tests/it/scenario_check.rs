@@ -271,7 +271,7 @@ fn values_that_contradict_each_other_are_named_and_do_what_is_said() {
 fn a_graph_that_falls_apart_is_refused_as_a_run_refuses_it() {
     let folder = tempfile::tempdir().expect("a folder");
     std::fs::write(folder.path().join("parts.csv"), "0,1\n2,3\n").expect("a file");
-    let library = Library { folder: folder.path().to_owned(), data: None };
+    let library = Library { folder: folder.path().to_owned(), ..Library::default() };
     let text = format!(
         "({WIRES}, compare: [(\"parts\", {{\"nodes.count\": 4, \"network.topology\": File(\"parts.csv\")}})])"
     );

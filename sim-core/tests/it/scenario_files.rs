@@ -22,7 +22,7 @@ fn load(name: &str) -> Scenario {
     for block in ["116525.json.gz", "1150000.json.gz"] {
         std::fs::write(data.path().join("blocks").join(block), "x").unwrap();
     }
-    let library = Library { folder: shipped(), data: Some(data.path().to_path_buf()) };
+    let library = Library { folder: shipped(), data: Some(data.path().to_path_buf()), inputs: None };
     Scenario::parse(&text, &path, &library, &Changes::default()).unwrap_or_else(|e| panic!("{e}"))
 }
 

@@ -19,8 +19,14 @@ pub fn emit(
 ) -> Result<(), Failure> {
     // A job file for a sweep that cannot run would fail everywhere at once.
     let sweep = load(target, &mut std::io::sink())?;
+    sweep.check_resolved()?;
+    let source = if target.file.is_dir() { &target.file } else { &sweep.path };
     // What comes with the program has a name and no place.
-    let file = if sweep.path.is_file() { absolute(&sweep.path) } else { sweep.path.display().to_string() };
+    let file = if source.is_file() || target.file.is_dir() {
+        absolute(source)
+    } else {
+        source.display().to_string()
+    };
     let mut arguments = vec![file];
     arguments.extend(repeated("--out", [absolute(&target.out)]));
     arguments.extend(repeated("--set", &target.changes.set));

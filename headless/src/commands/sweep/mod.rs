@@ -41,12 +41,19 @@ fn load_for(target: &SweepTarget, parts: &[PathBuf], out: &mut dyn Write) -> Res
         let mut kept = manifest(&target.file).map_err(of_store)?;
         kept.set.extend(target.changes.set.iter().cloned());
         kept.replications = target.changes.replications.or(kept.replications);
-        Sweep::of_manifest(&kept)?
+        Sweep::of_manifest(&kept, &target.file)?
     } else {
         Sweep::load(&target.file, &target.changes)?
     };
     if let Some(begun) = std::iter::once(&target.out).chain(parts).find_map(|dir| manifest(dir).ok()) {
+        let asked = sweep.random_numbers;
         sweep = sweep.continuing(&begun);
+        if sweep.random_numbers != asked {
+            writeln!(
+                out,
+                "note: the folder keeps the independent seeds of its runs; a new folder pairs the points"
+            )?;
+        }
     }
     for warning in &sweep.warnings {
         writeln!(out, "warning: {warning}")?;
@@ -150,8 +157,16 @@ fn merge_runs(task: &MergeTask, out: &mut dyn Write) -> Result<(), Failure> {
             sweep.points[point].describe(&sweep.axes)
         )));
     }
-    Store::create(&target.out, &sweep).map_err(of_store)?;
-    tables::write(&sweep, &merged, &target.out).map_err(of_store)?;
+    require_runs(&merged, target)?;
+    if !from.is_empty() {
+        // The folder needs the runs for its report.
+        let store = Store::create(&target.out, &sweep).map_err(of_store)?;
+        for dir in from {
+            store.copy_runs_from(&Store { dir: dir.clone() }).map_err(of_merge)?;
+        }
+    }
+    let moved = tables::write(&sweep, &merged, &target.out).map_err(of_store)?;
+    super::note_moved(&target.out, moved.as_slice(), out)?;
     let missing = match merged.missing.len() {
         0 => String::new(),
         n => format!(", {n} missing"),
@@ -163,6 +178,17 @@ fn merge_runs(task: &MergeTask, out: &mut dyn Write) -> Result<(), Failure> {
     failures(&sweep, &merged.failed(), out)?;
     tell_notes(&sweep, &merged, out)?;
     Ok(writeln!(out, "tables {}, described in SCHEMA.md", target.out.join("*.parquet").display())?)
+}
+
+/// Refuses to write empty tables or an empty report.
+fn require_runs(merged: &Merged, target: &SweepTarget) -> Result<(), Failure> {
+    if merged.runs() > 0 {
+        return Ok(());
+    }
+    Err(Failure::BadInput(format!(
+        "{} holds no run of this sweep, so nothing was written; `lightcone sweep run` makes the runs",
+        target.out.display()
+    )))
 }
 
 /// What the numbers themselves do not say: one replication, values that were never reached, the warnings of runs.
@@ -178,6 +204,7 @@ fn write_report(task: &SweepReportTask, out: &mut dyn Write) -> Result<(), Failu
     let sweep = load(target, out)?;
     let store = Store::open_for(&target.out, &sweep).map_err(of_store)?;
     let merged = merged(&sweep, std::slice::from_ref(&store), target, out)?;
+    require_runs(&merged, target)?;
     if let Some(metric) = main_metric(&sweep, &merged) {
         writeln!(out, "{}\n", sentence(&sweep, &merged, metric))?;
     }
@@ -189,6 +216,7 @@ fn write_report(task: &SweepReportTask, out: &mut dyn Write) -> Result<(), Failu
         )?;
     }
     tell_notes(&sweep, &merged, out)?;
-    let page = report::write_plots(&sweep, &merged, &store, task.plain_plots).map_err(of_store)?;
-    Ok(writeln!(out, "report {}", page.display())?)
+    let placed = report::write_plots(&sweep, &merged, &store, task.plain_plots).map_err(of_store)?;
+    super::note_moved(&target.out, &placed.moved, out)?;
+    Ok(writeln!(out, "report {}", placed.path.join("report.html").display())?)
 }

@@ -88,6 +88,7 @@ pub fn plan(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
 
 /// Refuses a sweep of which a point cannot be run on this machine. Tells the events of one replication of every point.
 pub fn affordable(sweep: &Sweep) -> Result<u64, Failure> {
+    sweep.check_resolved()?;
     let available = memory::available_bytes();
     let mut events = 0_u64;
     for (index, (point, one)) in sweep.points.iter().zip(&sweep.estimates).enumerate() {

@@ -1,6 +1,8 @@
 //! What a sweep file means, and what is refused in one.
 
 use super::{Bench, SCENARIO, SWEEP, made_and_found};
+use sim_core::sweep::stats::Intervals;
+use sim_core::sweep::{Store, Sweep, SweepChanges, merge, metrics};
 use std::fs;
 
 #[test]
@@ -63,7 +65,11 @@ fn bad_sweeps_are_refused_with_their_place_and_what_to_do() {
             "sweep.ron:3:",
             "never takes 9",
         ),
-        (sweep(fine, "pin_contents: true"), "sweep.ron:3:", "random_numbers: Common"),
+        (
+            sweep(fine, "pin_contents: true, random_numbers: Independent"),
+            "sweep.ron:3:",
+            "random_numbers: Common",
+        ),
         (sweep(fine, "").replace("base.ron", "bas.ron"), "sweep.ron:1:", "there is no file"),
     ];
     for (text, place, words) in cases {
@@ -94,37 +100,35 @@ fn a_stop_rule_counts_the_same_replications_whatever_lies_in_the_folder() {
 }
 
 #[test]
-fn points_of_a_file_that_does_not_say_are_paired_but_for_version_1_with_replications() {
-    let bench = Bench::new(SWEEP);
-    let line = "the line `random_numbers: Common,` pairs them";
-    for verb in ["plan", "run", "merge", "report"] {
-        assert!(bench.fine(verb, "old", &[]).contains(line), "{verb}");
+fn points_are_paired_in_every_version_unless_the_file_asks_otherwise() {
+    for (head, seeds) in
+        [("version: 1", 3), ("version: 2", 3), ("version: 1, random_numbers: Independent", 24)]
+    {
+        let bench = Bench::new(&SWEEP.replace("version: 1", head));
+        assert!(!bench.fine("run", "out", &[]).contains("warning:"), "{head}");
+        bench.fine("merge", "out", &[]);
+        assert_eq!(bench.distinct_seeds("out"), seeds, "{head}");
     }
-    let page = fs::read_to_string(bench.path("old/report.html")).unwrap();
-    assert!(page.contains("points are not paired"));
-    let mut plots = fs::read_dir(bench.path("old/plots")).unwrap().map(|own| own.unwrap().path());
-    assert!(plots.any(|own| fs::read_to_string(own).unwrap().contains("of independent runs")));
-    // Without replications there is nothing that independent numbers could average out.
-    assert!(!bench.fine("run", "one", &["--replications", "1"]).contains("not paired"));
-    bench.fine("merge", "one", &["--replications", "1"]);
-    fs::write(bench.path("sweep.ron"), SWEEP.replace("version: 1", "version: 2")).unwrap();
-    assert!(!bench.fine("run", "new", &[]).contains("not paired"));
-    let seeds = |out: &str| -> Vec<u64> {
-        let mut seeds = Vec::new();
-        let table = bench.path(out).join("runs.parquet");
-        sim_core::observe::tables::reader::read(&table, |group| {
-            seeds.extend(group.whole("seed")?);
-            Ok(())
-        })
-        .unwrap();
-        seeds.sort_unstable();
-        seeds.dedup();
-        seeds
-    };
-    bench.fine("merge", "new", &[]);
-    assert_eq!((seeds("old").len(), seeds("one").len(), seeds("new").len()), (24, 1, 3));
-    fs::write(bench.path("sweep.ron"), SWEEP.replace("version: 1", "version: 3")).unwrap();
+    let bench = Bench::new(&SWEEP.replace("version: 1", "version: 3"));
     assert!(bench.refused("plan", "none", &[]).contains("this program reads versions 1 and 2"));
+}
+
+#[test]
+fn a_sweep_of_version_1_resolves_a_fifth_less_latency_with_three_seeds() {
+    let bench = Bench::new(
+        r#"(version: 1, scenario: "base.ron", axes: [(path: "network.latency_scale", values: [1, 0.8])], replications: Fixed(3))"#,
+    );
+    let plain = r#"(version: 1, answer: "arrived_p95_ms", run: (blocks: 8, warm_up: 2, replications: 3),
+        nodes: (count: 100, stake: ByHardware({ "datacenter": 1, "home-staker": 0 })),
+        chain: (gas_limit: "10 Mgas"), workload: Fill(Calldata))"#;
+    fs::write(bench.path("base.ron"), plain).unwrap();
+    bench.fine("run", "out", &[]);
+    let sweep = Sweep::load(&bench.path("sweep.ron"), &SweepChanges::default()).unwrap();
+    let merged = merge(&sweep, &[Store::open(&bench.path("out")).unwrap()]).unwrap();
+    let metric = metrics::position("arrived_p95_ms").unwrap();
+    let [base, nearer] = [0, 1].map(|point| merged.points[point].values(metric));
+    let gains: Vec<f64> = base.iter().zip(nearer).map(|(base, nearer)| base - nearer).collect();
+    assert!(Intervals::new(0.95).of(&gains).unwrap().low().unwrap() > 0.0, "{gains:?}");
 }
 
 #[test]

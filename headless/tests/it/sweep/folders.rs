@@ -55,8 +55,8 @@ fn a_changed_sweep_is_told_apart_from_the_one_in_the_folder_and_nothing_is_overw
         ("replications:", "set: { \"run.blocks\": 5 }, replications:", "run.blocks was 4, now 5"),
         (
             "replications:",
-            "random_numbers: Common, replications:",
-            "random_numbers was Independent, now Common",
+            "random_numbers: Independent, replications:",
+            "random_numbers was Common, now Independent",
         ),
         (
             "replications:",
@@ -162,14 +162,11 @@ fn a_folder_goes_on_with_the_random_numbers_that_it_was_begun_with() {
     then.as_object_mut().unwrap().retain(|key, _| key != "random_numbers" && key != "engines");
     fs::write(&manifest, then.to_string()).unwrap();
 
-    let text = bench.fine("run", "out", &[]);
-    assert!(made_and_found(&text) == (0, 8) && text.contains("it goes on with them"), "{text}");
+    assert_eq!(made_and_found(&bench.fine("run", "out", &[])), (0, 8));
     assert!(bench.fine("merge", "out", &[]).contains("8 runs of 8 points merged"));
     assert_eq!(made_and_found(&bench.fine("run", "out", &["--replications", "2"])), (8, 8));
-    // A folder that was begun in pairs stays so, whatever a file of version 1 means by more replications.
-    assert_eq!(made_and_found(&bench.fine("run", "new", &[])), (8, 0));
-    assert!(!bench.fine("run", "new", &["--replications", "2"]).contains("not paired"));
-    assert_eq!(made_and_found(&bench.fine("run", "new", &["--replications", "2"])), (0, 16));
+    bench.fine("merge", "out", &["--replications", "2"]);
+    assert_eq!(bench.distinct_seeds("out"), 16);
 }
 
 /// Makes a folder's runs those of another engine, as the first release wrote them; `renamed`: it named them otherwise.

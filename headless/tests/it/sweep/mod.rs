@@ -4,6 +4,7 @@ mod files;
 mod folders;
 mod runs;
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -63,6 +64,17 @@ impl Bench {
     /// What `merge` makes of a folder.
     fn tables(&self, out: &str) -> [Vec<u8>; 2] {
         ["runs.parquet", "points.parquet"].map(|name| fs::read(self.path(out).join(name)).unwrap())
+    }
+
+    /// The number of seeds among a folder's merged runs.
+    fn distinct_seeds(&self, out: &str) -> usize {
+        let mut seeds = BTreeSet::new();
+        sim_core::observe::tables::reader::read(&self.path(out).join("runs.parquet"), |group| {
+            seeds.extend(group.whole("seed")?);
+            Ok(())
+        })
+        .unwrap();
+        seeds.len()
     }
 
     fn run_files(&self, out: &str) -> Vec<PathBuf> {

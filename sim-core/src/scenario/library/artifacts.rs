@@ -1,7 +1,6 @@
 //! Compiled contracts: the JSON artifacts of Foundry, Hardhat, Truffle and solc, and WASM modules.
 
 use super::{Library, Missing, TABLE_MAX_BYTES};
-use crate::scenario::text_file;
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Bytes, U256, hex};
 use serde::Deserialize;
@@ -51,9 +50,7 @@ impl Artifact {
     pub fn read(library: &Library, name: &str) -> Result<Self, Missing> {
         let ending = name.rsplit('.').next().unwrap_or("").to_ascii_lowercase();
         if ending == "wasm" {
-            let path = library.expand(name)?;
-            let module = text_file::bytes(&path, MODULE_MAX_BYTES)
-                .map_err(|error| Missing::new(format!("cannot read {}: {error}", path.display())))?;
+            let module = library.read(name, MODULE_MAX_BYTES, Ok)?;
             return Ok(Artifact { code: module.into(), ..Artifact::default() });
         }
         if ["sol", "vy", "rs"].contains(&ending.as_str()) {

@@ -34,6 +34,13 @@ impl Library {
                 }
             }
         }
+        if let Some(inputs) = &self.inputs {
+            let written = Path::new(written);
+            let folder = if path.is_dir() { written } else { written.parent().unwrap_or(written) };
+            for file in &files {
+                inputs.add_block(&folder.join(file.file_name().unwrap_or_default()), file);
+            }
+        }
         Ok(files.iter().map(|f| f.to_string_lossy().into_owned()).collect())
     }
 }

@@ -10,8 +10,9 @@ use crate::observe::record::Resource;
 use crate::observe::saturation::RollupBottleneck;
 use crate::observe::warnings::{RunWarning, RunWarningKind};
 use crate::scenario::model::Model;
-use crate::scenario::plan::{Plan, TopologyPlan};
+use crate::scenario::plan::Plan;
 use crate::scenario::{Changes, Library, Scenario, ScenarioError, WarningKind, written};
+use crate::sweep::inputs;
 use crate::sweep::store::{io_error, write_whole};
 use serde::{Deserialize, Serialize};
 use std::fs;
@@ -172,10 +173,13 @@ pub(super) fn write<'a>(
 fn scenario_text(question: &Question, plan: &Plan, head: &str, path: &Path) -> Result<String, ScenarioError> {
     let without = |keys: &[&str]| {
         let mut text = format!("// Question: {head}\n{}", written::file_without(plan, keys));
-        for (name, file) in
-            files(&plan.into()).filter_map(|name| Some((name, existing(question.folder(), name)?)))
-        {
-            text = text.replace(&format!("{name:?}"), &format!("{file:?}"));
+        for (copy, file) in question.input_files().all() {
+            let quoted = [file.name, format!("../{}/{copy}", inputs::FOLDER)].map(|name| format!("{name:?}"));
+            // A class of a hardware table follows the file's name, as in `machines.csv#fast`.
+            let [name, copy] = quoted.each_ref().map(|name| &name[..name.len() - 1]);
+            for end in ['"', '#'] {
+                text = text.replace(&format!("{name}{end}"), &format!("{copy}{end}"));
+            }
         }
         if let Ok(Some(metric)) = question.answer() {
             text = text.replacen("version: 1,", &format!("version: 1,\n  answer: {metric:?},"), 1);
@@ -187,30 +191,6 @@ fn scenario_text(question: &Question, plan: &Plan, head: &str, path: &Path) -> R
     let idle = warnings.iter().filter(|warning| warning.kind() == WarningKind::NoEffect);
     let keys: Vec<&str> = idle.map(|warning| warning.path.as_str()).collect();
     Ok(without(&keys).map_or(whole, |(text, _)| text))
-}
-
-/// Names in a plan that may be those of the user's own files.
-fn files(plan: &Model) -> impl Iterator<Item = &str> {
-    let graph = if let TopologyPlan::Given { name, .. } = &plan.network.topology { Some(name) } else { None };
-    let nodes = plan.nodes.placed.as_ref().map(|placed| &placed.file);
-    let contracts = plan.applications().flat_map(|own| {
-        let artifacts = own.contracts.iter().filter_map(|contract| contract.artifact.as_ref());
-        artifacts.chain(&own.state_file).chain(own.broadcasts().map(|broadcast| &broadcast.file))
-    });
-    let frontiers = plan.chains.iter().filter_map(|chain| Some(&chain.frontier.as_ref()?.table));
-    [&plan.network.latency.name]
-        .into_iter()
-        .chain(frontiers.filter(|table| *table != "mainnet"))
-        .chain(graph)
-        .chain(nodes)
-        .chain(contracts)
-        .map(String::as_str)
-}
-
-/// The absolute path of a file that a scenario in `folder` names: the saved scenario lies elsewhere.
-fn existing(folder: &Path, name: &str) -> Option<String> {
-    let path = std::path::absolute(folder.join(name)).ok().filter(|path| path.is_file())?;
-    path.to_str().map(str::to_owned)
 }
 
 impl Place {

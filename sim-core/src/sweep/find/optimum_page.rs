@@ -13,9 +13,8 @@ use crate::observe::plot::{Axis, Chart, Colour, Mark, Series};
 use crate::observe::report::{document, file_link};
 use crate::sweep::Store;
 use crate::sweep::figures::{Figure, write_files};
-use crate::sweep::store::write_whole;
 use maud::html;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Writes the page of a question with a goal, and returns its path.
 ///
@@ -32,11 +31,23 @@ pub fn write_optimum(
     command: &str,
     plain: bool,
 ) -> Result<PathBuf, FindError> {
-    let dir = page::folder(store, question, asked);
+    let fill = |dir: &Path| fill(dir, question, asked, optima, command, plain);
+    page::write_answer(&page::folder(store, question, asked), &question.input_files(), fill)
+}
+
+/// Writes the files of the folder, and returns its page.
+fn fill(
+    dir: &Path,
+    question: &Question,
+    asked: &Asked,
+    optima: &[Optimum],
+    command: &str,
+    plain: bool,
+) -> Result<String, FindError> {
     let figures = [figure(question, optima)];
-    write_files(&dir, &figures, plain)?;
-    page::write_table(&dir, "values", &figures[0].table, question)?;
-    page::write_table(&dir, "limits", &best_table(question, optima), question)?;
+    write_files(dir, &figures, plain)?;
+    page::write_table(dir, "values", &figures[0].table, question)?;
+    page::write_table(dir, "limits", &best_table(question, optima), question)?;
     let found = optima.iter().map(|own| Found {
         cell: &own.cell,
         value: own.winner().map(|best| best.value),
@@ -46,8 +57,8 @@ pub fn write_optimum(
         notes: &own.notes,
     });
     let sentence = super::sentence::of_optima(question, optima);
-    let places = kept::write(&dir, question, sentence.clone(), found)?;
-    page::write_question(&dir, question, asked, command)?;
+    let places = kept::write(dir, question, sentence.clone(), found)?;
+    page::write_question(dir, question, asked, command)?;
     let detail = format!(
         "{} runs per value, with the same seeds for all. The 95 % confidence intervals follow ± or stand in parentheses.",
         question.replications
@@ -60,9 +71,7 @@ pub fn write_optimum(
         (sections(&figures, question.replications, question.seed))
         p.files { (file_link("limits.csv")) ", " (file_link("values.csv")) }
     };
-    let page = dir.join("report.html");
-    write_whole(&page, document(&figures[0].title, "optimum", body).as_bytes())?;
-    Ok(page)
+    Ok(document(&figures[0].title, "optimum", body))
 }
 
 fn goal_metric(question: &Question) -> usize {

@@ -2,17 +2,20 @@
 //!
 //! ```text
 //! DIR/runs, executions, claims   as in the folder of a sweep; shared by all questions asked there
-//! DIR/answers/NAME/              the page and its files, one folder for each question
+//! DIR/answers/NAME/              the page, its files and its inputs, one folder for each answer
 //! ```
 
 use super::figures::{BOTTLENECK, NOTES, WORDS, answer_in_words, figure, table};
 use super::question::{Asked, Question};
 use super::{Answer, FindError, curve_figure, kept, sentence};
 use crate::observe::format::prose;
+use crate::observe::place::write_folder;
 use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::report::{document, file_link, section};
 use crate::observe::tables::{Get, column, writer};
+use crate::scenario::library::InputFiles;
 use crate::sweep::figures::{Figure, write_files};
+use crate::sweep::inputs;
 use crate::sweep::metrics;
 use crate::sweep::store::{ENGINE, Store, StoreError, hash, io_error, write_whole};
 use maud::{Markup, html};
@@ -65,22 +68,32 @@ pub fn write(
     command: &str,
     plain: bool,
 ) -> Result<PathBuf, FindError> {
-    let dir = folder(store, question, asked);
     let curves =
         (0..question.until.len()).map(|condition| curve_figure::figure(question, answers, condition));
     let figures: Vec<Figure> = [figure(question, answers)].into_iter().chain(curves).collect();
-    write_files(&dir, &figures, plain)?;
-    write_table(&dir, "limits", &table(question, answers), question)?;
-    kept::write(
-        &dir,
-        question,
-        sentence::of_limits(question, answers),
-        answers.iter().map(|answer| kept::Found::of(question, answer)),
-    )?;
-    write_question(&dir, question, asked, command)?;
-    let page = dir.join("report.html");
-    write_whole(&page, html(question, answers, &figures, command).as_bytes())?;
-    Ok(page)
+    write_answer(&folder(store, question, asked), &question.input_files(), |dir| {
+        write_files(dir, &figures, plain)?;
+        write_table(dir, "limits", &table(question, answers), question)?;
+        let places = answers.iter().map(|answer| kept::Found::of(question, answer));
+        kept::write(dir, question, sentence::of_limits(question, answers), places)?;
+        write_question(dir, question, asked, command)?;
+        Ok(html(question, answers, &figures, command))
+    })
+}
+
+/// Writes the folder of an answer at `dir`, or beside it if another answer is there, and returns the path of its page. `fill`
+/// writes the other files and returns the page.
+pub(in crate::sweep) fn write_answer(
+    dir: &Path,
+    input_files: &InputFiles,
+    fill: impl FnOnce(&Path) -> Result<String, FindError>,
+) -> Result<PathBuf, FindError> {
+    let fill = |staging: &Path| {
+        inputs::copy(input_files, staging, "")?;
+        Ok(write_whole(&staging.join("report.html"), fill(staging)?.as_bytes())?)
+    };
+    let of_output = |error| FindError::from(io_error("write", dir)(io::Error::other(error)));
+    Ok(write_folder(dir, fill, of_output)?.join("report.html"))
 }
 
 /// The folder of a question's answer.

@@ -9,6 +9,7 @@ use crate::observe::warnings::RunWarning;
 use crate::scenario::answer::check_applies;
 use crate::scenario::error::Place;
 use crate::scenario::explain::{self, NumberKind};
+use crate::scenario::library::InputFiles;
 use crate::scenario::limits::{FLEETS_MAX, SEQUENCERS_MAX};
 use crate::scenario::metrics::Statistic;
 use crate::scenario::model::{Model, frontier};
@@ -19,6 +20,7 @@ use crate::scenario::units::{Duration, Factor};
 use crate::scenario::warnings::is_note;
 use crate::scenario::{Changes, ScenarioError, Template, Warning, WarningKind, de, reader};
 use crate::sweep::axis::{Axis, AxisValue, rounded};
+use crate::sweep::inputs;
 use crate::sweep::load::REPLICATIONS_MAX;
 use crate::sweep::metrics;
 use crate::sweep::network_models::Assumption;
@@ -175,7 +177,7 @@ impl Question {
                 (path.trim().to_owned(), Some((first as u64, last as u64)))
             }
         };
-        let mut template = Template::load(scenario, sources)?;
+        let mut template = inputs::load_template(scenario, sources)?;
         let mut arms = vec![Arm { name: "base".to_owned(), span: Span::default(), changes: Vec::new() }];
         arms.extend(template.change_from_outside(&asked.changes)?);
         let defined = template.metrics()?;
@@ -690,9 +692,9 @@ impl Question {
         self.template.answer()
     }
 
-    /// The base folder of the scenario's relative paths.
-    pub(super) fn folder(&self) -> &Path {
-        &self.template.library.folder
+    /// The scenario and the files that it reads.
+    pub(super) fn input_files(&self) -> InputFiles {
+        self.template.library.input_files()
     }
 
     /// Names of the axes.

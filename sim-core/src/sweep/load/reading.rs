@@ -37,10 +37,6 @@ impl Reading<'_> {
             if axes.iter().any(|other| other.name == axis.name) {
                 return Err(self.at(&format!("axes.{index}"), format!("two axes are called `{}`", axis.name)));
             }
-            // Each value by itself: the message then names the value and not a combination.
-            for value in &axis.values {
-                self.template.resolve("base", &value.changes)?;
-            }
             axes.push(axis);
         }
         Ok(axes)

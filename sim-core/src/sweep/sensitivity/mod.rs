@@ -21,7 +21,7 @@ use super::run::{RunOptions, Shard};
 use super::stats::{Interval, Intervals, mean};
 use super::store::Store;
 use super::tables::CONFIDENCE;
-use super::warnings;
+use super::{inputs, warnings};
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math;
 use crate::observe::bottleneck::{self, Bottleneck};
@@ -33,10 +33,11 @@ use crate::observe::report::warnings::{Warned, of_runs};
 use crate::observe::warnings::RunWarning;
 use crate::scenario::answer::check_applies;
 use crate::scenario::error::Place;
+use crate::scenario::library::InputFiles;
 use crate::scenario::plan::Plan;
 use crate::scenario::tree::Sources;
 use crate::scenario::warnings::is_note;
-use crate::scenario::{Changes, ScenarioError, Template};
+use crate::scenario::{Changes, ScenarioError};
 use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::atomic::Ordering;
@@ -71,6 +72,7 @@ pub struct Question {
     base: Plan,
     /// Those of the scenario.
     warnings: Vec<RunWarning>,
+    input_files: InputFiles,
 }
 
 impl Question {
@@ -86,7 +88,7 @@ impl Question {
             let problem = "this command analyses one scenario: change it with `--set`".to_owned();
             return refuse(format!("--vs {arm}"), problem);
         }
-        let mut template = Template::load(scenario, Sources::default())?;
+        let mut template = inputs::load_template(scenario, Sources::default())?;
         template.change_from_outside(&asked.changes)?;
         let (base, warnings) = template.resolve("base", &[])?;
         let warnings = warnings.iter().filter(|own| !is_note(own)).map(RunWarning::of_scenario).collect();
@@ -104,7 +106,8 @@ impl Question {
         }
         let Variations { all: variations, untried } = Variations::of(&template, &base);
         let (replications, comment, seed) = (asked.replications, template.comment.clone(), base.seed);
-        Ok(Self { metric, replications, comment, seed, variations, untried, base, warnings })
+        let input_files = template.library.input_files();
+        Ok(Self { metric, replications, comment, seed, variations, untried, base, warnings, input_files })
     }
 
     /// The warnings of the scenario and of its runs in a folder, the most serious first. Variations add only serious ones.

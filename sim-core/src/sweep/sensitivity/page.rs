@@ -15,10 +15,10 @@ use crate::observe::precision::{Bounds, range};
 use crate::observe::report::{document, warnings};
 use crate::sweep::figures::{Figure, named, write_files};
 use crate::sweep::find::FindError;
-use crate::sweep::find::page::{introduction, sections};
+use crate::sweep::find::page::{introduction, sections, write_answer};
 use crate::sweep::metrics;
 use crate::sweep::stats::Interval;
-use crate::sweep::store::{Store, hash, write_whole};
+use crate::sweep::store::{Store, hash};
 use maud::html;
 use std::path::PathBuf;
 
@@ -265,7 +265,6 @@ pub fn write(
     let metric = &metrics::metric(question.metric).name;
     let dir = store.dir.join("answers").join(format!("sensitivity-{metric}-{}", &hash(told.as_bytes())[..8]));
     let figures = [Kind::Lever, Kind::Doubt].map(|kind| tornado(question, found, kind));
-    write_files(&dir, &figures, plain)?;
     let title = format!("Sensitivity and uncertainty of {}", question.subject());
     let asked_for = question.comment.iter().find(|line| line.starts_with("Question:"));
     let detail = format!(
@@ -274,14 +273,15 @@ pub fn write(
         question.replications
     );
     let warnings = question.warnings(store);
-    crate::sweep::warnings::write(&dir, &warnings)?;
     let body = html! {
         (introduction(&title, detail.trim(), question.seed, command))
         (warnings::markup(&warnings))
         pre { (lines(question, found).join("\n")) }
         (sections(&figures, question.replications, question.seed))
     };
-    let path = dir.join("report.html");
-    write_whole(&path, document(&title, "sensitivity", body).as_bytes())?;
-    Ok(path)
+    write_answer(&dir, &question.input_files, |dir| {
+        write_files(dir, &figures, plain)?;
+        crate::sweep::warnings::write(dir, &warnings)?;
+        Ok(document(&title, "sensitivity", body))
+    })
 }
