@@ -9,6 +9,7 @@ mod case;
 mod features;
 mod keys;
 mod pairs;
+mod preservation;
 mod regressions;
 mod relations;
 mod text;
