@@ -10,6 +10,7 @@ mod features;
 mod keys;
 mod overriding;
 mod pairs;
+mod preservation;
 mod regressions;
 mod relations;
 mod text;
