@@ -93,12 +93,24 @@ pub struct Selection {
     pub hovered_link: Option<Ends>,
     /// Block under the pointer, likewise.
     pub hovered_block: Option<BlockKey>,
+    absent: Absent,
+}
+
+/// The parts of a selection that the shown run does not have. Compared runs share one selection, but may differ in size.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Absent {
+    node: Option<u32>,
+    link: Option<Ends>,
+    nodes: BTreeSet<u32>,
+    fleet: Option<(u32, Option<Followed>)>,
+    hovered: Option<u32>,
+    hovered_link: Option<Ends>,
 }
 
 impl Selection {
     /// A node, or none.
     pub fn choose_node(&mut self, node: Option<u32>) {
-        (self.node, self.link) = (node, None);
+        (self.node, self.link, self.absent.node, self.absent.link) = (node, None, None, None);
         self.refocus(Focus::Node);
     }
 
@@ -116,6 +128,7 @@ impl Selection {
 
     /// A fleet of rollups.
     pub fn choose_fleet(&mut self, fleet: u32) {
+        self.absent.fleet = None;
         if self.fleet != fleet {
             (self.fleet, self.followed) = (fleet, None);
         }
@@ -123,8 +136,27 @@ impl Selection {
 
     /// Nodes.
     pub fn choose_nodes(&mut self, nodes: BTreeSet<u32>) {
-        self.nodes = nodes;
+        (self.nodes, self.absent.nodes) = (nodes, BTreeSet::new());
         self.refocus(Focus::Group);
+    }
+
+    /// Shows what a run with this many nodes and fleets has of it, and keeps the rest for a larger run.
+    fn fit(&mut self, nodes: u32, fleets: u32) {
+        fn part<T: Copy>(shown: &mut Option<T>, absent: &mut Option<T>, exists: impl Fn(&T) -> bool) {
+            let chosen = shown.or(*absent);
+            (*shown, *absent) = (chosen.filter(&exists), chosen.filter(|value| !exists(value)));
+        }
+        let (has_node, has_link) = (|node: &u32| *node < nodes, |ends: &Ends| ends[0].max(ends[1]) < nodes);
+        let absent = &mut self.absent;
+        part(&mut self.node, &mut absent.node, has_node);
+        part(&mut self.hovered, &mut absent.hovered, has_node);
+        part(&mut self.link, &mut absent.link, has_link);
+        part(&mut self.hovered_link, &mut absent.hovered_link, has_link);
+        self.nodes.append(&mut absent.nodes);
+        absent.nodes = self.nodes.split_off(&nodes);
+        let fleet = absent.fleet.take().unwrap_or((self.fleet, self.followed));
+        absent.fleet = Some(fleet).filter(|(index, _)| *index >= fleets.max(1));
+        (self.fleet, self.followed) = if absent.fleet.is_some() { (0, None) } else { fleet };
     }
 
     /// What is looked at: `wanted`, if there is such a thing, else what there is.
@@ -298,6 +330,7 @@ impl Session {
     fn changed(&mut self) {
         (self.lane, self.seek_target, self.looped, self.too_late) = (0, None, None, None);
         self.clock = DisplayClock::default();
+        self.fit_selection();
     }
 
     /// Goes to the first moment at which an arm parts from the base.
@@ -316,6 +349,14 @@ impl Session {
     /// Shows another of the compared runs.
     pub fn look_at(&mut self, lane: usize) {
         self.lane = lane.min(self.comparison.as_ref().map_or(0, |c| c.lanes.len() - 1));
+        self.fit_selection();
+    }
+
+    /// Limits the selection to what the shown run has, so that panels may index that run by it.
+    pub fn fit_selection(&mut self) {
+        let nodes = self.placement().map_or(0, |placement| placement.regions.len());
+        let fleets = self.plan().map_or(0, |plan| plan.rollups.len());
+        self.selection.fit(nodes as u32, fleets as u32);
     }
 
     fn shown_lane(&self) -> Option<&Lane> {
@@ -325,6 +366,8 @@ impl Session {
     /// Takes in what the worker has said since the last frame. `dt` is the time since then, s.
     pub fn update(&mut self, dt: f32, notices: &mut Notices) {
         let selection = &mut self.selection;
+        // The worker describes the whole selection, in each run as far as that has it.
+        selection.fit(u32::MAX, u32::MAX);
         (selection.hovered, selection.hovered_link, selection.hovered_block) =
             std::mem::take(&mut self.hovered_next);
         let latest = self.worker.latest();
@@ -367,6 +410,7 @@ impl Session {
             self.watched = request.clone();
             self.worker.send(Order::Watch(request));
         }
+        self.fit_selection();
     }
 
     /// Goes back to the start of the loop once time has left it.

@@ -111,8 +111,10 @@ impl Panel for Map {
         response.widget_info(|| WidgetInfo::labeled(Role::Image, true, "World map of nodes"));
         let painter = ui.painter_at(rect);
         painter.rect_filled(rect, size::CORNER, tokens.sea);
-        let (Some(placement), Some(plan)) = (cx.session.placement().cloned(), cx.session.plan().cloned())
-        else {
+        // Until its first frame comes, the snapshot is that of another run, which may be larger.
+        let nodes = cx.session.snapshot().nodes as usize;
+        let placement = cx.session.placement().filter(|placement| placement.regions.len() >= nodes);
+        let (Some(placement), Some(plan)) = (placement.cloned(), cx.session.plan().cloned()) else {
             ui.scope_builder(eframe::egui::UiBuilder::new().max_rect(rect), |ui| {
                 let idle = cx.session.opened.is_none();
                 let what = if idle {

@@ -11,7 +11,7 @@ fn arms() -> String {
     SMALL.replace("(count: 60)", "(count: 60, stake: Equal)").replace(
         "workload:",
         r#"compare: [
-    ("10x EVM", { "execution.speed": 10.0 }),
+    ("10x execution speed", { "execution.speed": 10.0 }),
     ("half bandwidth", { "network.bandwidth": "0.5x" }),
     ("half gas", { "chain.gas_limit": "10 Mgas" }),
   ],
@@ -89,7 +89,9 @@ fn a_name_shows_that_run_in_the_other_panels_and_numbers_have_differences() {
     assert_eq!(session.plan().expect("it is open").name, "half bandwidth");
     assert_eq!(session.snapshot().digest, session.snapshot_of(2).digest);
     assert_ne!(session.snapshot().digest, session.snapshot_of(0).digest);
-    for label in ["Colour of 10x EVM", "Where the time went, by run", "network: to 95 % of nodes, median"] {
+    for label in
+        ["Colour of 10x execution speed", "Where the time went, by run", "network: to 95 % of nodes, median"]
+    {
         window.get_by_label(label);
     }
     let plan = session.plan().expect("it is open");
@@ -106,7 +108,7 @@ fn a_name_shows_that_run_in_the_other_panels_and_numbers_have_differences() {
 #[test]
 fn the_first_difference_is_found_and_all_clocks_go_there() {
     let mut window = compared("difference.ron");
-    window.get_by_label("First difference of 10x EVM").click();
+    window.get_by_label("First difference of 10x execution speed").click();
     until(&mut window, "it is found", |app| {
         let found = app.session.comparison.as_ref().and_then(|c| c.lanes[1].diverged.clone());
         found.is_some_and(|f| app.session.frame.now_ns == f.at_ns + 1 && app.session.frame.busy.is_none())
@@ -115,7 +117,7 @@ fn the_first_difference_is_found_and_all_clocks_go_there() {
     let found = session.comparison.as_ref().and_then(|c| c.lanes[1].diverged.clone()).expect("found");
     assert!(found.at_ns < found.second * 1_000_000_000);
     assert_eq!(session.selection.node, Some(found.nodes[0]));
-    // Blocks are built ahead of their slot: a faster EVM first shows where another node has executed one.
+    // Blocks are built ahead of their slot: faster execution first shows where another node has executed one.
     let block = found.block.expect("a block differs");
     assert_eq!(session.selection.block, Some(block));
     assert_ne!(found.nodes[0], block.proposer);
@@ -135,7 +137,7 @@ fn after_the_comparison_everything_is_as_it_was_and_undo_still_works() {
     let before = (now_ns(window.state()), window.state().session.snapshot().digest);
     window.key_press_modifiers(Modifiers::COMMAND, Key::D);
     window.run_steps(3);
-    for arm in ["10x EVM", "half bandwidth", "half gas"] {
+    for arm in ["10x execution speed", "half bandwidth", "half gas"] {
         window.get_by_role_and_label(Role::CheckBox, arm).click();
         window.run_steps(2);
     }
@@ -172,4 +174,42 @@ fn runs_that_are_too_large_together_are_refused_and_what_ran_goes_on() {
     until(&mut window, "what ran is back", |app| {
         app.session.is_ready() && (now_ns(app), app.session.snapshot().digest) == before
     });
+}
+
+#[test]
+fn a_selection_in_a_larger_run_is_shown_there_and_left_out_of_a_smaller_one() {
+    let arm = r#"compare: [("more nodes", { "nodes.count": 90 })], workload:"#;
+    let mut window = window("more-nodes.ron", &SMALL.replace("workload:", arm));
+    paused(&mut window);
+    let arms = window.state().session.opened.as_ref().expect("it is open").scenario.arms.clone();
+    window.state_mut().session.compare(arms);
+    until(&mut window, "runs stand side by side", |app| {
+        app.session.is_ready() && app.session.frame.busy.is_none()
+    });
+    go(&mut window, 6_300_000_000);
+    let session = &mut window.state_mut().session;
+    session.look_at(1);
+    session.selection.choose_nodes([5, 80].into());
+    session.selection.choose_node(Some(85));
+    session.selection.choose_link(3, 85);
+    let selected = |window: &Harness<'_, App>| {
+        let selection = &window.state().session.selection;
+        (selection.hovered, selection.node, selection.link, Vec::from_iter(selection.nodes.iter().copied()))
+    };
+    for panel in ["compare", "map", "graph", "tree", "network", "users", "controls", "inspector"] {
+        window.state_mut().reveal(panel);
+        for (lane, expected) in
+            [(0, (None, None, None, vec![5])), (1, (Some(89), Some(85), Some([3, 85]), vec![5, 80]))]
+        {
+            window.state_mut().session.look_at(lane);
+            for _ in 0..2 {
+                window.state_mut().session.hover(89);
+                window.step();
+            }
+            assert_eq!(selected(&window), expected, "{panel}");
+        }
+    }
+    window.state_mut().session.end_comparison();
+    until(&mut window, "the base runs alone", |app| app.session.is_ready());
+    assert_eq!(selected(&window), (None, None, None, vec![5]));
 }

@@ -41,7 +41,7 @@ impl Map {
             match link {
                 Some([a, b]) => cx.session.selection.choose_link(a, b),
                 None => {
-                    cx.session.selection.nodes.clear();
+                    cx.session.selection.choose_nodes(Default::default());
                     cx.session.selection.choose_node(node);
                 }
             }

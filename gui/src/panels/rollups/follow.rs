@@ -281,6 +281,7 @@ fn go(cx: &mut Cx<'_>, step: &TxStep) {
     cx.session.play(false);
     cx.session.seek(step.at_ns + 1);
     cx.session.selection.node = Some(step.node);
+    cx.session.fit_selection();
 }
 
 fn colour(tokens: &Tokens, what: Step) -> eframe::egui::Color32 {
