@@ -17,7 +17,8 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>) {
     let tokens = cx.tokens;
     heading(ui, tokens, "What do speed and bandwidth do to rollups?");
     let text = "The stored results of the study fragmentation: the effective number of rollups and the share of people's actions that is served. \
-                The users' behaviour is assumed. Click a cell to run it beside today's rollups, which can take some minutes.";
+                The users' behaviour is assumed, the EVM is serial, and the L1 has today's protocol, whose limits follow its hardware. \
+                After Glamsterdam, speed adds no blobs. Click a cell to run it beside today's rollups, which can take some minutes.";
     note(ui, tokens.faint, text);
     let small = |text: String| RichText::new(text).size(size::SMALL).color(tokens.faint);
     ui.horizontal_wrapped(|ui| {

@@ -18,8 +18,6 @@ use sim_core::Plan;
 /// A generated part.
 #[derive(Deserialize)]
 pub(super) enum Fragmentation {
-    /// The result as a sentence and a figure.
-    Headline,
     /// What each cause adds to today's effective number of rollups. A case removes a cause.
     Split(Vec<Case>),
     /// The maps, and how far they are from the closed form.
@@ -42,7 +40,6 @@ impl Fragmentation {
 
     pub fn part(&self, lab: &Lab, files: &mut Files) -> Result<String> {
         match self {
-            Self::Headline => tables::headline(lab),
             Self::Split(causes) => split::table(lab, causes),
             Self::Maps => maps::part(lab, files),
             Self::Interaction => tables::interaction(lab),

@@ -1,56 +1,19 @@
 //! The figures of the maps.
 
-use super::cells::{DEMANDS, Measure, Point, Solved};
+use super::cells::{DEMANDS, Solved};
 use super::maps::{Maps, Network};
 use crate::studies::frontier::FACTORS;
 use sim_core::observe::format::three_digits;
-use sim_core::observe::inference::{Intervals, mean};
+use sim_core::observe::inference::mean;
 use sim_core::observe::plot::canvas::{Canvas, LegendItem, MARGIN, Swatch};
-use sim_core::observe::plot::scale::Scale;
 use sim_core::observe::plot::svg::{Anchor, TextStyle};
-use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Series, theme};
+use sim_core::observe::plot::theme;
 use sim_core::observe::record::Resource;
 use std::collections::BTreeSet;
 
 const ROW: f64 = 40.0;
 /// Room for the names of the rows.
 const NAMES: f64 = 112.0;
-
-/// The demand that is served and the effective number of rollups over execution speed, by bandwidth, at the highest demand.
-pub(super) fn curves(maps: &Maps) -> String {
-    let chart = |axis: Axis, measure: Measure| {
-        let curve = |(n, bandwidth): (usize, f64)| {
-            let found = FACTORS.map(|speed| {
-                Intervals::new(0.95)
-                    .of(&maps.at(Point::new(100.0, speed, bandwidth)).values(measure))
-                    .map(|found| (speed, found))
-            });
-            let means = || found.iter().flatten().map(|(speed, found)| [*speed, found.mean]);
-            let bars = found.iter().flatten().flat_map(|(speed, found)| {
-                [found.low(), found.high(), None].map(|end| Some([*speed, end?.max(0.0)]))
-            });
-            let dots = Series::new(Mark::Dots, Colour::Nth(n), means()).size(3.0);
-            [
-                Series::line(n, means()).named(format!("{bandwidth}x bandwidth")),
-                dots,
-                Series::line(n, bars).size(1.0),
-            ]
-        };
-        let speeds = Axis::fixed(
-            "execution speed, as a multiple of today's",
-            "",
-            Scale::log_around(FACTORS.into_iter()),
-        );
-        Chart::new(speeds, axis, FACTORS.into_iter().enumerate().flat_map(curve))
-    };
-    let title = "What execution speed and bandwidth do to rollups at 100 times today's demand";
-    let mut canvas = Canvas::column(title, "Means of three seeds, with 95 % confidence intervals.");
-    let served = chart(Axis::from_zero("people's actions served", "%"), Solved::served_percent);
-    canvas.legend(&served.legend());
-    served.draw(&mut canvas, 190.0);
-    chart(Axis::from_zero("effective number of rollups", ""), Solved::rollups).draw(&mut canvas, 130.0);
-    canvas.finish(8.0, title)
-}
 
 fn colour(bottleneck: &str) -> &'static str {
     match bottleneck {

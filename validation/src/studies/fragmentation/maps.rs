@@ -107,10 +107,7 @@ impl Maps {
 /// Writes the figures and the CSV file, and compares the cells of each bottleneck with the closed form.
 pub(super) fn part(lab: &Lab, files: &mut Files) -> Result<String> {
     let maps = Maps::solve(lab)?;
-    files.extend([
-        ("fragmentation.csv".to_owned(), maps.csv()),
-        ("fragmentation.svg".to_owned(), figures::curves(&maps)),
-    ]);
+    files.push(("fragmentation.csv".to_owned(), maps.csv()));
     files.extend(
         Network::ALL
             .map(|network| (format!("fragmentation-{}.svg", network.name()), figures::map(&maps, network))),

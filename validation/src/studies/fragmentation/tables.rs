@@ -23,22 +23,6 @@ fn gains(corners: &[Cell], measure: Measure) -> [String; 3] {
     [gain(0), gain(2), difference].map(|values| with_interval(&values) + mark)
 }
 
-pub(super) fn headline(lab: &Lab) -> Result<String> {
-    let points =
-        [&corners(100.0, Network::Bandwidth)[..], &[Point::new(1.0, 1.0, 1.0), Point::new(1.0, 10.0, 10.0)]]
-            .concat();
-    let cells = Case::default().cells(lab, &points)?;
-    let ([slow, fast, _], rollups) =
-        (gains(&cells, Solved::served_percent), |at: usize| cells[at].text(Solved::rollups));
-    Ok(format!(
-        "At 100 times today's demand, the blobs carry {} % of people's actions. Ten times the execution speed, on the L1 and the rollups, serves {slow} % \
-         more of them on today's links, and {fast} % more with ten times the bandwidth. At today's demand, both together take the effective number of rollups from {} to {}.",
-        cells[0].text(Solved::served_percent),
-        rollups(4),
-        rollups(5)
-    ))
-}
-
 pub(super) fn interaction(lab: &Lab) -> Result<String> {
     const MEASURES: [(&str, Measure); 3] =
         [("served", Solved::served_percent), ("cost", Solved::cost_micro_eth), ("rollups", Solved::rollups)];
