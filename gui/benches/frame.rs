@@ -18,7 +18,7 @@ fn scenario(nodes: u32) -> PathBuf {
     let text = format!(
         "(version: 1, base: \"ethereum-2026\", run: (blocks: 30, warm_up: 1), nodes: (count: {nodes}), \
          chain: (slot: \"4 s\", attest_by: \"2 s\"), workload: Users(rate: \"50 tx/s\"), \
-         compare: [(\"10x EVM\", {{ \"execution.speed\": 10.0 }}), \
+         compare: [(\"10x execution speed\", {{ \"execution.speed\": 10.0 }}), \
          (\"2x bandwidth\", {{ \"network.bandwidth\": \"2x\" }})])"
     );
     let path = std::env::temp_dir().join(format!("lightcone-frame-{nodes}.ron"));

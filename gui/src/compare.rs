@@ -336,8 +336,11 @@ mod tests {
         let gas = &by_name("gas").cells[1];
         assert_eq!((gas.value, gas.change), (Some(30e6 / seconds), Some(0.0)));
         assert_eq!(by_name("final").cells[1], Cell { text: "-".into(), value: None, change: None });
-        let csv = data(&["base".to_owned(), "10x EVM".to_owned()], &rows).csv();
-        assert!(csv.starts_with("quantity,unit,base,10x EVM,10x EVM: change (%)\n"), "{csv}");
+        let csv = data(&["base".to_owned(), "10x execution speed".to_owned()], &rows).csv();
+        assert!(
+            csv.starts_with("quantity,unit,base,10x execution speed,10x execution speed: change (%)\n"),
+            "{csv}"
+        );
         assert!(csv.contains("gas per second,gas/s,"), "{csv}");
     }
 }

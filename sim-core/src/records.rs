@@ -10,6 +10,7 @@
 //! | `verdict.rs` | the largest part of the delay |
 //! | `tally.rs`, `histogram.rs` | the histogram per block that large runs keep in place of a row per node |
 //! | `spool.rs` | the transactions that a long run has moved to disk |
+//! | `usage.rs` | what a node's links and cores did in the measured time |
 //! | `outages.rs` | when each node was offline |
 //! | `warnings.rs` | the warnings that the engine stores in a record |
 //! | `format.rs` | formats numbers for people; a metric's value goes through `Metric::format` |
@@ -27,5 +28,6 @@ pub mod spool;
 pub(crate) mod stages;
 pub mod stats;
 pub(crate) mod tally;
+pub(crate) mod usage;
 pub mod verdict;
 pub(crate) mod warnings;

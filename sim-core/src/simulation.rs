@@ -27,7 +27,9 @@
 //! | `previews.rs` | records the beginning of a run that goes on, for the first rows of an answer |
 //! | `streaming.rs` | keeps memory flat in long runs, by writing to `records/spool.rs` |
 //! | `past.rs` | keeps on disk what snapshots show of the blocks that streaming has freed |
+//! | `meter.rs` | reads the nodes' counters at both ends of the measured time, for rates and utilisations |
 //! | `observer.rs` | takes snapshots between events, for `Simulation::snapshot` |
+//! | `voted_stake.rs` | counts the votes of each block for snapshots |
 //! | `digest.rs` | hashes every machine's history in node order, and the results |
 //!
 //! # Barriers
@@ -65,6 +67,7 @@ pub mod export;
 mod finish;
 pub mod graph;
 pub mod lockstep;
+mod meter;
 mod observer;
 mod packed_rows;
 mod past;
@@ -72,6 +75,7 @@ mod previews;
 pub mod snapshot;
 mod streaming;
 mod timeline;
+mod voted_stake;
 mod world;
 mod worst;
 

@@ -42,7 +42,7 @@ const FULL: &[Pin] = &[
     ("mainnet-blobs", "predicted: blobs 1, wrong head, p75", 0.09091),
     ("mainnet-blobs", "predicted: blobs 15, wrong head, p75", 0.1364),
     ("mainnet-blobs", "predicted: blobs 15, wrong head, p95", 3.574),
-    ("mainnet-blobs", "predicted: traffic of a supernode, 14 blobs", 18.51),
+    ("mainnet-blobs", "predicted: traffic of a supernode, 14 blobs", 17.73),
     ("mainnet-incident", "mostly input: slots without a block", 24.0),
     ("mainnet-finality", "predicted: a rollup's transaction, median", 18.68),
     ("attestation-bundles", "two thirds in aggregates after 8 s, median", 624.4),
@@ -112,7 +112,7 @@ const QUICK: &[Pin] = &[
     ("reality-mainnet-columns", "20 blobs against one: all columns", 133.2),
     ("mainnet-slots", "predicted: arrival before 2.0 s, wrong head", 0.01726),
     ("mainnet-slots", "predicted: arrival 2.0 to 2.8 s, wrong head", 0.1111),
-    ("mainnet-blobs", "predicted: traffic of a supernode, 14 blobs", 20.45),
+    ("mainnet-blobs", "predicted: traffic of a supernode, 14 blobs", 19.56),
     ("mainnet-finality", "predicted: a rollup's transaction, median", 18.69),
     ("attestation-bundles", "two thirds in aggregates after 8 s, median", 563.5),
     ("workload-mainnet", "revm43-memory-2026: AccessList, 16 cores", 3.184),
@@ -150,7 +150,6 @@ const QUICK: &[Pin] = &[
     ("bitcoin-measured", "2012, 87 kB: nine tenths", 4.958),
     ("mainnet-slots", "predicted: from arrival to head, median", 165.9),
     ("mainnet-late-blocks", "fitted: published from 3.4 s, wrong head", 12.61),
-    ("mainnet-blobs", "predicted: columns that a supernode receives, 21 blobs", 33.41),
 ];
 
 /// The known misses at an effort.

@@ -46,9 +46,14 @@ fn file(folder: &tempfile::TempDir, name: &str, text: &str) -> String {
 #[test]
 fn check_says_what_was_understood() {
     let text = fine(&["check", "scenarios/quickstart.ron"]);
-    for snippet in
-        ["what limits", "1,000", "Block-STM on 8 cores", "arm          10x EVM", "cost", "\nfine\n"]
-    {
+    for snippet in [
+        "what limits",
+        "1,000",
+        "Block-STM on 8 cores",
+        "arm          10x execution speed",
+        "cost",
+        "\nfine\n",
+    ] {
         assert!(text.contains(snippet), "{snippet}: {text}");
     }
 }
@@ -58,13 +63,13 @@ fn check_resolved_prints_a_plan_in_either_notation() {
     let json = fine(&["check", "--resolved=json", "scenarios/quickstart.ron", "--set", "seed=12"]);
     let plan: serde_json::Value = serde_json::from_str(&json).unwrap();
     assert_eq!((plan["name"].as_str(), plan["seed"].as_u64()), (Some("base"), Some(12)));
-    let arm = fine(&["check", "--resolved=json", "--arm", "10x EVM", "scenarios/quickstart.ron"]);
+    let arm = fine(&["check", "--resolved=json", "--arm", "10x execution speed", "scenarios/quickstart.ron"]);
     let plan: serde_json::Value = serde_json::from_str(&arm).unwrap();
     assert_eq!(plan["chains"][0]["execution"]["speed_ppm"].as_u64(), Some(10_000_000));
     assert!(fine(&["check", "--resolved", "scenarios/quickstart.ron"]).starts_with("(\n  name: \"base\","));
     assert!(
-        refused(&["check", "--resolved", "--arm", "10x EV", "scenarios/quickstart.ron"])
-            .contains("`10x EVM`")
+        refused(&["check", "--resolved", "--arm", "10x execution sped", "scenarios/quickstart.ron"])
+            .contains("`10x execution speed`")
     );
 }
 

@@ -126,6 +126,11 @@ impl Broadcast {
         Measurement::on_clock(self.warm_up + 1, self.last_measured, self.plan.interval_ns, end_ns, ending)
     }
 
+    /// When the payload of a slot is published, ns. The one after the last would follow it after the mean interval.
+    pub(crate) fn slot_start_ns(&self, slot: u32) -> u64 {
+        self.times.get(slot as usize - 1).map_or(self.last_ns() + self.plan.interval_ns, |(at_ns, _)| *at_ns)
+    }
+
     /// Sets the timers.
     pub fn start<D: Dissemination>(&mut self, host: &mut Host<'_, D>) {
         for (k, (at, node)) in self.times.iter().enumerate() {

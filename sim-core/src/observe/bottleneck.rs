@@ -350,7 +350,7 @@ fn waits_for_import(plan: &Model, base: &ArmSummary) -> bool {
     let writing_ms = metrics::find("stage_writing_ms").and_then(|metric| metric.read(base).number());
     let mut epochs = plan.chains.iter().filter_map(|chain| chain.epochs());
     epochs.any(|epochs| writing_ms <= Some(epochs.attestations.import_ns as f64 / 1e6))
-        && base.execution_utilisation < 0.25
+        && base.execution_utilisation.is_none_or(|share| share < 0.25)
         && mean_ns(base, &[Part::CpuWait]) > mean_ns(base, &[Part::Build, Part::Execution])
 }
 
@@ -359,9 +359,11 @@ fn waits_for_import(plan: &Model, base: &ArmSummary) -> bool {
 fn waits_for_windows(plan: &Model, base: &ArmSummary) -> bool {
     /// Allows for nodes that receive more than the mean.
     const MARGIN: f64 = 4.0;
+    let Some((received_bps, uplink)) = base.received_bps.zip(base.uplink_utilisation) else { return false };
+    let measured_ns = base.chains.iter().map(|chain| chain.measurement.duration_ns()).max().unwrap_or(0);
     let slowest_bps = plan.nodes.drawn_classes().map(|class| class.down_bps).min().unwrap_or(1) as f64;
-    let downlink = MARGIN * base.received_bps * 1e6 / (slowest_bps * plan.network.bandwidth_scale_ppm as f64);
-    let busy_ns = f64::max(base.uplink_utilisation * base.nodes as f64, downlink) * base.end_ns as f64;
+    let downlink = MARGIN * received_bps * 1e6 / (slowest_bps * plan.network.bandwidth_scale_ppm as f64);
+    let busy_ns = f64::max(uplink * base.nodes as f64, downlink) * measured_ns as f64;
     let narrows =
         |change: &Change| matches!(change, Change::Bandwidth { factor_ppm, .. } if *factor_ppm < 1_000_000);
     let keeps_rates =

@@ -8,6 +8,7 @@ use super::record::{DerivationRecord, Fate, FleetRecord, RollupTxRecord, RunReco
 use super::stats::{Sample, ratio};
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::sorted::SortedSet;
+use crate::records::usage;
 use crate::scenario::plan::SequencingPlan;
 
 /// The nodes of a fleet that derive.
@@ -29,7 +30,7 @@ pub struct DerivationSummary {
     pub in_vain: u64,
     /// Execution for both, ns.
     pub execution_ns: u64,
-    /// Part of its time that one node's cores were busy with one rollup.
+    /// The share of one node's time that it takes to keep up with one rollup.
     pub busy: f64,
 }
 
@@ -59,6 +60,10 @@ pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<DerivationSumma
     let wait = |work: &DerivationRecord| Some(work.here_ns? - work.l1_ns);
     let execution_ns = works().filter(|work| work.derived_ns.is_some()).map(|work| work.execution_ns).sum();
     let places: SortedSet<(u32, u32)> = works().map(|work| (work.rollup, work.node)).collect();
+    // Batches hold what users sent until they stopped. A node that needs longer than that for them is always busy.
+    let sending_ns = fleet.demand_until_ns.filter(|_| usage::is_recorded(run)).unwrap_or(run.end_ns);
+    let busy =
+        ratio(execution_ns + begun_ns(run, fleet), sending_ns.saturating_mul(places.len() as u64)).min(1.0);
     Some(DerivationSummary {
         derivers,
         since: after(&|tx| Some(tx.submitted_ns)),
@@ -68,7 +73,7 @@ pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<DerivationSumma
         batches: done(true),
         in_vain: done(false),
         execution_ns,
-        busy: ratio(execution_ns + begun_ns(run, fleet), run.end_ns.saturating_mul(places.len() as u64)),
+        busy,
     })
 }
 

@@ -7,14 +7,14 @@ use super::burst::BurstSummary;
 use super::latency::{Latencies, Milestone, is_timed};
 use super::metrics::{MetricValues, REGISTRY, Scope, rows};
 use super::physics::Physics;
-use super::record::{BlockRecord, Breakdown, MessageKind, NodeBlockRecord, Part, RunRecord};
+use super::record::{BlockRecord, Breakdown, MessageKind, NodeBlockRecord, Part, RunRecord, Usage};
 use super::rollup_summary::Fleet;
 use super::stats::{Distribution, Sample, ratio};
 use super::tally::{AtNodes, at_nodes};
 use super::verdict::Verdict;
 use super::warnings::{self, RunWarning};
 pub use crate::records::rows::{counts, is_broadcast, to_verified_ns};
-use crate::records::stages;
+use crate::records::{stages, usage};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -82,16 +82,17 @@ pub struct ArmSummary {
     pub missed_votes_share: f64,
     /// Mean rate at which an observed node received first copies of measured canonical blocks, bit/s.
     pub goodput_bps: f64,
-    /// Mean receive rate per node over the whole run, including all message kinds and duplicates, bit/s.
-    pub received_bps: f64,
+    /// Mean receive rate per node in the measured time, including all message kinds and duplicates, bit/s. This and the two
+    /// utilisations are `None` if no whole slot was measured under load.
+    pub received_bps: Option<f64>,
     /// Duplicates per delivered item.
     pub duplicates_per_item: f64,
     /// Mean size of a node's mesh when it forwards an item, over the whole run; `None` without a mesh.
     pub mesh_degree: Option<f64>,
-    /// Share of the whole run's time for which a node's uplink was busy, mean over nodes.
-    pub uplink_utilisation: f64,
-    /// Share of the whole run's time for which a node's cores were executing, mean over nodes.
-    pub execution_utilisation: f64,
+    /// Share of the measured time for which a node's uplink was busy, mean over nodes.
+    pub uplink_utilisation: Option<f64>,
+    /// Share of the measured time for which a node's cores were executing, mean over nodes.
+    pub execution_utilisation: Option<f64>,
     /// Bytes sent over the whole run by kind of message.
     pub sent_bytes: BTreeMap<&'static str, u64>,
     /// Mean time from slot start to verified by part, ns; empty where no node verified a block.
@@ -214,9 +215,11 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         let time_ns = (0..record.plan.chains.len()).map(|c| measured_time_ns(record, c)).max().unwrap_or(0);
         per_second_bits(bytes, time_ns, observed)
     };
-    let received: u64 = record.nodes.iter().flat_map(|n| n.received_bytes).sum();
     let sum = |f: fn(&super::record::NodeRecord) -> u64| record.nodes.iter().map(f).sum::<u64>();
-    let node_time = record.end_ns.saturating_mul(record.nodes.len() as u64);
+    let (usage_ns, nodes) = (usage::duration_ns(record), record.nodes.len() as u64);
+    let used =
+        |amount: fn(Usage) -> u64| (usage_ns > 0).then(|| usage::by_node(record).map(amount).sum::<u64>());
+    let utilisation = |busy_ns: u64| ratio(busy_ns, usage_ns.saturating_mul(nodes));
     let (votes_due, votes_timely) = (sum(|n| n.votes_due), sum(|n| n.votes_timely));
 
     // Where no node got there, there is no mean.
@@ -232,7 +235,7 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         name: record.plan.name.clone(),
         digest: record.digest.clone(),
         seed: record.plan.seed,
-        nodes: record.nodes.len() as u64,
+        nodes,
         observed_nodes: observed,
         end_ns: record.end_ns,
         events: record.events,
@@ -265,11 +268,12 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         votes_timely,
         missed_votes_share: ratio(votes_due.saturating_sub(votes_timely), votes_due),
         goodput_bps,
-        received_bps: per_second_bits(received, record.end_ns, record.nodes.len() as u64),
+        received_bps: used(|usage| usage.received_bytes.iter().sum())
+            .map(|bytes| per_second_bits(bytes, usage_ns, nodes)),
         duplicates_per_item: ratio(sum(|n| n.duplicates), sum(|n| n.first_arrivals)),
         mesh_degree: record.mesh.and_then(|mesh| mesh.mean_degree()),
-        uplink_utilisation: ratio(sum(|n| n.uplink_busy_ns), node_time),
-        execution_utilisation: ratio(sum(|n| n.execution_busy_ns), node_time),
+        uplink_utilisation: used(|usage| usage.uplink_busy_ns).map(utilisation),
+        execution_utilisation: used(|usage| usage.execution_busy_ns).map(utilisation),
         sent_bytes: MessageKind::ALL
             .iter()
             .map(|&kind| (kind.name(), record.nodes.iter().map(|n| n.sent_bytes[kind as usize]).sum()))

@@ -11,6 +11,7 @@
 
 mod defined;
 mod evaluation;
+mod rates;
 pub(super) mod rows;
 mod statistic;
 
@@ -423,6 +424,18 @@ fn without_blocks(summary: &ArmSummary) -> Value {
 
 fn of_blocks(summary: &ArmSummary, blocks: u64, number: f64) -> Value {
     if blocks > 0 { number.into() } else { without_blocks(summary) }
+}
+
+/// A rate or utilisation of nodes. It has no value if the run ended too early, or if its one measured slot had no users.
+fn of_usage(summary: &ArmSummary, number: Option<f64>) -> Value {
+    let is_cut_off = summary
+        .chains
+        .iter()
+        .any(|chain| chain.measurement.ending == Ending::CutOff || chain.measurement.slots() == 0);
+    number.map_or(
+        Value::Missing(if is_cut_off { Missing::Censored } else { Missing::NotApplicable }),
+        Value::from,
+    )
 }
 
 fn block_interval(summary: &ArmSummary) -> Value {

@@ -9,6 +9,7 @@ use super::record::{BlockRecord, Ending, RunRecord, SlotRecord};
 use super::stats::Sample;
 use super::tally::{AtNodes, at_nodes};
 use crate::records::rows::two_thirds_accepted_ns;
+use crate::records::usage;
 use crate::records::warnings::CONFLICTING_FINALITY;
 use crate::scenario::plan::{BeaconPlan, Change, SlotsPlan};
 
@@ -191,8 +192,12 @@ impl<'a> Measured<'a> {
     fn received_per_slot_bytes(self) -> Option<f64> {
         let slots = self.run.slots.iter().filter(|own| own.chain == 0).count();
         let received: Sample =
-            self.run.nodes.iter().map(|node| Some(node.received_bytes.iter().sum())).collect();
-        (slots > 0).then(|| received.percentile(500)).flatten().map(|bytes| bytes as f64 / slots as f64)
+            usage::by_node(self.run).map(|usage| Some(usage.received_bytes.iter().sum())).collect();
+        let covered_slots = match usage::is_recorded(self.run) {
+            true => usage::duration_ns(self.run) as f64 / self.clock.slot_ns as f64,
+            false => slots as f64,
+        };
+        Some(received.percentile(500).filter(|_| slots > 0 && covered_slots > 0.0)? as f64 / covered_slots)
     }
 }
 

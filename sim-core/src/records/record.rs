@@ -4,6 +4,7 @@
 //! simulated nanoseconds, and vectors are ordered by content.
 
 use super::spool::Spool;
+pub use super::usage::Usage;
 pub use crate::chain::fee_market::FeeRecord;
 pub use crate::consensus::{Ending, LimitedBlocks, Measurement, OversizedBlocks, Sighting, SlotRecord};
 pub use crate::execution::draft::Paid;
@@ -133,7 +134,7 @@ impl RunRecord {
     }
 }
 
-/// One node.
+/// One node. Its counters of traffic and work cover the whole run; rates are computed from `measured`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NodeRecord {
     /// Region index.
@@ -158,6 +159,8 @@ pub struct NodeRecord {
     pub votes_due: u64,
     /// Votes for the slot's own block cast in time.
     pub votes_timely: u64,
+    /// Its traffic and work in the measured time; `None` in the results of release 0.5.0 and earlier.
+    pub measured: Option<Usage>,
 }
 
 /// A cause of delay. The parts of a causal chain sum exactly to its duration.

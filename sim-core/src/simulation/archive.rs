@@ -16,6 +16,7 @@ use crate::consensus::slots::Slots;
 use crate::consensus::votes::{Aggregate, Trigger};
 use crate::execution::pipeline::CpuState;
 use crate::gossip::params::ForwardRule;
+use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::ids::NodeId;
 use crate::kernel::math::nearest_rank;
 use crate::kernel::sorted::{SortedMap, SortedSet};
@@ -46,6 +47,8 @@ const AFTER_GENESIS: usize = 1;
 pub struct Archive {
     /// Blocks by (chain, slot, proposer).
     pub blocks: SortedMap<(u32, u32, u32), BlockRecord>,
+    /// Their execution times at the median node, ns. Interventions change the nodes' speeds afterwards.
+    pub execution_ns: SortedMap<(u32, u32, u32), u64>,
     /// Blocks at observed nodes.
     pub node_blocks: SortedMap<(u32, u32, u32), Arc<Vec<NodeBlockRecord>>>,
     /// The same for the blocks that a streaming run has moved to `file`.
@@ -254,6 +257,8 @@ impl Archive {
         let story = chain.tell(ix);
         let record = chain.record(ix);
         let (slot, nodes) = (record.slot, story.arrivals.len());
+        let execution_ns = median_duration_ns(&slots.ledger.get(ix).durations_ns, fabric);
+        self.execution_ns.insert((record.chain, slot, record.proposer), execution_ns);
         let row = |node: usize| NodeBlockRecord {
             censored: awaiting.get(node) == Some(&true),
             ..chain.node_record(ix, &story, node)
@@ -749,4 +754,19 @@ pub(super) fn quantiles(times: &mut [u64], nodes: u32) -> [Option<u64>; 4] {
         let rank = nearest_rank(nodes.into(), permille) as usize;
         (rank <= times.len()).then(|| *times.select_nth_unstable(rank - 1).1)
     })
+}
+
+/// Of durations by cost class, the one at the median node, ns.
+pub(super) fn median_duration_ns(by_class_ns: &[u64], fabric: &Fabric) -> u64 {
+    let mut classes: Vec<(u64, u32)> = by_class_ns.iter().map(|ns| (*ns, 0)).collect();
+    for node in (0..fabric.node_count()).map(NodeId) {
+        classes.get_mut(fabric.cost_class(node)).into_iter().for_each(|(_, nodes)| *nodes += 1);
+    }
+    classes.cold_sort();
+    let mut faster_nodes = 0;
+    let median = classes.into_iter().find(|(_, nodes)| {
+        faster_nodes += nodes;
+        2 * faster_nodes >= fabric.node_count()
+    });
+    median.map_or(0, |(ns, _)| ns)
 }

@@ -145,7 +145,7 @@ pub fn assemble<D: Dissemination>(
         gossip,
         (chains, l1_venue, economy),
         check_ns,
-        Horizon::new(plan, SimTime(end)),
+        (Horizon::new(plan, SimTime(end)), super::meter::Meter::new(plan)),
         archive,
         stakes,
         changing,

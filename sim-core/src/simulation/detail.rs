@@ -47,6 +47,7 @@ pub(super) fn describe<D: Dissemination>(
     let rates = fabric.rates_of(id);
     let cpu = world.cpus[id.index()];
     let traffic = fabric.traffic_until(now_ns, node..node + 1)[0];
+    let usage = world.meter.usage(id);
     let duty = match world.chains.get(request.chain as usize) {
         Some(ChainState::Blocks(slots)) => slots.duty[id.index()],
         _ => Default::default(),
@@ -63,8 +64,9 @@ pub(super) fn describe<D: Dissemination>(
         uplink_queue_ns: fabric.uplink_free(id).0.saturating_sub(now_ns),
         downlink_queue_ns: fabric.downlink_free(id).0.saturating_sub(now_ns),
         cpu_queue_ns: cpu.backlog_ns(now_ns),
-        uplink_busy_ns: traffic.up_busy_ns,
-        cpu_busy_ns: cpu.busy_ns,
+        measured_ns: usage.duration_ns,
+        uplink_busy_ns: usage.uplink_busy_ns,
+        cpu_busy_ns: usage.execution_busy_ns,
         sent_bytes: traffic.sent,
         received_bytes: traffic.received,
         duplicates: fabric.duplicates(id),

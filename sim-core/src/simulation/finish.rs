@@ -230,7 +230,7 @@ impl<D: Dissemination> Run for World<D> {
             events: self.events,
             topology: stats(self.fabric.topology()),
             mesh: self.gossip.mesh(),
-            nodes: nodes(&self),
+            nodes: nodes(&mut self),
             blocks: Vec::new(),
             node_blocks: Vec::new(),
             transactions: Vec::new(),
@@ -348,15 +348,17 @@ fn lost_demand<D: Dissemination>(world: &World<D>) -> Option<String> {
     world.chains.iter().any(has_lost).then(|| warnings::LOST_DEMAND.to_owned())
 }
 
-fn nodes<D: Dissemination>(world: &World<D>) -> Vec<NodeRecord> {
-    let traffic = world.fabric.traffic_until(world.now().0, 0..world.fabric.node_count());
-    let nodes = (0..).map(NodeId).zip(traffic).map(|(node, traffic)| {
+fn nodes<D: Dissemination>(world: &mut World<D>) -> Vec<NodeRecord> {
+    let totals = super::meter::totals(&world.fabric, &world.cpus, world.now().0);
+    if world.now() == world.end() {
+        world.meter.close(&totals);
+    }
+    let nodes = (0..).map(NodeId).zip(totals.iter()).map(|(node, total)| {
         let slots = world.chains.iter().filter_map(|chain| match chain {
             ChainState::Blocks(slots) => Some(slots),
             ChainState::Broadcast(_) | ChainState::Fleet(_) => None,
         });
         let stake = world.stakes[node.index()];
-        let cpu = world.cpus[node.index()];
         let (mut votes_due, mut votes_timely) = (0, 0);
         for chain in slots {
             votes_due += chain.duty[node.index()].due;
@@ -366,15 +368,15 @@ fn nodes<D: Dissemination>(world: &World<D>) -> Vec<NodeRecord> {
             region: world.fabric.region(node) as u32,
             class: world.fabric.class(node) as u32,
             stake,
-            sent_bytes: traffic.sent,
-            received_bytes: traffic.received,
-            duplicates: world.fabric.duplicates(node),
-            first_arrivals: traffic.first_arrivals,
-            uplink_busy_ns: traffic.up_busy_ns,
-            // What is still to be done at the end does not count.
-            execution_busy_ns: cpu.busy_ns - cpu.backlog_ns(world.now().0).min(cpu.busy_ns),
+            sent_bytes: total.sent_bytes,
+            received_bytes: total.received_bytes,
+            duplicates: total.duplicates,
+            first_arrivals: total.first_arrivals,
+            uplink_busy_ns: total.uplink_busy_ns,
+            execution_busy_ns: total.execution_busy_ns,
             votes_due,
             votes_timely,
+            measured: Some(world.meter.usage(node)),
         }
     });
     nodes.collect()

@@ -1,7 +1,8 @@
 //! Takes snapshots of a running world: reads, never touches.
 //!
 //! What cannot change any more (closed blocks, what their users saw) is computed once and shared between
-//! snapshots; what is open is counted anew. A snapshot of 10,000 nodes costs about a millisecond.
+//! snapshots; what is open is counted anew. The summary of a closed block comes from the archive alone, so it does not depend
+//! on which earlier snapshots were taken. A snapshot of 10,000 nodes costs about a millisecond.
 
 use super::archive;
 use super::past::{Past, votes_from, votes_in};
@@ -9,15 +10,16 @@ use super::snapshot::{
     BlockKey, BlockSummary, Confirmation, NO_SENDER, NodeState, Progress, Request, SlotVotes, Snapshot,
     Standing,
 };
+use super::voted_stake::VotedStake;
 use super::world::{ChainState, World};
 use crate::chain::tree::BlockIx;
 use crate::consensus::broadcast::Broadcast;
 use crate::consensus::slots::Slots;
 use crate::gossip::Dissemination;
-use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::digest::DigestFold;
 use crate::kernel::ids::NodeId;
 use crate::kernel::sorted::SortedMap;
+use crate::net::fabric::Fabric;
 use crate::records::record::{BlockRecord, NodeBlockRecord};
 use crate::workload::Source;
 use std::sync::Arc;
@@ -33,8 +35,7 @@ pub struct Observer {
     done: Vec<Option<Arc<BlockSummary>>>,
     /// By position in the ledger: who completed two thirds of the stake, found while the block was open.
     closing: SortedMap<usize, Closing>,
-    /// By position in the ledger: percentiles while the block was open, over the nodes that were up.
-    open: SortedMap<usize, [[Option<u64>; 4]; 4]>,
+    voted: VotedStake,
     /// Nodes that are up now.
     up: u32,
     confirmation: Arc<Confirmation>,
@@ -45,7 +46,6 @@ pub struct Observer {
     votes_seen: usize,
     /// Nodes with stake.
     voters: Option<u32>,
-    class_counts: Vec<u32>,
     scratch: Vec<u64>,
 }
 
@@ -75,15 +75,6 @@ impl Observer {
         }
         (self.last_ns, self.chain) = (now_ns, request.chain);
         let nodes = world.fabric.node_count();
-        // Interventions move nodes to other cost classes.
-        self.class_counts.clear();
-        for node in (0..nodes).map(NodeId) {
-            let class = world.fabric.cost_class(node);
-            if self.class_counts.len() <= class {
-                self.class_counts.resize(class + 1, 0);
-            }
-            self.class_counts[class] += 1;
-        }
         self.up = nodes;
         if world.fabric.had_outage() {
             self.up = (0..nodes).filter(|n| !world.fabric.is_down(NodeId(*n))).count() as u32;
@@ -133,6 +124,7 @@ impl Observer {
         into: &mut Snapshot,
     ) {
         self.count_votes(slots, world.past(), into.now_ns);
+        self.voted.count(slots, world.past());
         let freed = world.past().and_then(|past| past.waits(slots.chain));
         let version = freed.map_or(0, |(version, _)| version);
         let mut are_waits_stale = std::mem::replace(&mut self.past_version, version) != version;
@@ -144,15 +136,20 @@ impl Observer {
         let (standings, missed) = standings(slots);
         for ix in slots.ledger.handles().skip(1) {
             let (standing, missed_payload) = (standings[ix.index()], missed[ix.index()]);
+            let votes_stake = self.voted.stake(ix);
             let summary = match self.done.get(ix.index()).and_then(Option::as_ref) {
-                Some(done) if (done.standing, done.missed_payload) == (standing, missed_payload) => {
+                Some(done)
+                    if (done.standing, done.missed_payload, done.votes_stake)
+                        == (standing, missed_payload, votes_stake) =>
+                {
                     Arc::clone(done)
                 }
-                // The chain may leave a block behind long after nothing else happens to it.
+                // A closed block may still get votes, and the chain may leave it behind.
                 Some(done) => {
-                    let summary = Arc::new(BlockSummary { standing, missed_payload, ..(**done).clone() });
+                    are_waits_stale |= (done.standing, done.missed_payload) != (standing, missed_payload);
+                    let summary =
+                        Arc::new(BlockSummary { standing, missed_payload, votes_stake, ..(**done).clone() });
                     self.remember(ix.index(), &summary);
-                    are_waits_stale = true;
                     summary
                 }
                 None => {
@@ -353,12 +350,11 @@ impl Observer {
             gas_used: header.gas_used,
             gas_limit: header.gas_limit,
             base_fee_wei: header.base_fee_wei,
-            execution_ns: self.median_duration(&block.durations_ns, nodes),
             serial_ns: block.execution.serial_ns,
             scheduled_ns: block.execution.scheduled_ns,
             cores: block.execution.cores,
             aborts: block.execution.aborts,
-            votes_stake: block.votes_stake,
+            votes_stake: self.voted.stake(ix),
             total_stake: slots.schedule.total_stake(),
             measured: slots.is_measured(header.id.slot),
             closed: block.closed,
@@ -381,21 +377,15 @@ impl Observer {
             if let Some(record) = world.archive.blocks.get(&id) {
                 from_record(&mut summary, record);
             }
-            // Over all nodes, those that were down included, a percentile may have no value.
-            if let Some([network, executed, finalised, accepted]) = self.open.remove(&ix.index()) {
-                summary.accepted_ns = accepted;
-                let fill = |own: &mut [Option<u64>; 4], seen: [Option<u64>; 4]| {
-                    own.iter_mut().zip(seen).for_each(|(own, seen)| *own = own.or(seen));
-                };
-                fill(&mut summary.network_ns, network);
-                fill(&mut summary.executed_ns, executed);
-                fill(&mut summary.final_ns, finalised);
-            }
-            let closing = world.archive.rows(id).and_then(|records| closing(&records, &world.stakes));
-            let closing = closing.or_else(|| self.closing.remove(&ix.index()));
+            summary.execution_ns = world.archive.execution_ns.get(&id).copied().unwrap_or(0);
+            let rows = world.archive.rows(id).unwrap_or_default();
+            from_rows(&mut summary, &rows, &world.fabric);
+            self.closing.remove(&ix.index());
+            let closing = closing(&rows, &world.stakes);
             (summary.closing_node, summary.spent) = (closing.map(|c| c.node), closing.map(|c| c.spent));
             return summary;
         }
+        summary.execution_ns = archive::median_duration_ns(&block.durations_ns, &world.fabric);
         let start = header.slot_start_ns;
         let arrivals = slots.arrivals(&world.fabric, ix);
         let (up, published) = (self.up, block.published_ns);
@@ -405,8 +395,6 @@ impl Observer {
         summary.progress.executed = self.scratch.len() as u32;
         summary.final_ns = self.quantiles(block.views.iter().map(|v| v.final_ns), start, up);
         summary.accepted_ns = self.quantiles(block.accepted_ns.iter().copied(), start, up);
-        let known = [summary.network_ns, summary.executed_ns, summary.final_ns, summary.accepted_ns];
-        self.open.insert(ix.index(), known);
         let closing = self.closing.get(&ix.index()).copied().or_else(|| {
             let verified = block.views.iter().zip(world.stakes.iter()).filter(|(v, _)| v.verified_ns > 0);
             let stake: u128 = verified.map(|(_, stake)| u128::from(*stake)).sum();
@@ -441,21 +429,6 @@ impl Observer {
             self.done.resize(index + 1, None);
         }
         self.done[index] = Some(Arc::clone(summary));
-    }
-
-    /// The duration at the median node, ns.
-    fn median_duration(&self, by_class: &[u64], nodes: u32) -> u64 {
-        let mut classes: Vec<(u64, u32)> =
-            by_class.iter().copied().zip(self.class_counts.iter().copied()).collect();
-        classes.cold_sort();
-        let mut below = 0;
-        for (ns, count) in classes {
-            below += count;
-            if below * 2 >= nodes {
-                return ns;
-            }
-        }
-        0
     }
 
     /// Percentiles over `nodes` nodes of the times that are not 0, since `start_ns`; leaves them in `scratch`.
@@ -494,6 +467,7 @@ pub(super) fn checkpoint_bytes<D: Dissemination>(world: &World<D>) -> usize {
         ChainState::Fleet(fleet) => fleet.heap_bytes(),
     });
     world.fabric.heap_bytes()
+        + world.meter.heap_bytes()
         + world.cpus.len() * 16
         + world.archive.blocks.len() * size_of::<BlockRecord>()
         + chains.sum::<usize>()
@@ -554,6 +528,34 @@ fn from_record(summary: &mut BlockSummary, record: &BlockRecord) {
     let all = |q: [Option<u64>; 4], nodes: u32| if q[3].is_some() { nodes } else { 0 };
     summary.progress.arrived = all(record.arrival_quantiles_ns, summary.progress.nodes);
     summary.progress.executed = all(record.verified_quantiles_ns, summary.progress.nodes);
+}
+
+/// Adds the times of a closed block that its record lacks: those until nodes could vote, and those over the nodes that were up.
+fn from_rows(summary: &mut BlockSummary, rows: &[NodeBlockRecord], fabric: &Fabric) {
+    let slot_start_ns = summary.slot_start_ns;
+    let fill = |quantiles: &mut [Option<u64>; 4],
+                start_ns: u64,
+                at_ns: fn(&NodeBlockRecord) -> Option<u64>| {
+        let Some(last_ns) = rows.iter().filter_map(at_ns).max().filter(|_| quantiles.contains(&None)) else {
+            return;
+        };
+        let counts = |row: &&NodeBlockRecord| {
+            at_ns(row).is_some()
+                || fabric.down_ns(NodeId(row.node), slot_start_ns, last_ns.max(slot_start_ns) + 1) == 0
+        };
+        let mut times_ns: Vec<u64> =
+            rows.iter().filter_map(at_ns).map(|ns| ns.saturating_sub(start_ns)).collect();
+        let online = archive::quantiles(&mut times_ns, rows.iter().filter(counts).count() as u32);
+        quantiles.iter_mut().zip(online).for_each(|(of_all, online)| *of_all = of_all.or(online));
+    };
+    if fabric.had_outage() {
+        fill(&mut summary.network_ns, summary.published_ns, |row| row.arrived_ns);
+        fill(&mut summary.executed_ns, slot_start_ns, |row| row.verified_ns);
+        fill(&mut summary.final_ns, slot_start_ns, |row| row.final_ns);
+    }
+    if rows.iter().any(|row| row.accepted_ns != row.verified_ns) {
+        fill(&mut summary.accepted_ns, slot_start_ns, |row| row.accepted_ns);
+    }
 }
 
 /// The node that completes two thirds of the stake, by the rule of `observe::verdict`.

@@ -239,7 +239,7 @@ pub struct BlockSummary {
     pub final_ns: [Option<u64>; 4],
     /// Node counts by stage.
     pub progress: Progress,
-    /// Stake of the published votes.
+    /// Stake that has voted for it so far, counted as in the table `blocks`.
     pub votes_stake: u64,
     /// All stake.
     pub total_stake: u64,
@@ -249,7 +249,7 @@ pub struct BlockSummary {
     pub spent: Option<Breakdown>,
     /// Outside the warm-up.
     pub measured: bool,
-    /// Its state can no longer change.
+    /// Its times can no longer change. Its votes and its standing still can.
     pub closed: bool,
     /// Whether it is canonical, as seen by the node that decides this at the end.
     pub standing: Standing,
@@ -310,9 +310,11 @@ pub struct NodeDetail {
     pub downlink_queue_ns: u64,
     /// Time until the cores are free, ns.
     pub cpu_queue_ns: u64,
-    /// Time the uplink has been busy so far, ns.
+    /// The part of the measured time over which utilisations are known so far, ns.
+    pub measured_ns: u64,
+    /// Time the uplink was busy in it, ns.
     pub uplink_busy_ns: u64,
-    /// Busy time of the cores, including queued work, ns.
+    /// Time the cores were busy in it, ns.
     pub cpu_busy_ns: u64,
     /// Bytes sent by kind of message.
     pub sent_bytes: [u64; MessageKind::COUNT],

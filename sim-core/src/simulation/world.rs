@@ -24,6 +24,7 @@ pub use horizon::Horizon;
 pub use interventions::Levers;
 
 use super::event_counts::EventCounts;
+use super::meter::Meter;
 use super::past::Past;
 use super::streaming::{RollupStreaming, Streaming};
 use super::timeline::Timeline;
@@ -80,6 +81,7 @@ pub struct World<D> {
     now: SimTime,
     next_barrier: SimTime,
     horizon: Horizon,
+    pub(super) meter: Meter,
     pub(super) events: u64,
     pub(super) by_kind: EventCounts,
     pub(super) trail: DigestTrail,
@@ -102,7 +104,7 @@ impl<D: Dissemination> World<D> {
         gossip: D,
         (chains, l1_venue, economy): (Vec<ChainState>, Option<Box<Fleet>>, Option<Box<RunningEconomy>>),
         forward_check_ns: u64,
-        horizon: Horizon,
+        (horizon, meter): (Horizon, Meter),
         archive: super::archive::Archive,
         stakes: std::sync::Arc<[u64]>,
         (levers, timeline): (Levers, Timeline),
@@ -122,6 +124,7 @@ impl<D: Dissemination> World<D> {
             now: SimTime(0),
             next_barrier: SimTime(BARRIER_NS),
             horizon,
+            meter,
             events: 0,
             by_kind: EventCounts::default(),
             archive,
@@ -144,6 +147,7 @@ impl<D: Dissemination> World<D> {
         }
         world.start_economy();
         world.plan_ahead();
+        world.meter.advance(&world.chains, &mut world.fabric, &world.cpus, 0);
         world
     }
 
@@ -172,7 +176,8 @@ impl<D: Dissemination> World<D> {
                 .min(self.next_barrier)
                 .min(self.timeline.next())
                 .min(SimTime(self.downtime.next_ns()))
-                .min(self.horizon.next_review);
+                .min(self.horizon.next_review)
+                .min(self.meter.next);
             let is_drained = self.drain(limit, stop_at)?;
             self.failure.take().map_or(Ok(()), Err)?;
             if let Some(reason) = self.gossip.fault() {
@@ -182,6 +187,9 @@ impl<D: Dissemination> World<D> {
                 return Ok(false);
             }
             self.now = limit;
+            if limit == self.meter.next {
+                self.meter.advance(&self.chains, &mut self.fabric, &self.cpus, limit.0);
+            }
             if limit == self.next_barrier {
                 self.barrier()?;
             }

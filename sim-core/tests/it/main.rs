@@ -79,6 +79,7 @@ mod pipeline;
 mod previews;
 mod proofs;
 mod publication;
+mod rates;
 mod redundant;
 mod rollup_admission;
 mod rollup_agents;

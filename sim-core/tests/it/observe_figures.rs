@@ -184,7 +184,7 @@ fn crowded() -> Vec<RunRecord> {
         "bandwidth x4 and a lighter workload with smaller blocks",
         "latency x0.5",
         "latency x2",
-        "10x EVM",
+        "10x execution speed",
         "everything at once",
         "twice everything",
         "thrice",

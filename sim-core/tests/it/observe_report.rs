@@ -37,7 +37,7 @@ fn a_warning_of_all_arms_stands_once_in_the_page() {
     let page = whole(&records, &meta().into());
     assert_eq!(page.matches("execution is extrapolated").count(), 1);
     assert!(page.contains("<li>all arms: execution is extrapolated</li>"));
-    assert!(page.contains("<li>10x EVM: 12 bytes were lost</li>"));
+    assert!(page.contains("<li>10x execution speed: 12 bytes were lost</li>"));
 }
 
 #[test]

@@ -131,7 +131,7 @@ fn the_answer_reads_as_a_sentence() {
         format!("{:+.0} %{moved}", (times[1] - times[0]) / times[0] * 100.0)
     };
     let expected = format!(
-        "{} Largest part of the delay: {} in {:.0} % of blocks. 10x EVM: p95 {}; 2x bandwidth: p95 {}; half latency: p95 {}.",
+        "{} Largest part of the delay: {} in {:.0} % of blocks. 10x execution speed: p95 {}; 2x bandwidth: p95 {}; half latency: p95 {}.",
         analysis.answer.bottleneck,
         leader(base).name(),
         share * 100.0,
@@ -204,7 +204,7 @@ fn tables_read_back_with_the_values_of_the_records() {
     let blocks = read(&dir.join("blocks.parquet"));
     assert_eq!(blocks.len(), total(|r| r.blocks.len()));
     let (row, block) = (&blocks[30], &records[1].blocks[2]);
-    assert_eq!(cell(row, "arm"), &Field::Str("10x EVM".to_owned()));
+    assert_eq!(cell(row, "arm"), &Field::Str("10x execution speed".to_owned()));
     assert_eq!(cell(row, "size_bytes"), &Field::ULong(block.size_bytes));
     assert_eq!(cell(row, "recorded"), &Field::Null);
     assert_eq!(cell(row, "canonical"), &Field::Bool(block.canonical));
@@ -294,7 +294,7 @@ fn json_carries_digest_answer_and_plans() {
     let summary = json("summary.json");
     assert_eq!(summary["answer"]["headline"], analyse(&records).answer.headline.as_str());
     assert_eq!(summary["arms"][0]["to_verified"]["samples"], 1320);
-    assert_eq!(summary["comparisons"][0]["arm"], "10x EVM");
+    assert_eq!(summary["comparisons"][0]["arm"], "10x execution speed");
     assert!(summary.get("host").is_none());
 }
 

@@ -241,6 +241,7 @@ fn work_beyond_the_end_of_the_run_is_not_utilisation() {
         r#"count: 1, preset: "op-like", demand: (rate: "2 tx/s"), derivers: 1, batch: (max_delay: "10 s")"#;
     let mut record = run(fleet, &["run.blocks=5"]);
     record.end_ns = 100 * SECOND;
+    record.rollups.fleets[0].demand_until_ns = Some(record.end_ns);
     let work = |here_s: u64, execution_s: u64, derived_s: Option<u64>| DerivationRecord {
         l1_ns: 0,
         here_ns: Some(here_s * SECOND),

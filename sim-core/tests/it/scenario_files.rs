@@ -90,7 +90,7 @@ fn the_quickstart_means_what_it_says() {
 fn an_arm_differs_from_the_base_in_what_it_names_and_nothing_else() {
     let Scenario { base, arms, .. } = load("quickstart.ron");
     let names: Vec<_> = arms.iter().map(|a| a.name.as_str()).collect();
-    assert_eq!(names, ["10x EVM", "2x bandwidth", "3x bandwidth", "half latency"]);
+    assert_eq!(names, ["10x execution speed", "2x bandwidth", "3x bandwidth", "half latency"]);
     let mut expected = vec![base.clone(); 4];
     for (plan, name) in expected.iter_mut().zip(&names) {
         plan.name = (*name).to_owned();

@@ -194,7 +194,7 @@ fn json_means_the_same_as_ron() {
           "execution": {"algorithm": "BlockStm", "cores": 8, "speed": 1.0, "pipeline": "BeforeVoting"},
           "workload": {"Users": {"rate": "400 tx/s", "hot_spot": {"Zipf": 0.8},
                                  "mix": {"erc20": 50, "swap": 30, "compute": 20}}},
-          "compare": [["10x EVM", {"execution.speed": 10.0}], ["2x bandwidth", {"network.bandwidth": "2x"}],
+          "compare": [["10x execution speed", {"execution.speed": 10.0}], ["2x bandwidth", {"network.bandwidth": "2x"}],
                       ["3x bandwidth", {"network.bandwidth": "3x"}], ["half latency", {"network.latency": "0.5x"}]]
         }"#,
         &[],
@@ -328,10 +328,10 @@ fn an_estimate_grows_with_the_run_and_refuses_what_cannot_be() {
 
 #[test]
 fn arms_from_outside_take_the_place_of_those_of_the_file() {
-    let text = "(version: 1, compare: [(\"10x EVM\", { \"execution.speed\": 10.0 })])";
+    let text = "(version: 1, compare: [(\"10x execution speed\", { \"execution.speed\": 10.0 })])";
     let names =
         |set: &str| -> Vec<String> { load(text, &[set]).arms.into_iter().map(|arm| arm.name).collect() };
-    assert_eq!(names("seed=2"), ["10x EVM"]);
+    assert_eq!(names("seed=2"), ["10x execution speed"]);
     assert!(names("compare=[]").is_empty() && names("compare=None").is_empty());
     // As another program writes it.
     let json =

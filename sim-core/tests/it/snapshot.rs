@@ -256,3 +256,33 @@ fn a_group_and_the_rest_are_all_nodes() {
         assert!(compared > 10, "{compared}");
     }
 }
+
+/// Votes are published up to the deadline, after a block has become final everywhere.
+const LATE_VOTES: &str = r#"(version: 1, base: "ethereum-2026", seed: 7, run: (blocks: 10, warm_up: 2), nodes: (count: 60),
+    chain: (slot: "4 s", attest_by: "1500 ms", gas_limit: "60 Mgas", base_fee: "1 gwei"), workload: Users(rate: "40 tx/s"))"#;
+
+#[test]
+fn blocks_look_the_same_after_playing_and_after_seeking_and_have_the_votes_of_the_tables() {
+    let changes = r#"interventions=[(at: "9 s", change: Kill(Nodes(share: "10 %"))), (at: "30 s", change: ExecutionSpeed(0.5))]"#;
+    let views = r#"(version: 1, base: "hotstuff", run: (blocks: 10, warm_up: 2), nodes: (count: 21), workload: Empty)"#;
+    let cases: [(&str, &[&str]); 4] = [
+        (LATE_VOTES, &[]),
+        (LATE_VOTES, &[changes]),
+        (LATE_VOTES, &["execution.pipeline=AfterVoting"]),
+        (views, &[]),
+    ];
+    for (text, set) in cases {
+        let mut simulation = Simulation::new(common::uniform::parse(text, set).unwrap().base).unwrap();
+        let (mut playing, request) = (Observer::default(), Request::default());
+        while !simulation.is_finished() {
+            simulation.run_until(SimTime(simulation.now().0 + 250_000_000), u64::MAX).unwrap();
+            taken(&simulation, &mut playing, &request);
+        }
+        let played = taken(&simulation, &mut playing, &request).blocks;
+        let sought = taken(&simulation, &mut Observer::default(), &request).blocks;
+        played.iter().zip(&sought).for_each(|(played, sought)| assert_eq!(played, sought, "{set:?}"));
+        let in_tables: Vec<u64> = simulation.finish().blocks.iter().map(|block| block.votes_stake).collect();
+        assert_eq!(played.iter().map(|block| block.votes_stake).collect::<Vec<_>>(), in_tables, "{set:?}");
+        assert!(played[5].votes_stake > 0 && played[5].executed_ns[3].is_some(), "{set:?}");
+    }
+}

@@ -7,7 +7,7 @@ use super::reality::within;
 use crate::check::{Check, Effort, Finding, Row};
 use anyhow::{Context, Result};
 use sim_core::net::message::MessageKind;
-use sim_core::observe::record::{BlockRecord, RunRecord};
+use sim_core::observe::record::{BlockRecord, NodeRecord, RunRecord};
 use sim_core::observe::{measure, metrics};
 use sim_core::scenario::{Changes, Library, Scenario};
 use std::path::Path;
@@ -120,11 +120,18 @@ fn after_deadline_ms(record: &RunRecord, percentile: usize) -> f64 {
     mean(missed.filter_map(|slot| slot.attested_ns[percentile]).map(|ns| ns as f64 / 1e6 - 4_000.0))
 }
 
+/// What a node receives of some kinds of message per measured slot, MB.
+pub(super) fn received_per_slot_mb(record: &RunRecord, node: &NodeRecord, kinds: &[MessageKind]) -> f64 {
+    let usage = node.measured.unwrap_or_default();
+    let slots = usage.duration_ns as f64 / record.plan.chains[0].consensus.interval_ns() as f64;
+    kinds.iter().map(|kind| usage.received_bytes[*kind as usize] as f64).sum::<f64>() / 1e6 / slots
+}
+
 /// What the median node's consensus client receives per slot, MB.
 fn received_mb(record: &RunRecord) -> f64 {
-    let of = |bytes: &[u64]| bytes.iter().sum::<u64>() - bytes[MessageKind::Transactions as usize];
-    median(record.nodes.iter().map(|node| of(&node.received_bytes) as f64 / 1e6).collect())
-        / record.slots.len() as f64
+    let kinds: Vec<_> =
+        MessageKind::ALL.into_iter().filter(|kind| *kind != MessageKind::Transactions).collect();
+    median(record.nodes.iter().map(|node| received_per_slot_mb(record, node, &kinds)).collect())
 }
 
 /// Classes of blocks by their median arrival: name, bounds in s, and mainnet's share in %, median in s and wrong votes in %.

@@ -82,10 +82,10 @@ fn relayers(effort: Effort) -> Result<Finding> {
             "count: 3, proof: Off, bridges: [Intents(inventory: 1, repay: \"{lag} s\")], \
              travellers: [(policy: Move(), rate: \"3 tx/s\", until: \"{until} s\", value_p90: 2)]"
         );
-        // All are paid back before the end.
+        // All are paid back before the last slot.
         let record = run("bridge-relayers", until / 12 + 8, &fleet)?;
-        let flow =
-            record.rollups.crossings.iter().map(|c| c.amount).sum::<f64>() / (record.end_ns as f64 / 1e9);
+        let sending_ns = record.rollups.fleets[0].demand_until_ns.context("the time for which users sent")?;
+        let flow = record.rollups.crossings.iter().map(|c| c.amount).sum::<f64>() / (sending_ns as f64 / 1e9);
         let owed = record.rollups.bridges.first().context("a bridge")?.owed_mean;
         let expected = Expected::Near { value: (lag / 2 * 2 + 2) as f64, tolerance: 0.05 };
         let sample = format!("{} crossings", record.rollups.crossings.len());

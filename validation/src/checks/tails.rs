@@ -2,7 +2,7 @@
 //!
 //! Each row says whether a parameter was fitted to it. Only predicted rows are evidence.
 
-use super::beacon::{mean, median, metric, run};
+use super::beacon::{mean, median, metric, received_per_slot_mb, run};
 use super::reality::within;
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use anyhow::Result;
@@ -221,9 +221,7 @@ fn blobs(effort: Effort) -> Result<Finding> {
         let record = run(nodes, slots, 1, &[&["workload.accounts=2000"], set].concat())?;
         let most = record.nodes.iter().map(|node| node.stake).max().unwrap_or(0);
         let supernodes = record.nodes.iter().filter(|node| 2 * node.stake > most);
-        let bytes =
-            supernodes.map(|node| kinds.iter().map(|kind| node.received_bytes[*kind as usize] as f64).sum());
-        Ok(median(bytes.collect()) / 1e6 / record.slots.len() as f64)
+        Ok(median(supernodes.map(|node| received_per_slot_mb(&record, node, kinds)).collect()))
     };
     let columns = received_mb(&["chain.blobs.others=21", "chain.blob_pool=None"], &[MessageKind::Blob])?;
     rows.push(Row::new(

@@ -11,6 +11,7 @@ mod keys;
 mod pairs;
 mod regressions;
 mod relations;
+mod run_length;
 mod text;
 
 use case::Case;

@@ -57,7 +57,7 @@ fn the_first_screen_a_paused_inspection_and_a_comparison_look_as_they_did() {
     }
     let text = SMALL.replace(
         "workload:",
-        r#"compare: [("10x EVM", { "execution.speed": 10.0 }), ("half bandwidth", { "network.bandwidth": "0.5x" })],
+        r#"compare: [("10x execution speed", { "execution.speed": 10.0 }), ("half bandwidth", { "network.bandwidth": "0.5x" })],
   workload:"#,
     );
     let mut window = small("pictured.ron", &text);

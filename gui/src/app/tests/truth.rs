@@ -176,8 +176,10 @@ fn a_change_after_the_end_is_offered_earlier() {
 
 #[test]
 fn the_first_difference_names_the_event_and_the_settings() {
-    let arms =
-        SMALL.replace("workload:", "compare: [(\"10x EVM\", { \"execution.speed\": 10.0 })],\n  workload:");
+    let arms = SMALL.replace(
+        "workload:",
+        "compare: [(\"10x execution speed\", { \"execution.speed\": 10.0 })],\n  workload:",
+    );
     let mut window = window("cause.ron", &arms);
     paused(&mut window);
     let plans = window.state().session.opened.as_ref().expect("it is open").scenario.arms.clone();
@@ -190,12 +192,15 @@ fn the_first_difference_names_the_event_and_the_settings() {
     let comparison = window.state().session.comparison.as_ref().expect("it runs");
     let found = comparison.lanes[1].diverged.clone().expect("found");
     let cause = found.cause.clone().expect("it is known");
-    // A faster EVM has executed its block sooner.
+    // The faster arm has executed its block sooner.
     assert!(cause.in_arm && matches!(cause.act, Act::Executed(_)), "{cause:?}");
     assert!(cause.other_ns.is_some_and(|ns| ns > found.at_ns), "{cause:?}");
     let text = comparison.difference(1).expect("in words");
-    for part in ["has executed the block of slot 1 in 10x EVM; in the base", " later", "Different settings: "]
-    {
+    for part in [
+        "has executed the block of slot 1 in 10x execution speed; in the base",
+        " later",
+        "Different settings: ",
+    ] {
         assert!(text.contains(part), "{text}");
     }
 }

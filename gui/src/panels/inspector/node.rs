@@ -32,7 +32,6 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Plan, detail: &NodeDetail) {
         }
     }
     section(ui, tokens, "Queues now");
-    let second = 1e9;
     queue(ui, tokens, "uplink", detail.uplink_queue_ns, &bytes_of(detail.uplink_queue_ns, detail.up_bps));
     queue(
         ui,
@@ -49,18 +48,18 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Plan, detail: &NodeDetail) {
         "waiting",
         [("at the uplink", &detail.queues.uplink), ("at the downlink", &detail.queues.downlink)],
     );
-    let now_s = cx.session.snapshot().now_ns.max(1) as f64 / second;
-    let busy = |ns: u64| format::percent((ns as f64 / second / now_s).min(1.0));
+    let busy = |ns: u64| format::percent(ns as f64 / detail.measured_ns as f64);
+    let utilisation = match detail.measured_ns {
+        0 => "not measured yet".to_owned(),
+        _ => format!("uplink {}, cores {}", busy(detail.uplink_busy_ns), busy(detail.cpu_busy_ns)),
+    };
     let terms = cx.session.terms();
     let mut facts = vec![
         (
             "links",
             format!("{} up, {} down", format::bits_per_s(detail.up_bps), format::bits_per_s(detail.down_bps)),
         ),
-        (
-            "utilisation",
-            format!("uplink {}, cores {}", busy(detail.uplink_busy_ns), busy(detail.cpu_busy_ns)),
-        ),
+        ("utilisation", utilisation),
         (terms.weight, format::count(detail.stake)),
         (
             "timely votes",

@@ -68,14 +68,14 @@ mod tests {
 
     #[test]
     fn every_plot_of_every_run_leaves_with_its_numbers_and_in_the_drawing() {
-        let curves = [curve("base", 0), curve("10x EVM", 1)];
+        let curves = [curve("base", 0), curve("10x execution speed", 1)];
         let table = numbers(&curves, "Mgas/s").expect("numbers");
         // A block, two points of waiting, a slot, a part, for both.
         assert_eq!(table.rows.len(), 2 * (1 + 2 + 1 + 1));
         let csv = table.csv();
         assert!(csv.contains("base,\"network (ms), execution (ms)\",100,10\n"), "{csv}");
         let svg = drawing(&curves, "Mgas/s").expect("a drawing");
-        for what in ["10x EVM", "included txs (%)", "gas (Mgas/s)", "execution"] {
+        for what in ["10x execution speed", "included txs (%)", "gas (Mgas/s)", "execution"] {
             assert!(svg.contains(what), "{what}");
         }
         assert!(numbers(&[], "").is_none() && drawing(&[], "").is_none());

@@ -410,7 +410,7 @@ impl Chain {
     }
 
     /// The start of a slot, ns. Where the protocol does not know it in advance: the first proposal in it or after it.
-    pub(super) fn slot_start_ns(&self, slot: u32) -> Option<u64> {
+    pub(crate) fn slot_start_ns(&self, slot: u32) -> Option<u64> {
         let known = self.protocol.as_ref().and_then(|protocol| protocol.slot_start_ns(self, slot));
         known.or_else(|| {
             let headers = self.ledger.handles().map(|ix| &self.ledger.get(ix).block.header);

@@ -158,7 +158,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         name: "roofline",
         title: "Roofline: network time versus execution time".to_owned(),
         see: "If a block lies left of the network's ridge, it takes longer to propagate than to execute, so more bandwidth (for \
-             small blocks, lower latency) is likely to help more than a faster EVM. Right of the ridge the reverse holds. No \
+             small blocks, lower latency) is likely to help more than faster execution. Right of the ridge the reverse holds. No \
              dot can lie above the execution roof; the distance below the solid roofs is due to latency, queueing and copies to \
              other peers. The further apart the two ridges are, the more network time goes to overhead beyond a single copy."
             .to_owned(),

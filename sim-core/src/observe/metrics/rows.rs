@@ -3,13 +3,13 @@
 
 use super::defined::{Measured, defined};
 use super::evaluation::Row;
+use super::rates::{Covered, columns_to_read};
 use super::statistic::{Accumulator, Term};
 use super::{Missing, Value};
 use crate::kernel::expression::{Cells as _, Datum, Expression};
 use crate::kernel::sorted::SortedSet;
 use crate::observe::format::count;
 use crate::observe::latency::stops_early;
-use crate::observe::measure::measured_time_ns;
 use crate::observe::record::{Ending, RunRecord};
 use crate::observe::tables::scan::{Cell, Table};
 use crate::observe::warnings::{RunWarning, RunWarningKind};
@@ -198,7 +198,7 @@ fn compute(definition: &MetricDefinition, record: &RunRecord, model: &Model) -> 
     let mut turns = SortedSet::new();
     let mut filtered =
         Rows { is_of_times: formula.value.reads(&|at| columns[at].unit == "ns"), ..Rows::default() };
-    scan(formula.columns.table, columns, record, |cells| {
+    scan(formula.columns.table, &columns_to_read(definition, columns, record), record, |cells| {
         rows += 1;
         if !definition.whole_run && !context.is_measured(cells) {
             return Ok(());
@@ -364,8 +364,9 @@ struct Context<'a> {
     /// Whether the rows are of rollups, for which a run does not wait.
     is_of_rollups: bool,
     needs_finality: bool,
-    /// By chain: the time that the rows cover, s.
-    seconds: Vec<f64>,
+    /// Set for a `Rate` only.
+    fleet: Option<usize>,
+    covered: Covered<'a>,
 }
 
 impl<'a> Context<'a> {
@@ -383,18 +384,6 @@ impl<'a> Context<'a> {
         let measured = index("measured", true);
         let moment = index("opened_ns", true).or(index("at_ns", true));
         let slot = index("slot", measured.or(moment).is_none());
-        let is_of_submissions =
-            ["transactions", "rollup_transactions", "trips", "crossings"].contains(&table);
-        let window_ns = if table == "transactions" {
-            RunRecord::submission_window_ns
-        } else {
-            RunRecord::planned_window_ns
-        };
-        let time_ns = |chain: usize| match window_ns(record, chain) {
-            _ if definition.whole_run || measured.or(moment).or(slot).is_none() => record.end_ns,
-            [from_ns, to_ns] if is_of_submissions => to_ns.saturating_sub(from_ns),
-            _ => measured_time_ns(record, chain),
-        };
         Self {
             record,
             model,
@@ -409,7 +398,8 @@ impl<'a> Context<'a> {
             block: index("block", table == "transactions"),
             is_of_rollups: definition.describes_rollups(),
             needs_finality,
-            seconds: (0..model.chains.len()).map(|chain| time_ns(chain) as f64 / 1e9).collect(),
+            fleet: index("fleet", definition.statistic == Statistic::Rate),
+            covered: Covered::new(definition, formula, record, measured.or(moment).or(slot).is_some()),
         }
     }
 
@@ -425,7 +415,10 @@ impl<'a> Context<'a> {
     }
 
     fn seconds(&self, cells: &[&Cell]) -> f64 {
-        self.seconds.get(self.chain(cells)).copied().unwrap_or(0.0)
+        let fleet = self
+            .fleet
+            .and_then(|at| if let Cell::Text(name) = cells[at] { Some(name.as_str()) } else { None });
+        self.covered.seconds(self.chain(cells), fleet)
     }
 
     /// Tables of totals have no warm-up.
@@ -434,6 +427,10 @@ impl<'a> Context<'a> {
         match (self.measured, integer(cells, self.slot), integer(cells, self.moment)) {
             (Some(measured), ..) => *cells[measured] == Cell::Bool(true),
             (_, Some(slot), _) => period().contains(slot as u32),
+            (.., Some(ns)) if self.covered.ends_with_users => {
+                let [from_ns, to_ns] = self.record.planned_window_ns(self.chain(cells));
+                (from_ns..to_ns).contains(&ns)
+            }
             (.., Some(ns)) => (period().from_ns..period().to_ns).contains(&ns),
             _ => true,
         }

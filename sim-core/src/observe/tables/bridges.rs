@@ -100,7 +100,7 @@ columns! {
         let fleet = fleet_name(r.run, r.record.chain), "-", FLEET;
         field name as "bridge", "-", "name of the bridge";
         field kind, "-", "how it works";
-        field idle_mean, "pool", "mean inventory of the relayers, as a share of total pool liquidity";
+        field idle_mean, "pool", "mean inventory of the relayers while users send, as a share of total pool liquidity";
         field owed_mean, "pool", "mean of what they were owed";
         field claims, "-", "claims on the L1's canonical chain";
         field claims_wei as "claims_eth", "eth", "what they paid", per 1e18;

@@ -1,7 +1,7 @@
 //! `nodes.parquet`.
 
 use super::columns::columns;
-use crate::observe::record::{MessageKind, NodeRecord, RunRecord};
+use crate::observe::record::{MessageKind, NodeRecord, RunRecord, Usage};
 
 /// A node and the run it belongs to.
 pub struct NodeRow<'a> {
@@ -47,10 +47,10 @@ columns! {
         let hardware = Some(r.run.plan.nodes.hardware.get(r.record.class as usize)?.0.name.clone()),
             "-", "name of the hardware class";
         field stake, "stake", "stake";
-        field duplicates, "-", "copies received beyond the first";
-        field first_arrivals, "-", "items received for the first time";
-        field uplink_busy_ns, "ns", "time the uplink was busy";
-        field execution_busy_ns, "ns", "time the cores were executing";
+        field duplicates, "-", "copies received beyond the first over the whole run";
+        field first_arrivals, "-", "items received for the first time over the whole run";
+        field uplink_busy_ns, "ns", "time the uplink was busy over the whole run";
+        field execution_busy_ns, "ns", "time the cores were executing over the whole run";
         field votes_due, "-", "votes that should have been cast after the warm-up";
         field votes_timely, "-", "votes cast in time for the slot's own block";
         field sent_bytes[n in by_kind("sent")], "byte", "bytes sent of this kind over the whole run";
@@ -58,12 +58,32 @@ columns! {
             "byte", "bytes received of this kind over the whole run";
         let client = r.run.plan.nodes.client(r.record.class as usize).map(str::to_owned),
             "-", "name of its execution client; null: all run the same", or None;
+        let measured_ns = Some(r.record.measured?.duration_ns),
+            "ns", "the measured time that the following columns cover; divide them by it for rates and utilisations", or None;
+        let measured_duplicates = Some(r.record.measured?.duplicates), "-", "copies received beyond the first in that time", or None;
+        let measured_first_arrivals = Some(r.record.measured?.first_arrivals), "-", "items received for the first time in that time", or None;
+        let measured_uplink_busy_ns = Some(r.record.measured?.uplink_busy_ns), "ns", "part of that time for which the uplink was busy", or None;
+        let measured_execution_busy_ns = Some(r.record.measured?.execution_busy_ns),
+            "ns", "part of that time for which the cores were executing", or None;
+        let measured_sent[n in by_kind("measured_sent")] = Some(r.record.measured?.sent_bytes[n]),
+            "byte", "bytes sent of this kind in that time", or None;
+        let measured_received[n in by_kind("measured_received")] = Some(r.record.measured?.received_bytes[n]),
+            "byte", "bytes received of this kind in that time", or None;
     }
 
     fn read(run) {
         let record = NodeRecord {
             region: region_index(run, region)?,
             class: class_index(run, hardware, client).ok_or("its hardware is not in the plan")?,
+            measured: measured_ns.map(|duration_ns| Usage {
+                duration_ns,
+                sent_bytes: measured_sent.map(Option::unwrap_or_default),
+                received_bytes: measured_received.map(Option::unwrap_or_default),
+                duplicates: measured_duplicates.unwrap_or_default(),
+                first_arrivals: measured_first_arrivals.unwrap_or_default(),
+                uplink_busy_ns: measured_uplink_busy_ns.unwrap_or_default(),
+                execution_busy_ns: measured_execution_busy_ns.unwrap_or_default(),
+            }),
         };
         run.nodes.push(record);
     }

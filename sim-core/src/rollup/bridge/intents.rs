@@ -73,13 +73,13 @@ impl Inventory {
         history
     }
 
-    /// Means over a run of what is at hand and owed, over a pool that holds all liquidity.
+    /// Means until `end_ns` of what is at hand and owed, over a pool that holds all liquidity.
     pub fn means(&self, end_ns: u64) -> [f64; 2] {
         let history = self.history();
         let ends = history.iter().skip(1).map(|(ns, ..)| *ns).chain([end_ns]);
         let mut areas = [U256::ZERO; 2];
         for ((from_ns, idle, owed), to_ns) in history.iter().zip(ends) {
-            let span = U256::from(to_ns.saturating_sub(*from_ns));
+            let span = U256::from(to_ns.min(end_ns).saturating_sub(*from_ns));
             areas = [areas[0] + *idle * span, areas[1] + *owed * span];
         }
         areas.map(|area| float(area) / (end_ns.max(1) as f64) / RESERVE as f64)

@@ -169,7 +169,7 @@ pub struct BridgeRecord {
     pub name: String,
     /// How it works.
     pub kind: String,
-    /// Mean over the run of what relayers have at hand, over a pool that holds all liquidity.
+    /// Mean of what relayers have at hand while users send, over a pool that holds all liquidity.
     pub idle_mean: f64,
     /// Mean of what they are owed, likewise.
     pub owed_mean: f64,

@@ -35,7 +35,8 @@ impl Bridges {
     ) {
         for (number, bridge) in (0..).zip(self.transfers.bridges.iter()) {
             let inventory = self.relayers.inventory(number);
-            let [idle_mean, owed_mean] = inventory.means(end_ns);
+            // After the users have stopped, relayers are only repaid.
+            let [idle_mean, owed_mean] = inventory.means(measured[1].min(end_ns));
             let claims = self.settlement.claims_of(&self.transfers, number);
             let paid: Vec<u128> = claims.filter_map(paid_wei).collect();
             into.bridges.push(BridgeRecord {

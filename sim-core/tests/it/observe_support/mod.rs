@@ -48,7 +48,7 @@ pub fn arms() -> Vec<RunRecord> {
     let base = Shape::default();
     vec![
         run(&base),
-        run(&Shape { name: "10x EVM", execution: 100, ..base.clone() }),
+        run(&Shape { name: "10x execution speed", execution: 100, ..base.clone() }),
         run(&Shape { name: "2x bandwidth", uplink: 500, ..base.clone() }),
         run(&Shape { name: "half latency", latency: 500, ..base.clone() }),
     ]
@@ -153,6 +153,7 @@ fn node(shape: &Shape, n: u32) -> NodeRecord {
         first_arrivals: 100,
         uplink_busy_ns: 9_000 * MS,
         execution_busy_ns: 4_000 * MS,
+        measured: None,
         votes_due: if shape.broadcast { 0 } else { due },
         votes_timely: if shape.broadcast { 0 } else { due.saturating_sub(missed) },
     }

@@ -46,6 +46,11 @@ fn numbers_are_in_range(trial: &Trial<'_>) -> Checked {
             node.uplink_busy_ns.max(node.execution_busy_ns) <= record.end_ns,
             "busy beyond the run: {node:?}"
         );
+        let usage = node.measured.unwrap_or_default();
+        ensure!(
+            usage.uplink_busy_ns.max(usage.execution_busy_ns) <= usage.duration_ns,
+            "busy beyond the measured time: {node:?}"
+        );
         ensure!(node.votes_timely <= node.votes_due, "more votes than were due: {node:?}");
     }
     if trial.case.has("pipelined batches") {

@@ -168,16 +168,19 @@ fn delays(tables: &Tables, values: &mut Values) {
 
 fn nodes(tables: &Tables, values: &mut Values) {
     let (run, nodes) = (&tables.run, tables.all("nodes"));
-    let node_ns = run.end_ns as f64 * nodes.len() as f64;
+    let node_ns = sum(nodes, "measured_ns");
     let due = sum(nodes, "votes_due");
     values.set("missed_votes_share", over(due - sum(nodes, "votes_timely"), due));
-    values.set("received_bps", over(nodes.iter().map(|node| 8e9 * node.sum("received_")).sum(), node_ns));
+    values.set(
+        "received_bps",
+        over(nodes.iter().map(|node| 8e9 * node.sum("measured_received_")).sum(), node_ns),
+    );
     values.set(
         "duplicates_per_item",
         over(sum(nodes, "duplicates"), sum(nodes, "first_arrivals")).unwrap_or(0.0),
     );
-    values.set("uplink_utilisation", over(sum(nodes, "uplink_busy_ns"), node_ns));
-    values.set("execution_utilisation", over(sum(nodes, "execution_busy_ns"), node_ns));
+    values.set("uplink_utilisation", over(sum(nodes, "measured_uplink_busy_ns"), node_ns));
+    values.set("execution_utilisation", over(sum(nodes, "measured_execution_busy_ns"), node_ns));
     values.set("events", run.events as f64);
     values.set("mesh_degree", run.mesh.and_then(|mesh| over(mesh.degree_sum as f64, mesh.passed_on as f64)));
 }

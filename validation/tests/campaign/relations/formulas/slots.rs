@@ -82,6 +82,11 @@ pub fn set(tables: &Tables, values: &mut Values) {
     values.set("participation_share", over(total("included"), total("attestations")));
     let lags = all_slots.iter().filter_map(|slot| slot.get("epochs_since_finality"));
     values.set("epochs_since_finality", lags.reduce(f64::max));
-    let received = percentile(tables.all("nodes").iter().map(|node| Some(node.sum("received_"))), 50);
-    values.set("received_per_slot_bytes", received.and_then(|bytes| over(bytes, all_slots.len() as f64)));
+    let received =
+        percentile(tables.all("nodes").iter().map(|node| Some(node.sum("measured_received_"))), 50);
+    let measured_slots = tables.all("nodes")[0].number("measured_ns") / consensus.interval_ns() as f64;
+    values.set(
+        "received_per_slot_bytes",
+        all_slots.first().and(received).and_then(|bytes| over(bytes, measured_slots)),
+    );
 }
