@@ -13,6 +13,7 @@ mod pairs;
 mod preservation;
 mod regressions;
 mod relations;
+mod run_length;
 mod text;
 
 use case::Case;
