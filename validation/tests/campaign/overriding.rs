@@ -86,7 +86,7 @@ impl Setting {
 /// The base of a scenario, unless it is refused.
 fn resolved(text: &str, set: Option<String>, folder: &Path) -> Option<Plan> {
     let changes = Changes { set: set.into_iter().collect(), ..Changes::default() };
-    let library = Library { folder: folder.to_owned(), data: None };
+    let library = Library { folder: folder.to_owned(), ..Library::default() };
     Scenario::parse(text, Path::new("case.ron"), &library, &changes).ok().map(|scenario| scenario.base)
 }
 
