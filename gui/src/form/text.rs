@@ -39,16 +39,29 @@ pub fn set(text: &str, path: &str, ron: &str) -> Result<String, String> {
             (None, item) => item.ok_or(NOT_RON)?.replaced(text, ron),
         })
     };
-    if depth == keys.len() {
-        return with(ron);
-    }
-    let outer = keys[..depth].join(".");
     let value = reader::read(ron, 0).map_err(|error| error.problem)?;
     let change = [Override { path: path.to_owned(), span: Span::default(), value }];
-    let merged = template(text)?.value(&outer, &change).map_err(|error| check::in_words(&error))?;
-    let mut merged = merged.ok_or_else(|| format!("`{outer}` has no value"))?;
-    if open.is_some() || parent.brackets.is_none() {
+    let template = template(text)?;
+    let changed = |path: &str| template.value(path, &change).map_err(|error| check::in_words(&error));
+    if depth == keys.len() {
+        // A new field may supersede another, as `margin` does `at`.
+        let siblings =
+            open.iter().flat_map(|group| &group.items).filter_map(|item| item.key).filter(|_| depth > 1);
+        let paths = siblings.map(|key| format!("{}.{key}", keys[..depth - 1].join(".")));
+        let is_superseded = |path: &String| {
+            changed(path) == Ok(None) && template.value(path, &[]).is_ok_and(|now| now.is_some())
+        };
+        return paths.filter(is_superseded).try_fold(with(ron)?, |text, path| remove(&text, &path));
+    }
+    let outer = keys[..depth].join(".");
+    let mut merged = changed(&outer)?.ok_or_else(|| format!("`{outer}` has no value"))?;
+    if open.is_some() {
         merge::keep_only(&mut merged, &keys[depth - 1..]);
+    } else {
+        // What the text has turned off stays off.
+        let preset = self::template(&format!("(version: 1, base: {:?})", template.preset))?;
+        let inherited = preset.value(&outer, &[]).ok().flatten();
+        inherited.iter().for_each(|inherited| merge::disinherit(&mut merged, inherited, keys[depth - 1]));
     }
     with(&value::written(&merged))
 }
@@ -329,6 +342,20 @@ mod tests {
             for comment in ["// Question: mine?", "// Few.", "/* was 90 */", "// most", "// last"] {
                 assert!(text.contains(comment), "{comment}: {text}");
             }
+        }
+    }
+
+    #[test]
+    fn an_edit_inside_a_written_name_or_none_keeps_what_that_said() {
+        for (keys, path, ron) in [
+            (r#"chain: (blobs: "bpo1")"#, "chain.blobs.others", "3"),
+            ("network: (connections: None)", "network.connections.loss", "0.01"),
+            ("host: None", "host.per_mb", r#""5 ms""#),
+            (r#"chain: (publication: (at: "1 s"))"#, "chain.publication.margin", r#""2 s""#),
+        ] {
+            let text = format!(r#"(version: 1, base: "mainnet", {keys})"#);
+            let edited = set(&text, path, ron).expect(path);
+            assert!(read(&edited, &[]).base == read(&text, &[format!("{path}={ron}")]).base, "{edited}");
         }
     }
 

@@ -153,6 +153,15 @@ fn the_tables_and_the_report_of_a_sweep_survive_fewer_runs_and_yield_to_more() {
 }
 
 #[test]
+fn a_quick_look_leaves_the_replications_of_an_unfinished_sweep() {
+    let workspace = workspace();
+    workspace.call("sweep run sweep.ron --out out --replications 6 --shard 1/2");
+    let description = workspace.read("out/sweep.json");
+    workspace.call("sweep run sweep.ron --out out --replications 1");
+    assert!(workspace.read("out/sweep.json") == description);
+}
+
+#[test]
 fn a_sweep_without_runs_writes_neither_tables_nor_a_report() {
     let workspace =
         Workspace::with(&[("replay.ron", REPLAY), ("sweep.ron", REPLAY_SWEEP), ("times.csv", TIMES)]);

@@ -199,6 +199,25 @@ pub(super) fn is_scale(node: &Node) -> bool {
     }
 }
 
+/// Names in a further chain the choices that it inherits on the way to `path`, so that one of their fields can be set.
+pub(super) fn name_inherited_choices(root: &mut Node, path: &str, span: Span) -> Result<(), String> {
+    let ["chains", index, keys @ ..] = &path.split('.').collect::<Vec<_>>()[..] else { return Ok(()) };
+    for depth in 1..keys.len() {
+        let (inner, entry) = (keys[..depth].join("."), format!("chains.{index}"));
+        let Some(chain) = root.find(&entry).filter(|chain| chain.find(&inner).is_none()) else { continue };
+        if let Some((name, _)) = over(root, chain).find(&inner).and_then(|node| choice(node, keys[depth - 1]))
+        {
+            set(
+                root,
+                &format!("{entry}.{inner}"),
+                span,
+                Node::new(Value::Variant(name.to_owned(), None), span),
+            )?;
+        }
+    }
+    Ok(())
+}
+
 /// Lays `value` over what is at a dotted path, stepping through choices: `network.gossip.mesh` changes the field inside
 /// `Gossipsub(..)`. Fields that do not exist are created; reading the result into types refuses them.
 pub fn set(root: &mut Node, path: &str, span: Span, value: Node) -> Result<(), String> {
@@ -209,6 +228,9 @@ pub fn set(root: &mut Node, path: &str, span: Span, value: Node) -> Result<(), S
         let Some(key) = keys.next() else { return Err("the path is empty".into()) };
         if key.is_empty() {
             return Err(format!("`{path}` is not a path; write it as `section.field`"));
+        }
+        if walked.last() == Some(&"blobs") && matches!(node.value, Value::Text(_)) {
+            node.value = Value::Map(vec![schedule(node)]);
         }
         node = inside(node, key);
         let group = walked.last().copied().unwrap_or_default();

@@ -68,6 +68,7 @@ impl Override {
         if FIXED.contains(&first) {
             return Err(refuse(format!("`{first}` cannot be changed from outside or by an arm")));
         }
+        merge::name_inherited_choices(tree, &self.path, self.span).map_err(refuse)?;
         let mut layers = Vec::new();
         if merge::begins_choice(tree, &self.path, &self.value) {
             layers.push(Node::new(Value::Null, self.span));

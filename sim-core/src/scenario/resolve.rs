@@ -246,7 +246,12 @@ impl Context<'_> {
 
     /// An error about the value at `path`.
     pub fn error(&self, path: &str, problem: impl Into<String>) -> ScenarioError {
-        ScenarioError::at(self.sources, self.tree.nearest(path).span, self.full(path), problem)
+        let error = ScenarioError::at(self.sources, self.tree.nearest(path).span, self.full(path), problem);
+        if self.tree.find(path).is_some_and(|node| self.sources.is_default(node.span)) {
+            return error
+                .help(format!("this value comes from the preset; give `{}` one that fits", self.full(path)));
+        }
+        error
     }
 
     /// Something of the library that could not be had.

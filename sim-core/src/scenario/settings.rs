@@ -65,7 +65,9 @@ fn inherited(found: &mut Vec<Changed>) {
 }
 
 fn walk(path: &str, a: Option<&Node>, b: Option<&Node>, found: &mut Vec<Changed>) {
-    if a == b {
+    let is_unset =
+        |node: Option<&Node>| node.is_none_or(|node| node.value == Value::Variant("None".to_owned(), None));
+    if a == b || is_unset(a) && is_unset(b) {
         return;
     }
     let below = |key: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };

@@ -51,6 +51,9 @@ impl Meter {
         };
         let ends_early = !model.rollups.is_empty() || model.chains.iter().any(sends_ahead);
         let (first_slot, slots) = (warm_up + 1, blocks.saturating_sub(ends_early.into()));
+        // If only every n-th block gets votes, their traffic repeats after n slots.
+        let period = chain.voting.as_ref().map_or(1, |rules| rules.every.max(1));
+        let slots = slots - slots % period;
         let has_views = !chain.consensus.keeps_time() && chain.consensus.votes_by_ns().is_some();
         Self {
             chain: index,

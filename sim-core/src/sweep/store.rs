@@ -16,7 +16,6 @@
 
 use super::changed::differences;
 use super::load::Sweep;
-use super::merge::merge;
 use super::spec::RandomNumbers;
 use super::{inputs, outputs, pairing, run_file};
 use crate::execution::builder::ExecutionCache;
@@ -278,15 +277,16 @@ impl Store {
         Ok(store)
     }
 
-    /// Whether the folder holds this sweep in full with more replications. It then goes on describing those.
+    /// Whether the folder holds more runs of this sweep than it now asks for. It then goes on describing those.
     fn has_more_replications(&self, manifest: &SweepManifest, sweep: &Sweep) -> bool {
         if (&manifest.text, manifest.replications) == (&sweep.text, sweep.changes.replications) {
             return false;
         }
-        Sweep::of_manifest(manifest, &self.dir).is_ok_and(|stored| {
-            stored.replications.bounds().1 > sweep.replications.bounds().1
-                && merge(&stored, std::slice::from_ref(self)).is_ok_and(|merged| merged.is_complete())
-        })
+        let most = sweep.replications.bounds().1;
+        let has_more_runs = self.makers().iter().any(|(_, runs)| *runs > sweep.points.len() * most as usize);
+        has_more_runs
+            && Sweep::of_manifest(manifest, &self.dir)
+                .is_ok_and(|stored| stored.replications.bounds().1 > most)
     }
 
     /// Rejects a folder that holds another sweep or specifies different runs.

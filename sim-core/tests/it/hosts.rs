@@ -312,9 +312,12 @@ fn the_hosts_of_a_preset_yield_to_what_a_scenario_sets() {
     assert_eq!(hosts_of("mainnet", &["host=None"]), HostModel::default());
     assert!(!warnings_of(r#"(version: 1, base: "mainnet", nodes: (count: 22))"#, &[]).contains("host"));
     let class = r#"(of: Node(0), pause: "20 ms")"#;
-    let appended = hosts_of("mainnet", &[&format!("host.classes.3={class}")]);
-    assert_eq!(hosts_of("mainnet", &[&format!("host.classes=[{class}]")]), appended);
+    let mut appended = hosts_of("mainnet", &[&format!("host.classes.3={class}")]);
     assert_eq!(appended.classes.len(), 4);
+    appended.classes.rotate_right(1);
+    assert_eq!(hosts_of("mainnet", &[&format!("host.classes=[{class}]")]), appended);
+    let varying = hosts_of("mainnet", &["host.classes=[(of: Node(0), execution_p90: 5)]"]).classes;
+    assert_eq!((varying.len(), varying[4].1.execution_p90_ppm), (5, Some(5_000_000)));
     assert_eq!(of(&["host.classes=[]"]), (35, 0));
     assert_eq!(of(&["host.execution_p90=2"]), (35, 3));
 }

@@ -265,7 +265,7 @@ fn a_key_that_is_set_inside_an_idle_choice_of_the_preset_draws_the_warning() {
 fn the_protocol_for_votes_carries_reproposals() {
     let votes = "network.protocols.Votes=Direct";
     assert_eq!(idle(SMALL, &["consensus=Bft(recovers: false)", votes]), ["network.protocols.Votes"]);
-    assert!(idle(SMALL, &["consensus=Bft()", votes]).is_empty());
+    assert!(idle(SMALL, &["consensus=Bft(recovers: true)", votes]).is_empty());
 }
 
 #[test]

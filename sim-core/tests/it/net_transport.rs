@@ -144,7 +144,8 @@ fn what_a_scenario_sets_itself_selects_the_model_of_a_preset() {
     for set in ["links=Fifo", "links=FairShare", "connections.transport=None", "connections.slow_start=1 s"] {
         assert_eq!(model(&[&format!("network.{set}")]), (false, 256_000, 1_000), "{set}");
     }
-    assert_eq!(model(&["network.connections.window=None"]), (false, 0, 1_000));
+    assert_eq!(model(&["network.links=Fifo", "network.connections.window=None"]), (false, 0, 1_000));
+    assert_eq!(model(&["network.connections=None", "network.connections.headers=0.1"]), (false, 0, 0));
     let window = "network.connections.window=64 kB";
     assert_eq!(model(&[window]), (false, 64_000, 1_000));
     assert_eq!(model(&[window, "network.connections.transport=Tcp"]), (true, 64_000, 0));

@@ -155,6 +155,49 @@ fn the_deadlines_of_a_preset_follow_the_slot() {
 }
 
 #[test]
+fn unsetting_a_key_that_is_not_set_changes_nothing() {
+    for (base, keys) in [("rollups-2026", "seed: 1"), ("ethereum-2026", "network: (connections: None)")] {
+        for key in ["window=None", "slow_start=None", "validation=None", "loss=None", "loss=0"] {
+            assert!(
+                model(base, keys, &[&format!("network.connections.{key}")]) == model(base, keys, &[]),
+                "{base}: {key}"
+            );
+        }
+        assert!(model(base, keys, &["chain.fee_market=Eip1559()"]) == model(base, keys, &[]), "{base}");
+    }
+}
+
+#[test]
+fn more_loss_never_lowers_that_of_a_class() {
+    let losses_ppm = |loss: &str| {
+        let network =
+            model("ethereum-2026", "seed: 1", &[&format!("network.connections.loss={loss}")]).network;
+        let home_ppm: u64 = network
+            .transport
+            .unwrap()
+            .class_loss
+            .iter()
+            .flatten()
+            .map(|class| u64::from(class.loss_ppm))
+            .sum();
+        [0, 1, 2].map(|homes| network.connections.loss_ppm + homes * home_ppm)
+    };
+    assert_eq!(
+        ["0", "0.0004", "0.005"].map(losses_ppm),
+        [[0, 1_000, 2_000], [400, 1_200, 2_000], [5_000; 3]]
+    );
+}
+
+#[test]
+fn a_path_reaches_into_what_a_further_chain_inherits_and_into_the_name_of_a_fork() {
+    let chain = |keys: &str| format!(r#"nodes: (count: 30), chains: [(name: "second", {keys})]"#);
+    let by_path = model("ethereum-2026", &chain(""), &["chains.0.workload.rate=5 tx/s"]);
+    assert!(by_path == model("ethereum-2026", &chain(r#"workload: Users(rate: "5 tx/s")"#), &[]));
+    let by_path = model("ethereum-2026", r#"chain: (blobs: "bpo1")"#, &["chain.blobs.others=3"]);
+    assert!(by_path == model("ethereum-2026", r#"chain: (blobs: (schedule: "bpo1", others: 3))"#, &[]));
+}
+
+#[test]
 fn a_later_way_to_say_a_thing_supersedes_an_earlier_one() {
     let keys = r#"chain: (publication: (margin: "1 s", share: 0.5))"#;
     let wanted = model("mainnet", r#"chain: (publication: (at: "2 s", share: 0.5))"#, &[]);

@@ -208,3 +208,20 @@ fn a_defined_rate_over_the_demand_counts_the_actions_of_the_measured_time() {
     let summary = summary_of(text, &[]);
     assert_near(number(&summary, "considered"), number(&summary, "actions_considered") / 24.0, 1e-9);
 }
+
+#[test]
+fn votes_on_every_fourth_block_count_in_whole_periods() {
+    let text = r#"(version: 1, base: "bsc", run: (blocks: 32), consensus: Voting(vote: "2420 B", every: 4),
+        metrics: [(name: "votes_bps", table: "nodes", statistic: Rate, value: "received_vote_bytes * 8 / 21")])"#;
+    // A node gets the votes of 20 others every 1.8 s.
+    assert_near(value(&run_text(text, &[]), "votes_bps").number().unwrap(), 20.0 * 2420.0 * 8.0 / 1.8, 0.01);
+}
+
+#[test]
+fn a_defined_rate_of_state_growth_covers_the_time_of_that_growth() {
+    let metric = r#"metrics=[(name: "slots_per_s", table: "rollups", statistic: Rate, value: "new_slots")]"#;
+    let record = run_text(ROLLUP, &[metric, r#"rollups.0.demand.mix={ "mint": 1 }"#, "run.warm_up=4"]);
+    let fleet = &record.rollups.fleets[0];
+    let expected = fleet.growth.unwrap().new_slots as f64 * 1e9 / fleet.growth_ns as f64;
+    assert_near(value(&record, "slots_per_s").number().unwrap(), expected, 1e-9);
+}

@@ -121,9 +121,10 @@ fn runs_give_the_stored_key_metrics() {
     runs.extend(
         kept("000d4c03").into_iter().flat_map(|release| [(release.clone(), "economy"), (release, "hosts")]),
     );
+    let mut departed = Vec::new();
     for (release, name) in runs {
         let (_home, folders) = run_again(&release, name, former(&release, name), &[]);
-        assert_eq!(departures_of_runs(&source(&release, name), &folders), [""; 0]);
+        departed.extend(departures_of_runs(&source(&release, name), &folders));
         let [stored, now] = folders.map(|folder| tables(&folder));
         let trips = (name == "rollups").then_some("trips.started_ns");
         for column in ["nodes.region", "nodes.stake", "blocks.proposer"].into_iter().chain(trips) {
@@ -138,6 +139,7 @@ fn runs_give_the_stored_key_metrics() {
             assert_eq!(measured(&now), measured(&stored), "{name}: {column}");
         }
     }
+    assert!(departed.is_empty(), "\n{}", departed.join("\n"));
 }
 
 #[test]
@@ -175,6 +177,7 @@ fn mainnet_of_the_third_release_differs_only_where_payloads_were_withheld() {
 
 #[test]
 fn sweeps_give_the_stored_points_seeds_and_key_metrics() {
+    let mut departed = Vec::new();
     for release in [Some(fourth()), kept("edf2b83"), kept("d97e6862"), kept("000d4c03")].into_iter().flatten()
     {
         let home = tempfile::tempdir().unwrap();
@@ -195,8 +198,9 @@ fn sweeps_give_the_stored_points_seeds_and_key_metrics() {
                 (format!("run {row}"), metric, then.parse().ok(), now.parse().ok())
             })
         });
-        assert_eq!(departures(&source(&release, "grid"), values), [""; 0]);
+        departed.extend(departures(&source(&release, "grid"), values));
     }
+    assert!(departed.is_empty(), "\n{}", departed.join("\n"));
 }
 
 #[test]

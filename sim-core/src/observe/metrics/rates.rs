@@ -9,6 +9,9 @@ use crate::scenario::metrics::{Formula, MetricDefinition, Statistic};
 /// The columns of fleets' totals that count what users sent, as opposed to what sequencers made of it.
 const SENT: [&str; 3] = ["submitted", "sent", "bundles"];
 
+/// Those that count what blocks added to the state during `growth_ns`.
+const GROWTH: [&str; 5] = ["new_accounts", "new_slots", "cleared_slots", "new_code_bytes", "state_gas"];
+
 /// A sequencer that is busy for this share of the measured time has a backlog when its users stop, ppm.
 const SATURATED_PPM: u64 = 990_000;
 
@@ -54,8 +57,12 @@ impl<'a> Covered<'a> {
         let counts_work = reads(&|column| !SENT.contains(&column.name));
         let fleets =
             record.rollups.fleets.iter().filter(|_| is_measured && matches!(table, "rollups" | "welfare"));
-        let fleet_ns =
-            |fleet: &FleetRecord| if counts_work { working_ns(record, fleet) } else { sending_ns(fleet) };
+        let counts_growth = reads(&|column| GROWTH.contains(&column.name));
+        let fleet_ns = |fleet: &FleetRecord| match (counts_growth, counts_work) {
+            (true, _) => fleet.growth_ns,
+            (_, true) => working_ns(record, fleet),
+            _ => sending_ns(fleet),
+        };
         Self {
             by_chain_ns: (0..record.plan.chains.len()).map(time_ns).collect(),
             by_fleet_ns: fleets.map(|fleet| (fleet.name.as_str(), fleet_ns(fleet))).collect(),

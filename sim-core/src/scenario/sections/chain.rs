@@ -64,7 +64,7 @@ pub struct ChainRulesSpec {
     /// Default: "bpo2" where there are rollups, else none.
     pub blobs: Option<BlobsSpec>,
     /// The fee market, which decides which transactions are included and what they pay. `Eip1559(denominator: 1000000)` holds
-    /// the base fee steady. Default: Eip1559(); steady in the preset `mainnet` with rollups, and
+    /// the base fee steady. Default: Eip1559(); without a `denominator`, steady in the preset `mainnet` with rollups, and
     /// under an `economy` with `workload: Empty`.
     pub fee_market: Option<FeeMarketSpec>,
     /// When proposers publish (timing games). Default: at the slot's start; as measured in the preset `mainnet`.

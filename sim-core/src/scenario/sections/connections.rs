@@ -33,7 +33,7 @@ pub struct ConnectionsSpec {
     /// preset's `transport` off. Allowed: 1 ms to 1 h. Default: never.
     pub slow_start: Option<Duration>,
     /// Packet loss rate of every connection. A lost packet is retransmitted one round trip later, but a lost erasure-coded chunk
-    /// is not. Setting it replaces a preset's `class_loss`. Allowed: 0 to 0.2. Default: 0; 0.001 if a preset's `transport` is
+    /// is not. A preset's `class_loss` applies as far as it exceeds half of this. Allowed: 0 to 0.2. Default: 0; 0.001 if a preset's `transport` is
     /// turned off.
     pub loss: Option<Real>,
     /// Header overhead, as a share of message bytes. Allowed: 0 to 1. Default: 0.
@@ -108,21 +108,20 @@ pub(super) fn resolve(
     let mut spec = network.connections.clone().unwrap_or_default();
     let links = context.given("network.links", network.links)?;
     let is_set = |field: &str| context.mentioned(&path(field));
-    if !is_set("transport") && (links != LinksSpec::MaxMin || is_set("window") || is_set("slow_start")) {
-        let fixed = ["window", "slow_start"].into_iter().find(|field| context.written(&path(field)));
-        if let (Some(_), Some(field)) = (spec.transport.take(), fixed) {
+    let fixed = ["window", "slow_start"].into_iter().find(|field| context.written(&path(field)));
+    let is_turned_off = if is_set("transport") {
+        spec.transport.is_none() && context.in_preset::<TransportSpec>(&path("transport")).is_some()
+    } else {
+        spec.transport.take_if(|_| links != LinksSpec::MaxMin || fixed.is_some()).is_some()
+    };
+    if is_turned_off {
+        spec.window = spec.window.or((!is_set("window")).then_some(FIXED_WINDOW));
+        spec.loss = spec.loss.or((!is_set("loss")).then_some(FIXED_WINDOW_LOSS));
+        if let Some(field) = fixed.filter(|_| !is_set("transport")) {
             let message =
                 "this selects the fixed window, and turns off the preset's congestion control and clients";
             context.warn(&path(field), message);
         }
-    }
-    if spec.transport.is_some() {
-        spec.class_loss.take_if(|_| is_set("loss") && !has_written(context, &path("class_loss")));
-    } else if network.connections.is_some()
-        && context.in_preset::<TransportSpec>(&path("transport")).is_some()
-    {
-        spec.window = spec.window.or((!is_set("window")).then_some(FIXED_WINDOW));
-        spec.loss = spec.loss.or((!is_set("loss")).then_some(FIXED_WINDOW_LOSS));
     }
     let (links, transport) = match (spec.transport, links) {
         (None, _)
@@ -202,7 +201,10 @@ fn transport(
     let mut losses = plan.class_loss.iter_mut();
     for (name, loss) in spec.class_loss.iter().flatten() {
         let here = path(&format!("class_loss.{name}"));
-        let loss_ppm = context.between(&here, loss.0, (0, LOSS_MAX_PPM), Real)? as u32;
+        // `loss` is that of whole connections, so it includes the preset's loss at their two ends as far as it can.
+        let included_ppm = if context.written(&here) { 0 } else { spec.loss.map_or(0, |loss| loss.0 / 2) };
+        let loss_ppm =
+            context.between(&here, loss.0, (0, LOSS_MAX_PPM), Real)?.saturating_sub(included_ppm) as u32;
         let Some(class) = nodes.hardware.iter().position(|(class, _)| class.name == *name) else {
             super::nodes::named(context, name, &here)?;
             let known: BTreeSet<&str> =

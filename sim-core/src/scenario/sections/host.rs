@@ -38,8 +38,8 @@ pub struct HostSpec {
     /// Further CPU time per MB of the message, for decoding, hashing and storing. Allowed: 0 to 1 min. Default: the preset's, unless
     /// `network.connections.validation` is set; or else "0 s".
     pub per_mb: Option<Duration>,
-    /// Other values for some nodes, as in `[(of: Client("besu"), execution_p90: 3)]`. Entries apply in order, after those of the
-    /// preset. `[]`, or another `execution_p90` for all nodes, removes the preset's. Default: none.
+    /// Other values for some nodes, as in `[(of: Client("besu"), execution_p90: 3)]`. Entries apply in order, and override those of
+    /// the preset. `[]`, or another `execution_p90` for all nodes, removes the preset's. Default: none.
     pub classes: Option<Vec<HostClassSpec>>,
 }
 
@@ -124,12 +124,13 @@ fn checked(
     Ok(own)
 }
 
-/// The spec with the preset's classes, as far as they still apply, before a list that the scenario has written.
+/// The spec with the preset's classes, as far as they still apply. They follow a list that the scenario has written, whose
+/// entries thus keep their positions.
 fn applicable(context: &Context<'_>, spec: &HostSpec, plan: &Model) -> HostSpec {
     let mut spec = spec.clone();
     // Both are the cost of a block's bytes.
     spec.per_mb
-        .take_if(|_| context.mentioned("network.connections.validation") && !context.written("host.per_mb"));
+        .take_if(|_| context.written("network.connections.validation") && !context.written("host.per_mb"));
     let Some(classes) = spec.classes.as_mut().filter(|classes| !classes.is_empty()) else { return spec };
     let (mut inherited, written) = if context.written("host.classes") {
         (context.in_preset("host.classes").unwrap_or_default(), std::mem::take(classes))
@@ -149,19 +150,17 @@ fn applicable(context: &Context<'_>, spec: &HostSpec, plan: &Model) -> HostSpec 
             && !written.iter().any(|later| later.of == class.of && later.execution_p90.is_some())
             && selector::resolve(context, "host.classes", scope, plan, &population).is_ok()
     });
-    *classes = [inherited, written].concat();
+    // The scenario's value wins at nodes that both select, so it is given again after the preset's.
+    let varying = written.iter().filter(|class| class.execution_p90.is_some());
+    let overlaps =
+        !inherited.is_empty() && varying.clone().any(|class| !matches!(class.of, Some(ScopeSpec::Client(_))));
+    let again = varying.filter(|_| overlaps).map(|class| HostClassSpec {
+        of: class.of.clone(),
+        execution_p90: class.execution_p90,
+        ..HostClassSpec::default()
+    });
+    *classes = written.iter().cloned().chain(inherited).chain(again).collect();
     spec
-}
-
-/// The key of each of `count` classes. Those that precede a written list share one, at which nothing is written.
-fn class_paths(context: &Context<'_>, count: usize) -> Vec<String> {
-    let listed = (0..).take_while(|at| context.tree.find(&format!("host.classes.{at}")).is_some()).count();
-    let inherited = count.saturating_sub(listed);
-    let path = |at: usize| match at.checked_sub(inherited) {
-        Some(at) => format!("host.classes.{at}"),
-        None => "host.classes.preset".to_owned(),
-    };
-    (0..count).map(path).collect()
 }
 
 /// The hosts of a plan that has its nodes and roles.
@@ -175,7 +174,8 @@ pub(in crate::scenario) fn resolve(
     let specs = spec.classes.as_deref().unwrap_or_default();
     context.at_most("host.classes", specs.len(), 64, "classes")?;
     let population = LazyCell::new(|| Population::of(plan));
-    let class = |(path, spec): (String, &HostClassSpec)| {
+    let class = |(at, spec): (usize, &HostClassSpec)| {
+        let path = format!("host.classes.{at}");
         let (of_path, scope) = (format!("{path}.of"), spec.of.as_ref().unwrap_or(&ScopeSpec::All));
         let of = selector::resolve(context, &of_path, scope, plan, &population)?;
         let rule = checked(context, &path, numbers!(spec), all)?;
@@ -194,7 +194,7 @@ pub(in crate::scenario) fn resolve(
         }
         Ok((of, rule))
     };
-    let classes = class_paths(context, specs.len()).into_iter().zip(specs).map(class);
+    let classes = specs.iter().enumerate().map(class);
     Ok(HostModel { all, classes: classes.collect::<Result<_, ScenarioError>>()? })
 }
 
@@ -214,10 +214,9 @@ fn report_unshared(context: &Context<'_>, host: &HostModel) {
 }
 
 pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
-    let paths = class_paths(context, plan.host.classes.len());
-    let classes = paths.into_iter().zip(&plan.host.classes).map(|(path, (_, rule))| {
+    let classes = plan.host.classes.iter().enumerate().map(|(at, (_, rule))| {
         let only_varies = rule.execution_p90_ppm.is_some() && rule.values().iter().flatten().count() == 1;
-        (path, only_varies)
+        (format!("host.classes.{at}"), only_varies)
     });
     let takes_no_time = |chain: &ChainModel| {
         matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_))
@@ -273,15 +272,16 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
 
 /// Names the keys that a later class sets again for all their nodes.
 fn report_overridden(context: &Context<'_>, host: &HostModel) {
-    let paths = class_paths(context, host.classes.len());
-    let classes = paths.iter().cloned().zip(host.classes.iter().map(|(scope, _)| *scope));
+    let is_listed = |at: &usize| context.tree.find(&format!("host.classes.{at}")).is_some();
+    let listed = &host.classes[..(0..host.classes.len()).take_while(is_listed).count()];
+    let classes = listed.iter().enumerate().map(|(at, (scope, _))| (format!("host.classes.{at}"), *scope));
     for (first_later, (path, own)) in
         std::iter::once(("host".to_owned(), Scope::All)).chain(classes).enumerate()
     {
-        let later = host.classes.iter().enumerate().skip(first_later);
+        let later = listed.iter().enumerate().skip(first_later);
         for (at, (_, rule)) in later.filter(|(_, (of, _))| [Scope::All, own].contains(of)) {
             for ((key, ..), _) in KEYS.into_iter().zip(rule.values()).filter(|(_, value)| value.is_some()) {
-                if_written(context, &format!("{path}.{key}"), &format!("`{}` overrides it", paths[at]));
+                if_written(context, &format!("{path}.{key}"), &format!("`host.classes.{at}` overrides it"));
             }
         }
     }

@@ -57,10 +57,8 @@ pub(in crate::scenario) fn measured_fees(context: &Context<'_>, rules: &mut Chai
         rules.base_fee = Some(Price(MEASURED_BASE_FEE_WEI));
     }
     let market = rules.fee_market.get_or_insert(FeeMarketSpec::Eip1559(Eip1559Spec::default()));
-    // A written `Eip1559()` asks for the protocol's own rule.
     if let FeeMarketSpec::Eip1559(market) = market
         && (is_mainnet || idle)
-        && (market.elasticity.is_some() || !context.written("chain.fee_market"))
     {
         market.denominator.get_or_insert(STEADY_DENOMINATOR);
     }
