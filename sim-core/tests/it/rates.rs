@@ -214,7 +214,7 @@ fn votes_on_every_fourth_block_count_in_whole_periods() {
     let text = r#"(version: 1, base: "bsc", run: (blocks: 32), consensus: Voting(vote: "2420 B", every: 4),
         metrics: [(name: "votes_bps", table: "nodes", statistic: Rate, value: "received_vote_bytes * 8 / 21")])"#;
     // A node gets the votes of 20 others every 1.8 s.
-    assert_near(value(&run_text(text, &[]), "votes_bps").number().unwrap(), 20.0 * 2420.0 * 8.0 / 1.8, 0.01);
+    assert_near(number(&summary_of(text, &[]), "votes_bps"), 20.0 * 2420.0 * 8.0 / 1.8, 0.01);
 }
 
 #[test]
@@ -223,5 +223,5 @@ fn a_defined_rate_of_state_growth_covers_the_time_of_that_growth() {
     let record = run_text(ROLLUP, &[metric, r#"rollups.0.demand.mix={ "mint": 1 }"#, "run.warm_up=4"]);
     let fleet = &record.rollups.fleets[0];
     let expected = fleet.growth.unwrap().new_slots as f64 * 1e9 / fleet.growth_ns as f64;
-    assert_near(value(&record, "slots_per_s").number().unwrap(), expected, 1e-9);
+    assert_near(number(&summarise(&record), "slots_per_s"), expected, 1e-9);
 }

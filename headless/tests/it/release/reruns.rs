@@ -181,11 +181,16 @@ fn sweeps_give_the_stored_points_seeds_and_key_metrics() {
     for release in [Some(fourth()), kept("edf2b83"), kept("d97e6862"), kept("000d4c03")].into_iter().flatten()
     {
         let home = tempfile::tempdir().unwrap();
-        let again = home.path().join("sweep");
-        fine(
-            &format!("sweep run {{}} --quiet --out {{}}{}", former(&release, "grid")),
-            &[&release.join("grid.ron"), &again],
-        );
+        let (again, mut grid) = (home.path().join("sweep"), release.join("grid.ron"));
+        if release.ends_with("000d4c03") {
+            // Its points were not paired, which now takes the changelog's upgrade step.
+            let text =
+                fs::read_to_string(&grid).unwrap().replace("design:", "random_numbers: Independent, design:");
+            fs::copy(release.join("hosts.ron"), home.path().join("hosts.ron")).unwrap();
+            grid = home.path().join("grid.ron");
+            fs::write(&grid, text).unwrap();
+        }
+        fine(&format!("sweep run {{}} --quiet --out {{}}{}", former(&release, "grid")), &[&grid, &again]);
         fine("sweep merge {}", &[&again]);
         let (stored, now) = (tables(&release.join("sweep")), tables(&again));
         for column in ["runs.point", "runs.replication", "runs.seed"] {
