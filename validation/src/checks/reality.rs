@@ -212,7 +212,7 @@ impl Wires {
 
     fn emulated_with(stack: &str, start: &str) -> Result<Self> {
         let (stack, go) = (format!("transport={stack}"), r#"clients={"go-libp2p": 1}"#);
-        Self::mainnet(&[&stack, go, "loss=None", "background=None", "host=None", "warm=None", start])
+        Self::mainnet(&[&stack, go, "class_loss=None", "background=None", "host=None", "warm=None", start])
     }
 
     /// The same for an emulation whose connections have carried nothing before.
