@@ -1,11 +1,10 @@
-//! Digests: did two runs do the same, and if not, where did they part?
+//! Digests, which show whether two runs agree and where they diverge.
 //!
 //! Each node rolls a cheap hash over what it does. At the end of every simulated second the nodes' hashes
 //! are folded by groups of nodes into a trail, so that comparing two trails finds the first second and
 //! group that differ. A final digest names the whole run.
 //!
-//! **Not cryptographic.** The hashes find accidents, not adversaries: whoever wants a collision can
-//! construct one.
+//! **Not cryptographic.** The hashes detect accidental differences; an adversary can construct a collision.
 
 use super::ids::NodeId;
 use serde::{Deserialize, Serialize};
@@ -27,7 +26,7 @@ impl Default for NodeDigest {
 }
 
 impl NodeDigest {
-    /// Of a node that has done nothing.
+    /// The digest of an idle node.
     #[inline]
     pub const fn new() -> Self {
         Self(GOLDEN)
@@ -85,7 +84,7 @@ impl Default for DigestFold {
 }
 
 impl DigestFold {
-    /// Of no words.
+    /// An empty fold.
     pub const fn new() -> Self {
         Self { a: GOLDEN, b: !GOLDEN, words: 0 }
     }
@@ -134,13 +133,13 @@ pub struct DigestTrail {
     nodes: u32,
     group_size: u32,
     seconds: Vec<u64>,
-    /// One row a recorded second, one 64-bit fold a group.
+    /// One row per recorded second, one 64-bit fold per group.
     folds: Vec<u64>,
     /// The shape of the trail, and the rows that were forgotten.
     earlier: DigestFold,
 }
 
-/// Where two trails part.
+/// Where two trails diverge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Divergence {
     /// The first recorded second that differs.

@@ -43,7 +43,7 @@ impl Moment {
     }
 }
 
-/// What an event is, as far as the order is concerned.
+/// An event's kind, as used in the order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Kind {
     /// Rank among events of the same moment; 0 is reserved for interventions. The dispatcher matches on it.
@@ -68,11 +68,11 @@ pub struct Event {
     pub time: SimTime,
     /// microstep:16 | class:8 | aux:8 | destination:32
     order: u64,
-    /// Who caused it.
+    /// The node that caused it.
     pub source: NodeId,
     /// Handle of what it carries, meaningful to the class. Not part of the order.
     pub payload: u32,
-    /// The source's own running number. A (source, sequence) pair is used once.
+    /// The source's sequence number. A (source, sequence) pair is used once.
     pub sequence: u64,
 }
 
@@ -117,7 +117,7 @@ impl Event {
         Self::at(cause.after(delay), kind, destination, source, sequence, payload)
     }
 
-    /// The same for another class, at another moment.
+    /// This event with another class and moment.
     #[inline(always)]
     pub const fn moved(self, class: u8, to: Moment) -> Self {
         let kept = self.order & 0xff_ffff_ffff;
@@ -137,19 +137,19 @@ impl Event {
         (self.order >> 48) as u16
     }
 
-    /// What kind of event it is.
+    /// The event's class.
     #[inline(always)]
     pub const fn class(&self) -> u8 {
         (self.order >> 40) as u8
     }
 
-    /// The class's own small number.
+    /// A class-specific number.
     #[inline(always)]
     pub const fn aux(&self) -> u8 {
         (self.order >> 32) as u8
     }
 
-    /// Where it happens.
+    /// The node at which it happens.
     #[inline(always)]
     pub const fn destination(&self) -> NodeId {
         NodeId(self.order as u32)
@@ -195,7 +195,7 @@ impl fmt::Debug for EventKey {
     }
 }
 
-/// What orders two events of the same time.
+/// The tie-breaker for events of equal time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct EventTie {
     order: u64,

@@ -44,7 +44,7 @@ pub(crate) enum Expression {
 /// The value of an expression.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Datum<'a> {
-    /// It has none, because this column is null.
+    /// No value, because this column is null.
     Null(&'static str),
     Number(f64),
     Bool(bool),
@@ -74,7 +74,7 @@ pub(crate) trait Cells<'a>: Copy {
         Ok(self.with_nulls().unwrap_or(self).evaluate(expression)?.is_null())
     }
 
-    /// An error says what the expression does wrong.
+    /// An error describes the fault in the expression.
     fn evaluate(self, expression: &'a Expression) -> Result<Datum<'a>, &'static str> {
         let (operation, operands) = match expression {
             Expression::Number(number) => return Ok(Datum::Number(*number)),

@@ -50,9 +50,9 @@ dense_id!(
     "c"
 );
 
-/// Content identity: who produced it and which of its products it is.
+/// Content identity: the producer and its sequence number.
 ///
-/// Blocks, transactions, votes and messages are named so. Two runs that differ only in partitioning
+/// Blocks, transactions, votes and messages are identified this way. Two runs that differ only in partitioning
 /// give the same content the same identity, because a producer numbers its own products.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ItemId {

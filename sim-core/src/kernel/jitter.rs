@@ -12,7 +12,7 @@ use thiserror::Error;
 const CELLS: usize = 1024;
 /// The probability at which the distribution is cut off: one sample in 16,384 would lie above.
 const TOP: f64 = 1.0 - 1.0 / 16_384.0;
-/// Bits after the point of a factor.
+/// Fractional bits of a factor.
 const POINT: u32 = 20;
 
 /// A non-negative factor in units of 2^-20, up to 4,096.
@@ -42,7 +42,7 @@ impl Factor {
     }
 }
 
-/// Why parameters make no jitter table.
+/// Why jitter parameters are invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Error)]
 pub enum JitterError {
     /// Percentiles out of order, a non-positive shape, or a number that is not finite.
@@ -84,7 +84,7 @@ impl InverseCdf {
             let p = if i == CELLS { TOP } else { i as f64 / CELLS as f64 };
             *knot = fixed(quantile(p).max(0.0))?.0.max(floor);
         }
-        // A first cell reaching down to a floor of a distribution that never comes near it would bend it.
+        // Starting the first cell at a floor far below the distribution would distort it.
         knots[0] = fixed(quantile(0.25 / CELLS as f64).max(0.0))?.0.clamp(floor, knots[1]);
         debug_assert!(knots.is_sorted(), "a quantile function ascends");
         Ok(Self { knots })
@@ -124,8 +124,8 @@ impl InverseCdf {
         Factor(low + ((u64::from(high - low) * place) >> 20) as u32)
     }
 
-    /// `ns` times the factor at a place in the distribution, rounded down. Finer than [`InverseCdf::sample`]: 10 bits
-    /// choose the cell, 30 the place in it, so that a place that moves slowly gives times that do.
+    /// `ns` times the factor at a quantile, rounded down. Finer than [`InverseCdf::sample`]: 10 bits
+    /// choose the cell, 30 the position in it, so that the time changes smoothly with the quantile.
     #[inline(always)]
     pub fn times(&self, bits: u64, ns: u64) -> u64 {
         const PLACE: u32 = 30;
@@ -137,17 +137,17 @@ impl InverseCdf {
         if product > u64::MAX as u128 { u64::MAX } else { product as u64 }
     }
 
-    /// The least factor that can be drawn: base latency times this is a safe lookahead.
+    /// The smallest factor that can be drawn: base latency times this is a safe lookahead.
     pub fn least(&self) -> Factor {
         Factor(self.knots[0])
     }
 
-    /// How much the factor grows at most over a cell: 1/1024 of the probability.
+    /// The factor's largest increase over one cell, which is 1/1024 of the probability.
     pub fn steepest(&self) -> Factor {
         Factor(self.knots.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap_or(0))
     }
 
-    /// The greatest factor that can be drawn (exclusive, unless all are equal).
+    /// The largest factor that can be drawn (exclusive, unless all are equal).
     pub fn greatest(&self) -> Factor {
         Factor(self.knots[CELLS])
     }

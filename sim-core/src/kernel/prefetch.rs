@@ -1,6 +1,6 @@
-//! A hint to the processor that memory will be wanted soon. It never changes a result.
+//! A hint to the processor that memory will be needed soon. It never changes a result.
 
-/// Asks for the cache line of `slice[index]`, if there is such an element.
+/// Prefetches the cache line of `slice[index]`, if there is such an element.
 ///
 /// On x86-64 this is one instruction; elsewhere it does nothing.
 #[inline(always)]
@@ -10,10 +10,10 @@ pub fn prefetch<T>(slice: &[T], index: usize) {
     }
 }
 
-/// The most cache lines that [`prefetch_all`] asks for.
+/// The most cache lines that [`prefetch_all`] loads.
 const LINES_MAX: usize = 4;
 
-/// Asks for the first few cache lines of a slice. A short one is asked for repeatedly, which is cheaper than a branch.
+/// Prefetches the first few cache lines of a slice. A short one is prefetched repeatedly, which is cheaper than a branch.
 #[inline(always)]
 pub(crate) fn prefetch_all<T>(slice: &[T]) {
     if let Some(last) = size_of_val(slice).checked_sub(1) {
@@ -21,7 +21,7 @@ pub(crate) fn prefetch_all<T>(slice: &[T]) {
     }
 }
 
-/// Asks for both cache lines of an element that fills two.
+/// Prefetches both cache lines of an element that fills two.
 #[inline(always)]
 pub(crate) fn prefetch_wide<T>(slice: &[T], index: usize) {
     // With narrower pointers an element may fit into one line.
@@ -48,11 +48,11 @@ fn hint(address: *const u8) {
 /// One of the passes over the next events. Each may read what the one before has prefetched.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// What is found by a node's number or an event's payload.
+    /// Data indexed by a node's number or an event's payload.
     First,
-    /// What that points to.
+    /// Data that the first pass points to.
     Second,
-    /// And so on.
+    /// One more level of indirection.
     Third,
     /// The last pass.
     Fourth,

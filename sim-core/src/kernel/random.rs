@@ -36,7 +36,7 @@ impl Purpose {
     pub const TOPOLOGY: Self = Self(4);
     /// Which region, coordinates and hardware a node gets.
     pub const PLACEMENT: Self = Self(5);
-    /// A node's line rates.
+    /// A node's link rates.
     pub const BANDWIDTH: Self = Self(6);
     /// A dissemination protocol's choice of peers.
     pub const GOSSIP: Self = Self(7);
@@ -104,7 +104,7 @@ pub fn chance(bits: u64, p: f64) -> bool {
     unit_f64(bits) < p
 }
 
-/// An exponentially distributed number of the given mean: `-mean * ln(1 - u)`. At most 36.8 means.
+/// An exponentially distributed number of the given mean: `-mean * ln(1 - u)`. At most 36.8 times the mean.
 #[inline]
 pub fn exponential(bits: u64, mean: f64) -> f64 {
     -mean * math::ln(1.0 - unit_f64(bits))
@@ -168,7 +168,7 @@ impl DrawRng {
         uniform_below(self.next_draw(), n)
     }
 
-    /// Puts a slice in random order (Fisher-Yates, one draw an element).
+    /// Puts a slice in random order (Fisher-Yates, one draw per element).
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
         for i in (1..items.len()).rev() {
             let j = self.below(i as u64 + 1) as usize;

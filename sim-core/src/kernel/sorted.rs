@@ -197,7 +197,7 @@ impl<K: Ord, V> SortedMap<K, V> {
 
     #[inline]
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
-        Entry { found: self.search(&key), key, map: self }
+        Entry { position: self.search(&key), key, map: self }
     }
 
     pub fn range(&self, range: impl RangeBounds<K>) -> Iter<'_, K, V> {
@@ -247,13 +247,13 @@ impl<K: Ord, V> SortedMap<K, V> {
 pub(crate) struct Entry<'a, K, V> {
     map: &'a mut SortedMap<K, V>,
     key: K,
-    found: Result<Position, Position>,
+    position: Result<Position, Position>,
 }
 
 impl<'a, K, V> Entry<'a, K, V> {
     #[inline]
     pub fn or_insert_with(self, value: impl FnOnce() -> V) -> &'a mut V {
-        match self.found {
+        match self.position {
             Ok((chunk, index)) => &mut self.map.chunks[chunk][index].1,
             Err(position) => self.map.insert_at(position, (self.key, value())),
         }
@@ -271,7 +271,7 @@ impl<'a, K, V> Entry<'a, K, V> {
     }
 
     pub fn and_modify(self, change: impl FnOnce(&mut V)) -> Self {
-        if let Ok((chunk, index)) = self.found {
+        if let Ok((chunk, index)) = self.position {
             change(&mut self.map.chunks[chunk][index].1);
         }
         self

@@ -1,4 +1,4 @@
-//! Independent jobs on host threads. Their results come in the order of the jobs, so the threads never show in them.
+//! Independent jobs on host threads. Their results are in job order, so they do not depend on the threads.
 
 use crate::kernel::cold_sort::ColdSort;
 use std::num::NonZeroUsize;
@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::thread::ScopedJoinHandle;
 
-/// The results of two jobs, which run side by side if `is_parallel`.
+/// The results of two jobs, which run concurrently if `is_parallel`.
 pub(crate) fn both<A, B: Send>(
     is_parallel: bool,
     first: impl FnOnce() -> A,

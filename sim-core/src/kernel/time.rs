@@ -80,7 +80,7 @@ impl SimTime {
         SimDuration(self.0.saturating_sub(earlier.0))
     }
 
-    /// `self + d`, or `None` past the end of time.
+    /// `self + d`, or `None` on overflow.
     #[inline]
     pub const fn checked_add(self, d: SimDuration) -> Option<Self> {
         match self.0.checked_add(d.0) {
@@ -89,7 +89,7 @@ impl SimTime {
         }
     }
 
-    /// `self + d`, or [`SimTime::MAX`] past the end of time.
+    /// `self + d`, or [`SimTime::MAX`] on overflow.
     #[inline]
     pub const fn saturating_add(self, d: SimDuration) -> Self {
         Self(self.0.saturating_add(d.0))
@@ -99,7 +99,7 @@ impl SimTime {
 impl SimDuration {
     /// No time at all.
     pub const ZERO: Self = Self(0);
-    /// One nanosecond: the least delay between two nodes.
+    /// One nanosecond: the minimum delay between two nodes.
     pub const TICK: Self = Self(1);
     /// "Never", as a duration.
     pub const MAX: Self = Self(u64::MAX);
@@ -341,7 +341,7 @@ impl BitsPerSec {
         Self(mbit * 1_000_000)
     }
 
-    /// How long `size` occupies a line of this rate: see [`transfer_time`].
+    /// How long `size` occupies a link of this rate: see [`transfer_time`].
     #[inline]
     pub const fn transfer_time(self, size: Bytes) -> SimDuration {
         transfer_time(size.0, self.0)
@@ -381,9 +381,9 @@ impl fmt::Display for BitsPerSec {
     }
 }
 
-/// Time that `bytes` occupy a line of `bits_per_sec`: `ceil(8e9 * bytes / bits_per_sec)` ns.
+/// Time that `bytes` occupy a link of `bits_per_sec`: `ceil(8e9 * bytes / bits_per_sec)` ns.
 ///
-/// Exact and rounded **up** to the nanosecond, so that no line ever carries more than its rate. A rate of
+/// Exact and rounded **up** to the nanosecond, so that no link ever carries more than its rate. A rate of
 /// zero, or a result past the range, is [`SimDuration::MAX`]: it never arrives.
 #[inline]
 pub const fn transfer_time(bytes: u64, bits_per_sec: u64) -> SimDuration {

@@ -11,7 +11,7 @@
 //! `shift` tunes itself so that an opened bucket holds a few dozen distinct times. The rule depends only
 //! on the operations performed, and the order of events does not depend on it at all.
 //!
-//! **Must never be true:** the order depends on `shift`, on insertion order, or on calls that only look.
+//! **Invariant:** the order never depends on `shift`, on insertion order, or on calls that only peek.
 //!
 //! Source of the idea: R. K. Ahuja et al., "Faster algorithms for the shortest path problem" (1990, radix
 //! heaps); G. Varghese, T. Lauck, "Hashed and hierarchical timing wheels" (1987).
@@ -70,7 +70,7 @@ pub struct Wheel<E: Timed = Event> {
     open: Vec<u64>,
     /// Events in the open bucket when it was opened.
     opened: usize,
-    /// The events of the open bucket that no batch has named.
+    /// The events of the open bucket not yet in a batch.
     unbatched: usize,
     /// Time of the last popped event.
     now: u64,
@@ -78,7 +78,7 @@ pub struct Wheel<E: Timed = Event> {
     first_tombstone: u64,
     /// The open tick. Every event on the levels has a greater one.
     tick: u64,
-    /// The tick whose events were last told to a `hint`.
+    /// The tick whose events were last passed to a `hint`.
     hinted: u64,
     /// log2 of the nanoseconds in a tick, at most 32.
     shift: u32,
@@ -91,7 +91,7 @@ pub struct Wheel<E: Timed = Event> {
     late: BinaryHeap<Earliest<E>>,
     /// Chunks of the open bucket, kept until it is consumed.
     open_chain: Chain,
-    /// Least time on the levels if known, else 0: a push only ever lowers it.
+    /// Earliest time on the levels if known, else 0: a push only ever lowers it.
     least_on_levels: u64,
     stored: usize,
     /// The argument of `push_late`, and the result of `pop_merged`.
@@ -169,7 +169,7 @@ impl<E: Timed> Wheel<E> {
         self.pop_until(limit.0, false, |_| ()).copied()
     }
 
-    /// As [`Wheel::pop_before`]; besides, `hint` is told of every event some time before it is popped, in
+    /// As [`Wheel::pop_before`]; also, `hint` is called with every event some time before it is popped, in
     /// no particular order, so that what it will touch can be prefetched. Events pushed at or before the
     /// open tick are left out. Never base a result on it.
     #[inline(always)]
@@ -217,7 +217,7 @@ impl<E: Timed> Wheel<E> {
 
     /// The time of the next event that has not been cancelled.
     ///
-    /// Looking does not move the wheel: pushes before the next event remain cheap.
+    /// Peeking does not move the wheel: pushes before the next event remain cheap.
     pub fn next_time(&mut self) -> Option<SimTime> {
         loop {
             let late = self.late.peek().map(|e| e.0);
@@ -279,7 +279,7 @@ impl<E: Timed> Wheel<E> {
         self.open.iter().rev().take(BATCH).map(|&key| self.pool.get(!key as u32))
     }
 
-    /// Shows every stored event, those cancelled but not yet due included, in no particular order.
+    /// Visits every stored event, those cancelled but not yet due included, in no particular order.
     pub fn visit(&self, mut f: impl FnMut(&E)) {
         self.open.iter().for_each(|&key| f(self.pool.get(!key as u32)));
         self.late.iter().for_each(|late| f(&late.0));
@@ -473,7 +473,7 @@ impl<E: Timed> Wheel<E> {
         }
     }
 
-    /// Tells `hint` of the events of the next bucket, a bucket's length ahead of their time.
+    /// Calls `hint` with the events of the next bucket, one bucket ahead of their time.
     #[inline(always)]
     fn hint_next(&mut self, hint: &impl Fn(&E)) {
         let words = &self.occupied[0];
@@ -542,7 +542,7 @@ impl<E: Timed> Wheel<E> {
         }
     }
 
-    /// Re-places every event under a new tick length.
+    /// Reinserts every event with a new tick length.
     #[cold]
     fn rebuild(&mut self, shift: u32) {
         let mut chains: Vec<Chain> = self.buckets.iter().copied().filter(|c| !c.is_empty()).collect();
@@ -552,7 +552,7 @@ impl<E: Timed> Wheel<E> {
         self.least_on_levels = 0;
         self.shift = shift;
         self.tick = self.now >> shift;
-        // Part of the open bucket may have been popped: re-place what is left, then free its chunks.
+        // Part of the open bucket may have been popped: reinsert what is left, then free its chunks.
         let mut rest: Vec<E> = self.open.drain(..).map(|key| *self.pool.get(!key as u32)).collect();
         rest.extend(std::mem::take(&mut self.late).into_iter().map(|e| e.0));
         self.pool.release_all(&mut self.open_chain);
@@ -578,7 +578,7 @@ impl<E: Timed> Wheel<E> {
         }
     }
 
-    /// The least time on the levels, found by looking through the first bucket, then remembered.
+    /// The earliest time on the levels, found by scanning the first bucket, then cached.
     fn least_on_levels(&mut self) -> Option<u64> {
         if self.levels == 0 {
             return None;
@@ -623,12 +623,12 @@ mod tests {
                 if action == 0 {
                     let divisor = u64::from(bits % 5 + 1);
                     let taken = wheel.extract(&|event| event.sequence.is_multiple_of(divisor));
-                    let expected = list.extract_if(.., |own| own.1.is_multiple_of(divisor));
+                    let expected = list.extract_if(.., |(_, sequence)| sequence.is_multiple_of(divisor));
                     prop_assert!(taken.into_iter().map(shown).eq(expected.collect::<Vec<_>>()));
                 } else if action < 4 {
                     prop_assert_eq!(wheel.pop().map(shown), Some(list.remove(0)));
                 }
-                prop_assert_eq!((wheel.len(), wheel.next_time()), (list.len(), list.first().map(|own| own.0)));
+                prop_assert_eq!((wheel.len(), wheel.next_time()), (list.len(), list.first().map(|(time_ns, _)| *time_ns)));
             }
             prop_assert!(std::iter::from_fn(|| wheel.pop()).map(|event| (event.time, event.sequence)).eq(list));
         }

@@ -11,8 +11,8 @@ const MILLION: u64 = 1_000_000;
 /// in every stratum, in random order (Latin hypercube sampling). A short series therefore represents its distribution.
 pub fn stratified_ppm(seed: u64, purpose: Purpose, entity: u64, index: u64) -> u64 {
     let key = |index: u64| (draw(seed, purpose, entity, 2 * index), index);
-    let (first, own) = (index - index % STRATA, key(index));
-    let stratum = (first..first + STRATA).filter(|other| key(*other) < own).count() as u64;
+    let (first, index_key) = (index - index % STRATA, key(index));
+    let stratum = (first..first + STRATA).filter(|other| key(*other) < index_key).count() as u64;
     (stratum * MILLION + uniform_below(draw(seed, purpose, entity, 2 * index + 1), MILLION)) / STRATA
 }
 
@@ -34,7 +34,7 @@ impl Empirical {
 
     /// The value at a cumulative probability; 0 without points.
     pub fn quantile(&self, ppm: u64) -> u64 {
-        let after = self.points.partition_point(|(own, _)| *own <= ppm);
+        let after = self.points.partition_point(|(point_ppm, _)| *point_ppm <= ppm);
         match (after.checked_sub(1).map(|at| self.points[at]), self.points.get(after)) {
             (Some((from, low)), Some(&(to, high))) => {
                 let rise = u128::from(high.saturating_sub(low)) * u128::from(ppm - from);
@@ -73,13 +73,14 @@ mod tests {
 
     #[test]
     fn quantiles_are_interpolated_and_steps_are_kept() {
-        let own = Empirical::new("", vec![(100_000, 10), (500_000, 50), (500_000, 90), (900_000, 90)]);
+        let distribution =
+            Empirical::new("", vec![(100_000, 10), (500_000, 50), (500_000, 90), (900_000, 90)]);
         assert_eq!(
-            [0, 300_000, 499_999, 500_000, 999_999].map(|ppm| own.quantile(ppm)),
+            [0, 300_000, 499_999, 500_000, 999_999].map(|ppm| distribution.quantile(ppm)),
             [10, 30, 49, 90, 90]
         );
         // 10 % at 10, 40 % at a mean of 30, and 50 % at 90.
-        assert_eq!((own.mean(), own.max()), (58.0, 90));
+        assert_eq!((distribution.mean(), distribution.max()), (58.0, 90));
     }
 
     #[test]

@@ -4,7 +4,7 @@ use super::uniform_below;
 use crate::kernel::math;
 use thiserror::Error;
 
-/// Why weights make no distribution.
+/// Why weights do not form a distribution.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum WeightsError {
     /// Nothing to choose from.
@@ -58,7 +58,7 @@ impl Weighted {
         self.cumulative[i] - if i == 0 { 0 } else { self.cumulative[i - 1] }
     }
 
-    /// Sum of the weights up to and with an index.
+    /// Sum of the weights up to and including an index.
     pub fn up_to(&self, i: usize) -> u64 {
         self.cumulative[i]
     }
@@ -78,7 +78,7 @@ impl Weighted {
 ///
 /// Exact by table: the weights are integers (2^40 for rank 0, rounded to nearest, at least 1), so the
 /// distribution is the same everywhere, to about 1e-12 for the frequent ranks. Exponent 0 is uniform; hot
-/// spots of real contracts lie between 0.7 and 1.2. Takes 8 bytes a rank.
+/// spots of real contracts lie between 0.7 and 1.2. Takes 8 bytes per rank.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Zipf(Weighted);
 

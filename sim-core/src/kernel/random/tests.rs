@@ -23,7 +23,7 @@ fn z_of_uniformity(counts: &[u64]) -> f64 {
     (chi2 - freedom) / (2.0 * freedom).sqrt()
 }
 
-/// |z| below 5: a right generator fails once in some million seeds, and the seeds here are fixed.
+/// |z| below 5: a correct generator fails once in some million seeds, and the seeds here are fixed.
 fn assert_uniform(counts: &[u64], what: &str) {
     let z = z_of_uniformity(counts);
     assert!(z.abs() < 5.0, "{what}: chi-square is {z:.1} standard deviations off");

@@ -32,8 +32,8 @@ proptest! {
                     oracle.extend((key..key + other / 4).map(|key| (key, other)));
                 }
                 143 => {
-                    map.retain(|own, _| !(key..other).contains(own));
-                    oracle.retain(|own, _| !(key..other).contains(own));
+                    map.retain(|stored, _| !(key..other).contains(stored));
+                    oracle.retain(|stored, _| !(key..other).contains(stored));
                 }
                 144..146 => {
                     let (mut upper, mut expected) = (map.split_off(&key), oracle.split_off(&key));
@@ -45,13 +45,13 @@ proptest! {
                 }
                 _ => {
                     let range = (bound(key / 7, key.min(other)), bound(other / 7, key.max(other) + 1));
-                    let (mut found, mut expected) = (map.range(range), oracle.range(range));
+                    let (mut actual, mut expected) = (map.range(range), oracle.range(range));
                     // From both ends, to the point where they meet.
                     for turn in 0..=map.len() {
                         if (turn + usize::from(step)) % 3 == 0 {
-                            prop_assert_eq!(found.next_back(), expected.next_back());
+                            prop_assert_eq!(actual.next_back(), expected.next_back());
                         } else {
-                            prop_assert_eq!(found.next(), expected.next());
+                            prop_assert_eq!(actual.next(), expected.next());
                         }
                     }
                 }

@@ -6,7 +6,7 @@
 
 use crate::kernel::prefetch::prefetch;
 
-/// Events per chunk. Small enough that half-empty tails of 256 buckets are nothing, large enough that
+/// Events per chunk. Small enough that half-empty tails of 256 buckets are negligible, large enough that
 /// chunk changes are rare.
 const CHUNK: u32 = 32;
 

@@ -1,6 +1,6 @@
 //! Sorting a few dozen 64-bit keys: without branches that depend on them.
 //!
-//! An insertion sort mispredicts about once a key, which costs more than all comparisons of a network.
+//! An insertion sort mispredicts about once per key, which costs more than all comparisons of a network.
 
 /// Sorts ascending.
 #[inline]
@@ -15,7 +15,7 @@ pub(crate) fn sort_keys(keys: &mut [u64]) {
     }
 }
 
-/// Sorts up to `N` keys as exactly `N`, filled up with the greatest key there is.
+/// Sorts up to `N` keys as exactly `N`, padded with the maximum key.
 #[inline(always)]
 fn padded<const N: usize>(keys: &mut [u64]) {
     let mut block = [0; N];

@@ -2,17 +2,17 @@
 //!
 //! Too long: buckets are large, sorting dominates and pushes land in the open bucket. Too short: buckets
 //! hold one event each and the wheel spends its time finding them. In between the optimum is flat, so the
-//! rule acts only outside a factor of six, and no more often than re-placing all events is worth.
+//! rule acts only outside a factor of six, and only often enough to amortise reinserting all events.
 
 /// Distinct times an opened bucket should hold.
 const TARGET: u64 = 16;
 /// Mean occupancy (as an event sees it) below which ticks are lengthened, above which they are shortened.
 const LOW: u64 = 7;
 const HIGH: u64 = 44;
-/// Distinct times between two looks at the mean: this many, or this share of the pending events.
+/// Distinct times between two checks of the mean: this many, or this share of the pending events.
 const SAMPLE: u64 = 256;
 const SAMPLE_SHARE: u64 = 16;
-/// Late events (see the wheel) tolerated before ticks are questioned.
+/// Late events (see the wheel) tolerated before the tick length is reviewed.
 const LATE_LIMIT: usize = 96;
 
 /// 65 us: a tick for a network of some thousand busy nodes, until something better is known.
@@ -25,11 +25,11 @@ pub(super) struct Tuning {
     /// Sum of d and of d^2 over opened buckets, d being the distinct times in them.
     sum: u64,
     sum_of_squares: u64,
-    /// The sum at which to look at the mean.
+    /// The sum at which to check the mean.
     sample: u64,
-    /// Distinct times opened since the last rebuild: what pays for the next one.
+    /// Distinct times opened since the last rebuild: they amortise the next one.
     credit: u64,
-    /// Length of the late heap at which to question the tick's length.
+    /// Length of the late heap at which to review the tick's length.
     pub(super) late_limit: usize,
 }
 
@@ -85,7 +85,7 @@ impl Tuning {
         Some(new)
     }
 
-    /// Agrees to a change if enough has happened since the last one to pay for it.
+    /// Accepts a change if enough work since the last one amortises it.
     fn spend(&mut self, wanted: u32, shift: u32, stored: usize) -> Option<u32> {
         if wanted == shift || self.credit < stored as u64 {
             return None;
