@@ -1,4 +1,4 @@
-//! Copies of an item's body on their way to several nodes: the inner loop of dissemination.
+//! Sends copies of an item's body to several nodes: the inner loop of dissemination.
 
 use super::items::Slot;
 use super::latency::LatenciesFrom;
@@ -9,7 +9,7 @@ use crate::kernel::random::{Purpose, draw};
 use crate::kernel::time::SimTime;
 use crate::net::fabric::NEXT;
 
-/// What belongs to the ways from one node: the same for every message and in every arm of a comparison.
+/// The random bits of the paths from one node: the same for every message and in every arm of a comparison.
 #[derive(Clone, Copy)]
 pub(super) struct Paths {
     pub(super) seed: u64,
@@ -17,7 +17,7 @@ pub(super) struct Paths {
 }
 
 impl Paths {
-    /// 64 uniform bits of the way to a node.
+    /// 64 uniform bits for the path to a node.
     #[inline(always)]
     pub(super) fn to(&self, to: u32) -> u64 {
         draw(self.seed, Purpose::LATENCY, pair(self.from, to), 0)

@@ -1,8 +1,7 @@
-//! What each node sent and received, in bytes by kind: kept apart from what every message touches.
+//! Traffic counters: each node's sent and received bytes by kind, stored apart from the hot state.
 //!
-//! An entry goes to a short journal in the cache; when it is full, it is posted to the nodes' totals in one
-//! go, with their memory asked for ahead of time. Posting one by one would fetch a node's totals from memory
-//! in the middle of every event that passes an item on.
+//! An entry goes to a short journal in the cache. A full journal is added to the nodes' totals in one batch, with prefetching. Adding
+//! entries one by one would fetch a node's totals from memory in the middle of every event that forwards an item.
 
 use super::message::MessageKind;
 use crate::kernel::prefetch::prefetch;
@@ -60,7 +59,7 @@ impl Entry {
 
 /// Entries a journal holds: 24 KB.
 const JOURNAL: usize = 1024;
-/// How many entries ahead memory is asked for.
+/// The prefetch distance, in entries.
 const AHEAD: usize = 8;
 
 /// The totals of all nodes.
@@ -75,7 +74,7 @@ impl Books {
         Self { totals: vec![Traffic::default(); nodes], journal: Vec::with_capacity(JOURNAL) }
     }
 
-    /// A node handed `bytes` of a kind to its uplink, which takes `busy_ns` over them.
+    /// A node handed `bytes` of a kind to its uplink, which takes `busy_ns` to send them.
     #[inline(always)]
     pub(super) fn sent(&mut self, node: usize, kind: MessageKind, bytes: u64, busy_ns: u64) {
         self.enter(node, Column::Sent, kind as u8, bytes, busy_ns);

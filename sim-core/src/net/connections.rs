@@ -1,10 +1,9 @@
-//! What a connection does to a message beyond the line's rate and the way's latency.
+//! The effects of a connection on a message beyond the link's rate and the path's latency.
 //!
-//! **Captures.** A window: a connection carries no more than a window in a round trip, whatever its lines. Slow start
-//! after idle time: the first window is ten packets and doubles every round trip.
-//! Loss: a message of which a packet is lost is complete a round trip later (two for a message of up to three packets,
-//! whose loss nothing that follows gives away), and what follows on the connection waits for it. Headers: bytes on the
-//! line that no message contains. Background: traffic that nobody asks about singly takes its mean rate from every line.
+//! **Captures.** A window: a connection carries at most one window per round trip, whatever its links. Slow start after idle time: the
+//! first window is ten packets and doubles every round trip. Loss: a message that loses a packet is complete a round trip later (two
+//! for a message of up to three packets, whose loss no later packet reveals), and later messages on the connection wait for it.
+//! Headers: bytes on the link beyond the messages. Background: traffic that is not simulated takes its mean rate from every link.
 //!
 //! **Leaves out.** Congestion control after a loss; acknowledgements; handshakes; loss that comes from full queues. That
 //! a message smaller than the window can leave at once: as in other models of flows, it is held to the same rate, which
@@ -27,24 +26,24 @@ pub const PACKET_BYTES: u64 = 1_448;
 /// The first window of a connection, packets (RFC 6928).
 const FIRST_WINDOW: u64 = 10;
 
-/// What connections do. Nothing by default.
+/// Connection effects; none by default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConnectionsPlan {
-    /// Most bytes under way on a connection; 0: no limit.
+    /// Maximum bytes in flight on a connection; 0: no limit.
     pub window_bytes: u64,
-    /// A connection without a large message for so long starts slowly, ns; 0: never.
+    /// Slow start recurs after this long without a large message, ns; 0: never.
     pub slow_start_ns: u64,
     /// Packets lost, parts per million.
     pub loss_ppm: u64,
     /// Headers, parts per million of the messages' bytes.
     pub headers_ppm: u64,
-    /// Traffic on every line, in both directions, that is not simulated, bit/s; at most half of a line.
+    /// Traffic on every link, in both directions, that is not simulated, bit/s; at most half of a link.
     pub background_bps: u64,
 }
 
 impl ConnectionsPlan {
-    /// Connections add nothing.
+    /// Whether connections have no effect.
     pub fn is_plain(&self) -> bool {
         *self == Self::default()
     }
@@ -56,7 +55,7 @@ impl ConnectionsPlan {
         u64::try_from(bps).unwrap_or(u64::MAX).max(1)
     }
 
-    /// The least time from a message's first bit to its last, ns, whatever the line.
+    /// The minimum time from a message's first bit to its last, ns, whatever the link.
     #[inline]
     pub fn least_ns(&self, bytes: u64, round_trip_ns: u64, is_slow: bool) -> u64 {
         let mut least_ns = 0;
@@ -76,7 +75,7 @@ impl ConnectionsPlan {
         least_ns
     }
 
-    /// What loss adds, ns. `random`: 64 uniform bits.
+    /// The delay from loss, ns. `random`: 64 uniform bits.
     #[inline]
     pub fn lost_ns(&self, bytes: u64, round_trip_ns: u64, random: u64) -> u64 {
         if self.loss_ppm == 0 {
@@ -84,7 +83,7 @@ impl ConnectionsPlan {
         }
         let packets = bytes.div_ceil(PACKET_BYTES).max(1);
         let (share, place) = (self.loss_ppm as f64 / 1e6, unit_f64(random));
-        // The chance that all arrive is at least 1 - packets * share: mostly that settles it.
+        // The chance that all arrive is at least 1 - packets * share: that usually decides.
         let is_whole =
             place < 1.0 - packets as f64 * share || place < math::exp(math::ln(1.0 - share) * packets as f64);
         if is_whole { 0 } else { repair_ns(packets, round_trip_ns) }
@@ -99,20 +98,20 @@ fn repair_ns(packets: u64, round_trip_ns: u64) -> u64 {
 #[derive(Clone, Copy)]
 struct Held {
     to: u32,
-    /// The windows are taken until then, ns.
+    /// The windows are in use until then, ns.
     windows_ns: u64,
-    /// The last message goes then, ns.
+    /// The last message leaves then, ns.
     until_ns: u64,
 }
 
-/// Connections of a running network that do something.
+/// The state of connections that have any effect.
 #[derive(Clone)]
 pub(super) struct Connections {
     pub(super) plan: ConnectionsPlan,
     pub(super) transport: Option<TransportPlan>,
     /// By node: the loss on its access link, parts per million. It is empty if no link has any.
     link_loss_ppm: Vec<u32>,
-    /// By sender: connections that hold up what the line would let go.
+    /// By sender: connections that delay messages more than the link does.
     held: Vec<Vec<Held>>,
     /// The last large message, by sender and receiver, ns.
     used: SortedMap<(u32, u32), u64>,
@@ -127,11 +126,12 @@ impl Connections {
     /// The access links of the `selected` nodes lose packets.
     pub(super) fn set_link_loss(&mut self, selected: &[bool], loss_ppm: u32) {
         self.link_loss_ppm.resize(selected.len(), 0);
-        let own = self.link_loss_ppm.iter_mut().zip(selected).filter(|(_, is_selected)| **is_selected);
-        own.for_each(|(own, _)| *own = loss_ppm);
+        let selected_links =
+            self.link_loss_ppm.iter_mut().zip(selected).filter(|(_, is_selected)| **is_selected);
+        selected_links.for_each(|(link_ppm, _)| *link_ppm = loss_ppm);
     }
 
-    /// A node will send soon.
+    /// Prefetches for a node about to send.
     #[inline(always)]
     pub(super) fn prefetch(&self, node: usize, step: Step) {
         match step {
@@ -180,8 +180,8 @@ impl Connections {
         self.held[sender].clear();
     }
 
-    /// When the last bit really goes, ns, where the line would let it go at `finish_ns`, windows take `least_ns` and loss
-    /// adds `lost_ns`. `start_ns` is no later than the present.
+    /// When the last bit actually leaves, ns, if the link alone would finish at `finish_ns`, windows take `least_ns` and loss adds
+    /// `lost_ns`. `start_ns` is no later than the present.
     #[inline]
     pub(super) fn leave(
         &mut self,
@@ -194,12 +194,12 @@ impl Connections {
         if lost_ns == 0 && held.is_empty() && windows_ns <= finish_ns {
             return finish_ns;
         }
-        held.retain(|own| own.until_ns >= start_ns);
-        if let Some(own) = held.iter_mut().find(|own| own.to == ends.1) {
-            own.windows_ns = own.windows_ns.max(start_ns).saturating_add(least_ns);
-            let ready_ns = finish_ns.max(own.windows_ns).saturating_add(lost_ns);
-            own.until_ns = ready_ns.max(own.until_ns.saturating_add(1));
-            return own.until_ns;
+        held.retain(|connection| connection.until_ns >= start_ns);
+        if let Some(connection) = held.iter_mut().find(|connection| connection.to == ends.1) {
+            connection.windows_ns = connection.windows_ns.max(start_ns).saturating_add(least_ns);
+            let ready_ns = finish_ns.max(connection.windows_ns).saturating_add(lost_ns);
+            connection.until_ns = ready_ns.max(connection.until_ns.saturating_add(1));
+            return connection.until_ns;
         }
         let until_ns = finish_ns.max(windows_ns).saturating_add(lost_ns);
         if until_ns > finish_ns {
@@ -257,7 +257,7 @@ mod tests {
     #[test]
     fn messages_on_a_connection_share_its_windows() {
         let mut connections = Connections::new(ConnectionsPlan::default(), 2);
-        // Each needs 1,000 for its windows and 10 on the line.
+        // Each needs 1,000 for its windows and 10 on the link.
         assert_eq!(connections.leave((1, 2), [0, 10], [1_000, 0]), 1_000);
         assert_eq!(connections.leave((1, 2), [10, 20], [1_000, 0]), 2_000);
         assert_eq!(connections.leave((1, 3), [20, 30], [1_000, 0]), 1_020);

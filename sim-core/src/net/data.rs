@@ -1,9 +1,9 @@
 //! Published numbers, compiled into the program, each with its source.
 //!
 //! **Captures.** One-way latencies between regions ([`latency_table`]), where nodes are ([`region_mix`]),
-//! what machines and lines they have ([`hardware_class`]), how much latencies scatter ([`default_jitter`]).
+//! their machines and links ([`hardware_class`]), and latency jitter ([`default_jitter`]).
 //!
-//! **Leaves out.** Loss, routes that change during a run, bandwidth between regions; latencies of home lines
+//! **Leaves out.** Loss, routes that change during a run, bandwidth between regions; latencies of residential connections
 //! (tables are between data centres).
 //!
 //! **Parameters.** The files in `data/network/`; the first line of each names its source.
@@ -47,16 +47,16 @@ const HARDWARE_NAMES: [&str; 6] =
 /// Why a name or a data file could not be used.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum DataError {
-    /// The name is not one of ours.
+    /// The name is not a built-in one.
     #[error("unknown {kind} `{name}`; allowed: {}{}", .allowed.join(", "), suggestion(.nearest))]
     Unknown {
         /// What was asked for: `latency table`, `region mix` or `hardware class`.
         kind: &'static str,
         /// The name that was given.
         name: String,
-        /// The names there are.
+        /// The valid names.
         allowed: Vec<&'static str>,
-        /// The one that looks most like it, if any does.
+        /// The most similar one, if any is close.
         nearest: Option<&'static str>,
     },
     /// An embedded file cannot be read: a defect of this program.
@@ -64,7 +64,7 @@ pub enum DataError {
     Malformed {
         /// Name of the file's entry.
         file: String,
-        /// What the reader said.
+        /// The parser's message.
         message: String,
     },
     /// A latency table breaks a rule.
@@ -119,7 +119,7 @@ fn unknown(kind: &'static str, name: &str, allowed: Vec<&'static str>) -> DataEr
     DataError::Unknown { kind, name: name.to_owned(), allowed, nearest }
 }
 
-/// What is made of an embedded file, made once: a sweep resolves a scenario ten thousand times.
+/// The cached result of parsing an embedded file: a sweep resolves a scenario ten thousand times.
 type Once<T> = OnceLock<Result<T, DataError>>;
 
 fn once<T>(
@@ -240,7 +240,7 @@ pub fn read_hardware(file: &str, text: &str) -> Result<Vec<HardwareClass>, DataE
     parse(file, text)
 }
 
-/// Jitter between data centres, from the spread of measured round trips. The derivation is told in
+/// Jitter between data centres, from the spread of measured round trips. The derivation is given in
 /// `data/network/jitter.ron` and repeated by a test.
 ///
 /// # Panics

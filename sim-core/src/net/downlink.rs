@@ -1,22 +1,21 @@
-//! A downlink that takes in streams: the arithmetic of the receiving end.
+//! A downlink that receives streams: the arithmetic of the receiving end.
 //!
-//! **Captures.** A message comes in while it is still being sent, so that two equal lines cost its length once:
-//! it is complete when its last bit has arrived, or later where the line had more to carry than it can. Work is
-//! served in the order in which last bits arrive; a message that was under way while the line stood idle, or was
-//! slower than the line, has used that time already.
+//! **Captures.** A message is received while it is still being sent, so two equal links cost its transfer time once. It is complete
+//! when its last bit has arrived, or later if the link was overloaded. Work is served in the order in which last bits arrive; a message
+//! that was in flight while the link was idle, or was slower than the link, has used that time already.
 //!
-//! **Leaves out.** Messages that have not wholly arrived yet take nothing from those that have. Of the idle times before
-//! the current work [`IDLE_TIMES`] are kept; when there are more, two are taken for one, where the work between them was
-//! least for its age, and work that is short beside them does not part them at all. Lines that are shared at both ends ([`crate::scenario::plan::LinkDiscipline::MaxMin`]) do not need this
+//! **Leaves out.** Messages that have not fully arrived take no bandwidth from those that have. Only [`IDLE_TIMES`] idle periods before
+//! the current work are kept. Beyond that, the two with the least work between them, relative to its age, are merged; comparatively
+//! short work never separates them. Links shared at both ends ([`crate::scenario::plan::LinkDiscipline::MaxMin`]) do not need this
 //! arithmetic for large messages.
 //!
 //! **Checked against.** Times worked out by hand below; all idle times kept, never more than the rate, and first in first
 //! out, for random arrivals (`tests/it/net_links.rs`).
 
-/// Idle times that a line remembers.
+/// Idle times that a link remembers.
 pub const IDLE_TIMES: usize = 5;
 
-/// What a downlink has taken in.
+/// The state of a downlink.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Downlink {
     /// All that has arrived is complete from this moment on, ns.
@@ -27,41 +26,41 @@ pub struct Downlink {
     worked_ns: u32,
 }
 
-/// Idle times of a line before its latest, [from, until) in ns, oldest first; empty ones stand in front.
+/// Idle times of a link before its latest, [from, until) in ns, oldest first; empty ones come first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(align(64))]
 pub struct Earlier([[u64; 2]; IDLE_TIMES - 1]);
 
 impl Earlier {
-    /// An idle time from `from` to `until` ends after all others.
+    /// Appends the latest idle period.
     fn push(&mut self, latest: [u64; 2]) {
-        let own = &mut self.0;
-        if own[0][0] < own[0][1] {
-            // No room: the work between two of them, the least for its age, counts as done before both.
-            let next = |place: usize| own.get(place + 1).unwrap_or(&latest)[0];
-            let gap = |place: usize| next(place) - own[place][1];
-            let age = |place: usize| latest[1] - own[place][1];
+        let periods = &mut self.0;
+        if periods[0][0] < periods[0][1] {
+            // No room: the smallest work between two periods, relative to its age, counts as done before both.
+            let next = |place: usize| periods.get(place + 1).unwrap_or(&latest)[0];
+            let gap = |place: usize| next(place) - periods[place][1];
+            let age = |place: usize| latest[1] - periods[place][1];
             let mut harms = [0.0; IDLE_TIMES - 1];
             for (place, harm) in harms.iter_mut().enumerate() {
                 *harm = real(gap(place)) / real(age(place).max(1));
             }
             let least = |best: (usize, f32), other: (usize, f32)| if other.1 < best.1 { other } else { best };
             let (place, _) = harms.into_iter().enumerate().fold((0, f32::INFINITY), least);
-            let joined = own[place][0] + gap(place);
+            let joined = periods[place][0] + gap(place);
             let mut all = [latest; IDLE_TIMES];
-            all[..IDLE_TIMES - 1].copy_from_slice(own);
+            all[..IDLE_TIMES - 1].copy_from_slice(periods);
             // Selected by index, because a branch on `place` would mostly be mispredicted.
-            for (index, kept) in own.iter_mut().enumerate() {
+            for (index, kept) in periods.iter_mut().enumerate() {
                 *kept = all[index + usize::from(index >= place)];
             }
-            own[place][0] = joined;
+            periods[place][0] = joined;
             return;
         }
-        own.copy_within(1.., 0);
-        own[IDLE_TIMES - 2] = latest;
+        periods.copy_within(1.., 0);
+        periods[IDLE_TIMES - 2] = latest;
     }
 
-    /// Uses idle time from `first_ns` on for `left_ns` of work; returns what it came to.
+    /// Uses idle time from `first_ns` on for `left_ns` of work; returns the time used.
     fn take(&mut self, first_ns: u64, left_ns: u64) -> u64 {
         let mut used_ns = 0;
         for [from, until] in std::mem::take(self).0 {
@@ -85,7 +84,7 @@ impl Downlink {
         self.free_ns
     }
 
-    /// Takes in a message whose bits arrived from `first_ns` to `last_ns` and occupy the line for `work_ns`: when it
+    /// Receives a message whose bits arrived from `first_ns` to `last_ns` and occupy the link for `work_ns`. Returns when it
     /// is complete, ns. Calls come in the order of `last_ns`.
     #[inline(always)]
     pub fn take_in(&mut self, earlier: &mut Earlier, first_ns: u64, last_ns: u64, work_ns: u64) -> u64 {
@@ -145,7 +144,7 @@ impl Downlink {
     #[inline(never)]
     fn queue(&mut self, earlier: &mut Earlier, first_ns: u64, work_ns: u64) {
         let [mut from_ns, until_ns] = self.latest();
-        // At least a nanosecond follows what came before: the order stays.
+        // It ends at least 1 ns after earlier work, which preserves the order.
         let wanted_ns = work_ns.saturating_sub(1);
         let mut used_ns = if first_ns < from_ns { earlier.take(first_ns, wanted_ns) } else { 0 };
         let start_ns = first_ns.max(from_ns);
@@ -180,7 +179,7 @@ impl Downlink {
     }
 }
 
-/// Work between two idle times that are together so many times as long does not part them.
+/// Two idle periods are merged if together they are this many times the work between them.
 const NEGLIGIBLE: u64 = 8;
 
 /// A time as a float. Signed numbers convert in one instruction.
@@ -228,7 +227,7 @@ mod tests {
         assert_eq!(take(&mut line, 1_500, 1_501, 1), 1_501);
         assert_eq!(take(&mut line, 1_900, 1_901, 1), 1_901);
         assert_eq!(take(&mut line, 1_000, 2_000, 900), 2_000);
-        // Now the line has been busy: the next large one must wait for what it cannot have received before.
+        // Now the link has been busy: the next large one must wait for what it cannot have received before.
         assert_eq!(take(&mut line, 1_000, 2_000, 900), 2_801);
     }
 

@@ -9,7 +9,7 @@
 //! **Parameters.** [`FIBRE_NS_PER_M`], the Earth as a sphere of [`EARTH_RADIUS_M`], [`TableRules`].
 //!
 //! **Source.** Haversine formula; mean Earth radius of the IUGG; light in fibre at 200,000 km/s (refractive
-//! index 1.468, rounded against us). The rules come from defects found in published tables.
+//! index 1.468, rounded conservatively). The rules come from defects found in published tables.
 //!
 //! **Checked against.** Known city distances, every embedded table, failing examples of each rule
 //! (`tests/it/net_data.rs`, `tests/it/net_geography.rs`).
@@ -20,7 +20,7 @@ use crate::kernel::random::uniform_below;
 use crate::net::params::{LatencyTable, Region};
 use thiserror::Error;
 
-/// Light in fibre needs 5 ns for a metre (200,000 km/s).
+/// Light in fibre needs 5 ns per metre (200,000 km/s).
 pub const FIBRE_NS_PER_M: u64 = 5;
 /// Mean radius of the Earth, metres.
 pub const EARTH_RADIUS_M: f64 = 6_371_008.8;
@@ -41,7 +41,7 @@ pub enum TableError {
         /// Name of the table.
         table: String,
     },
-    /// The matrix does not have one row and one column a region.
+    /// The matrix does not have one row and one column per region.
     #[error(
         "latency table `{table}` names {regions} regions but its matrix has {rows} rows and row {row} has \
          {columns} entries; a row or column shifted against the names gives wrong latencies everywhere"
@@ -81,7 +81,7 @@ pub enum TableError {
         /// Degrees east, times 1000.
         longitude_mdeg: i32,
     },
-    /// The two directions differ though the table is said to be symmetric.
+    /// The two directions differ though the table is declared symmetric.
     #[error(
         "latency table `{table}`: {from} to {to} is {there_ns} ns, the reverse direction {back_ns} ns; declare the table \
          asymmetric if this is intended"
@@ -95,7 +95,7 @@ pub enum TableError {
         to: String,
         /// Latency from the one to the other, ns.
         there_ns: u64,
-        /// Latency of the way back, ns.
+        /// Latency in the reverse direction, ns.
         back_ns: u64,
     },
     /// The latency inside a region is not zero or small.
@@ -144,7 +144,7 @@ pub enum TableError {
         /// Entry, ns.
         ns: u64,
     },
-    /// The shortest way between North America and Europe is as long as a round trip.
+    /// The shortest route between North America and Europe is as long as a round trip.
     #[error(
         "latency table `{table}`: the fastest route between North America and Europe, {from} to {to}, takes {ns} ns one-way, \
          more than {max_ns} ns; measured round trips are about 93 ms, so these look like ping times: halve them"
@@ -158,7 +158,7 @@ pub enum TableError {
         to: String,
         /// Entry, ns.
         ns: u64,
-        /// Longest shortest way allowed, ns.
+        /// Upper limit for the shortest route, ns.
         max_ns: u64,
     },
     /// A route inflation below 1 (faster than light) or above 10.
@@ -176,12 +176,12 @@ pub struct TableRules {
     pub symmetric: bool,
     /// Largest latency inside a region, ns.
     pub diagonal_max_ns: u64,
-    /// Largest allowed value of the least North America-Europe latency, ns; `None`: not checked.
+    /// Largest allowed value of the lowest North America-Europe latency, ns; `None`: not checked.
     pub atlantic_max_ns: Option<u64>,
 }
 
 impl TableRules {
-    /// What we ask of our own tables: symmetric, at most 10 ms inside a region, the Atlantic under 60 ms.
+    /// The rules for our own tables: symmetric, at most 10 ms inside a region, the Atlantic under 60 ms.
     pub const OWN: Self =
         Self { symmetric: true, diagonal_max_ns: 10_000_000, atlantic_max_ns: Some(60_000_000) };
     /// For published tables that are kept as they are, defects included: only what would make them

@@ -1,12 +1,12 @@
 //! The machines behind the links: they pause, spend CPU time on messages, and execute at a speed that varies.
 //!
 //! **Captures.** A host pauses once in every period, at a random time and for a log-normal duration, and takes no message meanwhile.
-//! The first copy of an item and every direct message then cost CPU time on one core, first come first served. Messages are handed on in
+//! The first copy of an item and every direct message then cost CPU time on one core, first come first served. Messages are delivered in
 //! the order of their arrival, so control messages wait behind them although they cost nothing. This work preempts
 //! execution, which gets the cores that the last second's messages have left. Each execution also has a log-normal factor.
 //!
 //! **Leaves out.** The CPU time of sending and of control messages; duplicates of what a node has, which pass its host; pauses of timers
-//! and of work in hand; correlation between pauses and execution, and between nodes.
+//! and of work in progress; correlation between pauses and execution, and between nodes.
 //!
 //! **Parameters.** [`HostModel`]. **Checked against** closed forms in `tests/it/hosts.rs`.
 
@@ -73,8 +73,8 @@ impl Default for HostRule {
 
 impl HostRule {
     pub(crate) fn with(self, class: HostRule<Option<u64>>) -> Self {
-        let (own, changed) = (self.values(), class.values());
-        Self::of(std::array::from_fn(|at| changed[at].unwrap_or(own[at])))
+        let (current, changed) = (self.values(), class.values());
+        Self::of(std::array::from_fn(|at| changed[at].unwrap_or(current[at])))
     }
 
     pub(crate) fn pauses(&self) -> bool {
@@ -195,11 +195,11 @@ impl Hosts {
         (hardware, machines): (&[&HardwareClass], impl Iterator<Item = usize>),
         select: impl Fn(Scope) -> Vec<bool>,
     ) -> Self {
-        let classes: Vec<_> = model.classes.iter().map(|(of, class)| (select(*of), *class)).collect();
+        let classes: Vec<_> = model.classes.iter().map(|(scope, class)| (select(*scope), *class)).collect();
         let (mut kinds, mut known) = (Vec::new(), SortedMap::new());
         let hosts = machines.enumerate().map(|(node, class)| {
-            let own = classes.iter().filter(|(selected, _)| selected[node]);
-            let rule = own.fold(model.all, |rule, (_, class)| rule.with(*class));
+            let matching = classes.iter().filter(|(selected, _)| selected[node]);
+            let rule = matching.fold(model.all, |rule, (_, class)| rule.with(*class));
             let kind = *known.entry((rule.values(), class)).or_insert_with(|| {
                 kinds.push(Kind {
                     rule,
@@ -225,7 +225,7 @@ impl Hosts {
         now_ns.max(self.hosts[node.index()].paused_until_ns)
     }
 
-    /// A message is about to reach a node.
+    /// Prefetches for a message about to reach a node.
     #[inline(always)]
     pub fn prefetch(&self, node: NodeId) {
         prefetch_wide(&self.hosts, node.index());
@@ -250,7 +250,7 @@ impl Hosts {
         }
     }
 
-    /// Gives a core the work on so many messages of `bytes` together, which came at `now_ns`. Returns when it is done, ns.
+    /// Gives a core the work for `messages` of `bytes` in total, which arrived at `now_ns`. Returns when it is done, ns.
     pub fn work(&mut self, node: NodeId, now_ns: u64, messages: u64, bytes: u64) -> u64 {
         let ready_ns = self.awake_ns(node, now_ns);
         let host = &mut self.hosts[node.index()];
@@ -313,7 +313,7 @@ impl Hosts {
             factor = (0..ns.div_ceil(step_ns)).map(of_step).sum::<f64>() / ns as f64;
         }
         host.turn_to(now_ns / SECOND_NS);
-        // The part of the second before that lies within the last one is taken to be like its whole.
+        // The previous second's work is assumed to be spread evenly over it.
         let earlier = 1.0 - (now_ns % SECOND_NS) as f64 / 1e9;
         let busy_cores = (host.work_ns[0] as f64 + earlier * host.work_ns[1] as f64) / 1e9;
         let cores = f64::from(kind.cores.max(threads));

@@ -1,4 +1,4 @@
-//! Items: the immutable objects that spread over the network, and who has them since when.
+//! Items: the immutable objects that propagate over the network, and their arrivals at nodes.
 //!
 //! An item is named by its content identity (producer, producer's sequence). A *slot* is a handle into the
 //! store: it is reused after the item is retired and never enters an event key, a digest or an output.
@@ -41,11 +41,11 @@ pub struct Item {
     pub published_ns: u64,
     /// Nodes that have it.
     pub holders: u32,
-    /// Messages under way that carry or name it.
+    /// Messages in flight that carry or name it.
     pub in_flight: u32,
     /// Counts reuses of the slot.
     pub generation: u32,
-    /// The only subnet that carries it; `None`: everybody does.
+    /// The only subnet that carries it; `None`: all nodes do.
     pub subnet: Option<u32>,
     /// Nodes that are to have it in the end.
     pub audience: u32,
@@ -53,7 +53,7 @@ pub struct Item {
     pub part_of: Option<(Slot, u32)>,
     /// Its copies need no connection: they leave a node one after the other, and wait for no receiver.
     pub is_datagram: bool,
-    /// It travels in parts ([`Cut`](super::fabric::Cut)), of which so many are still known.
+    /// The number of its parts ([`Cut`](super::fabric::Cut)) that are still live.
     pub parts: u32,
     /// Its duplicates are counted instead of delivered.
     pub(super) counts_duplicates: bool,
@@ -68,7 +68,7 @@ pub struct Arrival {
     pub arrive_ns: u64,
     /// First copy complete, ns; 0: not yet.
     pub delivered_ns: u64,
-    /// The node began to pass it on, ns; 0: not yet.
+    /// The node began to forward it, ns; 0: not yet.
     pub forwarded_ns: u64,
     /// Sender of the first copy; the top bit says that the copy was asked for (pulled).
     from: u32,
@@ -76,11 +76,11 @@ pub struct Arrival {
     pub latency_ns: u32,
     /// First bit of the first copy off its sender, ns.
     pub up_start_ns: u64,
-    /// Its time on the sender's line, had it been alone there, ns.
+    /// Its transfer time had it been alone on the sender's link, ns.
     pub line_ns: u64,
-    /// Time that others on the sender's line took from it, ns.
+    /// Its delay due to other messages on the sender's link, ns.
     pub shared_ns: u64,
-    /// From then on only the node's own line held it up, ns.
+    /// From then on only the node's own link delayed it, ns.
     pub down_start_ns: u64,
 }
 
@@ -92,7 +92,7 @@ impl Arrival {
         Self { arrive_ns, from: from.0 | if pulled { PULLED } else { 0 }, ..Self::default() }
     }
 
-    /// The same arrival, counted as from somebody else.
+    /// The same arrival with another sender.
     pub(super) fn sent_by(self, from: NodeId) -> Self {
         Self { from: from.0 | self.from & PULLED, ..self }
     }
@@ -114,7 +114,7 @@ pub struct Items {
     nodes: usize,
     items: Vec<Item>,
     free: Vec<u32>,
-    /// Seen bits of slots from 64 on, `overflow_words` words a node; the first 64 live in the node's hot line.
+    /// Seen bits of slots from 64 on, `overflow_words` words per node; the first 64 are in the node's hot cache line.
     overflow: Vec<u64>,
     overflow_words: usize,
     arrivals: Vec<Vec<Arrival>>,
@@ -124,8 +124,8 @@ pub struct Items {
     classes: usize,
 }
 
-/// Room for arrivals that nobody needs now. Given back to the allocator instead, it would fill with small things that
-/// stay, and the next item would need new memory.
+/// Unused arrival buffers. If they were freed, small long-lived allocations would fragment them, and the next item would need new
+/// memory.
 #[derive(Debug, Default)]
 struct Spare(Vec<Vec<Arrival>>);
 
@@ -135,7 +135,7 @@ impl Clone for Spare {
     }
 }
 
-/// Slots whose seen bits live in the nodes' hot lines.
+/// Slots whose seen bits live in the nodes' hot cache lines.
 pub const INLINE_SLOTS: u32 = 64;
 
 impl Items {
@@ -221,7 +221,7 @@ impl Items {
         Slot(slot)
     }
 
-    /// Re-lays the overflow bits with at least `words` words a node.
+    /// Widens the overflow bits to at least `words` words per node.
     fn widen(&mut self, words: usize) {
         let words = words.next_power_of_two();
         let mut wide = vec![0; words * self.nodes];
@@ -248,7 +248,7 @@ impl Items {
         &mut self.items[slot.index()]
     }
 
-    /// The item is still the one it was at `generation`.
+    /// Whether the slot still holds the item of `generation`.
     pub fn is_current(&self, slot: Slot, generation: u32) -> bool {
         let item = &self.items[slot.index()];
         item.live && item.generation == generation
@@ -279,7 +279,7 @@ impl Items {
         }
     }
 
-    /// Lays the transfer times of all items out anew for `classes` link classes.
+    /// Recomputes the transfer times of all items for `classes` link classes.
     pub fn set_classes(&mut self, classes: usize, transfer_ns: impl Fn(u64, usize) -> [u64; 2]) {
         self.classes = classes;
         self.transfer_ns.clear();
@@ -291,19 +291,19 @@ impl Items {
         }
     }
 
-    /// The node's bits beyond those in its hot line will be wanted soon.
+    /// Prefetches the node's overflow bits.
     #[inline(always)]
     pub(super) fn prefetch_seen(&self, node: usize) {
         prefetch(&self.overflow, node * self.overflow_words);
     }
 
-    /// An item's first arrival at a node will be noted soon.
+    /// Prefetches the record of an item's first arrival at a node.
     #[inline(always)]
     pub(super) fn prefetch_arrival(&self, slot: Slot, node: usize) {
         prefetch(&self.arrivals[slot.index()], node);
     }
 
-    /// Whether a node has an item whose bit does not fit the hot line.
+    /// Whether a node has an item whose bit does not fit the hot cache line.
     #[inline]
     pub(super) fn overflow_seen(&self, node: usize, slot: Slot) -> bool {
         let bit = slot.0 - INLINE_SLOTS;
@@ -341,9 +341,9 @@ impl Items {
 
     /// Notes the first copy that reached a node.
     #[inline]
-    pub(super) fn note_arrival(&mut self, slot: Slot, node: usize, of: Arrival) {
+    pub(super) fn note_arrival(&mut self, slot: Slot, node: usize, first_copy: Arrival) {
         if let Some(arrival) = self.arrivals[slot.index()].get_mut(node) {
-            *arrival = of;
+            *arrival = first_copy;
         }
     }
 
@@ -365,14 +365,14 @@ impl Items {
         }
     }
 
-    /// Notes that a node has put an item together, whose last part it had noted.
+    /// Notes that a node has reassembled an item, whose last part it had noted.
     pub(super) fn note_whole(&mut self, slot: Slot, node: usize, at_ns: u64) {
         if let Some(arrival) = self.arrivals[slot.index()].get_mut(node) {
             arrival.delivered_ns = at_ns;
         }
     }
 
-    /// Notes that a node began to pass an item on (or published it).
+    /// Notes that a node began to forward an item (or published it).
     #[inline(always)]
     pub(super) fn note_forwarded(&mut self, slot: Slot, node: usize, at_ns: u64) {
         if let Some(arrival) = self.arrivals[slot.index()].get_mut(node)
@@ -398,7 +398,7 @@ impl Items {
         std::mem::take(&mut self.arrivals[slot.index()])
     }
 
-    /// Takes back what [`Items::take_arrivals`] gave, or forgets it.
+    /// Keeps a buffer from [`Items::take_arrivals`] for reuse, or drops it.
     pub(super) fn spare_arrivals(&mut self, mut arrivals: Vec<Arrival>) {
         if arrivals.capacity() > 0 {
             arrivals.clear();

@@ -3,7 +3,7 @@
 //! **Captures.** Base latency between two regions, scaled; a multiplicative log-normal factor with median 1,
 //! clamped between a hard floor and a hard cap. The factor belongs to the pair of nodes and the direction
 //! ([`LatencyModel::on_path`]): it drifts through the distribution, once up and down in [`DRIFT_NS`] or more,
-//! so slowly that nothing overtakes what left before it on the same way.
+//! so slowly that nothing overtakes what left before it on the same path.
 //!
 //! **Leaves out.** Places inside a region, sudden changes of a route, the tail beyond the kernel's cut at
 //! 1 - 2^-14.
@@ -26,7 +26,7 @@ use thiserror::Error;
 
 /// Units of a [`Factor`] in 1.
 const FACTOR_UNITS: u64 = 1 << 20;
-/// Least time in which the factor of a pair of nodes goes through its distribution and back, ns.
+/// Minimum time in which the factor of a pair of nodes goes through its distribution and back, ns.
 pub const DRIFT_NS: u64 = 600_000_000_000;
 /// Largest cap of the factor, parts per million.
 pub const CAP_MAX_PPM: u64 = 100_000_000;
@@ -36,7 +36,7 @@ pub const SCALE_MAX_PPM: u64 = 1_000_000_000;
 /// Why no latency model can be made of a plan.
 #[derive(Clone, Debug, PartialEq, Error)]
 pub enum LatencyError {
-    /// The matrix is not one row and one column a region, or has no region.
+    /// The matrix is not one row and one column per region, or has no region.
     #[error("latency table `{table}` is not a square matrix over its regions")]
     Shape {
         /// Name of the table.
@@ -135,7 +135,7 @@ impl LatencyModel {
         self.base_ns[from_region as usize * self.regions + to_region as usize]
     }
 
-    /// The way there and back without jitter, ns. The two can differ.
+    /// The round-trip time without jitter, ns. The directions can differ.
     #[inline]
     pub(crate) fn round_trip_ns(&self, here: u16, there: u16) -> u64 {
         self.base_ns(here.into(), there.into()) + self.base_ns(there.into(), here.into())
@@ -156,13 +156,13 @@ impl LatencyModel {
         LatenciesFrom { base_ns, factor: &self.factor, drift: self.drift }
     }
 
-    /// Latency of what leaves at `at_ns`, ns. `path`: 64 uniform bits that belong to the two nodes.
+    /// Latency of a message sent at `at_ns`, ns. `path`: 64 uniform bits that belong to the two nodes.
     #[inline]
     pub fn on_path(&self, from_region: u16, to_region: u16, path: u64, at_ns: u64) -> u64 {
         self.from_region(from_region).on_path(to_region, path, at_ns)
     }
 
-    /// When what arrives at `arrive_ns` left, ns: the latest moment that fits.
+    /// The latest departure time that arrives by `arrive_ns`, ns.
     pub fn left_ns(&self, from_region: u16, to_region: u16, path: u64, arrive_ns: u64) -> u64 {
         let latencies = self.from_region(from_region);
         let arrival = |left_ns: u64| left_ns.saturating_add(latencies.on_path(to_region, path, left_ns));
@@ -184,13 +184,13 @@ impl LatencyModel {
         left_ns
     }
 
-    /// The least latency [`Self::sample`] can give for a pair of regions, ns.
+    /// The minimum latency [`Self::sample`] can give for a pair of regions, ns.
     #[inline]
     pub fn floor_ns(&self, from_region: u32, to_region: u32) -> u64 {
         times(self.base_ns(from_region, to_region), self.factor.least())
     }
 
-    /// The least latency [`Self::sample`] can give for any pair of regions, ns.
+    /// The minimum latency [`Self::sample`] can give for any pair of regions, ns.
     pub fn least_ns(&self) -> u64 {
         (0..self.regions as u32)
             .flat_map(|a| (0..self.regions as u32).map(move |b| (a, b)))
@@ -199,7 +199,7 @@ impl LatencyModel {
             .unwrap_or(1)
     }
 
-    /// The least latency between any two partitions, ns: how far one may run ahead of the others.
+    /// The minimum latency between any two partitions, ns: how far one may run ahead of the others.
     /// `partitions[p]` lists the regions in which partition `p` has nodes. `None` if fewer than two
     /// partitions have nodes.
     pub fn lookahead_ns(&self, partitions: &[Vec<u32>]) -> Option<u64> {
@@ -236,7 +236,7 @@ impl LatenciesFrom<'_> {
     /// As [`LatencyModel::on_path`].
     #[inline(always)]
     pub fn on_path(&self, to_region: u16, path: u64, at_ns: u64) -> u64 {
-        // Up through the distribution and down again: at any moment all places are as likely.
+        // Up through the distribution and down again: at any moment all quantiles are equally likely.
         let turn = path.wrapping_add(at_ns.wrapping_mul(self.drift));
         let place = (turn ^ ((turn as i64) >> 63) as u64) << 1;
         self.factor.times(place, self.base_ns[usize::from(to_region)]).max(1)
@@ -247,7 +247,7 @@ impl LatenciesFrom<'_> {
 /// that passes.
 fn drift(base_ns: &[u64], factor: &InverseCdf) -> u64 {
     let longest_ns = base_ns.iter().max().copied().unwrap_or(0);
-    // A cell of the distribution is 1/2048 of the way.
+    // A cell of the distribution is 1/2048 of the cycle.
     let change_ns = factor.steepest().apply(SimDuration(longest_ns)).0;
     let way_ns = u128::from(change_ns) * 4 * 2048;
     u64::try_from((1_u128 << 64) / way_ns.max(DRIFT_NS.into())).unwrap_or(0)

@@ -4,7 +4,7 @@
 //! receives): [`LinkState`]. One-way latency with jitter: [`LatencyModel`].
 //!
 //! **Leaves out.** Events, priorities, packets, loss, rates that change during a transfer: the network built
-//! on this module knows them.
+//! on this module models them.
 //!
 //! **Parameters.** Rates in bit/s, sizes in bytes, times in ns.
 //!
@@ -72,7 +72,7 @@ pub struct LinkState {
 }
 
 impl LinkState {
-    /// Queues a message at `now_ns` behind all earlier ones and says when it occupies the link. Calls must
+    /// Queues a message at `now_ns` behind all earlier ones and returns when it occupies the link. Calls must
     /// come in the order in which messages queue; `bps` is the rate for the whole transfer; at a rate of zero it
     /// never finishes (`u64::MAX`).
     #[inline]

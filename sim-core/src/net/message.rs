@@ -1,4 +1,4 @@
-//! Names of what travels and of what happens: message kinds, wire types, event classes.
+//! Message kinds, wire types and event classes.
 
 use crate::kernel::ids::NodeId;
 use serde::{Deserialize, Serialize};
@@ -40,7 +40,7 @@ impl MessageKind {
     }
 }
 
-/// What an item is about, for those who choose how it spreads.
+/// What an item is about, which selects its protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[repr(u8)]
 pub enum Topic {
@@ -52,7 +52,7 @@ pub enum Topic {
     AccessList = 2,
     /// Lists of transactions that should not be left out.
     InclusionList = 3,
-    /// Votes that everybody is to see.
+    /// Votes that all nodes receive.
     Votes = 4,
     /// Blobs, or parts of them.
     Blobs = 5,
@@ -66,7 +66,7 @@ impl Topic {
     /// Number of topics.
     pub const COUNT: usize = 8;
 
-    /// Where an item of a kind belongs, unless its maker says otherwise.
+    /// The default topic of an item of this kind.
     pub fn of(kind: MessageKind) -> Self {
         match kind {
             MessageKind::Block => Self::Block,
@@ -107,29 +107,29 @@ pub struct Direct {
     pub bytes: u64,
     /// Handed to the uplink, ns.
     pub enqueued_ns: u64,
-    /// First bit off the sender, ns; 0: it shares the line and is not out yet.
+    /// First bit off the sender, ns; 0: it shares the link and is not fully sent.
     pub up_start_ns: u64,
     /// Last bit off the sender, ns; 0 as before.
     pub up_finish_ns: u64,
     /// Last bit at the receiver, ns.
     pub arrive_ns: u64,
-    /// Time on the sender's line, had it been alone there, ns.
+    /// Transfer time had it been alone on the sender's link, ns.
     pub(super) line_ns: u64,
-    /// Time that others on the sender's line took from it, ns.
+    /// Delay due to other messages on the sender's link, ns.
     pub(super) shared_ns: u64,
-    /// From then on only the receiver's line held it up, ns; 0: not complete yet.
+    /// From then on only the receiver's link delayed it, ns; 0: not complete yet.
     pub(super) down_start_ns: u64,
     /// Complete, ns; 0: not yet.
     pub delivered_ns: u64,
     /// The time before that for which it waited for the receiver's host, ns.
     pub(crate) host_ns: u64,
-    /// What its latency is drawn by.
+    /// The key of its random draws.
     pub(super) key: u64,
     pub(super) channel: Channel,
 }
 
 impl Direct {
-    /// Time on the sender's line, had it been alone there, and what others on it took, ns.
+    /// The transfer time when alone on the sender's link, and the delay due to others, ns.
     pub fn sending_ns(&self) -> [u64; 2] {
         [self.line_ns, self.shared_ns]
     }
@@ -139,7 +139,7 @@ impl Direct {
 pub mod class {
     /// A change from outside (rates, faults). Always first.
     pub const INTERVENTION: u8 = 0;
-    /// A timer; `aux` says whose (see [`super::timer`]).
+    /// A timer; `aux` names its owner (see [`super::timer`]).
     pub const TIMER: u8 = 1;
     /// A message's last bit reached the receiver; `aux` is its wire type.
     pub const ARRIVE: u8 = 2;
@@ -147,7 +147,7 @@ pub mod class {
     pub const DELIVER: u8 = 3;
     /// The uplink is free for the next queued message (protocols that choose lazily).
     pub const UPLINK: u8 = 4;
-    /// A node's streams may have ended: the network's own.
+    /// A node's streams may have ended; internal to the network.
     pub const STREAM: u8 = 5;
 }
 
@@ -159,11 +159,11 @@ pub mod timer {
     pub const CONSENSUS: u8 = 1;
     /// A chain's workload.
     pub const WORKLOAD: u8 = 2;
-    /// An item may now be passed on (its check is done).
+    /// An item may now be forwarded (its check is done).
     pub const FORWARD: u8 = 3;
-    /// The dissemination protocol looks after an item at a node; the payload is its slot.
+    /// The dissemination protocol's timer for an item at a node; the payload is its slot.
     pub const ITEM: u8 = 4;
-    /// An item has been put together from its parts.
+    /// An item has been reassembled from its parts.
     pub const WHOLE: u8 = 5;
     /// A host is done with the first message in its inbox.
     pub(crate) const HOST: u8 = 6;

@@ -8,7 +8,7 @@
 //! | `data.rs` | published tables, region mixes and hardware classes, compiled in, each with its source |
 //! | `geography.rs`, `latency.rs` | distances, checks of latency tables and placement of nodes; one-way latencies with jitter |
 //! | `topology.rs`, `subnets.rs` | the graph of connections; the subnets that carry some items |
-//! | `separated.rs` | reads tables as spreadsheets and people write them |
+//! | `separated.rs` | reads tables as spreadsheets and users write them |
 //! | `selection.rs` | the selector by which interventions choose nodes |
 //! | `links.rs`, `downlink.rs`, `connections.rs` | the arithmetic of access links, of the receiving end, and of a connection's overheads |
 //! | `transport.rs` | congestion control, which `fabric/windows.rs` applies to streams |
@@ -34,7 +34,7 @@
 //!
 //! A message therefore usually takes one or two events. The events that move no message are timers.
 //!
-//! May import `kernel`, nothing else. What must never be true here: knowledge of blocks, votes or transactions; a
+//! May import `kernel`, nothing else. Not allowed here: knowledge of blocks, votes or transactions; a
 //! random draw that does not come from the caller's counter-based source; a latency faster than light in
 //! fibre.
 

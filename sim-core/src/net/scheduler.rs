@@ -1,7 +1,7 @@
 //! One event queue per partition and the windows between them.
 //!
 //! A partition is a contiguous range of nodes with its own wheel. Within a window no longer than the
-//! *lookahead* (the least delay of any message between partitions) the partitions cannot influence each
+//! *lookahead* (the minimum delay of any message between partitions) the partitions cannot influence each
 //! other, so each drains its own wheel; what they send across is swapped at the barrier that ends the
 //! window. Because the order of events is content-derived, the number of partitions never changes a result.
 //!
@@ -33,7 +33,7 @@ pub struct Scheduler {
 impl Scheduler {
     /// Queues for `nodes` nodes in `partitions` partitions.
     ///
-    /// `lookahead_ns` is the least delay of any message between nodes, at least 1.
+    /// `lookahead_ns` is the minimum delay of any message between nodes, at least 1.
     pub fn new(nodes: u32, partitions: u32, lookahead_ns: u64) -> Self {
         let partitions = partitions.clamp(1, nodes.max(1));
         Self {
@@ -92,7 +92,7 @@ impl Scheduler {
         due.chain(self.outbox.iter().map(|e| e.time)).min()
     }
 
-    /// Shows every pending event, in no particular order.
+    /// Visits every pending event, in no particular order.
     pub fn visit(&self, mut f: impl FnMut(&Event)) {
         self.wheels().for_each(|wheel| wheel.visit(&mut f));
         self.outbox.iter().for_each(f);
@@ -206,7 +206,7 @@ impl Scheduler {
         }
     }
 
-    /// Changes the least delay of any message between nodes, ns. Call it between windows.
+    /// Changes the minimum delay of any message between nodes, ns. Call it between windows.
     pub fn set_lookahead_ns(&mut self, lookahead_ns: u64) {
         self.lookahead_ns = lookahead_ns.max(1);
     }

@@ -1,8 +1,8 @@
-//! Subnets: items that only a part of the nodes carries.
+//! Subnets: items that only some nodes carry.
 //!
 //! **Captures.** Every subnet has members and a mesh of its own. A member's peers there are neighbours that are members
-//! too; who has too few finds more among all members, as clients look for peers by subnet. Who publishes into a subnet
-//! without being a member finds members in the same way. A peer that is offline is replaced at once by another member.
+//! too; a member with too few finds more among all members, as clients look for peers by subnet. A publisher that is not a member finds
+//! members in the same way. A peer that is offline is replaced at once by another member.
 //!
 //! **Leaves out.** The search itself; other changes of peers, as in a partition; announcements within a subnet.
 //!
@@ -17,7 +17,7 @@ use crate::kernel::random::{Purpose, draw, uniform_below};
 use petgraph::unionfind::UnionFind;
 use std::borrow::Cow;
 
-/// Who is in which subnet, and who sends to whom there.
+/// The members of each subnet, and their peers there.
 #[derive(Clone, Debug)]
 pub struct Subnets {
     count: u32,
@@ -45,7 +45,7 @@ impl Subnets {
         let nodes = topology.nodes();
         let words = count.div_ceil(64) as usize;
         let mut joined = vec![0; nodes as usize * words];
-        let mut own = Self {
+        let mut subnets = Self {
             count,
             nodes,
             joined: Vec::new(),
@@ -62,14 +62,14 @@ impl Subnets {
             }
             let mesh = Mesh { seed, topology, subnet, wanted: wanted as usize, members: &members };
             for peers in mesh.form() {
-                own.starts.push(own.peers.len() as u32);
-                own.peers.extend(peers);
+                subnets.starts.push(subnets.peers.len() as u32);
+                subnets.peers.extend(peers);
             }
-            own.members.push(members);
+            subnets.members.push(members);
         }
-        own.starts.push(own.peers.len() as u32);
-        own.joined = joined;
-        own
+        subnets.starts.push(subnets.peers.len() as u32);
+        subnets.joined = joined;
+        subnets
     }
 
     /// Number of subnets.
@@ -82,13 +82,13 @@ impl Subnets {
         self.members[subnet as usize].len() as u32
     }
 
-    /// A node carries what is in a subnet.
+    /// Whether a node is a member of a subnet.
     #[inline]
     pub fn has(&self, node: u32, subnet: u32) -> bool {
         self.joined[node as usize * self.words + subnet as usize / 64] >> (subnet % 64) & 1 == 1
     }
 
-    /// A member's peers will be wanted soon.
+    /// Prefetches a member's peers.
     #[inline(always)]
     pub(super) fn prefetch(&self, node: u32, subnet: u32, step: Step) {
         let place = subnet as usize * self.nodes as usize + node as usize;
@@ -104,7 +104,7 @@ impl Subnets {
         }
     }
 
-    /// To whom a node sends what is in a subnet.
+    /// The peers to which a node sends a subnet's items.
     pub fn peers(&self, topology: &Topology, node: u32, subnet: u32) -> Vec<u32> {
         self.peers_of(topology, node, subnet).into_owned()
     }
@@ -118,7 +118,7 @@ impl Subnets {
         }
         let neighbours = topology.neighbours(node).iter().copied();
         let mut there: Vec<u32> = neighbours.filter(|peer| self.has(*peer, subnet)).collect();
-        // Neighbours stand in the order of their numbers: no number comes first for every subnet.
+        // Neighbours are sorted by number, so they are rotated to vary which comes first.
         let turn = node.wrapping_mul(0x9e37_79b1).wrapping_add(subnet.wrapping_mul(7)) as usize;
         let members = &self.members[subnet as usize];
         let least = self.least().min(members.len());
@@ -140,7 +140,8 @@ impl Subnets {
     /// Replaces those of a node's `peers` that are offline by members that are not, as far as there are any.
     pub(super) fn replace_offline(
         &self,
-        (node, subnet): (u32, u32),
+        node: u32,
+        subnet: u32,
         peers: &mut Vec<u32>,
         is_down: impl Fn(u32) -> bool,
     ) {
@@ -156,7 +157,7 @@ impl Subnets {
         }
     }
 
-    /// Who has fewer peers looks for more.
+    /// A node with fewer peers looks for more.
     fn least(&self) -> usize {
         (self.wanted as usize * 3 / 4).max(1)
     }
@@ -199,7 +200,7 @@ impl Mesh<'_> {
                 }
             }
         }
-        // Who has less than three quarters of what it wants looks further; others have room for half as many again.
+        // A node with under 75 % of the wanted peers looks further; others accept up to 150 %.
         let (least, most) = ((self.wanted * 3 / 4).max(1), (self.wanted * 3 / 2).max(2));
         for &node in self.members {
             for attempt in 0..4 * self.wanted as u64 {
@@ -213,7 +214,7 @@ impl Mesh<'_> {
                 }
             }
         }
-        // Nobody stays apart.
+        // Join the remaining components.
         for pair in self.members.windows(2) {
             if !parts.equiv(pair[0], pair[1]) {
                 peers[pair[0] as usize].push(pair[1]);

@@ -1,4 +1,4 @@
-//! Who is connected to whom.
+//! The peer graph.
 //!
 //! **Captures.** Undirected simple graphs, connected or refused: random regular, Erdos-Renyi, full mesh,
 //! given by file. Statistics in [`stats`].
@@ -70,7 +70,7 @@ pub enum TopologyError {
         /// Undirected edges.
         edges: u64,
     },
-    /// Not everyone can reach everyone.
+    /// The graph is not connected.
     #[error(
         "the topology {what} is not connected: {components} separate components, the largest of {} nodes; {hint}",
         .largest.iter().map(u32::to_string).collect::<Vec<_>>().join(", ")
@@ -155,7 +155,7 @@ impl Topology {
     /// Builds the graph of a plan on nodes `0..nodes`; `draw(k)` is the k-th number of a uniform 64-bit
     /// stream. The same plan and stream give the same graph on every platform.
     ///
-    /// A random regular graph that comes out disconnected is drawn anew (up to 64 times); an Erdos-Renyi
+    /// A random regular graph that comes out disconnected is drawn again (up to 64 times); an Erdos-Renyi
     /// graph is not, since that would change its degrees.
     ///
     /// # Errors
@@ -242,7 +242,7 @@ impl Topology {
             neighbours[row[0] as usize..row[1] as usize].sort_unstable();
         }
         // Nodes are visited in ascending order and rows are sorted, so the edges into w are met in the
-        // order in which they stand in w's row: a cursor per node replaces a search per edge.
+        // order in which they appear in w's row: a cursor per node replaces a search per edge.
         let mut cursor = offsets[..offsets.len() - 1].to_vec();
         let reverse = neighbours
             .iter()
@@ -254,12 +254,12 @@ impl Topology {
         Self { offsets, neighbours, reverse }
     }
 
-    /// Everyone with everyone.
+    /// Connects every pair of nodes.
     fn full_mesh(nodes: u32) -> Result<Self, TopologyError> {
         let n = u64::from(nodes);
         check_size(nodes, n * (n - 1) / 2)?;
         let offsets = (0..=nodes).map(|v| v * (nodes - 1)).collect();
-        // Rows are sorted as they are made, and where an edge back stands is known: no search, no sort.
+        // Rows are sorted as they are made, and the position of each reverse edge is known: no search, no sort.
         let mut neighbours = Vec::with_capacity(n as usize * (n as usize - 1));
         let mut reverse = Vec::with_capacity(neighbours.capacity());
         for v in 0..nodes {
@@ -289,7 +289,7 @@ impl Topology {
         sets.into_labeling()
     }
 
-    /// Refuses a graph in which somebody cannot reach somebody.
+    /// Refuses a graph that is not connected.
     ///
     /// # Errors
     /// [`TopologyError::Disconnected`] with `what`, the first nodes that are cut off, and `hint` in its text.
@@ -299,10 +299,12 @@ impl Topology {
             return Ok(());
         }
         let components = largest.len() as u32;
-        let of = self.components();
-        let sizes = sizes(&of);
-        let main = (0..self.nodes()).find(|&v| sizes[of[v as usize] as usize] == largest[0]).unwrap_or(0);
-        let mut outside = (0..self.nodes()).filter(|&v| of[v as usize] != of[main as usize]);
+        let component_of = self.components();
+        let sizes = sizes(&component_of);
+        let main =
+            (0..self.nodes()).find(|&v| sizes[component_of[v as usize] as usize] == largest[0]).unwrap_or(0);
+        let mut outside =
+            (0..self.nodes()).filter(|&v| component_of[v as usize] != component_of[main as usize]);
         let first: Vec<String> = outside.by_ref().take(5).map(|v| v.to_string()).collect();
         let more = if outside.next().is_some() { ", ..." } else { "" };
         let nodes = if first.len() == 1 { "node" } else { "nodes" };

@@ -256,7 +256,8 @@ impl Window {
         &mut self,
         path: &Path,
         stage: &Stage,
-        [now_ns, took_ns]: [f64; 2],
+        now_ns: f64,
+        took_ns: f64,
         mut draw: impl FnMut() -> f64,
     ) -> bool {
         self.used_ns = self.used_ns.max(now_ns);

@@ -1,4 +1,4 @@
-//! Region mixes: where the nodes of real networks are, brought onto the regions of any table.
+//! Region mixes: where the nodes of real networks are, mapped to the regions of any table.
 
 use super::places::{AREAS, at, served_areas};
 use super::{DataError, Once, once, parse, unknown};
@@ -26,7 +26,7 @@ pub struct Mix {
     pub name: String,
     /// Where the numbers come from.
     pub source: String,
-    /// How its entries were brought into areas.
+    /// How its entries were mapped to areas.
     pub note: String,
     /// The parts.
     pub entries: Vec<MixEntry>,
@@ -119,7 +119,7 @@ pub(crate) fn named_weights(
 /// A mix as relative weights of a table's regions, which serve these areas.
 ///
 /// # Errors
-/// [`DataError::Malformed`]: an entry belongs to no known area, or the weights are beyond counting.
+/// [`DataError::Malformed`]: an entry belongs to no known area, or the weights overflow.
 pub fn weights_of(
     mix: &Mix,
     table: &LatencyTable,
@@ -151,9 +151,9 @@ pub fn weights_of(
 /// Regions that serve any of the areas, else the nearest to the first area's centre.
 fn candidates(table: &LatencyTable, served: &[Vec<String>], areas: &[String]) -> Option<Vec<usize>> {
     let serves = |r: &usize| served[*r].iter().any(|a| areas.contains(a));
-    let found: Vec<usize> = (0..served.len()).filter(serves).collect();
-    if !found.is_empty() {
-        return Some(found);
+    let serving: Vec<usize> = (0..served.len()).filter(serves).collect();
+    if !serving.is_empty() {
+        return Some(serving);
     }
     let centre = AREAS.iter().find(|a| areas.first().is_some_and(|first| first == a.0))?;
     Some(vec![nearest(table, (0..served.len()).collect(), centre.1, centre.2)])

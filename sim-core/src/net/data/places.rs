@@ -43,8 +43,8 @@ fn places() -> &'static [Place] {
 pub(crate) fn place_in_country(name: &str) -> Option<(&'static str, (i32, i32))> {
     let spelled = |name: &str| name.replace(['_', '\u{a0}'], " ").to_lowercase();
     let wanted = spelled(name.trim());
-    let found = places().iter().find(|(names, ..)| names.iter().any(|name| spelled(name) == wanted));
-    found.map(|(_, country, north, east)| (country.as_str(), (*north, *east)))
+    let place = places().iter().find(|(names, ..)| names.iter().any(|name| spelled(name) == wanted));
+    place.map(|(_, country, north, east)| (country.as_str(), (*north, *east)))
 }
 
 /// The ISO code of a region's country, if the region lies at a known city.
@@ -69,7 +69,7 @@ pub(super) fn at(latitude_mdeg: i32, longitude_mdeg: i32) -> Region {
     Region { name: String::new(), latitude_mdeg, longitude_mdeg }
 }
 
-/// Areas served by each region of a table: as its file says, if it is one of ours, else the nearest.
+/// Areas served by each region of a table: as its file says, if it is built in, else the nearest.
 ///
 /// # Errors
 /// Only if the program's own data are broken.

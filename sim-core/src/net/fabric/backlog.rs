@@ -1,6 +1,6 @@
-//! What uplinks have been handed and have not sent yet.
+//! The bytes that are queued at uplinks and not yet sent.
 //!
-//! The traffic counters take a message in full when it is queued, which keeps sending cheap. What has really been sent by
+//! The traffic counters count a message in full when it is queued, which keeps sending cheap. What has really been sent by
 //! some moment is these counters less the backlog.
 
 use super::outgoing::{Outgoing, spread_of};
@@ -53,7 +53,7 @@ impl Fabric {
         unsent
     }
 
-    /// Shows a node's streams, each with the time that its rest takes at the uplink's full rate, ns.
+    /// Visits a node's streams, each with the time that its rest takes at the uplink's full rate, ns.
     fn unsent_streams(&self, node: usize, now_ns: u64, f: impl FnMut(&Outgoing, u64)) {
         match &self.sharing {
             None => {}

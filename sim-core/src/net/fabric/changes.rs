@@ -1,9 +1,9 @@
-//! Link rates and latencies that change while messages are under way.
+//! Link rates and latencies that change while messages are in flight.
 //!
-//! **Captures.** A change of a node's rates takes hold of its links at once. What is in service keeps the bits
-//! already sent and sends the rest at the new rate; what waits behind it follows without a gap, in its order.
-//! A change of latencies holds for every message whose last bit leaves its sender after it, with the same
-//! place in the distribution; what is in the air arrives when it would have. Nodes with a latency factor of their own get
+//! **Captures.** A change of a node's rates applies to its links at once. A message being sent keeps the bits already sent and sends
+//! the rest at the new rate; queued messages follow without a gap, in order. A change of latencies applies to every message whose last
+//! bit leaves its sender afterwards, at the same quantile of the distribution; those already sent arrive unchanged. Nodes with a
+//! latency factor of their own get
 //! further rows in the latency table, so that messages cost no more than before.
 //!
 //! **Leaves out.** Senders that notice and adapt. Under `Fifo` and `FairShare`, a message that only its window still
@@ -11,8 +11,8 @@
 //!
 //! **Parameters.** Factors on the scenario's own rates and latencies, parts per million.
 //!
-//! Exactness: all that is left of a line's work is stretched by the ratio of the rates and rounded up, at most
-//! 1 ns a change and message. Interventions are rare, so each looks at every pending event; messages cost more
+//! Exactness: all that is left of a link's work is stretched by the ratio of the rates and rounded up, at most
+//! 1 ns per change and message. Interventions are rare, so each scans every pending event; messages cost more
 //! than before only until the transfers that span a change have arrived ([`super::history`]).
 
 use super::history::{Period, window_bps};
@@ -32,22 +32,22 @@ use crate::net::message::{CONTROL_BYTES, Direct, MessageKind, class, wire};
 use crate::net::params::Scope;
 use std::sync::Arc;
 
-/// When a first copy occupied the links on its way, ns.
+/// When a first copy occupied the links on its path, ns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Legs {
     /// First bit off the sender.
     pub up_start_ns: u64,
     /// Last bit off the sender.
     pub up_finish_ns: u64,
-    /// From then on only the receiver's line held it up; its last bit may have arrived long before.
+    /// From then on only the receiver's link delayed it; its last bit may have arrived long before.
     pub down_start_ns: u64,
-    /// Of the time on the sender's line: what the message alone would have taken.
+    /// The part of the time on the sender's link that it would have taken alone.
     pub line_ns: u64,
-    /// Of the time on the sender's line: what others took.
+    /// The part of that time due to other messages.
     pub shared_ns: u64,
 }
 
-/// Rates by hardware class, before background traffic and headers take their part.
+/// Rates by hardware class, before background traffic and headers are deducted.
 pub(super) struct GrossRates {
     rates: Vec<LinkRates>,
     connections: ConnectionsPlan,
@@ -61,15 +61,15 @@ pub(super) struct Changes {
     /// Region by node.
     pub(super) regions: Vec<u16>,
     /// Rates by hardware class, as the scenario has them.
-    own_rates: Vec<LinkRates>,
+    base_rates: Vec<LinkRates>,
     gross: Option<Arc<GrossRates>>,
-    own_latency: Arc<LatencyModel>,
+    base_latency: Arc<LatencyModel>,
     /// Factor on the rates by node, parts per million.
     factors: Vec<u64>,
     /// The factor on latencies that was last set for all nodes, and each node's, parts per million.
     latency_ppm: u64,
     latency_factors: Vec<u64>,
-    /// When messages in the air left, which today's latencies do not explain: by sender and its running number.
+    /// Departure times of messages in flight that the current latencies do not explain, by sender and sequence number.
     left: SortedMap<(u32, u64), u64>,
     /// Outages by node: from, until (`u64::MAX`: not over), ns.
     pub(super) outages: SortedMap<u32, Vec<(u64, u64)>>,
@@ -97,13 +97,14 @@ impl Changes {
         match &self.gross {
             // Background traffic is the same on a faster or slower link.
             Some(gross) => gross.rates[class].scaled(factor_ppm).left_by(&gross.connections),
-            None => self.own_rates[class].scaled(factor_ppm),
+            None => self.base_rates[class].scaled(factor_ppm),
         }
     }
 
     /// The latencies under the present factors, and each node's row in them.
     fn latencies(&self) -> (LatencyModel, Vec<u16>) {
-        let mut zones: Vec<_> = (0..self.own_latency.regions() as u16).map(|region| (region, None)).collect();
+        let mut zones: Vec<_> =
+            (0..self.base_latency.regions() as u16).map(|region| (region, None)).collect();
         let mut further = SortedMap::new();
         let rows = self.regions.iter().zip(&self.latency_factors).map(|(&region, &factor_ppm)| {
             if factor_ppm == self.latency_ppm {
@@ -115,7 +116,7 @@ impl Changes {
             })
         });
         let rows = rows.collect();
-        (self.own_latency.over_zones(&zones, self.latency_ppm), rows)
+        (self.base_latency.over_zones(&zones, self.latency_ppm), rows)
     }
 }
 
@@ -135,20 +136,20 @@ impl LinkRates {
     }
 }
 
-/// Time for what `left_ns` at `old_bps` would have taken, at `new_bps`, rounded up.
+/// The time at `new_bps` for work that takes `left_ns` at `old_bps`, rounded up.
 fn stretched(left_ns: u64, old_bps: u64, new_bps: u64) -> u64 {
     let ns = (u128::from(left_ns) * u128::from(old_bps)).div_ceil(u128::from(new_bps.max(1)));
     u64::try_from(ns).unwrap_or(u64::MAX)
 }
 
-/// A line whose rate changes: moments after the change move.
-struct Line {
+/// A link whose rate changes, which shifts later times.
+struct RateChange {
     at_ns: u64,
     old_bps: u64,
     new_bps: u64,
 }
 
-impl Line {
+impl RateChange {
     fn takes(&self, left_ns: u64) -> u64 {
         stretched(left_ns, self.old_bps, self.new_bps)
     }
@@ -159,7 +160,7 @@ impl Line {
 }
 
 impl Fabric {
-    /// Says of which rates `connections` have left the fabric's own, so that an intervention can scale the whole link.
+    /// Records the rates before the overheads of `connections`, so that an intervention can scale the whole link.
     pub(crate) fn with_gross_rates(mut self, rates: Vec<LinkRates>, connections: ConnectionsPlan) -> Self {
         self.gross = (connections.background_bps > 0).then(|| Arc::new(GrossRates { rates, connections }));
         self
@@ -172,9 +173,9 @@ impl Fabric {
                 regions: self.regions.clone(),
                 latency_ppm: 1_000_000,
                 latency_factors: vec![1_000_000; self.nodes.len()],
-                own_rates: self.rates.clone(),
+                base_rates: self.rates.clone(),
                 gross: self.gross.clone(),
-                own_latency: Arc::clone(&self.latency),
+                base_latency: Arc::clone(&self.latency),
                 factors: vec![1_000_000; self.nodes.len()],
                 left: SortedMap::new(),
                 outages: SortedMap::new(),
@@ -186,17 +187,17 @@ impl Fabric {
 
     /// Sets the rates of some nodes to the scenario's own times `factor_ppm`, from `at_ns` on. Everything
     /// before `at_ns` must have happened and nothing at it.
-    pub fn change_rates(&mut self, at_ns: u64, of: Scope, factor_ppm: u64) {
-        let selected = self.select(of);
+    pub fn change_rates(&mut self, at_ns: u64, scope: Scope, factor_ppm: u64) {
+        let selected = self.select(scope);
         let mut changes = self.take_changes();
-        let lines = |node: usize| -> Option<[Line; 2]> {
+        let rate_changes = |node: usize| -> Option<[RateChange; 2]> {
             let (old, new) = (changes.scaled(node, changes.factors[node]), changes.scaled(node, factor_ppm));
-            let line = |old_bps, new_bps| Line { at_ns, old_bps, new_bps };
-            let both = [line(old.up_bps, new.up_bps), line(old.down_bps, new.down_bps)];
+            let change = |old_bps, new_bps| RateChange { at_ns, old_bps, new_bps };
+            let both = [change(old.up_bps, new.up_bps), change(old.down_bps, new.down_bps)];
             (selected[node] && changes.factors[node] != factor_ppm).then_some(both)
         };
-        let lines: Vec<Option<[Line; 2]>> = (0..self.nodes.len()).map(lines).collect();
-        for (node, links) in lines.iter().enumerate() {
+        let rate_changes: Vec<Option<[RateChange; 2]>> = (0..self.nodes.len()).map(rate_changes).collect();
+        for (node, links) in rate_changes.iter().enumerate() {
             if let Some(links) = links {
                 self.change_links(node, links);
                 changes.factors[node] = factor_ppm;
@@ -212,18 +213,18 @@ impl Fabric {
             let (from, to) = (event.source.index(), event.destination().index());
             match event.class() {
                 class::ARRIVE => {
-                    if let Some([up, _]) = &lines[from] {
+                    if let Some([up, _]) = &rate_changes[from] {
                         self.reschedule(event, up, &mut rescheduled);
                     }
                 }
-                // Whoever waits for the uplink is told when it will now be free.
+                // An event that waits for the uplink moves to when it will now be free.
                 class::UPLINK => {
-                    if let Some([up, _]) = &lines[to] {
+                    if let Some([up, _]) = &rate_changes[to] {
                         event.time = SimTime(up.moved(event.time.0));
                     }
                 }
                 class::DELIVER => {
-                    if let Some([_, down]) = &lines[to] {
+                    if let Some([_, down]) = &rate_changes[to] {
                         event.time = SimTime(down.moved(event.time.0));
                     }
                 }
@@ -235,7 +236,7 @@ impl Fabric {
     }
 
     /// Moves the state of a node's links to their new rates; its pending events must follow.
-    fn change_links(&mut self, node: usize, [up, down]: &[Line; 2]) {
+    fn change_links(&mut self, node: usize, [up, down]: &[RateChange; 2]) {
         let at_ns = up.at_ns;
         let before_ns = self.backlog_ns(node, at_ns);
         let hot = &mut self.nodes[node];
@@ -262,7 +263,7 @@ impl Fabric {
         &mut self,
         message: &Outgoing,
         [start_ns, old_finish_ns]: [u64; 2],
-        up: &Line,
+        up: &RateChange,
         is_first: bool,
     ) -> u64 {
         let [least_ns, lost_ns] = self.connection_ns(message);
@@ -270,11 +271,11 @@ impl Fabric {
         let out_ns = (start_ns + self.alone_ns(message, start_ns)).max(ready_ns.min(up.at_ns));
         let windows_ns = match self.windows_ns(message, start_ns, least_ns) {
             0 => 0,
-            // It may have waited for messages that are gone, so only its old end tells how much is left.
+            // It may have waited for messages that are gone, so only its old end shows how much is left.
             _ if is_first && start_ns < up.at_ns => {
                 let cap_bps = (window_bps(message.bytes, least_ns) as u64).max(1);
                 let capped =
-                    Line { old_bps: up.old_bps.min(cap_bps), new_bps: up.new_bps.min(cap_bps), ..*up };
+                    RateChange { old_bps: up.old_bps.min(cap_bps), new_bps: up.new_bps.min(cap_bps), ..*up };
                 capped.moved(ready_ns).saturating_sub(start_ns)
             }
             // Behind a message that is still being sent, all of it goes at the new rate.
@@ -289,7 +290,7 @@ impl Fabric {
 
     /// A message that has not wholly left its sender goes at the uplink's new rate. `rescheduled`: the connections on
     /// which an earlier one did so.
-    fn reschedule(&mut self, event: &mut Event, up: &Line, rescheduled: &mut SortedSet<(NodeId, u32)>) {
+    fn reschedule(&mut self, event: &mut Event, up: &RateChange, rescheduled: &mut SortedSet<(NodeId, u32)>) {
         let finish_ns = self.left_ns(event);
         if finish_ns <= up.at_ns {
             return;
@@ -304,7 +305,8 @@ impl Fabric {
         };
         event.time = SimTime(finish_ns.saturating_add(self.latency_at(
             event,
-            (&self.latency, &self.regions),
+            &self.latency,
+            &self.regions,
             finish_ns,
         )));
         event.sequence = (event.sequence / NEXT * NEXT) | spread(finish_ns - start_ns, starts_slowly);
@@ -319,9 +321,9 @@ impl Fabric {
 
     /// Gives nodes that differ in hardware or factor link classes of their own.
     fn regroup(&mut self, changes: &Changes) {
-        self.rates.clone_from(&changes.own_rates);
-        let own = (0..changes.own_rates.len()).map(|class| ((class as u16, 1_000_000), class as u16));
-        let mut classes: SortedMap<(u16, u64), u16> = own.collect();
+        self.rates.clone_from(&changes.base_rates);
+        let unchanged = (0..changes.base_rates.len()).map(|class| ((class as u16, 1_000_000), class as u16));
+        let mut classes: SortedMap<(u16, u64), u16> = unchanged.collect();
         for (node, hot) in self.nodes.iter_mut().enumerate() {
             let wanted = (changes.hardware[node], changes.factors[node]);
             hot.class = *classes.entry(wanted).or_insert_with(|| {
@@ -330,7 +332,7 @@ impl Fabric {
             });
         }
         let rates = &self.rates;
-        self.control_ns = rates.iter().map(|own| own.transfer_ns(CONTROL_BYTES)).collect();
+        self.control_ns = rates.iter().map(|class_rates| class_rates.transfer_ns(CONTROL_BYTES)).collect();
         self.items.set_classes(rates.len(), |bytes, class| rates[class].transfer_ns(bytes));
     }
 
@@ -342,58 +344,58 @@ impl Fabric {
 
     /// As [`Fabric::change_latency`], for messages from or to some nodes. If both ends have a factor other than the last one for
     /// all nodes, the larger applies.
-    pub(crate) fn change_latency_of(&mut self, at_ns: u64, of: Scope, factor_ppm: u64) {
-        let selected = self.select(of);
+    pub(crate) fn change_latency_of(&mut self, at_ns: u64, scope: Scope, factor_ppm: u64) {
+        let selected = self.select(scope);
         let mut changes = self.take_changes();
         if !selected.contains(&false) {
             changes.latency_ppm = factor_ppm;
         }
-        for (own, _) in
+        for (node_ppm, _) in
             changes.latency_factors.iter_mut().zip(selected).filter(|(_, is_selected)| *is_selected)
         {
-            *own = factor_ppm;
+            *node_ppm = factor_ppm;
         }
         let (latency, rows) = changes.latencies();
         let mut events = self.scheduler.take_all();
-        let mut in_the_air = SortedMap::new();
+        let mut departures_ns = SortedMap::new();
         for event in events.iter_mut().filter(|e| e.class() == class::ARRIVE) {
             let left_ns = changes.left_ns(event).unwrap_or_else(|| self.left_ns(event));
             if left_ns <= at_ns {
-                in_the_air.insert(key(event), left_ns);
+                departures_ns.insert(key(event), left_ns);
                 continue;
             }
-            event.time = SimTime(left_ns.saturating_add(self.latency_at(event, (&latency, &rows), left_ns)));
+            event.time = SimTime(left_ns.saturating_add(self.latency_at(event, &latency, &rows, left_ns)));
             if event.aux() == wire::DIRECT {
                 self.direct[event.payload as usize].arrive_ns = event.time.0;
             }
         }
-        // A part's departure is worked out only when it is complete, so those queued at a downlink or a host need it too.
+        // A part's departure is computed only when it is complete, so those queued at a downlink or a host need it too.
         let left_ns = |event: &Event, arrive_ns: u64| {
             let arrived = event.moved(class::ARRIVE, Moment::at(SimTime(arrive_ns)));
             changes.left_ns(event).unwrap_or_else(|| self.left_ns(&arrived))
         };
         for event in events.iter().filter(|e| e.class() == class::DELIVER && e.aux() < wire::DIRECT) {
             if let Some(arrive_ns) = self.parts.queued_since_ns(event) {
-                in_the_air.insert(key(event), left_ns(event, arrive_ns));
+                departures_ns.insert(key(event), left_ns(event, arrive_ns));
             }
         }
-        let at_hosts = self.inboxes.iter().flat_map(|own| own.iter()).map(|(event, _)| event);
+        let at_hosts = self.inboxes.iter().flat_map(|inboxes| inboxes.iter()).map(|(event, _)| event);
         for event in
             at_hosts.filter(|e| e.aux() < wire::DIRECT && self.item(Slot(e.payload)).part_of.is_some())
         {
-            in_the_air.insert(
+            departures_ns.insert(
                 key(event),
                 left_ns(event, self.parts.queued_since_ns(event).unwrap_or(event.time.0)),
             );
         }
-        changes.left = in_the_air;
+        changes.left = departures_ns;
         self.scheduler.put_back(&events);
         self.scheduler.set_lookahead_ns(latency.least_ns());
         (self.latency, self.regions) = (Arc::new(latency), rows);
         self.changes = Some(changes);
     }
 
-    fn latency_at(&self, event: &Event, (latency, rows): (&LatencyModel, &[u16]), left_ns: u64) -> u64 {
+    fn latency_at(&self, event: &Event, latency: &LatencyModel, rows: &[u16], left_ns: u64) -> u64 {
         let (from, to) = (event.source, event.destination());
         let path = Paths { seed: self.seed, from: from.0 }.to(to.0);
         let [from_region, to_region] = [from, to].map(|node| rows[node.index()]);
@@ -411,7 +413,7 @@ impl Fabric {
         }
     }
 
-    /// From when on only its receiver's line held up a delivered direct message, ns.
+    /// From when only the receiver's link delayed a delivered direct message, ns.
     pub fn direct_down_start(&self, message: &Direct) -> u64 {
         message.down_start_ns.max(message.arrive_ns)
     }

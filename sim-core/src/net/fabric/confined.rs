@@ -1,4 +1,4 @@
-//! Items that one subnet carries, and items that nodes work out themselves.
+//! Items that one subnet carries, and items that nodes derive locally.
 
 use super::{Fabric, NodeId, Slot};
 use crate::kernel::event::Moment;
@@ -8,13 +8,13 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 impl Fabric {
-    /// The same network with subnets. Before anything is sent.
+    /// The same network with subnets. Call it before sending.
     pub fn with_subnets(mut self, subnets: Option<Subnets>) -> Self {
         self.subnets = subnets.map(Arc::new);
         self
     }
 
-    /// Who is in which subnet, if there are any.
+    /// The subnets, if there are any.
     pub fn subnets(&self) -> Option<&Subnets> {
         self.subnets.as_deref()
     }
@@ -28,7 +28,7 @@ impl Fabric {
         item.audience = subnets.members(subnet) + u32::from(is_outsider);
     }
 
-    /// An item is about something else than its kind says.
+    /// Overrides the topic that an item's kind implies.
     pub fn file_under(&mut self, slot: Slot, topic: Topic) {
         self.items.get_mut(slot).topic = topic;
     }
@@ -39,7 +39,7 @@ impl Fabric {
         self.items.get_mut(slot).is_datagram = true;
     }
 
-    /// To whom a node sends an item that one subnet carries; `None` where everybody does.
+    /// The peers to which a node sends a subnet's item; `None` if all nodes carry it.
     #[inline]
     pub fn confined_peers(&self, node: NodeId, slot: Slot) -> Option<Vec<u32>> {
         self.subnet_peers(node, slot).map(Cow::into_owned)
@@ -53,12 +53,12 @@ impl Fabric {
         let is_down = |peer: u32| self.is_down(NodeId(peer));
         // No announcement repairs what a subnet's mesh loses.
         if self.had_outage() && peers.iter().any(|peer| is_down(*peer)) {
-            subnets.replace_offline((node.0, subnet), peers.to_mut(), is_down);
+            subnets.replace_offline(node.0, subnet, peers.to_mut(), is_down);
         }
         Some(peers)
     }
 
-    /// A node has worked an item out itself: it has it from now on. False if it had it.
+    /// Gives a node an item that it has derived locally. False if it already had it.
     pub fn work_out(&mut self, now: Moment, node: NodeId, slot: Slot) -> bool {
         if !self.mark_seen(node, slot) {
             return false;

@@ -1,11 +1,11 @@
 //! Uplinks that all busy connections of a node share equally.
 //!
 //! **Captures.** Clients write to all their peers at the same time: as long as k connections have something to send,
-//! each has a k-th of the line; messages on one connection go one after the other. Exact, in virtual time: every busy
-//! connection has been served equally long, so that a message is out when that service reaches a value known from the
+//! each has a k-th of the link; messages on one connection go one after the other. Exact, in virtual time: every busy
+//! connection has been served equally long, so that a message is fully sent when that service reaches a value known from the
 //! start.
 //!
-//! **Leaves out.** The receivers' lines, which then take in what comes ([`crate::net::downlink`]); packets.
+//! **Leaves out.** The receivers' links, which then receive what arrives ([`crate::net::downlink`]); packets.
 //!
 //! **Checked against.** The fluid bound, and equal copies that end together (`tests/it/net_streams.rs`).
 
@@ -16,10 +16,10 @@ use crate::kernel::sorted::SortedMap;
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
 
-/// Service is counted in this fraction of a nanosecond of the whole line: 2^-8.
+/// Service is counted in this fraction of a nanosecond of the whole link: 2^-8.
 const POINT: u32 = 8;
 
-/// The uplinks of all nodes. Few are busy at a time: these stand together.
+/// The uplinks of all nodes. Few are busy at a time: these are stored together.
 #[derive(Clone)]
 pub(super) struct FairShare {
     /// Place of each node's uplink among the busy ones; [`IDLE`]: it has nothing to send.
@@ -30,17 +30,17 @@ pub(super) struct FairShare {
 
 const IDLE: u32 = u32::MAX;
 
-/// What leaves a node.
+/// The state of a busy uplink.
 #[derive(Clone, Default)]
 #[repr(C, align(64))]
 struct Uplink {
     /// What each busy connection has been served since the start.
     served: u64,
-    /// When that was. Later than now: the line is taken until then.
+    /// The time of `served`. If it is in the future, the link is occupied until then.
     at_ns: u64,
     /// The pending event; 0: none.
     due_ns: u64,
-    /// While there is a wave, there is nothing else.
+    /// While there is a wave, there are no streams.
     wave: Wave,
     busy: Vec<Connection>,
     streams: BinaryHeap<Stream>,
@@ -48,18 +48,18 @@ struct Uplink {
     number: u64,
 }
 
-/// Copies of one message that an idle line began to send at the same time: all are out at the same time. Most lines
+/// Copies of one message that an idle link began to send at the same time: all finish together. Most links
 /// never send anything else at once, and this is cheaper than streams.
 #[derive(Clone, Default)]
 #[repr(C)]
 struct Wave {
-    /// Service at which all are out.
+    /// Service at which all are sent.
     ends: u64,
     /// First bit, ns.
     since_ns: u64,
-    /// To whom; empty: there is no wave.
+    /// The receivers; empty if there is no wave.
     targets: Vec<u32>,
-    /// Any of them.
+    /// One of the copies.
     message: Option<Outgoing>,
 }
 
@@ -67,11 +67,11 @@ struct Wave {
 struct Connection {
     /// See [`Outgoing::connection`].
     to: u32,
-    /// Service at which its last message is out.
+    /// Service at which its last message is sent.
     ends: u64,
     /// First bit of the message it is sending, ns.
     since_ns: u64,
-    /// Messages that are not out.
+    /// Messages not fully sent.
     messages: u32,
 }
 
@@ -101,7 +101,7 @@ impl PartialEq for Stream {
 impl Eq for Stream {}
 
 impl Uplink {
-    /// Forgets everything but the room it has.
+    /// Resets the state, keeping its allocations.
     fn clear(&mut self) {
         (self.served, self.at_ns, self.due_ns, self.number) = (0, 0, 0, 0);
         self.wave.targets.clear();
@@ -134,7 +134,7 @@ impl Uplink {
             .flat_map(|m| self.wave.targets.iter().map(|to| Outgoing { to: NodeId(*to), ..*m }))
     }
 
-    /// Makes streams of a wave: something else joins it.
+    /// Converts a wave to streams, so that another message can join.
     fn unfold(&mut self) {
         let (ends, since_ns) = (self.wave.ends, self.wave.since_ns);
         let copies: Vec<Outgoing> = self.copies().collect();
@@ -146,13 +146,13 @@ impl Uplink {
         }
     }
 
-    /// When service reaches `ends` if nothing else comes, ns.
+    /// When service reaches `ends` if nothing else is added, ns.
     fn reaches(&self, ends: u64) -> u64 {
         let left = u128::from(ends.saturating_sub(self.served)) * self.connections() as u128;
         self.at_ns.saturating_add(u64::try_from(left.div_ceil(1 << POINT)).unwrap_or(u64::MAX))
     }
 
-    /// Time in which the line alone carries what is left, ns.
+    /// The time to send the rest at the link's full rate, ns.
     fn left_ns(&self) -> u64 {
         let left: u64 = self.busy.iter().map(|c| c.ends.saturating_sub(self.served)).sum();
         let wave = self.wave.ends.saturating_sub(self.served) * self.wave.targets.len() as u64;
@@ -176,7 +176,7 @@ impl FairShare {
         Self { places: vec![IDLE; nodes], busy: Vec::new(), free: Vec::new() }
     }
 
-    /// The node's uplink will be wanted soon.
+    /// Prefetches the node's uplink.
     #[inline]
     pub fn prefetch(&self, node: usize) {
         prefetch(&self.busy, self.places[node] as usize);
@@ -203,20 +203,20 @@ impl FairShare {
         &mut self.busy[self.places[node] as usize]
     }
 
-    /// A node has nothing more to send. What it needed to remember can serve others.
+    /// Frees the uplink of a node with nothing more to send, for reuse.
     fn rest(&mut self, node: usize) {
         let place = std::mem::replace(&mut self.places[node], IDLE);
         self.busy[place as usize].clear();
         self.free.push(place);
     }
 
-    /// The node is sending something to `to`.
+    /// Whether the node is sending to `to`.
     pub fn is_busy(&self, node: usize, to: u32) -> bool {
         self.get(node)
             .is_some_and(|uplink| uplink.wave.targets.contains(&to) || uplink.busy.iter().any(|c| c.to == to))
     }
 
-    /// Copies of a message to different nodes start together, if the line has nothing else to share: false if it has.
+    /// Starts copies of a message to different nodes together. Returns false if the link is already busy.
     pub fn start(
         &mut self,
         now_ns: u64,
@@ -236,7 +236,7 @@ impl FairShare {
         true
     }
 
-    /// An event of a node: if that ends its wave, the message, its first bit and to whom it went.
+    /// Handles a node's event. If its wave ends, returns the message and its start time, and fills `targets`.
     pub fn end_wave(&mut self, node: usize, now_ns: u64, targets: &mut Vec<u32>) -> Option<(Outgoing, u64)> {
         let uplink = self.get_mut(node).filter(|uplink| uplink.due_ns == now_ns)?;
         if uplink.wave.targets.is_empty() {
@@ -253,7 +253,7 @@ impl FairShare {
         Some(ended)
     }
 
-    /// A message joins; the line has other work until `free_ns`.
+    /// A message joins; the link has other work until `free_ns`.
     pub fn add(&mut self, now_ns: u64, free_ns: u64, message: Outgoing) {
         let uplink = self.begin(message.from.index());
         uplink.advance(now_ns);
@@ -279,7 +279,7 @@ impl FairShare {
         uplink.streams.push(Stream { ends, number: uplink.number, message });
     }
 
-    /// Something small takes the line from all streams for a moment.
+    /// A small message briefly pauses all streams on the link.
     pub fn interrupt(&mut self, node: usize, now_ns: u64, line_ns: u64) {
         if let Some(uplink) = self.get_mut(node) {
             uplink.advance(now_ns);
@@ -287,12 +287,12 @@ impl FairShare {
         }
     }
 
-    /// The event that a node needs now, ns.
+    /// The time of the event to schedule for a node, ns.
     pub fn expect(&mut self, node: usize) -> Option<u64> {
         self.get_mut(node)?.expect()
     }
 
-    /// An event of a node: messages whose last bit goes now, each with the time of its first.
+    /// Handles a node's event: adds the messages that finish now to `ended`, with their start times.
     pub fn end(&mut self, node: usize, now_ns: u64, ended: &mut Vec<(Outgoing, u64)>) {
         let Some(uplink) = self.get_mut(node).filter(|uplink| uplink.due_ns == now_ns) else { return };
         uplink.due_ns = 0;
@@ -308,7 +308,7 @@ impl FairShare {
                 uplink.busy.swap_remove(place);
             }
         }
-        // A wave that something small has interrupted takes longer than it was to.
+        // A wave that a small message has interrupted takes longer than planned.
         if uplink.connections() == 0 {
             self.rest(node);
         }
@@ -319,7 +319,7 @@ impl FairShare {
         self.get(node).map_or(0, |uplink| uplink.at_ns + uplink.left_ns())
     }
 
-    /// The line's rate changes: what is left takes as long as `stretched` says.
+    /// The link's rate changes: what is left takes as long as `stretched` says.
     pub fn change(&mut self, node: usize, at_ns: u64, stretched: impl Fn(u64) -> u64) {
         let Some(uplink) = self.get_mut(node) else { return };
         uplink.advance(at_ns);
@@ -339,7 +339,7 @@ impl FairShare {
         uplink.streams = streams.collect();
     }
 
-    /// A node fails: its messages that are not out.
+    /// Returns the unsent messages of a node that fails.
     pub fn fail(&mut self, node: usize) -> Vec<Outgoing> {
         let Some(uplink) = self.get_mut(node) else { return Vec::new() };
         uplink.unfold();
@@ -348,7 +348,7 @@ impl FairShare {
         lost.into_iter().rev().map(|s| s.message).collect()
     }
 
-    /// Shows a node's messages, each with the time that its rest takes at the link's full rate, ns.
+    /// Visits a node's messages, each with the time that its rest takes at the link's full rate, ns.
     pub fn unsent(&self, node: usize, now_ns: u64, mut f: impl FnMut(&Outgoing, u64)) {
         let Some(uplink) = self.get(node) else { return };
         let served = uplink.served_at(now_ns);
@@ -371,8 +371,8 @@ impl FairShare {
         waves.map(|wave| wave.since_ns).chain(connections.map(|connection| connection.since_ns)).min()
     }
 
-    /// Shows what is being sent: the message, its first bit (0: it waits for another on its connection) and its last if
-    /// nothing else comes, ns.
+    /// Visits the messages being sent, with the times of the first bit (0 while queued on the connection) and of the last if nothing
+    /// else is added, ns.
     pub fn visit(&self, mut f: impl FnMut(&Outgoing, u64, u64)) {
         for uplink in (0..self.places.len()).filter_map(|node| self.get(node)) {
             for message in uplink.copies() {
@@ -389,12 +389,13 @@ impl FairShare {
     }
 
     pub fn heap_bytes(&self) -> usize {
-        let of = |uplink: &Uplink| {
+        let uplink_bytes = |uplink: &Uplink| {
             size_of::<Uplink>()
                 + uplink.wave.targets.capacity() * 4
                 + uplink.busy.capacity() * size_of::<Connection>()
                 + uplink.streams.capacity() * size_of::<Stream>()
         };
-        (self.places.capacity() + self.free.capacity()) * 4 + self.busy.iter().map(of).sum::<usize>()
+        (self.places.capacity() + self.free.capacity()) * 4
+            + self.busy.iter().map(uplink_bytes).sum::<usize>()
     }
 }

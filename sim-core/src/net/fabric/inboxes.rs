@@ -19,13 +19,13 @@ const NEGLIGIBLE_NS: u64 = 50_000;
 struct Waiting {
     /// The event with which the message left the downlink.
     event: Event,
-    /// When the host hands it on, ns.
+    /// When the host delivers it, ns.
     done_ns: u64,
     /// When the host wakes up and identifies its item, if that is still to come, ns.
     awake_ns: Option<u64>,
 }
 
-/// How far a host is with a message.
+/// A host's progress with a message.
 pub(crate) enum Handling {
     /// It is complete.
     Done(Event),
@@ -46,11 +46,11 @@ pub(super) struct Inboxes {
 
 /// What a host does with a message.
 pub(super) enum Admission {
-    /// It hands it on at once.
+    /// It delivers it at once.
     Now,
-    /// It keeps it.
+    /// It queues it.
     Kept {
-        /// If it has no other message, when it next has to be asked, ns.
+        /// If it has no other message, the time of its next step, ns.
         timer_ns: Option<u64>,
         /// Whether it identifies the item at once.
         is_identified: bool,
@@ -67,7 +67,7 @@ impl Inboxes {
         }
     }
 
-    /// A message is about to reach a node, or its host is about to hand one on.
+    /// A message is about to reach a node, or its host is about to deliver one.
     #[inline(always)]
     pub fn prefetch(&self, node: NodeId, step: Step) {
         match step {
@@ -80,10 +80,10 @@ impl Inboxes {
         }
     }
 
-    /// The message that a node's host hands on next.
+    /// The message that a node's host delivers next.
     #[inline(always)]
     pub fn first(&self, node: NodeId) -> Option<&Event> {
-        self.waiting[node.index()].front().map(|own| &own.event)
+        self.waiting[node.index()].front().map(|waiting| &waiting.event)
     }
 
     /// Whether a copy of an item waits at a node.
@@ -112,7 +112,7 @@ impl Inboxes {
             Some((messages, bytes)) => self.hosts.work(to, now_ns, messages, bytes),
             None => self.hosts.awake_ns(to, now_ns),
         };
-        let before_ns = self.waiting[to.index()].back().map(|own| own.done_ns);
+        let before_ns = self.waiting[to.index()].back().map(|waiting| waiting.done_ns);
         if before_ns.is_none() && done_ns - now_ns < NEGLIGIBLE_NS {
             return Admission::Now;
         }
@@ -128,10 +128,10 @@ impl Inboxes {
 
     /// When a node's host takes its next step, ns.
     pub fn next_ns(&self, node: NodeId) -> Option<u64> {
-        self.waiting[node.index()].front().map(|own| own.awake_ns.unwrap_or(own.done_ns))
+        self.waiting[node.index()].front().map(|waiting| waiting.awake_ns.unwrap_or(waiting.done_ns))
     }
 
-    /// That step, with the event with which its message left the downlink.
+    /// Takes that step, and returns it with the message's downlink event.
     pub fn step(&mut self, node: NodeId) -> Option<Handling> {
         let first = self.waiting[node.index()].front_mut()?;
         match first.awake_ns.take() {
@@ -154,7 +154,7 @@ impl Inboxes {
 
     /// All waiting messages, with the times at which they will be complete, ns.
     pub fn iter(&self) -> impl Iterator<Item = (&Event, &u64)> {
-        self.waiting.iter().flatten().map(|own| (&own.event, &own.done_ns))
+        self.waiting.iter().flatten().map(|waiting| (&waiting.event, &waiting.done_ns))
     }
 
     /// Keeps for the decomposition of time how long a copy or a part of a tracked item has waited.
@@ -171,7 +171,8 @@ impl Inboxes {
     }
 
     pub fn heap_bytes(&self) -> usize {
-        let of_queue = |own: &VecDeque<Waiting>| size_of_val(own) + own.capacity() * size_of::<Waiting>();
+        let of_queue =
+            |queue: &VecDeque<Waiting>| size_of_val(queue) + queue.capacity() * size_of::<Waiting>();
         self.hosts.heap_bytes()
             + self.waiting.iter().map(of_queue).sum::<usize>()
             + self.copies.iter().map(|bits| 8 * bits.capacity()).sum::<usize>()

@@ -12,12 +12,12 @@ use crate::kernel::wheel::BATCH;
 
 /// Some events of a batch.
 #[derive(Default)]
-struct Few<'a> {
+struct BatchEvents<'a> {
     events: [Option<&'a Event>; BATCH],
     len: usize,
 }
 
-impl<'a> Few<'a> {
+impl<'a> BatchEvents<'a> {
     #[inline(always)]
     fn push(&mut self, event: &'a Event) {
         self.events[self.len] = Some(event);
@@ -35,7 +35,8 @@ impl<'a> Few<'a> {
 pub(super) fn step_through_batch(fabric: &Fabric, expect: impl Fn(NodeId, bool, Step)) {
     let Some(Sharing::Ends(links)) = &fabric.sharing else { return };
     // Sorted by kind once, so that the steps have few branches to mispredict.
-    let (mut streams, mut senders, mut others) = (Few::default(), Few::default(), Few::default());
+    let (mut streams, mut senders, mut others) =
+        (BatchEvents::default(), BatchEvents::default(), BatchEvents::default());
     for event in fabric.scheduler.batch() {
         match event.class() {
             class::STREAM => streams.push(event),
@@ -60,14 +61,14 @@ pub(super) fn step_through_batch(fabric: &Fabric, expect: impl Fn(NodeId, bool, 
                 let node = event.destination().index();
                 let receiver = links.prefetch_end(event.payload, node, event.time.0, $step);
                 receiver.into_iter().for_each(|to| prefetch(&fabric.nodes, to));
-                fabric.connections.iter().for_each(|own| own.prefetch(node, $step));
+                fabric.connections.iter().for_each(|connections| connections.prefetch(node, $step));
             }
             for event in senders.iter() {
                 let node = event.destination();
                 prefetch_message(fabric, event, true, $step);
                 expect(node, true, $step);
                 links.prefetch_sender(node.index(), $step);
-                fabric.connections.iter().for_each(|own| own.prefetch(node.index(), $step));
+                fabric.connections.iter().for_each(|connections| connections.prefetch(node.index(), $step));
             }
             for event in others.iter() {
                 prefetch_message(fabric, event, false, $step);

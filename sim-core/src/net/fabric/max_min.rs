@@ -1,12 +1,11 @@
-//! Streams that share the lines at both ends.
+//! Streams that share the links at both ends.
 //!
-//! **Captures.** Max-min fairness, what equal connections over one bottleneck each come to: no stream can have more
-//! without another that has no more than it getting less. Every line has a *level*, the rate of those of its streams
-//! that nothing else holds back; a stream has the least of its two levels and of what its connection's window lets
-//! through. Messages on one connection go one after the other.
+//! **Captures.** Max-min fairness, to which equal connections over a bottleneck converge: no stream can gain without reducing one that
+//! is no faster. Every link has a *level*, the rate of its streams that nothing else limits; a stream's rate is the minimum of its two
+//! levels and its connection's window limit. Messages on one connection are sent in sequence.
 //!
-//! A line with room for all its streams has its own rate as its level and needs no look. When a stream comes or goes, the
-//! levels of its lines are found anew if they are full, and those of further full lines as far as they depend on them and
+//! A link with room for all its streams has its own rate as its level and needs no update. When a stream starts or ends, the levels of
+//! its links are recomputed if they are full, and those of further full links as far as they depend on them and
 //! change by more than [`TOLERANCE`] or are overloaded. So streams never exceed a link's rate. Under the random traffic of
 //! the test below, every single stream is within 1 % of its exact rate. That is measured, not proved: a stream that takes
 //! what many others leave of a link can inherit the sum of their errors.
@@ -14,15 +13,14 @@
 //! `network.sharing_tolerance` is a coarser approximation, and off by default: a link then keeps its level while its load is that close
 //! to its rate, above or below.
 //!
-//! Datagrams and single packets go ahead on an uplink, whose streams stand still meanwhile. On a downlink, streams stand
-//! still for datagrams by as much as the link has no room for both.
+//! Datagrams and single packets go ahead on an uplink, whose streams pause meanwhile. On a downlink, streams pause
+//! for datagrams to the extent that the link has no room for both.
 //!
 //! With congestion control ([`Windows`]), a stream advances in stages. Each has a rate cap and a weight, and a link's level is a rate
 //! per unit of weight. Without it, all weights are 1.
 //!
-//! **Leaves out.** What single packets take from the streams
-//! on a downlink. A stream takes both lines from its first bit on, as if there were no way between them. One that stands still
-//! at one end leaves its share at the other unused.
+//! **Leaves out.** What single packets take from the streams on a downlink. A stream occupies both links from its first bit on, as if
+//! there were no latency between them. One that pauses at one end leaves its share at the other unused.
 //!
 //! **Checked against.** Progressive filling, which is exact (below).
 
@@ -34,16 +32,16 @@ use super::windows::{Progress, Windows};
 use crate::kernel::ids::NodeId;
 use crate::net::transport::is_small;
 
-/// Relative change of a level that others do not hear of.
+/// A smaller relative change of a level is not propagated.
 const TOLERANCE: f64 = 0.01;
-/// Most links looked at when a stream comes or goes, apart from overloaded ones.
-const LINES_MAX: usize = 512;
+/// The most links updated when a stream starts or ends, apart from overloaded ones.
+const LINKS_MAX: usize = 512;
 /// Relative change of a stream's weight that its links ignore.
 const WEIGHT_TOLERANCE: f64 = 0.2;
 /// The largest rate cap, as a multiple of the stream's slower link. It leaves room for interventions that raise the bandwidth.
 const RATE_MAX: f64 = 1e3;
 
-/// All streams and links. A link is a node's uplink, or its downlink: those come behind the uplinks.
+/// All streams and links. A link is a node's uplink, or its downlink; downlinks are numbered after the uplinks.
 #[derive(Clone)]
 pub(super) struct MaxMin {
     nodes: u32,
@@ -56,9 +54,9 @@ pub(super) struct MaxMin {
     streams: Vec<Stream>,
     free: Vec<u32>,
     pub queues: Queues,
-    /// Lines whose streams came or went since [`MaxMin::settle`].
+    /// Links whose streams started or ended since [`MaxMin::settle`].
     touched: Vec<u32>,
-    /// Links to look at.
+    /// Links to update.
     work: Vec<u32>,
     /// Scratch: the level from which each stream of a link is held back elsewhere, and its weight.
     limits: Vec<(f64, f64)>,
@@ -77,7 +75,7 @@ struct Link {
     bits_per_ns: f64,
     /// The sum of its streams' rates.
     load: f64,
-    over: Vec<Over>,
+    flows: Vec<FlowRef>,
     /// On an uplink: when the last of its datagrams and single packets leaves, ns.
     datagrams_ns: u64,
     /// It is in [`MaxMin::work`].
@@ -92,19 +90,29 @@ pub(super) struct Ended {
     pub message: Outgoing,
     /// Its first bit, ns.
     pub start_ns: u64,
-    /// With congestion control: the time that it would have taken alone on its uplink, ns, its last window, bytes, and the time
-    /// for retransmitting what a buffer dropped of that window, ns.
-    pub controlled: Option<[u64; 3]>,
+    /// `None` without congestion control.
+    pub controlled: Option<Controlled>,
 }
 
-/// A stream as one of its lines knows it.
+/// The effects of congestion control on a message.
 #[derive(Clone, Copy)]
-struct Over {
+pub(super) struct Controlled {
+    /// The time that it would have taken alone on its uplink, ns.
+    pub alone_ns: u64,
+    /// Its last window.
+    pub window_bytes: u64,
+    /// The time for retransmitting what a buffer dropped of that window, ns.
+    pub dropped_ns: u64,
+}
+
+/// A stream's entry in one of its links.
+#[derive(Clone, Copy)]
+struct FlowRef {
     stream: u32,
-    /// The line at its other end.
+    /// The link at its other end.
     other: u32,
-    /// The level from which its window holds it back.
-    most: f64,
+    /// The level from which its window limits it.
+    level_cap: f64,
     weight: f64,
 }
 
@@ -113,22 +121,22 @@ struct Over {
 #[repr(C, align(64))]
 struct Stream {
     rate: f64,
-    /// What was left at `at_ns`; later than now where the stream stands still until then.
+    /// What was left at `at_ns`, which is in the future while the stream is paused.
     left_bits: f64,
     at_ns: u64,
     /// The pending event, ns; 0: none.
     due_ns: u64,
-    lines: [u32; 2],
-    most: f64,
+    links: [u32; 2],
+    rate_cap: f64,
     weight: f64,
     /// Its sender, for its events.
     from: NodeId,
     is_live: bool,
-    /// What a fixed window lets through, bits per ns.
+    /// A fixed window's rate limit, bits per ns.
     fixed: f64,
     start_ns: u64,
     message: Outgoing,
-    /// What waits behind it on its connection.
+    /// The messages queued behind it on its connection.
     queue: Queue,
 }
 
@@ -161,11 +169,11 @@ impl Stream {
 }
 
 impl MaxMin {
-    /// Lines of these rates, up and down by node, bit/s.
+    /// Links of these rates, up and down by node, bit/s.
     pub fn new(rates: impl Iterator<Item = [u64; 2]>) -> Self {
         let rates: Vec<[u64; 2]> = rates.collect();
         let levels: Vec<f64> =
-            (0..2).flat_map(|end| rates.iter().map(move |own| own[end] as f64 / 1e9)).collect();
+            (0..2).flat_map(|end| rates.iter().map(move |node_bps| node_bps[end] as f64 / 1e9)).collect();
         Self {
             nodes: rates.len() as u32,
             load_tolerance: 0.0,
@@ -194,32 +202,33 @@ impl MaxMin {
         if !is_small(message.bytes) {
             return 0;
         }
-        let of_link = |line: u32| {
-            let level = self.levels[line as usize];
-            let streams = self.links[line as usize].over.iter();
-            let held = streams.filter(|own| level < own.most && level <= self.levels[own.other as usize]);
-            let queued = |own: &Over| {
-                progress[own.stream as usize].queued_bits(self.streams[own.stream as usize].rate)
+        let of_link = |link: u32| {
+            let level = self.levels[link as usize];
+            let streams = self.links[link as usize].flows.iter();
+            let held =
+                streams.filter(|flow| level < flow.level_cap && level <= self.levels[flow.other as usize]);
+            let queued = |flow: &FlowRef| {
+                progress[flow.stream as usize].queued_bits(self.streams[flow.stream as usize].rate)
             };
-            ((held.map(queued).sum::<f64>() / self.links[line as usize].bits_per_ns) as u64)
+            ((held.map(queued).sum::<f64>() / self.links[link as usize].bits_per_ns) as u64)
                 .min(windows.buffer_ns)
         };
         [message.from.0, message.to.0 + self.nodes]
             .into_iter()
-            .filter(|line| self.is_full(*line))
+            .filter(|link| self.is_full(*link))
             .map(of_link)
             .sum()
     }
 
-    /// The node is sending something on a connection.
+    /// Whether the node is sending on a connection.
     pub fn is_busy(&self, node: usize, to: u32) -> bool {
         self.stream_to(node, to).is_some()
     }
 
     fn stream_to(&self, node: usize, to: u32) -> Option<usize> {
         let downlink = receiver_of(to) + self.nodes;
-        let streams = self.links[node].over.iter().filter(|own| own.other == downlink);
-        streams.map(|own| own.stream as usize).find(|index| self.streams[*index].message.connection() == to)
+        let streams = self.links[node].flows.iter().filter(|flow| flow.other == downlink);
+        streams.map(|flow| flow.stream as usize).find(|index| self.streams[*index].message.connection() == to)
     }
 
     /// The number of messages in a connection's send queue.
@@ -238,7 +247,7 @@ impl MaxMin {
         &mut self,
         (node, to): (usize, u32),
         kept_bytes: u64,
-        is_it: impl Fn(&Outgoing) -> bool,
+        is_match: impl Fn(&Outgoing) -> bool,
     ) -> Option<Outgoing> {
         let index = self.stream_to(node, to)?;
         let Stream { message, queue, .. } = &mut self.streams[index];
@@ -246,9 +255,9 @@ impl MaxMin {
             return None;
         }
         let mut end_bytes = message.bytes;
-        self.queues.withdraw(queue, |own| {
-            end_bytes += own.bytes;
-            end_bytes - own.bytes >= kept_bytes && is_it(own)
+        self.queues.withdraw(queue, |queued| {
+            end_bytes += queued.bytes;
+            end_bytes - queued.bytes >= kept_bytes && is_match(queued)
         })
     }
 
@@ -266,20 +275,20 @@ impl MaxMin {
         self.interrupt(node, now_ns, line_ns);
     }
 
-    /// A datagram comes in, alone on the line for `line_ns`.
+    /// A datagram comes in, alone on the link for `line_ns`.
     pub fn receive_datagram(&mut self, node: usize, now_ns: u64, line_ns: u64) {
-        let line = node + self.nodes as usize;
-        if !self.links[line].over.is_empty() {
-            // On a line that is half full, half of it is made up for at once.
-            let part = (self.links[line].load / self.links[line].bits_per_ns).clamp(0.0, 1.0);
-            self.interrupt(line, now_ns, (line_ns as f64 * part) as u64);
+        let link = node + self.nodes as usize;
+        if !self.links[link].flows.is_empty() {
+            // On a half-full link, streams pause for half of that time.
+            let part = (self.links[link].load / self.links[link].bits_per_ns).clamp(0.0, 1.0);
+            self.interrupt(link, now_ns, (line_ns as f64 * part) as u64);
         }
     }
 
-    /// The streams on a link stand still for `held_ns`.
-    fn interrupt(&mut self, line: usize, now_ns: u64, held_ns: u64) {
-        for own in &self.links[line].over {
-            let stream = &mut self.streams[own.stream as usize];
+    /// Pauses the streams on a link for `held_ns`.
+    fn interrupt(&mut self, link: usize, now_ns: u64, held_ns: u64) {
+        for flow in &self.links[link].flows {
+            let stream = &mut self.streams[flow.stream as usize];
             stream.advance(now_ns);
             stream.at_ns += held_ns;
         }
@@ -288,17 +297,17 @@ impl MaxMin {
     fn begin(&mut self, now_ns: u64, message: Outgoing, route: Route, queue: Queue) {
         // Behind the datagrams that are there already.
         let start_ns = now_ns.max(self.links[message.from.index()].datagrams_ns);
-        let lines = [message.from.0, message.to.0 + self.nodes];
+        let links = [message.from.0, message.to.0 + self.nodes];
         let stream = Stream {
             rate: 0.0,
-            // The line's own time: headers are in it.
-            left_bits: message.line_ns.max(1) as f64 * self.links[lines[0] as usize].bits_per_ns,
+            // The time on the link includes headers.
+            left_bits: message.line_ns.max(1) as f64 * self.links[links[0] as usize].bits_per_ns,
             at_ns: start_ns,
             due_ns: 0,
-            lines,
-            most: route.most,
+            links,
+            rate_cap: route.rate_cap,
             weight: 1.0,
-            fixed: route.most,
+            fixed: route.rate_cap,
             start_ns,
             from: message.from,
             is_live: true,
@@ -318,19 +327,29 @@ impl MaxMin {
         if let Some((windows, all)) = self.control.as_deref_mut() {
             let stream = &mut self.streams[index as usize];
             let slower =
-                self.links[lines[0] as usize].bits_per_ns.min(self.links[lines[1] as usize].bits_per_ns);
-            let progress = windows.begin(&message, start_ns, &route, [stream.left_bits, slower]);
+                self.links[links[0] as usize].bits_per_ns.min(self.links[links[1] as usize].bits_per_ns);
+            let progress = windows.begin(&message, start_ns, &route, stream.left_bits, slower);
             stream.left_bits = progress.bits();
             // Above both links' rates a cap has no effect, and an infinite one would spoil their loads.
-            (stream.most, stream.weight) =
-                (progress.most().min(route.most).min(RATE_MAX * slower), progress.weight());
+            (stream.rate_cap, stream.weight) =
+                (progress.rate_cap().min(route.rate_cap).min(RATE_MAX * slower), progress.weight());
             all.resize(all.len().max(index as usize + 1), progress);
             all[index as usize] = progress;
         }
-        let Stream { most, weight, .. } = self.streams[index as usize];
-        let most = most / weight;
-        self.links[lines[0] as usize].over.push(Over { stream: index, other: lines[1], most, weight });
-        self.links[lines[1] as usize].over.push(Over { stream: index, other: lines[0], most, weight });
+        let Stream { rate_cap, weight, .. } = self.streams[index as usize];
+        let level_cap = rate_cap / weight;
+        self.links[links[0] as usize].flows.push(FlowRef {
+            stream: index,
+            other: links[1],
+            level_cap,
+            weight,
+        });
+        self.links[links[1] as usize].flows.push(FlowRef {
+            stream: index,
+            other: links[0],
+            level_cap,
+            weight,
+        });
         self.begun.push(index);
     }
 
@@ -338,24 +357,24 @@ impl MaxMin {
     fn next_stage(&mut self, index: u32, now_ns: u64) -> bool {
         let Some((windows, all)) = self.control.as_deref_mut() else { return false };
         let (stream, progress) = (&mut self.streams[index as usize], &mut all[index as usize]);
-        let [up, down] = stream.lines.map(|line| self.links[line as usize].bits_per_ns);
+        let [up, down] = stream.links.map(|link| self.links[link as usize].bits_per_ns);
         if !windows.advance(&stream.message, progress, now_ns, up) {
             return false;
         }
         (stream.left_bits, stream.at_ns, stream.due_ns) = (progress.bits(), now_ns, 0);
         self.changed.push(index);
-        let (most, weight) =
-            (progress.most().min(stream.fixed).min(RATE_MAX * up.min(down)), progress.weight());
+        let (rate_cap, weight) =
+            (progress.rate_cap().min(stream.fixed).min(RATE_MAX * up.min(down)), progress.weight());
         // A stream that a link holds back keeps its share until its window has changed noticeably.
-        let is_held = stream.rate < stream.most && stream.rate < most;
+        let is_held = stream.rate < stream.rate_cap && stream.rate < rate_cap;
         if is_held && (weight / stream.weight - 1.0).abs() < WEIGHT_TOLERANCE {
             return true;
         }
-        (stream.most, stream.weight) = (most, weight);
-        for line in stream.lines {
-            let own = self.links[line as usize].over.iter_mut().find(|own| own.stream == index);
-            let own = own.expect("both links know the stream");
-            (own.most, own.weight) = (most / weight, weight);
+        (stream.rate_cap, stream.weight) = (rate_cap, weight);
+        for link in stream.links {
+            let flow = self.links[link as usize].flows.iter_mut().find(|flow| flow.stream == index);
+            let flow = flow.expect("both links know the stream");
+            (flow.level_cap, flow.weight) = (rate_cap / weight, weight);
         }
         self.begun.push(index);
         true
@@ -364,46 +383,46 @@ impl MaxMin {
     fn remove(&mut self, index: u32) -> (Outgoing, u64) {
         let stream = &mut self.streams[index as usize];
         stream.is_live = false;
-        let (lines, rate, ended) = (stream.lines, stream.rate, (stream.message, stream.start_ns));
-        for line in lines {
-            let Link { over: list, load, .. } = &mut self.links[line as usize];
-            let place = list.iter().position(|own| own.stream == index);
-            list.swap_remove(place.expect("both lines know the stream"));
-            // An empty line forgets what rounding has left.
-            *load = if list.is_empty() { 0.0 } else { *load - rate };
+        let (links, rate, ended) = (stream.links, stream.rate, (stream.message, stream.start_ns));
+        for link in links {
+            let Link { flows, load, .. } = &mut self.links[link as usize];
+            let place = flows.iter().position(|flow| flow.stream == index);
+            flows.swap_remove(place.expect("both lines know the stream"));
+            // An empty link discards rounding errors.
+            *load = if flows.is_empty() { 0.0 } else { *load - rate };
         }
         self.free.push(index);
-        self.touched.extend(lines);
+        self.touched.extend(links);
         ended
     }
 
-    /// Something on the line waits for something else on it.
-    fn is_full(&self, line: u32) -> bool {
-        self.levels[line as usize] < self.links[line as usize].bits_per_ns || self.is_overloaded(line)
+    /// Whether the link's streams compete for it.
+    fn is_full(&self, link: u32) -> bool {
+        self.levels[link as usize] < self.links[link as usize].bits_per_ns || self.is_overloaded(link)
     }
 
     /// The link's streams have more than its rate, beyond rounding.
-    fn is_overloaded(&self, line: u32) -> bool {
-        self.links[line as usize].load > self.links[line as usize].bits_per_ns * (1.0 + 1e-9)
+    fn is_overloaded(&self, link: u32) -> bool {
+        self.links[link as usize].load > self.links[link as usize].bits_per_ns * (1.0 + 1e-9)
     }
 
-    /// The rate at which a line serves those that nothing else holds back.
-    fn level(&mut self, line: u32) -> f64 {
-        let own = &self.links[line as usize].over;
+    /// The rate of a link's streams that nothing else limits.
+    fn level(&mut self, link: u32) -> f64 {
+        let flows = &self.links[link as usize].flows;
         self.limits.clear();
-        let limit = |own: &Over| (lower(self.levels[own.other as usize], own.most), own.weight);
-        self.limits.extend(own.iter().map(limit));
-        let mut left = self.links[line as usize].bits_per_ns;
-        let mut weights: f64 = own.iter().map(|stream| stream.weight).sum();
+        let limit = |flow: &FlowRef| (lower(self.levels[flow.other as usize], flow.level_cap), flow.weight);
+        self.limits.extend(flows.iter().map(limit));
+        let mut left = self.links[link as usize].bits_per_ns;
+        let mut weights: f64 = flows.iter().map(|stream| stream.weight).sum();
         // Sorting is needed only if the link limits some of its streams and not others.
-        if !own.is_empty() && self.limits.iter().all(|(limit, _)| *limit >= left / weights) {
+        if !flows.is_empty() && self.limits.iter().all(|(limit, _)| *limit >= left / weights) {
             return left / weights;
         }
         if self.limits.iter().map(|(limit, weight)| limit * weight).sum::<f64>() < left * (1.0 - 1e-6) {
             return left;
         }
         // Streams count in ascending order up to the first that the link holds back, which mostly is the first from its old level on.
-        let (old, mut below) = (self.levels[line as usize], 0);
+        let (old, mut below) = (self.levels[link as usize], 0);
         for place in 0..self.limits.len() {
             let is_below = self.limits[place].0 < old;
             self.limits.swap(place, below);
@@ -411,7 +430,7 @@ impl MaxMin {
         }
         let (low, high) = self.limits.split_at_mut(below);
         // Positive numbers have the order of their bits.
-        let order = |own: &(f64, f64)| u128::from(own.0.to_bits()) << 64 | u128::from(own.1.to_bits());
+        let order = |limit: &(f64, f64)| u128::from(limit.0.to_bits()) << 64 | u128::from(limit.1.to_bits());
         let mut holds_back = |&(limit, weight): &(f64, f64)| {
             let share = left / weights.max(weight);
             (left, weights) = (left - limit * weight, weights - weight);
@@ -428,22 +447,22 @@ impl MaxMin {
                 rest.iter().find_map(&mut holds_back)
             })
         };
-        // Without one, everybody is held back elsewhere.
-        among(low, false).or_else(|| among(high, true)).unwrap_or(self.links[line as usize].bits_per_ns)
+        // If there is none, all streams are limited elsewhere.
+        among(low, false).or_else(|| among(high, true)).unwrap_or(self.links[link as usize].bits_per_ns)
     }
 
     /// Whether a link that is not overloaded would be so at a level [`TOLERANCE`] above its own. Then [`MaxMin::level`] would find
     /// one in between. Most links are in this state, and a few of their streams prove it.
-    fn is_nearly_level(&self, line: u32) -> bool {
+    fn is_nearly_level(&self, link: u32) -> bool {
         // Far more than rounding, so that no case is decided otherwise than by the level itself.
         const MARGIN: f64 = 1e-6;
-        let (Link { bits_per_ns, load, over, .. }, level) =
-            (&self.links[line as usize], self.levels[line as usize]);
+        let (Link { bits_per_ns, load, flows, .. }, level) =
+            (&self.links[link as usize], self.levels[link as usize]);
         let (higher, mut room) =
             (level * (1.0 + TOLERANCE * (1.0 - MARGIN)), bits_per_ns * (1.0 + MARGIN) - load);
-        over.iter().any(|own| {
-            let limit = lower(self.levels[own.other as usize], own.most);
-            room -= own.weight * (lower(limit, higher) - lower(limit, level));
+        flows.iter().any(|flow| {
+            let limit = lower(self.levels[flow.other as usize], flow.level_cap);
+            room -= flow.weight * (lower(limit, higher) - lower(limit, level));
             room < 0.0
         })
     }
@@ -454,51 +473,51 @@ impl MaxMin {
         self.begun.is_empty() & self.touched.is_empty() & self.changed.is_empty()
     }
 
-    /// Finds the levels anew where streams came or went, and from there on.
+    /// Recomputes the levels where streams started or ended, and propagates the changes.
     pub fn settle(&mut self, now_ns: u64) {
-        // First as if they were welcome: then it shows which lines are too full for them.
+        // New streams first get the current levels, which reveals overloaded links.
         for place in 0..self.begun.len() {
             let index = self.begun[place];
             self.set_rate(index, now_ns);
-            self.touched.extend(self.streams[index as usize].lines);
+            self.touched.extend(self.streams[index as usize].links);
         }
         self.begun.clear();
         let mut work = std::mem::take(&mut self.work);
         work.clear();
         for place in 0..self.touched.len() {
-            let line = self.touched[place];
-            if !self.links[line as usize].is_queued && self.is_full(line) {
-                self.links[line as usize].is_queued = true;
-                work.push(line);
+            let link = self.touched[place];
+            if !self.links[link as usize].is_queued && self.is_full(link) {
+                self.links[link as usize].is_queued = true;
+                work.push(link);
             }
         }
         self.touched.clear();
         let first = work.len();
         let mut next = 0;
-        while let Some(&line) = work.get(next) {
+        while let Some(&link) = work.get(next) {
             next += 1;
-            self.links[line as usize].is_queued = false;
-            let Link { load, bits_per_ns, .. } = self.links[line as usize];
+            self.links[link as usize].is_queued = false;
+            let Link { load, bits_per_ns, .. } = self.links[link as usize];
             if (load - bits_per_ns).abs() < self.load_tolerance * bits_per_ns {
                 continue;
             }
-            let (old, may_stay) = (self.levels[line as usize], next > first && !self.is_overloaded(line));
+            let (old, may_stay) = (self.levels[link as usize], next > first && !self.is_overloaded(link));
             let stays = |level: f64| may_stay && (level - old).abs() <= TOLERANCE * old;
-            if may_stay && self.is_nearly_level(line) {
-                debug_assert!(!cfg!(test) || stays(self.level(line)));
+            if may_stay && self.is_nearly_level(link) {
+                debug_assert!(!cfg!(test) || stays(self.level(link)));
                 continue;
             }
-            self.prefetch_streams_of(line as usize);
-            let level = self.level(line);
+            self.prefetch_streams_of(link as usize);
+            let level = self.level(link);
             if stays(level) {
                 continue;
             }
-            self.levels[line as usize] = level;
-            for place in 0..self.links[line as usize].over.len() {
-                let Over { stream, other, .. } = self.links[line as usize].over[place];
+            self.levels[link as usize] = level;
+            for place in 0..self.links[link as usize].flows.len() {
+                let FlowRef { stream, other, .. } = self.links[link as usize].flows[place];
                 let matters = self.set_rate(stream, now_ns) && !self.links[other as usize].is_queued;
                 // Relieving an overloaded link only lowers rates, which overloads no other: this ends.
-                if matters && self.is_full(other) && (work.len() < LINES_MAX || self.is_overloaded(other)) {
+                if matters && self.is_full(other) && (work.len() < LINKS_MAX || self.is_overloaded(other)) {
                     self.links[other as usize].is_queued = true;
                     work.push(other);
                 }
@@ -507,12 +526,12 @@ impl MaxMin {
         self.work = work;
     }
 
-    /// True if the stream has another rate now.
+    /// Returns whether the stream's rate changed.
     fn set_rate(&mut self, index: u32, now_ns: u64) -> bool {
         let stream = &mut self.streams[index as usize];
-        let [up, down] = stream.lines;
+        let [up, down] = stream.links;
         let level = lower(self.levels[up as usize], self.levels[down as usize]);
-        let rate = lower(level * stream.weight, stream.most);
+        let rate = lower(level * stream.weight, stream.rate_cap);
         if rate == stream.rate {
             return false;
         }
@@ -530,7 +549,7 @@ impl MaxMin {
         for index in self.changed.drain(..) {
             let stream = &mut self.streams[index as usize];
             let ends_ns = stream.ends_ns();
-            // An event that comes too early looks again.
+            // An event that fires too early is rescheduled.
             if stream.is_live && (stream.due_ns == 0 || ends_ns < stream.due_ns) {
                 stream.due_ns = ends_ns;
                 f(index, stream.from, ends_ns);
@@ -538,7 +557,7 @@ impl MaxMin {
         }
     }
 
-    /// A stream's event: its message, if the last bit goes now. [`MaxMin::settle`] must follow.
+    /// Handles a stream's event, and returns its message if it finishes now. [`MaxMin::settle`] must follow.
     pub fn end(&mut self, index: u32, now_ns: u64) -> Option<Ended> {
         let stream = &mut self.streams[index as usize];
         if !stream.is_live || stream.due_ns != now_ns {
@@ -553,8 +572,11 @@ impl MaxMin {
             return None;
         }
         let progress = self.progress(index);
-        let controlled = progress
-            .map(|own| [own.alone_ns as u64, own.window_bytes() as u64, own.retransmission_ns() as u64]);
+        let controlled = progress.map(|progress| Controlled {
+            alone_ns: progress.alone_ns as u64,
+            window_bytes: progress.window_bytes() as u64,
+            dropped_ns: progress.retransmission_ns() as u64,
+        });
         let (ended, mut queue) = (self.remove(index), self.streams[index as usize].queue);
         if let Some((message, route)) = self.queues.pop(&mut queue, now_ns) {
             self.begin(now_ns, message, route, queue);
@@ -573,11 +595,11 @@ impl MaxMin {
 
     /// When a node's uplink would have sent all that it has, had it nothing else to wait for, ns; 0: it has nothing.
     pub fn free_ns(&self, node: usize, now_ns: u64) -> u64 {
-        let Link { over, datagrams_ns, .. } = &self.links[node];
-        if over.is_empty() {
+        let Link { flows, datagrams_ns, .. } = &self.links[node];
+        if flows.is_empty() {
             return 0;
         }
-        let sending_ns: u64 = over.iter().map(|own| self.left_ns(node, own.stream, now_ns)).sum();
+        let sending_ns: u64 = flows.iter().map(|flow| self.left_ns(node, flow.stream, now_ns)).sum();
         now_ns.max(*datagrams_ns) + sending_ns + self.queues.backlog_ns(node)
     }
 
@@ -587,11 +609,11 @@ impl MaxMin {
         (left_bits / self.links[node].bits_per_ns).round() as u64
     }
 
-    /// Shows a node's messages, each with the time that its rest takes at the uplink's full rate, ns.
+    /// Visits a node's messages, each with the time that its rest takes at the uplink's full rate, ns.
     pub fn unsent(&self, node: usize, now_ns: u64, mut f: impl FnMut(&Outgoing, u64)) {
-        for over in &self.links[node].over {
-            let stream = &self.streams[over.stream as usize];
-            f(&stream.message, self.left_ns(node, over.stream, now_ns));
+        for flow in &self.links[node].flows {
+            let stream = &self.streams[flow.stream as usize];
+            f(&stream.message, self.left_ns(node, flow.stream, now_ns));
             self.queues.of(stream.queue).for_each(|message| f(message, message.line_ns));
         }
     }
@@ -601,54 +623,54 @@ impl MaxMin {
         self.streams.iter().filter(|stream| stream.is_live).map(|stream| stream.start_ns).min()
     }
 
-    /// A node's lines have other rates from now on, bit/s.
+    /// A node's links have other rates from now on, bit/s.
     pub fn change(&mut self, node: usize, now_ns: u64, rates: [u64; 2]) {
-        let lines = [node as u32, node as u32 + self.nodes];
-        // What waits is known by its time on the line.
+        let links = [node as u32, node as u32 + self.nodes];
+        // Queued messages are measured by their time on the link.
         let stretch = self.links[node].bits_per_ns * 1e9 / rates[0] as f64;
         let later = |at_ns: u64, from_ns: u64, stretch: f64| {
             at_ns.min(from_ns) + (at_ns.saturating_sub(from_ns) as f64 * stretch).ceil() as u64
         };
-        // A stream stands still first for what goes ahead on its uplink, then for datagrams on its downlink. Each wait
+        // A stream pauses first for what goes ahead on its uplink, then for datagrams on its downlink. Each wait
         // follows the rate of its own link.
         let ahead_ns = self.links[node].datagrams_ns.max(now_ns);
         self.links[node].datagrams_ns = later(ahead_ns, now_ns, stretch);
-        for over in &self.links[node].over {
-            let stream = &mut self.streams[over.stream as usize];
+        for flow in &self.links[node].flows {
+            let stream = &mut self.streams[flow.stream as usize];
             stream.advance(now_ns);
             stream.at_ns = self.links[node].datagrams_ns + stream.at_ns.saturating_sub(ahead_ns);
             stream.start_ns = later(stream.start_ns, now_ns, stretch);
             stream.message.line_ns = later(stream.message.line_ns, 0, stretch);
             self.queues.stretch(stream.queue, stretch);
-            self.changed.push(over.stream);
+            self.changed.push(flow.stream);
         }
-        let stretch = self.links[lines[1] as usize].bits_per_ns * 1e9 / rates[1] as f64;
-        for over in &self.links[lines[1] as usize].over {
-            let stream = &mut self.streams[over.stream as usize];
+        let stretch = self.links[links[1] as usize].bits_per_ns * 1e9 / rates[1] as f64;
+        for flow in &self.links[links[1] as usize].flows {
+            let stream = &mut self.streams[flow.stream as usize];
             stream.at_ns =
-                later(stream.at_ns, self.links[over.other as usize].datagrams_ns.max(now_ns), stretch);
-            self.changed.push(over.stream);
+                later(stream.at_ns, self.links[flow.other as usize].datagrams_ns.max(now_ns), stretch);
+            self.changed.push(flow.stream);
         }
-        for (line, bps) in lines.into_iter().zip(rates) {
-            self.links[line as usize].bits_per_ns = bps as f64 / 1e9;
-            self.levels[line as usize] = bps as f64 / 1e9;
-            for place in 0..self.links[line as usize].over.len() {
-                let Over { stream, other, .. } = self.links[line as usize].over[place];
+        for (link, bps) in links.into_iter().zip(rates) {
+            self.links[link as usize].bits_per_ns = bps as f64 / 1e9;
+            self.levels[link as usize] = bps as f64 / 1e9;
+            for place in 0..self.links[link as usize].flows.len() {
+                let FlowRef { stream, other, .. } = self.links[link as usize].flows[place];
                 self.set_rate(stream, now_ns);
                 self.touched.push(other);
             }
         }
-        self.touched.extend(lines);
+        self.touched.extend(links);
         self.settle(now_ns);
     }
 
-    /// A node fails: its messages that are not out.
+    /// Returns the unsent messages of a node that fails.
     pub fn fail(&mut self, node: usize, now_ns: u64) -> Vec<Outgoing> {
         let (mut lost, mut queues) = (Vec::new(), Vec::new());
         self.links[node].datagrams_ns = 0;
-        while let Some(own) = self.links[node].over.first().copied() {
-            lost.push(self.remove(own.stream).0);
-            queues.push((own.other, self.streams[own.stream as usize].queue));
+        while let Some(flow) = self.links[node].flows.first().copied() {
+            lost.push(self.remove(flow.stream).0);
+            queues.push((flow.other, self.streams[flow.stream as usize].queue));
         }
         self.control.iter_mut().for_each(|control| control.0.forget(node));
         queues.sort_by_key(|(downlink, _)| *downlink);
@@ -659,19 +681,22 @@ impl MaxMin {
         lost
     }
 
-    /// Shows what is being sent: see [`super::fair_share::FairShare::visit`].
+    /// Visits the messages being sent: see [`super::fair_share::FairShare::visit`].
     pub fn visit(&self, mut f: impl FnMut(&Outgoing, u64, u64)) {
         for (index, stream) in (0..).zip(&self.streams).filter(|(_, stream)| stream.is_live) {
             let rest_ns = (self.rest_bits(index) / stream.rate) as u64;
             f(&stream.message, stream.start_ns, stream.ends_ns().saturating_add(rest_ns));
         }
-        let queued =
-            self.streams.iter().filter(|stream| stream.is_live).flat_map(|own| self.queues.of(own.queue));
+        let queued = self
+            .streams
+            .iter()
+            .filter(|stream| stream.is_live)
+            .flat_map(|stream| self.queues.of(stream.queue));
         queued.for_each(|message| f(message, 0, u64::MAX));
     }
 
     pub fn heap_bytes(&self) -> usize {
-        let lists: usize = self.links.iter().map(|link| link.over.capacity() * size_of::<Over>()).sum();
+        let lists: usize = self.links.iter().map(|link| link.flows.capacity() * size_of::<FlowRef>()).sum();
         lists
             + self.links.len() * (size_of::<Link>() + size_of::<f64>())
             + self.queues.heap_bytes()
@@ -688,7 +713,7 @@ mod tests {
     use super::*;
     use crate::kernel::random::{Purpose, draw, unit_f64};
 
-    /// Progressive filling: all rates rise together until a line is full or a window binds; those streams stay.
+    /// Progressive filling: all rates rise together until a link is full or a window limits; those streams stay.
     fn exact(net: &MaxMin) -> Vec<f64> {
         let live: Vec<usize> = (0..net.streams.len()).filter(|s| net.streams[*s].is_live).collect();
         let mut rates = vec![0.0; net.streams.len()];
@@ -696,25 +721,25 @@ mod tests {
         let mut left = net.links.iter().map(|link| link.bits_per_ns).collect::<Vec<_>>();
         while !rising.is_empty() {
             let mut count = vec![0.0; net.links.len()];
-            rising.iter().for_each(|s| net.streams[*s].lines.iter().for_each(|l| count[*l as usize] += 1.0));
-            let by_line = left.iter().zip(&count).filter(|(_, n)| **n > 0.0).map(|(left, n)| left / n);
-            let by_window = rising.iter().map(|s| net.streams[*s].most - rates[*s]);
-            let step = by_line.chain(by_window).fold(f64::INFINITY, f64::min).max(0.0);
+            rising.iter().for_each(|s| net.streams[*s].links.iter().for_each(|l| count[*l as usize] += 1.0));
+            let by_link = left.iter().zip(&count).filter(|(_, n)| **n > 0.0).map(|(left, n)| left / n);
+            let by_window = rising.iter().map(|s| net.streams[*s].rate_cap - rates[*s]);
+            let step = by_link.chain(by_window).fold(f64::INFINITY, f64::min).max(0.0);
             for stream in &rising {
                 rates[*stream] += step;
-                net.streams[*stream].lines.iter().for_each(|line| left[*line as usize] -= step);
+                net.streams[*stream].links.iter().for_each(|link| left[*link as usize] -= step);
             }
             let goes_on = |s: &usize| {
                 let has_room =
-                    |line: &u32| left[*line as usize] > 1e-12 * net.links[*line as usize].bits_per_ns;
-                net.streams[*s].lines.iter().all(has_room) && net.streams[*s].most - rates[*s] > 1e-12
+                    |link: &u32| left[*link as usize] > 1e-12 * net.links[*link as usize].bits_per_ns;
+                net.streams[*s].links.iter().all(has_room) && net.streams[*s].rate_cap - rates[*s] > 1e-12
             };
             rising.retain(goes_on);
         }
         rates
     }
 
-    const FREE: Route = Route { most: f64::INFINITY, round_trip_ns: 1, loss_ppm: 0, is_cold: false };
+    const FREE: Route = Route { rate_cap: f64::INFINITY, round_trip_ns: 1, loss_ppm: 0, is_cold: false };
 
     fn message([from, to]: [u32; 2], line_ns: u64) -> Outgoing {
         let (from, to) = (NodeId(from), NodeId(to));
@@ -733,24 +758,24 @@ mod tests {
 
     #[test]
     fn streams_stand_still_while_datagrams_pass() {
-        // 0 and 1 send to 2, whose line is as fast as both together.
+        // 0 and 1 send to 2, whose link is as fast as both together.
         let mut net = MaxMin::new([8_000_000, 8_000_000, 16_000_000].into_iter().map(|bps| [bps; 2]));
         net.add(0, message([0, 2], 100_000_000), FREE, Queueing::InOrder);
         net.settle(0);
         let ends_ms = |net: &MaxMin| net.streams.iter().map(|s| s.ends_ns() / 1_000_000).collect::<Vec<_>>();
-        // On a full line as long as they take, on one that is half full half as long.
+        // On a full link as long as they take, on one that is half full half as long.
         net.send_ahead(0, 20_000_000, 30_000_000, 50_000_000);
         assert_eq!(ends_ms(&net), [130]);
         net.receive_datagram(2, 60_000_000, 10_000_000);
         assert_eq!(ends_ms(&net), [135]);
-        // Who comes while they leave goes behind them.
+        // A stream that starts meanwhile waits behind them.
         net.send_ahead(1, 60_000_000, 40_000_000, 100_000_000);
         net.add(70_000_000, message([1, 2], 50_000_000), FREE, Queueing::InOrder);
         net.settle(70_000_000);
         assert_eq!(ends_ms(&net), [135, 150]);
         net.receive_datagram(2, 110_000_000, 10_000_000);
         assert_eq!(ends_ms(&net), [145, 160]);
-        // Faster lines let datagrams go sooner, and with a node that fails they are gone.
+        // Faster links send datagrams sooner, and a failing node drops them.
         net.send_ahead(0, 110_000_000, 100_000_000, 210_000_000);
         assert_eq!(ends_ms(&net), [245, 160]);
         net.add(120_000_000, message([0, 1], 50_000_000), FREE, Queueing::InOrder);
@@ -776,7 +801,7 @@ mod tests {
         }
         net.settle(0);
         assert_eq!([0, 1].map(|node| net.free_ns(node, 0)), [630 * MS, 0]);
-        assert!(net.withdraw((0, 2), 0, |own| own.line_ns == 160 * MS).is_some());
+        assert!(net.withdraw((0, 2), 0, |queued| queued.line_ns == 160 * MS).is_some());
         assert_eq!(net.free_ns(0, 0), 470 * MS);
         // The first message shares the uplink and ends after 20 ms, when the one behind it has expired.
         net.streams[0].due_ns = 20 * MS;
@@ -823,9 +848,9 @@ mod tests {
             let [from, to] = [2, 3].map(|k| (random(k, step) % nodes) as u32);
             if from != to {
                 let line_ns = 5_000_000 + random(4, step) % 200_000_000;
-                let most =
+                let rate_cap =
                     if step % 4 == 0 { 0.02 * unit_f64(random(5, step)) + 0.001 } else { f64::INFINITY };
-                net.add(now, message([from, to], line_ns), Route { most, ..FREE }, Queueing::InOrder);
+                net.add(now, message([from, to], line_ns), Route { rate_cap, ..FREE }, Queueing::InOrder);
                 net.settle(now);
             }
             // What ends until the next step.
@@ -842,8 +867,8 @@ mod tests {
             if step % 50 == 0 && step > 500 {
                 let live = exact(&net).into_iter().zip(&net.streams).filter(|(_, stream)| stream.is_live);
                 errors.extend(live.map(|(exact, stream)| (stream.rate / exact - 1.0).abs()));
-                for Link { over, bits_per_ns: capacity, .. } in &net.links {
-                    let load: f64 = over.iter().map(|over| net.streams[over.stream as usize].rate).sum();
+                for Link { flows, bits_per_ns: capacity, .. } in &net.links {
+                    let load: f64 = flows.iter().map(|flow| net.streams[flow.stream as usize].rate).sum();
                     assert!(load <= capacity * (1.0 + 1e-8), "{load} on a link of {capacity}");
                 }
             }

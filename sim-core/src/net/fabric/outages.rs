@@ -1,8 +1,8 @@
 //! Nodes that fail and come back.
 //!
-//! **Captures.** A node that is down neither sends nor receives. When it fails, what has not wholly left its
-//! uplink is lost, and so is what has not wholly come in; what is in the air arrives. A message is lost if any
-//! of its bits reach the node while it is down. The node keeps what it had. Bytes that never left their sender count
+//! **Captures.** A node that is down neither sends nor receives. When it fails, messages not fully sent or not fully received are lost;
+//! those it has fully sent arrive. A message is lost if any of its bits reach the node while it is down. The node keeps what it had.
+//! Bytes that never left their sender count
 //! neither as sent nor as lost, so every byte sent is received, lost or in flight.
 //!
 //! **Leaves out.** Neighbours that notice: they keep sending to it, and their uplinks carry it. Partial
@@ -21,8 +21,8 @@ impl Fabric {
     /// Takes nodes down at `at_ns`; everything before it must have happened and nothing at it. Returns the
     /// nodes that were up, and their own pending events (timers, waits for the uplink), which are the
     /// caller's from now on.
-    pub fn fail(&mut self, at_ns: u64, of: Scope) -> (Vec<NodeId>, Vec<Event>) {
-        let selected = self.select(of);
+    pub fn fail(&mut self, at_ns: u64, scope: Scope) -> (Vec<NodeId>, Vec<Event>) {
+        let selected = self.select(scope);
         let up = |node: &NodeId| selected[node.index()] && !self.nodes[node.index()].down;
         self.fail_nodes(at_ns, (0..self.machine_count()).map(NodeId).filter(up).collect())
     }
@@ -56,9 +56,9 @@ impl Fabric {
                 Event::at(Moment::default(), kind, m.to, m.from, 0, m.payload)
             };
             lost.extend(streams.into_iter().map(pending));
-            lost.extend(self.inboxes.iter_mut().flat_map(|own| own.fail(*node)));
+            lost.extend(self.inboxes.iter_mut().flat_map(|inboxes| inboxes.fail(*node)));
         }
-        let (mut pending, mut own) = (Vec::new(), Vec::new());
+        let (mut pending, mut suspended) = (Vec::new(), Vec::new());
         let is_concerned = |event: &Event| {
             hit[event.destination().index()] || event.class() == class::ARRIVE && hit[event.source.index()]
         };
@@ -71,7 +71,7 @@ impl Fabric {
                 class::DELIVER => &mut pending,
                 class::STREAM if hit[to] => continue,
                 class::TIMER if hit[to] && event.aux() == timer::HOST => continue,
-                _ if hit[to] => &mut own,
+                _ if hit[to] => &mut suspended,
                 _ => &mut pending,
             };
             list.push(event);
@@ -92,7 +92,7 @@ impl Fabric {
             }
         }
         self.expect_all(at_ns);
-        (failing.into_iter().filter(|node| node.0 < self.node_count).collect(), own)
+        (failing.into_iter().filter(|node| node.0 < self.node_count).collect(), suspended)
     }
 
     /// When the last bit of a pending message leaves its sender, ns.
@@ -101,8 +101,8 @@ impl Fabric {
     }
 
     /// Brings nodes back at `at_ns`: those that were down.
-    pub fn recover(&mut self, at_ns: u64, of: Scope) -> Vec<NodeId> {
-        let selected = self.select(of);
+    pub fn recover(&mut self, at_ns: u64, scope: Scope) -> Vec<NodeId> {
+        let selected = self.select(scope);
         let down = |node: &NodeId| selected[node.index()] && self.nodes[node.index()].down;
         self.recover_nodes(at_ns, (0..self.machine_count()).map(NodeId).filter(down).collect())
     }
@@ -120,7 +120,7 @@ impl Fabric {
         back.into_iter().filter(|node| node.0 < self.node_count).collect()
     }
 
-    /// Says whether a node forwards what it receives from now on.
+    /// Sets whether a node forwards what it receives from now on.
     pub(crate) fn set_forwarding(&mut self, node: NodeId, forwards: bool) {
         if forwards != self.forwards(node) {
             self.mute.resize(self.node_count as usize, false);
@@ -135,8 +135,8 @@ impl Fabric {
     }
 
     /// Cuts the selected nodes off from the others.
-    pub(crate) fn split(&mut self, of: Scope) {
-        let sides = self.select(of);
+    pub(crate) fn split(&mut self, scope: Scope) {
+        let sides = self.select(scope);
         let mut changes = self.take_changes();
         changes.splits.begin(sides);
         self.changes = Some(changes);
@@ -207,8 +207,8 @@ impl Fabric {
         self.changes = Some(changes);
     }
 
-    /// Items published before `before_ns` that only nodes still miss which are down, or that met a partition: whoever has them is their audience from
-    /// now on, so that nobody keeps them for nodes that may never come back.
+    /// For items published before `before_ns` that only offline nodes lack, or that met a partition, reduces the audience to the
+    /// holders, so that they are not kept for nodes that may never return.
     pub(super) fn write_off(&mut self, before_ns: u64) {
         let Some(changes) = &self.changes else { return };
         let is_down = |outages: &[(u64, u64)]| outages.last().is_some_and(|(_, until)| *until == u64::MAX);
@@ -241,7 +241,7 @@ impl Fabric {
         }
     }
 
-    /// The node is down.
+    /// Whether the node is down.
     pub fn is_down(&self, node: NodeId) -> bool {
         self.nodes[node.index()].down
     }
@@ -251,7 +251,7 @@ impl Fabric {
         self.changes.as_ref().is_some_and(|c| !c.outages.is_empty() || !c.splits.is_empty())
     }
 
-    /// The node has been down.
+    /// Whether the node has ever been down.
     pub fn was_down(&self, node: NodeId) -> bool {
         self.changes.as_ref().is_some_and(|c| c.outages.contains_key(&node.0))
     }

@@ -1,4 +1,4 @@
-//! A message on its way out of a node, and what its arrival tells of how it came.
+//! An outgoing message, and the timing that its arrival event encodes.
 
 use crate::kernel::ids::NodeId;
 use crate::net::message::Channel;
@@ -12,11 +12,11 @@ pub(super) struct Outgoing {
     pub aux: u8,
     pub payload: u32,
     pub bytes: u64,
-    /// Time on the sender's line if it has it for itself, ns.
+    /// Transfer time when alone on the sender's link, ns.
     pub line_ns: u64,
-    /// Its connection was idle: windows open one after the other.
+    /// Its connection was idle, so it is in slow start.
     pub starts_slowly: bool,
-    /// Packets that need no connection: a sender lets them go one after the other, whoever they are for.
+    /// Connectionless packets, which are sent one after the other regardless of their receivers.
     pub is_datagram: bool,
     pub channel: Channel,
 }
@@ -40,8 +40,8 @@ pub(super) fn receiver_of(connection: u32) -> u32 {
 /// What a message's connection allows.
 #[derive(Clone, Copy)]
 pub(super) struct Route {
-    /// What a fixed window lets through, bits per ns.
-    pub most: f64,
+    /// A fixed window's rate limit, bits per ns.
+    pub rate_cap: f64,
     pub round_trip_ns: u64,
     /// Packets lost at random, parts per million.
     pub loss_ppm: u32,
@@ -73,7 +73,7 @@ pub(super) fn spread(ns: u64, starts_slowly: bool) -> u64 {
     value | if starts_slowly { SLOW } else { 0 }
 }
 
-/// What [`spread`] was made of.
+/// The inverse of [`spread`].
 #[inline(always)]
 pub(super) fn spread_of(sequence: u64) -> (u64, bool) {
     let value = sequence & VALUE;
@@ -87,8 +87,8 @@ pub(super) fn spread_of(sequence: u64) -> (u64, bool) {
     (ns, sequence & SLOW != 0)
 }
 
-/// How much of the time from first bit to last a message owes to others on the line, ns, where `least_ns` is what the
-/// connection's windows ask for and `lost_ns` what loss added.
+/// The part of the time from first bit to last that is due to other messages on the link, ns. `least_ns` is the minimum that the
+/// connection's windows allow, and `lost_ns` the delay from loss.
 #[inline]
 pub(super) fn shared_ns(spread_ns: u64, line_ns: u64, least_ns: u64, lost_ns: u64) -> u64 {
     let line_ns = line_ns.min(spread_ns);

@@ -1,13 +1,13 @@
-//! Items that travel in parts: how they are cut, what of them is where, and which way the part came that was missing.
+//! Chunked items: how they are cut, which parts each node has, and the path of the last part needed.
 //!
 //! **Captures.** Parts are items of their own: a dissemination protocol sends them like any other. A node has the whole as
-//! soon as it has enough parts ([`Rebuild`]) and has put them together, one item after the other on a core of its own.
+//! soon as it has enough parts ([`Rebuild`]) and has decoded them, one item after the other on a core of its own.
 //!
 //! **Leaves out.** The time for checking a part; that decoding takes a core from execution.
 //!
 //! **Parameters.** [`Cut`].
 //!
-//! Must never be true: that an item is forgotten before its parts.
+//! Invariant: an item is never forgotten before its parts.
 
 use super::{Arrival, Fabric, Item, NodeId, Slot};
 use crate::kernel::event::{Event, Moment};
@@ -22,11 +22,11 @@ pub struct Cut {
     pub count: u32,
     /// Size of each, bytes.
     pub part_bytes: u64,
-    /// What is enough for the whole.
+    /// Which parts suffice for reassembly.
     pub rebuild: Rebuild,
-    /// Time for putting the parts together, ns.
+    /// Time for decoding the parts, ns.
     pub decode_ns: u64,
-    /// Nodes pass a part on before they have the whole.
+    /// Whether nodes forward a part before they have the whole.
     pub relayed: bool,
     /// Parts need no connection: their copies leave a node one after the other, and wait for no receiver.
     pub as_datagrams: bool,
@@ -42,13 +42,13 @@ pub enum Rebuild {
         /// Parts needed of each.
         needed: u32,
     },
-    /// So many, by node.
+    /// A number of parts, by node.
     ByNode(Arc<[u32]>),
-    /// The protocol says so ([`Dissemination::part`](crate::gossip::Dissemination::part)).
+    /// The protocol decides ([`Dissemination::part`](crate::gossip::Dissemination::part)).
     Protocol,
 }
 
-/// All items in parts that are known.
+/// The state of all chunked items.
 #[derive(Clone, Default)]
 pub(super) struct Parts {
     /// By slot.
@@ -62,7 +62,7 @@ pub(super) struct Parts {
     landed: Option<Landed>,
 }
 
-/// The part whose arrival is being dealt with.
+/// The part whose arrival is being handled.
 #[derive(Clone, Copy)]
 struct Landed {
     event: Event,
@@ -75,27 +75,27 @@ struct Whole {
     rebuild: Rebuild,
     decode_ns: u64,
     parts: Vec<Slot>,
-    /// `[node * sets + set]`: parts that are there.
+    /// `[node * sets + set]`: parts received.
     there: Vec<u32>,
     /// By node: sets that can be rebuilt.
     rebuilt: Vec<u32>,
-    /// Where nodes pass parts on before they have the whole, and its arrivals are kept.
+    /// Present if nodes forward parts before they have the whole, and its arrivals are tracked.
     ways: Option<Ways>,
 }
 
-/// The ways on which the parts of an item came.
+/// The paths that the parts of an item took.
 #[derive(Clone, Debug, Default)]
 pub struct Ways {
-    /// By part: arrivals at nodes that passed it on, or that had the whole with it, in their order.
+    /// By part: arrivals at nodes that forwarded it or completed the item with it, in order.
     by_part: Vec<Vec<(u32, Arrival)>>,
     /// By part: the part from which a relay made it; empty where only the producer makes parts.
     origins: Vec<Option<u32>>,
-    /// By node: the part with which it had the whole.
+    /// By node: the part that completed the item.
     last: Vec<Option<u32>>,
 }
 
 impl Ways {
-    /// The part with which a node had the whole.
+    /// The part that completed the item at a node.
     pub fn last(&self, node: NodeId) -> Option<u32> {
         self.last[node.index()]
     }
@@ -110,7 +110,7 @@ impl Ways {
         self.by_part.len() as u32
     }
 
-    /// Arrivals of a part where that mattered, in their order.
+    /// The recorded arrivals of a part, in order.
     pub fn of_part(&self, part: u32) -> &[(u32, Arrival)] {
         &self.by_part[part as usize]
     }
@@ -133,10 +133,10 @@ impl Parts {
         self.queued[node].push((event.payload, event.source.0, event.time.0));
     }
 
-    /// When the last bit came of the part that a pending delivery completes, ns; `None` if it is no part.
+    /// The arrival time of the part that a pending delivery completes, ns; `None` if it is not a part.
     pub fn queued_since_ns(&self, event: &Event) -> Option<u64> {
         let queued = self.queued.get(event.destination().index())?;
-        queued.iter().find(|own| is_queued_as(event, own)).map(|(.., arrive_ns)| *arrive_ns)
+        queued.iter().find(|part| is_queued_as(event, part)).map(|(.., arrive_ns)| *arrive_ns)
     }
 
     /// What was waiting for a node's downlink is lost.
@@ -146,14 +146,14 @@ impl Parts {
         }
     }
 
-    /// A part is complete: when its last bit had come, ns. Once for every copy.
+    /// When a completed part's last bit arrived, ns. Call it once per copy.
     #[inline(never)]
     pub fn arrived_ns(&mut self, event: &Event) -> u64 {
         let Some(queued) = self.queued.get_mut(event.destination().index()) else { return event.time.0 };
         // Those before it are complete by now, or nearly so.
         queued
             .iter()
-            .position(|own| is_queued_as(event, own))
+            .position(|part| is_queued_as(event, part))
             .map_or(event.time.0, |place| queued.remove(place).2)
     }
 
@@ -180,12 +180,12 @@ impl Parts {
         queued
             + self.decoded_at_ns.capacity() * 8
             + self.made.capacity() * 4
-            + self.wholes.iter().flatten().map(|own| whole(own)).sum::<usize>()
+            + self.wholes.iter().flatten().map(|boxed| whole(boxed)).sum::<usize>()
     }
 }
 
 impl Fabric {
-    /// Cuts an item that `node` has just made into parts, which exist there from now on. They are what is sent from now on.
+    /// Cuts an item that `node` has just made into parts, which the node then has and sends in place of the item.
     pub fn cut(&mut self, now: Moment, node: NodeId, slot: Slot, cut: Cut) -> Vec<Slot> {
         let nodes = self.node_count as usize;
         self.parts.made.resize(nodes, 0);
@@ -216,30 +216,31 @@ impl Fabric {
         &mut self,
         now: Moment,
         node: NodeId,
-        of: (Slot, u32),
+        part_of: (Slot, u32),
         bytes: u64,
         is_datagram: bool,
     ) -> Slot {
-        let &Item { kind, chain, content, topic, .. } = self.items.get(of.0);
+        let &Item { kind, chain, content, topic, .. } = self.items.get(part_of.0);
         let made = &mut self.parts.made[node.index()];
         *made += 1;
-        // Chains count their own items from below.
+        // Chains number their own items in the lower half.
         let sequence = 1 << 31 | *made;
         let part = self.create_item(now, node, sequence, kind, chain, content, bytes, false);
         let item = self.items.get_mut(part);
-        (item.topic, item.part_of, item.is_datagram) = (topic, Some(of), is_datagram);
+        (item.topic, item.part_of, item.is_datagram) = (topic, Some(part_of), is_datagram);
         part
     }
 
     /// A node makes a further part of an item for some `receivers`: from the whole, or from the part with the number `origin`.
-    /// The protocol says when a node has enough of them.
+    /// The protocol decides when a node has enough of them.
     pub(crate) fn add_part(
         &mut self,
         now: Moment,
         node: NodeId,
         slot: Slot,
         bytes: u64,
-        (origin, receivers): (Option<u32>, u32),
+        origin: Option<u32>,
+        receivers: u32,
     ) -> Slot {
         if self.parts.whole(slot).is_none() {
             let needed = self.item(slot).bytes.div_ceil(bytes).clamp(1, u32::MAX.into()) as u32;
@@ -271,7 +272,7 @@ impl Fabric {
         part
     }
 
-    /// The next node that has enough parts of an item takes this long to put them together.
+    /// The next node that has enough parts of an item takes this long to decode them.
     pub(crate) fn set_decode_ns(&mut self, slot: Slot, decode_ns: u64) {
         self.parts.whole_mut(slot).into_iter().for_each(|whole| whole.decode_ns = decode_ns);
     }
@@ -281,7 +282,7 @@ impl Fabric {
         self.books.total_mut(node.index()).first_arrivals -= 1;
     }
 
-    /// A new part has another size than the others.
+    /// Sets the size of a new part.
     pub fn resize(&mut self, part: Slot, bytes: u64) {
         let rates = &self.rates;
         self.items.resize(part, bytes, |class| rates[class].transfer_ns(bytes));
@@ -297,11 +298,12 @@ impl Fabric {
     pub(super) fn is_still_sent(&self, part: Slot, is_old: &dyn Fn(Slot) -> bool) -> bool {
         let Some((slot, _)) = self.item(part).part_of else { return false };
         let whole = self.parts.whole(slot).filter(|whole| matches!(whole.rebuild, Rebuild::Protocol));
-        whole
-            .is_some_and(|whole| self.item(slot).in_flight > 0 || !whole.parts.iter().all(|own| is_old(*own)))
+        whole.is_some_and(|whole| {
+            self.item(slot).in_flight > 0 || !whole.parts.iter().all(|sibling| is_old(*sibling))
+        })
     }
 
-    /// Ways on which the parts of an item came, where they matter for its own.
+    /// The paths of an item's parts, as far as they explain its arrivals.
     pub fn ways(&self, slot: Slot) -> Option<&Ways> {
         self.parts.whole(slot)?.ways.as_ref()
     }
@@ -314,7 +316,7 @@ impl Fabric {
         })
     }
 
-    /// How much of an item that it does not have is at a node, of what it needs, per cent; 0 where it travels as a whole.
+    /// The percentage of the needed parts that a node has of an item it lacks; 0 if the item is not chunked.
     pub fn percent_there(&self, node: NodeId, slot: Slot) -> u8 {
         let needed = match self.parts.whole(slot).map(|whole| &whole.rebuild) {
             Some(Rebuild::Sets { sets, needed }) => sets * needed,
@@ -325,17 +327,16 @@ impl Fabric {
         (u64::from(self.parts_there(node, slot)) * 100 / u64::from(needed.max(1))).min(99) as u8
     }
 
-    /// Who sent a node an item of which arrivals are kept; of one in parts, the last that it needed.
+    /// The node's sender of a tracked item, or of the last part that it needed.
     pub fn sender(&self, node: NodeId, slot: Slot) -> Option<NodeId> {
         let last = self.ways(slot).and_then(|ways| {
             let arrivals = ways.of_part(ways.last(node)?);
-            arrivals.iter().find(|(own, _)| *own == node.0).map(|(_, arrival)| arrival.from())
+            arrivals.iter().find(|(receiver, _)| *receiver == node.0).map(|(_, arrival)| arrival.from())
         });
         last.or_else(|| self.items.arrivals(slot).get(node.index()).map(Arrival::from))
     }
 
-    /// Parts of an item by the neighbours from which a node had them first, and to which it was first to bring them, as far
-    /// as that is kept: those that came, and those that went.
+    /// By neighbour, the number of an item's parts that a node first received from it, and first delivered to it, as far as recorded.
     pub fn parts_with(&self, node: NodeId, slot: Slot) -> BTreeMap<u32, [u32; 2]> {
         let mut with: BTreeMap<u32, [u32; 2]> = BTreeMap::new();
         for (to, arrival) in self.ways(slot).iter().flat_map(|ways| ways.by_part.iter().flatten()) {
@@ -348,13 +349,13 @@ impl Fabric {
         with
     }
 
-    /// Copies of an item under way, or of its parts.
+    /// Copies of an item in flight, or of its parts.
     pub fn copies_under_way(&self, slot: Slot) -> u32 {
         let parts = self.parts_of(slot).iter();
         let is_part = |part: &&Item, number: u32| part.part_of == Some((slot, number));
         let parts = parts
             .zip(0..)
-            .filter_map(|(part, number)| self.items.live_item(*part).filter(|own| is_part(own, number)));
+            .filter_map(|(part, number)| self.items.live_item(*part).filter(|item| is_part(item, number)));
         self.item(slot).in_flight + parts.map(|part| part.in_flight).sum::<u32>()
     }
 
@@ -368,7 +369,7 @@ impl Fabric {
         lacking.map(|(there, set)| (set * count..(set + 1) * count, needed - there)).collect()
     }
 
-    /// The first copy of a part is complete at a node. True: it can be put together with this one.
+    /// The first copy of a part is complete at a node. Returns whether the item can now be reassembled.
     pub(crate) fn land(&mut self, event: &Event, part: Slot) -> bool {
         let past_downlink = event.moved(event.class(), Moment::at(SimTime(event.time.0 - self.host_ns)));
         let arrive_ns = self.parts.arrived_ns(&past_downlink);
@@ -394,7 +395,7 @@ impl Fabric {
         whole.rebuilt[node] == sets as u32
     }
 
-    /// Gives a node work of decoding. Returns how long from now it is done, ns.
+    /// Queues decoding work at a node. Returns the time until it is done, ns.
     pub(crate) fn decode(&mut self, now: Moment, node: NodeId, decode_ns: u64) -> u64 {
         self.parts.decoded_at_ns.resize(self.node_count as usize, 0);
         let done_ns = &mut self.parts.decoded_at_ns[node.index()];
@@ -402,12 +403,12 @@ impl Fabric {
         *done_ns - now.time.0
     }
 
-    /// The part that has landed has been dealt with.
+    /// Ends the handling of the part just received.
     pub(crate) fn landed(&mut self) {
         self.parts.landed = None;
     }
 
-    /// A node passes on the part that has just landed there, or has the whole with it: its way matters.
+    /// Records the path of the part just received, which the node forwards or which completes the item.
     #[inline(never)]
     pub(super) fn note_way(&mut self, node: NodeId, part: Slot) {
         let Some(landed) = self.parts.landed.filter(|landed| !landed.is_noted) else { return };
@@ -444,7 +445,7 @@ impl Fabric {
         arrival
     }
 
-    /// With the part that has just landed a node has enough: how long putting them together takes, ns.
+    /// Notes that the part just received completes the item. Returns the decoding time, ns.
     pub(crate) fn note_last_part(&mut self, node: NodeId, part: Slot) -> u64 {
         self.note_way(node, part);
         let Some((slot, number)) = self.items.get(part).part_of else { return 0 };
@@ -453,7 +454,7 @@ impl Fabric {
             arrival.delivered_ns = 0;
             self.note_host_wait((slot, node), landed.arrive_ns, self.host_ns);
             if self.ways(slot).is_some() {
-                // Nodes that complete each other's items are nobody's senders: the ways tell more.
+                // Nodes may complete each other's items, so the producer counts as the sender; `ways` has the details.
                 arrival = arrival.sent_by(NodeId(self.item(slot).id.producer));
             }
             self.items.note_arrival(slot, node.index(), arrival);
@@ -465,7 +466,7 @@ impl Fabric {
         whole.decode_ns
     }
 
-    /// A node has put an item together: it has it from now on, like any other. False if it had it.
+    /// Gives a node an item that it has reassembled. False if it already had it.
     pub(crate) fn put_together(&mut self, now: Moment, node: NodeId, slot: Slot) -> bool {
         if !self.mark_seen(node, slot) {
             return false;
@@ -480,7 +481,7 @@ impl Fabric {
         true
     }
 
-    /// A part is forgotten, or an item that travelled in parts.
+    /// Forgets a part or a chunked item.
     pub(super) fn forget_part(&mut self, slot: Slot) {
         if let Some((whole, _)) = self.items.get(slot).part_of {
             self.items.get_mut(whole).parts -= 1;

@@ -47,7 +47,7 @@ impl Queue {
 #[repr(align(64))]
 struct Entry {
     message: Outgoing,
-    most: f64,
+    rate_cap: f64,
     round_trip_ns: u64,
     loss_ppm: u32,
     next: u32,
@@ -69,10 +69,10 @@ pub(super) struct Queues {
 
 impl Queues {
     pub fn push(&mut self, queue: &mut Queue, message: Outgoing, route: Route, queueing: Queueing) {
-        let Route { most, round_trip_ns, loss_ppm, .. } = route;
+        let Route { rate_cap, round_trip_ns, loss_ppm, .. } = route;
         let expires_ns = if let Queueing::Until(ns) = queueing { ns } else { u64::MAX };
         let next = if queueing == Queueing::Urgent { queue.first } else { NONE };
-        let entry = Entry { message, most, round_trip_ns, loss_ppm, next, expires_ns };
+        let entry = Entry { message, rate_cap, round_trip_ns, loss_ppm, next, expires_ns };
         let index = self.free.pop().unwrap_or(self.entries.len() as u32);
         match self.entries.get_mut(index as usize) {
             Some(place) => *place = entry,
@@ -116,10 +116,10 @@ impl Queues {
     /// Takes the next message that has not expired.
     pub fn pop(&mut self, queue: &mut Queue, now_ns: u64) -> Option<(Outgoing, Route)> {
         while queue.len > 0 {
-            let Entry { message, most, round_trip_ns, loss_ppm, expires_ns, .. } =
+            let Entry { message, rate_cap, round_trip_ns, loss_ppm, expires_ns, .. } =
                 self.unlink(queue, NONE, queue.first);
             if expires_ns >= now_ns {
-                return Some((message, Route { most, round_trip_ns, loss_ppm, is_cold: false }));
+                return Some((message, Route { rate_cap, round_trip_ns, loss_ppm, is_cold: false }));
             }
             self.expired.push(message);
         }
@@ -130,12 +130,12 @@ impl Queues {
     pub fn withdraw(
         &mut self,
         queue: &mut Queue,
-        mut is_it: impl FnMut(&Outgoing) -> bool,
+        mut is_match: impl FnMut(&Outgoing) -> bool,
     ) -> Option<Outgoing> {
         let befores = std::iter::once(NONE).chain(self.indices(*queue));
         let (before, index) = befores
             .zip(self.indices(*queue))
-            .find(|(_, index)| is_it(&self.entries[*index as usize].message))?;
+            .find(|(_, index)| is_match(&self.entries[*index as usize].message))?;
         Some(self.unlink(queue, before, index).message)
     }
 
@@ -160,7 +160,7 @@ impl Queues {
         }
     }
 
-    /// The first message of a queue will be wanted soon.
+    /// Prefetches the first message of a queue.
     #[inline(always)]
     pub fn prefetch(&self, queue: Queue) {
         prefetch(&self.entries, queue.first as usize);

@@ -1,4 +1,4 @@
-//! Messages on their way in: over the downlink and through the host, until they are complete.
+//! Incoming messages: over the downlink and through the host, until they are complete.
 
 use super::inboxes::{Admission, Handling};
 use super::outgoing::{Outgoing, shared_ns, spread_of};
@@ -20,9 +20,9 @@ pub(super) struct Departure {
     pub start_ns: u64,
     /// Last bit, ns.
     pub finish_ns: u64,
-    /// Of the time between: on the line, had it been alone there, ns.
+    /// The transfer time had it been alone on the link, ns.
     pub line_ns: u64,
-    /// Of the time between: others on the line, ns.
+    /// The delay due to other messages on the link, ns.
     pub shared_ns: u64,
 }
 
@@ -62,7 +62,7 @@ impl Fabric {
         let class = hot.class as usize;
         let down_ns = if aux < wire::DIRECT {
             let slot = Slot(event.payload);
-            // It may have to be passed on when it is complete.
+            // It may have to be forwarded when it is complete.
             let is_new = !self.has(to, slot);
             self.topology.prefetch_if(is_new, to.0);
             if is_new && self.items.is_tracked(slot) {
@@ -80,7 +80,7 @@ impl Fabric {
         let is_datagram = shares_both && self.is_datagram(&{ event });
         let (finish_ns, down_ns) = if shares_both && !is_datagram && self.bytes_of(&{ event }) > PACKET_BYTES
         {
-            // It has had its share of this line all along.
+            // It has had its share of this link all along.
             (last_ns, 0)
         } else if !self.history.is_empty()
             && let Some(times) = self.take_in_across_changes(&{ event })
@@ -91,8 +91,8 @@ impl Fabric {
             let downlink = &mut self.nodes[to.index()].downlink;
             (downlink.take_in(&mut self.idle[to.index()], first_ns, last_ns, down_ns), down_ns)
         };
-        if is_datagram && let Some(Sharing::Ends(lines)) = &mut self.sharing {
-            lines.receive_datagram(to.index(), last_ns, down_ns);
+        if is_datagram && let Some(Sharing::Ends(links)) = &mut self.sharing {
+            links.receive_datagram(to.index(), last_ns, down_ns);
         }
         if is_counted && SimDuration(finish_ns - last_ns) <= BACKLOG_MAX {
             self.count_copy(to, Slot(event.payload));
@@ -133,7 +133,7 @@ impl Fabric {
         if is_item && self.has(to, slot) {
             return Admission::Now;
         }
-        let is_duplicate = is_item && self.inboxes.as_ref().is_some_and(|own| own.holds(to, slot));
+        let is_duplicate = is_item && self.inboxes.as_ref().is_some_and(|inboxes| inboxes.holds(to, slot));
         if is_duplicate && self.counts_redundant && self.item(slot).counts_duplicates {
             self.count_copy(to, slot);
             return Admission::Kept { timer_ns: None, is_identified: false };
@@ -143,7 +143,7 @@ impl Fabric {
             // A bundle of datagrams stands for its packets.
             (if self.is_datagram(event) { bytes.div_ceil(PACKET_BYTES) } else { 1 }, bytes)
         });
-        let admission = self.inboxes.as_mut().map_or(Admission::Now, |own| own.admit(event, work));
+        let admission = self.inboxes.as_mut().map_or(Admission::Now, |inboxes| inboxes.admit(event, work));
         if let Admission::Kept { timer_ns: Some(ns), .. } = admission {
             self.timer(event.moment(), SimTime(ns) - event.time, to, timer::HOST, 0);
         }
@@ -180,7 +180,7 @@ impl Fabric {
     pub(crate) fn host_wait_ns(&self, place: (Slot, NodeId), arrival: &Arrival) -> u64 {
         // Two parts can arrive at the same time.
         let most_ns = arrival.delivered_ns - arrival.down_start_ns;
-        self.inboxes.as_ref().map_or(0, |own| own.wait_ns(place, arrival.arrive_ns).min(most_ns))
+        self.inboxes.as_ref().map_or(0, |inboxes| inboxes.wait_ns(place, arrival.arrive_ns).min(most_ns))
     }
 
     #[inline(always)]
@@ -199,27 +199,30 @@ impl Fabric {
             .iter_mut()
             .zip(selected)
             .filter(|(_, is_selected)| **is_selected)
-            .for_each(|(own, _)| *own = dropped_ppm);
+            .for_each(|(node_ppm, _)| *node_ppm = dropped_ppm);
     }
 
     /// Whether the network loses single packets.
     pub(crate) fn loses_packets(&self) -> bool {
-        self.connections.as_ref().is_some_and(|own| own.is_lossy())
+        self.connections.as_ref().is_some_and(|connections| connections.is_lossy())
     }
 
     /// The mean time that packet loss adds to a message between two nodes, ns.
     pub(crate) fn mean_lost_ns(&self, [from, to]: [NodeId; 2], bytes: u64, round_trip_ns: u64) -> u64 {
-        self.connections.as_ref().map_or(0, |own| own.mean_lost_ns((from.0, to.0), bytes, round_trip_ns))
-    }
-
-    /// The least time that a fixed window lets a message take on a connection that was idle, ns.
-    pub(crate) fn window_ns(&self, bytes: u64, round_trip_ns: u64) -> u64 {
         self.connections
             .as_ref()
-            .map_or(0, |own| own.plan.least_ns(bytes, round_trip_ns, own.plan.slow_start_ns > 0))
+            .map_or(0, |connections| connections.mean_lost_ns((from.0, to.0), bytes, round_trip_ns))
     }
 
-    /// Whether its sender has dropped a message, or a datagram was lost on its way. One that stands for several packets is lost as a whole, as often as a single packet.
+    /// The minimum time that a fixed window lets a message take on a connection that was idle, ns.
+    pub(crate) fn window_ns(&self, bytes: u64, round_trip_ns: u64) -> u64 {
+        self.connections.as_ref().map_or(0, |connections| {
+            connections.plan.least_ns(bytes, round_trip_ns, connections.plan.slow_start_ns > 0)
+        })
+    }
+
+    /// Whether its sender has dropped a message, or a datagram was lost in transit.
+    /// One that stands for several packets is lost as a whole, as often as a single packet.
     #[inline(always)]
     fn is_dropped(&self, event: &Event) -> bool {
         if let Some(dropped_ppm) = self.dropped_ppm.get(event.source.index()).filter(|ppm| **ppm > 0) {
@@ -274,7 +277,7 @@ impl Fabric {
         }
     }
 
-    /// How a message that has left its sender did so.
+    /// The departure times of a message that has left its sender.
     pub(super) fn departure(&self, event: &Event) -> Departure {
         let (spread_ns, finish_ns) = (spread_of(event.sequence).0, self.left_ns(event));
         let message = self.outgoing(event);
@@ -288,12 +291,12 @@ impl Fabric {
         Departure { start_ns: finish_ns - spread_ns, finish_ns, line_ns, shared_ns }
     }
 
-    /// One after the other, a message has the line for itself, whatever its rate was.
+    /// Whether each message has the link to itself, whatever its rate was.
     fn is_plain(&self) -> bool {
         self.sharing.is_none() && self.connections.is_none()
     }
 
-    /// What a message takes on its sender's line at today's rate, ns.
+    /// A message's time on its sender's link at the current rate, ns.
     fn line_ns(&self, event: &Event) -> u64 {
         let class = self.nodes[event.source.index()].class as usize;
         match event.aux() {
@@ -316,7 +319,7 @@ impl Fabric {
         self.latency.left_ns(here, there, path, event.time.0)
     }
 
-    /// Reads a delivered list into `slots` (those still live) and lets it go. Call once per delivery.
+    /// Reads a delivered list into `slots` (those still live) and releases it. Call once per delivery.
     pub fn take_list(&mut self, index: u32, slots: &mut Vec<Slot>) {
         let list = &mut self.lists[index as usize];
         slots.clear();
@@ -354,7 +357,7 @@ impl Fabric {
         }
     }
 
-    /// From when on only the receiver's line held up a message that was complete at `delivered_ns`, ns.
+    /// From when only the receiver's link delayed a message that was complete at `delivered_ns`, ns.
     #[inline]
     pub(super) fn down_start_ns(&self, event: &Event, arrive_ns: u64, delivered_ns: u64) -> u64 {
         if delivered_ns == arrive_ns {
@@ -363,11 +366,11 @@ impl Fabric {
         let down_bps = self.rates[self.nodes[event.destination().index()].class as usize].down_bps;
         let down_ns = transfer_ns(self.bytes_of(event), down_bps);
         // What came in while it was still being sent cost nothing.
-        let own_ns = down_ns.saturating_sub(spread_of(event.sequence).0);
-        delivered_ns - own_ns.min(delivered_ns - arrive_ns)
+        let remaining_ns = down_ns.saturating_sub(spread_of(event.sequence).0);
+        delivered_ns - remaining_ns.min(delivered_ns - arrive_ns)
     }
 
-    /// A message is complete: account for it and say what it was.
+    /// Accounts for a complete message and returns its kind.
     #[inline(always)]
     pub fn deliver(&mut self, event: Event) -> Delivery {
         let to = event.destination();

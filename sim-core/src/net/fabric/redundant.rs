@@ -6,7 +6,7 @@
 //! **Leaves out.** The time of a control message on both links, that of a single packet on the downlink, and the loss of
 //! either or of a bundle.
 //!
-//! This looks at the receiver's state, which only a run in one partition may do.
+//! This reads the receiver's state, which only a run in one partition may do.
 //!
 //! **Checked against** runs that deliver everything: `docs/studies/how-fast.md`.
 
@@ -46,7 +46,7 @@ impl Redundancy<'_> {
         self.0.queued_bytes(from, to.0) > buffer_bytes
     }
 
-    /// [`Redundancy::is_holding`] will soon be asked of these nodes.
+    /// Prefetches for [`Redundancy::is_holding`] at these nodes.
     #[inline(always)]
     pub fn prefetch(&self, nodes: &[u32]) {
         nodes.iter().for_each(|node| prefetch(&self.0.nodes, *node as usize));
@@ -64,7 +64,7 @@ impl Redundancy<'_> {
     pub fn count_announcements(&mut self, from: NodeId, targets: &mut Vec<u32>, slots: &[Slot]) {
         let fabric = &mut *self.0;
         let is_rare = |slot: &&Slot| fabric.item(**slot).holders < fabric.node_count;
-        // The seen bits of the items that somebody lacks, by word.
+        // The seen bits of the items that some node lacks, by word.
         let mut rare: Vec<(u32, u64)> = Vec::new();
         for slot in slots.iter().filter(is_rare) {
             let (word, bit) = (slot.0 / u64::BITS, 1 << (slot.0 % u64::BITS));

@@ -1,6 +1,7 @@
-//! Messages on their way out: onto the uplink, and off it.
+//! Outgoing messages: onto the uplink, and off it.
 
 use super::history::window_bps;
+use super::max_min::Controlled;
 use super::outgoing::{NEXT, Outgoing, Route, shared_ns, spread};
 use super::redundant::BACKLOG_MAX;
 use super::{
@@ -172,30 +173,35 @@ impl Fabric {
             Some(Sharing::Uplinks(uplinks)) if is_stream || in_order && uplinks.is_busy(from, ends.1) => {
                 return uplinks.add(now_ns, free_ns, message);
             }
-            Some(Sharing::Ends(lines)) if is_stream || in_order && lines.is_busy(from, ends.1) => {
+            Some(Sharing::Ends(links)) if is_stream || in_order && links.is_busy(from, ends.1) => {
                 let window_bits = match &self.connections {
-                    Some(own) if own.plan.window_bytes > 0 => own.plan.window_bytes as f64 * 8.0,
+                    Some(connections) if connections.plan.window_bytes > 0 => {
+                        connections.plan.window_bytes as f64 * 8.0
+                    }
                     _ => f64::INFINITY,
                 };
                 let (here, there) = (self.regions[from], self.regions[message.to.index()]);
                 let round_trip_ns = self.latency.round_trip_ns(here, there).max(2);
-                let loss_ppm =
-                    self.connections.as_ref().map_or(0, |own| own.loss_ppm((ends.0, message.to.0))) as u32;
+                let loss_ppm = self
+                    .connections
+                    .as_ref()
+                    .map_or(0, |connections| connections.loss_ppm((ends.0, message.to.0)))
+                    as u32;
                 let route = Route {
-                    most: window_bits / round_trip_ns as f64,
+                    rate_cap: window_bits / round_trip_ns as f64,
                     round_trip_ns,
                     loss_ppm,
                     is_cold: queueing == Queueing::Seldom,
                 };
-                return lines.add(now_ns, message, route, queueing);
+                return links.add(now_ns, message, route, queueing);
             }
             Some(Sharing::Uplinks(uplinks)) => uplinks.interrupt(from, now_ns, message.line_ns),
             Some(Sharing::Ends(_)) | None => {}
         }
         let start_ns = free_ns.max(now_ns);
         let finish_ns = start_ns + message.line_ns;
-        if let Some(Sharing::Ends(lines)) = &mut self.sharing {
-            lines.send_ahead(from, now_ns, message.line_ns, finish_ns);
+        if let Some(Sharing::Ends(links)) = &mut self.sharing {
+            links.send_ahead(from, now_ns, message.line_ns, finish_ns);
         }
         self.nodes[from].up_free_ns = finish_ns;
         self.leave(&message, now_ns, [start_ns, finish_ns], None);
@@ -212,11 +218,11 @@ impl Fabric {
                     self.scheduler.push(Event::at(at, Kind::new(class::STREAM, 0), node, node, sequence, 0));
                 }
             }
-            Some(Sharing::Ends(lines)) if lines.is_settled() => {}
-            Some(Sharing::Ends(lines)) => {
-                lines.settle(now_ns);
+            Some(Sharing::Ends(links)) if links.is_settled() => {}
+            Some(Sharing::Ends(links)) => {
+                links.settle(now_ns);
                 let (nodes, scheduler) = (&mut self.nodes, &mut self.scheduler);
-                lines.expect(|stream, node, at_ns| {
+                links.expect(|stream, node, at_ns| {
                     let at = Moment::at(SimTime(at_ns));
                     let hot = &mut nodes[node.index()];
                     hot.sequence += NEXT;
@@ -231,20 +237,20 @@ impl Fabric {
     pub fn stream(&mut self, event: Event) {
         let (node, now_ns) = (event.destination(), event.time.0);
         if let Some(Sharing::Uplinks(uplinks)) = &mut self.sharing
-            && let Some(wave) = uplinks.end_wave(node.index(), now_ns, &mut self.targets)
+            && let Some((message, start_ns)) = uplinks.end_wave(node.index(), now_ns, &mut self.targets)
         {
-            return self.leave_together(wave, now_ns);
+            return self.leave_together(message, start_ns, now_ns);
         }
         let (mut ended, mut controlled) = (std::mem::take(&mut self.ended), None);
         match &mut self.sharing {
             None => {}
             Some(Sharing::Uplinks(uplinks)) => uplinks.end(node.index(), now_ns, &mut ended),
-            Some(Sharing::Ends(lines)) => {
-                if let Some(own) = lines.end(event.payload, now_ns) {
-                    ended.push((own.message, own.start_ns));
-                    controlled = own.controlled;
+            Some(Sharing::Ends(links)) => {
+                if let Some(finished) = links.end(event.payload, now_ns) {
+                    ended.push((finished.message, finished.start_ns));
+                    controlled = finished.controlled;
                 }
-                for copy in std::mem::take(&mut lines.queues.expired) {
+                for copy in std::mem::take(&mut links.queues.expired) {
                     self.expired += 1;
                     self.unsend(&copy);
                 }
@@ -259,7 +265,7 @@ impl Fabric {
     }
 
     /// Copies of a body have left their node at the same time, over connections that add nothing.
-    fn leave_together(&mut self, (message, start_ns): (Outgoing, u64), now_ns: u64) {
+    fn leave_together(&mut self, message: Outgoing, start_ns: u64, now_ns: u64) {
         let from = message.from;
         let bodies = Bodies {
             from,
@@ -281,14 +287,14 @@ impl Fabric {
         self.nodes[from.index()].sequence = sequence;
     }
 
-    /// Schedules all that streams need after a change of lines.
+    /// Schedules all that streams need after a change of links.
     pub(super) fn expect_all(&mut self, now_ns: u64) {
         if self.sharing.is_some() {
             (0..self.machine_count()).for_each(|node| self.expect(NodeId(node), now_ns));
         }
     }
 
-    /// The least time that a message's windows take, and what loss adds, ns.
+    /// The minimum time that a message's windows take, and the delay from loss, ns.
     #[inline(always)]
     pub(super) fn connection_ns(&self, message: &Outgoing) -> [u64; 2] {
         match &self.held_back {
@@ -300,11 +306,11 @@ impl Fabric {
         }
     }
 
-    /// The same for a stream that has ended under congestion control; see [`Ended`](super::max_min::Ended).
+    /// The same for a stream that has ended under congestion control.
     fn controlled_ns(
         &mut self,
         message: &Outgoing,
-        [alone_ns, window_bytes, dropped_ns]: [u64; 3],
+        Controlled { alone_ns, window_bytes, dropped_ns }: Controlled,
     ) -> [u64; 2] {
         // Losses before the last window were repaired while the rest was sent.
         let [least_ns, lost_ns] = self.fixed_connection_ns(message, message.bytes.min(window_bytes));
@@ -355,18 +361,17 @@ impl Fabric {
             .unwrap_or(least_ns)
     }
 
-    /// A message's last bit leaves the uplink at `finish_ns`; its first left at `start_ns`. `controlled`: see
-    /// [`Ended`](super::max_min::Ended).
+    /// A message's last bit leaves the uplink at `finish_ns`; its first left at `start_ns`.
     fn leave(
         &mut self,
         message: &Outgoing,
         now_ns: u64,
         [start_ns, finish_ns]: [u64; 2],
-        controlled: Option<[u64; 3]>,
+        controlled: Option<Controlled>,
     ) {
         let Outgoing { from, to, aux, payload, .. } = *message;
         let is_counted = finish_ns - now_ns <= BACKLOG_MAX.0
-            && self.redundancy().is_some_and(|own| own.count_duplicate(message));
+            && self.redundancy().is_some_and(|redundancy| redundancy.count_duplicate(message));
         if is_counted && message.bytes <= PACKET_BYTES {
             return;
         }
@@ -379,7 +384,7 @@ impl Fabric {
                 None => self.connection_ns(message),
             };
             let queueing_ns = match &self.sharing {
-                Some(Sharing::Ends(lines)) => lines.queueing_ns(message),
+                Some(Sharing::Ends(links)) => links.queueing_ns(message),
                 _ => 0,
             };
             let held = [self.windows_ns(message, start_ns, delays[0]), delays[1] + queueing_ns];
@@ -427,7 +432,7 @@ impl Fabric {
         self.send_small(now, ends, wire_type, CONTROL_BYTES, slot.0, queueing);
     }
 
-    /// Sends one of the dissemination protocol's own messages that names no item. `round` tells it from others
+    /// Sends one of the dissemination protocol's own messages that names no item. `round` distinguishes it from others
     /// of its type between the two nodes: for example the number of the heartbeat.
     pub fn send_control(&mut self, now: Moment, from: NodeId, to: NodeId, wire_type: u8, round: u32) {
         debug_assert!(wire_type >= wire::CONTROL);
@@ -499,7 +504,7 @@ impl Fabric {
         self.expect(from, now.time.0);
     }
 
-    /// Sends a message straight to one node. Its record can be read until [`Fabric::free_direct`]. `round` tells
+    /// Sends a message straight to one node. Its record can be read until [`Fabric::free_direct`]. `round` distinguishes
     /// it from others of its kind and chain between the two nodes: for example the slot.
     #[allow(clippy::too_many_arguments, reason = "the fields of a message, given once")]
     #[inline]
@@ -585,7 +590,7 @@ impl Fabric {
         index
     }
 
-    /// What the losses of a message are drawn by, besides its two ends.
+    /// The key of a message's loss draws, besides its two ends.
     fn content_key(&self, aux: u8, payload: u32) -> u64 {
         let content = match aux {
             wire::DIRECT => return self.direct[payload as usize].key,

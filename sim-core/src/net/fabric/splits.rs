@@ -1,4 +1,4 @@
-//! Network partitions. The code calls them splits, because the scheduler's partitions are another thing.
+//! Network partitions. The code calls them splits, because the scheduler's partitions are unrelated.
 //!
 //! **Captures.** A message between the sides is lost if any of its bits arrives during the partition. Its sender's uplink still
 //! carries it. Partitions that overlap in time all apply, so two of them make up to four sides.
@@ -42,7 +42,7 @@ impl Splits {
         self.0.last().is_some_and(|split| split.healed_ns > ns)
     }
 
-    /// Whether such a one has separated two nodes.
+    /// Whether such a partition has separated two nodes.
     pub fn separate(&self, [a, b]: [NodeId; 2], ns: u64) -> bool {
         let mut recent = self.0.iter().rev().take_while(|split| split.healed_ns > ns);
         recent.any(|split| split.sides[a.index()] != split.sides[b.index()])

@@ -1,8 +1,8 @@
 //! What is on the links at one instant: every message that has been handed to its sender's uplink and is not yet
 //! complete at its receiver has exactly one pending event, from which its place is read, is one of the streams that
-//! share lines, or waits for its host.
+//! share links, or waits for its host.
 //!
-//! Looks only; costs a pass over all pending events.
+//! This is read-only, and costs a pass over all pending events.
 
 use super::outgoing::{Outgoing, spread_of};
 use super::{Fabric, Sharing, transfer_ns};
@@ -12,7 +12,7 @@ use crate::net::items::Slot;
 use crate::net::message::{MessageKind, class, wire};
 use serde::{Deserialize, Serialize};
 
-/// Where on its way a message is.
+/// The stage of a message's transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Leg {
     /// Behind others on its sender's uplink.
@@ -27,7 +27,7 @@ pub enum Leg {
     Downlink,
 }
 
-/// A message under way.
+/// A message in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UnderWay {
     /// Sender.
@@ -42,14 +42,14 @@ pub struct UnderWay {
     pub item: Option<Slot>,
     /// Where it is.
     pub leg: Leg,
-    /// Since when it has been in this leg, ns; 0 where it waits (nobody notes when it joined).
+    /// Since when it has been in this leg, ns; 0 where it waits (the time it joined is not recorded).
     pub since_ns: u64,
     /// When the leg ends, ns.
     pub until_ns: u64,
 }
 
 impl Fabric {
-    /// Shows the messages under way at `now_ns`, before which everything has happened, that `wanted` names by
+    /// Visits the messages in flight at `now_ns`, before which everything has happened, that `wanted` selects by
     /// sender and receiver; in no particular order.
     pub fn under_way(
         &self,
@@ -64,7 +64,7 @@ impl Fabric {
                 f(self.place(event, now_ns));
             }
         });
-        for (event, until_ns) in self.inboxes.iter().flat_map(|own| own.iter()) {
+        for (event, until_ns) in self.inboxes.iter().flat_map(|inboxes| inboxes.iter()) {
             if wanted(event.source, event.destination()) {
                 f(UnderWay {
                     leg: Leg::DownlinkQueue,
@@ -90,7 +90,7 @@ impl Fabric {
         let Outgoing { from, to, aux, payload, bytes, .. } = *message;
         let (item, kind) = self.contents(aux, payload);
         let (leg, since_ns, until_ns) = match start_ns {
-            // Behind another message, nobody knows until when.
+            // Behind another message, for an unknown time.
             0 => (Leg::UplinkQueue, 0, until_ns),
             // Behind datagrams.
             _ if start_ns > now_ns => (Leg::UplinkQueue, 0, start_ns),

@@ -42,7 +42,7 @@ impl Progress {
     }
 
     /// The fastest rate of the stage, bits per ns.
-    pub fn most(&self) -> f64 {
+    pub fn rate_cap(&self) -> f64 {
         self.stage.rate * self.bits_per_byte
     }
 
@@ -106,7 +106,7 @@ pub(super) struct Windows {
     is_cold: bool,
     seed: u64,
     /// By sender: the connections that have needed a window.
-    of: Vec<Vec<Connection>>,
+    by_sender: Vec<Vec<Connection>>,
 }
 
 /// The bytes from a connection's `nth` random loss to its next.
@@ -126,7 +126,7 @@ impl Windows {
             warm_bytes: plan.warm_bytes as f64,
             is_cold: plan.is_cold,
             seed,
-            of: vec![Vec::new(); nodes],
+            by_sender: vec![Vec::new(); nodes],
         }
     }
 
@@ -136,7 +136,8 @@ impl Windows {
         message: &Outgoing,
         now_ns: u64,
         route: &Route,
-        [bits, slower]: [f64; 2],
+        bits: f64,
+        slower: f64,
     ) -> Progress {
         let path = Path {
             stack: self.stacks.between(message.from.0, message.to.0),
@@ -145,8 +146,8 @@ impl Windows {
             loss: f64::from(route.loss_ppm) / 1e6,
         };
         let (bytes, from, to) = (message.bytes.max(1) as f64, message.from.0, message.connection());
-        let (bits_per_byte, own) = (bits / bytes, &mut self.of[from as usize]);
-        let mut place = own.iter().position(|connection| connection.to == to);
+        let (bits_per_byte, connections) = (bits / bytes, &mut self.by_sender[from as usize]);
+        let mut place = connections.iter().position(|connection| connection.to == to);
         // A warm window also holds a burst of small messages, but the initial one does not.
         if place.is_none() && (!is_small(message.bytes) || self.is_cold && message.bytes > PACKET_BYTES) {
             let until_loss_bytes = until_loss_bytes(self.seed, path.loss, [from, to, 0]);
@@ -160,11 +161,11 @@ impl Windows {
                     until_loss_bytes,
                 )
             };
-            place = Some(own.len());
-            own.push(Connection { to, losses: 0, window });
+            place = Some(connections.len());
+            connections.push(Connection { to, losses: 0, window });
         }
         let stage = match place {
-            Some(place) => own[place].window.stage(&path, now_ns as f64, bytes),
+            Some(place) => connections[place].window.stage(&path, now_ns as f64, bytes),
             None => {
                 Stage { bytes, rate: f64::INFINITY, window_bytes: 10.0 * PACKET_BYTES as f64, is_last: true }
             }
@@ -184,15 +185,15 @@ impl Windows {
 
     /// The stage of a message ends, on an uplink of `up` bits per ns. Returns whether another follows.
     pub fn advance(&mut self, message: &Outgoing, progress: &mut Progress, now_ns: u64, up: f64) -> bool {
-        progress.alone_ns += progress.bits() / progress.most().min(up);
+        progress.alone_ns += progress.bits() / progress.rate_cap().min(up);
         let Some(place) = progress.place else { return false };
-        let Connection { to, losses, window } = &mut self.of[message.from.index()][place as usize];
+        let Connection { to, losses, window } = &mut self.by_sender[message.from.index()][place as usize];
         let draw = || {
             *losses += 1;
             until_loss_bytes(self.seed, progress.path.loss, [message.from.0, *to, *losses])
         };
         let took_ns = now_ns.saturating_sub(progress.since_ns).max(1);
-        let overflows = window.sent(&progress.path, &progress.stage, [now_ns as f64, took_ns as f64], draw);
+        let overflows = window.sent(&progress.path, &progress.stage, now_ns as f64, took_ns as f64, draw);
         if progress.rest_bytes <= 0.0 {
             progress.overflows = overflows;
             return false;
@@ -203,21 +204,23 @@ impl Windows {
         true
     }
 
-    /// The window that a stream of `node` uses will be wanted soon.
+    /// Prefetches the window that a stream of `node` uses.
     #[inline(always)]
     pub fn prefetch(&self, node: usize, progress: &Progress) {
-        prefetch(&self.of[node], progress.place.map_or(0, |place| place as usize));
+        prefetch(&self.by_sender[node], progress.place.map_or(0, |place| place as usize));
     }
 
     /// A node has failed, and sends nothing any more.
     pub fn forget(&mut self, node: usize) {
-        self.of[node].clear();
+        self.by_sender[node].clear();
     }
 
     pub fn heap_bytes(&self) -> usize {
-        self.of
+        self.by_sender
             .iter()
-            .map(|own| size_of::<Vec<Connection>>() + own.capacity() * size_of::<Connection>())
+            .map(|connections| {
+                size_of::<Vec<Connection>>() + connections.capacity() * size_of::<Connection>()
+            })
             .sum()
     }
 }

@@ -1,6 +1,6 @@
-//! Edge lists as graph libraries, spreadsheets and people write them.
+//! Edge lists as graph libraries, spreadsheets and users write them.
 //!
-//! One edge a line. With a heading that names them (`Source,Target,...`), the nodes stand in those columns; else in
+//! One edge per line. With a heading that names them (`Source,Target,...`), the nodes are in those columns; else in
 //! the first two, and a weight or attributes may follow. Weights and attributes are left out: an edge is there or
 //! not. A first line is a heading only if it consists of words; a number with a typo in it is an error.
 
@@ -8,23 +8,23 @@ use super::TopologyError;
 use crate::net::separated::number::{Numbers, as_digits, excerpt, is_word};
 use crate::net::separated::{Cell, ParseError, Rows, error_at, heading};
 
-/// An edge as it stands in a file.
+/// An edge as it appears in a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Edge {
     /// The node named first.
     pub a: u32,
     /// The other.
     pub b: u32,
-    /// Where it stands: a byte of the text, for [`error_at`].
+    /// Its byte offset in the text, for [`error_at`].
     pub at: usize,
 }
 
-/// Where the two nodes stand in a row.
+/// The columns of the two nodes in a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Columns {
     /// No row was read yet.
     Open,
-    /// First and second, in rows of so many cells.
+    /// First and second, in rows of `width` cells.
     First { width: usize },
     /// Where the heading names them.
     Named(usize, usize),
@@ -33,7 +33,7 @@ enum Columns {
 /// Hands every edge of a text to `take`, in its order.
 ///
 /// # Errors
-/// The first thing that is no edge, with its place, or what `take` refuses.
+/// The first entry that is not an edge, with its position, or an error of `take`.
 pub fn each_edge(text: &str, take: impl FnMut(Edge) -> Result<(), ParseError>) -> Result<(), ParseError> {
     each_edge_with_headings(text, take).map(|_| ())
 }
@@ -158,7 +158,7 @@ fn same_width(rows: &Rows<'_>, columns: Columns, width: usize, at: usize) -> Res
     }
 }
 
-/// Behind two nodes without a heading may stand a weight, or attributes in braces.
+/// Without a heading, a weight or attributes in braces may follow the two nodes.
 pub(crate) fn check_rest(rows: &Rows<'_>, cells: &[Cell<'_>]) -> Result<(), ParseError> {
     let of_number = |c: char| c.is_ascii_digit() || matches!(c, '.' | ',' | '-' | '+' | 'e' | 'E');
     let known = |cell: &Cell<'_>| cell.text.starts_with('{') || cell.text.chars().all(of_number);
@@ -203,7 +203,7 @@ fn other_format(text: &str) -> Option<&'static str> {
 /// [`TopologyError::EdgeList`] with the line: not two numbers, a node out of range, a loop, an edge that was
 /// given before (in either direction, with the line where), or a file without edges.
 pub fn read_edge_list(file: &str, text: &str, nodes: u32) -> Result<Vec<(u32, u32)>, TopologyError> {
-    let mut found: Vec<Edge> = Vec::new();
+    let mut edges: Vec<Edge> = Vec::new();
     let bad = |error: ParseError| TopologyError::EdgeList {
         file: file.to_owned(),
         line: error.line,
@@ -219,25 +219,25 @@ pub fn read_edge_list(file: &str, text: &str, nodes: u32) -> Result<Vec<(u32, u3
         if a == b {
             return Err(error_at(text, at, format!("node {a} is connected to itself")));
         }
-        found.push(edge);
+        edges.push(edge);
         Ok(())
     };
     each_edge(text, take).map_err(bad)?;
-    if found.is_empty() {
+    if edges.is_empty() {
         return Err(bad(error_at(text, 0, "no edges: one edge per line, two node numbers each")));
     }
-    if let Some((first, again)) = first_repeat(&found) {
+    if let Some((first, again)) = first_repeat(&edges) {
         let line = error_at(text, first.at, "").line;
         let (a, b) = (first.a.min(first.b), first.a.max(first.b));
         let problem = format!("edge {a} {b} was given in line {line} already (edges have no direction)");
         return Err(bad(error_at(text, again.at, problem)));
     }
-    Ok(found.into_iter().map(|edge| (edge.a, edge.b)).collect())
+    Ok(edges.into_iter().map(|edge| (edge.a, edge.b)).collect())
 }
 
 /// The earliest edge that repeats another, after that other.
-fn first_repeat(found: &[Edge]) -> Option<(Edge, Edge)> {
-    let mut sorted = found.to_vec();
+fn first_repeat(edges: &[Edge]) -> Option<(Edge, Edge)> {
+    let mut sorted = edges.to_vec();
     let key = |edge: &Edge| (edge.a.min(edge.b), edge.a.max(edge.b));
     sorted.sort_unstable_by_key(|edge| (key(edge), edge.at));
     let repeats = sorted.windows(2).filter(|pair| key(&pair[0]) == key(&pair[1]));

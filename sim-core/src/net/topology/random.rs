@@ -9,7 +9,7 @@ use crate::kernel::random::uniform_below;
 fn attempts_max(nodes: u32) -> u32 {
     (1_000_000 / nodes).clamp(2, 64)
 }
-/// Partners tried for one bad edge before the pairing is drawn anew.
+/// Partners tried for one bad edge before the pairing is drawn again.
 const SWITCHES_MAX: u32 = 10_000;
 
 /// Successive numbers of a counter-based stream.
@@ -57,7 +57,7 @@ pub(super) fn regular(nodes: u32, degree: u32, draw: impl Fn(u64) -> u64) -> Res
     Err(last.unwrap_or(TopologyError::ImpossibleDegree { nodes, degree }))
 }
 
-/// A uniform pairing of `degree` stubs a node, loops and double edges switched away. Rows of `degree`.
+/// A uniform pairing of `degree` stubs per node, loops and double edges switched away. Rows of `degree`.
 fn pairing<F: Fn(u64) -> u64>(nodes: usize, degree: usize, stream: &mut Stream<F>) -> Option<Vec<u32>> {
     if degree == 0 {
         return Some(Vec::new());
@@ -109,7 +109,7 @@ impl Rows {
             for (place, &w) in row.iter().enumerate() {
                 if w == v {
                     loops += 1;
-                    // A loop stands twice in its row.
+                    // A loop appears twice in its row.
                     if loops % 2 == 0 {
                         bad.push((v, v));
                     }

@@ -5,7 +5,7 @@ use crate::net::params::TopologyStats;
 
 /// Up to this many nodes diameter and clustering are exact.
 pub const EXACT_NODES_MAX: u32 = 2_000;
-/// Neighbours looked at for the clustering of a larger graph: a fraction of a second.
+/// Neighbours visited for the clustering of a larger graph: a fraction of a second.
 const CLUSTERING_STEPS_MAX: u64 = 300_000_000;
 /// Double sweeps for the lower bound of the diameter of a larger graph.
 const DOUBLE_SWEEPS: u32 = 2;
@@ -70,7 +70,7 @@ impl Hops {
     }
 }
 
-/// Greatest number of hops between two nodes: exact up to [`EXACT_NODES_MAX`] nodes, above that a lower
+/// Maximum number of hops between two nodes: exact up to [`EXACT_NODES_MAX`] nodes, above that a lower
 /// bound by double sweeps (search from a node, then from the farthest one).
 pub fn diameter(graph: &Topology) -> u32 {
     let nodes = graph.nodes();
@@ -91,7 +91,7 @@ pub fn diameter(graph: &Topology) -> u32 {
 
 /// Global clustering coefficient: closed over all pairs of neighbours of a node, summed over nodes. Exact up
 /// to [`EXACT_NODES_MAX`] nodes; above, over nodes at equal distances: that many, or fewer in a dense graph,
-/// where each says more.
+/// where each is more informative.
 pub fn clustering(graph: &Topology) -> f64 {
     let nodes = graph.nodes();
     if nodes > 2 && graph.edges() == u64::from(nodes) * u64::from(nodes - 1) / 2 {

@@ -1,4 +1,4 @@
-//! What the events of streams will touch, step by step.
+//! Prefetching for the events of streams, step by step.
 
 use super::MaxMin;
 use crate::kernel::prefetch::{Step, prefetch, prefetch_all, prefetch_wide};
@@ -21,19 +21,19 @@ impl MaxMin {
         if stream.due_ns != at_ns {
             return None;
         }
-        let down = stream.lines[1] as usize;
+        let down = stream.links[1] as usize;
         match step {
             Step::Second => {
                 prefetch(&self.links, down);
                 prefetch(&self.levels, down);
-                prefetch_all(&self.links[node].over);
+                prefetch_all(&self.links[node].flows);
                 self.queues.prefetch(stream.queue);
                 if let Some((windows, progress)) = self.control.as_deref() {
                     windows.prefetch(node, &progress[index]);
                 }
             }
             Step::Third => {
-                prefetch_all(&self.links[down].over);
+                prefetch_all(&self.links[down].flows);
                 self.prefetch_rivals(node);
             }
             _ => self.prefetch_rivals(down),
@@ -41,7 +41,7 @@ impl MaxMin {
         (step == Step::Second).then_some(stream.message.to.index())
     }
 
-    /// A full link will share its rate anew.
+    /// A full link will recompute its shares.
     #[inline(always)]
     fn prefetch_rivals(&self, link: usize) {
         if self.levels[link] < self.links[link].bits_per_ns {
@@ -51,9 +51,9 @@ impl MaxMin {
 
     #[inline(always)]
     pub(super) fn prefetch_streams_of(&self, link: usize) {
-        for own in &self.links[link].over {
-            prefetch(&self.streams, own.stream as usize);
-            prefetch(&self.links, own.other as usize);
+        for flow in &self.links[link].flows {
+            prefetch(&self.streams, flow.stream as usize);
+            prefetch(&self.links, flow.other as usize);
         }
     }
 
@@ -62,7 +62,7 @@ impl MaxMin {
     pub fn prefetch_receivers(&self, nodes: &[u32]) {
         let downlinks = || nodes.iter().map(|node| (node + self.nodes) as usize);
         downlinks().for_each(|link| prefetch(&self.links, link));
-        downlinks().for_each(|link| prefetch_all(&self.links[link].over));
+        downlinks().for_each(|link| prefetch_all(&self.links[link].flows));
     }
 
     /// A datagram is about to reach a node.
@@ -76,10 +76,11 @@ impl MaxMin {
     pub fn prefetch_sender(&self, node: usize, step: Step) {
         match step {
             Step::First => prefetch(&self.links, node),
-            Step::Second => prefetch_all(&self.links[node].over),
-            Step::Third => {
-                self.links[node].over.iter().for_each(|own| prefetch_wide(&self.streams, own.stream as usize))
-            }
+            Step::Second => prefetch_all(&self.links[node].flows),
+            Step::Third => self.links[node]
+                .flows
+                .iter()
+                .for_each(|flow| prefetch_wide(&self.streams, flow.stream as usize)),
             Step::Fourth => {}
         }
     }
