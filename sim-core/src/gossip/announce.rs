@@ -1,15 +1,15 @@
-//! `Announce`: neighbours are told of an item first, and get it when they ask for it.
+//! `Announce`: a node announces an item to its neighbours, and sends it on request.
 //!
-//! **Captures.** Who has an item and may pass it on tells its neighbours, except those known to have it. A node asks the first
-//! that tells it, and another one where no answer comes in time. So every node receives each item once, and pays with
-//! a round trip a hop. Some neighbours get it at once: the square root of their number, or those that chose the node to do so.
-//! A request stays open after its timeout, so the same neighbour is asked again only if either node has been down since.
-//! Compact blocks go without transactions: a receiver that lacks some asks for them, one more round trip. With them, a
-//! node chooses the neighbours that were most recently the first to bring it a block, as Bitcoin Core does.
+//! **Captures.** A node that may forward an item announces it to its neighbours, except those known to have it. A node requests it from
+//! the first announcer, and from another after a timeout. So every node receives each item once, at the cost of a round trip per hop.
+//! Some neighbours get it at once: the square root of their number, or those that chose the node to do so. A request stays open after
+//! its timeout, so the same neighbour is asked again only if either node has been down since. Compact blocks omit transactions: a
+//! receiver that lacks some requests them, which takes one more round trip. With compact blocks, a node chooses the neighbours that
+//! most recently delivered a block first, as Bitcoin Core does.
 //!
-//! **Leaves out.** Headers that are checked before the body is asked for, several requests on one connection, and limits on what is
-//! under way. Which transactions a node lacks: it is drawn, and their size is the same for all. An access list within a compact
-//! payload shrinks with it.
+//! **Leaves out.** Headers that are checked before the body is requested, several requests on one connection, and limits on requests in
+//! flight. Which transactions a node lacks: that is random, and their size is the same for all. An access list within a compact payload
+//! shrinks with it.
 //!
 //! **Parameters.** [`AnnouncePlan`]. **Source.** Bitcoin's `inv`/`getdata` and compact blocks (BIP 152: up to three neighbours send them
 //! at once); Ethereum's devp2p (blocks to the square root of the peers, hashes to the rest); Praos' chain sync and block
@@ -38,7 +38,7 @@ const REQUEST: u8 = wire::ITEM_CONTROL + 3;
 /// "Send me items without announcing them", and its revocation.
 const CHOOSE: u8 = wire::ITEM_CONTROL + 4;
 const DISMISS: u8 = wire::ITEM_CONTROL + 5;
-/// Nobody, or nobody yet.
+/// No node, or none yet.
 const NOBODY: NodeId = NodeId(u32::MAX);
 
 /// The protocol.
@@ -46,21 +46,21 @@ const NOBODY: NodeId = NodeId(u32::MAX);
 pub struct Announce {
     plan: AnnouncePlan,
     topology: Arc<Topology>,
-    /// By directed edge: the neighbour wants items from the node without asking.
+    /// By directed edge: the neighbour wants items from the node pushed unannounced.
     chosen: Vec<bool>,
-    /// By node: the neighbours that it has chosen, the one to be replaced next first.
+    /// By node: the neighbours that it has chosen, in order of replacement.
     choices: Vec<Vec<u32>>,
     /// By slot.
-    spreads: Vec<Spread>,
+    propagations: Vec<Propagation>,
 }
 
-/// An item on its way.
+/// The propagation state of one item.
 #[derive(Clone, Default)]
-struct Spread {
+struct Propagation {
     generation: u32,
     /// By directed edge: the node knows that its neighbour has the item, or will.
     known: Vec<u64>,
-    /// By node: whom it has asked last.
+    /// By node: the neighbour it asked last.
     asked: Vec<u32>,
     /// By node: when it did so, ns.
     asked_ns: Vec<u64>,
@@ -69,56 +69,58 @@ struct Spread {
 }
 
 impl Announce {
-    /// Nothing is under way.
+    /// The protocol with no items in flight.
     pub fn new(plan: AnnouncePlan, fabric: &Fabric) -> Self {
         let topology = Arc::clone(fabric.topology());
         let mut chosen = vec![false; topology.neighbours.len()];
         let mut choices = vec![Vec::new(); topology.nodes() as usize];
-        if let Unasked::Chosen(many) = plan.push {
+        if let Unasked::Chosen(count) = plan.push {
             for node in 0..topology.nodes() {
-                for edge in turns(&topology, fabric.seed(), node, u64::MAX).into_iter().take(many as usize) {
+                for edge in
+                    shuffled_edges(&topology, fabric.seed(), node, u64::MAX).into_iter().take(count as usize)
+                {
                     chosen[topology.reverse[edge] as usize] = true;
                     choices[node as usize].push(topology.neighbours[edge]);
                 }
             }
         }
-        Self { plan, topology, chosen, choices, spreads: Vec::new() }
+        Self { plan, topology, chosen, choices, propagations: Vec::new() }
     }
 
-    fn spread(&mut self, fabric: &Fabric, slot: Slot) -> &mut Spread {
-        if self.spreads.len() <= slot.index() {
-            self.spreads.resize(slot.index() + 1, Spread::default());
+    fn propagation(&mut self, fabric: &Fabric, slot: Slot) -> &mut Propagation {
+        if self.propagations.len() <= slot.index() {
+            self.propagations.resize(slot.index() + 1, Propagation::default());
         }
-        let spread = &mut self.spreads[slot.index()];
+        let propagation = &mut self.propagations[slot.index()];
         let generation = fabric.item(slot).generation;
-        if spread.generation != generation || spread.asked.is_empty() {
-            spread.generation = generation;
-            spread.known.clear();
-            spread.known.resize(self.topology.neighbours.len().div_ceil(64), 0);
-            spread.asked.clear();
-            spread.asked.resize(self.topology.nodes() as usize, NOBODY.0);
-            spread.asked_ns.resize(spread.asked.len(), 0);
-            spread.overdue.clear();
+        if propagation.generation != generation || propagation.asked.is_empty() {
+            propagation.generation = generation;
+            propagation.known.clear();
+            propagation.known.resize(self.topology.neighbours.len().div_ceil(64), 0);
+            propagation.asked.clear();
+            propagation.asked.resize(self.topology.nodes() as usize, NOBODY.0);
+            propagation.asked_ns.resize(propagation.asked.len(), 0);
+            propagation.overdue.clear();
         }
-        spread
+        propagation
     }
 
-    /// What neighbours get of an item when they are sent it: a compact block's first part, or all.
+    /// The message that neighbours are sent: a compact block's first part, or the whole item.
     fn body(fabric: &Fabric, slot: Slot) -> Slot {
         fabric.parts_of(slot).first().copied().unwrap_or(slot)
     }
 
-    /// A node tells its neighbours of an item that it has.
-    fn tell(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    /// Announces or pushes an item to a node's neighbours.
+    fn announce(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
         if let Some(peers) = fabric.confined_peers(node, slot) {
             return fabric.send_body(now, node, &peers, slot, from, false);
         }
         fabric.note_forwarded(node, slot, now);
         let id = fabric.item(slot).id.to_bits();
-        let mut edges = turns(&self.topology, fabric.seed(), node.0, id);
-        let spread = self.spread(fabric, slot);
-        edges.retain(|edge| !spread.knows(*edge));
-        edges.iter().for_each(|edge| spread.note(*edge));
+        let mut edges = shuffled_edges(&self.topology, fabric.seed(), node.0, id);
+        let propagation = self.propagation(fabric, slot);
+        edges.retain(|edge| !propagation.knows(*edge));
+        edges.iter().for_each(|edge| propagation.note(*edge));
         let at_once = match self.plan.push {
             Unasked::SquareRoot => self.topology.degree(node.0).isqrt().max(1) as usize,
             Unasked::Chosen(_) => {
@@ -127,9 +129,9 @@ impl Announce {
             }
         };
         let peers: Vec<u32> = edges.iter().map(|edge| self.topology.neighbours[*edge]).collect();
-        let (pushed, told) = peers.split_at(at_once.min(peers.len()));
-        // A word is out before a block.
-        for peer in told {
+        let (pushed, announced) = peers.split_at(at_once.min(peers.len()));
+        // Announcements are sent before the block.
+        for peer in announced {
             fabric.send_item_control(now, node, NodeId(*peer), HAVE, slot);
         }
         if !pushed.is_empty() {
@@ -137,13 +139,13 @@ impl Announce {
         }
     }
 
-    /// A neighbour was the first to bring a node a block, and takes the place of its oldest choice.
+    /// A neighbour that delivered a block first replaces the node's oldest choice.
     fn choose(&mut self, fabric: &mut Fabric, now: Moment, (node, peer): (NodeId, NodeId), slot: Slot) {
         let choices = &mut self.choices[node.index()];
         if choices.is_empty() || self.topology.edge(node.0, peer.0).is_none() {
             return;
         }
-        let replaced = choices.remove(choices.iter().position(|own| *own == peer.0).unwrap_or(0));
+        let replaced = choices.remove(choices.iter().position(|choice| *choice == peer.0).unwrap_or(0));
         choices.push(peer.0);
         if replaced != peer.0 {
             fabric.send_item_control(now, node, NodeId(replaced), DISMISS, slot);
@@ -152,26 +154,26 @@ impl Announce {
     }
 
     fn ask(&mut self, fabric: &mut Fabric, now: Moment, (node, peer): (NodeId, NodeId), slot: Slot) {
-        let spread = self.spread(fabric, slot);
-        (spread.asked[node.index()], spread.asked_ns[node.index()]) = (peer.0, now.time.0);
+        let propagation = self.propagation(fabric, slot);
+        (propagation.asked[node.index()], propagation.asked_ns[node.index()]) = (peer.0, now.time.0);
         fabric.send_item_control(now, node, peer, REQUEST, slot);
         fabric.look_after(now, SimDuration(self.plan.timeout_ns), node, slot);
     }
 
-    /// The item that a message is about, and whether the node has it.
+    /// Whether the node has neither the item nor its compact form.
     fn wants(fabric: &Fabric, node: NodeId, slot: Slot) -> bool {
         !fabric.has(node, slot) && !fabric.has(node, Self::body(fabric, slot))
     }
 }
 
-/// A node's edges in an order of the item's own.
-fn turns(topology: &Topology, seed: u64, node: u32, id: u64) -> Vec<usize> {
+/// A node's edges, shuffled per item.
+fn shuffled_edges(topology: &Topology, seed: u64, node: u32, id: u64) -> Vec<usize> {
     let mut edges: Vec<usize> = topology.edge_range(node).collect();
     edges.sort_by_cached_key(|edge| draw(seed, Purpose::GOSSIP, *edge as u64, id));
     edges
 }
 
-impl Spread {
+impl Propagation {
     fn knows(&self, edge: usize) -> bool {
         self.known[edge / 64] >> (edge % 64) & 1 == 1
     }
@@ -207,20 +209,20 @@ impl Dissemination for Announce {
             let parts = fabric.cut(now, node, slot, cut);
             fabric.resize(parts[1], missing);
         }
-        self.tell(fabric, now, node, slot, NOBODY);
+        self.announce(fabric, now, node, slot, NOBODY);
     }
 
     fn received(&mut self, fabric: &mut Fabric, _: Moment, node: NodeId, slot: Slot, from: NodeId) {
         let whole = fabric.item(slot).part_of.map_or(slot, |(whole, _)| whole);
         if let Some(edge) = self.topology.edge(node.0, from.0) {
-            self.spread(fabric, whole).note(edge as usize);
+            self.propagation(fabric, whole).note(edge as usize);
         }
     }
 
     fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
         // A part is of no use to others before the node has the whole.
         if fabric.item(slot).part_of.is_none() {
-            self.tell(fabric, now, node, slot, from);
+            self.announce(fabric, now, node, slot, from);
             if self.plan.compact.is_some() && fabric.item(slot).topic == Topic::Block {
                 self.choose(fabric, now, (node, from), slot);
             }
@@ -266,9 +268,9 @@ impl Dissemination for Announce {
             return edge.iter().for_each(|edge| self.chosen[*edge as usize] = event.aux() == CHOOSE);
         }
         let wants = Self::wants(fabric, node, slot);
-        let spread = self.spread(fabric, slot);
-        edge.iter().for_each(|edge| spread.note(*edge as usize));
-        if wants && spread.asked[node.index()] == NOBODY.0 {
+        let propagation = self.propagation(fabric, slot);
+        edge.iter().for_each(|edge| propagation.note(*edge as usize));
+        if wants && propagation.asked[node.index()] == NOBODY.0 {
             self.ask(fabric, now, (node, peer), slot);
         }
     }
@@ -282,17 +284,17 @@ impl Dissemination for Announce {
             return;
         }
         // The next neighbour that has it and does not owe an answer.
-        let spread = self.spread(fabric, slot);
-        let asked = spread.asked[node.index()];
-        spread.overdue.insert((node.0, asked), spread.asked_ns[node.index()]);
+        let propagation = self.propagation(fabric, slot);
+        let asked = propagation.asked[node.index()];
+        propagation.overdue.insert((node.0, asked), propagation.asked_ns[node.index()]);
         let edges = self.topology.edge_range(node.0);
         let last = self.topology.edge(node.0, asked).map_or(edges.start, |edge| edge as usize + 1);
-        let spread = &self.spreads[whole.index()];
-        let overdue = &self.spreads[slot.index()].overdue;
+        let propagation = &self.propagations[whole.index()];
+        let overdue = &self.propagations[slot.index()].overdue;
         let owes = |peer: NodeId| {
             overdue.get(&(node.0, peer.0)).is_some_and(|ns| fabric.stayed_connected([node, peer], *ns))
         };
-        let holders = (last..edges.end).chain(edges.start..last).filter(|edge| spread.knows(*edge));
+        let holders = (last..edges.end).chain(edges.start..last).filter(|edge| propagation.knows(*edge));
         let next = holders.map(|edge| NodeId(self.topology.neighbours[edge])).find(|peer| !owes(*peer));
         match next {
             Some(peer) => self.ask(fabric, now, (node, peer), slot),

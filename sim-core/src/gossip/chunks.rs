@@ -1,7 +1,7 @@
-//! `Chunks`: an item is cut into chunks, and each spreads by itself, as a message of a mesh or a flood.
+//! `Chunks`: an item is cut into chunks, and each propagates separately, as a message of a mesh or a flood.
 //!
-//! **Captures.** A node passes a chunk on as soon as it has it, long before it has the rest: over several hops an item costs its
-//! size on a line once, not once a hop. With code among the chunks not all are needed. Chunks are never smaller than a packet, so
+//! **Captures.** A node forwards a chunk as soon as it has it, long before it has the rest: over several hops an item costs its
+//! transfer time once, not once per hop. With erasure coding, not all chunks are needed. Chunks are never smaller than a packet, so
 //! that small items travel whole. Each carries its proof: a branch of the Merkle tree over all chunks.
 //!
 //! **Leaves out.** The time for checking a proof, a few hashes, and for decoding.
@@ -24,7 +24,7 @@ const HASH_BYTES: u64 = 32;
 /// The chunks of an item that `node` publishes; the item itself where it is too small.
 pub fn cut(plan: &ChunksPlan, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) -> Vec<Slot> {
     let bytes = fabric.item(slot).bytes;
-    // Of data first: as many as there are packets, at most.
+    // The number of data chunks: at most one per packet.
     let data = bytes.div_ceil(PACKET_BYTES).clamp(1, plan.needed.into());
     let count = (data * u64::from(plan.chunks)).div_ceil(plan.needed.into());
     if data < 2 {

@@ -1,11 +1,10 @@
-//! `Coded`: an item is cut into coded parts, and each spreads over a tree of its own.
+//! `Coded`: an item is cut into erasure-coded parts, and each propagates over its own tree.
 //!
-//! **Captures.** The publisher makes more parts than are needed and sends each to another node, its relay, who sends it on to
-//! all the others at once, or to the first layer of a tree with a given fan-out. Whoever has enough parts of every set puts
-//! the item together. So everybody's uplink carries about `redundancy` times the item, however many nodes there are.
-//! Relays are drawn evenly or by stake, and so are the places in a tree, for every part anew. A node that lacks parts some time
-//! after the first has come asks others for them, drawn in the same way: who has the whole item answers, unless it has
-//! sent that node the part before and neither has been down since.
+//! **Captures.** The publisher makes more parts than are needed and sends each to a different node, its relay, which forwards it to all
+//! the others at once, or to the first layer of a tree with a given fan-out. A node with enough parts of every set decodes the item. So
+//! each uplink carries about `redundancy` times the item, however many nodes there are. Relays and tree positions are drawn uniformly
+//! or by stake, separately for every part. A node that lacks parts some time after the first has arrived requests them from peers drawn
+//! in the same way. A peer with the whole item answers, unless it has sent that node the part before and neither has been down since.
 //!
 //! Parts are datagrams: one that the network loses is not sent again, except on request.
 //!
@@ -39,11 +38,11 @@ use crate::net::items::{Item, Slot};
 use crate::net::message::wire;
 use relays::{Relays, Tree};
 
-/// Parts can be asked for so long after the item was published, ns.
+/// How long after publication parts can be requested, ns.
 const KEPT_NS: u64 = 10_000_000_000;
-/// Most parts of an item that is one set, or as many as there are other nodes.
+/// The maximum parts of a single-set item, unless there are more other nodes.
 const PARTS: u64 = 256;
-/// The same where packets are lost, each on its own.
+/// The same limit when packets are lost individually.
 const LOSSY_PARTS: u64 = 4_096;
 /// A small item is cut for this many relays, if there are as many. With redundancy 2.5 and a random third of the nodes
 /// down, fewer than one item in 100,000 is then lost; more parts would only cost events.
@@ -52,7 +51,7 @@ const RELAYS_MIN: u64 = 64;
 const SET_MIN: u64 = 32;
 /// "Send me this part."
 const REPAIR: u8 = wire::ITEM_CONTROL + 1;
-/// Nobody: nobody to leave out.
+/// No node: excludes no receiver.
 const NOBODY: NodeId = NodeId(u32::MAX);
 
 /// The protocol.
@@ -60,13 +59,13 @@ const NOBODY: NodeId = NodeId(u32::MAX);
 pub struct Coded {
     plan: CodedPlan,
     relays: Relays,
-    /// By slot of a part: its tree, until everybody has passed it on who has to.
+    /// By slot of a part: its tree, until all its inner nodes have forwarded it.
     trees: Vec<Option<Box<Tree>>>,
     /// By slot of a part.
     sent: Vec<Sent>,
 }
 
-/// To whom a part has been sent.
+/// The receivers of a part so far.
 #[derive(Clone, Default)]
 struct Sent {
     relay: u32,
@@ -75,25 +74,25 @@ struct Sent {
 }
 
 impl Coded {
-    /// Nothing is under way.
+    /// The protocol with no items in flight.
     pub fn new(plan: CodedPlan, fabric: &Fabric) -> Self {
         let relays = Relays::new(fabric, plan.by_stake);
         Self { plan, relays, trees: Vec::new(), sent: Vec::new() }
     }
 
-    /// What only some nodes carry goes to them as it is.
+    /// Sends an item of a subnet to the node's peers there, uncoded.
     fn push(fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, except: NodeId) {
         if let Some(peers) = fabric.confined_peers(node, slot) {
             fabric.send_body(now, node, &peers, slot, except, false);
         }
     }
 
-    /// The fan-out, unless a relay sends to everybody.
+    /// The fan-out, unless a relay sends to all nodes.
     fn fan_out(&self, fabric: &Fabric) -> Option<u32> {
         Some(self.plan.fan_out).filter(|fan_out| (1..fabric.node_count() - 2).contains(fan_out))
     }
 
-    /// `peer` has a part from `node`, or will have.
+    /// Whether `peer` has a part from `node`, or will have it.
     fn has_sent(&self, fabric: &Fabric, [node, peer]: [NodeId; 2], part: Slot) -> bool {
         let (sent, item) = (&self.sent[part.index()], fabric.item(part));
         let as_publisher = node.0 == item.id.producer && peer.0 == sent.relay;
@@ -136,7 +135,7 @@ impl Dissemination for Coded {
         if fabric.item(slot).subnet.is_some() {
             return Self::push(fabric, now, node, slot, node);
         }
-        // Who has worked it out itself need not send it: everybody gets its parts.
+        // A node that derived the item locally need not send it: all nodes get its parts.
         if fabric.item(slot).parts > 0 || fabric.node_count() < 2 {
             return;
         }
@@ -146,7 +145,7 @@ impl Dissemination for Coded {
         let id = fabric.item(slot).id.to_bits();
         let turn = draw(fabric.seed(), Purpose::GOSSIP, u64::from(node.0), id);
         let count = cut.count;
-        // Every set has its relays among everybody.
+        // The relays of each set are spread over all nodes.
         let place = |number: u32| number % (count / sets) * sets + number / (count / sets);
         let mut relays: Vec<NodeId> =
             (0..count).map(|number| self.relays.at(node, turn, (place(number), count))).collect();
@@ -178,7 +177,7 @@ impl Dissemination for Coded {
             return Self::push(fabric, now, node, slot, from);
         }
         let Some(tree) = &mut self.trees[slot.index()] else { return };
-        if let Some(targets) = tree.below(node, fabric.node_count()) {
+        if let Some(targets) = tree.children(node, fabric.node_count()) {
             let is_done = tree.is_done();
             fabric.send_body(now, node, &targets, slot, NOBODY, false);
             if is_done {

@@ -1,10 +1,10 @@
 //! `Columns`: an item is extended to twice its size and cut into columns, each of which only some nodes keep.
 //!
-//! **Captures.** Every column spreads in a subnet of its own. A node is content with the columns it keeps; one that keeps half of
-//! all or more has everything with half of them. So nodes that sample download a part of the item, and what a publisher sends
-//! does not depend on how many nodes there are.
+//! **Captures.** Every column propagates in its own subnet. A node needs only the columns it keeps; one that keeps half of all or more
+//! can reconstruct the item from half of them. So nodes that sample download a part of the item, and what a publisher sends does not
+//! depend on the number of nodes.
 //!
-//! **Leaves out.** Who keeps few columns knows that the item is there, not what is in it. The work of extending, and proofs.
+//! **Leaves out.** A node with few columns knows that the item is available, not its content. The work of extending, and proofs.
 //!
 //! **Parameters.** [`ColumnsPlan`]. **Source.** EIP-7594 (128 columns, of which a node keeps at least 4, a validator 8 or more), EIP-8142
 //! (payloads in blobs).
@@ -19,12 +19,12 @@ use crate::net::fabric::{Cut, Fabric, Rebuild};
 use crate::net::items::Slot;
 use std::sync::Arc;
 
-/// Who keeps which columns.
+/// The columns that each node keeps.
 #[derive(Clone)]
 pub struct Columns {
     first_subnet: u32,
     count: u32,
-    /// By node: columns that are enough.
+    /// By node: the number of columns needed.
     needed: Arc<[u32]>,
 }
 
@@ -34,7 +34,7 @@ impl Columns {
         let subnets = fabric.subnets();
         let first_subnet = subnets.map_or(0, |subnets| subnets.count() - plan.columns);
         let kept = |node: u32| {
-            let kept = |column: &u32| subnets.is_some_and(|own| own.has(node, first_subnet + column));
+            let kept = |column: &u32| subnets.is_some_and(|subnets| subnets.has(node, first_subnet + column));
             (0..plan.columns).filter(kept).count() as u32
         };
         let needed = (0..fabric.node_count()).map(|node| kept(node).clamp(1, plan.columns.div_ceil(2)));

@@ -1,7 +1,7 @@
-//! `Direct`: who makes an item sends it to everybody itself.
+//! `Direct`: the producer of an item sends it to every node itself.
 //!
 //! **Captures.** One hop, whatever the topology, and an uplink that carries as many copies as there are other nodes. Copies
-//! leave in the order of the nodes, from one drawn for the item on. What only some nodes carry is passed on among them.
+//! leave in node order, starting at a random node per item. Items of a subnet are forwarded among its members.
 //!
 //! **Leaves out.** Nodes that the publisher cannot reach.
 //!

@@ -1,4 +1,4 @@
-//! What runs a dissemination extension at every node.
+//! Runs a dissemination extension at every node.
 
 mod context;
 mod protocol;
@@ -16,7 +16,7 @@ use crate::net::items::Slot;
 use context::{AtNode, Control, Fault, Mail, set_member};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
-/// What happens to an item at a node.
+/// An event about an item at a node.
 #[derive(Clone, Copy)]
 enum Input {
     Received { from: NodeId },
@@ -34,7 +34,9 @@ trait Peers: Send + Sync {
     fn handle(
         &mut self,
         fabric: &mut Fabric,
-        at: (Moment, NodeId, Slot),
+        now: Moment,
+        node: NodeId,
+        slot: Slot,
         mesh: &mut Vec<NodeId>,
         input: Input,
     ) -> bool;
@@ -43,8 +45,8 @@ trait Peers: Send + Sync {
 
 /// One item at all nodes.
 #[derive(Clone)]
-struct Spreading<P: DisseminationProtocol> {
-    /// Of its slot, which is reused.
+struct Propagation<P: DisseminationProtocol> {
+    /// The generation of its reusable slot.
     generation: u32,
     by_node: SortedMap<NodeId, AtNode<P::State, P::Timer>>,
     mail: Mail<P::Message>,
@@ -53,7 +55,7 @@ struct Spreading<P: DisseminationProtocol> {
 #[derive(Clone)]
 struct Typed<P: DisseminationProtocol> {
     nodes: Vec<P>,
-    items: SortedMap<Slot, Spreading<P>>,
+    items: SortedMap<Slot, Propagation<P>>,
 }
 
 impl<P: DisseminationProtocol + Clone> Peers for Typed<P> {
@@ -64,7 +66,9 @@ impl<P: DisseminationProtocol + Clone> Peers for Typed<P> {
     fn handle(
         &mut self,
         fabric: &mut Fabric,
-        (now, node, slot): (Moment, NodeId, Slot),
+        now: Moment,
+        node: NodeId,
+        slot: Slot,
         mesh: &mut Vec<NodeId>,
         input: Input,
     ) -> bool {
@@ -72,15 +76,15 @@ impl<P: DisseminationProtocol + Clone> Peers for Typed<P> {
         if self.items.get(&slot).is_none_or(|known| known.generation != generation) {
             self.items.retain(|slot, known| fabric.items().is_current(*slot, known.generation));
         }
-        let fresh = || Spreading { generation, by_node: SortedMap::new(), mail: Mail::default() };
-        let Spreading { by_node, mail, .. } = self.items.entry(slot).or_insert_with(fresh);
-        let own = by_node.entry(node).or_default();
-        let (is_chunk, was_reassembled) = (matches!(input, Input::Chunk { .. }), own.is_reassembled);
-        own.may_forward |= matches!(input, Input::Item { .. });
+        let fresh = || Propagation { generation, by_node: SortedMap::new(), mail: Mail::default() };
+        let Propagation { by_node, mail, .. } = self.items.entry(slot).or_insert_with(fresh);
+        let at_node = by_node.entry(node).or_default();
+        let (is_chunk, was_reassembled) = (matches!(input, Input::Chunk { .. }), at_node.is_reassembled);
+        at_node.may_forward |= matches!(input, Input::Item { .. });
         let is_push = is_chunk || matches!(input, Input::Item { .. });
         let (peer, mut item) = (
             &mut self.nodes[node.index()],
-            ItemContext { fabric, now, node, slot, own, mail, mesh, is_push, is_chunk },
+            ItemContext { fabric, now, node, slot, at_node, mail, mesh, is_push, is_chunk },
         );
         match input {
             Input::Received { from } => peer.on_received(&mut item, from),
@@ -88,9 +92,9 @@ impl<P: DisseminationProtocol + Clone> Peers for Typed<P> {
             Input::Duplicate { from } => peer.on_duplicate(&mut item, from),
             Input::Chunk { from, number, may_relay } => {
                 let message = item.mail.chunks.remove(&(number, node)).expect("a chunk arrives once");
-                let earlier = std::mem::replace(&mut item.own.origin, may_relay.then_some(number));
+                let earlier = std::mem::replace(&mut item.at_node.origin, may_relay.then_some(number));
                 if !peer.on_chunk(&mut item, from, message) {
-                    item.own.origin = earlier;
+                    item.at_node.origin = earlier;
                     item.fabric.count_as_duplicate(node);
                 }
             }
@@ -101,11 +105,11 @@ impl<P: DisseminationProtocol + Clone> Peers for Typed<P> {
                 }
             }
             Input::Timer => {
-                let (_, timer) = item.own.timers.pop_first().expect("a timer was set");
+                let (_, timer) = item.at_node.timers.pop_first().expect("a timer was set");
                 peer.on_timer(&mut item, timer);
             }
         }
-        item.own.is_reassembled && !was_reassembled
+        item.at_node.is_reassembled && !was_reassembled
     }
 
     fn clone_box(&self) -> Box<dyn Peers> {
@@ -129,7 +133,7 @@ pub(crate) struct External {
     instances: Instances,
     /// By node, in the order of the peers' numbers.
     meshes: Vec<Vec<NodeId>>,
-    /// Whether the node may relay the chunk that is landing.
+    /// Whether the node may relay the chunk being received.
     may_relay: bool,
     fault: Option<String>,
 }
@@ -142,16 +146,12 @@ impl External {
         Self { name, instances, meshes: vec![Vec::new(); nodes as usize], may_relay: false, fault: None }
     }
 
-    fn handle(
-        &mut self,
-        fabric: &mut Fabric,
-        at @ (_, node, _): (Moment, NodeId, Slot),
-        input: Input,
-    ) -> bool {
+    fn handle(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, input: Input) -> bool {
         if self.fault.is_some() {
             return false;
         }
-        let handler = || self.instances.0.handle(fabric, at, &mut self.meshes[node.index()], input);
+        let handler =
+            || self.instances.0.handle(fabric, now, node, slot, &mut self.meshes[node.index()], input);
         catch_unwind(AssertUnwindSafe(handler)).unwrap_or_else(|payload| {
             let Fault(problem) = *payload.downcast().unwrap_or_else(|other| resume_unwind(other));
             self.fault = Some(format!("the extension {}: node {} {problem}", self.name, node.0));
@@ -160,8 +160,8 @@ impl External {
     }
 }
 
-/// Whether the extension is told of an item. Columns are flooded within their subnet, as under the built-in protocols without a mesh.
-fn is_its_own(fabric: &Fabric, slot: Slot) -> bool {
+/// Whether the extension handles an item. Columns are flooded within their subnet, as under the built-in protocols without a mesh.
+fn is_for_extension(fabric: &Fabric, slot: Slot) -> bool {
     fabric.item(slot).subnet.is_none() && fabric.item(slot).part_of.is_none()
 }
 
@@ -171,9 +171,9 @@ impl Dissemination for External {
             (Mesh::new(fabric.topology(), fabric.seed()), self.instances.0.mesh_degree());
         mesh.form(|_| degree);
         mesh.complete(degree);
-        for (node, own) in (0..).zip(&mut self.meshes) {
-            own.extend(mesh.peers(node).iter().copied().map(NodeId));
-            own.sort_unstable();
+        for (node, peers) in (0..).zip(&mut self.meshes) {
+            peers.extend(mesh.peers(node).iter().copied().map(NodeId));
+            peers.sort_unstable();
         }
     }
 
@@ -182,14 +182,14 @@ impl Dissemination for External {
     }
 
     fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
-        if is_its_own(fabric, slot) {
-            self.handle(fabric, (now, node, slot), Input::Received { from });
+        if is_for_extension(fabric, slot) {
+            self.handle(fabric, now, node, slot, Input::Received { from });
         }
     }
 
     fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
-        if is_its_own(fabric, slot) {
-            self.handle(fabric, (now, node, slot), Input::Duplicate { from });
+        if is_for_extension(fabric, slot) {
+            self.handle(fabric, now, node, slot, Input::Duplicate { from });
         }
     }
 
@@ -201,7 +201,7 @@ impl Dissemination for External {
             return self.may_relay = true;
         }
         fabric.note_forwarded(node, slot, now);
-        self.handle(fabric, (now, node, slot), Input::Item { from: Some(from).filter(|from| *from != node) });
+        self.handle(fabric, now, node, slot, Input::Item { from: Some(from).filter(|from| *from != node) });
     }
 
     fn part(
@@ -217,18 +217,18 @@ impl Dissemination for External {
             return is_enough;
         };
         let may_relay = std::mem::take(&mut self.may_relay);
-        // Any chunk may lead to others, so its way is kept.
+        // Any chunk may lead to others, so its path is kept.
         fabric.note_forwarded(node, part, now);
-        self.handle(fabric, (now, node, slot), Input::Chunk { from, number, may_relay })
+        self.handle(fabric, now, node, slot, Input::Chunk { from, number, may_relay })
     }
 
     fn control(&mut self, fabric: &mut Fabric, event: &Event) {
         let input = Input::Message { from: event.source, wire_type: event.aux() };
-        self.handle(fabric, (event.moment(), event.destination(), Slot(event.payload)), input);
+        self.handle(fabric, event.moment(), event.destination(), Slot(event.payload), input);
     }
 
     fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
-        self.handle(fabric, (now, node, slot), Input::Timer);
+        self.handle(fabric, now, node, slot, Input::Timer);
     }
 
     fn mesh_of(&self, node: NodeId, f: &mut dyn FnMut(u32)) {

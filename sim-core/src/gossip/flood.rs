@@ -1,11 +1,11 @@
 //! Flood: push every new item to every neighbour but the one it came from.
 //!
-//! **Captures.** The fastest simple push. Copies leave in the order of the neighbours' numbers, from one drawn for the
-//! node and the item on, so that no number hears sooner than others. On a graph where every node has D neighbours each node sends D-1
-//! copies (its producer D) and, once the item is everywhere, has received D copies less the ones it sent
-//! first: on average D - 2 duplicates and a bit, exactly D - 2 + 2/N (N nodes).
+//! **Captures.** The fastest simple push. Copies leave in the order of the neighbours' numbers, from a random start per node and item,
+//! so that no number is favoured. On a graph where every node has D neighbours each node sends D-1 copies (its producer D) and, once
+//! the item is everywhere, has received D copies less the ones it sent first: on average slightly over D - 2 duplicates, exactly D - 2
+//! + 2/N (N nodes).
 //!
-//! **Leaves out.** Announcements; any reaction to copies already under way.
+//! **Leaves out.** Announcements; any reaction to copies already in flight.
 //!
 //! **Parameters.** None. **Checked against** the duplicate count above, hop counts and broadcast bounds in
 //! `validation`.
@@ -47,7 +47,7 @@ impl Flood {
     }
 }
 
-/// No node: nobody to leave out.
+/// No node: excludes no receiver.
 const NOBODY: NodeId = NodeId(u32::MAX);
 
 impl Dissemination for Flood {

@@ -3,10 +3,10 @@
 //! **Captures.** One mesh for everything that all nodes carry, and one for each subnet ([`crate::net::subnets`]). Every
 //! node keeps between D_low and D_high mesh neighbours (GRAFT, PRUNE at heartbeats), pushes new items to its mesh, and at
 //! each heartbeat announces (IHAVE) what came in during the last `history_gossip` heartbeats to `lazy` neighbours outside
-//! the mesh, or to a quarter of them if that is more. These ask (IWANT) for what they lack, every time they are told: what
-//! is still on its way comes again, but at most three times from one peer. A large item's first copy makes the receiver tell
-//! its mesh not to send it (IDONTWANT). No copy starts towards a peer that said so or has sent the item itself (without
-//! IDONTWANT nothing is held back); copies that have started are not withdrawn.
+//! the mesh, or to a quarter of them if that is more. These request (IWANT) what they lack after every announcement, so an item still
+//! in flight is sent again, but at most three times by one peer. On the first copy of a large item, the receiver asks its mesh not to
+//! send it (IDONTWANT). No copy starts towards a peer that did so or has sent the item itself (without IDONTWANT nothing is held back);
+//! copies that have started are not withdrawn.
 //!
 //! With a [`ClientMix`](crate::net::params::ClientMix), nodes follow the rules of their libraries for meshes, requests, send queues and
 //! batch publishing (`clients`). Real nodes fetch by request and response what gossip did not bring. In its place, answers to IWANT
@@ -16,7 +16,7 @@
 //! not to send still has effect; where they share the uplink, all start at once, as implementations write to all
 //! peers at the same time. Control messages are tiny and do not wait for queued bodies, only for those on the wire.
 //!
-//! A heartbeat without anything to announce or to mend costs nothing: none is scheduled.
+//! A heartbeat with nothing to announce or repair is not scheduled, so it costs nothing.
 //!
 //! **Leaves out.** Peer scores, backoff after PRUNE, peer exchange, churn; separate meshes for blocks, aggregates and
 //! transactions, which all nodes carry (tried at 1,000 nodes of `ethereum-2026`: blocks arrive as before, and the median
@@ -71,7 +71,7 @@ const HAVE: u8 = wire::ITEM_CONTROL + 1;
 const GRAFT: u8 = wire::CONTROL;
 /// "You are no longer in my mesh."
 const PRUNE: u8 = wire::CONTROL + 1;
-/// Nobody: nobody to leave out.
+/// No node: excludes no receiver.
 const NOBODY: NodeId = NodeId(u32::MAX);
 
 /// The gossipsub protocol.
@@ -91,7 +91,7 @@ pub struct Gossipsub {
     /// By node, peer and slot: the generation of the item that the peer requested, and how often it did.
     requests: SortedMap<(NodeId, NodeId, Slot), (u32, u32)>,
     scratch: Vec<Slot>,
-    /// Scratch: receivers by their turn, and alone.
+    /// Scratch: receivers with their sort keys, and without.
     turns: Vec<u64>,
     targets: Vec<u32>,
     /// Sums over all nodes, for the record only: no node ever reads them.
@@ -110,7 +110,7 @@ impl Gossipsub {
         let degree = (0..fabric.node_count()).map(|node| topology.degree(node)).min().unwrap_or(0);
         Self {
             nodes: (0..).zip(by_node).map(node).collect(),
-            repairs: clients.iter().all(|own| own.plan.lazy > 0 && own.plan.mesh_high < degree),
+            repairs: clients.iter().all(|client| client.plan.lazy > 0 && client.plan.mesh_high < degree),
             clients,
             pushing: [None; Topic::COUNT],
             waiting: vec![Waiting::default(); fabric.node_count() as usize],
@@ -140,7 +140,7 @@ impl Gossipsub {
         &self.clients[usize::from(self.nodes[node.index()].client)]
     }
 
-    /// What keeps a node from sending, to add to it.
+    /// A node's waiting state, for adding to it.
     fn waiting(&mut self, node: NodeId) -> &mut Waiting {
         self.nodes[node.index()].waits = true;
         &mut self.waiting[node.index()]
@@ -152,7 +152,7 @@ impl Gossipsub {
         self.nodes[node.index()].next(now.time.0, heartbeat_ns).0
     }
 
-    /// Sees to it that a node's next heartbeat happens.
+    /// Schedules a node's next heartbeat if necessary.
     fn wake(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId) {
         let heartbeat_ns = self.client(node).plan.heartbeat_ns;
         let state = &mut self.nodes[node.index()];
@@ -201,8 +201,8 @@ impl Gossipsub {
             return Vec::new();
         }
         let offers = &mut self.waiting[node.index()].offers;
-        let own = offers.extract_if(.., |own| (own.slot, own.generation) == item);
-        let asked = own.filter(|own| own.asked_ns.is_some()).map(|own| own.peer).collect();
+        let taken = offers.extract_if(.., |offer| (offer.slot, offer.generation) == item);
+        let asked = taken.filter(|offer| offer.asked_ns.is_some()).map(|offer| offer.peer).collect();
         self.nodes[node.index()].has_offers = !offers.is_empty();
         asked
     }
@@ -240,7 +240,7 @@ impl Gossipsub {
         }
     }
 
-    /// Counts an IDONTWANT for those `peers` that have forwarded the item and cannot take a copy back, and leaves the others.
+    /// Counts an IDONTWANT for those `peers` that have forwarded the item and cannot withdraw a copy; the others stay in `peers`.
     fn count_idontwants(
         &self,
         mut redundancy: Redundancy<'_>,
@@ -264,11 +264,11 @@ impl Gossipsub {
         });
     }
 
-    /// Whom a node sends an item that came `from` somebody, in the order of their turns.
+    /// Sets `targets` to the receivers of an item that came `from` a peer, in sending order.
     fn choose(&mut self, fabric: &Fabric, node: NodeId, slot: Slot, from: NodeId, all: bool) {
         let content = fabric.item(slot).id.to_bits();
         let seed = fabric.seed();
-        // Every item meets the mesh in an order of its own.
+        // The mesh is shuffled for each item.
         let turn = |to: u32| {
             let turn = draw(seed, Purpose::GOSSIP, u64::from(to) ^ content, u64::from(node.0));
             turn >> 32 << 32 | u64::from(to)
@@ -295,7 +295,7 @@ impl Gossipsub {
         }
     }
 
-    /// Leaves in `targets` the peers to which a node pushes an item that came `from` somebody.
+    /// Leaves in `targets` the peers to which a node pushes an item that came `from` a peer.
     fn select(
         &mut self,
         fabric: &mut Fabric,
@@ -306,18 +306,18 @@ impl Gossipsub {
         is_own: bool,
     ) {
         self.choose(fabric, node, slot, from, is_own && self.plan.flood_publish);
-        fabric.redundancy().iter().for_each(|own| own.prefetch(&self.targets));
+        fabric.redundancy().iter().for_each(|redundancy| redundancy.prefetch(&self.targets));
         let (generation, remembers_ns) = (fabric.item(slot).generation, self.client(node).remembers_ns);
         let (state, before) = (&mut self.nodes[node.index()], self.targets.len());
         if state.waits {
             let waiting = &mut self.waiting[node.index()];
             waiting.held.retain(|held| *held != (slot, generation));
-            waiting.unwanted.retain(|own| {
-                let is_it = (own.slot, own.generation) == (slot, generation);
-                if is_it && now.time.0 - own.since_ns <= remembers_ns {
-                    self.targets.retain(|to| *to != own.peer);
+            waiting.unwanted.retain(|unwanted| {
+                let is_same_item = (unwanted.slot, unwanted.generation) == (slot, generation);
+                if is_same_item && now.time.0 - unwanted.since_ns <= remembers_ns {
+                    self.targets.retain(|to| *to != unwanted.peer);
                 }
-                !is_it
+                !is_same_item
             });
             state.waits = !waiting.is_empty();
         }
@@ -349,7 +349,7 @@ impl Gossipsub {
                 fabric.queue_body(now, node, &blocked, slot, NOBODY, (false, queueing));
             }
         }
-        // A single packet is out before anybody could call it off.
+        // A single packet is sent before a peer could cancel it.
         let is_packet = message_bytes(fabric.item(slot)) <= PACKET_BYTES;
         let at_once = is_packet && (!state.waits || self.waiting[node.index()].queue.is_empty());
         if at_once || fabric.shares_uplinks() {
@@ -363,7 +363,7 @@ impl Gossipsub {
         self.pump(fabric, now, node);
     }
 
-    /// Sends the next wanted body if the uplink is free, and comes back when it is free again.
+    /// Sends the next wanted body if the uplink is free, and resumes when it is free again.
     fn pump(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId) {
         if self.nodes[node.index()].pumping {
             return;
@@ -393,24 +393,24 @@ impl Gossipsub {
         state.beating = false;
         state.forget(next, self.plan.history_length);
         self.tally.cancelled += fabric.take_expired();
-        let mended = self.mend_mesh(fabric, now, node, next - 1);
+        let repaired = self.repair_mesh(fabric, now, node, next - 1);
         self.announce(fabric, now, node, next - 1);
         let newest = self.nodes[node.index()].history.back();
         let more = self.client(node).plan.lazy > 0
             && newest.is_some_and(|held| held.age(next) < self.plan.history_gossip);
-        if mended || more {
+        if repaired || more {
             self.wake(fabric, now, node);
         }
     }
 
-    /// The mesh is smaller or larger than it should be.
+    /// Whether the node's mesh is too small or too large.
     fn is_uneven(&self, node: NodeId) -> bool {
         let plan = &self.client(node).plan;
         !(plan.mesh_low..=plan.mesh_high).contains(&self.mesh.degree(node.0))
     }
 
     /// True if it changed anything.
-    fn mend_mesh(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, beat: u32) -> bool {
+    fn repair_mesh(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, beat: u32) -> bool {
         if !self.is_uneven(node) {
             return false;
         }
@@ -477,7 +477,7 @@ impl Dissemination for Gossipsub {
     }
 
     fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
-        fabric.redundancy().iter_mut().for_each(|own| own.ignore_duplicates(slot));
+        fabric.redundancy().iter_mut().for_each(|redundancy| redundancy.ignore_duplicates(slot));
         self.remember(fabric, now, node, slot);
         self.select(fabric, now, node, slot, NOBODY, true);
         self.push(fabric, now, node, slot, true);
@@ -549,13 +549,13 @@ impl Dissemination for Gossipsub {
                     self.tally.cancelled += 1;
                 }
             }
-            HAVE => self.told_of_one(fabric, now, [node, peer], Slot(event.payload)),
+            HAVE => self.on_have(fabric, now, [node, peer], Slot(event.payload)),
             IHAVE | IWANT => {
                 fabric.take_list(event.payload, &mut self.scratch);
                 if event.aux() == IHAVE {
-                    self.told_of(fabric, now, node, peer);
+                    self.on_ihave(fabric, now, node, peer);
                 } else {
-                    self.asked_for(fabric, now, node, peer);
+                    self.on_iwant(fabric, now, node, peer);
                 }
             }
             GRAFT | PRUNE => {
@@ -597,7 +597,7 @@ impl Dissemination for Gossipsub {
     }
 
     fn keeps(&self, now_ns: u64, _: Slot, item: &Item) -> bool {
-        let heartbeat_ns = self.clients.iter().map(|own| own.plan.heartbeat_ns).max().unwrap_or(0);
+        let heartbeat_ns = self.clients.iter().map(|client| client.plan.heartbeat_ns).max().unwrap_or(0);
         let window = heartbeat_ns * u64::from(self.plan.history_length + 1);
         item.published_ns + window > now_ns
     }

@@ -2,8 +2,8 @@
 //!
 //! A protocol owns its per-node state, reads and writes only the node it is called for, and acts through
 //! [`Fabric`]. The host calls it in this order: `publish` at the producer; at every other node `received`
-//! when the first copy is complete, then `forward` when the item may be passed on (at once, after a check, or
-//! after execution, as the scenario says). Messages of the protocol's own come in through `control`.
+//! when the first copy is complete, then `forward` when the item may be forwarded (at once, after a check, or
+//! after execution, as the scenario specifies). The protocol's control messages arrive through `control`.
 //!
 //! | file | job |
 //! |---|---|
@@ -19,7 +19,7 @@
 //! A new protocol is one file here and its registration in [`protocols`]; a protocol outside the crate implements
 //! [`Dissemination`] and is given to `Simulation::with_dissemination`.
 //!
-//! Must never be true: that a protocol looks at a node that is not its own, or orders anything by a handle.
+//! Invariant: a protocol never reads another node's state, and never orders anything by a handle.
 
 pub mod announce;
 pub mod chunks;
@@ -39,13 +39,12 @@ use crate::net::fabric::Fabric;
 use crate::net::items::{Item, Slot};
 use params::MeshRecord;
 
-/// How items spread.
+/// A protocol that propagates items.
 pub trait Dissemination: Clone + Send + 'static {
     /// Before the first event: lay out per-node state, set timers.
     fn start(&mut self, fabric: &mut Fabric);
 
-    /// The first copy of an item will soon be complete at `node`: its memory may be asked for. Never base a result on
-    /// it.
+    /// Prefetches for `node`, where the first copy of an item will soon be complete. Never base a result on it.
     #[inline]
     fn prefetch(&self, node: NodeId) {
         let _ = node;
@@ -60,10 +59,10 @@ pub trait Dissemination: Clone + Send + 'static {
         }
     }
 
-    /// `node` made `slot` and begins to spread it.
+    /// `node` made `slot` and begins to propagate it.
     fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot);
 
-    /// `node` has cut an item into `parts` and begins to spread them.
+    /// `node` has cut an item into `parts` and begins to propagate them.
     fn publish_parts(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, parts: &[Slot]) {
         parts.iter().for_each(|part| self.publish(fabric, now, node, *part));
     }
@@ -75,7 +74,7 @@ pub trait Dissemination: Clone + Send + 'static {
         let _ = (fabric, now, node, slot, from);
     }
 
-    /// The first copy of `slot` is complete at `node`; it came from `from`. Nothing is passed on yet.
+    /// The first copy of `slot` is complete at `node`; it came from `from`. Nothing is forwarded yet.
     #[inline]
     fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
         let _ = (fabric, now, node, slot, from);
@@ -87,11 +86,11 @@ pub trait Dissemination: Clone + Send + 'static {
         let _ = (fabric, now, node, slot, from);
     }
 
-    /// `node` may pass `slot` on; it had come from `from`.
+    /// `node` may forward `slot`, which came from `from`.
     fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId);
 
-    /// `node` has received a part of an item that travels in parts ([`Fabric::cut`]); parts are received and passed on like
-    /// items. `is_enough`: the whole can be put together with this one. True: the node has the whole.
+    /// `node` has received a part of a chunked item ([`Fabric::cut`]); parts are received and forwarded like items. `is_enough`: this
+    /// part suffices for reassembly. Returns whether the node has the whole.
     #[inline]
     fn part(
         &mut self,
@@ -105,7 +104,7 @@ pub trait Dissemination: Clone + Send + 'static {
         is_enough
     }
 
-    /// The time is up that [`Fabric::look_after`] gave an item at a node.
+    /// A timer set by [`Fabric::look_after`] has fired.
     fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
         let _ = (fabric, now, node, slot);
     }
@@ -125,18 +124,18 @@ pub trait Dissemination: Clone + Send + 'static {
         let _ = (fabric, event);
     }
 
-    /// What the protocol's mesh did, if it has one.
+    /// The statistics of the protocol's mesh, if it has one.
     fn mesh(&self) -> Option<MeshRecord> {
         None
     }
 
-    /// Shows the bodies that `node` wants to send and holds back until its uplink is free: receiver and item,
+    /// Visits the bodies that `node` wants to send and holds back until its uplink is free: receiver and item,
     /// in their order.
     fn waiting(&self, fabric: &Fabric, node: NodeId, f: &mut dyn FnMut(u32, Slot)) {
         let _ = (fabric, node, f);
     }
 
-    /// Shows the neighbours to which `node` pushes at once; none where the protocol does not choose among them.
+    /// Visits the neighbours to which `node` pushes at once; none where the protocol does not choose among them.
     fn mesh_of(&self, node: NodeId, f: &mut dyn FnMut(u32)) {
         let _ = (node, f);
     }
@@ -146,7 +145,7 @@ pub trait Dissemination: Clone + Send + 'static {
         None
     }
 
-    /// The protocol may still need to send `item`: it must not be forgotten yet.
+    /// Whether the protocol may still need to send `item`, which must then be kept.
     fn keeps(&self, now_ns: u64, slot: Slot, item: &Item) -> bool {
         let _ = (now_ns, slot, item);
         false

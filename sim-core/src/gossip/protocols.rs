@@ -1,4 +1,4 @@
-//! The protocols there are, and one for each topic: a new one is a module of `gossip`, a variant of [`Protocol`], a line in
+//! All protocols, and the choice of one per topic. A new one is a module of `gossip`, a variant of [`Protocol`], a line in
 //! `of!` and one in [`Protocol::new`].
 
 use super::announce::Announce;
@@ -14,7 +14,7 @@ use crate::kernel::ExtensionPlan;
 use crate::kernel::prefetch::Step;
 use crate::net::message::{Topic, wire};
 
-/// A protocol by which items spread.
+/// A dissemination protocol.
 #[derive(Clone)]
 enum Protocol {
     Flood(Flood),
@@ -25,7 +25,7 @@ enum Protocol {
     External(External),
 }
 
-/// What cuts items before a protocol carries the parts.
+/// Splits items before a protocol carries the parts.
 #[derive(Clone)]
 enum Cutter {
     Chunks(ChunksPlan),
@@ -33,14 +33,14 @@ enum Cutter {
 }
 
 macro_rules! of {
-    ($protocol:expr, $own:ident => $answer:expr) => {
+    ($protocol:expr, $inner:ident => $answer:expr) => {
         match $protocol {
-            Protocol::Flood($own) => $answer,
-            Protocol::Gossipsub($own) => $answer,
-            Protocol::Coded($own) => $answer,
-            Protocol::Direct($own) => $answer,
-            Protocol::Announce($own) => $answer,
-            Protocol::External($own) => $answer,
+            Protocol::Flood($inner) => $answer,
+            Protocol::Gossipsub($inner) => $answer,
+            Protocol::Coded($inner) => $answer,
+            Protocol::Direct($inner) => $answer,
+            Protocol::Announce($inner) => $answer,
+            Protocol::External($inner) => $answer,
         }
     };
 }
@@ -48,14 +48,18 @@ macro_rules! of {
 impl Protocol {
     fn new(plan: &GossipPlan, fabric: &Fabric, externals: &[(ExtensionPlan, External)]) -> Self {
         match plan.carrier() {
-            GossipPlan::External(own) => {
-                let made = externals.iter().find(|(plan, _)| plan == own);
+            GossipPlan::External(extension) => {
+                let made = externals.iter().find(|(plan, _)| plan == extension);
                 Self::External(made.expect("`Simulation::with_resources` makes extensions").1.clone())
             }
             GossipPlan::Flood => Self::Flood(Flood::new(fabric)),
-            GossipPlan::Gossipsub(own) => Self::Gossipsub(Box::new(Gossipsub::new(own.clone(), fabric))),
-            GossipPlan::Coded(own) => Self::Coded(Box::new(Coded::new(own.clone(), fabric))),
-            GossipPlan::Announce(own) => Self::Announce(Box::new(Announce::new(own.clone(), fabric))),
+            GossipPlan::Gossipsub(gossipsub) => {
+                Self::Gossipsub(Box::new(Gossipsub::new(gossipsub.clone(), fabric)))
+            }
+            GossipPlan::Coded(coded) => Self::Coded(Box::new(Coded::new(coded.clone(), fabric))),
+            GossipPlan::Announce(announce) => {
+                Self::Announce(Box::new(Announce::new(announce.clone(), fabric)))
+            }
             GossipPlan::Direct
             | GossipPlan::Chunks(_)
             | GossipPlan::Segments(..)
@@ -67,8 +71,10 @@ impl Protocol {
 impl Cutter {
     fn new(plan: &GossipPlan, fabric: &Fabric) -> Option<Self> {
         match plan {
-            GossipPlan::Chunks(own) | GossipPlan::Segments(own, _) => Some(Self::Chunks(own.clone())),
-            GossipPlan::Columns(own) => Some(Self::Columns(Columns::new(own, fabric))),
+            GossipPlan::Chunks(chunks) | GossipPlan::Segments(chunks, _) => {
+                Some(Self::Chunks(chunks.clone()))
+            }
+            GossipPlan::Columns(columns) => Some(Self::Columns(Columns::new(columns, fabric))),
             _ => None,
         }
     }
@@ -85,41 +91,41 @@ impl Cutter {
 #[derive(Clone)]
 pub struct ByTopic {
     protocols: Vec<Protocol>,
-    /// By topic: which of them.
-    of: [u8; Topic::COUNT],
-    /// By topic: what cuts items first.
+    /// By topic: the protocol's index.
+    protocol_indices: [u8; Topic::COUNT],
+    /// By topic: how items are split, if at all.
     cutters: [Option<Cutter>; Topic::COUNT],
-    /// The one with a mesh; without any, the first.
+    /// The index of the one with a mesh, or else 0.
     meshed: u8,
 }
 
 impl ByTopic {
-    /// `main` for everything but the topics in `own`.
+    /// `main` for everything but the topics in `by_topic`.
     ///
     /// # Panics
     /// If one of them is an extension.
-    pub fn new(main: &GossipPlan, own: &[(Topic, GossipPlan)], fabric: &Fabric) -> Self {
-        Self::with_extensions(main, own, fabric, &[])
+    pub fn new(main: &GossipPlan, by_topic: &[(Topic, GossipPlan)], fabric: &Fabric) -> Self {
+        Self::with_extensions(main, by_topic, fabric, &[])
     }
 
     /// The same with instances of the extensions that the plans name.
     pub(crate) fn with_extensions(
         main: &GossipPlan,
-        own: &[(Topic, GossipPlan)],
+        by_topic: &[(Topic, GossipPlan)],
         fabric: &Fabric,
         externals: &[(ExtensionPlan, External)],
     ) -> Self {
         let mut plans = vec![main.carrier()];
-        let mut of = [0; Topic::COUNT];
+        let mut protocol_indices = [0; Topic::COUNT];
         let cutter = Cutter::new(main, fabric);
-        // Nobody could read anything else from a few columns.
+        // Other topics could not be read from a few columns.
         let whole = |topic: usize| topic != Topic::Block as usize && topic != Topic::Payload as usize;
         let mut cutters = std::array::from_fn(|topic| {
             cutter.clone().filter(|cutter| !(matches!(cutter, Cutter::Columns(_)) && whole(topic)))
         });
-        for (topic, plan) in own {
+        for (topic, plan) in by_topic {
             let known = plans.iter().position(|known| *known == plan.carrier());
-            of[*topic as usize] = known.unwrap_or(plans.len()) as u8;
+            protocol_indices[*topic as usize] = known.unwrap_or(plans.len()) as u8;
             cutters[*topic as usize] = Cutter::new(plan, fabric);
             if known.is_none() {
                 plans.push(plan.carrier());
@@ -128,26 +134,27 @@ impl ByTopic {
         let meshed = plans.iter().position(|plan| plan.mesh().is_some());
         let mut protocols: Vec<Protocol> =
             plans.into_iter().map(|plan| Protocol::new(plan, fabric, externals)).collect();
-        for (topic, index) in of.into_iter().enumerate() {
-            let plan = own.iter().find(|(own, _)| *own as usize == topic).map_or(main, |(_, plan)| plan);
+        for (topic, index) in protocol_indices.into_iter().enumerate() {
+            let plan =
+                by_topic.iter().find(|(listed, _)| *listed as usize == topic).map_or(main, |(_, plan)| plan);
             if let (GossipPlan::Segments(_, pushing), Protocol::Gossipsub(mesh)) =
                 (plan, &mut protocols[usize::from(index)])
             {
                 mesh.set_pushing(topic, *pushing);
             }
         }
-        Self { protocols, of, cutters, meshed: meshed.unwrap_or(0) as u8 }
+        Self { protocols, protocol_indices, cutters, meshed: meshed.unwrap_or(0) as u8 }
     }
 
     fn at(&self, topic: Topic) -> &Protocol {
-        &self.protocols[usize::from(self.of[topic as usize])]
+        &self.protocols[usize::from(self.protocol_indices[topic as usize])]
     }
 
     fn at_mut(&mut self, fabric: &Fabric, slot: Slot) -> &mut Protocol {
-        &mut self.protocols[usize::from(self.of[fabric.item(slot).topic as usize])]
+        &mut self.protocols[usize::from(self.protocol_indices[fabric.item(slot).topic as usize])]
     }
 
-    /// The item travels in parts, and these are passed on.
+    /// Whether the item is split, so that only its parts are forwarded.
     fn is_cut(&self, fabric: &Fabric, slot: Slot) -> bool {
         let item = fabric.item(slot);
         item.parts > 0 && self.cutters[item.topic as usize].is_some()
@@ -164,31 +171,31 @@ impl ByTopic {
 
 impl Dissemination for ByTopic {
     fn start(&mut self, fabric: &mut Fabric) {
-        self.protocols.iter_mut().for_each(|protocol| of!(protocol, own => own.start(fabric)));
+        self.protocols.iter_mut().for_each(|protocol| of!(protocol, inner => inner.start(fabric)));
     }
 
     fn prefetch(&self, node: NodeId) {
-        of!(self.meshed(), own => own.prefetch(node));
+        of!(self.meshed(), inner => inner.prefetch(node));
     }
 
     fn prefetch_step(&self, node: NodeId, may_send: bool, step: Step) {
-        of!(self.meshed(), own => own.prefetch_step(node, may_send, step));
+        of!(self.meshed(), inner => inner.prefetch_step(node, may_send, step));
     }
 
     fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
         let item = fabric.item(slot);
         let parts = match &self.cutters[item.topic as usize] {
-            // Who has worked the item out itself need not send it: its parts come anyway.
+            // A node that derived the item locally need not send it: its parts arrive anyway.
             Some(_) if item.parts > 0 => return,
             Some(cutter) if item.subnet.is_none() => cutter.cut(fabric, now, node, slot),
             _ => vec![slot],
         };
-        of!(self.at_mut(fabric, slot), own => own.publish_parts(fabric, now, node, &parts));
+        of!(self.at_mut(fabric, slot), inner => inner.publish_parts(fabric, now, node, &parts));
     }
 
     fn identified(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
         if !self.is_cut(fabric, slot) {
-            of!(self.at_mut(fabric, slot), own => own.identified(fabric, now, node, slot, from));
+            of!(self.at_mut(fabric, slot), inner => inner.identified(fabric, now, node, slot, from));
         }
     }
 
@@ -196,18 +203,18 @@ impl Dissemination for ByTopic {
         if self.is_cut(fabric, slot) {
             return;
         }
-        of!(self.at_mut(fabric, slot), own => own.received(fabric, now, node, slot, from));
+        of!(self.at_mut(fabric, slot), inner => inner.received(fabric, now, node, slot, from));
     }
 
     fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
-        of!(self.at_mut(fabric, slot), own => own.duplicate(fabric, now, node, slot, from));
+        of!(self.at_mut(fabric, slot), inner => inner.duplicate(fabric, now, node, slot, from));
     }
 
     fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
         if self.is_cut(fabric, slot) {
             return;
         }
-        of!(self.at_mut(fabric, slot), own => own.forward(fabric, now, node, slot, from));
+        of!(self.at_mut(fabric, slot), inner => inner.forward(fabric, now, node, slot, from));
     }
 
     fn part(
@@ -216,46 +223,46 @@ impl Dissemination for ByTopic {
         now: Moment,
         node: NodeId,
         part: Slot,
-        came: (NodeId, bool),
+        arrival: (NodeId, bool),
     ) -> bool {
-        of!(self.at_mut(fabric, part), own => own.part(fabric, now, node, part, came))
+        of!(self.at_mut(fabric, part), inner => inner.part(fabric, now, node, part, arrival))
     }
 
     fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
-        of!(self.at_mut(fabric, slot), own => own.look_after(fabric, now, node, slot));
+        of!(self.at_mut(fabric, slot), inner => inner.look_after(fabric, now, node, slot));
     }
 
     fn control(&mut self, fabric: &mut Fabric, event: &Event) {
         let names_item = (wire::ITEM_CONTROL..wire::LIST).contains(&event.aux());
         let protocol = if names_item { self.at_mut(fabric, Slot(event.payload)) } else { self.meshed_mut() };
-        of!(protocol, own => own.control(fabric, event));
+        of!(protocol, inner => inner.control(fabric, event));
     }
 
     fn timer(&mut self, fabric: &mut Fabric, event: &Event) {
-        of!(self.meshed_mut(), own => own.timer(fabric, event));
+        of!(self.meshed_mut(), inner => inner.timer(fabric, event));
     }
 
     fn uplink(&mut self, fabric: &mut Fabric, event: &Event) {
-        of!(self.meshed_mut(), own => own.uplink(fabric, event));
+        of!(self.meshed_mut(), inner => inner.uplink(fabric, event));
     }
 
     fn mesh(&self) -> Option<MeshRecord> {
-        of!(self.meshed(), own => own.mesh())
+        of!(self.meshed(), inner => inner.mesh())
     }
 
     fn waiting(&self, fabric: &Fabric, node: NodeId, f: &mut dyn FnMut(u32, Slot)) {
-        of!(self.meshed(), own => own.waiting(fabric, node, f));
+        of!(self.meshed(), inner => inner.waiting(fabric, node, f));
     }
 
     fn mesh_of(&self, node: NodeId, f: &mut dyn FnMut(u32)) {
-        of!(self.meshed(), own => own.mesh_of(node, f));
+        of!(self.meshed(), inner => inner.mesh_of(node, f));
     }
 
     fn fault(&self) -> Option<&str> {
-        self.protocols.iter().find_map(|protocol| of!(protocol, own => own.fault()))
+        self.protocols.iter().find_map(|protocol| of!(protocol, inner => inner.fault()))
     }
 
     fn keeps(&self, now_ns: u64, slot: Slot, item: &Item) -> bool {
-        of!(self.at(item.topic), own => own.keeps(now_ns, slot, item))
+        of!(self.at(item.topic), inner => inner.keeps(now_ns, slot, item))
     }
 }

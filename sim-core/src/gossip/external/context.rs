@@ -1,4 +1,4 @@
-//! What a dissemination extension sees of an item at a node, and what it can do.
+//! The interface through which a dissemination extension handles an item at a node.
 
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
@@ -10,7 +10,7 @@ use crate::net::items::Slot;
 use crate::net::message::{Topic, wire};
 use std::collections::VecDeque;
 
-/// Wire types that tell the control messages on one link apart.
+/// Wire types that distinguish the control messages on one link.
 const WIRE_TYPES: u8 = wire::LIST - wire::ITEM_CONTROL;
 /// The most messages and timers about one item: this many, and as many again for every 200 nodes.
 const ACTIONS_MAX: u64 = 1_000_000;
@@ -21,7 +21,7 @@ const MICROSTEPS_MAX: u16 = 60_000;
 /// The longest timer, which is a year.
 const DELAY_MAX_NS: u64 = 365 * 86_400 * 1_000_000_000;
 
-/// What an extension did that is impossible. It unwinds the handler, which may be in an endless loop.
+/// An invalid action of an extension. It unwinds the handler, which may be in an endless loop.
 pub(super) struct Fault(pub String);
 
 fn fail(problem: String) -> ! {
@@ -60,7 +60,7 @@ impl<S: Default, T> Default for AtNode<S, T> {
     }
 }
 
-/// The messages about one item that are under way.
+/// The messages about one item that are in flight.
 #[derive(Clone)]
 pub(super) struct Mail<M> {
     /// By sender and receiver: the next wire type, and the control messages with theirs.
@@ -81,9 +81,9 @@ impl<M> Default for Mail<M> {
 impl<M> Mail<M> {
     /// The control message that arrives with this wire type.
     pub fn take(&mut self, ends: (NodeId, NodeId), wire_type: u8) -> Option<Control<M>> {
-        let (_, under_way) = self.controls.get_mut(&ends)?;
-        let place = under_way.iter().position(|(own, _)| *own == wire_type)?;
-        under_way.remove(place).map(|(_, control)| control)
+        let (_, in_flight) = self.controls.get_mut(&ends)?;
+        let place = in_flight.iter().position(|(sent_type, _)| *sent_type == wire_type)?;
+        in_flight.remove(place).map(|(_, control)| control)
     }
 }
 
@@ -95,7 +95,7 @@ pub struct ItemContext<'a, S, T, M> {
     pub(super) now: Moment,
     pub(super) node: NodeId,
     pub(super) slot: Slot,
-    pub(super) own: &'a mut AtNode<S, T>,
+    pub(super) at_node: &'a mut AtNode<S, T>,
     pub(super) mail: &'a mut Mail<M>,
     pub(super) mesh: &'a mut Vec<NodeId>,
     pub(super) is_push: bool,
@@ -124,7 +124,7 @@ impl<S, T, M> ItemContext<'_, S, T, M> {
         self.fabric.item(self.slot).bytes
     }
 
-    /// What the item is.
+    /// The item's topic.
     pub fn topic(&self) -> Topic {
         self.fabric.item(self.slot).topic
     }
@@ -136,7 +136,7 @@ impl<S, T, M> ItemContext<'_, S, T, M> {
 
     /// What the node remembers about the item.
     pub fn state(&mut self) -> &mut S {
-        &mut self.own.state
+        &mut self.at_node.state
     }
 
     /// 64 random bits that depend on the seed, the item, this node and `key` alone.
@@ -183,7 +183,7 @@ impl<S, T, M> ItemContext<'_, S, T, M> {
     /// Sends the item to these nodes, in this order. Nothing is sent before [`on_item`](super::DisseminationProtocol::on_item).
     pub fn send_item(&mut self, to: impl IntoIterator<Item = NodeId>) {
         let targets: Vec<u32> = to.into_iter().map(|peer| self.receiver(peer).0).collect();
-        if self.own.may_forward && !targets.is_empty() {
+        if self.at_node.may_forward && !targets.is_empty() {
             self.fabric.send_body(self.now, self.node, &targets, self.slot, self.node, !self.is_push);
         }
     }
@@ -207,11 +207,11 @@ impl<S, T, M> ItemContext<'_, S, T, M> {
     }
 
     fn send_chunk(&mut self, bytes: u64, batch: Vec<(NodeId, M)>) {
-        if batch.is_empty() || !self.own.may_forward && self.own.origin.is_none() {
+        if batch.is_empty() || !self.at_node.may_forward && self.at_node.origin.is_none() {
             return;
         }
-        let made = (self.own.origin.filter(|_| !self.own.may_forward), batch.len() as u32);
-        let part = self.fabric.add_part(self.now, self.node, self.slot, bytes, made);
+        let origin = self.at_node.origin.filter(|_| !self.at_node.may_forward);
+        let part = self.fabric.add_part(self.now, self.node, self.slot, bytes, origin, batch.len() as u32);
         let (_, number) = self.fabric.item(part).part_of.expect("it is a part");
         let most = CHUNKS_PER_NODE_MAX * u64::from(self.node_count().max(100));
         if u64::from(number) >= most {
@@ -228,7 +228,7 @@ impl<S, T, M> ItemContext<'_, S, T, M> {
         if !self.is_chunk {
             fail("called `reassemble` outside `on_chunk`".to_owned());
         }
-        self.own.is_reassembled = true;
+        self.at_node.is_reassembled = true;
         self.fabric.set_decode_ns(self.slot, decode_ns.min(DELAY_MAX_NS));
     }
 
@@ -237,16 +237,16 @@ impl<S, T, M> ItemContext<'_, S, T, M> {
         self.send_control(to, Control::Own(message), false);
     }
 
-    /// The same ahead of the messages that wait on this connection, under `network.links: MaxMin`.
+    /// As [`Self::send`], but ahead of the messages queued on this connection, under `network.links: MaxMin`.
     pub fn send_urgent(&mut self, to: NodeId, message: M) {
         self.send_control(to, Control::Own(message), true);
     }
 
     fn send_control(&mut self, to: NodeId, control: Control<M>, is_urgent: bool) {
         let to = self.receiver(to);
-        let (next, under_way) = self.mail.controls.entry((self.node, to)).or_default();
+        let (next, in_flight) = self.mail.controls.entry((self.node, to)).or_default();
         let wire_type = wire::ITEM_CONTROL + std::mem::replace(next, (*next + 1) % WIRE_TYPES);
-        under_way.push_back((wire_type, control));
+        in_flight.push_back((wire_type, control));
         self.fabric.queue_item_control(self.now, [self.node, to], wire_type, self.slot, is_urgent);
     }
 
@@ -254,7 +254,7 @@ impl<S, T, M> ItemContext<'_, S, T, M> {
     pub fn set_timer(&mut self, delay_ns: u64, timer: T) {
         let delay_ns = delay_ns.min(DELAY_MAX_NS);
         self.count_action();
-        self.own.timers.insert((self.now.time.0 + delay_ns, self.mail.actions), timer);
+        self.at_node.timers.insert((self.now.time.0 + delay_ns, self.mail.actions), timer);
         self.fabric.look_after(self.now, SimDuration(delay_ns), self.node, self.slot);
     }
 

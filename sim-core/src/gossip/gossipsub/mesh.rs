@@ -1,4 +1,4 @@
-//! Who pushes to whom at once.
+//! The mesh of peers that push items to each other.
 
 use crate::kernel::prefetch::prefetch;
 use crate::kernel::random::{Purpose, draw};
@@ -9,7 +9,7 @@ use std::sync::Arc;
 /// [`Mesh::outside`] expects to sort this many neighbours beyond a margin of 25 %.
 const SPARE: usize = 6;
 
-/// The mesh: a part of the connections, nearly as many at each node.
+/// The mesh: a subset of the connections, with nearly equal degrees.
 #[derive(Clone)]
 pub(in crate::gossip) struct Mesh {
     topology: Arc<Topology>,
@@ -33,31 +33,31 @@ impl Mesh {
         self.topology.offsets[node as usize] as usize + node as usize
     }
 
-    /// The node's members will be wanted soon.
+    /// Prefetches the node's mesh peers.
     #[inline(always)]
     pub fn prefetch(&self, node: u32) {
         prefetch(&self.rows, self.row(node));
     }
 
-    /// To whom a node pushes.
+    /// The node's mesh peers.
     #[inline]
     pub fn peers(&self, node: u32) -> &[u32] {
         let row = &self.rows[self.row(node)..];
         &row[1..=row[0] as usize]
     }
 
-    /// Number of these.
+    /// The number of mesh peers.
     #[inline]
     pub fn degree(&self, node: u32) -> u32 {
         self.rows[self.row(node)]
     }
 
-    /// The neighbour at the end of an edge is in the mesh of the node where the edge begins.
+    /// Whether an edge's target is in the mesh of its source.
     pub fn has(&self, edge: usize) -> bool {
         self.members[edge]
     }
 
-    /// Takes a neighbour in, or lets it go.
+    /// Adds a neighbour to the mesh or removes it.
     pub fn set(&mut self, node: u32, edge: usize, member: bool) {
         if std::mem::replace(&mut self.members[edge], member) == member {
             return;
@@ -88,7 +88,7 @@ impl Mesh {
         }
     }
 
-    /// Gives the nodes that found their neighbours' meshes full a place in them, and joins the parts of the mesh. Gossipsub's
+    /// Gives the nodes that found their neighbours' meshes full a place in them, and joins the mesh's components. Gossipsub's
     /// heartbeat does the former and its gossip makes up for the latter; other protocols have neither.
     pub(in crate::gossip) fn complete(&mut self, degree: u32) {
         for node in 0..self.topology.nodes() {
@@ -112,13 +112,13 @@ impl Mesh {
         let free: Vec<usize> =
             self.shuffled_edges(node, 0).into_iter().filter(|edge| !self.members[*edge]).collect();
         let neighbours = &self.topology.neighbours;
-        let found = free.iter().find_map(|first| {
+        let triangle = free.iter().find_map(|first| {
             let mut shared = self.topology.edge_range(neighbours[*first]).filter(|edge| self.members[*edge]);
             shared.find_map(|edge| {
-                Some([*first, edge, *free.iter().find(|own| neighbours[**own] == neighbours[edge])?])
+                Some([*first, edge, *free.iter().find(|second| neighbours[**second] == neighbours[edge])?])
             })
         });
-        let Some([first, shared, second]) = found else { return false };
+        let Some([first, shared, second]) = triangle else { return false };
         self.set_both(self.topology.neighbours[first], shared, false);
         self.set_both(node, first, true);
         self.set_both(node, second, true);
@@ -138,7 +138,7 @@ impl Mesh {
         edges.into_iter().map(|(_, edge)| edge).collect()
     }
 
-    /// The first neighbours outside the mesh in that order: as many as `wanted` says of their number.
+    /// The first `wanted(count)` of the `count` neighbours outside the mesh, in that order.
     pub(super) fn outside(&self, node: u32, round: u64, wanted: impl Fn(usize) -> usize) -> Vec<u32> {
         let all = self.topology.edge_range(node);
         let outside = all.len() - self.degree(node) as usize;

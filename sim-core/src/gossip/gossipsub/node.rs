@@ -1,9 +1,9 @@
-//! What a node of gossipsub remembers.
+//! The per-node state of gossipsub.
 
 use crate::net::items::{Items, Slot};
 use std::collections::VecDeque;
 
-/// What every item touches: one cache line a node.
+/// The hot state: one cache line per node.
 #[derive(Clone, Default)]
 #[repr(align(64))]
 pub(super) struct Node {
@@ -11,7 +11,7 @@ pub(super) struct Node {
     pub history: VecDeque<Held>,
     /// Its first heartbeat, ns: those of different nodes are out of phase.
     phase_ns: u64,
-    /// The next heartbeat as it was known last, ns, and its number.
+    /// The cached time of the next heartbeat, ns, and its number.
     next_ns: u64,
     next_beat: u32,
     /// A heartbeat is scheduled.
@@ -28,15 +28,15 @@ pub(super) struct Node {
 
 const _: () = assert!(size_of::<Node>() == 64);
 
-/// What keeps a node from sending, or from having to: apart from the rest, since small items leave at once.
+/// State that delays or cancels sending. It is stored separately, since small items leave at once.
 #[derive(Clone, Default)]
 #[repr(align(64))]
 pub(super) struct Waiting {
     /// Bodies waiting for the uplink, in order.
     pub queue: VecDeque<Queued>,
-    /// Items received and not passed on yet.
+    /// Items received and not forwarded yet.
     pub held: Vec<(Slot, u32)>,
-    /// Peers that have an item which is not passed on here yet, or do not want it.
+    /// Peers that have an item which is not forwarded here yet, or do not want it.
     pub unwanted: Vec<Unwanted>,
     /// Announcements of items that the node lacks, where it keeps one request open at a time.
     pub offers: Vec<Offer>,
@@ -71,7 +71,7 @@ pub(super) struct Offer {
     pub asked_ns: Option<u64>,
 }
 
-/// An item in the message cache: the next heartbeat after it came in the upper 12 bits, its generation below.
+/// A message cache entry: the first heartbeat after its arrival in the upper 12 bits, its generation below.
 #[derive(Clone, Copy)]
 pub(super) struct Held {
     pub slot: Slot,
@@ -85,7 +85,7 @@ impl Held {
         Self { slot, beat_and_generation: beat << 20 | generation & GENERATION }
     }
 
-    /// Heartbeats since it came, at `beat`; no item stays for 4,096.
+    /// Its age in heartbeats at `beat`; always below 4,096.
     pub fn age(&self, beat: u32) -> u32 {
         beat.wrapping_sub(self.beat_and_generation >> 20) & 0xfff
     }
@@ -110,7 +110,7 @@ impl Node {
         (self.next_beat, self.next_ns)
     }
 
-    /// Drops what nobody can ask for any more.
+    /// Drops items that can no longer be requested.
     pub fn forget(&mut self, beat: u32, history_length: u32) {
         while self.history.front().is_some_and(|held| held.age(beat) >= history_length) {
             self.history.pop_front();
@@ -134,7 +134,7 @@ impl Waiting {
     /// The same for an offer.
     pub fn note_offer(&mut self, items: &Items, offer: Offer) {
         if self.offers.len() >= 64 && self.offers.len().is_power_of_two() {
-            self.offers.retain(|own| items.is_current(own.slot, own.generation));
+            self.offers.retain(|known| items.is_current(known.slot, known.generation));
         }
         self.offers.push(offer);
     }

@@ -11,13 +11,13 @@ use crate::net::items::Slot;
 
 /// Most items in an announcement (go-libp2p-pubsub, `GossipSubMaxIHaveLength`).
 const IDS_MAX: usize = 5_000;
-/// Of the neighbours outside its mesh a node tells at least this part, as a divisor (gossip factor 0.25).
-const TOLD: usize = 4;
+/// A node announces to at least 1 in this many neighbours outside its mesh (gossip factor 0.25).
+const GOSSIP_DIVISOR: usize = 4;
 /// How often a peer's requests for one item are answered (go-libp2p-pubsub, `GossipSubGossipRetransmission`).
 const ANSWERS_MAX: u32 = 3;
 
 impl Gossipsub {
-    /// IHAVE: tells some neighbours outside the mesh what came in lately.
+    /// IHAVE: announces recent items to some neighbours outside the mesh.
     pub(super) fn announce(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, beat: u32) {
         let (state, lazy) = (&self.nodes[node.index()], self.client(node).plan.lazy);
         let recent = state.history.iter().rev().take_while(|held| held.age(beat) < self.plan.history_gossip);
@@ -30,7 +30,7 @@ impl Gossipsub {
         if self.scratch.is_empty() || lazy == 0 {
             return;
         }
-        let wanted = |outside: usize| (lazy as usize).max(outside / TOLD);
+        let wanted = |outside: usize| (lazy as usize).max(outside / GOSSIP_DIVISOR);
         let mut targets = self.mesh.outside(node.0, u64::from(beat) << 1 | 1 << 31, wanted);
         if let Some(mut redundancy) = fabric.redundancy() {
             redundancy.count_announcements(node, &mut targets, &self.scratch);
@@ -38,7 +38,7 @@ impl Gossipsub {
         fabric.send_list(now, node, &targets, IHAVE, &self.scratch, beat.into());
     }
 
-    pub(super) fn asked_for(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, peer: NodeId) {
+    pub(super) fn on_iwant(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, peer: NodeId) {
         let beat = self.next_beat(node, now);
         let state = &mut self.nodes[node.index()];
         for &slot in &self.scratch {
@@ -71,7 +71,7 @@ impl Gossipsub {
     }
 
     /// A peer has announced the items in `scratch`.
-    pub(super) fn told_of(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, peer: NodeId) {
+    pub(super) fn on_ihave(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, peer: NodeId) {
         // Nearly every announcement is of items that the node has.
         if self.scratch.iter().all(|slot| fabric.has(node, *slot)) {
             return;
@@ -87,13 +87,14 @@ impl Gossipsub {
 
     /// Notes that a peer offers an item which the node lacks. Returns whether the node requests it now.
     fn offered(&mut self, fabric: &mut Fabric, now: Moment, [node, peer]: [NodeId; 2], slot: Slot) -> bool {
-        let timeout_ns = self.pushing(fabric, slot).map(|own| own.timeout_ns);
+        let timeout_ns = self.pushing(fabric, slot).map(|pushing| pushing.timeout_ns);
         let Some(patience_ns) = timeout_ns.or(self.client(node).patience_ns) else { return true };
         let (generation, waiting) = (fabric.item(slot).generation, &mut self.waiting[node.index()]);
-        let mut offers = waiting.offers.iter().filter(|own| (own.slot, own.generation) == (slot, generation));
+        let mut offers =
+            waiting.offers.iter().filter(|offer| (offer.slot, offer.generation) == (slot, generation));
         let is_due =
-            offers.all(|own| own.asked_ns.is_none_or(|asked_ns| asked_ns + patience_ns <= now.time.0));
-        // Only for chunks does a node remember whom else it could ask.
+            offers.all(|offer| offer.asked_ns.is_none_or(|asked_ns| asked_ns + patience_ns <= now.time.0));
+        // Only for chunks does a node remember other peers to ask.
         if is_due || timeout_ns.is_some() {
             let asked_ns = is_due.then_some(now.time.0);
             waiting.note_offer(fabric.items(), Offer { slot, generation, peer: peer.0, asked_ns });
@@ -108,14 +109,15 @@ impl Gossipsub {
     /// A request for a chunk has timed out, so the node turns to the next peer that has announced it.
     pub(super) fn ask_another(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
         let (generation, offers) = (fabric.item(slot).generation, &mut self.waiting[node.index()].offers);
-        let is_untried = |own: &Offer| (own.slot, own.generation, own.asked_ns) == (slot, generation, None);
+        let is_untried =
+            |offer: &Offer| (offer.slot, offer.generation, offer.asked_ns) == (slot, generation, None);
         if let Some(place) = offers.iter().position(is_untried) {
             let peer = NodeId(offers.remove(place).peer);
-            self.told_of_one(fabric, now, [node, peer], slot);
+            self.on_have(fabric, now, [node, peer], slot);
         }
     }
 
-    pub(super) fn told_of_one(
+    pub(super) fn on_have(
         &mut self,
         fabric: &mut Fabric,
         now: Moment,
@@ -124,7 +126,7 @@ impl Gossipsub {
     ) {
         self.scratch.clear();
         self.scratch.push(slot);
-        self.told_of(fabric, now, node, peer);
+        self.on_ihave(fabric, now, node, peer);
     }
 
     /// The rule for a chunk that is pushed to few peers; `None` for all other items.
