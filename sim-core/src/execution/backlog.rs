@@ -1,14 +1,14 @@
 //! The blocks that a machine has executed and not yet written.
 //!
-//! **Captures** a writer that takes blocks one at a time, beside the execution of later ones. A block begins only while fewer than a
-//! limit are unwritten, and the cores count as busy until then. **Leaves out** that writing several blocks at once saves the nodes
-//! that they share, the writer's core, and other chains on the same disk. **Source** reth's backpressure (`should_backpressure` in
-//! `crates/engine/tree`, commit 7b3432d). **Checked against** sequences by hand, below.
+//! **Captures** a writer that takes blocks one at a time, concurrently with the execution of later ones. A block begins only while fewer than a
+//! limit are unwritten, and the cores count as busy until then. **Leaves out** that writing several blocks at once saves the nodes that they share,
+//! the writer's core, and other chains on the same disk. **Source** reth's backpressure (`should_backpressure` in `crates/engine/tree`, commit
+//! 7b3432d). **Checked against** hand-computed sequences below.
 
 use super::pipeline::CpuState;
 use std::collections::VecDeque;
 
-/// When the latest blocks are written, ns.
+/// The times at which the latest writes end, ns.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Backlog(VecDeque<u64>);
 
@@ -36,7 +36,7 @@ impl Backlog {
 mod tests {
     use super::*;
 
-    /// For how long blocks are held that come every 10 ns and are executed in 2 ns.
+    /// The delays of blocks that arrive every 10 ns and execute in 2 ns.
     fn held(limit: usize, writing_ns: u64) -> Vec<u64> {
         let (mut backlog, mut cpu) = (Backlog::default(), CpuState::default());
         let block = |number: u64| {

@@ -3,8 +3,8 @@
 //! **Captures** three stages in this order: recovering the senders' keys on all cores in use, the transactions
 //! under the chosen algorithm (ordered commit and [serial costs](profile::SERIAL_COSTS) included), the state root over touched keys on one core, with `AccessList` on all. All scale
 //! with the machine's speed. `Serial` uses one core in all of them, so the number of cores changes nothing there.
-//! With `prefetch`, reads begin with the block, that many at once, and the transactions find their state cached; they end no sooner
-//! than the reads, and no later than without. With `root_batch`, the state root waits for the trie nodes of that many keys together.
+//! With `prefetch`, that many concurrent reads begin with the block, and the transactions find their state cached; they end no sooner than the
+//! reads, and no later than without. With `root_batch`, the state root waits for the trie nodes of that many keys together.
 //!
 //! A [client](profile::is_client) with several cores overlaps the stages instead. It recovers senders and reads trie nodes while it
 //! executes, and hashes afterwards; with `AccessList`, the whole root begins at once. Its costs of state were measured with its own
@@ -60,7 +60,7 @@ impl Machine {
 pub struct BlockTimer {
     rates: Rates,
     algorithm: Algorithm,
-    ahead: Option<Ahead>,
+    prefetch: Option<Prefetch>,
     batch: Option<Batch>,
     client: Option<Client>,
     trie: Option<TrieTimer>,
@@ -117,24 +117,24 @@ struct Client {
     /// The part of a key's cost that is spent waiting for trie nodes, ps.
     trie_wait_ps: u64,
     /// Its reads: one at a time at their measured cost, unless the plan prefetches.
-    reads: Ahead,
+    reads: Prefetch,
 }
 
-/// Keys whose part of the trie is read at once.
+/// Keys whose trie paths are read concurrently.
 #[derive(Clone, Copy, Debug)]
 struct Batch {
     keys: u32,
-    /// What one key waits for, ps: part of its price.
+    /// The waiting part of one key's cost, ps.
     wait_ps: u64,
 }
 
-/// Reads that are made ahead.
+/// Prefetch reads.
 #[derive(Clone, Debug)]
-struct Ahead {
-    at_once: u32,
-    /// What one of each kind waits for, ps.
+struct Prefetch {
+    in_flight: u32,
+    /// The waiting time of one read of each kind, ps.
     waits: [(WorkClass, u64); 2],
-    /// Prices without waiting.
+    /// Costs without waiting.
     rates: Rates,
 }
 
@@ -161,7 +161,7 @@ impl BlockTime {
     }
 }
 
-/// Cores that an algorithm uses of those there are.
+/// The number of the available cores that an algorithm uses.
 fn cores_used(algorithm: Algorithm, cores: u32) -> u32 {
     match algorithm {
         Algorithm::Serial => 1,
@@ -170,12 +170,7 @@ fn cores_used(algorithm: Algorithm, cores: u32) -> u32 {
 }
 
 /// The schedule of a block. With an access list, the transactions that use the most gas start first.
-fn replay(
-    trace: &BlockTrace,
-    work: &BlockWork,
-    (algorithm, cores): (Algorithm, u32),
-    rates: &Rates,
-) -> Schedule {
+fn replay(trace: &BlockTrace, work: &BlockWork, algorithm: Algorithm, cores: u32, rates: &Rates) -> Schedule {
     let mut schedule = if algorithm == Algorithm::AccessList {
         let mut order: Vec<usize> = (0..work.transactions.len()).collect();
         order.sort_by_key(|tx| std::cmp::Reverse(trace.transactions[*tx].gas_used));
@@ -189,13 +184,13 @@ fn replay(
     schedule
 }
 
-impl Ahead {
+impl Prefetch {
     /// How long all reads of a block take.
     fn reading_ps(&self, trace: &BlockTrace) -> u64 {
         let waited = |tx: &TxTrace| -> u64 {
             self.waits.iter().map(|(class, ps)| u64::from(tx.work.get(*class)).saturating_mul(*ps)).sum()
         };
-        trace.transactions.iter().map(waited).sum::<u64>().div_ceil(u64::from(self.at_once))
+        trace.transactions.iter().map(waited).sum::<u64>().div_ceil(u64::from(self.in_flight))
     }
 }
 
@@ -203,15 +198,15 @@ impl BlockTimer {
     /// Checks the plan's profile. The state and the conflict rule are the default ones.
     ///
     /// # Errors
-    /// What is wrong with the profile.
+    /// Returns an error if the profile is invalid.
     pub fn new(plan: &ExecutionPlan) -> Result<Self, ProfileError> {
         Self::with_state(plan, &StateModel::default())
     }
 
-    /// The same for a chain's or a fleet's own state.
+    /// Like [`Self::new`], with the state of a chain or fleet.
     ///
     /// # Errors
-    /// What is wrong with the profile.
+    /// Returns an error if the profile is invalid.
     pub fn with_state(plan: &ExecutionPlan, state: &StateModel) -> Result<Self, ProfileError> {
         let rates = Rates::new(&plan.profile)?.with_cached(&plan.profile, plan.cached_ppm);
         let mut rates = rates.with_evm(plan.evm_ppm).with_wasm(plan.wasm_ppm);
@@ -219,13 +214,13 @@ impl BlockTimer {
             state.conflicts.filter(|_| plan.algorithm == Algorithm::BlockStm).unwrap_or_default();
         let reading = |reads: u32| {
             let mut rates = rates.clone();
-            Ahead {
-                at_once: reads.max(1),
+            Prefetch {
+                in_flight: reads.max(1),
                 waits: rates.take_waits(&plan.profile, plan.prefetch.is_some()),
                 rates,
             }
         };
-        let ahead = plan.prefetch.map(reading);
+        let prefetch = plan.prefetch.map(reading);
         let known = plan.profile.cached_root_key_ps > 0;
         let wait_ps =
             rates.state_root_key_ps.saturating_sub(plan.profile.cached_root_key_ps) * u64::from(known);
@@ -238,7 +233,7 @@ impl BlockTimer {
         Ok(Self {
             rates,
             algorithm: plan.algorithm,
-            ahead,
+            prefetch,
             batch,
             client,
             trie: TrieTimer::new(plan, state),
@@ -250,7 +245,7 @@ impl BlockTimer {
         Self { share_ppm, ..self }
     }
 
-    /// The cores that a block keeps busy on a machine with so many.
+    /// The cores that a block keeps busy on a machine with `cores`.
     pub(crate) fn threads(&self, cores: u32) -> u32 {
         if self.algorithm == Algorithm::Serial { 1 } else { cores }
     }
@@ -259,12 +254,12 @@ impl BlockTimer {
         self.share_ppm
     }
 
-    /// Prices in use.
+    /// The costs in use.
     pub fn rates(&self) -> &Rates {
         &self.rates
     }
 
-    /// The replay of a block on so many cores of speed 1.
+    /// Replays a block on `cores` cores of speed 1.
     pub fn time(&self, trace: &BlockTrace, cores: u32) -> BlockTime {
         self.timed(trace, cores).time
     }
@@ -283,7 +278,7 @@ impl BlockTimer {
             .saturating_sub(self.time(&trace.without(location), cores).total_ps())
     }
 
-    /// The unwritten blocks at which execution waits; `None` if the profile has no costs of writing.
+    /// The number of unwritten blocks at which execution waits; `None` if the profile has no costs of writing.
     pub(crate) fn backlog(&self) -> Option<usize> {
         self.trie.as_ref().map(TrieTimer::backlog)
     }
@@ -291,9 +286,13 @@ impl BlockTimer {
     /// The time that a block occupies the queue behind execution on a machine, ns. It needs no schedule.
     pub(crate) fn background_ns(&self, trace: &BlockTrace, machine: Machine) -> u64 {
         let Some(trie) = &self.trie else { return 0 };
-        let cores = (machine.cores, &self.rates.costs);
         at_speed_ns(
-            trie.background_ps(&trie.count(&trace.keys()), self.work_ps(trace), cores),
+            trie.background_ps(
+                &trie.count(&trace.keys()),
+                self.work_ps(trace),
+                machine.cores,
+                &self.rates.costs,
+            ),
             machine.speed_ppm,
         )
     }
@@ -322,14 +321,14 @@ impl BlockTimer {
     /// When a client has recovered the senders and run the transactions, if those take `schedule_ps`.
     fn with_senders_ps(&self, trace: &BlockTrace, algorithm: Algorithm, cores: u32, schedule_ps: u64) -> u64 {
         // Parallel execution leaves no core idle for the senders.
-        let is_beside = algorithm == Algorithm::Serial && cores > 1;
-        let helpers = u64::from(cores - u32::from(is_beside));
+        let is_overlapped = algorithm == Algorithm::Serial && cores > 1;
+        let helpers = u64::from(cores - u32::from(is_overlapped));
         let recovery_ps = self.rates.sender_recovery_ps * (trace.transactions.len() as u64).div_ceil(helpers);
         let recovery_ps = stretch(recovery_ps, self.rates.costs.efficiency_ppm(cores as usize));
-        if is_beside { schedule_ps.max(recovery_ps) } else { schedule_ps.saturating_add(recovery_ps) }
+        if is_overlapped { schedule_ps.max(recovery_ps) } else { schedule_ps.saturating_add(recovery_ps) }
     }
 
-    /// A profile that follows the trie.
+    /// Times a block under a profile that follows the trie.
     fn counted(
         &self,
         trie: &TrieTimer,
@@ -338,18 +337,18 @@ impl BlockTimer {
         algorithm: Algorithm,
         cores: u32,
     ) -> Timed {
-        let (workers, machine) = (cores_used(algorithm, cores), (cores, &self.rates.costs));
-        let mut schedule = replay(trace, work, (algorithm, workers), &self.rates);
+        let (workers, costs) = (cores_used(algorithm, cores), &self.rates.costs);
+        let mut schedule = replay(trace, work, algorithm, workers, &self.rates);
         let (counts, evm_ps) = (trie.count(&trace.keys()), schedule.total_ps);
         let has_list = algorithm == Algorithm::AccessList;
-        let own =
+        let transactions =
             Transactions { scheduled_ps: schedule.total_ps, busy_ps: work.total_ps(), workers, has_list };
-        let all = Transactions { busy_ps: self.work_ps(trace), ..own };
+        let all = Transactions { busy_ps: self.work_ps(trace), ..transactions };
         // When the transactions, the senders and the root are done.
         let ends_ps = |counts: &Counts| {
-            let scheduled_ps = evm_ps.max(trie.executed_ps(counts, own, cores));
+            let scheduled_ps = evm_ps.max(trie.executed_ps(counts, transactions, cores));
             let executed_ps = self.with_senders_ps(trace, algorithm, cores, scheduled_ps);
-            [scheduled_ps, executed_ps, trie.end_ps(counts, executed_ps, all, machine)]
+            [scheduled_ps, executed_ps, trie.end_ps(counts, executed_ps, all, cores, costs)]
         };
         let [scheduled_ps, executed_ps, end_ps] = ends_ps(&counts);
         schedule.total_ps = scheduled_ps;
@@ -361,11 +360,11 @@ impl BlockTimer {
         let (cpu_ps, disk_ps) =
             (trie.cpu_ps(&counts, all.busy_ps), end_ps.saturating_sub(ends_ps(&counts.in_memory())[2]));
         let state =
-            Some((counts, [trie.background_ps(&counts, all.busy_ps, machine), cpu_ps as u64, disk_ps]));
+            Some((counts, [trie.background_ps(&counts, all.busy_ps, cores, costs), cpu_ps as u64, disk_ps]));
         Timed { state, ..Timed::of(time, scheduled_ps - evm_ps) }
     }
 
-    /// A client on several cores. Each stage gets the time by which it delays the block.
+    /// Times a client on several cores. Each stage gets the time by which it delays the block.
     fn overlapped(
         &self,
         client: &Client,
@@ -374,14 +373,15 @@ impl BlockTimer {
         algorithm: Algorithm,
         cores: u32,
     ) -> Timed {
-        let ahead =
-            (algorithm != Algorithm::Serial || self.ahead.is_some()).then(|| trace.work(&client.reads.rates));
-        let (work, rates) = ahead.as_ref().map_or((work, &self.rates), |work| (work, &client.reads.rates));
-        let mut schedule = replay(trace, work, (algorithm, cores), rates);
-        let own_ps = evm_ps(trace, work, rates, &schedule);
+        let prefetched_work = (algorithm != Algorithm::Serial || self.prefetch.is_some())
+            .then(|| trace.work(&client.reads.rates));
+        let (work, rates) =
+            prefetched_work.as_ref().map_or((work, &self.rates), |work| (work, &client.reads.rates));
+        let mut schedule = replay(trace, work, algorithm, cores, rates);
+        let evm_only_ps = evm_ps(trace, work, rates, &schedule);
         let recovered_ps = self.with_senders_ps(trace, algorithm, cores, schedule.total_ps);
         schedule.total_ps = schedule.total_ps.max(client.reads.reading_ps(trace));
-        let (executed_ps, reads_ps) = (recovered_ps.max(schedule.total_ps), schedule.total_ps - own_ps);
+        let (executed_ps, reads_ps) = (recovered_ps.max(schedule.total_ps), schedule.total_ps - evm_only_ps);
         let keys = trace.touched_keys;
         let waits_ps = client.trie_wait_ps * keys.div_ceil(self.batch.map_or(1, |batch| batch.keys.into()));
         let hashing_ps = (self.rates.state_root_key_ps - client.trie_wait_ps) * keys;
@@ -398,18 +398,18 @@ impl BlockTimer {
         let senders = trace.transactions.len() as u64;
         let busy = senders.min(u64::from(cores)).max(1);
         let recovery_ps = self.rates.sender_recovery_ps * senders.div_ceil(busy);
-        let mut schedule = replay(trace, work, (algorithm, cores), &self.rates);
-        let mut own_ps = evm_ps(trace, work, &self.rates, &schedule);
-        if let Some(ahead) = &self.ahead {
-            let work = trace.work(&ahead.rates);
-            let mut sooner = replay(trace, &work, (algorithm, cores), &ahead.rates);
-            let sooner_ps = evm_ps(trace, &work, &ahead.rates, &sooner);
-            sooner.total_ps = sooner.total_ps.max(ahead.reading_ps(trace));
+        let mut schedule = replay(trace, work, algorithm, cores, &self.rates);
+        let mut evm_only_ps = evm_ps(trace, work, &self.rates, &schedule);
+        if let Some(prefetch) = &self.prefetch {
+            let work = trace.work(&prefetch.rates);
+            let mut sooner = replay(trace, &work, algorithm, cores, &prefetch.rates);
+            let sooner_ps = evm_ps(trace, &work, &prefetch.rates, &sooner);
+            sooner.total_ps = sooner.total_ps.max(prefetch.reading_ps(trace));
             if sooner.total_ps < schedule.total_ps {
-                (schedule, own_ps) = (sooner, sooner_ps);
+                (schedule, evm_only_ps) = (sooner, sooner_ps);
             }
         }
-        let reads_ps = schedule.total_ps - own_ps;
+        let reads_ps = schedule.total_ps - evm_only_ps;
         let time = BlockTime {
             recovery_ps: stretch(recovery_ps, self.rates.costs.efficiency_ppm(busy as usize)),
             schedule,
@@ -418,34 +418,34 @@ impl BlockTimer {
         Timed::of(time, reads_ps)
     }
 
-    /// On one core, unless the access list tells the state after the block: then all can begin with their part of the trie.
+    /// The state root runs on one core, unless the access list gives the post-state: then each core takes a part of the trie.
     fn state_root_ps(&self, keys: u64, algorithm: Algorithm, cores: u32) -> u64 {
         let workers = if algorithm == Algorithm::AccessList { cores } else { 1 };
-        // Cores wait at the same time anyway, each for a key of its own.
+        // Cores wait concurrently anyway, each for a different key.
         let batch = self.batch.filter(|batch| batch.keys > workers).unwrap_or(Batch { keys: 1, wait_ps: 0 });
         let waits_ps = batch.wait_ps * keys.div_ceil(batch.keys.into());
         let work_ps = (self.rates.state_root_key_ps - batch.wait_ps) * keys;
-        let own_ps = match algorithm {
+        let compute_ps = match algorithm {
             Algorithm::Serial | Algorithm::BlockStm => work_ps,
             Algorithm::AccessList => {
                 stretch(work_ps.div_ceil(workers.into()), self.rates.costs.efficiency_ppm(workers as usize))
             }
         };
-        own_ps + waits_ps
+        compute_ps + waits_ps
     }
 
-    /// The block's line in the run's record, for a machine; all times are at its speed.
+    /// The block's row in the run's record, for a machine; all times are at its speed.
     ///
-    /// `serial_ns` is what the block takes under `Serial` on the same machine. `critical_path_ns` is the chain
-    /// no schedule of this kind beats: of a dependent transaction it counts what follows the read
-    /// ([`bounds::pipelined_critical_path_ps`]). Utilisation is that of the transactions' stage.
+    /// `serial_ns` is what the block takes under `Serial` on the same machine. `critical_path_ns` is a lower bound for schedules of this kind: it
+    /// counts the part of a dependent transaction that follows the read ([`bounds::pipelined_critical_path_ps`]). Utilisation is that of the
+    /// transactions' stage.
     pub fn record(&self, trace: &BlockTrace, machine: Machine) -> ExecutionRecord {
         let work = trace.work(&self.rates);
-        // What nothing beats leaves the waiting out.
+        // The lower bound excludes waiting for reads.
         let reads =
             self.client.as_ref().map(|client| &client.reads).filter(|_| self.algorithm != Algorithm::Serial);
-        let least = self.ahead.as_ref().or(reads).map(|ahead| trace.work(&ahead.rates));
-        let least = least.as_ref().unwrap_or(&work);
+        let bound_work = self.prefetch.as_ref().or(reads).map(|prefetch| trace.work(&prefetch.rates));
+        let bound_work = bound_work.as_ref().unwrap_or(&work);
         let timed = self.time_of(trace, &work, self.algorithm, machine.cores);
         let (scheduled, serial) =
             (&timed.time, self.time_of(trace, &work, Algorithm::Serial, machine.cores).time);
@@ -454,8 +454,8 @@ impl BlockTimer {
         ExecutionRecord {
             serial_ns: serial.duration_ns(machine.speed_ppm),
             scheduled_ns: scheduled.duration_ns(machine.speed_ppm),
-            critical_path_ns: at_speed(bounds::pipelined_critical_path_ps(least)),
-            longest_transaction_ns: at_speed(least.longest_ps()),
+            critical_path_ns: at_speed(bounds::pipelined_critical_path_ps(bound_work)),
+            longest_transaction_ns: at_speed(bound_work.longest_ps()),
             cores,
             aborts: scheduled.schedule.re_executions,
             utilisation_ppm: scheduled.schedule.utilisation_ppm(cores),

@@ -45,7 +45,7 @@ pub struct ExecutedBlock {
     pub trace: Arc<BlockTrace>,
     /// The state after the block; `None` for a recorded block, which is detached.
     pub state: Option<WorldState>,
-    /// Size of its transactions on the wire, bytes, once somebody has asked.
+    /// Size of its transactions on the wire, bytes; computed on first use.
     pub wire_bytes: OnceLock<u64>,
     /// Size of its access list on the wire, bytes, where blocks have one.
     pub access_list_bytes: OnceLock<u64>,
@@ -55,10 +55,10 @@ impl ExecutedBlock {
     pub(super) fn new(mut output: BlockOutput, block: &Block, before: &dyn PreState) -> Self {
         let reports = std::mem::take(&mut output.transactions);
         let trace = trace_of(&output, &reports, block, before);
-        Self::made(output, trace)
+        Self::from_parts(output, trace)
     }
 
-    fn made(output: BlockOutput, trace: Arc<BlockTrace>) -> Self {
+    fn from_parts(output: BlockOutput, trace: Arc<BlockTrace>) -> Self {
         let (wire_bytes, access_list_bytes) = (OnceLock::new(), OnceLock::new());
         Self { output, trace, state: None, wire_bytes, access_list_bytes }
     }
@@ -78,29 +78,29 @@ fn trace_of(
 }
 
 /// From this many transactions on, a block's trace and its state are made on two threads.
-const WORTH_A_THREAD: usize = 128;
+const PARALLEL_MIN_TRANSACTIONS: usize = 128;
 
 /// Changed accounts and changed slots: what a state root has to visit.
 pub fn touched_keys(delta: &StateDelta) -> u64 {
     delta.accounts.values().map(|account| 1 + account.storage.len() as u64).sum()
 }
 
-/// Executed blocks by content, shared between nodes, arms and threads. Bounded; the oldest go first. What it
-/// holds never shows in a result.
+/// Executed blocks by content, shared between nodes, arms and threads. It is bounded and evicts the oldest first. Its contents never affect a
+/// result.
 #[derive(Debug)]
 pub struct ExecutionCache {
     capacity: usize,
     folder: Option<BlockFolder>,
     inner: Mutex<CacheInner>,
-    /// Somebody is through with a block.
+    /// Signals that an execution has finished.
     done: Condvar,
 }
 
 #[derive(Debug, Default)]
 struct CacheInner {
-    /// Blocks, and pieces of them, that somebody executes right now.
-    at_work: SortedSet<B256>,
-    /// By content: what builders executed before they knew what else comes into their blocks.
+    /// Blocks and pieces that are being executed.
+    in_progress: SortedSet<B256>,
+    /// The pieces of unfinished blocks that builders have executed, by content.
     pieces: SortedMap<B256, Arc<Piece>>,
     pieces_order: VecDeque<B256>,
     blocks: SortedMap<B256, Arc<ExecutedBlock>>,
@@ -110,22 +110,21 @@ struct CacheInner {
 }
 
 impl ExecutionCache {
-    /// A cache of at most so many blocks.
+    /// A cache of at most `capacity` blocks.
     pub fn new(capacity: usize) -> Self {
         Self { capacity, folder: None, inner: Mutex::default(), done: Condvar::new() }
     }
 
-    /// A cache of at most so many blocks in memory, and of all of them in a folder that other processes of the
-    /// same engine may use as well.
+    /// A cache of at most `capacity` blocks in memory, and of all blocks in a folder that other processes of the same engine may share.
     pub fn with_folder(capacity: usize, folder: PathBuf) -> Self {
         Self { folder: Some(BlockFolder::new(folder)), ..Self::new(capacity) }
     }
 
-    /// An execution found in the folder.
+    /// Loads an execution from the folder.
     fn load(&self, key: &B256, spec: SpecId, parent: &WorldState) -> Option<Arc<ExecutedBlock>> {
         let (output, trace) = self.folder.as_ref()?.read(key, spec)?;
         let state = Some(parent.apply(&output.state, *key));
-        let block = Arc::new(ExecutedBlock { state, ..ExecutedBlock::made(output, Arc::new(trace)) });
+        let block = Arc::new(ExecutedBlock { state, ..ExecutedBlock::from_parts(output, Arc::new(trace)) });
         self.lock().hits += 1;
         self.insert(*key, &block);
         Some(block)
@@ -157,19 +156,19 @@ impl ExecutionCache {
 
     fn get(&self, key: &B256) -> Option<Arc<ExecutedBlock>> {
         let mut inner = self.lock();
-        let found = inner.blocks.get(key).cloned();
-        inner.hits += u64::from(found.is_some());
-        found
+        let block = inner.blocks.get(key).cloned();
+        inner.hits += u64::from(block.is_some());
+        block
     }
 
-    /// Waits until nobody else executes this block; then it is the caller's turn, until what is returned is dropped. Arms of
-    /// a comparison come to the same blocks at about the same time.
-    fn turn(&self, key: B256) -> Turn<'_> {
+    /// Waits until no other thread executes this block, and claims it until the guard is dropped. Arms of a comparison reach the same blocks at
+    /// about the same time.
+    fn claim(&self, key: B256) -> Claim<'_> {
         let mut inner = self.lock();
-        while !inner.at_work.insert(key) {
+        while !inner.in_progress.insert(key) {
             inner = self.done.wait(inner).unwrap_or_else(PoisonError::into_inner);
         }
-        Turn { cache: self, key }
+        Claim { cache: self, key }
     }
 
     fn piece(&self, key: &B256) -> Option<Arc<Piece>> {
@@ -182,7 +181,7 @@ impl ExecutionCache {
             return;
         }
         inner.pieces_order.push_back(key);
-        if inner.pieces_order.len() > self.capacity * PIECES_A_BLOCK
+        if inner.pieces_order.len() > self.capacity * PIECES_PER_BLOCK
             && let Some(oldest) = inner.pieces_order.pop_front()
         {
             inner.pieces.remove(&oldest);
@@ -204,12 +203,12 @@ impl ExecutionCache {
     }
 }
 
-/// What is left of a piece of a block that somebody built: enough to go on from there.
+/// The result of executing a piece of a block: enough to continue building from there.
 #[derive(Debug)]
 pub(super) struct Piece {
     /// The state after it.
     pub(super) state: WorldState,
-    /// By transaction.
+    /// The gas of each transaction.
     pub(super) used: Vec<GasUse>,
 }
 
@@ -218,7 +217,7 @@ pub(super) struct Piece {
 pub(super) struct GasUse {
     /// What its sender pays for.
     pub(super) paid: u64,
-    /// The same by resource.
+    /// The paid gas by resource.
     pub(super) by_resource: [u64; resources::RESOURCES],
     /// What counts towards the block's limit.
     pub(super) counted: BlockGas,
@@ -230,7 +229,7 @@ impl GasUse {
         Self { paid, by_resource: resources::split(work, paid), counted: receipt.block_gas }
     }
 
-    /// The same as a chain counts it. Gas that is paid for and not used counts as computation.
+    /// The gas as a chain counts it. Gas that is paid for and not used counts as computation.
     pub(super) fn counting(mut self, counted: GasCounted, gas_limit: u64) -> Self {
         let paid = counted.pick(self.paid, gas_limit);
         self.by_resource[0] += paid.saturating_sub(self.paid);
@@ -246,18 +245,18 @@ pub(crate) struct ListBytes {
     pub wire: u64,
 }
 
-/// A builder asks the pool so often for a block, usually.
-const PIECES_A_BLOCK: usize = 3;
+/// The usual number of times that a builder asks the pool per block.
+const PIECES_PER_BLOCK: usize = 3;
 
 /// The right to execute a block.
-pub(super) struct Turn<'c> {
+pub(super) struct Claim<'c> {
     cache: &'c ExecutionCache,
     key: B256,
 }
 
-impl Drop for Turn<'_> {
+impl Drop for Claim<'_> {
     fn drop(&mut self) {
-        self.cache.lock().at_work.remove(&self.key);
+        self.cache.lock().in_progress.remove(&self.key);
         self.cache.done.notify_all();
     }
 }
@@ -272,7 +271,7 @@ pub struct BlockExecutor {
     fork: Fork,
     /// Gas limits can be far above the gas used.
     has_loose_limits: bool,
-    /// Where it notes the blocks that it executes, for an export.
+    /// The journal that records executed blocks for an export.
     pub(crate) journal: Option<Arc<Journal>>,
 }
 
@@ -290,13 +289,13 @@ impl BlockExecutor {
         }
     }
 
-    /// The same for a chain that follows this fork.
+    /// Sets the chain's fork.
     #[must_use]
     pub fn with_fork(self, fork: Fork) -> Self {
         Self { fork, ..self }
     }
 
-    /// The same with another cache.
+    /// Replaces the cache.
     pub(crate) fn with_cache(self, cache: Arc<ExecutionCache>) -> Self {
         Self { cache, ..self }
     }
@@ -311,7 +310,7 @@ impl BlockExecutor {
         Rules { spec: self.fork.spec(), chain_id: 1 }
     }
 
-    /// The same for transactions whose gas limits can be far above the gas that they use.
+    /// Sets whether gas limits can be far above the gas used.
     pub(crate) fn with_loose_limits(self, has_loose_limits: bool) -> Self {
         Self { has_loose_limits, ..self }
     }
@@ -321,34 +320,33 @@ impl BlockExecutor {
         self.has_loose_limits || self.fork != Fork::Osaka
     }
 
-    /// The same for a run that builds many blocks as others do, which share its cache: an arm of a comparison.
+    /// Sets whether other runs that share the cache build many of the same blocks, as the arms of a comparison do.
     #[must_use]
     pub fn with_builds_alike(self, builds_alike: bool) -> Self {
         Self { builds_alike, ..self }
     }
 
-    /// Whether other runs build the same.
+    /// Whether other runs build the same blocks.
     pub(super) fn builds_alike(&self) -> bool {
         self.builds_alike
     }
 
-    /// The same, which also works out how large the blocks' access lists are (EIP-7928).
+    /// Sets whether it measures the blocks' access lists (EIP-7928).
     pub fn with_access_lists(self, access_lists: bool) -> Self {
         Self { access_lists, ..self }
     }
 
-    /// Whether it does that.
+    /// Whether it measures access lists.
     pub fn has_access_lists(&self) -> bool {
         self.access_lists
     }
 
-    /// Size of a block's access list on the wire, bytes; 0 where blocks have none. Others who share the execution may have
-    /// asked for it.
+    /// Size of a block's access list on the wire, bytes; 0 where blocks have none, even if a run that shares the execution has measured it.
     pub fn access_list_bytes(&self, executed: &ExecutedBlock) -> u64 {
         executed.access_list_bytes.get().copied().filter(|_| self.access_lists).unwrap_or(0)
     }
 
-    /// Notes the size of a block's access list, once.
+    /// Records the size of a block's access list, once.
     fn measure(
         &self,
         executed: &ExecutedBlock,
@@ -371,17 +369,17 @@ impl BlockExecutor {
         Ok(ListBytes { plain: list.len() as u64, wire: wire::compressed_len(&list) })
     }
 
-    /// The same without access lists, for a caller that measures them itself.
+    /// A copy without access lists, for a caller that measures them itself.
     pub(crate) fn without_lists(&self) -> Self {
         self.clone().with_access_lists(false)
     }
 
-    /// The receipts of a block on a state of its own. This costs less than [`BlockExecutor::execute_apart`].
+    /// The receipts of a block on a detached state. This costs less than [`BlockExecutor::execute_apart`].
     pub(crate) fn receipts(&self, block: &Block, state: &dyn PreState) -> Result<Vec<Receipt>, ExecuteError> {
         Ok(self.executor.with_reports(false).execute(block, state)?.receipts)
     }
 
-    /// Executes transactions on a state, or finds that this was done before.
+    /// Executes transactions on a state, or returns the cached execution.
     ///
     /// # Errors
     /// Those of the engine: the lowest transaction that cannot be part of the block, or the state's failure.
@@ -411,52 +409,52 @@ impl BlockExecutor {
     ) -> Result<Arc<ExecutedBlock>, ExecuteError> {
         let block = Block { spec: rules.spec, chain_id: rules.chain_id, env: env.clone(), transactions };
         let key = content_key(parent.id(), &block, surcharges);
-        if let Some(found) = self.cache.get(&key) {
-            self.measure(&found, &block, parent)?;
-            return Ok(found);
+        if let Some(cached) = self.cache.get(&key) {
+            self.measure(&cached, &block, parent)?;
+            return Ok(cached);
         }
-        let _turn = self.cache.turn(key);
+        let _claim = self.cache.claim(key);
         let known = self.cache.get(&key).or_else(|| self.cache.load(&key, rules.spec, parent));
-        if let Some(found) = known {
-            self.measure(&found, &block, parent)?;
-            return Ok(found);
+        if let Some(cached) = known {
+            self.measure(&cached, &block, parent)?;
+            return Ok(cached);
         }
         let output = self.run(&block, parent)?;
         self.keep(&block, surcharges, parent, output, None)
     }
 
-    /// Executes for real.
+    /// Executes without the cache.
     pub(super) fn run(&self, block: &Block, state: &WorldState) -> Result<BlockOutput, ExecuteError> {
         self.executor.with_reports(true).execute(block, state)
     }
 
-    /// What is known of a piece on `parent` with this key. If nothing is, it is the caller's turn to execute it.
-    pub(super) fn piece(&self, key: B256) -> Result<Arc<Piece>, Turn<'_>> {
+    /// The cached piece with this key, or else the claim to execute it.
+    pub(super) fn piece(&self, key: B256) -> Result<Arc<Piece>, Claim<'_>> {
         if let Some(piece) = self.cache.piece(&key) {
             return Ok(piece);
         }
-        let turn = self.cache.turn(key);
-        self.cache.piece(&key).ok_or(turn)
+        let claim = self.cache.claim(key);
+        self.cache.piece(&key).ok_or(claim)
     }
 
-    /// Remembers a piece.
+    /// Caches a piece.
     pub(super) fn keep_piece(&self, key: B256, piece: Piece) {
         self.cache.keep_piece(key, piece);
     }
 
-    /// A block that somebody executed, if it is still at hand.
+    /// The execution of a block, if it is still cached.
     pub(super) fn known(
         &self,
         block: &Block,
         surcharges: &[u64],
         parent: &WorldState,
     ) -> Option<Arc<ExecutedBlock>> {
-        let found = self.cache.get(&content_key(parent.id(), block, surcharges))?;
-        self.measure(&found, block, parent).ok()?;
-        Some(found)
+        let cached = self.cache.get(&content_key(parent.id(), block, surcharges))?;
+        self.measure(&cached, block, parent).ok()?;
+        Some(cached)
     }
 
-    /// Remembers what a block on `parent` came to, and burns its surcharges. `after`: the state it leaves before that, if known.
+    /// Caches the output of a block on `parent`, and burns its surcharges. `after` is the post-state before burning, if known.
     pub(super) fn keep(
         &self,
         block: &Block,
@@ -474,10 +472,11 @@ impl BlockExecutor {
                 _ => parent.apply(&output.state, key),
             }
         };
-        let is_parallel = self.executor.engine() != Engine::Serial && reports.len() >= WORTH_A_THREAD;
+        let is_parallel =
+            self.executor.engine() != Engine::Serial && reports.len() >= PARALLEL_MIN_TRANSACTIONS;
         let (trace, state) = both(is_parallel, || trace_of(&output, &reports, block, parent), state);
         let key = state.id();
-        let executed = ExecutedBlock { state: Some(state), ..ExecutedBlock::made(output, trace) };
+        let executed = ExecutedBlock { state: Some(state), ..ExecutedBlock::from_parts(output, trace) };
         self.measure(&executed, block, parent)?;
         let executed = Arc::new(executed);
         self.cache.keep(key, &executed);
@@ -488,7 +487,7 @@ impl BlockExecutor {
         Ok(executed)
     }
 
-    /// Executes a block on a state of its own, which leads nowhere.
+    /// Executes a block on a detached state, without producing a post-state.
     ///
     /// # Errors
     /// Those of the engine.

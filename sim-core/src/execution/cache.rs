@@ -9,7 +9,7 @@ use crate::kernel::math::{exp, exp_m1, pow};
 
 /// The factor between the lengths of neighbouring blocks in the table.
 const STEP: f64 = 1.5;
-/// A block has no more distinct keys.
+/// The maximum number of distinct keys in a block.
 const BLOCK_KEYS_MAX: f64 = 1e8;
 const BISECTIONS: usize = 40;
 
@@ -32,7 +32,7 @@ fn bands(keys: u64, exponent: f64) -> Vec<Band> {
 }
 
 impl Band {
-    /// Those that are accessed within a time.
+    /// The expected number of keys that are accessed within `time`.
     fn accessed(&self, time: f64) -> f64 {
         -self.keys * exp_m1(-self.rate * time)
     }
@@ -61,8 +61,8 @@ impl Misses {
         loop {
             let (mut accessed, mut missed) = (0.0, 0.0);
             for (band, is_absent) in bands.iter().zip(&is_absent) {
-                let own = band.accessed(time);
-                (accessed, missed) = (accessed + own, missed + own * is_absent);
+                let band_keys = band.accessed(time);
+                (accessed, missed) = (accessed + band_keys, missed + band_keys * is_absent);
             }
             table.push((accessed, missed / accessed));
             if accessed >= BLOCK_KEYS_MAX.min(0.99 * keys as f64) {
@@ -80,7 +80,7 @@ impl Misses {
     /// The share of a block's distinct keys that are not in the cache when it begins.
     pub fn share(&self, block_keys: u64) -> f64 {
         let keys = block_keys as f64;
-        let above = self.0.partition_point(|(own, _)| *own < keys);
+        let above = self.0.partition_point(|(accessed_keys, _)| *accessed_keys < keys);
         match (self.0[..above].last(), self.0.get(above)) {
             (Some(low), Some(high)) => low.1 + (high.1 - low.1) * (keys - low.0) / (high.0 - low.0),
             (Some(only), None) | (None, Some(only)) => only.1,
@@ -95,7 +95,7 @@ mod tests {
     use crate::kernel::random::{Purpose, draw};
     use std::collections::{BTreeMap, BTreeSet};
 
-    /// The share of misses in a real cache, over blocks of so many distinct keys.
+    /// The miss rate of a real cache, over blocks of `block_keys` distinct keys.
     fn real(keys: usize, cached_keys: usize, exponent: f64, block_keys: usize) -> f64 {
         let mut sum = 0.0;
         let weight = |rank: usize| {
@@ -110,7 +110,7 @@ mod tests {
             while block.len() < block_keys {
                 now += 1;
                 let lot = draw(1, Purpose::CONTENT, 0, now) as f64 / u64::MAX as f64 * sum;
-                let key = sums.partition_point(|own| *own < lot);
+                let key = sums.partition_point(|cumulative| *cumulative < lot);
                 let before = used_at.insert(key, now);
                 misses += usize::from(block.insert(key) && before.is_none() && is_warm);
                 if let Some(before) = before {

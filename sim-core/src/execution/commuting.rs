@@ -1,9 +1,9 @@
 //! What transactions wait for when changes of a balance commute.
 //!
-//! **Captures** the rules of `parallel-evm`. A payment waits for no other. A check of a balance waits for the transaction since which
-//! the check passes, and a look at the exact balance for the last change. That an account exists follows from its balance. A sender's
-//! nonce holds up only transactions that read it. **Source** `parallel_evm::Conflicts`; Monad merges balances likewise
-//! (`BlockState::can_merge`). **Checked against** the executor's dependencies on recorded blocks (`tests/it/execution_stages.rs`).
+//! **Captures** the rules of `parallel-evm`. A payment waits for no other. A check of a balance waits for the transaction since which the check
+//! passes, and a read of the exact balance for the last change. That an account exists follows from its balance. A sender's nonce delays only
+//! transactions that read it. **Source** `parallel_evm::Conflicts`; Monad merges balances likewise (`BlockState::can_merge`). **Checked against**
+//! the executor's dependencies on recorded blocks (`tests/it/execution_stages.rs`).
 
 use crate::kernel::sorted::SortedMap;
 use parallel_evm::{Address, BalanceUse, Block, Location, PreState, SpecId, TxReport, U256};
@@ -43,7 +43,7 @@ impl Version {
     }
 }
 
-/// The past values of a balance that a check could still stumble over, each with the transaction that replaced it.
+/// The past values of a balance that could still fail a check, each with the transaction that replaced it.
 struct History {
     now: U256,
     last_writer: Option<u32>,
@@ -66,7 +66,7 @@ impl History {
         self.last_writer = Some(tx);
     }
 
-    /// The transaction since which the balance has been as a use needs it.
+    /// The transaction since which the balance has been within the bounds of `usage`.
     fn admits_since(&self, usage: &BalanceUse) -> Option<u32> {
         let low = self.lows[..self.lows.partition_point(|(low, _)| *low < usage.least)].last();
         let high = self.highs[..self.highs.partition_point(|(high, _)| *high > usage.most)].last();
@@ -84,11 +84,11 @@ impl Commuting {
     ) -> Self {
         let number = |location: Location| shared.binary_search(&location).ok();
         let clears = before.is_none_or(|(block, _)| block.spec.is_enabled_in(SpecId::SPURIOUS_DRAGON));
-        let mut found = Self::default();
+        let mut commuting = Self::default();
         let beneficiary = before.map(|(block, _)| block.env.beneficiary);
         let history = |address: Address| {
             let account = before.and_then(|(_, state)| state.account(address).ok().flatten());
-            History::new(account.map(|own| own.balance).unwrap_or_default())
+            History::new(account.map(|info| info.balance).unwrap_or_default())
         };
         let reads_nonce = |report: &TxReport| matches!(report.reads.first(), Some(read) if matches!(read.location, Location::Nonce(_)));
         let has_nonce_readers = reports.iter().any(reads_nonce);
@@ -97,17 +97,17 @@ impl Commuting {
         let mut changed: SortedMap<Location, Version> = SortedMap::new();
         let mut numbers: SortedMap<Version, u32> = SortedMap::new();
         for ((tx, report), sender) in (0..).zip(reports).zip(senders) {
-            let mut wait = |found: &mut Self, version: Version| {
+            let mut wait = |commuting: &mut Self, version: Version| {
                 let number = *numbers.entry(version).or_insert_with(|| {
-                    found.versions.push(version);
-                    (shared.len() + found.versions.len() - 1) as u32
+                    commuting.versions.push(version);
+                    (shared.len() + commuting.versions.len() - 1) as u32
                 });
-                found.waits.push((tx, number));
+                commuting.waits.push((tx, number));
             };
             for usage in &report.balances {
-                let (address, own) = (usage.address, number(Location::Balance(usage.address)));
+                let (address, shared_number) = (usage.address, number(Location::Balance(usage.address)));
                 let has_fees = Some(address) == beneficiary;
-                if own.is_none() && !has_fees {
+                if shared_number.is_none() && !has_fees {
                     continue;
                 }
                 let balance = balances.entry(address).or_insert_with(|| history(address));
@@ -115,12 +115,14 @@ impl Commuting {
                     Some(_) => balance.admits_since(usage),
                     None => balance.last_writer.filter(|_| usage.is_exact()),
                 };
-                match (writer, own) {
+                match (writer, shared_number) {
                     (None, _) => {}
-                    (_, Some(own)) if writer == balance.last_writer && !has_fees => {
-                        found.waits.push((tx, own as u32))
+                    (_, Some(shared_number)) if writer == balance.last_writer && !has_fees => {
+                        commuting.waits.push((tx, shared_number as u32))
                     }
-                    (Some(writer), _) => wait(&mut found, Version { writer, address, field: Field::Balance }),
+                    (Some(writer), _) => {
+                        wait(&mut commuting, Version { writer, address, field: Field::Balance })
+                    }
                 }
                 if usage.changes() {
                     let after = balance.now.saturating_add(usage.credit).saturating_sub(usage.debit);
@@ -132,7 +134,7 @@ impl Commuting {
                     (block.env.beneficiary, block.beneficiary_fee(tx as usize, report.gas_used));
                 // A transaction that changes this balance has its fee in that change.
                 if !fee.is_zero()
-                    && !report.balances.iter().any(|own| own.address == address && own.changes())
+                    && !report.balances.iter().any(|usage| usage.address == address && usage.changes())
                 {
                     let balance = balances.entry(address).or_insert_with(|| history(address));
                     balance.set(tx, balance.now.saturating_add(fee));
@@ -140,7 +142,7 @@ impl Commuting {
             }
             for read in report.reads.iter().filter(|_| !changed.is_empty()) {
                 if let Some(version) = changed.get(&read.location) {
-                    wait(&mut found, *version);
+                    wait(&mut commuting, *version);
                 }
             }
             // Since Spurious Dragon, code changes only together with its account's nonce.
@@ -158,6 +160,6 @@ impl Commuting {
                 );
             }
         }
-        found
+        commuting
     }
 }

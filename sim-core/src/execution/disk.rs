@@ -5,7 +5,7 @@
 //! little-endian numbers and lengths, sealed by a hash, named by the block's content key and meant for one
 //! version of the engine only. **Checked against** executing again (`tests/it/execution_blocks.rs`).
 //!
-//! What is unreadable, damaged or cannot be written is as if it were not there: a result never depends on it.
+//! Entries that are unreadable, damaged or unwritable count as absent, so a result never depends on them.
 
 use super::growth::StateGrowth;
 use super::trace::{BlockTrace, TxTrace};
@@ -47,7 +47,7 @@ impl BlockFolder {
         reader.0.is_empty().then_some((output, trace))
     }
 
-    /// Keeps an execution, under a temporary name first.
+    /// Stores an execution, under a temporary name first.
     pub fn write(&self, key: &B256, output: &BlockOutput, trace: &BlockTrace) {
         let path = self.path(key);
         let mut writer = Writer(vec![0; 32]);
@@ -130,7 +130,7 @@ impl Writer {
         self.bytes(&receipt.output);
     }
 
-    /// Only classes that were used: most are not.
+    /// Writes only the classes that were used, since most are not.
     fn work(&mut self, work: &WorkVector) {
         let used = work.counts().iter().enumerate().filter(|(_, units)| **units > 0);
         let wasm = work.wasm();
@@ -195,12 +195,12 @@ impl Writer {
     }
 }
 
-/// Beside the number of classes: programs in WASM ran.
+/// A flag in the byte that counts the classes: WASM programs ran.
 const HAS_WASM: u8 = 0x80;
-/// The same: precompiles that are counted by themselves ran.
+/// Another such flag: individually counted precompiles ran.
 const HAS_PRECOMPILES: u8 = 0x40;
 
-/// What is left to read; every step is `None` where bytes are missing or make no sense.
+/// The unread bytes. Every method returns `None` if bytes are missing or invalid.
 struct Reader<'b>(&'b [u8]);
 
 impl<'b> Reader<'b> {
@@ -243,10 +243,10 @@ impl<'b> Reader<'b> {
         Some(Address::from_slice(self.take(20)?))
     }
 
-    /// As many things as a count before them says.
+    /// Reads a length-prefixed list.
     fn list<T>(&mut self, mut item: impl FnMut(&mut Self) -> Option<T>) -> Option<Vec<T>> {
         let count: usize = self.small()?;
-        // Nothing is smaller than a byte: a false count cannot reserve more than there is.
+        // Each item takes at least a byte, so a corrupt count cannot reserve more than the input's length.
         let mut items = Vec::with_capacity(count.min(self.0.len()));
         for _ in 0..count {
             items.push(item(self)?);

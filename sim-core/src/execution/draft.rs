@@ -5,8 +5,8 @@
 //! touches only after it ran, the builder runs it with a guess (its callee), reads what it touched, and runs it
 //! again at the right price; whoever cannot pay that, or touched what is full, is left out, with the sender's later
 //! transactions, and waits. Where the chain counts gas limits, nothing is left to refill, and senders pay for their limits.
-//! **Leaves out** bundles, private order flow, ordering by anything but tips; the time that executions in vain cost the
-//! builder. The EVM refunds unused gas to a sender's balance even where the recorded fees include it.
+//! **Leaves out** bundles, private order flow, ordering by anything but tips; the time that discarded executions cost the builder. The EVM refunds
+//! unused gas to a sender's balance even where the recorded fees include it.
 //! **Parameters** [`BUILD_ROUNDS`], [`METERED_ROUNDS`], [`REVISIONS`].
 //! **Source** go-ethereum's `miner` (fill by tip, drop what turns out invalid). **Checked against** serial
 //! execution of the finished list; conservation of ether under every market (`tests/it/fee_markets.rs`).
@@ -28,20 +28,19 @@ use std::sync::Arc;
 /// How often a builder asks the pool for transactions: once, and again for what is left of the gas.
 pub const BUILD_ROUNDS: usize = 3;
 
-/// The same where the market meters less than the gas used: a round's transactions are chosen by their whole gas
-/// limits, so it takes more of them to fill every resource.
+/// The number of rounds if the market meters less than the gas used: a round's transactions are chosen by their whole gas limits, so it takes more
+/// rounds to fill every resource.
 pub const METERED_ROUNDS: usize = 12;
 
-/// How often transactions are run again because a price was guessed wrong, before those are left out whose price is
-/// still another.
+/// How often transactions are run again because a price was guessed wrong, before those whose price still differs are left out.
 pub const REVISIONS: usize = 4;
 
 /// A transaction that a builder had to leave out although the pool offered it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dropped {
-    /// Which one.
+    /// The transaction.
     pub transaction: TxIx,
-    /// Why.
+    /// Why it was left out.
     pub reason: DropReason,
 }
 
@@ -88,7 +87,7 @@ pub struct Paid {
     pub tip_wei: u64,
 }
 
-/// What a builder made.
+/// A block that a builder has built.
 #[derive(Clone, Debug)]
 pub struct BuiltBlock {
     /// The chosen transactions in order.
@@ -97,13 +96,13 @@ pub struct BuiltBlock {
     pub paid: Vec<Paid>,
     /// What they used, as the fee market counts.
     pub used: BlockUse,
-    /// Transactions executed in vain, because of what they turned out to touch.
+    /// Transactions that were executed and discarded, because of what they turned out to touch.
     pub turned_away: u32,
     /// Their execution.
     pub executed: Arc<ExecutedBlock>,
-    /// What had to be left out.
+    /// The transactions that had to be left out.
     pub dropped: Vec<Dropped>,
-    /// How often the pool was asked and had something.
+    /// The number of rounds in which the pool offered transactions.
     pub rounds: usize,
 }
 
@@ -164,8 +163,8 @@ impl BlockExecutor {
         draft.room = room;
         draft.nonces = nonces.cloned();
         // A market that prices by keys may quote any base fee.
-        let least_wei = if draft.keyed_by.is_none() { terms.prices.base_fee_wei } else { 0 };
-        let senders = source.pool.senders(least_wei, source.visible);
+        let min_fee_wei = if draft.keyed_by.is_none() { terms.prices.base_fee_wei } else { 0 };
+        let senders = source.pool.senders(min_fee_wei, source.visible);
         draft.is_shared = self.builds_alike() && draft.keyed_by != Some(KeyedBy::WriteSet);
         let mut rounds = 0;
         while rounds < if draft.metered || self.needs_many_rounds() { METERED_ROUNDS } else { BUILD_ROUNDS } {
@@ -181,8 +180,8 @@ impl BlockExecutor {
         draft.finish(self, parent, rounds)
     }
 
-    /// Executes a given list as a block, or finds that this was done before. `None` where its prices are known only
-    /// after execution, where it is not valid, or where somebody in it cannot pay.
+    /// Executes a given list as a block, or returns the cached execution. `None` if its prices are known only after execution, if it is invalid, or
+    /// if a sender cannot pay.
     pub fn repeat(
         &self,
         rules: Rules,
@@ -235,16 +234,16 @@ fn surcharges(offers: &[Offer]) -> Vec<u64> {
     offers.iter().map(|offer| offer.surcharge_wei).collect()
 }
 
-/// A block in the making.
+/// A block under construction.
 struct Draft<'a> {
     rules: Rules,
     env: &'a BlockEnv,
     log: &'a TransactionLog,
     terms: Terms<'a>,
     keyed_by: Option<KeyedBy>,
-    /// After all accepted transactions.
+    /// The state after all accepted transactions.
     state: WorldState,
-    /// The senders' next nonces in it, where they are kept apart.
+    /// The senders' next nonces in that state, if they are tracked separately.
     nonces: Option<Nonces>,
     accepted: Vec<Offer>,
     /// What the accepted transactions leave of the limits on size and transactions.
@@ -257,13 +256,13 @@ struct Draft<'a> {
     metered: bool,
     dropped: Vec<Dropped>,
     turned_away: u32,
-    /// Not to be asked for again: dropped or turned away.
-    out: SortedSet<TxIx>,
+    /// Dropped or turned-away transactions, which are not selected again.
+    excluded: SortedSet<TxIx>,
     /// Executions of the accepted transactions, piece by piece.
     pieces: Vec<BlockOutput>,
-    /// All that was accepted is known from another builder, and was not executed here.
+    /// All accepted pieces came from the cache and were not executed here.
     follows: bool,
-    /// Others may build the same.
+    /// Other runs may build the same block.
     is_shared: bool,
     /// The last piece that was offered, the state before it and its key, which is then not hashed again.
     offered: Option<(Vec<Offer>, B256, B256)>,
@@ -277,7 +276,7 @@ fn gas_uses(output: &BlockOutput) -> impl Iterator<Item = GasUse> {
         .map(|(receipt, report)| GasUse::new(receipt, &report.work))
 }
 
-/// What two pieces come to when the second follows the first.
+/// The combined output of two consecutive pieces.
 pub(super) fn joined(mut first: BlockOutput, mut second: BlockOutput) -> BlockOutput {
     let before = first.receipts.last().map_or(0, |receipt| receipt.cumulative_gas_used);
     for receipt in &mut second.receipts {
@@ -315,7 +314,7 @@ impl<'a> Draft<'a> {
             metered: false,
             dropped: Vec::new(),
             turned_away: 0,
-            out: SortedSet::new(),
+            excluded: SortedSet::new(),
             pieces: Vec::new(),
             follows: false,
             is_shared: false,
@@ -323,7 +322,7 @@ impl<'a> Draft<'a> {
         }
     }
 
-    // --- what the market says --------------------------------------------------------------------------
+    // --- quotes of the market --------------------------------------------------------------------------
 
     fn keys_before(&self, ix: TxIx) -> Vec<Address> {
         self.keyed_by.map_or_else(Vec::new, |keyed_by| keyed_by.before(self.log.get(ix)))
@@ -339,7 +338,7 @@ impl<'a> Draft<'a> {
         self.terms.market.quote(self.terms.prices, keys)
     }
 
-    /// A transaction at the surcharge that what is known of it suggests.
+    /// A transaction at the surcharge that is estimated before execution.
     fn offer(&self, ix: TxIx) -> Offer {
         Offer { ix, surcharge_wei: self.quote(&self.keys_before(ix)).surcharge_wei }
     }
@@ -358,7 +357,7 @@ impl<'a> Draft<'a> {
         let mut fits = |pending: &Pending| room.take(self.log.get(pending.ix).wire_size_bytes()).is_ok();
         let gas_left = self.env.gas_limit.saturating_sub(market.metered(&self.used));
         let mut reserved = self.used.clone();
-        let visible = |ix: TxIx| !self.out.contains(&ix) && (source.visible)(ix);
+        let visible = |ix: TxIx| !self.excluded.contains(&ix) && (source.visible)(ix);
         let next_nonce = |sender| match &self.nonces {
             Some(nonces) => nonces.get(sender),
             None => self.state.nonce((source.address)(sender)),
@@ -399,7 +398,7 @@ impl<'a> Draft<'a> {
         Block { spec, chain_id, env: self.env.clone(), transactions: self.envs(offers) }
     }
 
-    /// Accepts what may stay of an offer. Arms of a comparison build many blocks alike: what another builder executed on the
+    /// Accepts the admissible part of an offer. Arms of a comparison build many identical blocks, so a piece that another builder executed on the
     /// same state is not executed again.
     fn take(
         &mut self,
@@ -412,7 +411,7 @@ impl<'a> Draft<'a> {
         }
         let key = self.piece_key(&offered);
         self.offered = Some((offered.clone(), self.state.id(), key));
-        let _turn = match engine.piece(key) {
+        let _claim = match engine.piece(key) {
             Ok(piece) if self.follows || self.accepted.is_empty() => {
                 self.follows = true;
                 self.accept_all(&offered, piece.used.iter().copied());
@@ -420,7 +419,7 @@ impl<'a> Draft<'a> {
                 return Ok(());
             }
             Ok(_) => None,
-            Err(turn) => Some(turn),
+            Err(claim) => Some(claim),
         };
         self.stop_following(engine, parent)?;
         self.add(engine, offered)?;
@@ -436,7 +435,7 @@ impl<'a> Draft<'a> {
         content_key(self.state.id(), &self.block(offers), &surcharges(offers))
     }
 
-    /// From here on the block is another than those known: what was accepted so far is executed after all.
+    /// Executes the transactions accepted so far, because the block diverges from the cached ones here.
     fn stop_following(&mut self, engine: &BlockExecutor, parent: &WorldState) -> Result<(), ExecuteError> {
         if std::mem::take(&mut self.follows) {
             self.pieces.push(engine.run(&self.block(&self.accepted), parent)?);
@@ -444,7 +443,7 @@ impl<'a> Draft<'a> {
         Ok(())
     }
 
-    /// Executes what was offered after what was accepted so far, and accepts what may stay.
+    /// Executes the offers after the transactions accepted so far, and accepts the admissible ones.
     fn add(&mut self, engine: &BlockExecutor, mut rest: Vec<Offer>) -> Result<(), ExecuteError> {
         let mut revisions = 0;
         while !rest.is_empty() {
@@ -460,7 +459,7 @@ impl<'a> Draft<'a> {
                     }
                 },
                 Err(ExecuteError::InvalidTransaction { index, reason }) => {
-                    // Keep what comes before, drop the culprit and its sender's later ones, go on with the rest.
+                    // Keep the earlier transactions, drop the invalid one and its sender's later ones, and continue with the rest.
                     let tail = rest.split_off(index);
                     self.add(engine, rest)?;
                     let sender = self.log.get(tail[0].ix).sender;
@@ -481,18 +480,18 @@ impl<'a> Draft<'a> {
     }
 
     fn drop(&mut self, transaction: TxIx, reason: DropReason) {
-        self.out.insert(transaction);
+        self.excluded.insert(transaction);
         self.dropped.push(Dropped { transaction, reason });
     }
 
-    /// What is to be executed instead, now that it is known what the transactions touch: those at another price at
-    /// that (if `again`), without those that may not stay. `None`: all is as it should be.
+    /// The offers to execute instead, given what the transactions touched: mispriced ones are repriced (if `again`), and inadmissible ones removed.
+    /// Returns `None` if nothing changes.
     fn revise(&mut self, offers: &[Offer], output: &BlockOutput, again: bool) -> Option<Vec<Offer>> {
         if self.keyed_by != Some(KeyedBy::WriteSet) {
             return None;
         }
         let mut used = self.used.clone();
-        let mut gone: SortedSet<u32> = SortedSet::new();
+        let mut excluded_senders: SortedSet<u32> = SortedSet::new();
         let mut revised = Vec::with_capacity(offers.len());
         for (offer, report) in offers.iter().zip(&output.transactions) {
             let sender = self.log.get(offer.ix).sender;
@@ -501,16 +500,16 @@ impl<'a> Draft<'a> {
             let ask = Ask { gas, keys: &keys, blob_gas: 0 };
             let exact = Offer { ix: offer.ix, surcharge_wei: self.quote(&keys).surcharge_wei };
             let stays = (again || exact == *offer)
-                && !gone.contains(&sender)
+                && !excluded_senders.contains(&sender)
                 && self.tip_wei(exact).is_some()
                 && self.terms.market.admit(&used, &ask);
             if stays {
                 used.add(&ask, Default::default());
                 revised.push(exact);
             } else {
-                gone.insert(sender);
+                excluded_senders.insert(sender);
                 self.turned_away += 1;
-                self.out.insert(offer.ix);
+                self.excluded.insert(offer.ix);
             }
         }
         (revised != offers).then_some(revised)

@@ -1,9 +1,9 @@
-//! Fitting a cost profile's prices to measured times. No run calls this.
+//! Fitting a profile's costs to measured times. No run calls this.
 //!
-//! **Captures** non-negative least squares on relative errors, pulled gently towards prior prices where the
-//! measurements do not say, and which prices those are. **Leaves out** interactions between classes. **Parameters**
-//! weights of rows and of the prior. **Source** Lawson and Hanson, "Solving least squares problems" (1974).
-//! **Checked against** closed forms, and the Karush-Kuhn-Tucker (KKT) conditions on random problems.
+//! **Captures** non-negative least squares on relative errors, regularised towards prior costs where the measurements do not determine them, and
+//! which costs those are. **Leaves out** interactions between classes. **Parameters** weights of rows and of the prior. **Source** Lawson and
+//! Hanson, "Solving least squares problems" (1974). **Checked against** closed forms, and the Karush-Kuhn-Tucker (KKT) conditions on random
+//! problems.
 
 mod nnls;
 
@@ -43,8 +43,8 @@ pub fn fit(rows: &[Row], prior: &[f64], prior_weight: f64) -> Vec<f64> {
     fit_above(rows, prior, prior_weight, 0.0)
 }
 
-/// The same with no price below `least` times its prior: where two classes always come together, the one that explains the
-/// times a little better would take all.
+/// Like [`fit`], with no price below `least` times its prior. Otherwise, of two classes that always occur together, the one that explains the times
+/// slightly better would take the whole cost.
 pub fn fit_above(rows: &[Row], prior: &[f64], prior_weight: f64, least: f64) -> Vec<f64> {
     solve(rows, prior, prior_weight, least).prices
 }

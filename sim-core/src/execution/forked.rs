@@ -12,15 +12,15 @@ use std::sync::{Arc, LazyLock, PoisonError, RwLock};
 /// The `format` of a file with forked state.
 pub const FORMAT: &str = "lightcone-fork/1";
 
-/// The fee recipients of so many nodes are known not to exist on any real chain.
+/// The number of nodes whose fee recipients are known not to exist on any real chain.
 const PROPOSERS: u64 = 1 << 16;
 
 type Node = Arc<dyn PreState + Send>;
 
 static CONNECTED: RwLock<Option<(B256, Node)>> = RwLock::new(None);
 
-/// From now on, `node` supplies what the forks of the block with this hash lack, in all runs of the process. It should remember
-/// its answers, because it is asked again for each read.
+/// From now on, `node` supplies what the forks of the block with this hash lack, in all runs of the process. It should cache its answers, because
+/// it is asked again for each read.
 pub fn connect(block_hash: B256, node: Node) {
     *CONNECTED.write().unwrap_or_else(PoisonError::into_inner) = Some((block_hash, node));
 }
@@ -33,7 +33,7 @@ pub(crate) struct Forked {
     /// A hash over `state`, which users can edit.
     pub id: B256,
     pub state: MemoryState,
-    /// What was fetched. Empty accounts and zeros are among these, and not in `state`.
+    /// The fetched keys. They include empty accounts and zeros, which are not in `state`.
     pub accounts: BTreeSet<Address>,
     pub slots: BTreeSet<(Address, U256)>,
 }

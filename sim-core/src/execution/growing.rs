@@ -13,7 +13,7 @@ pub(crate) struct GrowingBlock<'a> {
     parent: &'a WorldState,
     /// All transactions so far.
     block: Block,
-    /// What they came to, and the state after them. That of a first piece is left to whoever needs it.
+    /// Their output, and the state after them. The state after the first piece is computed on demand.
     output: Option<BlockOutput>,
     state: Option<WorldState>,
 }
@@ -29,7 +29,7 @@ impl<'a> GrowingBlock<'a> {
         self.output.as_ref().map_or(0, |output| output.gas_used)
     }
 
-    /// What each of its transactions has done.
+    /// The receipt and report of each transaction.
     pub fn results(&self) -> impl Iterator<Item = (&Receipt, &TxReport)> {
         self.output.iter().flat_map(|output| output.receipts.iter().zip(&output.transactions))
     }

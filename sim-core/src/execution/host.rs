@@ -1,4 +1,4 @@
-//! What the protocols of a node act through: the network, the dissemination protocol, the cores, timers.
+//! The resources of a node's protocols: the network, the dissemination protocol, the cores and timers.
 
 mod timer;
 
@@ -15,14 +15,14 @@ use crate::net::items::Slot;
 use crate::net::message::class;
 use thiserror::Error;
 
-/// What a task's timer is about: (chain, the chain's own number).
+/// The subject of a timer: (chain, a number that the chain assigns).
 pub type Task = (u32, u32);
 
-/// What a protocol acts through: the network, the dissemination protocol, the nodes' cores.
+/// The resources that a protocol uses: the network, the dissemination protocol and the nodes' cores.
 pub struct Host<'a, D> {
     /// Links and queues.
     pub fabric: &'a mut Fabric,
-    /// How items spread.
+    /// The dissemination protocol.
     pub gossip: &'a mut D,
     /// Each node's execution cores, shared by all chains.
     pub cpus: &'a mut [CpuState],
@@ -30,7 +30,7 @@ pub struct Host<'a, D> {
     pub tasks: &'a mut Tasks,
 }
 
-/// Tasks with a timer pending: handles in, handles out.
+/// Tasks with a pending timer, addressed by handle.
 #[derive(Clone, Debug, Default)]
 pub struct Tasks {
     tasks: Vec<Task>,
@@ -103,7 +103,7 @@ impl<D: Dissemination> Host<'_, D> {
         self.fabric.self_event(now, SimDuration(delay_ns), Kind::new(class::TIMER, timer), node, payload);
     }
 
-    /// Begins to spread an item its producer has just created.
+    /// Starts to propagate an item that its producer has just created.
     pub fn publish(&mut self, now: Moment, node: NodeId, slot: Slot) {
         self.gossip.publish(self.fabric, now, node, slot);
     }
@@ -112,15 +112,15 @@ impl<D: Dissemination> Host<'_, D> {
 /// What to do with an item that has just become complete at a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PassOn {
-    /// Pass it on at once.
+    /// Forward it at once.
     Now,
-    /// Pass it on after a check of this many ns.
+    /// Forward it after a check of this many ns.
     After(u64),
-    /// The protocol will say when.
+    /// The protocol decides when to forward it.
     Later,
 }
 
-/// A run cannot go on.
+/// An error that stops a run.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum RunError {
     /// A block could not be executed. Final: the input is at fault.
@@ -130,7 +130,7 @@ pub enum RunError {
         chain: u32,
         /// Slot of the block.
         slot: u32,
-        /// What the executor said.
+        /// The executor's error.
         reason: String,
     },
     /// Tokens or ether appeared or vanished. Final: the simulator is at fault.
@@ -148,7 +148,7 @@ pub enum RunError {
     Storage {
         /// The folder of the file.
         folder: String,
-        /// What the system said.
+        /// The operating system's error.
         reason: String,
     },
     /// A dissemination extension did something impossible.

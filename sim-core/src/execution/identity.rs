@@ -40,7 +40,7 @@ pub(super) fn content_key(parent: B256, block: &Block, surcharges: &[u64]) -> B2
     B256::new(hasher.finalize().into())
 }
 
-/// Identity of the state that these changes make of nothing. Codes enter by their hashes in the accounts.
+/// Identity of the state that these changes create from an empty one. Code enters through its hash in the account.
 pub(super) fn genesis_key(delta: &StateDelta) -> B256 {
     let mut hasher = Sha256::new();
     for (address, change) in &delta.accounts {

@@ -6,7 +6,7 @@ use crate::kernel::sorted::SortedMap;
 use parallel_evm::{B256, Block, Executor};
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// A block with what it was executed on and by.
+/// An executed block with its parent state and executor.
 #[derive(Debug)]
 pub(crate) struct Entry {
     pub block: Block,

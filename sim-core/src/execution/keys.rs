@@ -7,14 +7,14 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Keys {
     pub read: u64,
-    /// The most that one transaction is the first to read.
+    /// The maximum number of keys that one transaction is the first to read.
     pub most_read: u64,
     pub changed_accounts: u64,
-    /// For each number of changed slots, ascending: the contracts that have so many.
+    /// Pairs of a number of changed slots, ascending, and the number of contracts with that many.
     pub changed_slots: Vec<(u64, u64)>,
 }
 
-/// Stand-ins for an account, and for a slot of it or 0. They sort much faster than the keys themselves.
+/// Fingerprints of an account, and of its slot or 0. They sort much faster than the keys themselves.
 pub(super) fn fingerprint(location: &Location) -> (u64, u64) {
     let mix = |sum: u64, word: u64| {
         let product = u128::from(sum ^ word) * 0x9e37_79b9_7f4a_7c15;
@@ -46,9 +46,12 @@ impl Keys {
         writes.sort_unstable();
         writes.dedup();
         let by_account = writes.chunk_by(|a, b| a.0 == b.0);
-        let mut slots: Vec<u64> = by_account.map(|own| own.len() as u64 - u64::from(own[0].1 == 0)).collect();
+        let mut slots: Vec<u64> = by_account
+            .map(|account_keys| account_keys.len() as u64 - u64::from(account_keys[0].1 == 0))
+            .collect();
         slots.sort_unstable();
-        let alike = slots.chunk_by(|a, b| a == b).map(|own| (own[0], own.len() as u64));
+        let alike =
+            slots.chunk_by(|a, b| a == b).map(|equal_counts| (equal_counts[0], equal_counts.len() as u64));
         Self {
             read: reads.len() as u64,
             most_read: first_reads.into_iter().max().unwrap_or(0),
@@ -62,7 +65,7 @@ impl Keys {
             + self.changed_slots.iter().map(|(slots, contracts)| slots * contracts).sum::<u64>()
     }
 
-    /// Those of a longer block of the same kind, whose transactions use the same contracts.
+    /// The counts for a longer block of the same kind, whose transactions use the same contracts.
     pub fn scaled(&self, scale: &dyn Fn(u64) -> u64) -> Self {
         Self {
             read: scale(self.read),

@@ -15,7 +15,7 @@
 //! |---|---|
 //! | `builder.rs` | executes each distinct block once, on first request; all nodes, arms and threads share the result |
 //! | `draft.rs` | builds blocks under the fee market's rules |
-//! | `growing.rs`, `series.rs` | execute a block piece by piece; blocks that are beginnings of each other |
+//! | `growing.rs`, `series.rs` | execute a block piece by piece; blocks that are prefixes of each other |
 //! | `profile.rs`, `block_time.rs` | the cost model; `fit.rs` calibrates it, never during a run |
 //! | `virtual_cores.rs` | the scheduling algorithms; `serial_costs.rs` has the work that stays on one thread |
 //! | `commuting.rs` | the dependencies that remain between transactions if payments commute |

@@ -1,4 +1,4 @@
-//! Who waits for a node's cores.
+//! The queue at a node's cores.
 //!
 //! **Captures** a node that executes one block at a time on all its cores, in the order in which blocks became ready (first
 //! in, first out). The schedule inside a block is [`virtual_cores`](super::virtual_cores)'s; when a block becomes ready is

@@ -1,9 +1,8 @@
 //! What work costs.
 //!
-//! **Captures** a linear model: each class of work has a price per unit on the reference core, in picoseconds;
-//! a transaction costs the sum over its work vector. Beside that: sender recovery, the costs of parallel
-//! scheduling, state root and commit per touched key, slow-down by busy cores. **Leaves out** caches,
-//! branch prediction and the difference between a value at hand and one that is not, beyond the classes.
+//! **Captures** a linear model: each class of work has a cost per unit on the reference core, in picoseconds; a transaction costs the sum over its
+//! work vector. In addition: sender recovery, the costs of parallel scheduling, state root and commit per touched key, slow-down by busy cores.
+//! **Leaves out** caches, branch prediction and the difference between cached and uncached values, beyond the classes.
 //! **Parameters** [`CostProfile`], one file each in `data/profiles/`. **Source** stated in every profile.
 //! **Checked against** measured serial times of recorded blocks (`tests/it/execution_blocks.rs`).
 //!
@@ -47,7 +46,7 @@ const BUILT_IN: [(&str, &str); 16] = [
     ("trie-2026", include_str!("../../data/profiles/trie-2026.ron")),
 ];
 
-/// The highest price of a unit of work, ps: a second.
+/// The maximum cost of a unit of work, ps: one second.
 pub const PRICE_MAX_PS: u64 = 1_000_000_000_000;
 
 /// Why a cost profile cannot be used.
@@ -64,7 +63,7 @@ pub enum ProfileError {
         /// The unknown class.
         class: String,
     },
-    /// A class without a price; a class that costs nothing is priced 0.
+    /// A class without a cost; a free class must be listed with 0.
     #[error(
         "profile {profile:?} has no cost for the class of work {class:?}; it can come from another profile, such as `base: \
          \"reth-2026\"`"
@@ -75,14 +74,14 @@ pub enum ProfileError {
         /// The missing class.
         class: &'static str,
     },
-    /// A price above [`PRICE_MAX_PS`].
+    /// A cost above [`PRICE_MAX_PS`].
     #[error(
         "profile {profile:?}: {price} is {found} ps, more than the {PRICE_MAX_PS} ps (one second) allowed"
     )]
     Price {
         /// The profile's name.
         profile: String,
-        /// Which price.
+        /// The name of the cost.
         price: String,
         /// Its value, ps.
         found: u64,
@@ -125,7 +124,7 @@ pub fn named(name: &str) -> Option<CostProfile> {
     Some(PROFILES[at].get_or_init(read).clone())
 }
 
-/// The latest built-in profile of a client, given by its name alone: "geth-trie-2026" for "geth". Other names stay.
+/// The latest built-in profile of a client, given by its name alone: "geth-trie-2026" for "geth". Other names are unchanged.
 pub fn latest(name: &str) -> &str {
     of_family(name).max().unwrap_or(name)
 }
@@ -136,15 +135,15 @@ fn of_family(name: &str) -> impl Iterator<Item = &'static str> {
         .filter(move |known| known.strip_prefix(name).is_some_and(|rest| rest.starts_with('-')))
 }
 
-/// The same among the profiles that charge per key, if the client has one. Files that were written for those keep their meaning.
+/// Like [`latest`], but prefers profiles that charge per key. Files that were written for those keep their meaning.
 pub(crate) fn latest_per_key(name: &str) -> &str {
     of_family(name).filter(|known| !known.contains("-trie-")).max().unwrap_or(latest(name))
 }
 
-/// Reads a profile from RON and checks it. What it does not say is as in the built-in one that it names as its `base`.
+/// Reads a profile from RON and checks it. Omitted fields come from the built-in profile that it names as its `base`.
 ///
 /// # Errors
-/// What is wrong with the text or the profile.
+/// Returns an error if the text or the profile is invalid.
 pub fn parse(text: &str) -> Result<CostProfile, ProfileError> {
     let malformed = |error: ron::error::SpannedError| ProfileError::Malformed(error.to_string());
     let head: based::Head = based::read(text).map_err(malformed)?;
@@ -170,7 +169,7 @@ pub fn parse(text: &str) -> Result<CostProfile, ProfileError> {
                     "there is no profile {name:?} to start from: {known}"
                 )));
             };
-            based::read::<based::Written>(text).map_err(malformed)?.over(base)
+            based::read::<based::Overrides>(text).map_err(malformed)?.over(base)
         }
     };
     let inherited = TrieCosts::of(&profile);
@@ -228,20 +227,20 @@ pub(crate) fn always_waits(profile: &CostProfile) -> bool {
     profile.cached_ps.is_empty() && READS.iter().any(waits)
 }
 
-/// Ink to a unit of gas.
+/// Ink per unit of gas.
 const INK_PER_GAS: u128 = 10_000;
 
-/// What programs in WASM cost where a profile does not say: steps for a unit of gas, and starting one, ps. Measured of machine
-/// code (wasmtime 48) by `lightcone calibrate`, on 2 virtual cores of an AMD EPYC.
+/// The default WASM costs: execution per unit of gas, and starting a program, ps. Measured on machine code (wasmtime 48) by `lightcone calibrate`,
+/// on 2 virtual cores of an AMD EPYC.
 const WASM_PS: [u64; 2] = [2_700, 8_000_000];
 
-/// A checked profile with its prices in the order of [`WorkClass::ALL`].
+/// A checked profile with its costs in the order of [`WorkClass::ALL`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rates {
     unit_ps: [u64; WorkClass::COUNT],
     /// Precompiles that do not cost what their class does.
     precompile_ps: Vec<(Precompile, u64)>,
-    /// Programs in WASM: steps for a unit of gas, and starting one, ps.
+    /// WASM costs: execution per unit of gas, and starting a program, ps.
     wasm_ps: [u64; 2],
     /// Recovering one sender's key, ps.
     pub sender_recovery_ps: u64,
@@ -258,10 +257,10 @@ pub struct Rates {
 }
 
 impl Rates {
-    /// Checks a profile: every class of work has a price and nothing else has, efficiencies are sane.
+    /// Checks a profile: exactly the classes of work have costs, and the efficiencies are in range.
     ///
     /// # Errors
-    /// What is wrong with the profile.
+    /// Returns an error if the profile is invalid.
     pub fn new(profile: &CostProfile) -> Result<Self, ProfileError> {
         let name = || profile.name.clone();
         let is_class = |name: &&String| {
@@ -273,9 +272,9 @@ impl Rates {
             }
         }
         let precompile = |(known, ps): (&String, &u64)| {
-            let found = Precompile::ALL.iter().find(|precompile| precompile.name() == known);
+            let matching = Precompile::ALL.iter().find(|precompile| precompile.name() == known);
             let unknown = || ProfileError::UnknownClass { profile: name(), class: known.clone() };
-            found.map(|precompile| (*precompile, *ps)).ok_or_else(unknown)
+            matching.map(|precompile| (*precompile, *ps)).ok_or_else(unknown)
         };
         let precompile_ps = profile.precompile_ps.iter().map(precompile).collect::<Result<_, _>>()?;
         let mut unit_ps = [0; WorkClass::COUNT];
@@ -298,8 +297,8 @@ impl Rates {
         let by_class = profile.unit_ps.iter().chain(&profile.cached_ps).chain(&profile.precompile_ps);
         let by_class = by_class.map(|(class, ps)| (class.as_str(), *ps));
         let by_class = by_class.chain([("cached_root_key_ps", profile.cached_root_key_ps)]);
-        if let Some((price, found)) = by_class.chain(named).find(|(_, ps)| *ps > PRICE_MAX_PS) {
-            return Err(ProfileError::Price { profile: name(), price: price.to_owned(), found });
+        if let Some((price, cost_ps)) = by_class.chain(named).find(|(_, ps)| *ps > PRICE_MAX_PS) {
+            return Err(ProfileError::Price { profile: name(), price: price.to_owned(), found: cost_ps });
         }
         let efficiency = &profile.core_efficiency_ppm;
         if efficiency.is_empty() || efficiency.iter().any(|ppm| !(1..=1_000_000).contains(ppm)) {
@@ -326,7 +325,7 @@ impl Rates {
         })
     }
 
-    /// The same where a share of the state is at hand, as far as the profile says what that costs.
+    /// Applies a cache hit rate to the costs for which the profile has a cached variant.
     #[must_use]
     pub fn with_cached(mut self, profile: &CostProfile, cached_ppm: u64) -> Self {
         let mixed = |cold_ps: u64, cached_ps: u64| {
@@ -346,28 +345,27 @@ impl Rates {
         self
     }
 
-    /// Takes the waiting out of reads of state that are made ahead: what is left is the price of state at hand. Returns what one
-    /// read of each kind waits for, ps.
+    /// Removes the waiting from prefetched reads, which leaves the cost of cached state. Returns the waiting time of one read of each kind, ps.
     pub(super) fn take_waits(&mut self, profile: &CostProfile, is_asked_for: bool) -> [(WorkClass, u64); 2] {
         let warm =
             [WorkClass::AccountWarm, WorkClass::StorageReadWarm].map(|class| self.unit_ps[class as usize]);
         std::array::from_fn(|kind| {
             let (class, price) = (READS[kind], &mut self.unit_ps[READS[kind] as usize]);
             let unknown = (is_asked_for && always_waits(profile)).then_some(warm[kind]);
-            let at_hand =
+            let cached_ps =
                 profile.cached_ps.get(class.name()).copied().or(unknown).map_or(*price, |ps| ps.min(*price));
-            (class, std::mem::replace(price, at_hand) - at_hand)
+            (class, std::mem::replace(price, cached_ps) - cached_ps)
         })
     }
 
     /// The part of some work's time that is first reads of state, ps.
     pub(super) fn reads_ps(&self, work: &WorkVector) -> u64 {
-        let own_ps =
+        let class_ps =
             |class: &WorkClass| u64::from(work.get(*class)).saturating_mul(self.unit_ps[*class as usize]);
-        self.reads.iter().map(own_ps).fold(0, u64::saturating_add)
+        self.reads.iter().map(class_ps).fold(0, u64::saturating_add)
     }
 
-    /// The same with another speed of the EVM alone.
+    /// Scales the speed of the EVM alone.
     #[must_use]
     pub fn with_evm(mut self, evm_ppm: u64) -> Self {
         for class in WorkClass::ALL.into_iter().filter(|class| !self.reads.contains(class)) {
@@ -380,7 +378,7 @@ impl Rates {
         self
     }
 
-    /// The same with another speed of programs in WASM.
+    /// Scales the speed of WASM programs.
     #[must_use]
     pub fn with_wasm(mut self, wasm_ppm: u64) -> Self {
         self.wasm_ps = self.wasm_ps.map(|price| stretch(price, wasm_ppm));
@@ -393,7 +391,7 @@ impl Rates {
         if algorithm == Algorithm::Serial { 0 } else { self.serial.total_ps(trace, cores) }
     }
 
-    /// Time of some work on the reference core, ps: the sum of units times prices. Saturates.
+    /// Time of some work on the reference core, ps: the sum of units times costs. Saturates.
     pub fn work_ps(&self, work: &WorkVector) -> u64 {
         let mut total: u128 = work
             .counts()
@@ -401,9 +399,11 @@ impl Rates {
             .zip(&self.unit_ps)
             .map(|(units, price)| u128::from(*units) * u128::from(*price))
             .sum();
-        // Counters end at their greatest value: then the parts of a class can add up to more than the whole.
+        // Counters saturate, so the parts of a class can add up to more than the whole.
         let mut left = *work.counts();
-        for (precompile, price) in self.precompile_ps.iter().filter(|(own, _)| work.of_precompile(*own) > 0) {
+        for (precompile, price) in
+            self.precompile_ps.iter().filter(|(precompile, _)| work.of_precompile(*precompile) > 0)
+        {
             let class = precompile.class() as usize;
             let units = work.of_precompile(*precompile).min(left[class]);
             left[class] -= units;
@@ -423,7 +423,7 @@ impl Rates {
 /// Time of a transaction on the reference core, ps. For many transactions make [`Rates`] once.
 ///
 /// # Errors
-/// What is wrong with the profile.
+/// Returns an error if the profile is invalid.
 pub fn transaction_ps(work: &WorkVector, profile: &CostProfile) -> Result<u64, ProfileError> {
     Ok(Rates::new(profile)?.work_ps(work))
 }

@@ -32,8 +32,8 @@ impl SerialCosts {
     /// What a block pays on this many cores, ps.
     pub fn total_ps(self, trace: &BlockTrace, cores: u32) -> u64 {
         let workers = u64::from(cores).min(trace.transactions.len() as u64).max(1);
-        let own_ps = |tx: &TxTrace| if tx.runs_code() { self.call_ps } else { self.transfer_ps };
-        let all_ps = trace.transactions.iter().map(own_ps).fold(self.block_ps, u64::saturating_add);
+        let transaction_ps = |tx: &TxTrace| if tx.runs_code() { self.call_ps } else { self.transfer_ps };
+        let all_ps = trace.transactions.iter().map(transaction_ps).fold(self.block_ps, u64::saturating_add);
         all_ps - all_ps.div_ceil(workers)
     }
 }

@@ -1,4 +1,4 @@
-//! An endless series of transactions whose beginnings are blocks. Each transaction is executed once for all of these blocks.
+//! An endless series of transactions whose prefixes are blocks. Each transaction is executed once for all of these blocks.
 //!
 //! The result is that of executing a block's transactions at once. The pieces end at fixed positions, so it does not depend on which
 //! blocks were asked for before.
@@ -52,8 +52,8 @@ impl Series {
                 self.extend(executor, transaction)?;
             }
             let Piece { first, output, .. } = &self.pieces[whole];
-            let mut own = self.executed.transactions[*first..].iter().zip(&output.receipts);
-            match own.position(|(tx, receipt)| !fits(tx, receipt.block_gas)) {
+            let mut results = self.executed.transactions[*first..].iter().zip(&output.receipts);
+            match results.position(|(tx, receipt)| !fits(tx, receipt.block_gas)) {
                 Some(count) => break [*first, count],
                 None => whole += 1,
             }
@@ -61,7 +61,7 @@ impl Series {
         let (block, earlier) =
             (self.block(&self.executed.transactions[..first + count]), &self.pieces[..whole]);
         let state = earlier.last().map_or(&self.genesis, |piece| &piece.after);
-        // A piece has the changes of all its transactions together, so its beginning is executed again.
+        // A piece holds only the combined changes of its transactions, so its prefix is executed again.
         let last = executor.run(&self.block(&block.transactions[first..]), state)?;
         let outputs = earlier.iter().map(|piece| piece.output.clone()).chain([last]);
         let output = outputs.reduce(joined).expect("there is a last piece");

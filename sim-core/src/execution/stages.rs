@@ -63,7 +63,7 @@ pub struct StateWork {
     pub trie_nodes: u64,
     /// Those of them that come from the disk.
     pub missed_nodes: u64,
-    /// Writing, or a pipelined state root if that takes longer, ns. It runs beside later blocks.
+    /// Writing, or a pipelined state root if that takes longer, ns. It overlaps with later blocks.
     pub background_ns: u64,
     /// The work of all cores for the senders, the reads, the transactions and the root, ns.
     pub cpu_ns: u64,
@@ -94,16 +94,16 @@ impl Stages {
 
     /// In the order of [`Self::COUNTS`].
     pub(crate) fn counts(&self) -> Option<[u64; COUNTS]> {
-        let own = self.state?;
+        let work = self.state?;
         Some([
-            own.read_keys,
-            own.missed_keys,
-            own.changed_keys,
-            own.trie_nodes,
-            own.missed_nodes,
-            own.background_ns,
-            own.cpu_ns,
-            own.disk_ns,
+            work.read_keys,
+            work.missed_keys,
+            work.changed_keys,
+            work.trie_nodes,
+            work.missed_nodes,
+            work.background_ns,
+            work.cpu_ns,
+            work.disk_ns,
         ])
     }
 
@@ -136,7 +136,7 @@ impl Stages {
         Self { recovery_ns, reads_ns, evm_ns, root_ns, fixed_ns, writing_ns, state }
     }
 
-    /// The same from the cells of a table; `None` if a time is missing.
+    /// Builds the stages from the cells of a table; `None` if a time is missing.
     pub(crate) fn of_cells(
         times_ns: [Option<u64>; Stage::COUNT],
         counts: [Option<u64>; COUNTS],
@@ -153,11 +153,11 @@ impl Stages {
 
     /// The same stages on a host that is slower or faster. Work in the background keeps its time.
     pub(crate) fn stretched(self, by: Stretch) -> Self {
-        let state = self.state.map(|own| StateWork { disk_ns: by.of(own.disk_ns), ..own });
+        let state = self.state.map(|work| StateWork { disk_ns: by.of(work.disk_ns), ..work });
         Self { state, ..Self::of(self.times_ns().map(|ns| by.of(ns)), None) }
     }
 
-    /// The least interval between such blocks on a machine with this limit of unwritten ones, ns.
+    /// The minimum interval between such blocks on a machine with this limit of unwritten ones, ns.
     pub(crate) fn pace_ns(&self, backlog: Option<usize>) -> u64 {
         match backlog {
             Some(1) => self.total_ns().saturating_add(self.background_ns()),
@@ -166,11 +166,11 @@ impl Stages {
     }
 
     pub(crate) fn background_ns(&self) -> u64 {
-        self.state.map_or(0, |own| own.background_ns)
+        self.state.map_or(0, |work| work.background_ns)
     }
 }
 
-/// What a host made of the time of a block.
+/// The usual time of a block, and the time that it took on a host.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Stretch {
     pub usual_ns: u64,
@@ -178,7 +178,7 @@ pub(crate) struct Stretch {
 }
 
 impl Stretch {
-    /// A part of that time, ns.
+    /// Scales a part of the usual time, ns.
     pub fn of(self, ns: u64) -> u64 {
         if self.usual_ns == self.taken_ns {
             return ns;

@@ -6,8 +6,8 @@
 //! stand-ins. **Parameters** none. **Source** Bagwell, "Ideal hash trees" (2001), through the `rpds` crate. **Checked against** a plain map
 //! under random changes (`tests/it/execution_state.rs`).
 //!
-//! The maps hash with a fixed function without a seed, and nothing iterates over them but to sum modulo 2^256: what is
-//! inside can only be asked for by key, so no result depends on their order.
+//! The maps hash with a fixed function without a seed, and are iterated only to sum modulo 2^256. All other access is by key, so no result depends
+//! on their order.
 
 use super::forked::Forked;
 use super::identity::genesis_key;
@@ -73,7 +73,7 @@ struct Account {
     fields: Option<AccountFields>,
     /// Slots that changed; with zeros where the base has something else.
     storage: Map<U256, U256>,
-    /// The base's storage of this account is void.
+    /// The base's storage of this account has been cleared.
     cleared: bool,
 }
 
@@ -81,7 +81,7 @@ struct Account {
 #[derive(Clone, Debug)]
 pub struct WorldState {
     base: Arc<MemoryState>,
-    /// What lies below the base: it has the accounts that the base lacks.
+    /// The fallback for accounts that the base lacks.
     forked: Option<Arc<Forked>>,
     accounts: Map<Address, Account>,
     codes: Map<B256, Bytecode>,
@@ -95,7 +95,7 @@ impl WorldState {
         Self { base, forked: None, accounts: empty_map(), codes: empty_map(), id }
     }
 
-    /// The same above a forked state.
+    /// Places this state above a forked one.
     pub(crate) fn over(self, forked: Option<Arc<Forked>>) -> Self {
         Self { forked, ..self }
     }
@@ -126,8 +126,7 @@ impl WorldState {
         self.storage(address, slot).unwrap_or_default()
     }
 
-    /// Balances of all accounts that changed since the base, summed in `origin` and here, wei modulo 2^256. `origin` is a
-    /// state that this one grew from.
+    /// Balances of all accounts that changed since the base, summed in `origin` and here, wei modulo 2^256. `origin` is an ancestor of this state.
     pub fn ether_against(&self, origin: &Self) -> [U256; 2] {
         let add = |[then, now]: [U256; 2], address: &Address| {
             [then.wrapping_add(origin.balance(*address)), now.wrapping_add(self.balance(*address))]
@@ -135,8 +134,8 @@ impl WorldState {
         self.accounts.keys().fold([U256::ZERO; 2], add)
     }
 
-    /// All slots of an account that changed since the base, summed in `origin` and here, modulo 2^256. `origin` is a state
-    /// that this one grew from. `None`: the account's storage was voided in between.
+    /// All slots of an account that changed since the base, summed in `origin` and here, modulo 2^256. `origin` is an ancestor of this state.
+    /// `None` if the account's storage was cleared in between.
     pub fn slots_against(&self, origin: &Self, address: Address) -> Option<[U256; 2]> {
         let Some(account) = self.accounts.get(&address) else { return Some([U256::ZERO; 2]) };
         let add = |[then, now]: [U256; 2], (slot, value): (&U256, &U256)| {
@@ -257,7 +256,7 @@ pub struct Genesis {
 }
 
 impl Genesis {
-    /// Nothing.
+    /// An empty genesis.
     pub fn new() -> Self {
         Self::default()
     }

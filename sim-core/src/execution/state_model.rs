@@ -74,9 +74,9 @@ pub struct StateModel {
     pub iops: Option<u64>,
     /// The disk's write bandwidth, bit/s.
     pub write_bps: Option<u64>,
-    /// The unwritten blocks at which execution waits.
+    /// The number of unwritten blocks at which execution waits.
     pub backlog: Option<u64>,
-    /// How the state root is computed, in place of the profile's way.
+    /// How the state root is computed; overrides the profile.
     pub root: Option<Root>,
     /// Which changes of a balance are conflicts.
     pub conflicts: Option<ConflictRule>,
@@ -85,7 +85,7 @@ pub struct StateModel {
     pub(crate) hides_slots: bool,
 }
 
-/// The same with the defaults filled in.
+/// A [`StateModel`] with the defaults filled in.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Store {
     pub keys: u64,
@@ -114,8 +114,8 @@ impl StateModel {
         }
     }
 
-    /// The same for blocks that are made to be slow, as `Fill` assumes them. They avoid the popular keys and use the deepest tries.
-    /// Calls that run ahead read the wrong slots, as in `test_sload_bloated_prefetch_miss` of ethereum/execution-specs.
+    /// The model for worst-case blocks, as `Fill` assumes them. They avoid the popular keys and use the deepest tries. Speculative calls read the
+    /// wrong slots, as in `test_sload_bloated_prefetch_miss` of ethereum/execution-specs.
     #[must_use]
     pub fn worst_case(self) -> Self {
         self.or(&Self {

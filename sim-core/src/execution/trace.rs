@@ -28,9 +28,9 @@ pub struct TxTrace {
     pub reads: Vec<(u32, WorkVector)>,
     /// Writes of shared locations.
     pub writes: Vec<u32>,
-    /// Reads of locations that nobody else writes.
+    /// Reads of locations that no other transaction writes.
     pub private_reads: u32,
-    /// Writes of locations that nobody else touches.
+    /// Writes of locations that no other transaction touches.
     pub private_writes: u32,
 }
 
@@ -69,16 +69,16 @@ pub struct Accesses {
 impl BlockTrace {
     /// Digests an executor's reports. `senders` are the transactions' senders, in block order.
     pub fn new(reports: &[TxReport], senders: &[Address], touched_keys: u64) -> Self {
-        Self::made(reports, senders, touched_keys, None)
+        Self::from_reports(reports, senders, touched_keys, None)
     }
 
-    /// The same with the block and the state before it, which tell whose money a payment needs.
+    /// Like [`Self::new`], with the block and its pre-state, which determine whose funds a payment needs.
     pub fn of_block(block: &Block, before: &dyn PreState, reports: &[TxReport], touched_keys: u64) -> Self {
         let senders: Vec<Address> = block.transactions.iter().map(|tx| tx.caller).collect();
-        Self::made(reports, &senders, touched_keys, Some((block, before)))
+        Self::from_reports(reports, &senders, touched_keys, Some((block, before)))
     }
 
-    fn made(
+    fn from_reports(
         reports: &[TxReport],
         senders: &[Address],
         touched_keys: u64,
@@ -86,8 +86,8 @@ impl BlockTrace {
     ) -> Self {
         assert_eq!(reports.len(), senders.len(), "one report a transaction");
         let relevant = |location: &Location, tx: usize| *location != Location::Nonce(senders[tx]);
-        // By location: readers and writers that are different transactions?
-        let mut uses = Uses(HashTable::with_capacity(reports.iter().map(|own| own.writes.len()).sum()));
+        // Finds the locations that one transaction writes and another uses.
+        let mut uses = Uses(HashTable::with_capacity(reports.iter().map(|report| report.writes.len()).sum()));
         for (tx, report) in reports.iter().enumerate() {
             for write in report.writes.iter().filter(|write| relevant(write, tx)) {
                 uses.add_write(write, tx as u32);
@@ -101,10 +101,10 @@ impl BlockTrace {
         let shared = uses.into_shared();
         let mut numbers = HashTable::with_capacity(shared.len());
         for (number, location) in (0..).zip(&shared) {
-            numbers.insert_unique(hash(location), number, |own: &u32| hash(&shared[*own as usize]));
+            numbers.insert_unique(hash(location), number, |index: &u32| hash(&shared[*index as usize]));
         }
         let number = |location: &Location| {
-            numbers.find(hash(location), |own| shared[*own as usize] == *location).copied()
+            numbers.find(hash(location), |index| shared[*index as usize] == *location).copied()
         };
         let transactions = reports.iter().enumerate().map(|(tx, report)| {
             let reads: Vec<(u32, WorkVector)> = report
@@ -130,7 +130,7 @@ impl BlockTrace {
         Self { transactions, locations: shared.len() as u32, touched_keys, shared, growth: None, accesses }
     }
 
-    /// Prices the trace. Locations beyond the shared ones stand for a balance, nonce or code as one transaction has left it.
+    /// Applies costs to the trace. Locations beyond the shared ones stand for a balance, nonce or code as one transaction has left it.
     pub fn work(&self, rates: &Rates) -> BlockWork {
         let commuting =
             self.accesses.commuting.as_ref().filter(|_| rates.conflicts == ConflictRule::Commuting);
@@ -156,7 +156,7 @@ impl BlockTrace {
         });
         let mut work = BlockWork { transactions: transactions.collect(), locations: self.locations };
         let Some(Commuting { waits, versions }) = commuting else { return work };
-        // The first transactions of a block may be priced by themselves.
+        // The trace may hold only the first transactions of a block.
         for version in versions {
             if let Some(writer) = work.transactions.get_mut(version.writer as usize) {
                 writer.writes.push(work.locations);
@@ -164,18 +164,20 @@ impl BlockTrace {
             work.locations += 1;
         }
         for &(tx, number) in waits.iter().filter(|(tx, _)| (*tx as usize) < self.transactions.len()) {
-            let (location, own) = (self.location(number), &mut work.transactions[tx as usize]);
-            let read =
-                self.transactions[tx as usize].reads.iter().find(|(own, _)| self.location(*own) == location);
-            own.reads.push((number, read.map_or(0, |(_, prefix)| rates.work_ps(prefix))));
-            own.private_reads = own.private_reads.saturating_sub(1);
+            let (location, reader) = (self.location(number), &mut work.transactions[tx as usize]);
+            let read = self.transactions[tx as usize]
+                .reads
+                .iter()
+                .find(|(read_number, _)| self.location(*read_number) == location);
+            reader.reads.push((number, read.map_or(0, |(_, prefix)| rates.work_ps(prefix))));
+            reader.private_reads = reader.private_reads.saturating_sub(1);
         }
         work
     }
 
     /// What a location of [`Self::work`] stands for.
     pub(crate) fn location(&self, number: u32) -> Location {
-        let versions = self.accesses.commuting.as_ref().map_or(&[][..], |own| &own.versions);
+        let versions = self.accesses.commuting.as_ref().map_or(&[][..], |commuting| &commuting.versions);
         let version = || versions[number as usize - self.shared.len()].location();
         self.shared.get(number as usize).copied().unwrap_or_else(version)
     }
@@ -184,7 +186,7 @@ impl BlockTrace {
         self.accesses.keys.clone().unwrap_or(Keys { changed_accounts: self.touched_keys, ..Keys::default() })
     }
 
-    /// Its first transactions by themselves, for their schedule.
+    /// The first `count` transactions alone, for their schedule.
     pub(crate) fn first(&self, count: usize) -> Self {
         Self {
             transactions: self.transactions.iter().take(count).cloned().collect(),
@@ -200,15 +202,15 @@ impl BlockTrace {
         let mut free = self.clone();
         for tx in &mut free.transactions {
             tx.private_reads +=
-                tx.reads.extract_if(.., |(own, _)| self.location(*own) == location).count() as u32;
+                tx.reads.extract_if(.., |(number, _)| self.location(*number) == location).count() as u32;
         }
         if let Some(commuting) = &mut free.accesses.commuting {
-            commuting.waits.retain(|(_, own)| self.location(*own) != location);
+            commuting.waits.retain(|(_, number)| self.location(*number) != location);
         }
         free
     }
 
-    /// Its changes without the transactions, as a state diff brings them.
+    /// Its changes without the transactions, as in a state diff.
     pub(crate) fn changes(&self) -> Self {
         let keys = Some(Keys { read: 0, most_read: 0, ..self.keys() });
         Self {
@@ -218,7 +220,7 @@ impl BlockTrace {
         }
     }
 
-    /// A block of the same kind, whose counts are these after `scale`. It repeats the transactions.
+    /// A block of the same kind with all counts mapped by `scale`. It repeats the transactions.
     pub(crate) fn scaled(&self, scale: &dyn Fn(u64) -> u64) -> Self {
         let transactions =
             self.transactions.iter().cycle().take(scale(self.transactions.len() as u64) as usize);
@@ -249,21 +251,22 @@ fn hash(location: &Location) -> u64 {
 
 impl Uses {
     fn add_write(&mut self, location: &Location, tx: u32) {
-        let entry = self.0.entry(hash(location), |own| own.location == *location, |own| hash(&own.location));
-        let own = entry.or_insert(Use { location: *location, writer: tx, is_shared: false }).into_mut();
-        own.is_shared |= own.writer != tx;
+        let entry =
+            self.0.entry(hash(location), |usage| usage.location == *location, |usage| hash(&usage.location));
+        let usage = entry.or_insert(Use { location: *location, writer: tx, is_shared: false }).into_mut();
+        usage.is_shared |= usage.writer != tx;
     }
 
     fn add_read(&mut self, location: &Location, tx: u32) {
-        if let Some(own) = self.0.find_mut(hash(location), |own| own.location == *location) {
-            own.is_shared |= own.writer != tx;
+        if let Some(usage) = self.0.find_mut(hash(location), |usage| usage.location == *location) {
+            usage.is_shared |= usage.writer != tx;
         }
     }
 
-    /// The shared locations, sorted, so that the order of the table never shows.
+    /// The shared locations, sorted, so that no result depends on the order of the table.
     fn into_shared(self) -> Vec<Location> {
         let mut shared: Vec<Location> =
-            self.0.iter().filter(|own| own.is_shared).map(|own| own.location).collect();
+            self.0.iter().filter(|usage| usage.is_shared).map(|usage| usage.location).collect();
         shared.sort_unstable();
         shared
     }
@@ -316,14 +319,14 @@ mod tests {
         let nonce = |n| Location::Nonce(account(n));
         let reports = [
             report(&[], &[nonce(1)]),
-            // Same sender, and one that looks at the first sender's nonce.
+            // The same sender, and a transaction that reads the first sender's nonce.
             report(&[], &[nonce(1)]),
             report(&[nonce(1)], &[nonce(2)]),
         ];
         let trace = BlockTrace::new(&reports, &[account(1), account(1), account(2)], 0);
         assert_eq!(trace.locations, 0);
         assert!(trace.transactions.iter().all(|tx| tx.reads.is_empty() && tx.writes.is_empty()));
-        // A contract's nonce is another matter.
+        // A contract's nonce does conflict.
         let reports = [report(&[], &[nonce(9)]), report(&[nonce(9)], &[nonce(9)])];
         let trace = BlockTrace::new(&reports, &[account(1), account(2)], 0);
         assert_eq!((trace.locations, trace.transactions[1].reads.len()), (1, 1));

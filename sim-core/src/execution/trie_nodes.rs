@@ -7,7 +7,7 @@
 
 use crate::kernel::math::{exp, exp_m1, ln_1p, pow};
 
-/// Levels with this many prefixes per key have no branch nodes to speak of.
+/// Levels with this many prefixes per key have almost no branch nodes.
 const SPARSE: f64 = 256.0;
 
 /// Expected counts on the paths of some keys.
@@ -23,10 +23,10 @@ pub(super) struct Touched {
 #[derive(Clone, Debug)]
 struct Level {
     prefixes: f64,
-    /// The logarithm of the chance that a key avoids a prefix.
+    /// The logarithm of the probability that a key avoids a prefix.
     avoids: f64,
-    /// For one child of a prefix, and for the 15 others: the chance that no key is there, and the logarithm of the chance that a
-    /// key which is not there avoids the prefix.
+    /// For one child of a prefix, and for the 15 others: the probability that no key is there, and the log probability that a key which is not
+    /// there avoids the prefix.
     empty: [(f64, f64); 2],
 }
 
@@ -46,7 +46,11 @@ impl Trie {
         let level = |prefixes: f64| {
             let avoids = ln_1p(-1.0 / prefixes);
             let empty = [1.0, 15.0].map(|count| ln_1p(-count / 16.0 / prefixes));
-            Level { prefixes, avoids, empty: empty.map(|own| (exp(keys * own), avoids - own)) }
+            Level {
+                prefixes,
+                avoids,
+                empty: empty.map(|log_avoids| (exp(keys * log_avoids), avoids - log_avoids)),
+            }
         };
         let prefixes = std::iter::successors(Some(16.0), |prefixes| Some(16.0 * prefixes));
         let levels = prefixes.take_while(|prefixes| *prefixes < SPARSE * keys).map(level).collect();
@@ -63,7 +67,7 @@ impl Trie {
         let mut sum = Touched { nodes: changed + self.root.nodes, ..self.root };
         for level in &self.levels {
             let is_touched = -exp_m1(changed * level.avoids);
-            // The chances that it is touched although one child is empty, or 15 are.
+            // The probabilities that it is touched although one child is empty, or 15 are.
             let [lacks_one, lacks_others] =
                 level.empty.map(
                     |(is_empty, avoids)| {
@@ -100,8 +104,9 @@ mod tests {
         // A retainer compares every node with all its targets, so it gets only those of the present subtrie.
         let mut paths = std::collections::BTreeMap::new();
         for subtrie in all.chunk_by(|a, b| a[0] == b[0]) {
-            let own = targets.iter().filter(|target| target.starts_with(&Nibbles::unpack(&subtrie[0][..1])));
-            let retainer = ProofRetainer::new(own.copied().collect());
+            let subtrie_targets =
+                targets.iter().filter(|target| target.starts_with(&Nibbles::unpack(&subtrie[0][..1])));
+            let retainer = ProofRetainer::new(subtrie_targets.copied().collect());
             let mut builder = HashBuilder::default().with_proof_retainer(retainer);
             subtrie.iter().for_each(|key| builder.add_leaf(Nibbles::unpack(key), &[1]));
             builder.root();
@@ -116,9 +121,9 @@ mod tests {
         let count = |changed: &u64| {
             let prefixes =
                 targets[..*changed as usize].iter().flat_map(|key| (0..16).map(|end| key.slice(..end)));
-            let own: std::collections::BTreeMap<_, _> =
+            let children_by_path: std::collections::BTreeMap<_, _> =
                 prefixes.filter_map(|path| Some((path, *paths.get(&path)?))).collect();
-            [own.len(), own.values().sum()]
+            [children_by_path.len(), children_by_path.values().sum()]
         };
         changed.iter().map(count).collect()
     }
@@ -126,8 +131,8 @@ mod tests {
     fn assert_near_a_real_trie(keys: u64) {
         let changed = [30, 300, 3_000, 10_000];
         for (changed, real) in changed.into_iter().zip(real(keys, &changed)) {
-            let own = Trie::new(keys as f64).touched(changed as f64);
-            let ratios = [own.nodes / real[0] as f64, own.children / real[1] as f64];
+            let estimate = Trie::new(keys as f64).touched(changed as f64);
+            let ratios = [estimate.nodes / real[0] as f64, estimate.children / real[1] as f64];
             println!(
                 "{changed} of {keys} keys: {real:?} nodes and children, and the counts are {ratios:.3?} of that"
             );
@@ -149,7 +154,7 @@ mod tests {
     fn the_smallest_tries_are_counted_by_hand() {
         assert_eq!(touched(0.0, 1e9), 0.0);
         assert!((touched(1.0, 1.0) - 1.0).abs() < 1e-9);
-        // Two keys part at exactly one branch.
+        // Two keys diverge at exactly one branch.
         assert!((touched(1.0, 2.0) - 2.0).abs() < 0.01);
         assert!((Trie::new(2.0).touched(1.0).children - 2.0).abs() < 0.01);
         assert!((touched(2.0, 0.0) - 3.0).abs() < 0.01);

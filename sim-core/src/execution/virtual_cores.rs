@@ -84,7 +84,7 @@ pub struct Costs {
 }
 
 impl Costs {
-    /// Scheduling for free on cores that do not disturb each other: the ideal machine.
+    /// The ideal machine: scheduling is free, and cores do not slow each other down.
     pub const FREE: Self = Self {
         dispatch_ps: 0,
         versioned_access_ps: 0,
@@ -112,7 +112,7 @@ pub struct Schedule {
     pub busy_ps: u64,
     /// Executions whose validation failed.
     pub aborts: u32,
-    /// Executions that met a value under re-computation, stopped and waited.
+    /// Executions that read an estimate, stopped and waited.
     pub stalls: u32,
     /// Executions beyond the first of each transaction: aborts and stalls.
     pub re_executions: u32,
@@ -182,18 +182,18 @@ impl Conflicts {
     pub(crate) fn new(work: &BlockWork) -> Self {
         let mut writers: Vec<Vec<u32>> = vec![Vec::new(); work.locations as usize];
         let mut reads = Vec::with_capacity(work.transactions.len());
-        for (tx, own) in work.transactions.iter().enumerate() {
-            let mut contended: Vec<(u64, u32, u32)> = own
+        for (tx, tx_work) in work.transactions.iter().enumerate() {
+            let mut contended: Vec<(u64, u32, u32)> = tx_work
                 .reads
                 .iter()
                 .filter_map(|&(location, prefix_ps)| {
                     let earlier = writers[location as usize].len() as u32;
-                    (earlier > 0).then_some((prefix_ps.min(own.duration_ps), location, earlier))
+                    (earlier > 0).then_some((prefix_ps.min(tx_work.duration_ps), location, earlier))
                 })
                 .collect();
             contended.sort_unstable();
             reads.push(contended);
-            for &location in &own.writes {
+            for &location in &tx_work.writes {
                 writers[location as usize].push(tx as u32);
             }
         }

@@ -24,8 +24,7 @@ use crate::execution::virtual_cores::{Costs, PPM};
 /// The mean sizes in mainnet's witnesses of a touched node, and of a key with its value, bytes.
 const NODE_BYTES: f64 = 360.0;
 const ENTRY_BYTES: f64 = 70.0;
-/// The share of keys that transactions which run ahead fail to read first. geth measures 3 to 4 % (pull request 33442), and
-/// Nethermind 5 to 11 % (12372).
+/// The share of keys that speculative execution fails to prefetch. geth measures 3 to 4 % (pull request 33442), and Nethermind 5 to 11 % (12372).
 const UNFORESEEN: f64 = 0.05;
 /// The accounts that a transaction reads without running code: its sender, its receiver and the block's beneficiary.
 const NAMED_KEYS: f64 = 3.0;
@@ -60,7 +59,7 @@ impl CachedTrie {
     }
 }
 
-/// What the transactions of a block take without their first reads.
+/// The time of a block's transactions without their first reads.
 #[derive(Clone, Copy)]
 pub(super) struct Transactions {
     pub scheduled_ps: u64,
@@ -81,7 +80,7 @@ pub(super) struct Counts {
     nodes: f64,
     children: f64,
     missed_nodes: f64,
-    /// The most of those in one contract.
+    /// The maximum of missed nodes in one contract.
     most_missed_nodes: f64,
 }
 
@@ -89,10 +88,10 @@ fn share(ppm: u64) -> f64 {
     ppm as f64 / PPM as f64
 }
 
-/// A profile's reads in flight on some cores. Clients start threads by the core, up to the size of a fixed pool.
-fn in_flight_on(of_profile: u64, cores: u32) -> f64 {
-    let (own, pool) = (of_profile as f64, LISTED_READS as f64);
-    if own >= pool { own } else { (own * f64::from(cores) / PROFILE_CORES).clamp(1.0, pool) }
+/// Scales a profile's concurrent reads to a core count. Clients start threads per core, up to the size of a fixed pool.
+fn in_flight_on(profile_reads: u64, cores: u32) -> f64 {
+    let (reads, pool) = (profile_reads as f64, LISTED_READS as f64);
+    if reads >= pool { reads } else { (reads * f64::from(cores) / PROFILE_CORES).clamp(1.0, pool) }
 }
 
 impl TrieTimer {
@@ -140,15 +139,15 @@ impl TrieTimer {
         1.0 + (share(self.costs.miss_ppm) - 1.0).max(0.0) * counts.miss_share
     }
 
-    /// Their time, ps.
+    /// The time of the disk reads for one miss, ps.
     fn miss_ps(&self, counts: &Counts) -> f64 {
         self.store.latency_ns as f64 * 1e3 * self.reads_per_miss(counts)
     }
 
-    /// The time for some of a block's misses with so many in flight, ps.
+    /// The time for some of a block's misses with `in_flight` concurrent reads, ps.
     fn disk_ps(&self, counts: &Counts, misses: f64, in_flight: f64) -> f64 {
-        let in_turn = (misses / in_flight).max(misses.min(1.0));
-        (in_turn * self.miss_ps(counts))
+        let serial_reads = (misses / in_flight).max(misses.min(1.0));
+        (serial_reads * self.miss_ps(counts))
             .max(misses * self.reads_per_miss(counts) * 1e12 / self.store.iops as f64)
     }
 
@@ -158,16 +157,16 @@ impl TrieTimer {
     }
 
     /// When the transactions have ended, with their reads, ps.
-    pub fn executed_ps(&self, counts: &Counts, own: Transactions, cores: u32) -> u64 {
-        let (evm_ps, read_ps) = (own.scheduled_ps as f64, self.costs.read_ps as f64);
+    pub fn executed_ps(&self, counts: &Counts, transactions: Transactions, cores: u32) -> u64 {
+        let (evm_ps, read_ps) = (transactions.scheduled_ps as f64, self.costs.read_ps as f64);
         let (misses, key_ps) =
             (counts.read * counts.miss_share, read_ps + counts.miss_share * self.miss_ps(counts));
-        let in_turn = (counts.read / f64::from(own.workers)).max(counts.most_read);
-        let on_demand_ps = (evm_ps + in_turn * key_ps).max(self.disk_ps(counts, misses, f64::INFINITY));
-        let is_hidden = self.hides_slots && !own.has_list && counts.most_read > NAMED_KEYS;
+        let serial_reads = (counts.read / f64::from(transactions.workers)).max(counts.most_read);
+        let on_demand_ps = (evm_ps + serial_reads * key_ps).max(self.disk_ps(counts, misses, f64::INFINITY));
+        let is_hidden = self.hides_slots && !transactions.has_list && counts.most_read > NAMED_KEYS;
         let in_flight = match self.prefetch {
             Some(reads) => f64::from(reads),
-            None if own.has_list && self.costs.listed_prefetch > 0 => {
+            None if transactions.has_list && self.costs.listed_prefetch > 0 => {
                 in_flight_on(self.costs.listed_prefetch, cores)
             }
             None if cores > 1 && self.costs.prefetch > 0 && !is_hidden => {
@@ -176,17 +175,17 @@ impl TrieTimer {
             None => return on_demand_ps.ceil() as u64,
         };
         let lookups_ps = counts.read * read_ps;
-        let ahead_ps = [
-            evm_ps + if own.has_list { 0.0 } else { UNFORESEEN * in_turn * key_ps },
+        let prefetched_ps = [
+            evm_ps + if transactions.has_list { 0.0 } else { UNFORESEEN * serial_reads * key_ps },
             lookups_ps / in_flight.min(cores.into()) + self.disk_ps(counts, misses, in_flight),
-            (own.busy_ps as f64 + lookups_ps) / f64::from(cores),
-            if own.has_list { 0.0 } else { counts.most_read * key_ps },
+            (transactions.busy_ps as f64 + lookups_ps) / f64::from(cores),
+            if transactions.has_list { 0.0 } else { counts.most_read * key_ps },
         ];
-        on_demand_ps.min(ahead_ps.into_iter().fold(0.0, f64::max)).ceil() as u64
+        on_demand_ps.min(prefetched_ps.into_iter().fold(0.0, f64::max)).ceil() as u64
     }
 
     /// The time that the root waits for the disk, and the time that it hashes, ps.
-    fn root_ps(&self, counts: &Counts, has_list: bool, (cores, costs): (u32, &Costs)) -> [f64; 2] {
+    fn root_ps(&self, counts: &Counts, has_list: bool, cores: u32, costs: &Costs) -> [f64; 2] {
         let workers = if self.costs.root == Root::Serial { 1 } else { cores };
         // No path is shared among cores.
         let busy = f64::from(workers).min(counts.changed).max(1.0);
@@ -214,8 +213,8 @@ impl TrieTimer {
         other_ps as f64 + counts.read * self.costs.read_ps as f64 + self.hashing_ps(counts)
     }
 
-    /// The least time in which the cores do that, and the disk all reads, ps.
-    fn least_ps(&self, counts: &Counts, other_ps: u64, cores: u32) -> f64 {
+    /// The lower bound from that CPU work and from all disk reads, ps.
+    fn lower_bound_ps(&self, counts: &Counts, other_ps: u64, cores: u32) -> f64 {
         let reads = counts.read * counts.miss_share + counts.missed_nodes;
         (self.cpu_ps(counts, other_ps) / f64::from(cores)).max(self.disk_ps(counts, reads, f64::INFINITY))
     }
@@ -225,15 +224,16 @@ impl TrieTimer {
         &self,
         counts: &Counts,
         executed_ps: u64,
-        own: Transactions,
-        (cores, costs): (u32, &Costs),
+        transactions: Transactions,
+        cores: u32,
+        costs: &Costs,
     ) -> u64 {
         if self.costs.root == Root::Pipelined {
             return executed_ps;
         }
         let ([waits_ps, hashing_ps], before_ps) =
-            (self.root_ps(counts, own.has_list, (cores, costs)), executed_ps as f64);
-        let overlap = match (cores, own.has_list) {
+            (self.root_ps(counts, transactions.has_list, cores, costs), executed_ps as f64);
+        let overlap = match (cores, transactions.has_list) {
             (1, _) => Overlap::Nothing,
             (_, true) => Overlap::Hashing,
             (_, false) => self.costs.overlap,
@@ -243,22 +243,22 @@ impl TrieTimer {
             Overlap::Reading => before_ps.max(waits_ps) + hashing_ps,
             Overlap::Hashing => before_ps.max(waits_ps + hashing_ps),
         };
-        (end_ps.max(self.least_ps(counts, own.busy_ps, cores)).ceil() as u64).max(executed_ps)
+        (end_ps.max(self.lower_bound_ps(counts, transactions.busy_ps, cores)).ceil() as u64).max(executed_ps)
     }
 
     /// The time that a block occupies the queue behind execution, ps. A pipelined root shares the cores with `other_ps` of work.
-    pub fn background_ps(&self, counts: &Counts, other_ps: u64, (cores, costs): (u32, &Costs)) -> u64 {
-        // With a backlog of one, no later block runs beside it.
+    pub fn background_ps(&self, counts: &Counts, other_ps: u64, cores: u32, costs: &Costs) -> u64 {
+        // With a backlog of one, no later block runs concurrently.
         let other_ps = if self.store.backlog == 1 { 0 } else { other_ps };
         let bytes = counts.changed * ENTRY_BYTES + counts.nodes * NODE_BYTES;
         let writing_ps = ((counts.changed + counts.nodes) * self.costs.write_ps as f64)
             .max(bytes * 8e12 / self.store.write_bps as f64);
         let root_ps = match self.costs.root {
             Root::Pipelined => self
-                .root_ps(counts, false, (cores, costs))
+                .root_ps(counts, false, cores, costs)
                 .iter()
                 .sum::<f64>()
-                .max(self.least_ps(counts, other_ps, cores)),
+                .max(self.lower_bound_ps(counts, other_ps, cores)),
             Root::Serial | Root::Parallel => 0.0,
         };
         writing_ps.max(root_ps).ceil() as u64
@@ -266,11 +266,13 @@ impl TrieTimer {
 }
 
 impl Counts {
-    /// Adds some tries with so many changed keys each. Returns the nodes that one of them misses.
-    fn add(&mut self, own: &CachedTrie, changed: f64, tries: f64) -> f64 {
-        let touched = own.trie.touched(changed);
+    /// Adds `tries` tries with `changed` changed keys each. Returns the missed nodes per trie.
+    fn add(&mut self, cached: &CachedTrie, changed: f64, tries: f64) -> f64 {
+        let touched = cached.trie.touched(changed);
         // The nodes that the missed keys add to the paths of the cached ones.
-        let added = || own.trie.touched(own.cached_keys + self.miss_share * changed).nodes - own.cached_nodes;
+        let added = || {
+            cached.trie.touched(cached.cached_keys + self.miss_share * changed).nodes - cached.cached_nodes
+        };
         let missed_nodes = if self.miss_share > 0.0 { added().clamp(0.0, touched.nodes) } else { 0.0 };
         self.nodes += tries * touched.nodes;
         self.children += tries * touched.children;
@@ -278,7 +280,7 @@ impl Counts {
         missed_nodes
     }
 
-    /// The same if nothing came from the disk.
+    /// The counts without any cache misses.
     pub fn in_memory(self) -> Self {
         Self { miss_share: 0.0, missed_nodes: 0.0, most_missed_nodes: 0.0, ..self }
     }

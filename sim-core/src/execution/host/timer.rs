@@ -122,7 +122,7 @@ define_timers! {
         Attest = 18 as ATTEST,
         /// An aggregator's deadline.
         Aggregate = 19 as AGGREGATE,
-        /// Members of a committee say whether a payload is there.
+        /// Members of a committee vote on whether a payload is present.
         Payload = 34 as PAYLOAD,
         /// Members of a committee publish their inclusion lists.
         Inclusion = 35 as INCLUSION,
@@ -143,7 +143,7 @@ define_timers! {
     }
     /// Protocols that move from view to view.
     View(ViewTimer) {
-        /// A node gives up a view, if it is still on.
+        /// A node abandons a view, if that is still current.
         Timeout = 31 as VIEW,
         /// A leader whose turn it is may propose.
         Turn = 32 as TURN,
@@ -161,7 +161,7 @@ define_timers! {
     }
     /// A fleet of rollups.
     Fleet(FleetTimer) {
-        /// An RPC node of a fleet of rollups looks for arrivals.
+        /// An RPC node of a fleet of rollups polls for arrivals.
         Arrival = 22 as ARRIVAL,
         /// Time for a rollup's next block.
         Sequence = 23 as SEQUENCE,
@@ -169,7 +169,7 @@ define_timers! {
         Sealed = 24 as SEALED,
         /// A rollup's channel is old enough to post.
         Channel = 25 as CHANNEL,
-        /// A batcher looks at its L1.
+        /// A batcher polls its L1.
         Batcher = 26 as BATCHER,
         /// A batch's proof is ready.
         Proved = 27 as PROVED,
@@ -185,7 +185,7 @@ define_timers! {
         Based = 42 as BASED,
         /// A batch of a based rollup is executed at its proposer.
         Built = 43 as BUILT,
-        /// An RPC node of based rollups looks whether something must be sent again.
+        /// An RPC node of based rollups checks whether anything must be resent.
         Resend = 44 as RESEND,
         /// A node that derives a rollup has waited long enough for blobs it asked for.
         Fetch = 45 as FETCH,

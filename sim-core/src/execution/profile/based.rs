@@ -1,4 +1,4 @@
-//! Profiles that say only how they differ from another.
+//! Profiles that specify only how they differ from a base profile.
 
 use super::trie;
 use crate::execution::params::CostProfile;
@@ -9,19 +9,19 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 
-/// What has to be known of a profile before it is read.
+/// The fields that are needed before the rest of a profile is parsed.
 #[derive(Deserialize)]
 #[serde(rename = "CostProfile")]
 pub(super) struct Head {
-    /// What it starts from.
+    /// The name of the base profile.
     #[serde(default)]
     pub base: Option<String>,
-    /// Of its form.
+    /// The format's version.
     #[serde(default)]
     pub version: Option<u64>,
     #[serde(default)]
-    pub trie: Option<trie::Written>,
-    /// What `trie` replaces.
+    pub trie: Option<trie::TrieOverrides>,
+    /// This field and the next two are replaced by `trie`.
     #[serde(default)]
     pub state_root_key_ps: Option<u64>,
     #[serde(default)]
@@ -30,14 +30,14 @@ pub(super) struct Head {
     pub cached_ps: Option<BTreeMap<String, u64>>,
 }
 
-/// What a profile with a base says.
+/// The fields of a profile that has a base.
 #[derive(Deserialize)]
 #[serde(rename = "CostProfile", deny_unknown_fields)]
 #[allow(dead_code, reason = "the head has been read before")]
-pub(super) struct Written {
+pub(super) struct Overrides {
     base: Option<String>,
     version: Option<u64>,
-    trie: Option<trie::Written>,
+    trie: Option<trie::TrieOverrides>,
     name: String,
     source: String,
     #[serde(default)]
@@ -61,8 +61,8 @@ pub(super) fn read<T: DeserializeOwned>(text: &str) -> SpannedResult<T> {
     ron::Options::default().with_default_extension(Extensions::IMPLICIT_SOME).from_str(text)
 }
 
-impl Written {
-    /// The base with what was written in place of its own.
+impl Overrides {
+    /// Returns `base` with these fields overriding its own.
     pub fn over(self, base: CostProfile) -> CostProfile {
         let taken: Vec<&str> = base
             .unit_ps
@@ -76,10 +76,10 @@ impl Written {
             format!("{} and the rest as in {}", taken.join(", "), base.name)
         };
         let source = format!("{}; {from_base}", self.source);
-        // A price that is written holds for all state, at hand or not.
+        // A specified cost applies to all state, cached or not.
         let mut cached_ps = base.cached_ps;
         cached_ps.retain(|class, _| !self.unit_ps.contains_key(class));
-        // One for a class of work holds for all its precompiles.
+        // The cost of a class of work applies to all its precompiles.
         let mut precompile_ps = base.precompile_ps;
         precompile_ps.retain(|name, _| {
             let precompile = Precompile::ALL.iter().find(|precompile| precompile.name() == name);
@@ -115,8 +115,8 @@ mod tests {
 
     #[test]
     fn what_is_written_is_read() {
-        let own = named("geth-2026").unwrap();
-        assert_eq!(parse(&write(&own)).unwrap(), own);
+        let profile = named("geth-2026").unwrap();
+        assert_eq!(parse(&write(&profile)).unwrap(), profile);
     }
 
     #[test]
@@ -142,14 +142,17 @@ mod tests {
             let error = parse(&wrong).unwrap_err().to_string();
             assert!(error.contains("unit_pss") || error.contains("version 7"), "{error}");
         }
-        // What is said of a class holds for its precompiles, unless more is said.
+        // The cost of a class applies to its precompiles, unless they have their own.
         let hashes = parse(&text.replace("\"log\"", "\"hash_precompile_word\"")).unwrap();
         assert!(base.precompile_ps.contains_key("sha256") && base.precompile_ps.contains_key("bn254_add"));
         assert!(
             !hashes.precompile_ps.contains_key("sha256") && hashes.precompile_ps.contains_key("bn254_add")
         );
-        let own = parse(&text.replace("dispatch_ps: 7", "precompile_ps: {\"sha256\": 9}")).unwrap();
-        assert_eq!((own.precompile_ps["sha256"], own.precompile_ps.len()), (9, base.precompile_ps.len()));
+        let overridden = parse(&text.replace("dispatch_ps: 7", "precompile_ps: {\"sha256\": 9}")).unwrap();
+        assert_eq!(
+            (overridden.precompile_ps["sha256"], overridden.precompile_ps.len()),
+            (9, base.precompile_ps.len())
+        );
         let misspelt = parse(&text.replace("dispatch_ps: 7", "precompile_ps: {\"bn256_add\": 9}"));
         assert!(misspelt.unwrap_err().to_string().contains("did you mean \"bn254_add\""));
         let unknown = text.replace("\"log\"", "\"lag\"");

@@ -44,7 +44,7 @@ pub(crate) enum Overlap {
 pub struct TrieCosts {
     /// Updating and hashing one trie node, without its children, ps.
     pub node_ps: u64,
-    /// The same for each child of a touched branch node, ps.
+    /// The additional time per child of a touched branch node, ps.
     pub child_ps: u64,
     /// The first read of a key in a block, without waiting for the disk, ps.
     pub read_ps: u64,
@@ -54,22 +54,22 @@ pub struct TrieCosts {
     pub(crate) miss_ppm: u64,
     /// The share of a parallel root's hashing that stays on one core, parts per million.
     pub(crate) serial_ppm: u64,
-    /// The transactions that run ahead to read their state, if there are several cores.
+    /// The transactions that execute speculatively to prefetch their state, if there are several cores.
     pub(crate) prefetch: u64,
-    /// The keys that are read at once with an access list.
+    /// The number of concurrent key reads with an access list.
     pub(crate) listed_prefetch: u64,
-    /// The trie nodes that are read at once if there are several cores; 0 leaves that to the cores and the access list.
+    /// The number of concurrent trie node reads on several cores; 0 leaves that to the cores and the access list.
     pub(crate) root_batch: u64,
-    /// The most of those that belong to one contract; 0 sets no limit.
+    /// The maximum of those per contract; 0 sets no limit.
     pub(crate) contract_batch: u64,
     pub(crate) root: Root,
     pub(crate) overlap: Overlap,
 }
 
-/// The group as a file has it. What it leaves out is as in the base.
+/// The group as written in a file. Omitted fields come from the base.
 #[derive(Clone, Copy, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields, rename = "Trie")]
-pub(super) struct Written {
+pub(super) struct TrieOverrides {
     node_ps: Option<u64>,
     child_ps: Option<u64>,
     read_ps: Option<u64>,
@@ -84,16 +84,18 @@ pub(super) struct Written {
     overlap: Option<Overlap>,
 }
 
-impl Written {
+impl TrieOverrides {
     pub fn over(self, base: Option<TrieCosts>) -> Result<TrieCosts, String> {
-        let cost = |name: &str, own: Option<u64>, of: fn(TrieCosts) -> u64| {
-            own.or(base.map(of)).ok_or_else(|| format!("`trie` lacks `{name}`, and its base has none"))
+        let cost = |name: &str, specified: Option<u64>, field: fn(TrieCosts) -> u64| {
+            specified
+                .or(base.map(field))
+                .ok_or_else(|| format!("`trie` lacks `{name}`, and its base has none"))
         };
-        let ppm = |name: &str, own: Option<f64>, [least, most]: [f64; 2]| match own {
-            Some(own) if !(least..=most).contains(&own) => {
-                Err(format!("`trie.{name}` is {own}, but must be from {least} to {most}"))
+        let ppm = |name: &str, specified: Option<f64>, [min, max]: [f64; 2]| match specified {
+            Some(factor) if !(min..=max).contains(&factor) => {
+                Err(format!("`trie.{name}` is {factor}, but must be from {min} to {max}"))
             }
-            own => Ok(own.map(|own| (own * PPM as f64).round() as u64)),
+            valid => Ok(valid.map(|factor| (factor * PPM as f64).round() as u64)),
         };
         let usual = base.unwrap_or(TrieCosts::serial(0, 0, 0));
         Ok(TrieCosts {
@@ -114,7 +116,7 @@ impl Written {
 }
 
 impl TrieCosts {
-    /// The costs of a client that does one thing after the other.
+    /// The costs of a client that overlaps no stages.
     pub fn serial(node_ps: u64, read_ps: u64, write_ps: u64) -> Self {
         Self::from_entries([node_ps, 0, read_ps, write_ps, PPM, 0, 0, LISTED_READS, 0, 0, 0, 0])
     }
@@ -155,7 +157,7 @@ impl TrieCosts {
         ]
     }
 
-    /// Those of a profile, if it has them.
+    /// The trie costs of a profile, if it has them.
     pub fn of(profile: &CostProfile) -> Option<Self> {
         let entry = |(name, usual): (&str, u64)| profile.unit_ps.get(name).copied().unwrap_or(usual);
         profile.unit_ps.contains_key(ENTRIES[0]).then(|| {
@@ -172,12 +174,12 @@ impl TrieCosts {
         (profile.state_root_key_ps, profile.cached_root_key_ps) = (0, 0);
     }
 
-    /// Takes them out of a profile, as a line of its file.
+    /// Removes the trie costs from a profile and returns them as text for its file.
     pub(super) fn take_line(profile: &mut CostProfile) -> Option<String> {
-        let own = Self::of(profile)?;
-        let Self { node_ps, child_ps, read_ps, write_ps, root, overlap, .. } = own;
-        let Self { prefetch, listed_prefetch, root_batch, contract_batch, .. } = own;
-        let [reads, serial] = [own.miss_ppm, own.serial_ppm].map(|ppm| ppm as f64 / PPM as f64);
+        let costs = Self::of(profile)?;
+        let Self { node_ps, child_ps, read_ps, write_ps, root, overlap, .. } = costs;
+        let Self { prefetch, listed_prefetch, root_batch, contract_batch, .. } = costs;
+        let [reads, serial] = [costs.miss_ppm, costs.serial_ppm].map(|ppm| ppm as f64 / PPM as f64);
         profile.unit_ps.retain(|name, _| !ENTRIES.contains(&name.as_str()));
         Some(format!(
             "    trie: (\n        node_ps: {node_ps}, child_ps: {child_ps}, read_ps: {read_ps}, write_ps: {write_ps}, \
@@ -199,11 +201,11 @@ mod tests {
 
     #[test]
     fn the_group_is_written_and_read_back() {
-        let own =
+        let profile =
             based("trie-2026", "trie: (node_ps: 7, reads_per_miss: 3, root: Pipelined, overlap: Hashing)")
                 .unwrap();
         let (costs, base) =
-            (TrieCosts::of(&own).unwrap(), TrieCosts::of(&named("trie-2026").unwrap()).unwrap());
+            (TrieCosts::of(&profile).unwrap(), TrieCosts::of(&named("trie-2026").unwrap()).unwrap());
         assert_eq!(
             costs,
             TrieCosts {
@@ -214,16 +216,16 @@ mod tests {
                 ..base
             }
         );
-        assert!(!write(&own).contains("trie_node"));
-        assert_eq!(parse(&write(&own)).unwrap(), own);
+        assert!(!write(&profile).contains("trie_node"));
+        assert_eq!(parse(&write(&profile)).unwrap(), profile);
     }
 
     #[test]
     fn it_replaces_a_clients_costs_of_uncached_state() {
         let reth = named("reth-2026").unwrap();
-        let own = based("reth-2026", "trie: (node_ps: 1, read_ps: 2, write_ps: 3)").unwrap();
-        assert_eq!(own.unit_ps["storage_read_cold"], reth.cached_ps["storage_read_cold"]);
-        assert!(own.cached_ps.is_empty() && own.state_root_key_ps == 0);
+        let profile = based("reth-2026", "trie: (node_ps: 1, read_ps: 2, write_ps: 3)").unwrap();
+        assert_eq!(profile.unit_ps["storage_read_cold"], reth.cached_ps["storage_read_cold"]);
+        assert!(profile.cached_ps.is_empty() && profile.state_root_key_ps == 0);
     }
 
     #[test]

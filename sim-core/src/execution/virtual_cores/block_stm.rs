@@ -14,7 +14,7 @@ use super::{BlockWork, Conflicts, Costs, Schedule, stretch};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-/// What a read found: the author and its incarnation, or the state before the block.
+/// The version that a read saw: the writer and its incarnation, or the state before the block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Version {
     PreState,
@@ -27,13 +27,13 @@ enum Status {
     /// May be executed.
     Ready,
     Executing,
-    /// Waits for the author of an estimate.
+    /// Waits for the writer of an estimate.
     Blocked,
     Executed,
     Committed,
 }
 
-/// What has become of a transaction's writes in the versioned memory.
+/// The status of a transaction's writes in the versioned memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Values {
     Unwritten,
@@ -46,7 +46,7 @@ struct Tx {
     status: Status,
     values: Values,
     incarnation: u32,
-    /// What its contended reads found, in their order.
+    /// The versions that its contended reads saw, in order.
     observed: Vec<Version>,
     /// Transactions that wait for it.
     dependents: Vec<u32>,
@@ -54,7 +54,7 @@ struct Tx {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Task {
-    /// `read` is the next contended read to happen; all done: the next event is the end.
+    /// `read` is the next contended read; after the last one, the next event ends the execution.
     Execute {
         tx: u32,
         read: usize,
@@ -249,13 +249,13 @@ impl<'a> Replay<'a> {
 
     /// Dispatch, the transaction itself, and versioned memory for each of its reads and writes.
     fn execution_work_ps(&self, tx: u32) -> u64 {
-        let own = &self.work.transactions[tx as usize];
-        self.costs.dispatch_ps + own.duration_ps + self.versioned_work_ps(tx)
+        let tx_work = &self.work.transactions[tx as usize];
+        self.costs.dispatch_ps + tx_work.duration_ps + self.versioned_work_ps(tx)
     }
 
     fn versioned_work_ps(&self, tx: u32) -> u64 {
-        let own = &self.work.transactions[tx as usize];
-        self.costs.versioned_access_ps * (own.read_count() + own.write_count())
+        let tx_work = &self.work.transactions[tx as usize];
+        self.costs.versioned_access_ps * (tx_work.read_count() + tx_work.write_count())
     }
 
     /// Work from an execution's dispatch to a read; the overhead of versioned memory is spread evenly over the
@@ -266,7 +266,7 @@ impl<'a> Replay<'a> {
         self.costs.dispatch_ps + prefix_ps + overhead_ps as u64
     }
 
-    /// The next event of a core has come.
+    /// Handles a core's next event.
     fn step(&mut self, core: u32) {
         let task = self.tasks[core as usize].take().expect("events belong to busy cores");
         let next = match task {
@@ -297,7 +297,7 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// An execution ended: publish, wake who waited, have it validated.
+    /// Ends an execution: publishes its writes, wakes its dependents and schedules validation.
     fn executed(&mut self, tx: u32) -> Option<Task> {
         self.schedule.finish_ps[tx as usize] = self.now_ps;
         let state = &mut self.txs[tx as usize];
@@ -319,7 +319,7 @@ impl<'a> Replay<'a> {
         Some(self.validation(tx))
     }
 
-    /// A validation ended: fine, or abort and execute again on this core.
+    /// Ends a validation. If it fails, the transaction aborts and executes again on this core.
     fn validated(&mut self, tx: u32, incarnation: u32) -> Option<Task> {
         self.schedule.validations += 1;
         let state = &self.txs[tx as usize];
@@ -349,7 +349,7 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// What a contended read finds now.
+    /// The version that a contended read sees now.
     fn visible(&self, read: (u64, u32, u32)) -> Version {
         for &by in self.conflicts.earlier_writers(read).iter().rev() {
             let writer = &self.txs[by as usize];
@@ -362,7 +362,7 @@ impl<'a> Replay<'a> {
         Version::PreState
     }
 
-    /// Whether every contended read of an executed transaction would find the same again.
+    /// Whether every contended read of an executed transaction would see the same version again.
     fn reads_hold(&self, tx: u32) -> bool {
         let reads = self.conflicts.reads(tx);
         reads.iter().zip(&self.txs[tx as usize].observed).all(|(read, seen)| self.visible(*read) == *seen)

@@ -1,4 +1,4 @@
-//! What no schedule can beat, and a heuristic that comes close.
+//! Lower bounds on schedules, and a heuristic that comes close.
 //!
 //! - `work / N` and the longest transaction bound every schedule that executes each transaction once.
 //! - [`pipelined_critical_path_ps`] bounds every schedule in which a transaction reads a value only after the
@@ -12,7 +12,7 @@ use super::{BlockWork, Conflicts, Schedule};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-/// Least time of any schedule on `cores` cores: `max(ceil(work / cores), longest transaction)`, ps.
+/// Lower bound for any schedule on `cores` cores: `max(ceil(work / cores), longest transaction)`, ps.
 pub fn resource_bound_ps(work: &BlockWork, cores: u32) -> u64 {
     work.total_ps().div_ceil(u64::from(cores.max(1))).max(work.longest_ps())
 }
@@ -22,7 +22,7 @@ pub fn critical_path_ps(work: &BlockWork) -> u64 {
     path(work, |finish_ps, duration_ps, _| finish_ps + duration_ps)
 }
 
-/// Longest chain of reads: of each dependent transaction counts what comes after the read, ps.
+/// Longest chain of reads, counting the part of each dependent transaction after its read, ps.
 /// Never above [`critical_path_ps`] and never below the longest transaction.
 pub fn pipelined_critical_path_ps(work: &BlockWork) -> u64 {
     path(work, |finish_ps, duration_ps, prefix_ps| finish_ps + (duration_ps - prefix_ps))
@@ -33,10 +33,10 @@ pub(crate) fn critical_path(work: &BlockWork) -> Vec<u32> {
     let conflicts = Conflicts::new(work);
     // By transaction: when it can finish, and the writer that it waits for longest.
     let mut ends: Vec<(u64, Option<u32>)> = Vec::with_capacity(work.transactions.len());
-    for (tx, own) in (0..).zip(&work.transactions) {
+    for (tx, tx_work) in (0..).zip(&work.transactions) {
         let writers = conflicts.dependencies(tx).map(|(writer, _)| (ends[writer as usize].0, Some(writer)));
         let (start_ps, writer) = writers.max().unwrap_or_default();
-        ends.push((start_ps + own.duration_ps, writer));
+        ends.push((start_ps + tx_work.duration_ps, writer));
     }
     let last = (0..ends.len() as u32).max_by_key(|tx| ends[*tx as usize].0);
     std::iter::successors(last, |tx| ends[*tx as usize].1).collect()
@@ -47,15 +47,16 @@ pub(crate) fn chains_by_location_ps(work: &BlockWork) -> Vec<u64> {
     let mut longest_ps = vec![0; work.locations as usize];
     // When the latest writer can finish.
     let mut written_ps: Vec<Option<u64>> = vec![None; work.locations as usize];
-    for own in &work.transactions {
-        let end =
-            |(location, _): &(u32, u64)| Some((*location, written_ps[*location as usize]? + own.duration_ps));
-        let ends: crate::kernel::sorted::SortedMap<u32, u64> = own.reads.iter().filter_map(end).collect();
+    for tx_work in &work.transactions {
+        let end = |(location, _): &(u32, u64)| {
+            Some((*location, written_ps[*location as usize]? + tx_work.duration_ps))
+        };
+        let ends: crate::kernel::sorted::SortedMap<u32, u64> = tx_work.reads.iter().filter_map(end).collect();
         for (location, end_ps) in &ends {
             longest_ps[*location as usize] = longest_ps[*location as usize].max(*end_ps);
         }
-        for location in &own.writes {
-            written_ps[*location as usize] = Some(ends.get(location).copied().unwrap_or(own.duration_ps));
+        for location in &tx_work.writes {
+            written_ps[*location as usize] = Some(ends.get(location).copied().unwrap_or(tx_work.duration_ps));
         }
     }
     longest_ps
@@ -64,11 +65,11 @@ pub(crate) fn chains_by_location_ps(work: &BlockWork) -> Vec<u64> {
 fn path(work: &BlockWork, after: impl Fn(u64, u64, u64) -> u64) -> u64 {
     let conflicts = Conflicts::new(work);
     let mut finish_ps: Vec<u64> = Vec::with_capacity(work.transactions.len());
-    for (tx, own) in work.transactions.iter().enumerate() {
+    for (tx, tx_work) in work.transactions.iter().enumerate() {
         let earliest = conflicts
             .dependencies(tx as u32)
-            .map(|(writer, prefix_ps)| after(finish_ps[writer as usize], own.duration_ps, prefix_ps))
-            .fold(own.duration_ps, u64::max);
+            .map(|(writer, prefix_ps)| after(finish_ps[writer as usize], tx_work.duration_ps, prefix_ps))
+            .fold(tx_work.duration_ps, u64::max);
         finish_ps.push(earliest);
     }
     finish_ps.into_iter().max().unwrap_or(0)

@@ -1,9 +1,8 @@
-//! `AccessList`: the block's access list says what every transaction will see (EIP-7928).
+//! `AccessList`: the block's access list specifies what every transaction will see (EIP-7928).
 //!
 //! **Captures.** Transactions in a given order, each on the first core that is free. None waits for another, and none is executed
-//! again. What a transaction writes is compared with the list, each
-//! value at the price of validating a read. **Leaves out** reading ahead: the list also tells which state to
-//! fetch.
+//! again. What a transaction writes is compared with the list, each value at the cost of validating a read. **Leaves out** prefetching the state
+//! that the list names.
 //! **Source** EIP-7928. **Checked against** the bounds of
 //! [`bounds`](super::bounds) in `tests/it/execution_schedules.rs`.
 
@@ -16,7 +15,7 @@ pub fn replay(work: &BlockWork, cores: u32, costs: &Costs) -> Schedule {
     replay_in_order(work, 0..work.transactions.len(), cores, costs)
 }
 
-/// The same, starting the transactions in the order of these positions.
+/// Like [`replay`], but starts the transactions in the order of these positions.
 pub(crate) fn replay_in_order(
     work: &BlockWork,
     order: impl IntoIterator<Item = usize>,
@@ -32,8 +31,8 @@ pub(crate) fn replay_in_order(
     for position in order {
         let tx = &work.transactions[position];
         let Reverse((start_ps, core)) = free.pop().expect("at least one core");
-        let own_ps = tx.duration_ps + costs.dispatch_ps + costs.validate_read_ps * tx.write_count();
-        let busy_ps = stretch(own_ps, efficiency);
+        let work_ps = tx.duration_ps + costs.dispatch_ps + costs.validate_read_ps * tx.write_count();
+        let busy_ps = stretch(work_ps, efficiency);
         free.push(Reverse((start_ps + busy_ps, core)));
         (schedule.start_ps[position], schedule.finish_ps[position]) = (start_ps, start_ps + busy_ps);
         schedule.busy_ps += busy_ps;
