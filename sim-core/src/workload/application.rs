@@ -113,7 +113,7 @@ impl ApplicationPlan {
 #[serde(default)]
 #[non_exhaustive]
 pub struct AccountPlan {
-    /// Wei.
+    /// Its balance, wei.
     pub balance: U256,
     /// Its nonce.
     pub nonce: u64,
@@ -137,7 +137,7 @@ pub struct ContractPlan {
     pub errors: Vec<String>,
     /// Its state variables with their slots, if the artifact lists them.
     pub variables: Vec<(U256, String)>,
-    /// The library that the scenario says it is, as `file:name`.
+    /// The library that the scenario declares it to be, as `file:name`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub library: Option<String>,
     /// Signatures of its functions, which name the calls of generators.
@@ -231,12 +231,12 @@ pub struct CallPlan {
     /// The contract that a step deploys in place of a call.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deploy: Option<String>,
-    /// The transactions that a step repeats in place of a call.
+    /// The transactions that a step replays in place of a call.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub broadcast: Option<BroadcastPlan>,
 }
 
-/// Something is wrong with an application.
+/// An error in an application.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("application.{path}: {problem}")]
 pub(crate) struct ApplicationError {

@@ -1,11 +1,11 @@
-//! How transactions get from the RPC nodes that took them to the proposers that may include them.
+//! How transactions get from the RPC nodes that received them to the proposers that may include them.
 //!
 //! **Captures.** `Gossip`: a bundle is an item like any other and reaches every node. `Leaders`: a bundle goes straight to the
 //! proposers of the next slots that it can still reach (their schedule is public), on connections that gossip does not use.
-//! Whenever the chain has moved on, an RPC node also sends the proposers that have come into view what it took earlier, is not in
-//! a block on the branch of its head, and could still be included at that head's base fee (nonces in order), best payers first,
-//! up to its share of the blocks from its head to that proposer's: at least two, and at most four that it has not seen. So a
-//! proposer has the best of everything except the last moments, and what was only in a block that lost is sent again.
+//! Whenever the chain advances, an RPC node also sends the new upcoming proposers its earlier transactions that are not in a block on the branch of
+//! its head and could still be included at that head's base fee (nonces in order), highest tips first, up to its share of the blocks from its head
+//! to that proposer's: at least two, and at most four that it has not seen. So a proposer has the best transactions except the very latest, and
+//! those that were only in a stale block are sent again.
 //!
 //! **Leaves out.** Acknowledgements: what a proposer has already is sent to it again. Limits on resending: Agave retries every 2 s,
 //! and Monad after five blocks and at most three times, so waits after a failed leader are too short here. Both forward at once, which
@@ -24,23 +24,23 @@ use std::collections::VecDeque;
 /// Transactions sent together.
 #[derive(Clone, Debug)]
 enum Bundle {
-    /// Gossiped: known where the item is. A forgotten item is one that everybody has.
+    /// Gossiped: known to the nodes that have the item. A freed item has reached every node.
     Item { slot: Slot, generation: u32 },
     /// Sent to proposers: known to those it has reached.
-    Letter(Vec<TxIx>),
+    Direct(Vec<TxIx>),
 }
 
-/// Bundles under way and what has reached whom.
+/// Bundles in flight, and the nodes that they have reached.
 #[derive(Clone, Debug, Default)]
 pub struct Deliveries {
     bundles: VecDeque<Bundle>,
-    /// The numbers of the first bundle and of the first letter that are not forgotten.
+    /// The numbers of the first bundle and of the first message that are still kept.
     first_bundle: u32,
-    first_letter: u32,
-    /// Some of them were gossiped.
+    first_message: u32,
+    /// Whether any bundle was gossiped.
     gossips: bool,
-    /// (slot, bundle) of every letter sent.
-    letters: VecDeque<(u32, u32)>,
+    /// (slot, bundle) of every message sent.
+    messages: VecDeque<(u32, u32)>,
     /// By slot: bundles that have reached its proposer.
     inboxes: SortedMap<u32, Vec<u32>>,
 }
@@ -51,41 +51,41 @@ impl Deliveries {
         self.first_bundle + self.bundles.len() as u32
     }
 
-    /// Notes a gossiped bundle.
+    /// Records a gossiped bundle.
     pub fn gossiped(&mut self, slot: Slot, generation: u32) {
         self.gossips = true;
         self.bundles.push_back(Bundle::Item { slot, generation });
     }
 
-    /// Notes a bundle for proposers.
+    /// Records a bundle for proposers.
     pub fn written(&mut self, transactions: Vec<TxIx>) -> u32 {
-        self.bundles.push_back(Bundle::Letter(transactions));
+        self.bundles.push_back(Bundle::Direct(transactions));
         self.next() - 1
     }
 
-    /// A bundle is sent to the proposer of a slot: the letter's number.
+    /// Records that a bundle is sent to the proposer of a slot. Returns the message's number.
     pub fn post(&mut self, slot: u32, bundle: u32) -> u32 {
-        self.letters.push_back((slot, bundle));
-        self.first_letter + self.letters.len() as u32 - 1
+        self.messages.push_back((slot, bundle));
+        self.first_message + self.messages.len() as u32 - 1
     }
 
-    /// A letter has arrived.
-    pub fn arrived(&mut self, letter: u32) {
-        if let Some(index) = letter.checked_sub(self.first_letter) {
-            let (slot, bundle) = self.letters[index as usize];
+    /// Records the arrival of a message.
+    pub fn arrived(&mut self, message: u32) {
+        if let Some(index) = message.checked_sub(self.first_message) {
+            let (slot, bundle) = self.messages[index as usize];
             self.inboxes.entry(slot).or_default().push(bundle);
         }
     }
 
-    /// Forgets the letters for slots before `slot`, and the gossiped bundles that everybody has.
+    /// Drops the messages for slots before `slot`, and the gossiped bundles that every node has.
     pub(super) fn forget_before(&mut self, slot: u32, fabric: &Fabric) {
         self.inboxes = self.inboxes.split_off(&slot);
-        while self.letters.pop_front_if(|(own, _)| *own < slot).is_some() {
-            self.first_letter += 1;
+        while self.messages.pop_front_if(|(sent_slot, _)| *sent_slot < slot).is_some() {
+            self.first_message += 1;
         }
-        let posted = self.letters.front().map_or(u32::MAX, |(_, bundle)| *bundle);
+        let posted = self.messages.front().map_or(u32::MAX, |(_, bundle)| *bundle);
         let is_old = |bundle: &mut Bundle| match *bundle {
-            Bundle::Letter(_) => true,
+            Bundle::Direct(_) => true,
             Bundle::Item { slot, generation } => !fabric.items().is_current(slot, generation),
         };
         while self.first_bundle < posted && self.bundles.pop_front_if(is_old).is_some() {
@@ -93,8 +93,8 @@ impl Deliveries {
         }
     }
 
-    /// What the proposer of a slot can see: a test for a transaction and the bundle it first went out in.
-    /// `count` is the number of transactions there are.
+    /// Returns a predicate for whether the proposer of a slot has a transaction, given the bundle that first carried it. `count` is the total
+    /// number of transactions.
     pub fn open<'a>(
         &'a mut self,
         slot: u32,
@@ -116,20 +116,20 @@ impl Deliveries {
     ) -> impl Fn(TxIx, &dyn Fn() -> u32) -> bool + 'a {
         // The inboxes of earlier slots stay: in another partition, their proposers may not have run yet.
         let inbox = self.inboxes.remove(&slot).unwrap_or_default();
-        let letters =
+        let messages =
             inbox.iter().filter_map(|bundle| match &self.bundles[(bundle - self.first_bundle) as usize] {
-                Bundle::Letter(transactions) => Some(transactions),
+                Bundle::Direct(transactions) => Some(transactions),
                 Bundle::Item { .. } => None,
             });
-        let oldest = letters.clone().flatten().min().map_or(count, |ix| ix.index());
+        let oldest = messages.clone().flatten().min().map_or(count, |ix| ix.index());
         let mut received = vec![false; count - oldest];
-        letters.flatten().for_each(|ix| received[ix.index() - oldest] = true);
+        messages.flatten().for_each(|ix| received[ix.index() - oldest] = true);
         let (bundles, first, gossips) = (&self.bundles, self.first_bundle, self.gossips);
         move |ix, bundle| {
             let is_known = |bundle: u32| match bundle.checked_sub(first).map(|index| &bundles[index as usize])
             {
                 None => true,
-                Some(Bundle::Letter(_)) => false,
+                Some(Bundle::Direct(_)) => false,
                 Some(&Bundle::Item { slot, generation }) => {
                     !fabric.items().is_current(slot, generation) || fabric.has(proposer, slot)
                 }

@@ -1,11 +1,10 @@
-//! The accounts and contracts people use, and the calls they make.
+//! The accounts and contracts of users, and the calls they make.
 //!
-//! **Captures.** `instances` of each kind of contract of ours (ERC-20 tokens, constant-product pools between
-//! neighbouring tokens, NFT collections, compute contracts), placed at genesis; every person holds every token
-//! and has approved every pool. Searchers' contracts likewise, and those of the mainnet-like mix and of the scenario's
-//! application. **Leaves out.** Deployments and approvals during a run.
+//! **Captures.** `instances` of each kind of built-in contract (ERC-20 tokens, constant-product pools between neighbouring tokens, NFT collections,
+//! compute contracts), placed at genesis; every user holds every token and has approved every pool. Searchers' contracts likewise, and those of the
+//! mainnet-like mix and of the scenario's application. **Leaves out.** Deployments and approvals during a run.
 //!
-//! The bytecode is the real thing: see `parallel-evm/contracts`.
+//! The bytecode is real: see `parallel-evm/contracts`.
 
 use super::application::{Deployed, Environment};
 use super::mainnet::{self, Mainnet};
@@ -30,11 +29,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 /// The rules of chains whose `chain.fork` is Osaka.
 pub const RULES: Rules = Rules { spec: SpecId::OSAKA, chain_id: 1 };
 
-/// Wei every person starts with: 1,000 ether.
+/// Wei every user starts with: 1,000 ether.
 pub(crate) const BALANCE_WEI: u128 = 1_000 * 1_000_000_000_000_000_000;
-/// Units of every token every person starts with.
+/// Units of every token every user starts with.
 const TOKENS: u128 = 1_000_000_000_000_000_000_000;
-/// Units of every token every person starts with where the sizes of swaps are given: ten whole pools.
+/// Units of every token every user starts with where the sizes of swaps are given: ten whole pools.
 const TRADERS_TOKENS: u128 = 10 * RESERVE;
 /// Units of both tokens in every pool, or in all pools of a kind together where liquidity is spread over chains.
 pub const RESERVE: u128 = 1_000_000_000_000_000_000_000_000;
@@ -53,18 +52,18 @@ pub struct Economy {
     computers: Vec<Address>,
     compute_iterations: u64,
     trade: Option<TradePlan>,
-    /// Kinds whose contracts are programs in WASM.
+    /// Kinds whose contracts are WASM programs.
     wasm: Vec<TxKind>,
     /// Contracts of searchers.
     searchers: Vec<Address>,
-    /// The last of the people: arbitrageurs, searchers, providers.
+    /// The number of agents, whose accounts come last: arbitrageurs, searchers, providers.
     agents: u32,
     providers: u32,
     /// Gas limits of adding and of removing liquidity.
     provide_gas: [u64; 2],
-    /// Gas limit of a searcher's probe, what one uses that finds nothing, and what a trade usually adds.
+    /// Gas limit of a searcher's probe, the gas of an unsuccessful probe, and what a trade usually adds.
     probe_gas: [u64; 3],
-    /// Gas limit people give a call of each kind, in the order of [`TxKind::ALL`].
+    /// Gas limit that users give a call of each kind, in the order of [`TxKind::ALL`].
     gas_limits: [u64; TxKind::ALL.len()],
     /// Gas limit of a swap that crosses no edge of a range.
     usual_swap_gas: u64,
@@ -99,12 +98,12 @@ pub(crate) fn holds_tokens(plan: &UsersPlan) -> bool {
 #[derive(Debug, Default)]
 pub struct Economies(
     Mutex<Vec<(EconomyPlan, Arc<Economy>, WorldState)>>,
-    /// Of the last plan and seed only: it holds all transactions of a run.
+    /// The precedent of the last plan and seed only, because it holds all transactions of a run.
     Mutex<Option<(EconomyPlan, u64, SharedPrecedent)>>,
 );
 
 impl Economies {
-    /// Where runs with these people and this seed share their transactions.
+    /// The precedent through which runs with these users and this seed share their transactions.
     pub(crate) fn precedent(&self, plan: &EconomyPlan, seed: u64) -> SharedPrecedent {
         let mut last = self.1.lock().unwrap_or_else(PoisonError::into_inner);
         last.take_if(|(last_plan, last_seed, _)| (&*last_plan, *last_seed) != (plan, seed));
@@ -132,7 +131,7 @@ impl Economies {
     }
 }
 
-/// Where a call goes and what it says.
+/// The target and contents of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call {
     /// Callee.
@@ -168,17 +167,17 @@ impl Economy {
         let instances = u64::from(plan.instances.max(1));
         let contracts =
             |kind: u64| (0..instances).map(move |i| address(AccountKind::Contract, kind * (1 << 32) + i));
-        let comers = plan.burst.as_ref().map_or(0, |burst| u64::from(burst.accounts));
+        let burst_accounts = plan.burst.as_ref().map_or(0, |burst| u64::from(burst.accounts));
         let searchers = plan.trade.map_or(0, |trade| trade.searchers);
         let providers = plan.trade.map_or(0, |trade| trade.providers);
         let agents = plan.trade.map_or(0, |trade| trade.arbitrageurs) + searchers + providers;
-        let people = 0..u64::from(plan.accounts) + comers + u64::from(agents);
+        let people = 0..u64::from(plan.accounts) + burst_accounts + u64::from(agents);
         let mut economy = Self {
             people: people
                 .map(|i| {
                     application
                         .as_ref()
-                        .map_or_else(|| address(AccountKind::Person, i), |own| own.user(i as u32))
+                        .map_or_else(|| address(AccountKind::Person, i), |deployed| deployed.user(i as u32))
                 })
                 .collect(),
             tokens: contracts(0).collect(),
@@ -218,12 +217,12 @@ impl Economy {
         Ok((economy, genesis))
     }
 
-    /// Address of a person; arbitrageurs, searchers and providers come after the others, in this order.
+    /// Address of an account; arbitrageurs, searchers and providers come after the users, in this order.
     pub fn person(&self, index: u32) -> Address {
         self.people[index as usize]
     }
 
-    /// Number of people, those included who come for an application in demand, and without agents of any kind.
+    /// Number of users, including those of a burst and excluding all agents.
     pub fn people(&self) -> u32 {
         self.people.len() as u32 - self.agents
     }
@@ -233,7 +232,7 @@ impl Economy {
         self.person(self.people.len() as u32 - self.providers + index)
     }
 
-    /// The shares of a new pool that holds so much of both tokens. In a concentrated pool, a share is a unit of liquidity.
+    /// The shares of a new pool that holds `reserve` of both tokens. In a concentrated pool, a share is a unit of liquidity.
     pub(crate) fn total_shares(&self, reserve: U256) -> U256 {
         match self.pools_plan() {
             PoolsPlan::Constant => reserve,
@@ -243,7 +242,7 @@ impl Economy {
         }
     }
 
-    /// A provider's shares of a pool at the genesis, where the pool holds so much of both tokens. Together, providers own all.
+    /// A provider's shares of a pool at the genesis, where the pool holds `reserve` of both tokens. Together, providers own all.
     pub fn provider_shares(&self, index: u32, reserve: U256) -> U256 {
         let total = self.total_shares(reserve);
         let each = total / U256::from(self.providers.max(1));
@@ -290,7 +289,7 @@ impl Economy {
         self.probe_gas[0]
     }
 
-    /// What a probe uses that finds nothing.
+    /// The gas of a probe that finds no trade.
     pub fn idle_probe_gas(&self) -> u64 {
         self.probe_gas[1]
     }
@@ -305,7 +304,7 @@ impl Economy {
         match kind {
             TxKind::Mainnet => mainnet::mean_gas(self.fork),
             TxKind::Rollup => mainnet::rollup::mean_gas(self.fork),
-            TxKind::Application => self.application.as_ref().map_or(0, |own| own.mean_gas_limit()),
+            TxKind::Application => self.application.as_ref().map_or(0, |deployed| deployed.mean_gas_limit()),
             _ => self.gas_limits[kind as usize],
         }
     }
@@ -335,7 +334,7 @@ impl Economy {
 
     /// The id and the clock of an L1 with this economy.
     pub(crate) fn environment(&self) -> Environment {
-        self.application.as_ref().map_or(Environment::PLAIN, |own| own.environment())
+        self.application.as_ref().map_or(Environment::PLAIN, |deployed| deployed.environment())
     }
 
     /// What an ordinary swap may use: less than the limit, which leaves room for crossing a range from end to end.
@@ -343,7 +342,7 @@ impl Economy {
         self.usual_swap_gas
     }
 
-    /// What kind of market pools are.
+    /// The kind of market that the pools are.
     pub fn pools_plan(&self) -> PoolsPlan {
         self.trade.map_or(PoolsPlan::Constant, |trade| trade.pools)
     }
@@ -464,12 +463,12 @@ impl Economy {
         }
     }
 
-    /// The code of a contract that may be a program in WASM.
+    /// The code of a contract that may be a WASM program.
     fn form(&self, kind: TxKind, wasm: fn() -> Bytecode, evm: fn() -> Bytecode) -> Bytecode {
         if self.wasm.contains(&kind) { wasm() } else { evm() }
     }
 
-    /// What a pool stores that holds so much of both tokens.
+    /// The storage of a pool that holds `reserve` of both tokens.
     fn market_slots(&self, reserve: U256) -> Vec<(U256, U256)> {
         match self.pools_plan() {
             PoolsPlan::Constant => {
@@ -482,7 +481,7 @@ impl Economy {
         }
     }
 
-    /// What `kind` says: `instance` chooses the contract, `other` the counterparty, `random` the rest.
+    /// A call of `kind`: `instance` chooses the contract, `other` the counterparty, `random` the rest.
     ///
     /// # Panics
     /// If `kind` is a mix that the economy's plan does not have.
@@ -548,7 +547,7 @@ impl Economy {
         U256::from(units.clamp(RESERVE / 1_000_000_000, RESERVE))
     }
 
-    /// The genesis, where every pool holds `reserve` of both its tokens instead of all there is.
+    /// The genesis, where every pool holds `reserve` of both its tokens instead of [`RESERVE`].
     pub fn with_reserves(&self, genesis: &WorldState, reserve: U256) -> WorldState {
         let mut delta = StateDelta::default();
         let mut write = |account: Address, slot: U256, value: U256| {
@@ -595,7 +594,7 @@ impl Economy {
         Ok(())
     }
 
-    /// Runs swaps from the middle of a range to either end: gas limits leave room for twice the way, from end to end.
+    /// Runs swaps from the middle of a range to either end: gas limits leave room for twice that distance, from end to end.
     fn estimate_crossing(&mut self, genesis: &WorldState, edges: i32) -> Result<(), ExecuteError> {
         let Some(around) = Around::new(edges, U256::from(RESERVE)) else { return Ok(()) };
         let within = self.sample(genesis, &self.call(TxKind::Swap, 0, 1 % self.people(), 0))?;
@@ -609,8 +608,8 @@ impl Economy {
             worst = worst.max(self.sample(genesis, &call)?);
         }
         let limit = &mut self.gas_limits[TxKind::Swap as usize];
-        let way = worst.saturating_sub(within);
-        let crossing = within + 2 * way;
+        let half_range_gas = worst.saturating_sub(within);
+        let crossing = within + 2 * half_range_gas;
         *limit = (*limit).max(crossing + crossing * GAS_MARGIN_PERCENT / 100);
         Ok(())
     }
@@ -627,7 +626,7 @@ impl Economy {
             self.probe_gas = [(idle + most).min(SAMPLE_GAS), idle, usual];
             return Ok(());
         }
-        // The first pool with less of its first token than it had: there is something to gain.
+        // Lower the first pool's reserve of its first token, which creates an arbitrage opportunity.
         let mut delta = StateDelta::default();
         let less = U256::from(RESERVE / 2);
         let token = self.pair(0)[0];
@@ -643,7 +642,7 @@ impl Economy {
         Ok(())
     }
 
-    /// Adds to a pool and takes out of it, once each.
+    /// Adds liquidity to a pool and removes it, once each.
     fn estimate_provision(&mut self, genesis: &WorldState) -> Result<(), ExecuteError> {
         let amount = U256::from(RESERVE / 1_000);
         let (to, mut delta) = (self.pools[0], StateDelta::default());
@@ -687,5 +686,5 @@ impl Economy {
     }
 }
 
-/// Gas a sample call may use: the most a transaction may have since Osaka (EIP-7825).
+/// Gas a sample call may use: the maximum per transaction since Osaka (EIP-7825).
 const SAMPLE_GAS: u64 = 1 << 24;

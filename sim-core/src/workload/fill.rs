@@ -1,4 +1,4 @@
-//! `Fill`: every block is full, of the one thing that is asked about.
+//! `Fill`: every block is full of one kind of transaction.
 //!
 //! **Captures.** The worst blocks that the chain's fork allows, by what they stress: signatures and accounts
 //! ([`FillPlan::Transfers`], [`FillPlan::Payments`]), the network ([`FillPlan::Calldata`], [`FillPlan::CalldataWith`]), state
@@ -40,11 +40,11 @@ use alloy_primitives::keccak256;
 use parallel_evm::{Block, BlockEnv, Bytecode, ExecuteError, MemoryState, TxEnv, TxKind, U256};
 use std::sync::Arc;
 
-/// Most gas of a transaction (EIP-7825).
+/// Maximum gas of a transaction (EIP-7825).
 const TRANSACTION_GAS_MAX: u64 = 1 << 24;
-/// Data in a transaction, bytes: more does not get through the nodes' pools (go-ethereum, `txMaxSize`).
+/// Maximum data in a transaction, bytes; mempools refuse more (go-ethereum, `txMaxSize`).
 const DATA_BYTES_MAX: u64 = 120_000;
-/// A call of a loop, gas: many of them, so that they can run side by side.
+/// The gas of one call to a looping contract. It is small, so that many calls can run in parallel.
 pub const CALL_GAS: u64 = 1_000_000;
 /// Less than this is not worth a call, gas.
 const CALL_GAS_MIN: u64 = 50_000;
@@ -102,7 +102,7 @@ impl Fill {
         Self { shared: Arc::clone(shared), ..self }
     }
 
-    /// Prices blocks proposed from now on in another way.
+    /// Sets the cost model for blocks proposed from now on.
     pub fn set_pricing(&mut self, pricing: Pricing) {
         self.pricing = pricing;
     }
@@ -110,7 +110,7 @@ impl Fill {
     /// Proposes a full block.
     ///
     /// # Errors
-    /// When the executor refuses it: that would be a mistake here.
+    /// Returns an error if the executor refuses the block, which would be a bug here.
     pub fn build(&mut self, request: &BuildRequest, parent: &BlockHeader) -> Result<Draft, RunError> {
         let space = (request.gas_limit, self.limiter.room);
         let blocks = match self.latest.take() {
@@ -164,13 +164,7 @@ impl Fill {
         };
         if self.plan.is_mix() {
             let seed = draw(self.seed, Purpose::CONTENT, 1 << 43, variant);
-            return calls::make(
-                (self.plan, seed),
-                env,
-                self.limiter.room,
-                &self.executor,
-                &self.shared.series,
-            );
+            return calls::make(self.plan, seed, env, self.limiter.room, &self.executor, &self.shared.series);
         }
         let kind = (self.plan, fork_of(self.plan, self.executor.fork()));
         let layout = Layout::new(kind, gas_limit, self.limiter.room, self.base_fee_wei);
@@ -187,12 +181,12 @@ impl Fill {
     }
 }
 
-/// About how large a full block is on the wire under Ethereum's limits, bytes.
+/// The approximate size of a full block on the wire under Ethereum's limits, bytes.
 pub fn about_bytes(plan: FillPlan, gas_limit: u64) -> u64 {
     wire_bytes(plan, &ethereum_layout(plan, gas_limit))
 }
 
-/// About how large a full block is on the wire, bytes.
+/// The approximate size of a full block on the wire, bytes.
 pub(crate) fn wire_bytes(plan: FillPlan, layout: &Layout) -> u64 {
     match plan {
         FillPlan::Calldata | FillPlan::CalldataAt { .. } | FillPlan::CalldataWith(_) | FillPlan::Worst => {
@@ -204,7 +198,7 @@ pub(crate) fn wire_bytes(plan: FillPlan, layout: &Layout) -> u64 {
     }
 }
 
-/// Most gas that transactions in a block ask for under Ethereum's limits.
+/// The maximum gas that the transactions of a block request under Ethereum's limits.
 pub fn most_gas(plan: FillPlan, gas_limit: u64) -> u64 {
     let layout = ethereum_layout(plan, gas_limit);
     if plan.is_mix() && layout.reached.is_none() { gas_limit } else { layout.gas() }
@@ -355,8 +349,8 @@ mod tests {
         for (fork, plan) in [(Fork::Osaka, FillPlan::Mainnet), (Fork::Amsterdam, FillPlan::Calls)] {
             let shared = fill(fork, plan);
             for gas_limit in [3_000_000, 9_000_000, 20_000, 5_000_000, 12_000_000] {
-                let [own, alone] = [shared.make(gas_limit, 0).unwrap(), made_under(fork, plan, gas_limit)];
-                assert_eq!(format!("{own:?}"), format!("{alone:?}"), "{plan:?}, {gas_limit}");
+                let [reused, alone] = [shared.make(gas_limit, 0).unwrap(), made_under(fork, plan, gas_limit)];
+                assert_eq!(format!("{reused:?}"), format!("{alone:?}"), "{plan:?}, {gas_limit}");
             }
         }
     }
@@ -367,7 +361,7 @@ mod tests {
             for gas_limit in [1_000_000, 60_000_000] {
                 let entry = made(plan, gas_limit);
                 let unused = gas_limit - entry.gas_used;
-                // A call of a loop leaves what its last turn would take, and the last one may be too small to be made.
+                // A looping call leaves the gas of its last iteration unused, and the last call may be too small to be made.
                 assert!(
                     unused < gas_limit / 100 + CALL_GAS_MIN,
                     "{plan:?}: {unused} of {gas_limit} gas are not used"
@@ -438,7 +432,7 @@ mod tests {
             };
             let (calls, units) =
                 (sum(&|work| work.get(WorkClass::Call)), sum(&|work| work.of_precompile(*precompile)));
-            // One that refuses its input takes all the gas there is, and nothing is left for a second call.
+            // A precompile that rejects its input consumes all gas, which leaves none for a second call.
             let by_call = match precompile {
                 Precompile::Sha256 | Precompile::Ripemd160 | Precompile::Identity => 32,
                 _ => u64::from(precompiles::gas(*precompile)),

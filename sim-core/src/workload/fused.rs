@@ -2,8 +2,8 @@
 //!
 //! **Captures.** Work, sizes and conflicts of real transactions, each executed on the state that it had on its chain, at gas
 //! limits that no chain has yet. Two transactions conflict where they touch the same account or slot, whichever blocks they come
-//! from. When the recorded transactions run out, they are taken once more as those of other people: only what more than
-//! one recorded block touches stays the same.
+//! from. When the recorded transactions run out, they are reused with other senders: only the locations that more than one recorded block touches
+//! stay the same.
 //!
 //! **Leaves out.** Base fees, mempools and the state after the block. Blocks from different years have fewer contracts in common
 //! than one large block of today would. The size of an access list is the sum of its parts: an account of several recorded blocks
@@ -27,12 +27,12 @@ use parallel_evm::{Address, Location, TxReport, U256};
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Different blocks of a gas limit; then they come again.
+/// The number of different blocks per gas limit, after which they repeat.
 pub(crate) const VARIANTS: u32 = 8;
-/// So many transactions in a row that have no room any more fill a block.
+/// A block is full once this many transactions in a row do not fit.
 const MISFITS: u32 = 20;
-/// Blocks that are remembered, of all gas limits.
-const REMEMBERED: usize = 4 * VARIANTS as usize;
+/// The number of cached blocks, over all gas limits.
+const CACHED_MAX: usize = 4 * VARIANTS as usize;
 
 /// The workload of one chain.
 #[derive(Clone, Debug)]
@@ -48,10 +48,10 @@ pub struct Fused {
 pub(super) struct Parts {
     transactions: Vec<Part>,
     base_fee_wei: u64,
-    /// What more than one block touches.
+    /// The locations that more than one block touches.
     common: SortedSet<Location>,
-    /// By gas limit, room and variant.
-    made: Mutex<SortedMap<(u64, Room, u32), Arc<Entry>>>,
+    /// Cached blocks by gas limit, room and variant.
+    cache: Mutex<SortedMap<(u64, Room, u32), Arc<Entry>>>,
 }
 
 #[derive(Debug)]
@@ -59,7 +59,7 @@ struct Part {
     report: TxReport,
     sender: Address,
     gas_limit: u64,
-    /// As it is sent.
+    /// Its encoding on the wire.
     bytes: Vec<u8>,
     /// Its part of the block's access list, by gas.
     access_list: ListBytes,
@@ -69,7 +69,7 @@ impl Parts {
     /// Reads and executes the blocks.
     pub(super) fn load(files: &[String], executor: &BlockExecutor) -> Result<Self, RecordedError> {
         let (mut transactions, mut base_fee_wei) = (Vec::new(), 0);
-        // The block that touches it, `None` if there are several.
+        // By location: the block that touches it, or `None` if several do.
         let mut touched: SortedMap<Location, Option<usize>> = SortedMap::new();
         for (number, file) in files.iter().enumerate() {
             let loaded = evm_block::read(Path::new(file))?;
@@ -85,21 +85,21 @@ impl Parts {
         }
         touched.retain(|_, by| by.is_none());
         let common = touched.into_keys().collect();
-        Ok(Self { transactions, base_fee_wei, common, made: Mutex::default() })
+        Ok(Self { transactions, base_fee_wei, common, cache: Mutex::default() })
     }
 
     fn get(&self, gas_limit: u64, room: Room, variant: u32) -> Arc<Entry> {
         let key = (gas_limit, room, variant);
-        let known = || self.made.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = || self.cache.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(entry) = known().get(&key) {
             return Arc::clone(entry);
         }
         let entry = Arc::new(self.make(gas_limit, room, variant));
-        let mut made = known();
-        if made.len() >= REMEMBERED {
-            made.clear();
+        let mut cache = known();
+        if cache.len() >= CACHED_MAX {
+            cache.clear();
         }
-        made.insert(key, Arc::clone(&entry));
+        cache.insert(key, Arc::clone(&entry));
         entry
     }
 
@@ -117,8 +117,8 @@ impl Parts {
             }
             let part = &self.transactions[(first + at) % count];
             let size = part.bytes.len() as u64;
-            let own_gas = room.gas_counted.pick(part.report.gas_used, part.gas_limit);
-            let has_gas = own_gas <= gas_limit - counted_gas;
+            let transaction_gas = room.gas_counted.pick(part.report.gas_used, part.gas_limit);
+            let has_gas = transaction_gas <= gas_limit - counted_gas;
             if has_gas {
                 reached = left.take(size).err();
             }
@@ -131,11 +131,11 @@ impl Parts {
             }
             misfits = 0;
             gas += part.report.gas_used;
-            counted_gas += own_gas;
+            counted_gas += transaction_gas;
             list.plain += part.access_list.plain;
             list.wire += part.access_list.wire;
             plain_bytes += size;
-            // Copies are other transactions: they do not compress because they look alike.
+            // Copies represent different transactions, so their similarity must not improve compression.
             if at < count {
                 bytes.extend_from_slice(&part.bytes);
             }
@@ -164,26 +164,30 @@ impl Parts {
         }
     }
 
-    /// The transaction when it comes by for another time in one block, from another sender.
-    fn copy(&self, part: &Part, time: u32) -> (TxReport, Address) {
+    /// A repetition of a transaction within one block, from another sender.
+    fn copy(&self, part: &Part, repetition: u32) -> (TxReport, Address) {
         let mut report = part.report.clone();
         let moved = |location: Location| {
-            if time == 0 || self.common.contains(&location) { location } else { elsewhere(location, time) }
+            if repetition == 0 || self.common.contains(&location) {
+                location
+            } else {
+                relocated(location, repetition)
+            }
         };
         report.reads.iter_mut().for_each(|read| read.location = moved(read.location));
         report.writes.iter_mut().for_each(|write| *write = moved(*write));
         report
             .balances
             .iter_mut()
-            .for_each(|own| own.address = moved(Location::Balance(own.address)).address());
+            .for_each(|usage| usage.address = moved(Location::Balance(usage.address)).address());
         (report, moved(Location::Nonce(part.sender)).address())
     }
 }
 
-/// The same place at an address of its own.
-fn elsewhere(location: Location, time: u32) -> Location {
+/// The location at an address that is specific to this repetition.
+fn relocated(location: Location, repetition: u32) -> Location {
     let at = |mut address: Address| {
-        address.0.iter_mut().zip(time.to_le_bytes()).for_each(|(own, other)| *own ^= other);
+        address.0.iter_mut().zip(repetition.to_le_bytes()).for_each(|(byte, other)| *byte ^= other);
         address
     };
     match location {
@@ -243,7 +247,7 @@ impl Fused {
         Self { parts, pricing, limiter: Limiter::new(BlockLimits::ETHEREUM), next: 0 }
     }
 
-    /// Prices blocks proposed from now on in another way.
+    /// Sets the cost model for blocks proposed from now on.
     pub fn set_pricing(&mut self, pricing: Pricing) {
         self.pricing = pricing;
     }
@@ -291,10 +295,10 @@ mod tests {
     }
 
     fn parts(common: &[Location]) -> Parts {
-        // The first two meet in a slot.
+        // The first two conflict on a slot.
         let transactions = vec![part(1, 100), part(2, 100), part(3, 101)];
         let common = common.iter().copied().collect();
-        Parts { transactions, base_fee_wei: 7, common, made: Mutex::default() }
+        Parts { transactions, base_fee_wei: 7, common, cache: Mutex::default() }
     }
 
     #[test]
@@ -305,7 +309,7 @@ mod tests {
         };
         let apart = parts(&[]).make(650_000, Room::UNLIMITED, 0);
         assert_eq!((apart.transactions, apart.gas_used, apart.access_list_bytes), (6, 600_000, 60));
-        // Each pair shares a slot of its own. Three accounts that send, two contracts and two slots a time.
+        // Each pair shares a slot of its own. Each repetition has three senders, two contracts and two slots.
         assert_eq!(apart.trace.locations, 2);
         assert_eq!(apart.trace.touched_keys, 14);
         let writes = conflicts(&apart);

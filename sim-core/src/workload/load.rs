@@ -1,11 +1,11 @@
-//! How much people send over time: a factor on their rate that can change during a run.
+//! How much users send over time: a factor on their rate that can change during a run.
 //!
 //! **Captures.** Poisson arrivals whose rate changes at given moments: gaps are drawn at the plan's own rate
 //! and stretched by what the rate was while they passed (the time change of a Poisson process), so that a
 //! change keeps the arrivals before it and scales the rest of the gap it falls into.
 //! **Leaves out** arrivals that react to anything. **Parameters** factors, parts per million.
 
-/// One as a factor.
+/// A factor of 1, parts per million.
 const UNIT: u64 = 1_000_000;
 
 /// Factors on the rate, by the moment from which each holds.
@@ -15,7 +15,7 @@ pub struct Load {
 }
 
 impl Load {
-    /// From `at_ns` on the factor is `factor_ppm`. Moments never go back.
+    /// From `at_ns` on the factor is `factor_ppm`. Times must not decrease between calls.
     pub fn set(&mut self, at_ns: u64, factor_ppm: u64) {
         self.changes.push((at_ns, factor_ppm.max(1)));
     }

@@ -36,7 +36,7 @@ const POPULARITY: f64 = 1.0;
 /// Pairings of a Groth16 proof.
 const PAIRINGS: u8 = 4;
 const INSTANCES: u64 = 64;
-/// The most steps of a call.
+/// The maximum number of steps in a call.
 const STEPS_MAX: usize = 40;
 /// Upper bound on a transaction's gas limit under any fork.
 pub(crate) const GAS_MAX: u64 = 12_000_000;

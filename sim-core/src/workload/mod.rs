@@ -1,6 +1,6 @@
 //! Who sends what, when, from where; and what proposers put into blocks.
 //!
-//! * [`users`]: people in regions send transactions to RPC nodes, which gossip them in bundles; proposers pick
+//! * [`users`]: users in regions send transactions to RPC nodes, which gossip them in bundles; proposers pick
 //!   by fee from what has reached them.
 //! * [`recorded`]: real blocks are proposed in turn, each on its own pre-state.
 //! * [`fused`]: full blocks, put together from the transactions of real ones.
@@ -18,8 +18,8 @@
 //! | `users/guests.rs` | the transactions that an economy of rollups sends to the L1 |
 //! | `external.rs` | the trait for extensions |
 //!
-//! May import kernel, net, gossip, chain and execution. Must never be true: that a proposer includes a
-//! transaction its node has not received (except where contents are pinned, and then the plan says so).
+//! May import kernel, net, gossip, chain and execution. A proposer must never include a transaction that its node has not received (except where
+//! the plan pins the contents).
 
 pub mod application;
 pub mod delivery;
@@ -59,7 +59,7 @@ use recorded::Recorded;
 use std::sync::Arc;
 use users::Users;
 
-/// What is asked of a source when a slot begins.
+/// A request to a source for a slot's block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BuildRequest {
     /// Chain number.
@@ -72,11 +72,11 @@ pub struct BuildRequest {
     pub parent: BlockIx,
     /// Start of the slot, ns.
     pub slot_start_ns: u64,
-    /// Most gas in the block.
+    /// The block's gas limit.
     pub gas_limit: u64,
 }
 
-/// Where a node stands on its chain.
+/// A node's view of its chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Standpoint {
     /// The block it would build on.
@@ -101,45 +101,45 @@ pub struct Draft {
     pub execution: ExecutionRecord,
     /// Size of its access list on the wire, bytes; 0 where blocks have none.
     pub access_list_bytes: u64,
-    /// What its transactions did, to price it again.
+    /// What its transactions did, to compute its cost again.
     pub trace: Arc<BlockTrace>,
     /// Who paid what to whom.
     pub fees: FeeRecord,
-    /// What it leaves behind, if it belongs to a chain of states.
+    /// Its post-state, if it belongs to a chain of states.
     pub after: Option<After>,
 }
 
-/// What a block of people's transactions leaves behind.
+/// The post-state of a block of users' transactions.
 #[derive(Clone, Debug)]
 pub struct After {
     /// The state.
     pub world: WorldState,
     /// The prices it had.
     pub prices: MarketState,
-    /// What was used at those.
+    /// The resources used at those prices.
     pub used: BlockUse,
     /// What its transactions paid, in their order.
     pub paid: Arc<[Paid]>,
 }
 
-/// Prices blocks for every hardware class of a run.
+/// The cost model of blocks for every hardware class of a run.
 #[derive(Clone, Debug)]
 pub struct Pricing {
     /// Turns executed blocks into time.
     pub timer: BlockTimer,
     /// One machine per hardware class, and then one for each group of nodes whose execution an intervention has changed.
     pub machines: Vec<Machine>,
-    /// The same for each execution client, where nodes run several.
+    /// A timer for each execution client, where nodes run several.
     pub clients: Vec<BlockTimer>,
     /// By hardware class: its client.
     pub client_of: Vec<u16>,
 }
 
 impl Pricing {
-    /// The prices of a plan.
+    /// The cost model of a plan.
     ///
     /// # Errors
-    /// What is wrong with a profile.
+    /// Returns an error if a profile is invalid.
     pub fn new<'h>(
         execution: &ExecutionPlan,
         hardware: impl Iterator<Item = &'h HardwareClass>,
@@ -149,7 +149,7 @@ impl Pricing {
         Self::with_state((execution, &StateModel::default()), hardware, clients, client_of)
     }
 
-    /// The same for a chain's or a fleet's own state.
+    /// Like [`Self::new`], with the state of a chain or fleet.
     pub(crate) fn with_state<'h>(
         (execution, state): (&ExecutionPlan, &StateModel),
         hardware: impl Iterator<Item = &'h HardwareClass>,
@@ -161,8 +161,9 @@ impl Pricing {
         };
         let all: u128 = clients.iter().map(|(_, share)| u128::from(*share)).sum();
         let of_client = |(client, share): &(ClientPlan, u64)| {
-            timer(&client.profile)
-                .map(|own| own.with_share((u128::from(*share) * 1_000_000 / all.max(1)) as u64))
+            timer(&client.profile).map(|client_timer| {
+                client_timer.with_share((u128::from(*share) * 1_000_000 / all.max(1)) as u64)
+            })
         };
         Ok(Self {
             timer: timer(&execution.profile)?,
@@ -209,7 +210,7 @@ impl Pricing {
         self.stages(trace).iter().map(Stages::total_ns).collect()
     }
 
-    /// The same by stage.
+    /// Execution on each of `machines`, by stage.
     pub(crate) fn stages(&self, trace: &BlockTrace) -> Vec<Stages> {
         let mut known = std::collections::BTreeMap::new();
         let stages = self.machines.iter().enumerate().map(|(class, m)| {
@@ -219,7 +220,7 @@ impl Pricing {
         stages.collect()
     }
 
-    /// The unwritten blocks at which execution waits; `None` if no machine has costs of writing.
+    /// The number of unwritten blocks at which execution waits; `None` if no machine has costs of writing.
     pub(crate) fn backlog(&self) -> Option<usize> {
         (0..self.machines.len()).find_map(|class| self.timer_of(class).backlog())
     }
@@ -230,14 +231,15 @@ impl Pricing {
         machines.map(|(class, machine)| self.timer_of(class).background_ns(trace, *machine)).collect()
     }
 
-    /// (execution by class, the reference record).
+    /// Returns the execution time by class, ns, and the record on the reference machine.
     fn price(&self, trace: &BlockTrace) -> (Vec<u64>, ExecutionRecord) {
         let reference = Machine { cores: self.machines[0].cores, speed_ppm: self.machines[0].speed_ppm };
         let (stages, mut record) = (self.stages(trace), self.timer_of(0).record(trace, reference));
         // The classes of the first hardware come first, one for each client.
         let shares_ppm = self.clients.iter().map(BlockTimer::share_ppm).zip(&stages);
-        let sum =
-            shares_ppm.fold(StageSum::default(), |sum, (ppm, own)| sum.and(StageSum::weighted(own, ppm)));
+        let sum = shares_ppm.fold(StageSum::default(), |sum, (ppm, client_stages)| {
+            sum.and(StageSum::weighted(client_stages, ppm))
+        });
         record.stages = sum.mean().or(record.stages);
         (stages.iter().map(Stages::total_ns).collect(), record)
     }
@@ -246,11 +248,11 @@ impl Pricing {
 /// Where blocks' contents come from.
 #[derive(Clone)]
 pub enum Source {
-    /// People.
+    /// Users' transactions.
     Users(Box<Users>),
     /// Recorded blocks.
     Recorded(Box<Recorded>),
-    /// Nothing.
+    /// Empty blocks.
     Empty(Box<Pricing>),
     /// Full blocks.
     Fill(Box<fill::Fill>),
@@ -290,11 +292,11 @@ impl Source {
             Self::Recorded(recorded) => recorded.base_fees_wei(),
             Self::Fill(fill) => vec![fill.base_fee_wei],
             Self::Fused(fused) => vec![fused.base_fee_wei()],
-            Self::External(own) => vec![own.base_fee_wei],
+            Self::External(external) => vec![external.base_fee_wei],
         }
     }
 
-    /// Transactions sent straight to a proposer are there.
+    /// Handles the arrival of transactions that were sent straight to a proposer.
     pub fn on_transactions(&mut self, number: u32) {
         if let Self::Users(users) = self {
             users.on_transactions(number);
@@ -316,7 +318,7 @@ impl Source {
             Self::Recorded(recorded) => recorded.build(request, parent),
             Self::Fill(fill) => fill.build(request, parent),
             Self::Fused(fused) => fused.build(request, parent),
-            Self::External(own) => own.build(request, parent),
+            Self::External(external) => external.build(request, parent),
             Self::Empty(pricing) => {
                 let header = next_header(request, parent, base_fee_after(parent));
                 let size_bytes = wire_size_bytes(&header, []);
@@ -338,13 +340,13 @@ impl Source {
         }
     }
 
-    /// Sets the room that its transactions have in the blocks to come. Recorded blocks stay as they are.
+    /// Sets the room for transactions in future blocks. Recorded blocks stay as they are.
     pub(crate) fn set_room(&mut self, room: Room) {
         match self {
             Self::Users(users) => users.limiter.room = room,
             Self::Fill(fill) => fill.limiter.room = room,
             Self::Fused(fused) => fused.limiter.room = room,
-            Self::External(own) => own.limiter.room = room,
+            Self::External(external) => external.limiter.room = room,
             Self::Recorded(_) | Self::Empty(_) => {}
         }
     }
@@ -355,12 +357,12 @@ impl Source {
             Self::Users(users) => Some(&users.limiter),
             Self::Fill(fill) => Some(&fill.limiter),
             Self::Fused(fused) => Some(&fused.limiter),
-            Self::External(own) => Some(&own.limiter),
+            Self::External(external) => Some(&external.limiter),
             Self::Recorded(_) | Self::Empty(_) => None,
         }
     }
 
-    /// How it prices blocks.
+    /// Its cost model.
     pub(crate) fn pricing(&self) -> &Pricing {
         match self {
             Self::Users(users) => &users.pricing,
@@ -368,11 +370,11 @@ impl Source {
             Self::Empty(pricing) => pricing,
             Self::Fill(fill) => &fill.pricing,
             Self::Fused(fused) => &fused.pricing,
-            Self::External(own) => &own.pricing,
+            Self::External(external) => &external.pricing,
         }
     }
 
-    /// Prices blocks built from now on in another way.
+    /// Sets the cost model for blocks built from now on.
     pub fn set_pricing(&mut self, new: &Pricing) {
         match self {
             Self::Users(users) => users.set_pricing(new.clone()),
@@ -380,11 +382,11 @@ impl Source {
             Self::Empty(pricing) => **pricing = new.clone(),
             Self::Fill(fill) => fill.set_pricing(new.clone()),
             Self::Fused(fused) => fused.set_pricing(new.clone()),
-            Self::External(own) => own.pricing = new.clone(),
+            Self::External(external) => external.pricing = new.clone(),
         }
     }
 
-    /// The people, if there are any.
+    /// The users, if there are any.
     pub fn users_mut(&mut self) -> Option<&mut Users> {
         match self {
             Self::Users(users) => Some(users),
@@ -399,8 +401,8 @@ impl Source {
         }
     }
 
-    /// A block is closed: note what its users saw. `times(node)` says when the node had executed it and when
-    /// it was final there, ns (0: never); nobody waits for an `absent` node.
+    /// Records what users saw of a closed block. `times(node)` gives when the node had executed it and when it was final there, ns (0: never);
+    /// `absent` nodes are not waited for.
     pub fn confirm(
         &mut self,
         ix: BlockIx,
@@ -414,7 +416,7 @@ impl Source {
     }
 }
 
-/// Base fee of the block after `parent` where nobody pays it, by EIP-1559.
+/// Base fee of the block after `parent` by EIP-1559, for sources whose transactions do not pay it.
 fn base_fee_after(parent: &BlockHeader) -> u64 {
     fee_market::next_base_fee(parent.base_fee_wei, parent.gas_used, parent.gas_limit)
 }

@@ -4,7 +4,7 @@
 //! A block takes the oldest batches that its leader may order, within the limits on size and transactions. A user sees a transaction
 //! included and final when its validator does. Only a random sample of about one transaction per batch is recorded.
 //!
-//! **Leaves out.** Execution, fees, the users' way to their validators, and random arrivals.
+//! **Leaves out.** Execution, fees, the latency from users to their validators, and random arrivals.
 
 use super::params::OpaquePlan;
 use crate::chain::limits::Room;
@@ -20,12 +20,12 @@ const ONE: u128 = 1_000_000_000_000;
 const SAMPLE: u64 = u64::MAX - 60;
 
 impl OpaquePlan {
-    /// What one of so many validators receives between two batches at the usual rate, in units of [`ONE`].
+    /// What each of `validators` receives between two batches at the usual rate, in units of [`ONE`].
     fn usual_batch(&self, validators: usize) -> u128 {
         u128::from(self.rate_milli_tps) * u128::from(self.bundle_ns) / validators.max(1) as u128
     }
 
-    /// The most transactions in a block with this room, and so in a batch.
+    /// The maximum number of transactions in a block with this room, and so in a batch.
     pub(crate) fn most_per_block(&self, room: Room) -> u64 {
         room.transactions.min(room.bytes / self.size_bytes).max(1)
     }
@@ -71,7 +71,7 @@ pub(crate) struct Opaque {
     authors: SortedMap<NodeId, Author>,
     pending: SortedMap<u32, Pending>,
     batches: u32,
-    /// By open block.
+    /// The batches of each open block.
     ordered: SortedMap<BlockIx, Vec<u32>>,
     /// In the order of their batches, which depends on the partitions.
     samples: Vec<Sample>,
@@ -110,7 +110,7 @@ impl Opaque {
     /// The recorded transactions, by validator and time.
     pub fn samples(&self) -> Vec<&Sample> {
         let mut samples: Vec<&Sample> = self.samples.iter().collect();
-        samples.cold_sort_by_key(|own| (own.author, own.submitted_ns));
+        samples.cold_sort_by_key(|sample| (sample.author, sample.submitted_ns));
         samples
     }
 
@@ -118,7 +118,7 @@ impl Opaque {
         self.authors
             .iter_mut()
             .filter(|(node, _)| is_selected(**node))
-            .for_each(|(_, own)| own.load_ppm = factor_ppm);
+            .for_each(|(_, author)| author.load_ppm = factor_ppm);
     }
 
     fn most(&self) -> u64 {
@@ -130,12 +130,13 @@ impl Opaque {
         let usual = self.plan.usual_batch(self.authors.len());
         let per_sample = u128::from(self.plan.transactions_per_sample(self.authors.len()));
         let (most, first_sample) = (u128::from(self.most()), self.samples.len());
-        let own = self.authors.get_mut(&author).expect("only validators have batches");
-        let (end, mut closed) = (own.arrived + usual * u128::from(own.load_ppm) / 1_000_000, Vec::new());
-        while own.arrived < end {
-            let before = own.arrived;
-            own.arrived = end.min(before + most * ONE);
-            let passed = |unit: u128| (own.arrived / unit - before / unit) as u64;
+        let validator = self.authors.get_mut(&author).expect("only validators have batches");
+        let (end, mut closed) =
+            (validator.arrived + usual * u128::from(validator.load_ppm) / 1_000_000, Vec::new());
+        while validator.arrived < end {
+            let before = validator.arrived;
+            validator.arrived = end.min(before + most * ONE);
+            let passed = |unit: u128| (validator.arrived / unit - before / unit) as u64;
             let (transactions, first) = (passed(ONE), self.samples.len());
             if transactions == 0 {
                 break;
@@ -162,16 +163,16 @@ impl Opaque {
 
     /// The batches of a block on `parent`, and the number of their transactions. `out_of_reach` is sorted.
     pub fn choose(&self, tree: &BlockTree, parent: BlockIx, out_of_reach: &[u32]) -> (Vec<u32>, u64) {
-        let is_open = |(number, own): &(&u32, &Pending)| {
+        let is_open = |(number, batch): &(&u32, &Pending)| {
             out_of_reach.binary_search(number).is_err()
-                && !own.blocks.iter().any(|block| tree.is_ancestor(*block, parent))
+                && !batch.blocks.iter().any(|block| tree.is_ancestor(*block, parent))
         };
         let mut open: Vec<_> = self.pending.iter().filter(is_open).collect();
-        open.cold_sort_by_key(|(_, own)| (own.created_ns, own.author));
+        open.cold_sort_by_key(|(_, batch)| (batch.created_ns, batch.author));
         let (most, mut transactions) = (self.most(), 0);
-        let fitting = open.into_iter().take_while(|(_, own)| {
-            let fits = transactions + own.transactions <= most;
-            transactions += if fits { own.transactions } else { 0 };
+        let fitting = open.into_iter().take_while(|(_, batch)| {
+            let fits = transactions + batch.transactions <= most;
+            transactions += if fits { batch.transactions } else { 0 };
             fits
         });
         (fitting.map(|(number, _)| *number).collect(), transactions)
@@ -185,10 +186,10 @@ impl Opaque {
         (before_ns, transactions): (u64, u64),
         settled: impl Fn(NodeId) -> Option<BlockIx>,
     ) -> bool {
-        let is_missing = |own: &Pending| {
-            own.created_ns < before_ns + self.plan.bundle_ns
-                && settled(own.author)
-                    .is_some_and(|root| !own.blocks.iter().any(|block| tree.is_ancestor(*block, root)))
+        let is_missing = |batch: &Pending| {
+            batch.created_ns < before_ns + self.plan.bundle_ns
+                && settled(batch.author)
+                    .is_some_and(|root| !batch.blocks.iter().any(|block| tree.is_ancestor(*block, root)))
         };
         transactions < self.most() - self.most() / 10 && self.pending.values().any(is_missing)
     }
@@ -203,10 +204,10 @@ impl Opaque {
     /// A block is closed. `times` are as in [`Source::confirm`](super::Source::confirm). Returns the batches that it has finalised.
     pub fn confirm(&mut self, ix: BlockIx, is_final: bool, times: impl Fn(NodeId) -> [u64; 2]) -> Vec<u32> {
         let mut numbers = self.ordered.remove(&ix).unwrap_or_default();
-        for own in numbers.iter().filter_map(|number| self.pending.get(number)) {
-            self.samples[own.samples.clone()]
+        for batch in numbers.iter().filter_map(|number| self.pending.get(number)) {
+            self.samples[batch.samples.clone()]
                 .iter_mut()
-                .for_each(|sample| sample.seen.push((ix, times(own.author))));
+                .for_each(|sample| sample.seen.push((ix, times(batch.author))));
         }
         numbers.retain(|number| is_final && self.pending.remove(number).is_some());
         numbers

@@ -24,10 +24,10 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use thiserror::Error;
 
-/// A block without its transactions, about, bytes.
+/// The approximate size of a block without its transactions, bytes.
 pub(super) const HEADER_BYTES: u64 = 600;
 
-/// Sets of full blocks that are remembered: some are large.
+/// The maximum number of cached sets of full blocks; some are large.
 const FULL_MAX: usize = 16;
 
 /// A recorded block cannot be used.
@@ -41,7 +41,7 @@ pub enum RecordedError {
     Execute {
         /// Name of the block.
         name: String,
-        /// What the executor said.
+        /// The executor's error.
         error: ExecuteError,
     },
 }
@@ -128,7 +128,7 @@ impl RecordedBlocks {
     }
 }
 
-/// What is known by a name, or else is made.
+/// Returns the cached value of a name, or makes and caches it.
 fn once<T, E>(
     known: &Mutex<SortedMap<String, Arc<T>>>,
     name: String,
@@ -137,10 +137,10 @@ fn once<T, E>(
 ) -> Result<Arc<T>, E> {
     // A panic elsewhere cannot leave a half-written entry: inserting is the last step.
     let mut known = known.lock().unwrap_or_else(PoisonError::into_inner);
-    // With and without access lists they are not the same.
+    // Entries with and without access lists differ.
     let key = name + if executor.has_access_lists() { " and its access list" } else { "" };
-    if let Some(found) = known.get(&key) {
-        return Ok(Arc::clone(found));
+    if let Some(cached) = known.get(&key) {
+        return Ok(Arc::clone(cached));
     }
     let made = Arc::new(make()?);
     known.insert(key, Arc::clone(&made));
@@ -170,7 +170,7 @@ impl Recorded {
         Ok(Self { entries: entries.collect::<Result<_, _>>()?, pricing, next: 0 })
     }
 
-    /// Prices blocks proposed from now on in another way.
+    /// Sets the cost model for blocks proposed from now on.
     pub fn set_pricing(&mut self, pricing: Pricing) {
         self.pricing = pricing;
     }
@@ -217,7 +217,7 @@ pub(super) fn with_lengths(loaded: &LoadedBlock) -> impl Iterator<Item = (&TxEnv
 }
 
 impl Entry {
-    /// The block, proposed at some place of the chain.
+    /// The block as a proposal on `parent`.
     pub(super) fn draft(
         &self,
         number: u32,
@@ -272,25 +272,21 @@ impl Entry {
         Ok(Self { gas_limit, reached, ..Self::made(name, &block, state, executor)? })
     }
 
-    /// Executes a block that nobody recorded.
+    /// Executes a synthetic block.
     pub(super) fn made(
         name: &str,
         block: &parallel_evm::Block,
         state: &impl parallel_evm::PreState,
         executor: &BlockExecutor,
     ) -> Result<Self, ExecuteError> {
-        Self::of_executed(
-            name,
-            (block, executor.without_lists().execute_apart(block, state)?),
-            state,
-            executor,
-        )
+        Self::of_executed(name, block, executor.without_lists().execute_apart(block, state)?, state, executor)
     }
 
-    /// The same for one that has been executed on `state`.
+    /// The entry of a synthetic block that has been executed on `state`.
     pub(super) fn of_executed(
         name: &str,
-        (block, executed): (&parallel_evm::Block, ExecutedBlock),
+        block: &parallel_evm::Block,
+        executed: ExecutedBlock,
         state: &impl parallel_evm::PreState,
         executor: &BlockExecutor,
     ) -> Result<Self, ExecuteError> {

@@ -1,8 +1,8 @@
-//! `Users`: people in regions send transactions; proposers include what pays best.
+//! `Users`: users in regions send transactions; proposers include what pays best.
 //!
 //! **Captures.** Poisson arrivals, shared over regions like the nodes; a mix of calls to real contracts; Zipf
 //! popularity of contracts, pools and counterparties; log-normal willingness to pay (EIP-1559 max fee). A user
-//! hands the transaction to an RPC node of the region, which sends on what came in during `bundle_ns` as one
+//! hands the transaction to an RPC node of the region, which forwards the arrivals during `bundle_ns` as one
 //! bundle ([`super::delivery`]); a proposer sees a transaction once a bundle with it has arrived, and picks by
 //! effective tip, nonces in order. A user learns of inclusion when that RPC node has executed the block, and of finality when it is
 //! final there.
@@ -60,7 +60,7 @@ use std::sync::Arc;
 const POOL_CAPACITY: usize = 1_000_000;
 /// Framing of a bundle, bytes.
 const BUNDLE_BYTES: u64 = 64;
-/// Pinned contents of so many slots back may still be waiting for inclusion.
+/// Pinned contents from this many slots back may still be waiting for inclusion.
 const PINNED_SLOTS: u32 = 16;
 
 /// Contents of blocks by slot, taken from another run.
@@ -88,8 +88,8 @@ pub struct Users {
     last_slot: u32,
     /// Another run may end after this slot, so later blocks repeat only those that it has.
     last_pinned_slot: u32,
-    /// By block: what it left behind.
-    states: BTreeMap<BlockIx, Left>,
+    /// The post-state of each block.
+    states: BTreeMap<BlockIx, PostState>,
     /// Next nonces after the last draft.
     drafted: Nonces,
     drafted_height: u64,
@@ -98,11 +98,11 @@ pub struct Users {
     drafted_overbooking_ppm: u64,
     /// By block: what its transactions paid, in their order.
     paid: BTreeMap<BlockIx, Arc<[Paid]>>,
-    /// Of the application's users.
+    /// The wallets of the application's users.
     wallets: Option<Wallets>,
     /// By block: what the application's calls used.
     usage: BTreeMap<BlockIx, Arc<Usage>>,
-    /// The same of the last draft.
+    /// The usage of the last draft.
     drafted_usage: Option<Usage>,
     /// By block: when each RPC node had executed it and when it was final there.
     seen: BTreeMap<BlockIx, Vec<[u64; 2]>>,
@@ -138,42 +138,42 @@ pub struct Users {
     declares: bool,
     /// The application whose demand bursts.
     hot: Option<Hot>,
-    /// Of the RPC node that closes a bundle, where the clock does not say so.
+    /// The turn of the RPC node that closes a bundle, if it does not follow from the clock.
     turn: Option<Turn>,
-    /// The oldest block on whose state somebody may still build.
+    /// The oldest block on whose state a node may still build.
     oldest: BlockIx,
     precedent: SharedPrecedent,
     bundle_sizes: BundleSizes,
-    /// If the chain is a venue of the economy.
+    /// Present if the chain is a venue of the economy.
     guests: Option<Box<guests::Guests>>,
 }
 
-/// How far an RPC node takes its chain to be.
+/// An RPC node's estimate of its chain's progress.
 #[derive(Clone, Copy)]
 pub(crate) struct Turn {
     /// The last slot whose proposer it can no longer reach in time.
     pub slot: u32,
-    /// So many further proposers may be out of reach too. They get its bundles, but do not count as the leaders ahead.
+    /// This many further proposers may be out of reach too. They get its bundles, but do not count as the leaders ahead.
     pub doubtful: u32,
     /// Whether the last slot has begun, so that its users stop.
     pub is_last: bool,
 }
 
-/// So many full blocks in a row mean a backlog. Fewer happen by chance on a chain that keeps up.
+/// This many full blocks in a row mean a backlog. Fewer happen by chance on a chain that keeps up.
 pub(crate) const BACKLOG_BLOCKS: u64 = 4;
 
-/// An RPC node takes at most this many slots after its head to have blocks that it has not seen yet. The others were missed.
+/// An RPC node assumes that at most this many slots after its head have blocks that it has not seen yet. The others were missed.
 const LAG_MAX_SLOTS: u32 = 4;
 
-impl Left {
+impl PostState {
     fn has_backlog(&self) -> bool {
         self.full_in_a_row >= BACKLOG_BLOCKS.min(self.height).max(1)
     }
 }
 
-/// What a block left behind.
+/// The state of the chain after a block.
 #[derive(Clone)]
-struct Left {
+struct PostState {
     height: u64,
     slot: u32,
     /// The number of blocks in a row, up to it, that had no room for more transactions.
@@ -185,7 +185,7 @@ struct Left {
     market: Arc<MarketState>,
 }
 
-/// What a workload of people is made of.
+/// The inputs of [`Users`].
 pub struct UsersSetup {
     /// Parameters.
     pub plan: UsersPlan,
@@ -197,7 +197,7 @@ pub struct UsersSetup {
     pub genesis: WorldState,
     /// Executes blocks.
     pub executor: BlockExecutor,
-    /// Prices them.
+    /// The cost model of blocks.
     pub pricing: Pricing,
     /// RPC nodes with their regions and relative numbers of users.
     pub rpcs: Vec<(NodeId, u32, u64)>,
@@ -231,7 +231,7 @@ impl Users {
             Hot { mix_position, instance, to: call.to, touches: call.touches }
         });
         let market = Arc::new(MarketState::flat(setup.base_fee_wei));
-        let left = Left {
+        let after = PostState {
             height: 0,
             slot: 0,
             full_in_a_row: 0,
@@ -260,7 +260,7 @@ impl Users {
             slot_ns: setup.slot_ns,
             last_slot: setup.last_slot,
             last_pinned_slot: setup.last_slot,
-            states: BTreeMap::from([(BlockIx(0), left)]),
+            states: BTreeMap::from([(BlockIx(0), after)]),
             drafted: Nonces::default(),
             drafted_height: 0,
             drafted_slot: 0,
@@ -319,7 +319,7 @@ impl Users {
         }
     }
 
-    /// An RPC node sends on what came in since the last bundle.
+    /// An RPC node forwards the arrivals since the last bundle.
     pub fn on_bundle<D: Dissemination>(
         &mut self,
         host: &mut Host<'_, D>,
@@ -332,8 +332,8 @@ impl Users {
         let rpc = self.rpc_of_node[&node];
         let Turn { slot, doubtful, is_last } =
             self.turn.take().unwrap_or(self.turn_of((now.time.0 / self.slot_ns) as u32));
-        // A backlog ends with the run. Other transactions are sent on until a block has them, at the price that users last saw.
-        let has_backlog = self.states.get(&at.head).is_some_and(Left::has_backlog);
+        // A backlog ends with the run. Other transactions are forwarded until a block has them, at the price that users last saw.
+        let has_backlog = self.states.get(&at.head).is_some_and(PostState::has_backlog);
         let last_slot = self.last_slot;
         let until = |last: u32| if has_backlog { last.min(last_slot) } else { last };
         let (ahead_slot, closing_fee_wei) = match self.plan.delivery {
@@ -347,11 +347,11 @@ impl Users {
             // The chain may have moved on by several slots since the last bundle.
             let known_slot = std::mem::replace(&mut self.rpcs[rpc].last_leftovers, slot + doubtful) + ahead;
             // The leaders after the node's head take the best transactions first, and the last one still has to fill its block.
-            let head_slot = self.states.get(&at.head).map_or(slot, |left| left.slot);
+            let head_slot = self.states.get(&at.head).map_or(slot, |after| after.slot);
             let blocks = ahead + (slot + doubtful).saturating_sub(head_slot).min(LAG_MAX_SLOTS);
             let leftovers = self.leftovers(rpc, at, blocks.max(2).into());
             let bytes = BUNDLE_BYTES + wire::message_len(leftovers.iter().map(|ix| self.log.get(*ix)));
-            self.send_letter(
+            self.send_to_proposers(
                 host,
                 now,
                 rpc,
@@ -388,28 +388,27 @@ impl Users {
                         .collect();
                     let waiting = new.iter().map(|ix| Waiting::new(*ix, self.log.get(*ix)));
                     self.rpcs[rpc].pending.extend(waiting);
-                    self.send_letter(host, now, rpc, chain, (new, bytes), slot + 1..=ahead_slot);
+                    self.send_to_proposers(host, now, rpc, chain, (new, bytes), slot + 1..=ahead_slot);
                 }
             }
         }
-        let own = &mut self.rpcs[rpc];
-        own.closing_fee_wei =
+        let rpc_node = &mut self.rpcs[rpc];
+        rpc_node.closing_fee_wei =
             closing_fee_wei.or((is_last && self.guests.is_none()).then_some(at.base_fee_wei));
-        if own.closing_fee_wei.is_none() || !has_backlog && !own.pending.is_empty() {
+        if rpc_node.closing_fee_wei.is_none() || !has_backlog && !rpc_node.pending.is_empty() {
             host.set_timer(now, SimDuration(self.plan.bundle_ns), node, ChainTimer::Bundle, (chain, 0));
         }
     }
 
-    /// What an RPC node still waits to see included and could be: what the branch of its head does not hold,
-    /// so that transactions of a block lost to a fork are sent again. A sender's transactions count in the
-    /// order of nonces, up to the first that cannot pay, and each is worth the least tip of those up to it;
-    /// best first, as far as the node's share of so many `blocks` goes and the market would admit them.
+    /// The includable transactions of an RPC node that the branch of its head does not hold, so that those of a stale block are sent again. A
+    /// sender's transactions count in the order of nonces, up to the first that cannot pay, and each is worth the minimum tip of those up to it.
+    /// They are taken best first, within the node's share of `blocks` blocks and what the market would admit.
     fn leftovers(&mut self, rpc: usize, at: Standpoint, blocks: u128) -> Vec<TxIx> {
         let plan = Arc::clone(&self.market);
         let prices = self.prices_after(at.head).map(Arc::clone).unwrap_or_default();
         let (market, keyed_by) = (plan.market(), plan.market().keyed_by());
         // An RPC node knows only the gas limits of its transactions, but blocks usually fill by the gas used.
-        let overbooking_ppm = self.states.get(&at.head).map_or(0, |left| left.overbooking_ppm);
+        let overbooking_ppm = self.states.get(&at.head).map_or(0, |after| after.overbooking_ppm);
         let gas_limit =
             self.gas_limit.saturating_add((self.gas_limit / 1_000).saturating_mul(overbooking_ppm / 1_000));
         let Rpc { pending, share_ppm, .. } = &mut self.rpcs[rpc];
@@ -417,7 +416,7 @@ impl Users {
         let share_ppm = if self.guests.is_some() { 1_000_000 } else { *share_ppm };
         let log = &self.log;
         let keys = |ix: TxIx| keyed_by.map_or_else(Vec::new, |keyed_by| keyed_by.before(log.get(ix)));
-        // The same for all, where it depends on nothing that a transaction does.
+        // Without keys, the surcharge is the same for all transactions.
         let surcharge_for_all_wei = keyed_by.is_none().then(|| market.quote(&prices, &[]).surcharge_wei);
         let tip = |offer: &Waiting| {
             let surcharge_wei =
@@ -425,10 +424,10 @@ impl Users {
             let quote = Quote { base_fee_wei: at.base_fee_wei, surcharge_wei, ..Quote::default() };
             quote.tip_wei(offer.max_fee_wei, offer.max_priority_fee_wei)
         };
-        // The state of a root that finality has not moved for long is gone: nothing is forgotten then.
-        let [head, root] = [at.head, at.root].map(|ix| self.states.get(&ix).map(|left| &left.nonces));
+        // If finality has stalled for long, the root's state is gone, and nothing is removed.
+        let [head, root] = [at.head, at.root].map(|ix| self.states.get(&ix).map(|after| &after.nonces));
         let next = |nonces: Option<&Nonces>, sender: u32| nonces.map_or(0, |nonces| nonces.get(sender));
-        // What came in since the last slot is sorted by itself, which leaves two runs to merge.
+        // The arrivals since the last slot are sorted separately, which leaves two runs to merge.
         let order = |offer: &Waiting| (offer.sender, offer.nonce, offer.ix);
         let sorted = pending.chunk_by(|a, b| order(a) < order(b)).next().map_or(0, <[_]>::len);
         pending[sorted..].sort_unstable_by_key(order);
@@ -446,7 +445,7 @@ impl Users {
                 worth = worth.min(tip);
                 offers.push((std::cmp::Reverse(worth), sender, offer.nonce, offer.ix));
             }
-            // Who cannot pay for anything now is left as it is.
+            // The queue of a sender who cannot pay for any transaction now is left unchanged.
             if queue[0].nonce < settled && queue.iter().any(|offer| tip(offer).is_some()) {
                 first += queue.partition_point(|offer| offer.nonce < settled);
             }
@@ -481,7 +480,7 @@ impl Users {
     }
 
     /// Sends transactions to the proposers of some slots.
-    fn send_letter<D: Dissemination>(
+    fn send_to_proposers<D: Dissemination>(
         &mut self,
         host: &mut Host<'_, D>,
         now: Moment,
@@ -495,13 +494,13 @@ impl Users {
         let from = self.rpcs[rpc].node;
         let bundle = self.deliveries.written(transactions);
         for slot in slots {
-            let letter = self.deliveries.post(slot, bundle);
+            let number = self.deliveries.post(slot, bundle);
             let to = self.schedule.proposer(slot);
             if to == from {
-                self.deliveries.arrived(letter);
+                self.deliveries.arrived(number);
             } else {
                 let (message, round) = ((MessageKind::Transactions, bytes), first ^ u64::from(slot) << 20);
-                host.fabric.send_to(now, [from, to], message, [chain, letter], round, Channel::Users);
+                host.fabric.send_to(now, [from, to], message, [chain, number], round, Channel::Users);
             }
         }
     }
@@ -512,11 +511,11 @@ impl Users {
     }
 
     /// Transactions have reached a proposer.
-    pub fn on_transactions(&mut self, letter: u32) {
-        self.deliveries.arrived(letter);
+    pub fn on_transactions(&mut self, number: u32) {
+        self.deliveries.arrived(number);
     }
 
-    /// Prices blocks built from now on in another way.
+    /// Sets the cost model for blocks built from now on.
     pub fn set_pricing(&mut self, pricing: Pricing) {
         self.pricing = pricing;
     }
@@ -526,12 +525,12 @@ impl Users {
         self.oldest = oldest;
     }
 
-    /// The slot it is for the next bundle, where the clock does not say so.
+    /// Sets the slot of the next bundle, if it does not follow from the clock.
     pub fn set_slot(&mut self, slot: u32) {
         self.set_turn(self.turn_of(slot));
     }
 
-    /// The same, where the end of the run does not follow from that slot.
+    /// Like [`Self::set_slot`], if the end of the run does not follow from that slot.
     pub(crate) fn set_turn(&mut self, turn: Turn) {
         self.turn = Some(turn);
     }
@@ -540,7 +539,7 @@ impl Users {
         Turn { slot, doubtful: 0, is_last: slot >= self.last_slot }
     }
 
-    /// Most gas in the blocks to come, for what is worth sending to their proposers.
+    /// Sets the gas limit of future blocks, which bounds what is sent to their proposers.
     pub fn set_gas_limit(&mut self, gas_limit: u64) {
         self.gas_limit = gas_limit;
     }
@@ -554,7 +553,7 @@ impl Users {
     pub(crate) fn host_guests(&mut self, genesis: WorldState, prices: MarketState) {
         self.states
             .entry(BlockIx::GENESIS)
-            .and_modify(|left| (left.world, left.market) = (genesis, Arc::new(prices)));
+            .and_modify(|after| (after.world, after.market) = (genesis, Arc::new(prices)));
         self.guests = Some(Box::new(guests::Guests::new(self.rpcs.len())));
         self.executor = self.executor.clone().with_builds_alike(false).with_loose_limits(true);
         (self.pinned, self.precedent, self.log) = (None, Arc::default(), TransactionLog::new());

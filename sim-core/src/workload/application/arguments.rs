@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 /// Words that denote an address, and so cannot name a contract.
 pub(crate) const KEYWORDS: [&str; 4] = ["sender", "user", "new", "deployer"];
-/// The most values of a `zipf`, and the most bytes of a `random`.
+/// The maximum number of values of a `zipf`, and of bytes of a `random`.
 const ZIPF_VALUES_MAX: u64 = 1_000_000;
 const RANDOM_BYTES_MAX: u64 = 131_072;
 /// The deepest nesting of `one_of`.
@@ -33,7 +33,7 @@ pub(super) enum Argument {
     /// The user with this number.
     Numbered(u32),
     /// The address that belongs to the user for whom a call is made.
-    Own(Arc<[Address]>),
+    PerUser(Arc<[Address]>),
     /// The number of the user for whom a call is made.
     Index,
     /// The lowest value in two's complement, and the distance to the highest.
@@ -51,7 +51,7 @@ pub(super) enum Argument {
     Tuple(Vec<Self>),
 }
 
-/// Who makes a call, and its random numbers.
+/// The user who makes a call, and the call's random numbers.
 pub(super) struct Caller<'a> {
     pub sender: Address,
     pub index: u32,
@@ -96,7 +96,7 @@ fn parameters<'t>(text: &'t str, name: &str) -> Option<Vec<&'t str>> {
     Some(split(text.strip_prefix(name)?.trim_start().strip_prefix('(')?.strip_suffix(')')?))
 }
 
-/// What may be written for a type.
+/// Describes the syntax of a type's values.
 fn expected(kind: &DynSolType) -> &'static str {
     match kind {
         DynSolType::Address => {
@@ -116,7 +116,7 @@ fn expected(kind: &DynSolType) -> &'static str {
 }
 
 impl Argument {
-    /// Reads an argument for a parameter of this type. The error is the problem in words.
+    /// Parses an argument for a parameter of this type. The error is a message for the user.
     pub fn parse(text: &str, kind: &DynSolType, scope: Scope<'_>) -> Result<Self, String> {
         Self::nested(text, kind, scope, 0)
     }
@@ -128,7 +128,7 @@ impl Argument {
         let text = if is_number { &in_ether } else { written }.trim();
         let wrong = || format!("`{text}` is not a value of type {kind}; write {}", expected(kind));
         if depth > DEPTH_MAX {
-            return Err(format!("arguments can be nested at most {DEPTH_MAX} deep"));
+            return Err(format!("arguments can be nested at max {DEPTH_MAX} deep"));
         }
         let inner = |(text, kind): (&str, &DynSolType)| Self::nested(text, kind, scope, depth + 1);
         if let Some(choices) = parameters(text, "one_of").filter(|choices| !choices.is_empty()) {
@@ -170,7 +170,7 @@ impl Argument {
                 }
                 _ => scope.names.get(name).map(|named| match named {
                     Name::One(address) => fixed(*address),
-                    Name::PerUser(all) => Self::Own(Arc::clone(all)),
+                    Name::PerUser(all) => Self::PerUser(Arc::clone(all)),
                 }),
             },
             (DynSolType::Bool, "random") => Some(Self::Uniform(U256::ZERO, U256::ONE)),
@@ -185,14 +185,14 @@ impl Argument {
         drawn.map_or_else(|| kind.coerce_str(text).map(Self::Fixed).map_err(|_| wrong()), Ok)
     }
 
-    /// A distribution of integers; `None` if the text is none.
+    /// Parses a distribution of integers; `None` if the text is not one.
     fn number(text: &str, kind: &DynSolType, scope: Scope<'_>) -> Result<Option<Self>, String> {
         let (is_signed, bits) = match kind {
             DynSolType::Int(bits) => (true, *bits),
             DynSolType::Uint(bits) => (false, *bits),
             _ => return Ok(None),
         };
-        let most = U256::MAX >> (256 - bits + usize::from(is_signed));
+        let max = U256::MAX >> (256 - bits + usize::from(is_signed));
         let word = |text: &str| {
             let value = kind.coerce_str(text).ok().and_then(|value| value.as_word());
             value
@@ -201,7 +201,7 @@ impl Argument {
         };
         // Flipping the sign bit orders signed numbers like unsigned ones.
         let rank = |word: U256| word ^ (U256::from(is_signed) << 255);
-        let fit = |values: usize| match U256::from(values) <= most.saturating_add(U256::ONE) {
+        let fit = |values: usize| match U256::from(values) <= max.saturating_add(U256::ONE) {
             true => Ok(()),
             false => Err(format!("`{text}` has {values} values, more than {kind} holds")),
         };
@@ -214,8 +214,8 @@ impl Argument {
                 takes("log_normal").as_deref(),
             ) {
                 ("index", ..) => fit(scope.users as usize).map(|()| Self::Index)?,
-                ("random", ..) if is_signed => Self::Uniform(!most, U256::MAX >> (256 - bits)),
-                ("random", ..) => Self::Uniform(U256::ZERO, most),
+                ("random", ..) if is_signed => Self::Uniform(!max, U256::MAX >> (256 - bits)),
+                ("random", ..) => Self::Uniform(U256::ZERO, max),
                 (_, Some([low, high]), ..) => {
                     let (low, high) = (word(low)?, word(high)?);
                     if rank(low) > rank(high) {
@@ -234,13 +234,13 @@ impl Argument {
                 }
                 (.., Some([median, p90])) => {
                     let (median, p90) = (word(median)?, word(p90)?);
-                    if median.is_zero() || median > p90 || p90 > most {
+                    if median.is_zero() || median > p90 || p90 > max {
                         return Err(format!(
-                            "in `{text}`, the median must be positive and the p90 at least as large"
+                            "in `{text}`, the median must be positive and the p90 at min as large"
                         ));
                     }
                     let (median, p90) = (float(median), float(p90));
-                    Self::LogNormal(median, math::ln(p90 / median) / math::normal_quantile(0.9), most)
+                    Self::LogNormal(median, math::ln(p90 / median) / math::normal_quantile(0.9), max)
                 }
                 _ => return Ok(None),
             },
@@ -255,7 +255,7 @@ impl Argument {
     /// Whether it depends on the user, so that a set-up call is made once for each.
     pub fn names_user(&self) -> bool {
         match self {
-            Self::User | Self::Own(_) | Self::Index => true,
+            Self::User | Self::PerUser(_) | Self::Index => true,
             Self::OneOf(all) | Self::List(all) | Self::Tuple(all) => all.iter().any(Self::names_user),
             _ => false,
         }
@@ -272,15 +272,15 @@ impl Argument {
                 DynSolValue::Address(caller.accounts.user(drawn.unwrap_or(caller.index)))
             }
             Self::Numbered(index) => DynSolValue::Address(caller.accounts.user(*index)),
-            Self::Own(all) => DynSolValue::Address(all[caller.index as usize % all.len()]),
+            Self::PerUser(all) => DynSolValue::Address(all[caller.index as usize % all.len()]),
             Self::Index => word(U256::from(caller.index)),
             Self::Uniform(low, span) => {
                 let bits = caller.word();
                 word(low.wrapping_add(span.checked_add(U256::ONE).map_or(bits, |values| bits % values)))
             }
             Self::Zipf(zipf) => word(U256::from(zipf.sample(caller.rng.next_draw()))),
-            Self::LogNormal(median, sigma, most) => {
-                word(whole(log_normal(caller.rng.next_draw(), *median, *sigma)).min(*most))
+            Self::LogNormal(median, sigma, max) => {
+                word(whole(log_normal(caller.rng.next_draw(), *median, *sigma)).min(*max))
             }
             Self::RandomWord(size) => DynSolValue::FixedBytes(
                 B256::right_padding_from(&caller.word().to_be_bytes::<32>()[..*size]),
@@ -297,14 +297,14 @@ impl Argument {
     }
 }
 
-fn count(text: &str, least: u64, most: u64) -> Result<usize, String> {
-    let count = text.parse::<u64>().ok().filter(|count| (least..=most).contains(count));
+fn count(text: &str, min: u64, max: u64) -> Result<usize, String> {
+    let count = text.parse::<u64>().ok().filter(|count| (min..=max).contains(count));
     count
         .map(|count| count as usize)
-        .ok_or_else(|| format!("`{text}` is not a whole number from {least} to {most}"))
+        .ok_or_else(|| format!("`{text}` is not a whole number from {min} to {max}"))
 }
 
-/// By exact operations alone, so that it is the same on every platform.
+/// Converts with exact operations only, so that the result is the same on every platform.
 fn float(word: U256) -> f64 {
     word.as_limbs().iter().rev().fold(0.0, |high, limb| high * 18_446_744_073_709_551_616.0 + *limb as f64)
 }

@@ -1,4 +1,4 @@
-//! The cheatcodes of Foundry that generator contracts can use. They only note delegations, and reach no file, process or network.
+//! The cheatcodes of Foundry that generator contracts can use. They only record delegations, and reach no file, process or network.
 //!
 //! **Source** the interface `Vm` of forge-std. Signatures are deterministic (RFC 6979) and have a low `s`, as Foundry's do.
 
@@ -17,7 +17,7 @@ pub(crate) const ADDRESS: Address = address!("0x7109709ECfa91a80626fF3989D68f67F
 /// The revert data of `vm.assume(false)`.
 pub(super) const REJECTED: &[u8] = b"FOUNDRY::ASSUME";
 
-/// Those that work, and common others, so that a message can name them.
+/// The supported cheatcodes, and common others, so that an error can name them.
 const SIGNATURES: [&str; 53] = [
     "addr(uint256)",
     "sign(uint256,bytes32)",
@@ -86,7 +86,7 @@ pub(super) struct Cheatcodes<'a> {
 }
 
 impl<'a> Cheatcodes<'a> {
-    pub fn new(accounts: &'a Accounts, (state, chain_id): (&'a dyn PreState, u64), seed: u64) -> Self {
+    pub fn new(accounts: &'a Accounts, state: &'a dyn PreState, chain_id: u64, seed: u64) -> Self {
         Self {
             accounts,
             state,
@@ -107,7 +107,7 @@ impl<'a> Cheatcodes<'a> {
     fn nonce(&self, key: &VerifyingKey) -> Result<B256, Bytes> {
         let account =
             self.state.account(address_of(key.as_affine())).map_err(|failure| error(failure.to_string()))?;
-        Ok(U256::from(account.map_or(0, |own| own.nonce)).into())
+        Ok(U256::from(account.map_or(0, |info| info.nonce)).into())
     }
 
     /// Takes Foundry's `SignedDelegation`: the parity, `r`, `s`, the nonce and the contract.
@@ -121,7 +121,7 @@ impl<'a> Cheatcodes<'a> {
             )
         });
         let signer = signer.map_err(|_| error("the delegation has an invalid signature".to_owned()))?;
-        // A sender's own authorisation comes after its transaction has taken a nonce.
+        // A sender's own authorisation is processed after its transaction has incremented the nonce.
         let ahead = U256::from_be_bytes(nonce.0).checked_sub(self.nonce(&signer)?.into());
         if ahead.is_none_or(|ahead| ahead > U256::ONE) {
             return Err(error("the delegation's nonce is not that of its account".to_owned()));
@@ -198,9 +198,9 @@ impl HostContract for Cheatcodes<'_> {
             }
             Some("signP256(uint256,bytes32)") => {
                 let signed = p256_key(word(0)?)?.sign_prehash(word(1)?.as_slice());
-                let own: p256::ecdsa::Signature =
+                let signature: p256::ecdsa::Signature =
                     signed.map_err(|failure| error(format!("cannot sign: {failure}")))?;
-                return Ok(own.normalize_s().unwrap_or(own).to_bytes().to_vec().into());
+                return Ok(signature.normalize_s().unwrap_or(signature).to_bytes().to_vec().into());
             }
             Some("publicKeyP256(uint256)") => {
                 let point = p256_key(word(0)?)?.verifying_key().to_encoded_point(false);
@@ -266,7 +266,7 @@ impl HostContract for Cheatcodes<'_> {
                 let name = other.map_or_else(|| hex::encode_prefixed(selector), str::to_owned);
                 let advice = match ["deal", "store", "etch", "warp", "roll"]
                     .iter()
-                    .any(|own| name.starts_with(own))
+                    .any(|prefix| name.starts_with(prefix))
                 {
                     true => "a step of `setup` can call it",
                     false => {
@@ -286,13 +286,13 @@ mod tests {
     use super::*;
     use alloy_primitives::b256;
 
-    fn call_of(own: &Cheatcodes<'_>, signature: &str, words: &[B256]) -> Result<Bytes, Bytes> {
-        own.call(&[&keccak256(signature)[..4], &words.concat()[..]].concat())
+    fn call_of(cheatcodes: &Cheatcodes<'_>, signature: &str, words: &[B256]) -> Result<Bytes, Bytes> {
+        cheatcodes.call(&[&keccak256(signature)[..4], &words.concat()[..]].concat())
     }
 
     fn call(signature: &str, words: &[B256]) -> Result<Bytes, Bytes> {
         call_of(
-            &Cheatcodes::new(&Accounts::with_keys(70), (&parallel_evm::MemoryState::new(), 1), 1),
+            &Cheatcodes::new(&Accounts::with_keys(70), &parallel_evm::MemoryState::new(), 1, 1),
             signature,
             words,
         )
@@ -316,20 +316,23 @@ mod tests {
     fn a_delegation_counts_once_it_is_attached() {
         let (accounts, state, to) =
             (Accounts::with_keys(3), parallel_evm::MemoryState::new(), Address::repeat_byte(9));
-        let own = Cheatcodes::new(&accounts, (&state, 5), 1);
-        let signed =
-            call_of(&own, "signDelegation(address,uint256)", &[to.into_word(), B256::with_last_byte(3)])
-                .unwrap();
-        assert!(own.attached.borrow().is_empty());
+        let cheatcodes = Cheatcodes::new(&accounts, &state, 5, 1);
+        let signed = call_of(
+            &cheatcodes,
+            "signDelegation(address,uint256)",
+            &[to.into_word(), B256::with_last_byte(3)],
+        )
+        .unwrap();
+        assert!(cheatcodes.attached.borrow().is_empty());
         let words: Vec<B256> = signed.chunks(32).map(B256::from_slice).collect();
-        call_of(&own, "attachDelegation((uint8,bytes32,bytes32,uint64,address))", &words).unwrap();
-        assert_eq!(own.attached.take(), [(accounts.user(2), to)]);
+        call_of(&cheatcodes, "attachDelegation((uint8,bytes32,bytes32,uint64,address))", &words).unwrap();
+        assert_eq!(cheatcodes.attached.take(), [(accounts.user(2), to)]);
         let with = |last: &str, value| {
             let words = [to.into_word(), B256::with_last_byte(2), B256::with_last_byte(value)];
-            call_of(&own, &format!("signAndAttachDelegation(address,uint256,{last})"), &words)
+            call_of(&cheatcodes, &format!("signAndAttachDelegation(address,uint256,{last})"), &words)
         };
         assert!(with("uint64", 7).is_err() && with("bool", 1).unwrap() != with("uint64", 0).unwrap());
-        assert_eq!(own.attached.take(), [(accounts.user(1), to); 2]);
+        assert_eq!(cheatcodes.attached.take(), [(accounts.user(1), to); 2]);
     }
 
     #[test]

@@ -22,10 +22,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 const TRIALS: u64 = 32;
 /// Users beyond this rank are never drawn as `user`, as among the built-in counterparties.
 const POPULAR_USERS: u32 = 10_000;
-/// The factor on the fee cap of a user who has calls of its own.
+/// The factor on the fee cap of a user who is the only sender of some call.
 const KEEPER_BID: u64 = 100;
-/// Deployed applications that are remembered.
-const REMEMBERED: usize = 4;
+/// The number of deployed applications that are cached.
+const CACHED_MAX: usize = 4;
 
 /// A call that users send.
 #[derive(Debug)]
@@ -35,11 +35,11 @@ pub(super) struct Offered {
     pub sender: Option<u32>,
     /// The first call of the same function, whose row in reports it shares.
     pub row: usize,
-    /// The most that its trials need; 0 if none has succeeded.
+    /// The maximum gas that its trials need; 0 if none has succeeded.
     pub gas_limit: u64,
     /// The gas that each trial has used.
     gas_used: Vec<u64>,
-    /// What a generator has returned in them.
+    /// The calls that a generator returned in the trials.
     samples: Vec<Call>,
 }
 
@@ -53,7 +53,7 @@ pub(crate) struct Deployed {
     pub(super) trials: Trials,
     pub(super) setup: Setup,
     pub(super) offered: Vec<Offered>,
-    /// What the trials of the calls have hashed.
+    /// The hash inputs of the calls' trials.
     pub(super) preimages: Preimages,
     pub(super) callees: Callees,
     weights: Weighted,
@@ -69,17 +69,17 @@ impl PartialEq for Deployed {
 }
 
 impl Deployed {
-    /// Deploys an application. The result is remembered, because every arm is checked and then run with it.
+    /// Deploys an application. The result is cached, because every arm is checked and then run with it.
     pub fn of(plan: &ApplicationPlan, users: &UsersPlan, site: Site) -> Result<Arc<Self>, ApplicationError> {
-        static KNOWN: Mutex<Vec<Arc<Deployed>>> = Mutex::new(Vec::new());
+        static CACHE: Mutex<Vec<Arc<Deployed>>> = Mutex::new(Vec::new());
         let inputs = (plan.clone(), users.accounts, users.zipf_ppm, site);
-        let known = || KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(found) = known().iter().find(|deployed| deployed.inputs == inputs) {
-            return Ok(Arc::clone(found));
+        let known = || CACHE.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(cached) = known().iter().find(|deployed| deployed.inputs == inputs) {
+            return Ok(Arc::clone(cached));
         }
         let deployed = Arc::new(Self::new(inputs)?);
         let mut known = known();
-        known.truncate(REMEMBERED - 1);
+        known.truncate(CACHED_MAX - 1);
         known.insert(0, Arc::clone(&deployed));
         Ok(deployed)
     }
@@ -178,8 +178,8 @@ impl Deployed {
         };
         let sender = planned.from.as_deref().map(numbered).transpose();
         let sender = sender.map_err(|problem| ApplicationError::new(format!("{path}.from"), problem))?;
-        let is_same = |own: &Offered| {
-            (&own.function.name, &own.function.selector) == (&function.name, &function.selector)
+        let is_same = |earlier: &Offered| {
+            (&earlier.function.name, &earlier.function.selector) == (&function.name, &function.selector)
         };
         let row = self.offered.iter().position(is_same).unwrap_or(number);
         let mut offered =
@@ -204,10 +204,11 @@ impl Deployed {
             let mut call = offered
                 .function
                 .call(&mut self.caller(index, DrawRng::new(trial, Purpose::CONTENT, 10 << 32)));
-            self.setup.check_callee(path, (&planned.to, call.to), &call.input)?;
+            self.setup.check_callee(path, &planned.to, call.to, &call.input)?;
             if planned.is_generator {
-                let generated = trials.generate(on, (sender, &call), (name, &Memory::new(), trial));
-                let generated = generated.and_then(|own| own.map(|own| own.in_run(name)).transpose());
+                let generated = trials.generate(on, sender, &call, name, &Memory::new(), trial);
+                let generated = generated
+                    .and_then(|returned| returned.map(|generated| generated.in_run(name)).transpose());
                 let Some(generated) = generated.map_err(|problem| ApplicationError::new(path, problem))?
                 else {
                     continue;
@@ -234,13 +235,13 @@ impl Deployed {
                 Some(_) => trials
                     .run(on, transaction(sender, &call), Rules::Chain)
                     .map(|tried| Estimate { gas_limit: given, tried }),
-                None => trials.estimate(on, (sender, &call), None, true),
+                None => trials.estimate(on, sender, &call, None, true),
             };
             let Estimate { gas_limit, tried } = estimate.map_err(|error| {
                 ApplicationError::new(path, format!("it cannot be executed: {}", cause(&error)))
             })?;
             let hashing = trials.run(on, transaction(sender, &call), Rules::Hashing);
-            preimages.extend(hashing.into_iter().flat_map(|own| own.hashed).map(hashed));
+            preimages.extend(hashing.into_iter().flat_map(|tried| tried.hashed).map(hashed));
             if !tried.receipt.success {
                 reasons.push(reason(&tried.receipt, call.gas_limit, &trials.errors));
             }
@@ -289,25 +290,27 @@ impl Deployed {
 
     /// The highest gas limit of each call of the plan in its trials.
     pub fn gas_limits(&self) -> impl Iterator<Item = u64> {
-        self.offered.iter().map(|own| if own.gas_limit == 0 { UNKNOWN_GAS } else { own.gas_limit })
+        self.offered
+            .iter()
+            .map(|offered| if offered.gas_limit == 0 { UNKNOWN_GAS } else { offered.gas_limit })
     }
 
     /// The mean over the trials of all calls, by weight.
     fn mean(&self, sum: impl Fn(&Offered, u64) -> u64) -> u64 {
         let (mut total, mut trials) = (0, 0);
-        for (n, (own, gas_limit)) in self.offered.iter().zip(self.gas_limits()).enumerate() {
-            total += u128::from(self.weights.weight(n)) * u128::from(sum(own, gas_limit));
-            trials += u128::from(self.weights.weight(n)) * own.gas_used.len() as u128;
+        for (n, (offered, gas_limit)) in self.offered.iter().zip(self.gas_limits()).enumerate() {
+            total += u128::from(self.weights.weight(n)) * u128::from(sum(offered, gas_limit));
+            trials += u128::from(self.weights.weight(n)) * offered.gas_used.len() as u128;
         }
         (total / trials) as u64
     }
 
     pub fn mean_gas_limit(&self) -> u64 {
-        self.mean(|own, gas_limit| gas_limit * own.gas_used.len() as u64)
+        self.mean(|offered, gas_limit| gas_limit * offered.gas_used.len() as u64)
     }
 
     pub fn mean_gas_used(&self) -> u64 {
-        self.mean(|own, _| own.gas_used.iter().sum())
+        self.mean(|offered, _| offered.gas_used.iter().sum())
     }
 
     fn caller(&self, index: u32, rng: DrawRng) -> Caller<'_> {
@@ -325,33 +328,33 @@ impl Deployed {
         (self.weights.sample(rng.next_draw()), rng)
     }
 
-    /// A user's fee cap. One with calls of its own outbids the others, because an underpriced call would hold up all its later ones.
+    /// A user's fee cap. A user with reserved calls outbids the others, because an underpriced call would block all its later ones.
     pub fn max_fee_wei(&self, index: u32, drawn_wei: u64) -> u64 {
-        let has_role = self.offered.iter().any(|own| own.sender == Some(index));
+        let has_role = self.offered.iter().any(|offered| offered.sender == Some(index));
         drawn_wei.saturating_mul(if has_role { KEEPER_BID } else { 1 })
     }
 
     /// The user who has to send the call that `random` determines; `None` if anyone can.
     pub fn sender(&self, random: impl FnOnce() -> u64) -> Option<u32> {
-        self.offered.iter().find_map(|own| own.sender)?;
+        self.offered.iter().find_map(|offered| offered.sender)?;
         self.offered[self.number(random()).0].sender
     }
 
-    /// The position in the plan and the call that `random` determines for a user. That of a generator is the call to it.
+    /// The call that `random` determines for a user, with its position in the plan. For a generator, it is the call to the generator.
     pub(super) fn draw(&self, index: u32, random: u64) -> (usize, Call) {
         let (number, rng) = self.number(random);
         (number, self.offered[number].function.call(&mut self.caller(index, rng)))
     }
 
-    /// A call like those that users send, for whoever needs one without a state. Generators repeat what their trials returned.
+    /// A typical user call, for callers without a state. Generators repeat what their trials returned.
     pub fn sample(&self, index: u32, random: u64) -> Call {
         let (number, call) = self.draw(index, random);
         if !self.plan().calls[number].is_generator {
             return Call { gas_limit: self.gas_limits().nth(number).unwrap_or(UNKNOWN_GAS), ..call };
         }
-        let own = &self.offered[number].samples;
+        let samples = &self.offered[number].samples;
         let any = || self.offered.iter().flat_map(|other| &other.samples).next();
-        let sample = own.get(uniform_below(random, own.len().max(1) as u64) as usize).or_else(any);
+        let sample = samples.get(uniform_below(random, samples.len().max(1) as u64) as usize).or_else(any);
         sample.cloned().unwrap_or(Call { gas_limit: UNKNOWN_GAS, ..call })
     }
 }

@@ -13,7 +13,7 @@ const ROLLUP_CHAIN_ID: u64 = 30_000_000;
 /// The default number of the set-up's block. It lets contracts look back at earlier blocks.
 const BLOCK_NUMBER: u64 = 1_000;
 
-/// The software that a chain runs, as far as contracts can tell.
+/// The software that a chain runs, as far as contracts can observe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stack {
     Ethereum,
@@ -27,7 +27,7 @@ pub(crate) enum Stack {
 pub(crate) struct Site {
     pub fork: Fork,
     pub is_fleet: bool,
-    /// Of the first block, wei per gas.
+    /// The base fee of the first block, wei per gas.
     pub base_fee_wei: u64,
     /// The users' median tip, wei per gas.
     pub tip_wei: u64,
@@ -35,12 +35,12 @@ pub(crate) struct Site {
 }
 
 impl Site {
-    /// That of an L1.
+    /// The site of an L1.
     pub fn of_chain(fork: Fork, base_fee_wei: u64) -> Self {
         Self { fork, is_fleet: false, base_fee_wei, tip_wei: TIP_MEDIAN_WEI, stack: Stack::Ethereum }
     }
 
-    /// The most gas that a transaction may have. Under Amsterdam, only its execution gas is capped (EIP-7825, EIP-8037).
+    /// The maximum gas of a transaction. Under Amsterdam, only its execution gas is capped (EIP-7825, EIP-8037).
     pub fn gas_max(self) -> u64 {
         self.fork.pick(1 << 24, 1 << 30)
     }
@@ -56,7 +56,7 @@ pub(crate) struct Environment {
     stack: Stack,
 }
 
-/// A block to come.
+/// A block that does not exist yet.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct NextBlock {
     /// The distance from the genesis.
@@ -69,7 +69,7 @@ pub(crate) struct NextBlock {
 }
 
 impl Environment {
-    /// That of a chain without an application.
+    /// The environment of a chain without an application.
     pub const PLAIN: Self =
         Self { chain_id: RULES.chain_id, block_number: 0, timestamp_s: EPOCH_S, stack: Stack::Ethereum };
 
@@ -87,15 +87,16 @@ impl Environment {
         U256::from(self.timestamp_s + time_ns / 1_000_000_000)
     }
 
-    /// A block's environment, whose number is its height, with this chain's number and time. A rollup takes its L1 to have a block
-    /// every `slot_ns`, and both count from the same number. The contracts of [`super::system`] find in `PREVRANDAO` what no opcode gives.
+    /// Sets this chain's number and time in a block environment whose number is its height. A rollup assumes an L1 block every `slot_ns`, and both
+    /// count from the same number. `PREVRANDAO` carries the values that [`super::system`] needs and no opcode gives.
     pub fn continued(self, env: BlockEnv, time_ns: u64, slot_ns: u64) -> BlockEnv {
-        let (own, slots) = (self.block_number + env.number.saturating_to::<u64>(), time_ns / slot_ns.max(1));
+        let (height, slots) =
+            (self.block_number + env.number.saturating_to::<u64>(), time_ns / slot_ns.max(1));
         let l1 = self.block_number + slots;
         let (number, hidden): (u64, &[u64]) = match self.stack {
-            Stack::Ethereum => (own, &[]),
-            Stack::Op => (own, &[l1, self.timestamp(slots * slot_ns).to()]),
-            Stack::Nitro => (l1, &[own]),
+            Stack::Ethereum => (height, &[]),
+            Stack::Op => (height, &[l1, self.timestamp(slots * slot_ns).to()]),
+            Stack::Nitro => (l1, &[height]),
         };
         let mut prevrandao = env.prevrandao;
         for (bytes, value) in prevrandao.iter_mut().flat_map(|word| word.0.as_chunks_mut().0).zip(hidden) {

@@ -1,4 +1,4 @@
-//! A call of a plan with its arguments read, from which transactions are drawn.
+//! A call of a plan with its arguments parsed, from which transactions are drawn.
 
 use super::arguments::{Argument, Caller, Scope};
 use super::{ApplicationError, CallPlan, RECEIVE};
@@ -19,7 +19,7 @@ pub(super) struct Function {
 }
 
 impl Function {
-    /// Reads a call, or a constructor if it has no callee.
+    /// Parses a call, or a constructor if it has no callee.
     pub fn new(path: &str, call: &CallPlan, scope: Scope<'_>) -> Result<Self, ApplicationError> {
         let error = |key: &str, problem: String| ApplicationError::new(format!("{path}.{key}"), problem);
         let (name, types) = call.signature.split_at(call.signature.find('(').unwrap_or(call.signature.len()));

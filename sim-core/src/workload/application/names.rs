@@ -13,7 +13,7 @@ use parallel_evm::{Address, B256, Bytes, Location, U256};
 /// The first slots are guessed to be mappings, with the first users and small numbers as keys.
 const MAPPINGS: u64 = 32;
 const KEYS: u32 = 512;
-/// The most slots of a struct, and of an array.
+/// The maximum number of slots of a struct, and of an array.
 const STRUCT_SLOTS: u64 = 256;
 const ARRAY_SLOTS: u64 = 1 << 32;
 /// The contracts of OpenZeppelin 5 that calls write to. Their upgradeable forms keep their variables in namespaces (ERC-7201), which
@@ -32,7 +32,7 @@ const NAMESPACES: [&str; 12] = [
     "ReentrancyGuard",
     "Votes",
 ];
-/// It stands for the fee recipient, whose address changes from block to block.
+/// A placeholder for the fee recipient, whose address changes from block to block.
 pub(super) const FEE_RECIPIENT: Address = Address::repeat_byte(0xfe);
 
 /// Inputs of Keccak-256 by their hashes.
@@ -44,7 +44,7 @@ pub(super) fn hashed(input: Bytes) -> (U256, Bytes) {
 
 /// The entry at or below a slot, and the distance to it.
 fn below<T>(all: &SortedMap<U256, T>, slot: U256) -> Option<(&T, u64)> {
-    all.range(..=slot).next_back().map(|(start, own)| (own, (slot - *start).saturating_to()))
+    all.range(..=slot).next_back().map(|(start, value)| (value, (slot - *start).saturating_to()))
 }
 
 fn namespaces() -> SortedMap<U256, &'static str> {
@@ -68,7 +68,9 @@ fn accounts(application: &Deployed) -> SortedMap<Address, String> {
             Some(Name::One(address)) => accounts.extend([(*address, name.to_owned())]),
             Some(Name::PerUser(all)) => {
                 accounts.extend(
-                    all.iter().zip(0..KEYS).map(|(own, index)| (*own, format!("{name} of user {index}"))),
+                    all.iter()
+                        .zip(0..KEYS)
+                        .map(|(address, index)| (*address, format!("{name} of user {index}"))),
                 );
             }
             None => {}
@@ -94,8 +96,11 @@ impl<'a> Names<'a> {
             _ => None,
         };
         let wanted: SortedSet<U256> = locations.filter_map(large).collect();
-        let declared =
-            application.plan().all_contracts().flat_map(|own| &own.variables).map(|(slot, _)| *slot);
+        let declared = application
+            .plan()
+            .all_contracts()
+            .flat_map(|contract| &contract.variables)
+            .map(|(slot, _)| *slot);
         let in_namespaces = preimages
             .values()
             .filter_map(|input| U256::try_from_be_slice(input.get(32..)?))
@@ -141,7 +146,10 @@ impl<'a> Names<'a> {
     /// The recursion ends, because no hash is a part of its own input.
     fn variable(&self, account: &str, slot: U256) -> String {
         let contract = self.application.plan().all_contracts().find(|contract| contract.name == account);
-        let declared = contract.into_iter().flat_map(|own| &own.variables).filter(|(own, _)| *own == slot);
+        let declared = contract
+            .into_iter()
+            .flat_map(|contract| &contract.variables)
+            .filter(|(declared_slot, _)| *declared_slot == slot);
         let declared: Vec<&str> = declared.map(|(_, name)| name.as_str()).collect();
         let within = |part: &[u8]| self.variable(account, U256::from_be_slice(part));
         match (below(&self.namespaces, slot), below(&self.preimages, slot)) {
@@ -170,21 +178,21 @@ pub(super) struct Callees {
 
 impl Callees {
     pub fn new(application: &Deployed) -> Self {
-        let (plan, mut own) = (application.plan(), Self::default());
+        let (plan, mut callees) = (application.plan(), Self::default());
         for (position, name) in plan.names().enumerate().filter(|_| plan.has_generators()) {
             let addresses = match application.setup.names.get(name) {
                 Some(Name::One(address)) => std::slice::from_ref(address),
                 Some(Name::PerUser(all)) => &all[..],
                 None => &[],
             };
-            addresses.iter().for_each(|address| _ = own.contracts.entry(*address).or_insert(position));
+            addresses.iter().for_each(|address| _ = callees.contracts.entry(*address).or_insert(position));
         }
         // All contracts share one table, because a proxy has the functions of another.
         for signature in plan.all_contracts().flat_map(|contract| &contract.functions) {
             let name = signature.split('(').next().unwrap_or_default().to_owned();
-            own.functions.extend(keccak256(signature).first_chunk().map(|selector| (*selector, name)));
+            callees.functions.extend(keccak256(signature).first_chunk().map(|selector| (*selector, name)));
         }
-        own
+        callees
     }
 
     /// `contract.function`, with the selector in place of an unknown function.

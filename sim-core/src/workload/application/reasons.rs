@@ -1,4 +1,4 @@
-//! Why a call failed, in words.
+//! Readable reasons for failed calls.
 
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{hex, keccak256};

@@ -6,7 +6,7 @@ use crate::execution::virtual_cores::Conflicts;
 use crate::kernel::cold_sort::ColdSort;
 use serde::{Deserialize, Serialize};
 
-/// The most transactions in a picture.
+/// The maximum number of transactions in a picture.
 pub(super) const SHOWN: usize = 48;
 
 /// A transaction on a core.
@@ -27,7 +27,7 @@ pub struct ScheduledRecord {
     pub conflict: Option<String>,
 }
 
-/// The same without names, and on the reference core.
+/// A [`ScheduledRecord`] without names, timed on the reference core.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Scheduled {
     pub core: u32,
@@ -46,19 +46,19 @@ pub(super) fn first(trace: &BlockTrace, timer: &BlockTimer, cores: u32) -> Vec<S
             .reads(tx)
             .iter()
             .filter_map(|read| Some((*conflicts.earlier_writers(*read).last()?, read.1)));
-        // Of equal ones, the read that comes first.
+        // Ties go to the earliest read.
         let depends_on = writers.rev().max_by_key(|(writer, _)| schedule.finish_ps[*writer as usize]);
         Scheduled { core: 0, span_ps: [*start_ps, *end_ps], depends_on }
     };
     let mut all: Vec<Scheduled> =
         (0..).zip(schedule.start_ps.iter().zip(&schedule.finish_ps)).map(scheduled).collect();
     let mut by_start: Vec<&mut Scheduled> = all.iter_mut().collect();
-    by_start.cold_sort_by_key(|own| own.span_ps);
+    by_start.cold_sort_by_key(|tx| tx.span_ps);
     let mut free_from_ps: Vec<u64> = Vec::new();
-    for own in by_start {
-        let core = free_from_ps.iter().position(|ps| *ps <= own.span_ps[0]).unwrap_or(free_from_ps.len());
+    for tx in by_start {
+        let core = free_from_ps.iter().position(|ps| *ps <= tx.span_ps[0]).unwrap_or(free_from_ps.len());
         free_from_ps.resize(free_from_ps.len().max(core + 1), 0);
-        (own.core, free_from_ps[core]) = (core as u32, own.span_ps[1]);
+        (tx.core, free_from_ps[core]) = (core as u32, tx.span_ps[1]);
     }
     all
 }

@@ -28,7 +28,7 @@ use parallel_evm::{
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The most set-up calls, those for each user included.
+/// The maximum number of set-up calls, including those for each user.
 const SETUP_CALLS_MAX: u64 = 1_000_000;
 /// The gas of a generator's deployment and of set-up calls to it, as in Foundry's tests.
 const UNLIMITED_GAS: u64 = 1 << 30;
@@ -79,18 +79,19 @@ fn forked(plan: &ApplicationPlan, block_hash: B256) -> Result<Forked, String> {
         all.append(&delta_of(*address, account)?);
     }
     state.apply(&all);
-    let slots = plan.state.iter().flat_map(|(address, own)| own.storage.keys().map(|slot| (*address, *slot)));
+    let slots =
+        plan.state.iter().flat_map(|(address, account)| account.storage.keys().map(|slot| (*address, *slot)));
     let (file, accounts) =
         (plan.state_file.clone().unwrap_or_default(), plan.state.keys().copied().collect());
     Ok(Forked { file, block_hash, id: all.digest(), state, accounts, slots: slots.collect() })
 }
 
 /// The address of the contract that a script's transaction deploys.
-fn created_by(own: &SentPlan) -> Option<Address> {
-    match own.to {
-        None => Some(own.from.create(own.nonce)),
+fn created_by(sent: &SentPlan) -> Option<Address> {
+    match sent.to {
+        None => Some(sent.from.create(sent.nonce)),
         Some(FACTORY) => {
-            own.input.split_first_chunk::<32>().map(|(salt, code)| FACTORY.create2_from_code(salt, code))
+            sent.input.split_first_chunk::<32>().map(|(salt, code)| FACTORY.create2_from_code(salt, code))
         }
         Some(_) => None,
     }
@@ -129,7 +130,10 @@ impl Setup {
                 (Some(name), _) => {
                     let unknown = || ApplicationError::new(&path, format!("there is no contract `{name}`"));
                     chain.deploy(
-                        plan.contracts.iter().position(|own| own.name == *name).ok_or_else(unknown)?,
+                        plan.contracts
+                            .iter()
+                            .position(|contract| contract.name == *name)
+                            .ok_or_else(unknown)?,
                     )?;
                 }
                 (_, Some(broadcast)) => chain.replay(&format!("{path}.broadcast"), broadcast)?,
@@ -137,7 +141,7 @@ impl Setup {
             }
             chain.deploy_ready()?;
         }
-        // These name each other, and their errors say how.
+        // The remaining contracts depend on each other, which their errors explain.
         std::mem::take(&mut chain.waiting).into_iter().try_for_each(|number| chain.deploy(number))?;
         for (number, contract) in plan.contracts.iter().enumerate() {
             let path = format!("contracts.{number}.at");
@@ -156,7 +160,7 @@ impl Setup {
     /// The code of an account, if it has any.
     fn code(&self, address: Address) -> Result<Option<Bytecode>, StateError> {
         let hash =
-            self.state.account(address)?.map(|own| own.code_hash).filter(|hash| *hash != KECCAK256_EMPTY);
+            self.state.account(address)?.map(|info| info.code_hash).filter(|hash| *hash != KECCAK256_EMPTY);
         hash.map(|hash| self.state.code(hash)).transpose()
     }
 
@@ -164,15 +168,16 @@ impl Setup {
     pub fn has_code(&self, path: &str, address: Address) -> Result<bool, ApplicationError> {
         let code =
             |address| self.code(address).map_err(|error| ApplicationError::new(path, error.to_string()));
-        let Some(own) = code(address)? else { return Ok(false) };
-        own.eip7702_address().map_or(Ok(true), |target| Ok(code(target)?.is_some()))
+        let Some(bytecode) = code(address)? else { return Ok(false) };
+        bytecode.eip7702_address().map_or(Ok(true), |target| Ok(code(target)?.is_some()))
     }
 
     /// Refuses a call with data to an account without code, which would succeed and do nothing.
     pub fn check_callee(
         &self,
         path: &str,
-        (name, to): (&str, Address),
+        name: &str,
+        to: Address,
         input: &[u8],
     ) -> Result<(), ApplicationError> {
         let path = format!("{path}.to");
@@ -203,14 +208,15 @@ impl Sandbox<'_> {
     /// Executes a transaction that has to succeed, and keeps its changes.
     fn commit(
         &mut self,
-        (path, what): (&str, &str),
-        own: TxEnv,
+        path: &str,
+        what: &str,
+        tx: TxEnv,
         is_unlimited: bool,
     ) -> Result<Receipt, ApplicationError> {
-        let (caller, memory, fork) = (own.caller, Memory::new(), self.trials.site.fork);
+        let (caller, memory, fork) = (tx.caller, Memory::new(), self.trials.site.fork);
         self.commits += 1;
         let (balance, seed) = (self.done.state.balance(caller), self.commits);
-        if balance < own.value {
+        if balance < tx.value {
             let problem = format!("its sender has {balance} wei, which is less than the value");
             return Err(ApplicationError::new(format!("{path}.value"), problem));
         }
@@ -219,16 +225,16 @@ impl Sandbox<'_> {
             (_, true) => (self.trials.site.gas_max(), Rules::Setup(seed)),
             _ => (self.trials.site.gas_max(), Rules::Chain),
         };
-        let run = |rules| self.trials.run(self.on(), TxEnv { gas_limit, ..own.clone() }, rules);
+        let run = |rules| self.trials.run(self.on(), TxEnv { gas_limit, ..tx.clone() }, rules);
         let invalid =
             |error| ApplicationError::new(path, format!("{what} cannot be executed: {}", cause(&error)));
         let mut tried = run(rules).map_err(invalid)?;
         if !tried.receipt.success {
             let (most, eip) = fork.pick((24_576, 170), (65_536, 7954));
-            let unlimited = own.kind.is_create().then(|| run(Rules::Generator(&memory, seed)).ok()).flatten();
+            let unlimited = tx.kind.is_create().then(|| run(Rules::Generator(&memory, seed)).ok()).flatten();
             let problem = match unlimited
-                .filter(|own| own.receipt.success)
-                .map(|own| own.receipt.output.len())
+                .filter(|retry| retry.receipt.success)
+                .map(|retry| retry.receipt.output.len())
             {
                 Some(bytes) if bytes > most => {
                     format!("{what} fails: its code has {bytes} bytes, and the limit is {most} (EIP-{eip})")
@@ -251,27 +257,27 @@ impl Sandbox<'_> {
         all.map_err(|problem| ApplicationError::new(path, problem))
     }
 
-    /// The same, also from a contract. That has no code meanwhile, because the EVM would refuse it as a sender (EIP-3607).
+    /// Like [`Self::commit`], but the sender may be a contract. Its code is removed meanwhile, or the EVM would refuse it (EIP-3607).
     fn commit_as_anyone(
         &mut self,
-        place: (&str, &str),
-        own: TxEnv,
+        path: &str,
+        what: &str,
+        tx: TxEnv,
         is_unlimited: bool,
     ) -> Result<Receipt, ApplicationError> {
-        let (sender, nonce) = (own.caller, self.done.state.nonce(own.caller));
-        let Some(code_hash) =
-            self.contract_code(sender).map_err(|why| ApplicationError::new(place.0, why))?
+        let (sender, nonce) = (tx.caller, self.done.state.nonce(tx.caller));
+        let Some(code_hash) = self.contract_code(sender).map_err(|why| ApplicationError::new(path, why))?
         else {
-            return self.commit(place, own, is_unlimited);
+            return self.commit(path, what, tx, is_unlimited);
         };
-        if own.kind == TxKind::Call(sender) {
+        if tx.kind == TxKind::Call(sender) {
             return Err(ApplicationError::new(
-                format!("{}.from", place.0),
+                format!("{path}.from"),
                 "a contract cannot call itself in the set-up",
             ));
         }
         self.adjust(sender, |fields| fields.code_hash = KECCAK256_EMPTY);
-        let receipt = self.commit(place, own, is_unlimited)?;
+        let receipt = self.commit(path, what, tx, is_unlimited)?;
         self.adjust(sender, |fields| (fields.code_hash, fields.nonce) = (code_hash, nonce));
         Ok(receipt)
     }
@@ -302,7 +308,7 @@ impl Sandbox<'_> {
         }
     }
 
-    /// Deploys, in order, the contracts that wait for nothing.
+    /// Deploys, in order, the contracts whose dependencies are known.
     fn deploy_ready(&mut self) -> Result<(), ApplicationError> {
         while let Some(at) = self.waiting.iter().position(|n| !self.must_wait(&self.plan.contracts[*n].code))
         {
@@ -359,7 +365,7 @@ impl Sandbox<'_> {
                 let data = [&code[..], &call.input].concat().into();
                 let creation = TxEnv { kind: TxKind::Create, data, ..transaction(deployer(), &call) };
                 let receipt =
-                    self.commit((&path, "its deployment"), creation, self.plan.is_generator(&contract.name))?;
+                    self.commit(&path, "its deployment", creation, self.plan.is_generator(&contract.name))?;
                 Name::One(receipt.contract_address.unwrap_or_default())
             }
         };
@@ -367,19 +373,19 @@ impl Sandbox<'_> {
         Ok(())
     }
 
-    /// Repeats the transactions of a script. Their senders get the nonces that they had, and the ether that they lack.
+    /// Replays the transactions of a script. Their senders get the nonces that they had, and the ether that they lack.
     fn replay(&mut self, path: &str, broadcast: &BroadcastPlan) -> Result<(), ApplicationError> {
-        for (number, own) in broadcast.transactions.iter().enumerate() {
-            let what = format!("transaction {number} of the broadcast ({})", own.name);
-            if own.to == Some(FACTORY) && !self.done.has_code(path, FACTORY)? {
+        for (number, sent) in broadcast.transactions.iter().enumerate() {
+            let what = format!("transaction {number} of the broadcast ({})", sent.name);
+            if sent.to == Some(FACTORY) && !self.done.has_code(path, FACTORY)? {
                 let factory = AccountPlan { nonce: 1, code: FACTORY_CODE.into(), ..AccountPlan::default() };
                 self.apply(&delta_of(FACTORY, &factory).expect("the code is valid"));
             }
-            for (account, to) in &own.delegations {
+            for (account, to) in &sent.delegations {
                 self.delegate(*account, *to)
                     .map_err(|why| ApplicationError::new(path, format!("{what}: {why}")))?;
             }
-            if let Some(taken) = created_by(own)
+            if let Some(taken) = created_by(sent)
                 && self.done.has_code(path, taken)?
             {
                 let problem = format!(
@@ -388,7 +394,7 @@ impl Sandbox<'_> {
                 );
                 return Err(ApplicationError::new(path, problem));
             }
-            if let Some(to) = own.to.filter(|_| !own.input.is_empty())
+            if let Some(to) = sent.to.filter(|_| !sent.input.is_empty())
                 && !self.done.has_code(path, to)?
             {
                 let problem = format!(
@@ -397,19 +403,20 @@ impl Sandbox<'_> {
                 return Err(ApplicationError::new(path, problem));
             }
             // A fork has to hold the sender before its fields are replaced.
-            self.done.has_code(path, own.from)?;
-            self.adjust(own.from, |fields| {
-                (fields.nonce, fields.balance) = (own.nonce, fields.balance.max(own.value))
+            self.done.has_code(path, sent.from)?;
+            self.adjust(sent.from, |fields| {
+                (fields.nonce, fields.balance) = (sent.nonce, fields.balance.max(sent.value))
             });
-            for (account, _) in &own.delegations {
+            for (account, _) in &sent.delegations {
                 // Users count their transactions from the nonce 0.
                 let step = u64::from(self.trials.accounts.key(*account).is_none());
                 self.adjust(*account, |fields| fields.nonce = fields.nonce.saturating_add(step));
             }
-            let (kind, data) = (own.to.map_or(TxKind::Create, TxKind::Call), own.input.clone());
+            let (kind, data) = (sent.to.map_or(TxKind::Create, TxKind::Call), sent.input.clone());
             self.commit(
-                (path, &what),
-                TxEnv { caller: own.from, kind, value: own.value, data, ..TxEnv::default() },
+                path,
+                &what,
+                TxEnv { caller: sent.from, kind, value: sent.value, data, ..TxEnv::default() },
                 false,
             )?;
         }
@@ -455,16 +462,19 @@ impl Sandbox<'_> {
                 self.cheat(&step.signature, &call.input).map_err(failed)?;
                 continue;
             }
-            self.done.check_callee(&path, (&step.to, call.to), &call.input)?;
+            self.done.check_callee(&path, &step.to, call.to, &call.input)?;
             if step.is_generator {
                 let generated = self.trials.generate(
                     self.on(),
-                    (sender, &call),
-                    (&function.name, &Memory::new(), (number as u64) << 32 | u64::from(index)),
+                    sender,
+                    &call,
+                    &function.name,
+                    &Memory::new(),
+                    (number as u64) << 32 | u64::from(index),
                 );
                 let rejects =
                     || format!("the generator `{}` rejects its arguments in the set-up", function.name);
-                let generated = generated.and_then(|own| own.ok_or_else(rejects));
+                let generated = generated.and_then(|returned| returned.ok_or_else(rejects));
                 let generated = generated.map_err(|problem| ApplicationError::new(&path, problem))?;
                 let mut stored = StateDelta::default();
                 for ((address, slot), value) in generated.stored {
@@ -478,7 +488,7 @@ impl Sandbox<'_> {
             let what = format!("the set-up call `{}`{whose}", function.name);
             let is_unlimited = !step.is_generator && self.plan.is_generator(&step.to);
             let output: Bytes =
-                self.commit_as_anyone((&path, &what), transaction(sender, &call), is_unlimited)?.output;
+                self.commit_as_anyone(&path, &what, transaction(sender, &call), is_unlimited)?.output;
             // Users count their transactions from the nonce 0.
             if sender == self.trials.accounts.user(from.numbered().unwrap_or(index)) {
                 self.adjust(sender, |fields| fields.nonce = 0);

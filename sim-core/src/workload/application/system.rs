@@ -36,7 +36,7 @@ macro_rules! contract {
 /// own `ArbSys` or `L1Block` stays, because it may have more functions, and so does all that a fork has fetched.
 pub(super) fn accounts(plan: &ApplicationPlan, stack: Stack) -> Vec<(Address, AccountPlan)> {
     let lacks = |at: Address| {
-        plan.state.get(&at).is_none_or(|own| own.code.is_empty() || own.code[..] == PLACEHOLDER)
+        plan.state.get(&at).is_none_or(|account| account.code.is_empty() || account.code[..] == PLACEHOLDER)
     };
     let mut all = match stack {
         Stack::Nitro => vec![(HISTORY_STORAGE_ADDRESS, contract!("NitroHistory"))],

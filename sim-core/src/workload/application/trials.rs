@@ -25,9 +25,9 @@ pub(super) type Memory = SortedMap<(Address, U256), U256>;
 /// The rules under which a transaction is tried.
 #[derive(Clone, Copy)]
 pub(super) enum Rules<'a> {
-    /// The chain's.
+    /// The chain's rules.
     Chain,
-    /// The same, and the inputs of hashes are kept.
+    /// The chain's rules, recording the inputs of hashes.
     Hashing,
     /// With cheatcodes and this seed of their random numbers.
     Setup(u64),
@@ -65,7 +65,7 @@ pub(super) struct Generated {
 }
 
 impl Generated {
-    /// Refuses what only a step of the set-up can do. The error is the problem in words.
+    /// Refuses delegations, which only a step of the set-up can attach. The error is a message for the user.
     pub fn in_run(self, name: &str) -> Result<Self, String> {
         match self.delegations.is_empty() {
             true => Ok(self),
@@ -123,7 +123,7 @@ impl Trials {
             transactions,
         };
         let (cheatcodes, mut options) =
-            (Cheatcodes::new(&self.accounts, (&view, chain_id), seed.unwrap_or(0)), TrialOptions::default());
+            (Cheatcodes::new(&self.accounts, &view, chain_id, seed.unwrap_or(0)), TrialOptions::default());
         (options.is_unlimited, options.keeps_hashed) = (memory.is_some(), matches!(rules, Rules::Hashing));
         if has_cheatcodes {
             options.host = Some(&cheatcodes);
@@ -131,7 +131,7 @@ impl Trials {
         let mut trial = self.executor.trial(&block, &view, options)?;
         let (receipt, mut changes) = (trial.output.receipts.pop().unwrap_or_default(), trial.output.state);
         if let Some(AccountChange::Updated(fields)) =
-            changes.accounts.get_mut(&caller).map(|own| &mut own.info)
+            changes.accounts.get_mut(&caller).map(|change| &mut change.info)
         {
             fields.balance = fields.balance.saturating_sub(credit_wei - price * U256::from(receipt.gas_used));
         }
@@ -151,13 +151,14 @@ impl Trials {
     pub fn estimate(
         &self,
         on: (&WorldState, NextBlock),
-        (sender, call): (Address, &Call),
+        sender: Address,
+        call: &Call,
         known: Option<u64>,
         is_thorough: bool,
     ) -> Result<Estimate, ExecuteError> {
-        let most = self.site.gas_max();
-        let raised = |gas: u64| (gas + gas * GAS_MARGIN_PERCENT / 100).min(most);
-        // Refunds and the gas that callers keep back are needed without being used.
+        let max_gas = self.site.gas_max();
+        let raised = |gas: u64| (gas + gas * GAS_MARGIN_PERCENT / 100).min(max_gas);
+        // Refunded gas and the gas that callers withhold are needed without being used.
         let needed =
             |tried: &Tried| raised(tried.receipt.block_gas.execution + tried.receipt.block_gas.state);
         let run = |gas_limit| self.run(on, TxEnv { gas_limit, ..transaction(sender, call) }, Rules::Chain);
@@ -167,25 +168,28 @@ impl Trials {
         if let Some(tried) = known.filter(|_| !is_thorough).and_then(|limit| enough(limit, 0)) {
             return Ok(Estimate { gas_limit: known.max(Some(needed(&tried))), tried });
         }
-        let tried = run(most)?;
+        let tried = run(max_gas)?;
         let mut limit = needed(&tried).max(known.unwrap_or(0));
-        // A contract that looks at `gasleft()` can skip work, or merely take a slightly cheaper branch.
-        let least_gas = tried.receipt.gas_used - tried.receipt.gas_used / 100;
+        // A contract that reads `gasleft()` can skip work, or merely take a slightly cheaper branch.
+        let min_gas = tried.receipt.gas_used - tried.receipt.gas_used / 100;
         let suffices =
-            |limit| enough(limit, tried.failed_calls).is_some_and(|own| own.receipt.gas_used >= least_gas);
-        while tried.receipt.success && limit < most && !suffices(limit) {
+            |limit| enough(limit, tried.failed_calls).is_some_and(|retry| retry.receipt.gas_used >= min_gas);
+        while tried.receipt.success && limit < max_gas && !suffices(limit) {
             limit = raised(limit);
         }
         Ok(Estimate { gas_limit: tried.receipt.success.then_some(limit), tried })
     }
 
-    /// Asks the generator `name` for a user's transaction. `None`: it has rejected its arguments with `vm.assume`. The error is
-    /// the problem in words.
+    /// Asks the generator `name` for a user's transaction. Returns `None` if it rejects its arguments with `vm.assume`. The error is a message for
+    /// the user.
     pub fn generate(
         &self,
         on: (&WorldState, NextBlock),
-        (sender, call): (Address, &Call),
-        (name, memory, seed): (&str, &Memory, u64),
+        sender: Address,
+        call: &Call,
+        name: &str,
+        memory: &Memory,
+        seed: u64,
     ) -> Result<Option<Generated>, String> {
         let failed = |what: String| format!("the generator `{name}` {what}");
         let asking = TxEnv { gas_limit: GENERATOR_GAS, ..transaction(sender, call) };
@@ -208,11 +212,11 @@ impl Trials {
             )
         };
         let generated = returned(&receipt.output).ok_or_else(wrong)?;
-        let own = changes.accounts.remove(&call.to).unwrap_or_default().storage;
+        let generator_storage = changes.accounts.remove(&call.to).unwrap_or_default().storage;
         Ok(Some(Generated {
             call: generated,
             delegations,
-            stored: own.into_iter().map(|(slot, value)| ((call.to, slot), value)).collect(),
+            stored: generator_storage.into_iter().map(|(slot, value)| ((call.to, slot), value)).collect(),
             also_changed: changes
                 .accounts
                 .iter()
@@ -231,7 +235,7 @@ pub(super) fn cause(error: &ExecuteError) -> String {
     }
 }
 
-/// Decodes a generator's results. The offset of `data` tells whether a gas limit follows it.
+/// Decodes a generator's results. The offset of `data` shows whether a gas limit follows it.
 fn returned(output: &[u8]) -> Option<Call> {
     use DynSolValue as Value;
     let mut kinds = vec![DynSolType::Uint(256), DynSolType::Uint(256), DynSolType::Bytes];
@@ -252,7 +256,7 @@ fn returned(output: &[u8]) -> Option<Call> {
 /// A state as one trial sees it.
 struct View<'a> {
     state: &'a WorldState,
-    /// It has this much more, which the EVM takes in advance for the gas.
+    /// Its balance is raised by `credit_wei`, which the EVM takes in advance for the gas.
     caller: Address,
     credit_wei: U256,
     memory: Option<&'a Memory>,

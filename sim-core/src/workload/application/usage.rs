@@ -16,10 +16,10 @@ use crate::kernel::sorted::{SortedMap, SortedSet};
 use parallel_evm::{Address, Location};
 use serde::{Deserialize, Serialize};
 
-/// Conflicts that are kept of each block, and that are reported.
+/// The number of conflicts that are kept per block, and that are reported.
 const KEPT: usize = 32;
 const REPORTED: usize = 10;
-/// The conflicts of a block whose removal is tried.
+/// The number of conflicts per block whose removal is tried.
 const TRIED: usize = 2;
 
 /// The calls of a scenario's own contracts on one chain or fleet of rollups.
@@ -45,7 +45,7 @@ pub struct ApplicationRecord {
     pub calls: Vec<CallRecord>,
     /// The state with the longest chains of dependent transactions, the longest first.
     pub conflicts: Vec<ConflictRecord>,
-    /// The first transactions of one of these blocks on the cores: of the first with 48 transactions, or else of the largest.
+    /// The schedule of the first transactions of one block: the first with 48 transactions, or else the largest.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub schedule: Vec<ScheduledRecord>,
     /// How often in the whole run it was a user's turn to make a call.
@@ -79,7 +79,7 @@ pub struct CallRecord {
     pub inner_out_of_gas: u64,
     /// Whether the scenario intends reverts.
     pub may_revert: bool,
-    /// Why the first of them did.
+    /// Why the first revert happened.
     pub reason: Option<String>,
     /// Gas that all of them paid for.
     pub gas: u64,
@@ -89,7 +89,7 @@ pub struct CallRecord {
     pub serial_ns: u64,
     /// Their part of the critical paths, ns.
     pub critical_path_ns: u64,
-    /// Of a generator: the same calls, by the function that they go to.
+    /// For a generator: its calls by target function.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub generated: Vec<CallRecord>,
 }
@@ -131,12 +131,12 @@ pub struct ConflictRecord {
 }
 
 impl ApplicationRecord {
-    fn sum(&self, of: fn(&CallRecord) -> u64) -> f64 {
-        self.calls.iter().map(of).sum::<u64>() as f64
+    fn sum(&self, field: fn(&CallRecord) -> u64) -> f64 {
+        self.calls.iter().map(field).sum::<u64>() as f64
     }
 
-    fn per_call(&self, of: fn(&CallRecord) -> u64) -> Option<f64> {
-        Some(self.sum(of) / self.sum(|call| call.count)).filter(|mean| mean.is_finite())
+    fn per_call(&self, field: fn(&CallRecord) -> u64) -> Option<f64> {
+        Some(self.sum(field) / self.sum(|call| call.count)).filter(|mean| mean.is_finite())
     }
 
     /// Mean gas of a call; `None` without calls.
@@ -214,7 +214,7 @@ impl Usage {
         let mut usage = Self { blocks: 1, serial_ps: work.total_ps(), ..Self::default() };
         let mut functions = Vec::with_capacity(work.transactions.len());
         let receipts = executed.output.receipts.iter().zip(&executed.trace.transactions);
-        for ((Included { call, body }, (receipt, traced)), own) in
+        for ((Included { call, body }, (receipt, traced)), tx_work) in
             transactions.zip(receipts).zip(&work.transactions)
         {
             let chosen = || application.callees.name(application, body.to.to(), &body.input);
@@ -229,7 +229,7 @@ impl Usage {
             call.gas += receipt.gas_used;
             call.gas_limit = call.gas_limit.max(body.gas_limit);
             call.inner_out_of_gas += u64::from(receipt.success && traced.work.calls_out_of_gas() > 0);
-            call.serial_ns += own.duration_ps;
+            call.serial_ns += tx_work.duration_ps;
             if !receipt.success {
                 call.reverted += 1;
                 let reason = reason(receipt, body.gas_limit, &application.trials.errors);
@@ -255,27 +255,27 @@ impl Usage {
             (number, Conflict { chain_ps, saving_ps, ..Conflict::default() })
         };
         let mut kept: SortedMap<u32, Conflict> = chains.into_iter().enumerate().map(conflict).collect();
-        let shown = |(own, function): (schedule::Scheduled, &Option<Function>)| Shown {
+        let shown = |(scheduled, function): (schedule::Scheduled, &Option<Function>)| Shown {
             function: function.clone(),
-            core: own.core,
-            span_ps: own.span_ps,
-            depends_on: own.depends_on.map(|(writer, location)| (writer, Box::new(shared(location)))),
+            core: scheduled.core,
+            span_ps: scheduled.span_ps,
+            depends_on: scheduled.depends_on.map(|(writer, location)| (writer, Box::new(shared(location)))),
         };
         usage.schedule =
             schedule::first(&executed.trace, timer, cores).into_iter().zip(&functions).map(shown).collect();
-        for (own, function) in work.transactions.iter().zip(functions) {
-            for location in &own.writes {
+        for (tx_work, function) in work.transactions.iter().zip(functions) {
+            for location in &tx_work.writes {
                 if let Some(conflict) = kept.get_mut(location) {
                     conflict.writes += 1;
                     conflict.writers.insert(function.clone());
                 }
             }
         }
-        // Several versions of a balance have one name, and the longest chain stands for them.
-        for (number, own) in kept {
+        // Several versions of a balance have one name, and the longest chain represents them.
+        for (number, version) in kept {
             let known = usage.conflicts.entry(shared(number)).or_default();
-            if own.chain_ps > known.chain_ps {
-                *known = own;
+            if version.chain_ps > known.chain_ps {
+                *known = version;
             }
         }
         usage
@@ -311,18 +311,22 @@ impl Usage {
             None => "other transactions".to_owned(),
         };
         let mut calls: SortedMap<usize, CallRecord> = SortedMap::new();
-        for ((row, chosen), own) in &self.calls {
+        for ((row, chosen), record) in &self.calls {
             let may_revert = application.plan().calls[*row].may_revert;
             let call = calls.entry(*row).or_insert_with(|| CallRecord {
                 name: planned(*row),
                 may_revert,
                 ..CallRecord::default()
             });
-            call.add(own);
-            call.generated.extend(chosen.clone().map(|name| CallRecord { name, may_revert, ..own.clone() }));
+            call.add(record);
+            call.generated.extend(chosen.clone().map(|name| CallRecord {
+                name,
+                may_revert,
+                ..record.clone()
+            }));
         }
-        let convert = |own: &mut CallRecord| {
-            (own.serial_ns, own.critical_path_ns) = (ns(own.serial_ns), ns(own.critical_path_ns))
+        let convert = |record: &mut CallRecord| {
+            (record.serial_ns, record.critical_path_ns) = (ns(record.serial_ns), ns(record.critical_path_ns))
         };
         for call in calls.values_mut() {
             convert(call);
@@ -331,21 +335,21 @@ impl Usage {
         let mut worst: Vec<(&Location, &Conflict)> = self.conflicts.iter().collect();
         worst.cold_sort_by_key(|(_, conflict)| std::cmp::Reverse(conflict.chain_ps));
         worst.truncate(REPORTED);
-        let awaited = self.schedule.iter().filter_map(|own| Some(*own.depends_on.as_ref()?.1));
+        let awaited = self.schedule.iter().filter_map(|shown| Some(*shown.depends_on.as_ref()?.1));
         let names = Names::new(application, worst.iter().map(|(location, _)| **location).chain(awaited));
-        let scheduled = |own: &Shown| ScheduledRecord {
-            name: name(&own.function),
-            core: own.core,
-            start_ns: ns(own.span_ps[0]),
-            end_ns: ns(own.span_ps[1]),
-            depends_on: own.depends_on.as_ref().map(|(writer, _)| *writer),
-            conflict: own.depends_on.as_ref().map(|(_, location)| names.of(**location)),
+        let scheduled = |shown: &Shown| ScheduledRecord {
+            name: name(&shown.function),
+            core: shown.core,
+            start_ns: ns(shown.span_ps[0]),
+            end_ns: ns(shown.span_ps[1]),
+            depends_on: shown.depends_on.as_ref().map(|(writer, _)| *writer),
+            conflict: shown.depends_on.as_ref().map(|(_, location)| names.of(**location)),
         };
         let conflict = |(location, conflict): (&Location, &Conflict)| ConflictRecord {
             name: names.of(*location),
             address: Some(location.address())
-                .filter(|own| *own != FEE_RECIPIENT)
-                .map(|own| own.to_string())
+                .filter(|address| *address != FEE_RECIPIENT)
+                .map(|address| address.to_string())
                 .unwrap_or_default(),
             slot: if let Location::Slot(_, slot) = location { Some(format!("{slot:#x}")) } else { None },
             writes: conflict.writes,
@@ -353,7 +357,7 @@ impl Usage {
             saving_ns: ns(conflict.saving_ps),
             written_by: {
                 let mut seen = SortedSet::new();
-                conflict.writers.iter().map(name).filter(|own| seen.insert(own.clone())).collect()
+                conflict.writers.iter().map(name).filter(|writer| seen.insert(writer.clone())).collect()
             },
         };
         ApplicationRecord {

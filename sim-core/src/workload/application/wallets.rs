@@ -17,16 +17,16 @@ use std::sync::Arc;
 
 /// A user with more pending transactions keeps its former view when the head changes, so that a backlog costs no quadratic time.
 const REPLAYED_MAX: usize = 4;
-/// The most draws for one transaction that generators may reject before its user is skipped.
+/// The maximum number of draws for one transaction that generators may reject before its user is skipped.
 const REJECTED_MAX: u64 = 1_000;
-/// A generator is reported if it rejects all of at least so many draws.
+/// A generator is reported if it rejects all draws, and there are at least this many.
 const SILENT_MIN: u64 = 10;
 /// A gas limit is kept for a function's later calls up to this fraction of a block, because larger ones leave blocks unfilled.
 const KEPT_PER_BLOCK: u64 = 16;
-/// One estimate in so many checks whether the call has begun to do more with more gas.
+/// Every Nth estimate checks whether the call has begun to do more with more gas.
 const THOROUGH_EVERY: u64 = 16;
 
-/// A chain as a user's node has it.
+/// A chain as a user's node sees it.
 #[derive(Clone, Copy)]
 pub(crate) struct Outlook<'a> {
     pub head: &'a WorldState,
@@ -44,7 +44,7 @@ struct Wallet {
     /// Its calls that are not settled, with their nonces.
     sent: VecDeque<(u64, Call)>,
     view: Option<View>,
-    /// The head and the state that each of its last few calls has met, for the case that they are refused.
+    /// The head and the pre-state of each of its last few calls, in case they are refused.
     before: VecDeque<(B256, WorldState)>,
 }
 
@@ -61,37 +61,37 @@ struct View {
 pub(crate) struct Wallets {
     application: Arc<Deployed>,
     wallets: SortedMap<u32, Wallet>,
-    /// The number of wallets at which the idle ones are forgotten.
-    tidy_at: usize,
+    /// The number of wallets at which the idle ones are removed.
+    prune_at: usize,
     /// Whether the transactions after a refused one stay valid, as they do on rollups.
     keeps_later: bool,
     memory: Memory,
-    /// The most that calls have needed, by their position in the plan and their selector.
+    /// The maximum gas that calls have needed, by their position in the plan and their selector.
     gas_limits: SortedMap<(usize, Option<[u8; 4]>), u64>,
     /// How often a user was asked for a call, and how often the generators had none.
     turns: u64,
     idle_turns: u64,
     /// By position in the plan: how often a generator was asked, and how often it returned a call.
-    answers: SortedMap<usize, [u64; 2]>,
+    generator_counts: SortedMap<usize, [u64; 2]>,
     /// The users who could not pay for a transaction.
     pub out_of_ether: SortedSet<u32>,
-    /// Why the run cannot go on.
+    /// The error that stops the run.
     pub failure: Option<String>,
 }
 
 impl Wallets {
     pub fn new(application: Arc<Deployed>) -> Self {
-        let (wallets, memory, gas_limits, answers, out_of_ether) = Default::default();
+        let (wallets, memory, gas_limits, generator_counts, out_of_ether) = Default::default();
         Self {
             application,
             wallets,
-            tidy_at: 0,
+            prune_at: 0,
             keeps_later: false,
             memory,
             gas_limits,
             turns: 0,
             idle_turns: 0,
-            answers,
+            generator_counts,
             out_of_ether,
             failure: None,
         }
@@ -103,18 +103,20 @@ impl Wallets {
 
     /// Adds the counts of all wallets of a chain or fleet to its record.
     pub fn count_into<'a>(all: impl Iterator<Item = &'a Self>, record: &mut ApplicationRecord) {
-        let mut answers: SortedMap<&str, [u64; 2]> = SortedMap::new();
-        for own in all {
-            record.turns += own.turns;
-            record.idle_turns += own.idle_turns;
-            record.users_out_of_ether += own.out_of_ether.len() as u64;
-            for (number, [asked, returned]) in &own.answers {
-                let sums =
-                    answers.entry(own.application.offered[*number].function.name.as_str()).or_default();
+        let mut generator_counts: SortedMap<&str, [u64; 2]> = SortedMap::new();
+        for wallets in all {
+            record.turns += wallets.turns;
+            record.idle_turns += wallets.idle_turns;
+            record.users_out_of_ether += wallets.out_of_ether.len() as u64;
+            for (number, [asked, returned]) in &wallets.generator_counts {
+                let sums = generator_counts
+                    .entry(wallets.application.offered[*number].function.name.as_str())
+                    .or_default();
                 *sums = [sums[0] + asked, sums[1] + returned];
             }
         }
-        let silent = answers.iter().filter(|(_, [asked, returned])| *asked >= SILENT_MIN && *returned == 0);
+        let silent =
+            generator_counts.iter().filter(|(_, [asked, returned])| *asked >= SILENT_MIN && *returned == 0);
         record.silent_generators = silent.map(|(name, _)| (*name).to_owned()).collect();
     }
 
@@ -133,7 +135,7 @@ impl Wallets {
             ));
         }
         if self.failure.is_none() {
-            match self.make((index, nonce), random, outlook) {
+            match self.make(index, nonce, random, outlook) {
                 Ok(made) => return made.map(|(number, call)| (number as u16, call)).ok_or(Skipped),
                 Err(problem) => self.failure = Some(format!("for user {index}, {problem}")),
             }
@@ -143,13 +145,14 @@ impl Wallets {
 
     fn make(
         &mut self,
-        (index, nonce): (u32, u64),
+        index: u32,
+        nonce: u64,
         random: u64,
         outlook: Outlook<'_>,
     ) -> Result<Option<(usize, Call)>, String> {
         let application = Arc::clone(&self.application);
         let (sender, trials) = (application.user(index), &application.trials);
-        let state = self.view((index, sender, nonce), outlook)?;
+        let state = self.view(index, sender, nonce, outlook)?;
         let on = (&state, outlook.next);
         let Some((number, mut call)) = self.choose(index, random, on, outlook.head)? else {
             self.idle_turns += 1;
@@ -169,20 +172,20 @@ impl Wallets {
                 trials.run(on, transaction(sender, &call), Rules::Chain)
             }
             None => {
-                let of_trials = if planned.is_generator { 0 } else { application.offered[number].gas_limit };
+                let trial_gas = if planned.is_generator { 0 } else { application.offered[number].gas_limit };
                 let kept =
-                    self.gas_limits.entry((number, call.input.first_chunk().copied())).or_insert(of_trials);
+                    self.gas_limits.entry((number, call.input.first_chunk().copied())).or_insert(trial_gas);
                 let known = Some(*kept).filter(|gas| *gas > 0);
                 let estimate =
-                    trials.estimate(on, (sender, &call), known, self.turns.is_multiple_of(THOROUGH_EVERY));
-                let needed = estimate.as_ref().ok().and_then(|own| own.gas_limit);
+                    trials.estimate(on, sender, &call, known, self.turns.is_multiple_of(THOROUGH_EVERY));
+                let needed = estimate.as_ref().ok().and_then(|estimate| estimate.gas_limit);
                 *kept =
                     needed.filter(|gas| *gas <= outlook.block_gas_limit / KEPT_PER_BLOCK).unwrap_or(*kept);
                 call.gas_limit = needed.or(known).unwrap_or(UNKNOWN_GAS);
-                estimate.map(|own| own.tried)
+                estimate.map(|estimate| estimate.tried)
             }
         };
-        let last = changes(tried.map(|own| own.changes))?;
+        let last = changes(tried.map(|tried| tried.changes))?;
         let wallet = self.wallets.entry(index).or_default();
         let head = wallet.view.take().map_or(outlook.head.id(), |view| view.head);
         let position = wallet.sent.partition_point(|(earlier, _)| *earlier < nonce);
@@ -198,17 +201,20 @@ impl Wallets {
         Ok(Some((number, call)))
     }
 
-    /// The state that a user's transaction with this nonce is expected to meet.
+    /// The expected pre-state of a user's transaction with this nonce.
     fn view(
         &mut self,
-        (index, sender, nonce): (u32, Address, u64),
+        index: u32,
+        sender: Address,
+        nonce: u64,
         outlook: Outlook<'_>,
     ) -> Result<WorldState, String> {
         let (application, Outlook { head, settled, next, .. }) = (&self.application, outlook);
-        if self.wallets.len() >= self.tidy_at {
+        if self.wallets.len() >= self.prune_at {
             let is_open = |index: u32, last: u64| last >= settled.nonce(application.user(index));
-            self.wallets.retain(|index, own| own.sent.back().is_some_and(|(last, _)| is_open(*index, *last)));
-            self.tidy_at = 2 * self.wallets.len() + 64;
+            self.wallets
+                .retain(|index, wallet| wallet.sent.back().is_some_and(|(last, _)| is_open(*index, *last)));
+            self.prune_at = 2 * self.wallets.len() + 64;
         }
         let wallet = self.wallets.entry(index).or_default();
         // A nonce is used again after its transaction was refused.
@@ -217,7 +223,7 @@ impl Wallets {
             wallet.sent.retain(|(sent, _)| *sent != nonce);
             (wallet.view, wallet.before) = Default::default();
         }
-        while !fills_gap && wallet.sent.pop_back_if(|(own, _)| *own >= nonce).is_some() {
+        while !fills_gap && wallet.sent.pop_back_if(|(sent_nonce, _)| *sent_nonce >= nonce).is_some() {
             wallet.view = wallet.before.pop_back().map(|(head, state)| View {
                 head,
                 state,
@@ -225,8 +231,9 @@ impl Wallets {
             });
         }
         let [included, settled] = [head, settled].map(|state| state.nonce(sender));
-        while wallet.sent.pop_front_if(|(own, _)| *own < settled).is_some() {}
-        let pending = wallet.sent.range(wallet.sent.partition_point(|(own, _)| *own < included)..);
+        while wallet.sent.pop_front_if(|(sent_nonce, _)| *sent_nonce < settled).is_some() {}
+        let pending =
+            wallet.sent.range(wallet.sent.partition_point(|(sent_nonce, _)| *sent_nonce < included)..);
         if let Some(view) =
             wallet.view.as_ref().filter(|view| view.head == head.id() || pending.len() > REPLAYED_MAX)
         {
@@ -235,7 +242,7 @@ impl Wallets {
         let mut state = head.clone();
         for (_, call) in pending.take_while(|(earlier, _)| *earlier < nonce) {
             let tried = application.trials.run((&state, next), transaction(sender, call), Rules::Chain);
-            state = state.apply(&changes(tried.map(|own| own.changes))?, B256::ZERO);
+            state = state.apply(&changes(tried.map(|tried| tried.changes))?, B256::ZERO);
         }
         wallet.view = None;
         Ok(state)
@@ -250,7 +257,7 @@ impl Wallets {
         head: &WorldState,
     ) -> Result<Option<(usize, Call)>, String> {
         let application = &self.application;
-        // A keeper with nothing to do sends no call of the other users, nor they one of its.
+        // An idle keeper does not send the other users' calls, and they do not send the keeper's.
         let only = application.sender(|| first);
         for attempt in 0..REJECTED_MAX {
             let random = if attempt == 0 { first } else { draw(first, Purpose::CONTENT, 11 << 32, attempt) };
@@ -261,12 +268,19 @@ impl Wallets {
                 return Ok(Some((number, call)));
             }
             let on = (if application.plan().calls[number].ignores_pending { head } else { view }, next);
-            let generator = (application.offered[number].function.name.as_str(), &self.memory, random);
-            let generated = application.trials.generate(on, (application.user(index), &call), generator)?;
-            let [asked, returned] = self.answers.entry(number).or_default();
+            let name = application.offered[number].function.name.as_str();
+            let generated = application.trials.generate(
+                on,
+                application.user(index),
+                &call,
+                name,
+                &self.memory,
+                random,
+            )?;
+            let [asked, returned] = self.generator_counts.entry(number).or_default();
             (*asked, *returned) = (*asked + 1, *returned + u64::from(generated.is_some()));
             if let Some(generated) = generated {
-                let generated = generated.in_run(generator.0)?;
+                let generated = generated.in_run(name)?;
                 self.memory.extend(generated.stored);
                 return Ok(Some((number, generated.call)));
             }

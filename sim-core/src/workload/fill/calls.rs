@@ -14,11 +14,11 @@ use crate::workload::params::{Delivery, FillPlan, TxKind, UsersPlan};
 use parallel_evm::{Block, BlockEnv, BlockGas, ExecuteError, TxEnv};
 use std::sync::LazyLock;
 
-/// What people do, by weight: as where a scenario does not say.
+/// The weights of the kinds of transaction, as in a scenario's default mix.
 const MIX: [(TxKind, u64); 4] =
     [(TxKind::Transfer, 40), (TxKind::Erc20, 40), (TxKind::Swap, 18), (TxKind::Mint, 2)];
 const ACCOUNTS: u32 = 4_000;
-/// How popular contracts and people are, the same.
+/// The default Zipf exponent of the popularity of contracts and users.
 const ZIPF: f64 = 0.8;
 
 /// What a transaction of a mix counts towards the gas limit, as a mean over a large block.
@@ -57,7 +57,8 @@ fn users(mix: &[(TxKind, u64)]) -> UsersPlan {
 
 /// The genesis of a mix, and its transaction at each position.
 fn transactions(
-    (plan, seed): (FillPlan, u64),
+    plan: FillPlan,
+    seed: u64,
     fork: Fork,
     base_fee_wei: u64,
 ) -> Result<(WorldState, impl Fn(u64) -> TxEnv), ExecuteError> {
@@ -90,16 +91,17 @@ fn transactions(
     Ok((genesis, transaction))
 }
 
-/// As many transactions as there is gas and room for. With the same seed, a smaller block is the beginning of a larger one.
+/// As many transactions as there is gas and room for. With the same seed, a smaller block is a prefix of a larger one.
 pub(super) fn make(
-    (plan, seed): (FillPlan, u64),
+    plan: FillPlan,
+    seed: u64,
     env: BlockEnv,
     mut room: Room,
     executor: &BlockExecutor,
     kept: &KeptSeries,
 ) -> Result<Entry, ExecuteError> {
     let fork = executor.fork();
-    let (genesis, transaction) = transactions((plan, seed), fork, env.basefee)?;
+    let (genesis, transaction) = transactions(plan, seed, fork, env.basefee)?;
     let (mut counted, mut reached) = (BlockGas::default(), None);
     let mut fits = |transaction: &TxEnv, gas: BlockGas| {
         reached = room.take(signed_len(transaction)).err();
@@ -114,7 +116,7 @@ pub(super) fn make(
     let name = format!("{:?}", (plan, seed, env.basefee, fork));
     let (block, executed) =
         kept.with(&name, new, |series| series.beginning(executor, &transaction, &mut fits))?;
-    let entry = Entry::of_executed(plan.name(), (&block, executed), &genesis, executor)?;
+    let entry = Entry::of_executed(plan.name(), &block, executed, &genesis, executor)?;
     Ok(Entry { gas_limit: env.gas_limit, reached, ..entry })
 }
 
@@ -131,7 +133,7 @@ mod tests {
             let executor =
                 BlockExecutor::new(Executor::new(Engine::Serial), Arc::new(ExecutionCache::new(0)));
             let executor = executor.with_fork(fork);
-            let (genesis, transaction) = transactions((plan, 3), fork, 7).unwrap();
+            let (genesis, transaction) = transactions(plan, 3, fork, 7).unwrap();
             let (rules, env) =
                 (executor.rules(), BlockEnv { gas_limit: 1 << 40, basefee: 7, ..BlockEnv::default() });
             let empty = Block { spec: rules.spec, chain_id: rules.chain_id, env, transactions: Vec::new() };

@@ -1,4 +1,4 @@
-//! What the contracts do that full blocks call: the same thing again, as long as there is gas.
+//! The contracts that full blocks call. Each repeats one operation as long as there is gas.
 
 use super::precompiles;
 use crate::chain::fork::Fork;
@@ -38,7 +38,7 @@ pub(super) fn overwrite_gas(fork: Fork) -> u32 {
     fork.pick(5_000, 12_100)
 }
 
-/// Hashes a word again and again.
+/// Hashes a word repeatedly.
 const HASHING: [u8; 14] = [
     0x5b, 0x60, 0x20, 0x5f, 0x20, // hash the first word of the memory
     0x5f, 0x52, // keep it there
@@ -109,12 +109,12 @@ pub(super) fn takes_slot(plan: FillPlan) -> bool {
     matches!(plan.work(), FillPlan::Storage | FillPlan::Writes | FillPlan::Overwrites)
 }
 
-/// Length of what its contract is called with, bytes.
+/// Length of its contract's input, bytes.
 pub(super) fn input_len(plan: FillPlan) -> u64 {
     if takes_slot(plan) { 32 } else { input(plan).len() as u64 }
 }
 
-/// What precompiles are called with: valid input of its kind.
+/// A valid input for the plan's precompile.
 pub fn input(plan: FillPlan) -> &'static [u8] {
     match plan.work() {
         FillPlan::Signatures => &SIGNED,

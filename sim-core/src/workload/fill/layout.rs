@@ -30,7 +30,7 @@ pub(super) struct Series {
     counted_gas: u64,
     /// Incompressible data after the contract's input.
     pub noise_bytes: u64,
-    /// Of that data.
+    /// The number of zeros in that data.
     pub zero_bytes: u64,
     len_bytes: u64,
 }
@@ -49,23 +49,23 @@ impl Layout {
         let plan = if plan == FillPlan::Worst { FillPlan::CalldataWith(FillWork::Storage) } else { plan };
         let fork = super::fork_of(plan, fork);
         let mut series = Vec::new();
-        while let Some(mut own) = next(plan, fork, gas_left, room) {
-            own.counted_gas = room.gas_counted.pick(own.counted_gas, own.gas);
-            let data = vec![0xff; (codes::input_len(plan) + own.noise_bytes) as usize];
+        while let Some(mut group) = next(plan, fork, gas_left, room) {
+            group.counted_gas = room.gas_counted.pick(group.counted_gas, group.gas);
+            let data = vec![0xff; (codes::input_len(plan) + group.noise_bytes) as usize];
             let len_bytes = match plan.is_mix() {
                 true => calls::mean_bytes(plan),
-                false => signed_len(&transaction((plan, fork), 0, own.gas, data, base_fee_wei)),
+                false => signed_len(&transaction((plan, fork), 0, group.gas, data, base_fee_wei)),
             };
             if let Some(kind) = room.obstacle(len_bytes) {
                 return Self { series, reached: Some(kind) };
             }
-            let mut count = room.capacity(len_bytes).min((gas_left - own.gas) / own.counted_gas + 1);
-            if matches!(plan, FillPlan::CalldataWith(_)) && own.noise_bytes > 0 {
+            let mut count = room.capacity(len_bytes).min((gas_left - group.gas) / group.counted_gas + 1);
+            if matches!(plan, FillPlan::CalldataWith(_)) && group.noise_bytes > 0 {
                 count =
                     count.min((room.bytes.saturating_sub(unpadded_bytes(plan, gas_left)) / len_bytes).max(1));
             }
-            series.push(Series { count, len_bytes, ..own });
-            (gas_left, room) = (gas_left - count * own.counted_gas, room.after(count, len_bytes));
+            series.push(Series { count, len_bytes, ..group });
+            (gas_left, room) = (gas_left - count * group.counted_gas, room.after(count, len_bytes));
         }
         Self { series, reached: None }
     }
@@ -102,7 +102,7 @@ fn next(plan: FillPlan, fork: Fork, gas_left: u64, room: Room) -> Option<Series>
         Series { noise_bytes: bytes, ..plain(fork.call_gas() + bytes * byte_gas) }
     };
     let call = plain(gas_left.clamp(CALL_GAS_MIN, CALL_GAS));
-    let own = match plan {
+    let series = match plan {
         FillPlan::Transfers => plain(fork.pick(PAYMENT_GAS, SELF_TRANSFER_GAS)),
         FillPlan::Payments => plain(PAYMENT_GAS),
         FillPlan::Calls | FillPlan::Mainnet => plain(calls::mean_gas(plan, fork, room.gas_counted)),
@@ -127,5 +127,5 @@ fn next(plan: FillPlan, fork: Fork, gas_left: u64, room: Room) -> Option<Series>
         }
         _ => call,
     };
-    (own.gas <= gas_left).then_some(own)
+    (series.gas <= gas_left).then_some(series)
 }

@@ -1,4 +1,4 @@
-//! What precompiles are called with: valid input, for which they do all of their work.
+//! Valid inputs for which the precompiles do all of their work.
 
 use alloy_primitives::hex;
 use parallel_evm::Precompile;
@@ -9,14 +9,14 @@ const G1: [[u8; 48]; 2] = [
     hex!("17f1d3a73197d7942695638c4fa9ac0fc3688c4f9774b905a14e3a3f171bac586c55e83ff97a1aeffb3af00adb22c6bb"),
     hex!("08b3f481e3aaa0f1a09e30ed741d8ae4fcf5e095d5d00af600db18cb2c04b3edd03cc744a2888ae40caa232946c5e7e1"),
 ];
-/// The same of the second group.
+/// Coordinates of the generator of its second group.
 const G2: [[u8; 48]; 4] = [
     hex!("024aa2b2f08f0a91260805272dc51051c6e47ad4fa403b02b4510b647ae3d1770bac0326a805bbefd48056c8c121bdb8"),
     hex!("13e02b6052719f607dacd3a088274f65596bd0d09920b61ab5da61bbdc7f5049334cf11213945d57e5ac7d055d042b7e"),
     hex!("0ce5d527727d6e118cc9cdc6da2e351aadfd9baa8cbdd3a76d429a695160d12c923ac9cc3baca289e193548608b82801"),
     hex!("0606c4a02ea734cc32acd2b02bc28b99cb3e287e85a763af267492ab572e99ab3f370d275cec1da1aaa9075ff05f79be"),
 ];
-/// A number that no point is cheap to multiply with.
+/// A scalar that makes multiplication expensive for every point.
 const FACTOR: [u8; 32] = hex!("7fffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffed");
 /// The hash, the signature and the key of a message.
 const P256: [u8; 160] = hex!(
@@ -69,12 +69,12 @@ fn call(precompile: Precompile) -> (Vec<u8>, u32) {
 static CALLS: LazyLock<Vec<(Vec<u8>, u32)>> =
     LazyLock::new(|| Precompile::ALL.iter().map(|precompile| call(*precompile)).collect());
 
-/// What a precompile is called with.
+/// The input of a precompile.
 pub(super) fn input(precompile: Precompile) -> &'static [u8] {
     &CALLS[precompile as usize].0
 }
 
-/// What such a call costs.
+/// The gas of a call with that input.
 pub(super) fn gas(precompile: Precompile) -> u32 {
     CALLS[precompile as usize].1
 }

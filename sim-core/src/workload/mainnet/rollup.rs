@@ -14,7 +14,7 @@ use parallel_evm::contracts::protocol::{self, Step};
 use parallel_evm::{Address, U256};
 
 const TRANSFER_SHARE: f64 = 0.1;
-/// A call does the work of so many of mainnet's steps: exponentially distributed, and at most `STEPS_MAX`.
+/// The number of mainnet steps whose work a call does: exponentially distributed, and at most `STEPS_MAX`.
 const STEPS_MEAN: f64 = 11.0;
 const STEPS_MAX: f64 = 60.0;
 

@@ -1,9 +1,8 @@
-//! When people send, and what: a stream of arrivals at every RPC node, and a second one while an application is in
-//! demand.
+//! When users send, and what: a stream of arrivals at every RPC node, and a second one during a burst of demand for an application.
 
 use super::Users;
 use super::guests::Guest;
-use super::precedent::{LEAST_NOTED, Precedent, SharedPrecedent};
+use super::precedent::{CACHED_BUNDLE_MIN, Precedent, SharedPrecedent};
 use crate::chain::mempool::TransactionLog;
 use crate::chain::mempool::TxIx;
 use crate::chain::schedule::Varying;
@@ -25,9 +24,9 @@ use std::sync::Arc;
 
 /// 90th percentile of the standard normal distribution.
 const Z90: f64 = 1.281_551_565_544_600_4;
-/// People beyond this rank are equally popular counterparties (keeps the popularity table small).
-const POPULAR_PEOPLE: usize = 10_000;
-/// The burst's draws are those of a node's fields from here on.
+/// Users beyond this rank are equally popular counterparties (keeps the popularity table small).
+const POPULAR_USERS: usize = 10_000;
+/// The offset of the burst's fields among a node's draws.
 const BURST_FIELDS: u64 = 16;
 
 /// What a user saw of one transaction.
@@ -37,7 +36,7 @@ pub struct Fate {
     pub region: u32,
     /// Position of its kind in the plan's mix.
     pub kind: u32,
-    /// What it has to do with the application in demand; `None` in a plan without.
+    /// Its relation to the bursting application; `None` in a plan without one.
     pub group: Option<Group>,
     /// Handed to the RPC node, ns.
     pub submitted_ns: u64,
@@ -48,10 +47,10 @@ pub struct Fate {
     pub(super) call: Option<u16>,
 }
 
-/// What a transaction has to do with the application in demand.
+/// A transaction's relation to the bursting application.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Group {
-    /// It calls it.
+    /// It calls that application.
     Hot,
     /// It calls another that touches one of the same contracts.
     Related,
@@ -62,7 +61,7 @@ pub enum Group {
 }
 
 impl Group {
-    /// Those of a burst, in order.
+    /// The groups of a burst, in order.
     pub const ALL: [Self; 3] = [Self::Hot, Self::Related, Self::Unrelated];
     /// All that a record can have, in order.
     pub(crate) const RECORDED: [Self; 4] = [Self::Hot, Self::Related, Self::Unrelated, Self::Censored];
@@ -82,18 +81,18 @@ impl Group {
 pub(super) struct Samplers {
     kinds: Weighted,
     instances: Zipf,
-    people: Zipf,
+    users: Zipf,
     fee_sigma: f64,
 }
 
 impl Samplers {
     pub(super) fn new(plan: &UsersPlan, instances: usize) -> Self {
         let exponent = plan.zipf_ppm as f64 / 1e6;
-        let people = (plan.accounts as usize).min(POPULAR_PEOPLE);
+        let users = (plan.accounts as usize).min(POPULAR_USERS);
         Self {
             kinds: Weighted::new(plan.mix.iter().map(|(_, w)| *w)).expect("the mix has weight"),
             instances: Zipf::new(instances, exponent).expect("instances exist"),
-            people: Zipf::new(people, exponent).expect("people exist"),
+            users: Zipf::new(users, exponent).expect("people exist"),
             fee_sigma: crate::kernel::math::ln(plan.max_fee_p90_ppm as f64 / 1e6) / Z90,
         }
     }
@@ -167,12 +166,12 @@ impl Stream {
 pub(super) struct Rpc {
     pub(super) node: NodeId,
     pub(super) region: u32,
-    people: Stream,
+    users: Stream,
     burst: Option<Stream>,
     pub(super) transactions: Vec<TxIx>,
     /// Share of all users, parts per million.
     pub(super) share_ppm: u64,
-    /// Taken and not yet seen in a final block, where bundles go to leaders; sorted up to what came in last.
+    /// With delivery to leaders: transactions not yet seen in a final block, sorted except for the latest arrivals.
     pub(super) pending: Vec<Waiting>,
     /// Slot in which leftovers were last sent.
     pub(super) last_leftovers: u32,
@@ -180,7 +179,7 @@ pub(super) struct Rpc {
     pub(super) closing_fee_wei: Option<u64>,
 }
 
-/// What is asked of a waiting transaction in every slot, by sender and nonce.
+/// The fields of a waiting transaction that are read in every slot, by sender and nonce.
 #[derive(Clone, Copy)]
 pub(super) struct Waiting {
     pub(super) sender: u32,
@@ -205,11 +204,11 @@ impl Waiting {
 impl Rpc {
     /// When the next transaction comes, ns; `u64::MAX`: never.
     pub(super) fn next_ns(&self) -> u64 {
-        self.people.next_ns.min(self.burst.as_ref().map_or(u64::MAX, |burst| burst.next_ns))
+        self.users.next_ns.min(self.burst.as_ref().map_or(u64::MAX, |burst| burst.next_ns))
     }
 
     fn streams(&mut self) -> impl Iterator<Item = &mut Stream> {
-        std::iter::once(&mut self.people).chain(&mut self.burst)
+        std::iter::once(&mut self.users).chain(&mut self.burst)
     }
 }
 
@@ -230,10 +229,10 @@ pub(super) fn rpcs(
         let rate = u128::from(plan.rate_milli_tps) * u128::from(weight);
         let mean_gap_ns = gap.checked_div(rate).map_or(u64::MAX, |g| g as u64);
         let always = (0, u64::MAX);
-        let people = Stream::new(0, mean_gap_ns, always, part(plan.accounts, share, total));
+        let users = Stream::new(0, mean_gap_ns, always, part(plan.accounts, share, total));
         let burst = plan.burst.as_ref().map(|burst| {
-            let own = part(burst.accounts, share, total);
-            let accounts = plan.accounts + own.start..plan.accounts + own.end;
+            let range = part(burst.accounts, share, total);
+            let accounts = plan.accounts + range.start..plan.accounts + range.end;
             let times = (burst.from_ns, burst.until_ns);
             Stream::new(BURST_FIELDS, burst_gap_ns(plan, burst, samplers, mean_gap_ns), times, accounts)
         });
@@ -242,7 +241,7 @@ pub(super) fn rpcs(
         let mut rpc = Rpc {
             node,
             region,
-            people,
+            users,
             burst,
             transactions,
             share_ppm,
@@ -271,10 +270,10 @@ fn burst_gap_ns(plan: &UsersPlan, burst: &BurstPlan, samplers: &Samplers, mean_g
 }
 
 impl Users {
-    /// Shares transactions with other runs of the same plan of people and the same seed. Call it before the start.
+    /// Shares transactions with other runs of the same users and the same seed. Call it before the start.
     pub(crate) fn with_precedent(mut self, shared: SharedPrecedent) -> Self {
-        // With two streams at a node, an identity does not tell which draws made the transaction. Nor does it for an application,
-        // whose users see the state.
+        // With two streams at a node, an identity does not determine the transaction's draws. Nor does it for an application, whose users see the
+        // state.
         if self.hot.is_none() && self.wallets.is_none() {
             if let Some(precedent) = shared.get().filter(|precedent| precedent.declares == self.declares) {
                 self.log = TransactionLog::following(&precedent.log);
@@ -284,7 +283,7 @@ impl Users {
         self
     }
 
-    /// The run is over: later ones may follow it.
+    /// Publishes this finished run as the precedent of later ones.
     pub(crate) fn set_precedent(&self) {
         if self.is_streaming {
             return;
@@ -309,7 +308,7 @@ impl Users {
             return *bytes;
         }
         let bytes = wire::message_len((ends.0..ends.1).map(|ix| self.log.get(TxIx(ix as u32))));
-        if ends.1 - ends.0 >= LEAST_NOTED && !self.is_streaming {
+        if ends.1 - ends.0 >= CACHED_BUNDLE_MIN && !self.is_streaming {
             self.bundle_sizes.insert(ends, bytes);
         }
         bytes
@@ -317,28 +316,28 @@ impl Users {
 
     /// Users whose rate varies from slot to slot in proportion to `demand`, with the same mean. Call it before the start.
     pub(crate) fn with_demand(mut self, demand: Option<&Empirical>) -> Self {
-        let Some(demand) = demand.filter(|own| own.max() > 0) else { return self };
+        let Some(demand) = demand.filter(|demand| demand.max() > 0) else { return self };
         // Candidates arrive at the peak rate and are thinned (Lewis and Shedler, 1979).
-        for Rpc { node, people, .. } in self.rpcs.iter_mut().filter(|rpc| rpc.people.mean_gap_ns < u64::MAX) {
-            people.mean_gap_ns = (people.mean_gap_ns as f64 * demand.mean() / demand.max() as f64) as u64;
-            people.begin(self.seed, *node);
+        for Rpc { node, users, .. } in self.rpcs.iter_mut().filter(|rpc| rpc.users.mean_gap_ns < u64::MAX) {
+            users.mean_gap_ns = (users.mean_gap_ns as f64 * demand.mean() / demand.max() as f64) as u64;
+            users.begin(self.seed, *node);
         }
         self.demand = Some(Arc::new(demand.clone()));
         self
     }
 
-    /// Passes over the next candidate at an RPC node if the demand of its slot leaves it out.
+    /// Skips the next candidate at an RPC node if the demand of its slot leaves it out.
     fn thin(&mut self, index: usize) -> bool {
         let (Some(demand), rpc) = (&self.demand, &mut self.rpcs[index]) else { return false };
         let (at_ns, node) = (rpc.next_ns(), rpc.node);
         let wanted =
             demand.quantile(self.schedule.varying_ppm(Varying::Demand, (at_ns / self.slot_ns) as u32 + 1));
-        let people = &mut rpc.people;
-        if people.next_ns > at_ns || uniform_below(people.draw(self.seed, node, 8), demand.max()) < wanted {
+        let users = &mut rpc.users;
+        if users.next_ns > at_ns || uniform_below(users.draw(self.seed, node, 8), demand.max()) < wanted {
             return false;
         }
-        people.thinned += 1;
-        people.schedule(at_ns, people.gap_ns(self.seed, node));
+        users.thinned += 1;
+        users.schedule(at_ns, users.gap_ns(self.seed, node));
         true
     }
 
@@ -348,11 +347,11 @@ impl Users {
             return;
         }
         let seed = self.seed;
-        let Rpc { node, region, people, burst, transactions, .. } = &mut self.rpcs[index];
+        let Rpc { node, region, users, burst, transactions, .. } = &mut self.rpcs[index];
         let (node, region) = (*node, *region);
-        let in_demand = burst.as_mut().filter(|burst| burst.next_ns < people.next_ns);
+        let in_demand = burst.as_mut().filter(|burst| burst.next_ns < users.next_ns);
         let hot = in_demand.is_some();
-        let stream = in_demand.unwrap_or(people);
+        let stream = in_demand.unwrap_or(users);
         let submitted_ns = stream.next_ns;
         let (fields, counter) = (u64::from(node.0) << 8 | stream.fields, stream.arrivals);
         let random = |field: u64| draw(seed, Purpose::WORKLOAD, fields + field, counter);
@@ -366,24 +365,26 @@ impl Users {
         let kind = app.map_or_else(|| self.samplers.kinds.sample(random(2)), |app| app.mix_position);
         let instance = app.map(|app| app.instance);
         let application = self.economy.application().filter(|_| self.plan.mix[kind].0 == TxKind::Application);
-        let sender = application.and_then(|own| own.sender(|| random(5))).unwrap_or(sender);
+        let sender = application.and_then(|deployed| deployed.sender(|| random(5))).unwrap_or(sender);
         let nonce = self.sent[sender as usize];
-        let Ok(own) = self.own_call(kind, (sender, nonce), random(5), (at, submitted_ns)).transpose() else {
+        let Ok(numbered_call) =
+            self.application_call(kind, (sender, nonce), random(5), at, submitted_ns).transpose()
+        else {
             return;
         };
-        let (own, call) = own.unzip();
+        let (position, call) = numbered_call.unzip();
         let (ix, group) = match self.follow(id, sender, nonce) {
             Some(ix) => (ix, None),
             None => {
                 let instance = instance.unwrap_or_else(|| self.samplers.instances.sample(random(3)));
-                let (transaction, group) = self.drawn((id, sender, nonce), (kind, instance, call), random);
+                let (transaction, group) = self.drawn((id, sender, nonce), kind, instance, call, random);
                 (self.log.push(transaction), group)
             }
         };
         let group = group.or(self.is_censored(sender).then_some(Group::Censored));
         self.rpcs[index].transactions.push(ix);
         let (rpc, bundle) = (index as u32, self.deliveries.next());
-        self.fates.push(Fate { region, kind: kind as u32, group, submitted_ns, rpc, bundle, call: own });
+        self.fates.push(Fate { region, kind: kind as u32, group, submitted_ns, rpc, bundle, call: position });
         // The wallet uses the nonce again, so that the sender's later transactions do not wait for this one.
         if self.is_too_large(ix) {
             self.refused += 1;
@@ -395,17 +396,18 @@ impl Users {
     }
 
     /// The call of the scenario's own contracts and its position among them, if the mix has these at `kind`.
-    fn own_call(
+    fn application_call(
         &mut self,
         kind: usize,
         user: (u32, u64),
         random: u64,
-        (at, now_ns): (Standpoint, u64),
+        at: Standpoint,
+        now_ns: u64,
     ) -> Option<Result<(u16, Call), Skipped>> {
         let wallets = self.wallets.as_mut().filter(|_| self.plan.mix[kind].0 == TxKind::Application)?;
-        // The states of old blocks are gone, and the nearest one that is left stands in.
+        // The states of old blocks are gone, so the nearest remaining one is used.
         let state =
-            |ix| self.states.range(ix..).next().or(self.states.last_key_value()).map(|(_, left)| left);
+            |ix| self.states.range(ix..).next().or(self.states.last_key_value()).map(|(_, after)| after);
         let (head, root) = (state(at.head)?, state(at.root)?);
         let time_ns = (now_ns / self.slot_ns + 1) * self.slot_ns;
         let next = NextBlock {
@@ -425,16 +427,19 @@ impl Users {
     fn drawn(
         &self,
         (id, sender, nonce): (TxId, u32, u64),
-        (kind, instance, own): (usize, usize, Option<Call>),
+        kind: usize,
+        instance: usize,
+        application_call: Option<Call>,
         random: impl Fn(u64) -> u64,
     ) -> (Transaction, Option<Group>) {
-        let other = self.samplers.people.sample(random(4)) as u32;
-        let call = own.unwrap_or_else(|| {
+        let other = self.samplers.users.sample(random(4)) as u32;
+        let call = application_call.unwrap_or_else(|| {
             self.economy.call_by(sender, self.plan.mix[kind].0, instance, other, random(5))
         });
         let max_fee = log_normal(random(6), self.plan.max_fee_median_wei as f64, self.samplers.fee_sigma);
         let max_fee = (max_fee as u64).max(1);
-        let max_fee = self.economy.application().map_or(max_fee, |own| own.max_fee_wei(sender, max_fee));
+        let max_fee =
+            self.economy.application().map_or(max_fee, |deployed| deployed.max_fee_wei(sender, max_fee));
         let tip = log_normal(random(7), TIP_MEDIAN_WEI as f64, 0.5) as u64;
         let access_list = if self.declares { call.declared() } else { Vec::new() };
         let transaction = Transaction {
@@ -454,7 +459,7 @@ impl Users {
         (transaction, self.hot.as_ref().map(|app| app.group(kind, instance, &call.touches)))
     }
 
-    /// From `at_ns` on people send `factor_ppm` times what the plan says.
+    /// From `at_ns` on, users send at `factor_ppm` times the plan's rate.
     pub fn set_load(&mut self, at_ns: u64, factor_ppm: u64) {
         self.set_load_at(at_ns, |_| true, factor_ppm);
     }
@@ -481,7 +486,7 @@ impl Users {
         self.rpc_of_node.keys().copied()
     }
 
-    /// A node is back at `at_ns`: what its users would have sent in the meantime they did not.
+    /// Resumes a node at `at_ns`, skipping what its users would have sent during the outage.
     pub fn resume(&mut self, node: NodeId, at_ns: u64) {
         let Some(&rpc) = self.rpc_of_node.get(&node) else { return };
         for stream in self.rpcs[rpc].streams().filter(|stream| stream.next_ns <= at_ns) {
@@ -529,7 +534,7 @@ pub(super) struct Hot {
     pub(super) instance: usize,
     /// Its contract.
     pub(super) to: Address,
-    /// All that calling it touches.
+    /// The contracts that a call to it touches.
     pub(super) touches: Vec<Address>,
 }
 

@@ -2,7 +2,7 @@
 
 use super::arrivals::{Fate, Group, Rpc};
 use super::censorship::NOTICE_NS;
-use super::{Left, PINNED_SLOTS, POOL_CAPACITY, Pinned, Users};
+use super::{PINNED_SLOTS, POOL_CAPACITY, Pinned, PostState, Users};
 use crate::chain::block::{Block, BlockHeader, Body, wire_size_bytes};
 use crate::chain::fee_market::{FeeRecord, MarketState};
 use crate::chain::limits::{ENVELOPE_BYTES, LimitKind, MESSAGE_BYTES_MAX, PlainBytes, in_block_bytes};
@@ -30,11 +30,11 @@ use std::sync::Arc;
 const TRANSFER_BYTES: u64 = 120;
 /// An upper bound on how many times shorter compression makes an access list, which mostly holds hashes and addresses.
 const LIST_RATIO_MAX: u64 = 4;
-/// The entity of the draws that say which accounts send to builders only.
+/// The entity of the draws that decide which accounts send to builders only.
 const PRIVATE: u64 = u64::MAX - 58;
 /// Executed blocks that a streaming run keeps.
 const CACHED_BLOCKS: usize = 2;
-/// The same if it is watched, so that going back a few blocks executes nothing again.
+/// The number for a watched run, so that going back a few blocks executes nothing again.
 const CACHED_BLOCKS_WATCHED: usize = 16;
 
 /// What became of a transaction in a block.
@@ -93,10 +93,10 @@ impl Users {
         self.executor.journal = Some(Arc::default());
     }
 
-    /// Those of them that lead to the first of `blocks` whose state is left.
+    /// The journalled blocks that lead to the first of `blocks` whose state is still kept.
     pub(crate) fn journal(&self, mut blocks: impl Iterator<Item = BlockIx>) -> Vec<Arc<Entry>> {
         let kept = self.executor.journal.as_ref().zip(blocks.find_map(|ix| self.states.get(&ix)));
-        kept.map(|(journal, left)| journal.leading_to(&left.world)).unwrap_or_default()
+        kept.map(|(journal, after)| journal.leading_to(&after.world)).unwrap_or_default()
     }
 
     /// Builds a block on `parent`.
@@ -113,7 +113,7 @@ impl Users {
         if let Some(reason) = self.wallets.as_ref().and_then(|wallets| wallets.failure.clone()) {
             return Err(RunError::Execution { chain: request.chain, slot: request.slot, reason });
         }
-        let Left { world: state, nonces, market: left, .. } = self.states[&request.parent].clone();
+        let PostState { world: state, nonces, market: left, .. } = self.states[&request.parent].clone();
         let prices = plan.market().open(&left, request.slot_start_ns - parent.slot_start_ns);
         let terms = Terms { market: plan.market(), prices: &prices };
         let header = next_header(request, parent, prices.base_fee_wei);
@@ -165,8 +165,8 @@ impl Users {
         drop(received);
         self.dropped += built.dropped.len() as u64;
         if let Some(wallets) = &mut self.wallets {
-            let unpaid = built.dropped.iter().filter(|own| own.reason.is_lack_of_funds());
-            wallets.out_of_ether.extend(unpaid.map(|own| self.log.get(own.transaction).sender));
+            let unpaid = built.dropped.iter().filter(|dropped| dropped.reason.is_lack_of_funds());
+            wallets.out_of_ether.extend(unpaid.map(|dropped| self.log.get(dropped.transaction).sender));
         }
         self.draft(request, header, built, (&state, nonces), terms).map_err(failed)
     }
@@ -248,21 +248,21 @@ impl Users {
         let gas_limit = built.used.gas_limit;
         let is_full = reached.is_some() || terms.market.metered(&built.used) >= gas_limit - gas_limit / 10;
         if let Some(guests) = &mut self.guests {
-            guests.on_drafted(&built, (request.parent, parent), header.base_fee_wei, is_full);
+            guests.on_drafted(&built, request.parent, parent, header.base_fee_wei, is_full);
         }
-        let before = self.states.get(&request.parent).map_or(0, |left| left.full_in_a_row);
+        let before = self.states.get(&request.parent).map_or(0, |after| after.full_in_a_row);
         self.drafted_full_in_a_row = if is_full { before + 1 } else { 0 };
         let declared: u128 =
             built.transactions.iter().map(|ix| u128::from(self.log.get(*ix).gas_limit)).sum();
         self.drafted_overbooking_ppm =
             match (declared * 1_000_000).checked_div(terms.market.metered(&built.used).into()) {
                 Some(ppm) => u64::try_from(ppm).unwrap_or(u64::MAX).saturating_sub(1_000_000),
-                None => self.states.get(&request.parent).map_or(0, |left| left.overbooking_ppm),
+                None => self.states.get(&request.parent).map_or(0, |after| after.overbooking_ppm),
             };
         let plain_bytes = self.plain_bytes(&header, &built, parent)?;
         self.limiter.note(request.slot, request.proposer.0, reached, plain_bytes);
         header.gas_used = built.executed.output.gas_used;
-        // The same for everybody who executes these transactions on this state: arms of a comparison share it.
+        // The size is the same wherever these transactions execute on this state, so arms of a comparison share it.
         let transactions = built.transactions.iter().map(|ix| self.log.get(*ix));
         let packed = built.executed.wire_bytes.get_or_init(|| wire::message_len(transactions));
         let size_bytes = wire_size_bytes(&header, []) + packed;
@@ -272,9 +272,9 @@ impl Users {
             self.chosen.insert(request.slot, ids.collect());
         }
         let included = |ix: &TxIx| Included { call: self.fates[ix.index()].call, body: self.log.get(*ix) };
-        self.drafted_usage = self.economy.application().map(|own| {
+        self.drafted_usage = self.economy.application().map(|application| {
             Usage::of(
-                own,
+                application,
                 built.transactions.iter().map(included),
                 (&built.executed, header.beneficiary),
                 self.pricing.machine(0),
@@ -319,7 +319,7 @@ impl Users {
         fees
     }
 
-    /// What a call of the application in demand is keyed by.
+    /// The fee market's keys for a call of the bursting application.
     fn hot_keys(&self) -> Vec<Address> {
         let Some(hot) = &self.hot else { return Vec::new() };
         let mut keys = match self.market.market().keyed_by() {
@@ -340,8 +340,7 @@ impl Users {
         rpc.transactions.get(id.sequence as usize).copied().filter(|ix| self.log.has(*ix))
     }
 
-    /// A pool of just the pinned contents of a slot and of the slots before it: what a lost block leaves over
-    /// is included later.
+    /// A pool of just the pinned contents of a slot and of the slots before it, so that the transactions of a stale block are included later.
     fn pinned_pool(&self, slot: u32, nonces: &Nonces) -> Option<Mempool> {
         let pinned = self.pinned_for(slot)?;
         let mut pool = Mempool::new(POOL_CAPACITY);
@@ -349,7 +348,7 @@ impl Users {
         for ix in slots.flat_map(|(_, ids)| ids.iter()).filter_map(|id| self.find(id)) {
             let transaction = self.log.get(ix);
             if transaction.nonce >= nonces.get(transaction.sender) {
-                // A transaction may be listed twice: in a lost block and in a later one.
+                // A transaction may be listed twice: in a stale block and in a later one.
                 let _ = pool.insert(&self.log, ix);
             }
         }
@@ -366,7 +365,7 @@ impl Users {
         let (world, market) = (after.world, Arc::new(left));
         self.states.insert(
             ix,
-            Left {
+            PostState {
                 height: self.drafted_height,
                 slot: self.drafted_slot,
                 full_in_a_row: self.drafted_full_in_a_row,
@@ -389,8 +388,7 @@ impl Users {
         Some(record)
     }
 
-    /// A block is closed: note what the RPC nodes saw, and forget what is final. Nobody waits for an `absent`
-    /// node to see it.
+    /// Records what the RPC nodes saw of a closed block, and removes final transactions from the pool. `absent` nodes are not waited for.
     pub fn confirm(
         &mut self,
         ix: BlockIx,
@@ -405,7 +403,7 @@ impl Users {
             self.confirmed.insert(ix);
         }
         self.seen.insert(ix, seen);
-        // Nobody builds on a block this far below a closed one.
+        // No node builds on a block this far below a closed one.
         let oldest = self.oldest;
         self.states.retain(|block, _| block.0 + 64 > ix.0 || *block >= oldest);
     }
@@ -418,17 +416,18 @@ impl Users {
         has_lists: bool,
         settled: impl Fn(NodeId) -> Option<BlockIx>,
     ) -> bool {
-        let Some(last) = self.states.get(&last).filter(|left| !left.has_backlog()) else { return false };
+        let Some(last) = self.states.get(&last).filter(|after| !after.has_backlog()) else { return false };
         let settled: Vec<_> = self.rpcs.iter().map(|rpc| self.states.get(&settled(rpc.node)?)).collect();
         let (market, keyed_by) = (self.market.market(), self.market.market().keyed_by());
         self.pool.pending().any(|ix| {
             let (tx, fate) = (self.log.get(ix), &self.fates[ix.index()]);
             let can_pay = || {
-                let quote = market.quote(&last.market, &keyed_by.map_or_else(Vec::new, |own| own.before(tx)));
+                let quote = market
+                    .quote(&last.market, &keyed_by.map_or_else(Vec::new, |keyed_by| keyed_by.before(tx)));
                 quote.tip_wei(tx.max_fee_per_gas, tx.max_priority_fee_per_gas).is_some()
             };
             fate.submitted_ns < before_ns
-                && settled[fate.rpc as usize].is_some_and(|left| left.nonces.get(tx.sender) == tx.nonce)
+                && settled[fate.rpc as usize].is_some_and(|after| after.nonces.get(tx.sender) == tx.nonce)
                 && (tx.nonce < last.nonces.get(tx.sender)
                     || (!self.is_censored(tx.sender) || has_lists && !self.is_private()(tx.sender))
                         && can_pay())
@@ -440,9 +439,9 @@ impl Users {
         self.states.contains_key(&ix)
     }
 
-    /// Prices that a block left behind, while somebody may build on it.
+    /// The prices after a block, as long as a node may build on it.
     pub(super) fn prices_after(&self, ix: BlockIx) -> Option<&Arc<MarketState>> {
-        self.states.get(&ix).map(|left| &left.market)
+        self.states.get(&ix).map(|after| &after.market)
     }
 
     /// Takes over more pinned contents: those of further slots.
@@ -493,7 +492,7 @@ impl Users {
             || self.limiter.room.obstacle(transaction.wire_size_bytes()).is_some()
     }
 
-    /// Transactions that RPC nodes have refused for that reason.
+    /// The number of transactions that RPC nodes have refused as too large.
     pub(crate) fn refused(&self) -> u64 {
         self.refused
     }
@@ -503,14 +502,14 @@ impl Users {
         self.log.len()
     }
 
-    /// The fate of a transaction, unless it has been taken out.
+    /// The status of a transaction, unless it has been freed.
     pub(crate) fn held_fate(&self, tx: TxIx) -> Option<&Fate> {
         self.fates.has(tx.index()).then(|| self.fate(tx))
     }
 
     /// An estimate of the memory that a copy keeps for transactions.
     pub(crate) fn checkpoint_bytes(&self) -> usize {
-        // A fate and a place in the pool. Bodies are shared, unless the run itself goes on to free them.
+        // A `Fate` and an entry in the pool. Bodies are shared, unless the run itself frees them later.
         let each = if self.is_streaming { 500 } else { 150 };
         (self.submitted() - self.settled) * each + self.settled * size_of::<TxIx>()
     }
@@ -522,7 +521,7 @@ impl Users {
         (self.is_streaming, self.keeps_contents) = (true, with_contents);
     }
 
-    /// The blocks on whose states somebody may still build.
+    /// The blocks on whose states a node may still build.
     pub(crate) fn live_states(&self) -> impl Iterator<Item = BlockIx> {
         self.states.keys().copied()
     }
@@ -532,7 +531,7 @@ impl Users {
         self.rpcs.iter().flat_map(|rpc| &rpc.pending).map(|waiting| waiting.ix).collect()
     }
 
-    /// Takes out the transactions of a block from which all live states descend. `None`: they have not left the pool, and stay.
+    /// Frees the transactions of a block from which all live states descend. Returns `None` and keeps them if they are still in the pool.
     pub(crate) fn settle(
         &mut self,
         ix: BlockIx,
@@ -555,7 +554,7 @@ impl Users {
         Some(settled)
     }
 
-    /// Nobody proposes in a slot before this one any more.
+    /// Drops the deliveries for slots before this one, in which no node proposes any more.
     pub(crate) fn forget_slots_before(&mut self, slot: u32, fabric: &Fabric) {
         self.deliveries.forget_before(slot, fabric);
     }

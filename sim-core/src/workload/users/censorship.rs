@@ -2,8 +2,8 @@
 //!
 //! **Captures.** Censoring builders leave out the transactions of a share of the accounts, the same for all of them, unless a list of
 //! the slot before names them. A member who does not censor lists what has waited since before its head first, and otherwise chooses at
-//! random. It does not see private order flow. A builder obeys the lists that have reached it, and attesters hold those that they stored
-//! before their view froze against its block, if that has room for a transaction that it lacks.
+//! random. It does not see private order flow. A builder obeys the lists that have reached it. Attesters check its block against the lists that
+//! they stored before their view froze, if the block has room for a transaction that it lacks.
 //!
 //! **Leaves out.** Lists are only filled once somebody censors. With `Leaders` delivery, users are assumed to reach the members too.
 
@@ -18,7 +18,7 @@ use crate::net::fabric::Fabric;
 use crate::net::items::Slot;
 use crate::workload::params::Delivery;
 
-/// The entity of the draws that say which accounts are censored, and that of the members' choices.
+/// The entity of the draws that decide which accounts are censored, and that of the members' choices.
 const CENSORED: u64 = u64::MAX - 59;
 const LISTED: u64 = 1 << 44;
 /// A member or a backup knows of a transaction this long after its bundle was closed, ns.
@@ -68,8 +68,9 @@ impl Users {
         censors: u64,
     ) {
         let Some(state) = self.states.get(&ix).filter(|_| self.censorship.most_ppm > 0) else { return };
-        let (own, is_private) = (fabric.item(item), self.is_private());
-        let (member, now_ns, mut room_bytes) = (NodeId(own.id.producer), own.published_ns, own.bytes);
+        let (published, is_private) = (fabric.item(item), self.is_private());
+        let (member, now_ns, mut room_bytes) =
+            (NodeId(published.id.producer), published.published_ns, published.bytes);
         let has_gossip = self.deliveries.open_for(u32::MAX, member, self.log.len(), fabric);
         let is_known = |tx: TxIx| match self.plan.delivery {
             Delivery::Gossip => has_gossip(tx, &|| self.fates[tx.index()].bundle),
@@ -78,17 +79,17 @@ impl Users {
             }
         };
         let is_includable = |tx: &TxIx| {
-            let own = self.log.get(*tx);
-            own.nonce >= state.nonces.get(own.sender)
-                && own.max_fee_per_gas >= head.base_fee_wei
-                && !is_private(own.sender)
-                && !(own.sender < self.economy.people() && is_among(self.seed, own.sender, censors))
+            let body = self.log.get(*tx);
+            body.nonce >= state.nonces.get(body.sender)
+                && body.max_fee_per_gas >= head.base_fee_wei
+                && !is_private(body.sender)
+                && !(body.sender < self.economy.people() && is_among(self.seed, body.sender, censors))
         };
         let mut transactions: Vec<TxIx> =
             self.pool.pending().filter(|tx| is_includable(tx) && is_known(*tx)).collect();
         drop(has_gossip);
         transactions.sort_by_cached_key(|tx| {
-            let (own, is_new) =
+            let (body, is_new) =
                 (self.log.get(*tx), self.fates[tx.index()].submitted_ns >= head.slot_start_ns);
             (
                 is_new,
@@ -96,9 +97,9 @@ impl Users {
                     self.seed,
                     Purpose::WORKLOAD,
                     LISTED | u64::from(member.0),
-                    u64::from(slot) << 32 | u64::from(own.sender),
+                    u64::from(slot) << 32 | u64::from(body.sender),
                 ),
-                own.nonce,
+                body.nonce,
             )
         });
         transactions.retain(|tx| {
@@ -108,10 +109,10 @@ impl Users {
                 .is_some()
         });
         let lists = &mut self.censorship.lists;
-        lists.retain(|own, _| own + 2 >= slot);
+        lists.retain(|list_slot, _| list_slot + 2 >= slot);
         lists.entry(slot).or_default().push(List {
             item,
-            generation: own.generation,
+            generation: published.generation,
             transactions,
             stored_by: vec![member],
         });
@@ -133,14 +134,14 @@ impl Users {
         let (slot, verdict) = (header.id.slot, self.verdicts(header.id.slot, fabric));
         let after = self.states.get(&ix).filter(|_| self.limiter.reached(slot, header.id.proposer).is_none());
         let is_missing = move |tx: &TxIx| {
-            let Some((after, own)) = after.zip(self.log.has(*tx).then(|| self.log.get(*tx))) else {
+            let Some((after, body)) = after.zip(self.log.has(*tx).then(|| self.log.get(*tx))) else {
                 return false;
             };
             // The builder has tried what is on the lists that it obeys.
-            !verdict(*tx, own.sender)[0]
-                && own.nonce == after.nonces.get(own.sender)
-                && own.max_fee_per_gas >= header.base_fee_wei
-                && header.gas_used + own.gas_limit <= header.gas_limit
+            !verdict(*tx, body.sender)[0]
+                && body.nonce == after.nonces.get(body.sender)
+                && body.max_fee_per_gas >= header.base_fee_wei
+                && header.gas_used + body.gas_limit <= header.gas_limit
         };
         let lists = self.censorship.lists.get(&(slot - 1)).into_iter().flatten();
         lists

@@ -15,7 +15,7 @@ use std::sync::Arc;
 /// A transaction from outside the workload.
 #[derive(Clone)]
 pub(crate) struct Guest {
-    /// What its sender calls it.
+    /// The sender's handle for it.
     pub handle: u32,
     /// Its positions in the mix, and among the application's calls.
     pub kind: u32,
@@ -42,11 +42,11 @@ pub(crate) struct GuestBlock {
 
 #[derive(Clone, Default)]
 pub(super) struct Guests {
-    /// By RPC node: what has come in since its last bundle.
+    /// By RPC node: the arrivals since its last bundle.
     pub inboxes: Vec<Vec<Guest>>,
     /// By position in the log.
     pub handles: Vec<u32>,
-    /// The senders that are no users, in the order of their first transactions.
+    /// The senders that are not users, in the order of their first transactions.
     pub agents: Vec<Address>,
     /// The last draft, with what it and the blocks below it burn.
     drafted: Option<(GuestBlock, u128)>,
@@ -66,7 +66,8 @@ impl Guests {
     pub fn on_drafted(
         &mut self,
         built: &BuiltBlock,
-        parent: (BlockIx, &WorldState),
+        parent_ix: BlockIx,
+        parent: &WorldState,
         base_fee_wei: u64,
         is_full: bool,
     ) {
@@ -75,8 +76,8 @@ impl Guests {
             handles: built.transactions.iter().map(|ix| self.handles[ix.index()]).collect(),
             paid: built.paid.clone(),
             executed: Arc::clone(&built.executed),
-            parent: parent.1.clone(),
-            burnt_wei: self.burnt_wei.get(&parent.0).copied().unwrap_or(0),
+            parent: parent.clone(),
+            burnt_wei: self.burnt_wei.get(&parent_ix).copied().unwrap_or(0),
             surcharges_wei: gas()
                 .zip(&built.paid)
                 .map(|(gas, paid)| gas * u128::from(paid.surcharge_wei))

@@ -1,5 +1,5 @@
-//! What an earlier run with the same people and seed drew. Arms of a comparison send the same transactions in the same bundles:
-//! they share the bodies, and do not compress the bundles again. Whether there is a precedent never shows in a result.
+//! The draws of an earlier run with the same users and seed. Arms of a comparison send the same transactions in the same bundles: they share the
+//! bodies, and do not compress the bundles again. A precedent never affects a result.
 
 use crate::chain::mempool::TransactionLog;
 use std::collections::BTreeMap;
@@ -20,4 +20,4 @@ pub(crate) struct Precedent {
 }
 
 /// Smaller bundles are not worth the memory.
-pub(super) const LEAST_NOTED: usize = 4;
+pub(super) const CACHED_BUNDLE_MIN: usize = 4;

@@ -25,7 +25,7 @@ pub(crate) const CHEATS: [&str; 8] = [
     "roll(uint256)",
 ];
 
-/// A later value of a clock.
+/// Checks that a clock only moves forward, and returns its new value.
 fn advanced(now: u64, to: U256) -> Result<u64, String> {
     let later = u64::try_from(to).ok().filter(|to| (now..=NUMBER_MAX).contains(to));
     later.ok_or_else(|| {
@@ -40,7 +40,7 @@ fn stored(address: Address, slot: U256, value: U256) -> StateDelta {
 }
 
 impl Sandbox<'_> {
-    /// Takes the step with this signature and calldata. The error is the problem in words.
+    /// Applies the step with this signature and calldata. The error is a message for the user.
     pub(super) fn cheat(&mut self, signature: &str, input: &[u8]) -> Result<(), String> {
         let word = |n: usize| input.get(4 + 32 * n..36 + 32 * n).map_or(B256::ZERO, B256::from_slice);
         let (account, number) = (|n| Address::from_word(word(n)), |n| U256::from_be_bytes(word(n).0));
@@ -98,7 +98,7 @@ impl Sandbox<'_> {
         Ok(())
     }
 
-    /// Sets a balance of an ERC-20 token. Its slot is the hash, among those that `balanceOf` computes, whose value that returns.
+    /// Sets a balance of an ERC-20 token. Its slot is found by probing the hashes that `balanceOf` computes.
     fn deal(&mut self, token: Address, holder: Address, amount: U256) -> Result<(), String> {
         let input = [&keccak256("balanceOf(address)")[..4], &holder.into_word()[..]].concat().into();
         let call = Call { to: token, value: U256::ZERO, input, gas_limit: 0, touches: Vec::new() };
@@ -109,15 +109,16 @@ impl Sandbox<'_> {
         };
         let hashes = ask(&StateDelta::default()).map_err(|error| cause(&error))?.hashed;
         let balance = |slot: U256, value: U256| {
-            let tried = ask(&stored(token, slot, value)).ok().filter(|own| own.receipt.success)?;
+            let tried = ask(&stored(token, slot, value)).ok().filter(|tried| tried.receipt.success)?;
             U256::try_from_be_slice(tried.receipt.output.get(..32)?)
         };
         let written = |slot: U256| {
             // The bits that `balanceOf` ignores belong to other variables.
             let others = state.slot(token, slot) & !balance(slot, U256::MAX)?;
             // Two values, because the holder may have one of them already.
-            let holds =
-                [amount, amount ^ U256::ONE].into_iter().all(|own| balance(slot, others | own) == Some(own));
+            let holds = [amount, amount ^ U256::ONE]
+                .into_iter()
+                .all(|probe| balance(slot, others | probe) == Some(probe));
             holds.then_some((slot, others | amount))
         };
         let (slot, value) = hashes.into_iter().find_map(|input| written(hashed(input).0)).ok_or_else(|| {
