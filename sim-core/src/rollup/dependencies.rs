@@ -24,7 +24,7 @@ pub(crate) struct Dependency {
     pub source_tx: u32,
 }
 
-/// By block with a dependency: when one node saw all that it depends on posted, and final.
+/// By block with a dependency: when one node saw all its dependencies posted, and final.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Awaited(SortedMap<Position, Times>);
 
@@ -41,7 +41,7 @@ impl Awaited {
         awaited
     }
 
-    /// The same, with the venues numbered from this one.
+    /// Renumbers the venues so that `first` becomes 0.
     pub fn counted_from(self, first: u32) -> Self {
         Self(
             self.0

@@ -44,7 +44,7 @@ impl SitesMut for Site {
 /// The venues that some users can reach.
 #[derive(Clone)]
 pub(crate) enum Directory {
-    /// So many rollups of one fleet.
+    /// This many rollups of one fleet.
     Closed(u32),
     /// The fleet and the rollup of each, in this order.
     Listed(Arc<[(usize, u32)]>),
@@ -88,7 +88,7 @@ pub(crate) struct Lookup<'a, S> {
     pub directory: &'a Directory,
 }
 
-/// Venues that are only read.
+/// A read-only view of venues.
 pub(crate) type View<'a> = Lookup<'a, &'a dyn Sites>;
 
 impl<S: Deref<Target: Sites>> Lookup<'_, S> {
@@ -160,7 +160,7 @@ impl<'a> Venues<'a> {
         Lookup { sites: &*self.lookup.sites, directory: self.lookup.directory }
     }
 
-    /// The site of a venue, and what it acts through.
+    /// The site of a venue, with the machines and the current moment.
     pub fn open(&mut self, venue: u32) -> (&mut Site, &mut dyn Machines, Moment) {
         let fleet = self.lookup.directory.locate(venue).0;
         (self.lookup.sites.deref_mut().site_mut(fleet), self.machines, self.now)
@@ -189,7 +189,7 @@ impl<'a> Venues<'a> {
         rollups.sequencing.submit(&mut Context::new(&mut rollups.core, machines, now), tx.handle).is_empty()
     }
 
-    /// The same for transactions to one shared sequencer, which includes all or none by the deadline.
+    /// Submits a bundle to a shared sequencer, which includes all or none by the deadline.
     pub fn submit_bundle(&mut self, txs: &[TxRef], deadline_ns: u64) -> bool {
         let (Site { rollups, .. }, machines, now) = self.open(txs[0].venue);
         let (cx, handles) =

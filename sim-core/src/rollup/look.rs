@@ -1,6 +1,6 @@
-//! What a fleet looks like while it runs, and how far one transaction has come: plain data for a window to draw.
+//! Snapshots of a running fleet and of one transaction's progress: plain data for the GUI.
 //!
-//! Looking reads and never touches. **Leaves out** what only the end of a run tells: which L1 blocks win.
+//! Taking a snapshot changes nothing. **Leaves out** which L1 blocks become canonical, which is known only at the end.
 //! **Checked against** the record of the finished run in `tests/it/rollup_look.rs`.
 
 use super::bridge::record::Outcome;
@@ -10,9 +10,9 @@ use super::venue::core::follower_machines;
 use crate::workload::params::TxKind;
 use serde::{Deserialize, Serialize};
 
-/// Most rollups that are described one by one: those that used the most gas.
+/// Maximum number of rollups listed individually: those that used the most gas.
 pub const BUSIEST_MAX: usize = 48;
-/// Most of the latest transactions that are listed.
+/// Maximum number of recent transactions listed.
 pub const RECENT_MAX: usize = 40;
 
 /// A fleet at one instant.
@@ -20,15 +20,15 @@ pub const RECENT_MAX: usize = 40;
 pub struct FleetView {
     /// Name.
     pub name: String,
-    /// Rollups there are.
+    /// The number of rollups.
     pub rollups: u64,
-    /// Rollups that were sent something.
+    /// Rollups that have received a transaction.
     pub active: u64,
-    /// Transactions handed in.
+    /// Transactions submitted.
     pub submitted: u64,
-    /// Executed.
+    /// Transactions executed.
     pub executed: u64,
-    /// Given up.
+    /// Transactions dropped.
     pub dropped: u64,
     /// Waiting at sequencers, or under execution.
     pub waiting: u64,
@@ -40,17 +40,17 @@ pub struct FleetView {
     pub batches: u64,
     /// Of these: in an L1 block that the sequencer's node has executed.
     pub batches_posted: u64,
-    /// The rollups that used the most gas, the first the most.
+    /// The rollups that used the most gas, in descending order.
     pub busiest: Vec<RollupView>,
     /// The fleet over time, oldest first.
     pub samples: Vec<Sample>,
     /// The latest transactions of users, newest first.
     pub recent: Vec<TxView>,
-    /// The latest journeys over bridges, newest first.
+    /// The latest cross-rollup operations, newest first.
     pub trips: Vec<TripView>,
-    /// The transaction asked for.
+    /// The followed transaction.
     pub followed: Option<TxView>,
-    /// The operation asked for.
+    /// The followed operation.
     pub followed_trip: Option<TripView>,
 }
 
@@ -75,25 +75,25 @@ impl FleetMachines {
     }
 }
 
-/// What of a fleet is followed.
+/// The transaction or operation that is followed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Followed {
     /// A transaction.
     Tx(u32),
-    /// A operation over bridges.
+    /// A cross-rollup operation.
     Trip(u32),
 }
 
-/// A operation on its way.
+/// The progress of a cross-rollup operation.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TripView {
-    /// Names it in the fleet.
+    /// Its number in the fleet.
     pub number: u32,
     /// Rollup where it began.
     pub home: u32,
-    /// Rollup it leads to (of a route: where most goes).
+    /// Its destination; for a route, the rollup with the largest part.
     pub target: u32,
-    /// Rollups it is spread over.
+    /// The number of rollups it is split over.
     pub legs: u32,
     /// How it ended, if it has.
     pub outcome: Option<Outcome>,
@@ -118,22 +118,22 @@ pub struct RollupView {
     pub unposted_bytes: u64,
     /// Batches closed.
     pub batches: u32,
-    /// Price of the first pool, its second token for its first; `None` where swaps are not followed.
+    /// Price of the first pool, its second token for its first; `None` where swaps are not tracked.
     pub price: Option<f64>,
 }
 
-/// A transaction on its way.
+/// The progress of a transaction.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TxView {
-    /// Names it in the fleet.
+    /// Its number in the fleet.
     pub number: u32,
     /// Rollup it is for.
     pub rollup: u32,
-    /// What it is.
+    /// Its kind.
     pub kind: TxKind,
     /// Region of its user.
     pub region: u32,
-    /// What has become of it.
+    /// Its status.
     pub fate: Fate,
     /// What happened to it, in order.
     pub steps: Vec<TxStep>,
@@ -142,18 +142,18 @@ pub struct TxView {
 /// Something that happened to a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TxStep {
-    /// What.
+    /// The event.
     pub what: Step,
-    /// When, ns. A proof's window may end after the present.
+    /// Its time, ns. A proof's window may end in the future.
     pub at_ns: u64,
-    /// At which node.
+    /// The node where it happened.
     pub node: u32,
 }
 
 /// What can happen to a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Step {
-    /// Handed to the user's RPC node.
+    /// Submitted to the user's RPC node.
     HandedIn,
     /// At the sequencer.
     Received,
@@ -163,7 +163,7 @@ pub enum Step {
     Confirmed,
     /// Its batch was closed and compressed.
     Batched {
-        /// The rollup's count of batches.
+        /// The batch's number within its rollup.
         batch: u32,
         /// Transactions in it.
         transactions: u32,
@@ -177,37 +177,37 @@ pub enum Step {
     },
     /// That block is final at the RPC node.
     Settled,
-    /// The proof (or assertion) is final there too, and its window over.
+    /// The proof (or assertion) is final there too, and its window has ended.
     Proven,
-    /// A operation began at its desk.
+    /// An operation began at its RPC node.
     SetOut,
     /// Tokens were sent: executed at the source.
     Sent {
-        /// From this rollup.
+        /// The source rollup.
         from: u32,
-        /// To this one.
+        /// The destination rollup.
         to: u32,
     },
-    /// What their bridge waits for was there.
+    /// The bridge's release condition was met.
     Ready {
-        /// They are for this rollup.
+        /// The destination rollup.
         to: u32,
     },
     /// They arrived, or were advanced.
     Landed {
-        /// At this rollup.
+        /// The destination rollup.
         to: u32,
     },
-    /// They came back.
+    /// They were refunded.
     Returned {
-        /// To this rollup.
+        /// The source rollup.
         from: u32,
     },
     /// A trade of the operation was executed (or reverted).
     Traded {
-        /// On this rollup.
+        /// The rollup of the trade.
         rollup: u32,
     },
-    /// The traveller knows that the operation is over.
+    /// The user learnt that the operation has ended.
     Over,
 }

@@ -1,4 +1,4 @@
-//! Rollups: chains that order and execute on their own and publish what they did on another chain, the L1.
+//! Rollups: chains that order and execute on their own and publish their transactions on another chain, the L1.
 //!
 //! ```text
 //! classes of users --> quotes --> a venue: ordering, execution, followers --> batches --> the L1 or external DA

@@ -1,4 +1,4 @@
-//! What a run leaves behind of its rollups: plain data.
+//! The records of a run's rollups: plain data.
 
 use super::bridge::record::{BridgeRecord, CrossingRecord, InventoryRecord, TripRecord};
 use super::economy::record::{DemandRecord, EquilibriumRecord, VenueRecord};
@@ -16,13 +16,13 @@ pub struct FleetRecord {
     pub name: String,
     /// Chain number of the fleet; chains of the plan come first.
     pub chain: u32,
-    /// Rollups there are.
+    /// The number of rollups.
     pub rollups: u64,
     /// Rollups that were sent at least one transaction. Only these were simulated; the others cost nothing.
     pub active: u64,
     /// Rollups that executed something.
     pub executed_something: u64,
-    /// Rollups with a batch on the L1's winning chain.
+    /// Rollups with a batch on the L1's canonical chain.
     pub posted_something: u64,
     /// Rollups with executed transactions that are not posted, at the end.
     pub waiting_to_post: u64,
@@ -30,15 +30,15 @@ pub struct FleetRecord {
     pub submitted: u64,
     /// Of these: in a block of their rollup.
     pub included: u64,
-    /// Of these: on their way to a sequencer, or lost with a node that was down.
+    /// Of these: in flight to a sequencer, or lost with a node that was down.
     pub travelling: u64,
     /// Of these: waiting at a sequencer.
     pub queued: u64,
     /// Of these: dropped, by [`DROP_REASONS`].
     pub dropped: [u64; DROP_REASONS.len()],
-    /// Messages with transactions that RPC nodes sent again because nobody answered.
+    /// Messages with transactions that RPC nodes retransmitted for lack of a reply.
     pub sent_again: u64,
-    /// Bundles, of transactions that are included together or not at all, that were sent.
+    /// Bundles sent: groups of transactions that are included together or not at all.
     pub bundles: u64,
     /// Of these: in blocks.
     pub bundles_included: u64,
@@ -48,10 +48,10 @@ pub struct FleetRecord {
     pub gas_used: u64,
     /// Blocks (or parts of blocks that were confirmed) of all rollups.
     pub blocks: u64,
-    /// Of these: left out somebody who could pay at the gas limit, by gas used or by DA footprint.
+    /// Of these: left out a paying transaction at the gas limit, by gas used or by DA footprint.
     #[serde(default)]
     pub full_blocks: u64,
-    /// Of these: left out somebody who could pay, because posting is behind and blocks are throttled.
+    /// Of these: left out a paying transaction, because posting is behind and blocks are throttled.
     #[serde(default)]
     pub throttled_blocks: u64,
     /// Transactions that wait at the end and offer less than their rollup's base fee.
@@ -65,11 +65,11 @@ pub struct FleetRecord {
     pub unbatched_bytes: u64,
     /// Time integral of the number of transactions waiting at sequencers, transactions x ns.
     pub queue_area: u128,
-    /// As many equal parts are as concentrated as the liquidity, thousandths; `None`: it is not spread.
+    /// The effective number of equal shares of the liquidity, thousandths; `None` if it is not spread.
     pub liquidity_parts_milli: Option<u64>,
-    /// What pools and the rollups came to, where there are prices outside.
+    /// The profit and loss of pools and rollups, where there are reference prices.
     pub books: Option<Books>,
-    /// Shares of pools in use that are there at the end, over those at the start, parts per million; `None`: nobody can leave.
+    /// The final shares of the pools in use relative to the initial ones, parts per million; `None` without providers.
     pub provided_ppm: Option<u64>,
     /// Bytes the simulator holds for all rollups together, states not counted.
     pub heap_bytes: u64,
@@ -98,7 +98,7 @@ pub struct FleetRecord {
     /// Of the full blocks: those whose DA footprint reached the gas limit before their gas did.
     #[serde(default)]
     pub footprint_limited_blocks: u64,
-    /// Blocks that left out somebody who could pay at their size limit.
+    /// Blocks that left out a paying transaction at their size limit.
     #[serde(default)]
     pub size_limited_blocks: u64,
     /// Of the transactions dropped as invalid: those that no block could hold.
@@ -153,16 +153,16 @@ pub(super) const AFTER_A_DROPPED_ONE: u8 = 3;
 /// Position of "part of a bundle reverts".
 pub(super) const BUNDLE_FAILED: u8 = 4;
 
-/// What became of a transaction.
+/// The status of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fate {
-    /// On its way to the sequencer.
+    /// In flight to the sequencer.
     Travelling,
     /// At the sequencer.
     Queued,
     /// In a block.
     Included,
-    /// Given up: position in [`DROP_REASONS`].
+    /// Dropped, with the reason's position in [`DROP_REASONS`].
     Dropped(u8),
 }
 
@@ -179,9 +179,9 @@ pub struct RollupTxRecord {
     pub region: u32,
     /// Index into the plan's mix.
     pub kind: u32,
-    /// Handed to the RPC node, ns.
+    /// Submitted to the RPC node, ns.
     pub submitted_ns: u64,
-    /// What became of it.
+    /// Its status.
     pub fate: Fate,
     /// At the sequencer, ns.
     pub received_ns: Option<u64>,
@@ -193,10 +193,10 @@ pub struct RollupTxRecord {
     pub posted_ns: Option<u64>,
     /// That block is final at the RPC node, ns.
     pub final_ns: Option<u64>,
-    /// The proof's L1 block is final at the RPC node and the window is over, ns (may lie after the run's end).
+    /// The proof's L1 block is final at the RPC node and the window has ended, ns (may lie after the run's end).
     pub proven_ns: Option<u64>,
-    /// When nodes that derive the rollup had its state with the transaction, ns; only those that got so far, in the order of
-    /// time.
+    /// When nodes that derive the rollup had its state with the transaction, ns; only those that got that far, in chronological
+    /// order.
     pub derived_ns: Vec<u64>,
     /// Inside the measured part of the run.
     pub measured: bool,
@@ -204,25 +204,25 @@ pub struct RollupTxRecord {
     pub party: Party,
     /// What it paid for gas, where it is in a block.
     pub paid: Option<Paid>,
-    /// What an executed swap came to, where the sizes of swaps are given.
+    /// The result of an executed swap, where the sizes of swaps are given.
     pub trade: Option<Trade>,
-    /// What the swaps of a searcher's probe came to, where it traded.
+    /// The swaps of a searcher's probe, if it traded.
     pub legs: Vec<Trade>,
     /// Liquidity it added or removed.
     pub moved: Option<Moved>,
-    /// A traveller sent it as a step of an operation. The results of earlier releases do not say.
+    /// A traveller sent it as a step of an operation. The results of earlier releases do not record this.
     pub of_journey: bool,
     /// Whether it is one of the additional calls of a burst.
     pub of_burst: bool,
 }
 
 impl RollupTxRecord {
-    /// All its swaps that were followed, reverted ones among them.
+    /// All its swaps that were tracked, including reverted ones.
     pub fn swaps(&self) -> impl Iterator<Item = Trade> + '_ {
         self.trade.into_iter().chain(self.legs.iter().copied())
     }
 
-    /// Whether nobody but a person sent it.
+    /// Whether an ordinary user sent it.
     pub fn of_people(&self) -> bool {
         self.party == Party::Person
     }
@@ -231,16 +231,16 @@ impl RollupTxRecord {
 /// Who sends transactions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Party {
-    /// Someone with a use for it.
+    /// An ordinary user.
     #[default]
     Person,
-    /// Someone who evens out prices with those outside.
+    /// An agent who aligns pool prices with the reference price.
     Arbitrageur,
-    /// Someone who probes for trades in a circle.
+    /// An agent who probes for cyclic arbitrage.
     Searcher,
-    /// Someone who acts for a bridge: an operator, a relayer.
+    /// A bridge's operator or relayer.
     Bridge,
-    /// Someone whose liquidity is in the pools.
+    /// A liquidity provider.
     Provider,
 }
 
@@ -249,7 +249,7 @@ impl Party {
     pub const ALL: [Self; 5] =
         [Self::Person, Self::Arbitrageur, Self::Searcher, Self::Bridge, Self::Provider];
 
-    /// In words, of several.
+    /// Its name, in the plural.
     pub fn name(self) -> &'static str {
         match self {
             Self::Person => "people",
@@ -268,7 +268,7 @@ pub struct BatchRecord {
     pub chain: u32,
     /// Rollup.
     pub rollup: u32,
-    /// The rollup's own count of batches.
+    /// Its number within its rollup.
     pub number: u32,
     /// Transactions in it.
     pub transactions: u32,
@@ -286,7 +286,7 @@ pub struct BatchRecord {
     pub due_ns: u64,
     /// It was closed and compressed, ns.
     pub closed_ns: u64,
-    /// Slot of the L1 block with it on the winning chain.
+    /// Slot of the L1 block with it on the canonical chain.
     pub slot: Option<u32>,
     /// What the L1 transaction and an external layer were paid, wei, without the part of transactions outside the run; 0: not posted.
     pub cost_wei: u128,
@@ -301,13 +301,13 @@ pub struct BlobBlockRecord {
     pub slot: u32,
     /// Proposer.
     pub proposer: u32,
-    /// On the winning chain.
+    /// On the canonical chain.
     pub canonical: bool,
     /// Blobs.
     pub blobs: u32,
-    /// Most there may be.
+    /// The maximum number of blobs.
     pub max: u32,
-    /// At which the price stands still.
+    /// The number at which the price is steady.
     pub target: u32,
     /// Excess blob gas.
     pub excess: u64,
@@ -326,13 +326,13 @@ pub struct DerivationRecord {
     pub chain: u32,
     /// Rollup.
     pub rollup: u32,
-    /// The rollup's own count of batches.
+    /// The batch's number within its rollup.
     pub number: u32,
     /// The node.
     pub node: u32,
     /// Slot of the L1 block.
     pub slot: u32,
-    /// The L1 block is on the winning chain; otherwise the work was in vain.
+    /// The L1 block is on the canonical chain; otherwise the work was wasted.
     pub canonical: bool,
     /// The node had executed the L1 block, ns.
     pub l1_ns: u64,
@@ -340,15 +340,15 @@ pub struct DerivationRecord {
     pub here_ns: Option<u64>,
     /// It had executed the blocks that the batch completes, ns.
     pub derived_ns: Option<u64>,
-    /// What that took its cores, ns.
+    /// The CPU time of that execution, ns.
     pub execution_ns: u64,
     /// Blocks (or parts that were confirmed) that the batch completes.
     pub blocks: u32,
     /// Transactions in them.
     pub transactions: u32,
-    /// The rollup's count of blocks up to the last of them; 0: there is none.
+    /// The rollup's height at the last of them; 0 if there is none.
     pub height: u64,
-    /// What identifies the state after it.
+    /// The id of the state after it.
     pub state: B256,
 }
 
@@ -358,8 +358,8 @@ pub struct DerivationRecord {
 pub struct ConservationRecord {
     /// Chain number of the fleet.
     pub chain: u32,
-    /// Executed blocks after which every token and all ether of their rollup were accounted for; those among them that
-    /// were lost with a block of the L1.
+    /// Executed blocks after which every token and all ether of their rollup were accounted for; includes those lost with a stale
+    /// L1 block.
     pub blocks: u64,
     /// Times a rollup's whole state was accounted for against its genesis.
     pub states: u64,
@@ -369,10 +369,10 @@ pub struct ConservationRecord {
     pub tips_wei: u128,
 }
 
-/// Everything a run leaves behind of its rollups.
+/// All records of a run's rollups.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RollupsRecord {
-    /// One entry a fleet.
+    /// One entry per fleet.
     pub fleets: Vec<FleetRecord>,
     /// By fleet, RPC node and order of submission, without those that a run has streamed; `RunRecord::rollup_transactions` has all.
     pub transactions: Vec<RollupTxRecord>,
@@ -384,13 +384,13 @@ pub struct RollupsRecord {
     pub blob_blocks: Vec<BlobBlockRecord>,
     /// By fleet, travellers, RPC node and order of starting.
     pub trips: Vec<TripRecord>,
-    /// By fleet, RPC node and order of asking.
+    /// By fleet, RPC node and order of submission.
     pub crossings: Vec<CrossingRecord>,
     /// By fleet, in the plan's order.
     pub bridges: Vec<BridgeRecord>,
     /// By fleet, bridge and time.
     pub inventories: Vec<InventoryRecord>,
-    /// One entry a fleet.
+    /// One entry per fleet.
     pub conservation: Vec<ConservationRecord>,
     /// The venues of the economy, by fleet and rollup.
     pub venues: Vec<VenueRecord>,

@@ -1,9 +1,9 @@
-//! A fleet over time: fees, queues and prices at a few instants, for whoever watches.
+//! A fleet over time: fees, queues and prices at a few instants, for live views.
 //!
-//! **Captures.** At barriers of simulated time, a quarter of the L1's slot apart, what the fleet's active rollups are
-//! like: the base fee of their last blocks, what waits at sequencers, what is executed and not posted, and how far
-//! apart their prices of the first pool are. Of more than [`ROLLUPS_MAX`] active rollups every k-th is looked at.
-//! Once there are [`SAMPLES_MAX`] samples, every second is dropped and they are taken half as often.
+//! **Captures.** At barriers of simulated time, a quarter of the L1's slot apart, the state of the fleet's active rollups: the
+//! base fee of their last blocks, the sequencers' queues, the unposted bytes, and how far apart their prices of the first pool
+//! are. Of more than [`ROLLUPS_MAX`] active rollups every k-th is sampled. Once there are [`SAMPLES_MAX`] samples, every second
+//! one is dropped and they are taken half as often.
 //!
 //! **Leaves out** everything between samples. Samples are neither part of a run's digest nor of its record.
 //!
@@ -15,26 +15,26 @@ use super::venue::sequencing::Sequencing;
 use crate::kernel::math;
 use serde::{Deserialize, Serialize};
 
-/// Most samples kept; between a half of that and all of it once that many were taken.
+/// Maximum number of samples kept. Once it is reached, at least half as many remain.
 pub const SAMPLES_MAX: usize = 1_024;
-/// Most rollups looked at.
+/// Maximum number of rollups sampled.
 pub const ROLLUPS_MAX: usize = 256;
 
-/// What a fleet was like at an instant.
+/// The state of a fleet at an instant.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Sample {
-    /// When, ns.
+    /// The time, ns.
     pub at_ns: u64,
-    /// Rollups that were sent something until then.
+    /// Rollups that have received a transaction so far.
     pub active: u32,
-    /// Base fee of their last blocks: the least, the median, the most, wei per gas.
+    /// Base fee of their last blocks: minimum, median and maximum, wei per gas.
     pub base_fee_wei: [u64; 3],
-    /// Transactions waiting at the sequencers of the rollups looked at.
+    /// Transactions waiting at the sequencers of the sampled rollups.
     pub queued: u64,
     /// Bytes executed there and in no L1 block that the sequencer's node has executed.
     pub unposted_bytes: u64,
-    /// Standard deviation over the rollups of the logarithm of the first pool's price; `None` where swaps are not
-    /// followed or fewer than two rollups are active.
+    /// Standard deviation over the rollups of the logarithm of the first pool's price; `None` where swaps are not tracked or
+    /// fewer than two rollups are active.
     pub dispersion: Option<f64>,
 }
 
@@ -42,7 +42,7 @@ pub struct Sample {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Samples {
     taken: Vec<Sample>,
-    /// Time between two, ns; 0: not begun.
+    /// The interval between samples, ns; 0 before the first.
     step_ns: u64,
     next_ns: u64,
 }
@@ -87,12 +87,12 @@ impl Samples {
             });
             self.step_ns *= 2;
         }
-        // After the last that was kept, so that all gaps stay alike.
+        // Counted from the last sample kept, so that all gaps stay equal.
         self.next_ns = self.taken.last().map_or(0, |last| last.at_ns) + self.step_ns;
     }
 }
 
-/// Standard deviation of all there is.
+/// The population standard deviation.
 fn deviation(values: &[f64]) -> f64 {
     let mean = values.iter().sum::<f64>() / values.len() as f64;
     let squares = values.iter().map(|v| (v - mean) * (v - mean)).sum::<f64>();

@@ -14,7 +14,7 @@ pub(crate) const STREAMED_FROM: usize = 1 << 15;
 /// A transaction without what happened to it on the L1, which follows from its batch.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Settled {
-    /// The count of its RPC node.
+    /// Its sequence number at its RPC node.
     pub sequence: u32,
     pub(super) rollup: u32,
     pub(super) kind: u8,
@@ -23,7 +23,7 @@ pub(crate) struct Settled {
     pub(super) submitted_ns: u64,
     /// Received, executed and confirmed, ns after its submission.
     pub(super) later_ns: [Option<u64>; 3],
-    /// Its batch, if that was closed; otherwise its position among its rollup's transactions tells it later.
+    /// Its batch, if that was closed; otherwise its position among its rollup's transactions determines it later.
     pub(super) batch: u32,
     pub(super) position: u32,
     pub(super) paid: Option<Paid>,
@@ -69,8 +69,9 @@ impl Outcomes {
     pub fn record(&self, rpc_node: usize, tx: &Settled) -> RollupTxRecord {
         let origin = self.origins.get(rpc_node);
         let posts = self.batch_of(tx).and_then(|batch| self.posts.get(batch as usize)).unwrap_or(&[NONE; 2]);
-        let seen =
-            |post: u32| origin.and_then(|own| own.seen_ns.get(post as usize)).copied().unwrap_or_default();
+        let seen = |post: u32| {
+            origin.and_then(|origin| origin.seen_ns.get(post as usize)).copied().unwrap_or_default()
+        };
         let delayed =
             |times| origin.map_or(times, |origin| origin.awaited.delay((tx.rollup, tx.position), times));
         let [[posted_ns, final_ns], [_, proof_ns]] = posts.map(seen).map(delayed);
@@ -79,7 +80,7 @@ impl Outcomes {
             chain: self.chain,
             rollup: tx.rollup,
             bundle: None,
-            region: origin.map_or(0, |own| own.region),
+            region: origin.map_or(0, |origin| origin.region),
             kind: tx.kind.into(),
             submitted_ns: tx.submitted_ns,
             fate: tx.fate,

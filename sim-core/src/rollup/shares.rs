@@ -1,9 +1,9 @@
-//! Shares of a whole by rollup: of the demand, of the liquidity.
+//! Each rollup's share of the demand or of the liquidity.
 //!
-//! **Captures.** All alike, Zipf's law, or given numbers. A whole amount is shared out without remainder: rollup i
-//! gets what lies between the rounded-down beginnings of its share and the next. **Leaves out.** Shares that change.
-//! **Parameters.** [`SharesPlan`]. **Source** the inverse of the Herfindahl index is the usual number of equal shares
-//! that are as concentrated. **Checked against** its sums and closed forms here.
+//! **Captures.** Equal shares, Zipf's law, or given numbers. A whole amount is divided without remainder: rollup i gets what lies
+//! between the rounded-down beginnings of its share and the next. **Leaves out.** Shares that change.
+//! **Parameters.** [`SharesPlan`]. **Source** the inverse of the Herfindahl index is the usual effective number of equal shares.
+//! **Checked against** its sums and closed forms here.
 
 use super::params::SharesPlan;
 use crate::kernel::random::{Weighted, WeightsError, Zipf, uniform_below};
@@ -12,7 +12,7 @@ use parallel_evm::U256;
 /// A share for every rollup.
 #[derive(Clone, Debug)]
 pub enum Shares {
-    /// All alike: how many.
+    /// This many equal shares.
     Equal(u64),
     /// By rank.
     Zipf(Zipf),
@@ -82,16 +82,16 @@ impl Shares {
         }
     }
 
-    /// What a rollup's share begins at, ends at, and what all shares sum to.
+    /// The start and the end of a rollup's share, and the sum of all shares.
     fn span(&self, rollup: u32) -> (u64, u64, u64) {
-        let of = |weights: &Weighted| {
+        let span_in = |weights: &Weighted| {
             let end = weights.up_to(rollup as usize);
             (end - weights.weight(rollup as usize), end, weights.total())
         };
         match self {
             Self::Equal(count) => (u64::from(rollup), u64::from(rollup) + 1, *count),
-            Self::Zipf(zipf) => of(zipf.weights()),
-            Self::Given(weighted) => of(weighted),
+            Self::Zipf(zipf) => span_in(zipf.weights()),
+            Self::Given(weighted) => span_in(weighted),
         }
     }
 
@@ -102,7 +102,7 @@ impl Shares {
         at(to) - at(from)
     }
 
-    /// How many equal shares are as concentrated as these: one over the sum of their squares.
+    /// The effective number of equal shares: one over the sum of their squares.
     pub fn effective_number(&self) -> f64 {
         1.0 / (0..self.count()).map(|rollup| self.of(rollup) * self.of(rollup)).sum::<f64>()
     }

@@ -2,7 +2,7 @@
 //!
 //! * `population`: classes of users, whose `arrivals` become transactions.
 //! * `quotes`: what they know of the venues. `decision`: what they do, given that. The solver shares it.
-//! * `actions`: the way of an action over a bridge to its confirmation, and what it costs.
+//! * `actions`: the path of an action over a bridge to its confirmation, and what it costs.
 //! * [`travellers`]: operations with several legs and a deadline. `journey`: what users expect one to cost.
 //!
 //! Must never be true: that a user knows a price before a quote has brought it, or that the contents of an action depend on its venue.
@@ -29,7 +29,7 @@ use super::venue::followers::Unverified;
 use crate::execution::host::{FleetTimer, RunError};
 use crate::kernel::ids::NodeId;
 
-/// What a fleet tells the users and bridges above it.
+/// An event that a fleet reports to the users and bridges above it.
 #[derive(Clone)]
 pub(crate) enum Event {
     /// One of their timers or messages.
@@ -65,7 +65,7 @@ pub(crate) enum Event {
     Unverified(Unverified),
 }
 
-/// All that stands above some venues.
+/// The users and bridges above some venues.
 #[derive(Clone)]
 pub(crate) struct Demand {
     pub population: Population,
@@ -73,7 +73,7 @@ pub(crate) struct Demand {
 }
 
 impl Demand {
-    /// That of a fleet with its own.
+    /// The users and bridges of a fleet with a demand of its own.
     pub fn closed(site: &Site) -> Self {
         let plan = &site.rollups.core.config.plan;
         let venues = &View { sites: site, directory: &Directory::Closed(plan.count) };
@@ -119,7 +119,7 @@ impl Demand {
             (Event::Claimed { post, node }, _) => bridges.on_claimed(venues, (first, post), node),
             (Event::Unverified(block), _) => bridges.verify(venues, first + block.rollup, &block),
         }
-        std::mem::take(&mut self.bridges.news).into_iter().for_each(|news| self.tell(venues, news));
+        std::mem::take(&mut self.bridges.news).into_iter().for_each(|news| self.notify_user(venues, news));
         if let Population { trips: Some(trips), actions, .. } = &mut self.population {
             trips.ended.drain(..).for_each(|ended| actions.on_trip_ended(venues.now_ns, ended));
         }
@@ -127,7 +127,7 @@ impl Demand {
     }
 
     /// Passes a bridge's news to the user whom it concerns.
-    fn tell(&mut self, venues: &mut Venues<'_>, news: News) {
+    fn notify_user(&mut self, venues: &mut Venues<'_>, news: News) {
         let (transfers, Population { actions, quotes, trips, .. }) =
             (&mut self.bridges.transfers, &mut self.population);
         let (owner, number) = match news {
@@ -150,7 +150,7 @@ impl Demand {
                     News::Refused(tx, _) => travellers.on_refused(venues, transfers, tx),
                     News::Arrived(_) => {
                         actions.on_leg_arrived((venues, quotes), part, &transfers[number]);
-                        travellers.on_transfer_arrived(venues, transfers, (number, leg))
+                        travellers.on_transfer_arrived(venues, transfers, number, leg)
                     }
                     News::Failed(_) => travellers.on_transfer_failed(venues, &transfers[number], leg),
                 }
@@ -167,22 +167,20 @@ impl Demand {
         }
     }
 
-    /// Adds the records of bridges and travellers under a chain number. `times` are the end of the run and the measured time.
+    /// Adds the records of bridges and travellers under a chain number. The run ends at `end_ns`.
     pub fn record(
         &self,
         venues: &View<'_>,
         chain: u32,
         paid_wei: &dyn Fn((u32, u32)) -> Option<u128>,
-        times: (u64, [u64; 2]),
+        end_ns: u64,
+        measured: [u64; 2],
         into: &mut RollupsRecord,
     ) {
-        self.bridges.record(chain, paid_wei, times, into);
-        into.trips.extend(
-            self.population
-                .trips
-                .iter()
-                .flat_map(|travellers| travellers.records(venues, &self.bridges.transfers, chain, times)),
-        );
+        self.bridges.record(chain, paid_wei, end_ns, measured, into);
+        into.trips.extend(self.population.trips.iter().flat_map(|travellers| {
+            travellers.records(venues, &self.bridges.transfers, chain, end_ns, measured)
+        }));
     }
 
     pub fn heap_bytes(&self) -> usize {

@@ -69,9 +69,9 @@ pub(crate) struct Quote {
     pub idle_s: f64,
     pub execution_s: f64,
     pub queue_s: f64,
-    /// Under a cap: what the backlog of a key takes.
+    /// Under a cap: the wait that each key's backlog adds.
     pub queues_s: BTreeMap<Address, f64>,
-    /// The base fee and the blob fee, once its batcher has looked at the L1.
+    /// The base fee and the blob fee, once its batcher has polled the L1.
     pub l1_prices_wei: Option<(u64, u128)>,
     /// What its latest batch paid per transaction, where that is what its users pay.
     pub batch_wei: u128,

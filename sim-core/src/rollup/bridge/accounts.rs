@@ -1,11 +1,11 @@
-//! Accounts and contracts of bridges: what they hold at genesis, and the RPC nodes they use.
+//! Accounts and contracts of bridges: their genesis state and their RPC nodes.
 //!
-//! **Captures.** On every rollup of the fleet one bridge contract of ours with a stock of every token that is not in
-//! circulation there; accounts of travellers, who hold every token and have approved every pool and the bridge; of
-//! operators (one at every sequencer's node, and the attester); of relayers with their inventories. All are in the genesis that the
-//! rollups share, over which each has its own changes.
+//! **Captures.** On every rollup of the fleet one bridge contract with a stock of every token that is not in circulation there;
+//! accounts of travellers, who hold every token and have approved every pool and the bridge; of operators (one at every sequencer's
+//! node, and the attester); of relayers with their inventories. All are in the shared genesis, on top of which each rollup keeps
+//! its changes.
 //!
-//! **Leaves out.** Who deployed and approved all this. **Parameters** [`STOCK`], `PURSE`.
+//! **Leaves out.** The deployments and approvals. **Parameters** [`STOCK`], `PURSE`.
 //! **Source** `parallel-evm/contracts/Bridge.sol`.
 
 use super::params::{BridgeKind, BridgePlan, TravellersPlan};
@@ -27,11 +27,11 @@ const TRAVELLERS_RPC_NODES_MAX: usize = 8;
 pub const STOCK: u128 = 1_000_000 * RESERVE;
 /// Units of every token a traveller holds at genesis on every rollup.
 const PURSE: u128 = 10 * RESERVE;
-/// The same for the account that all of an economy's users at one RPC node bridge with.
+/// Likewise for the bridging account shared by an economy's users at one RPC node.
 const COMMON_PURSE: u128 = 1_000 * RESERVE;
-/// Wei everybody starts with.
+/// Initial balance of every account, wei.
 const BALANCE_WEI: u128 = 1_000_000 * 1_000_000_000_000_000_000;
-/// Number of the contract's address, apart from those of an economy.
+/// Number of the contract's address, distinct from those of an economy.
 const CONTRACT: u64 = 9 << 32;
 
 /// Address of the bridge contract, the same on every rollup.
@@ -39,7 +39,7 @@ pub fn contract() -> Address {
     address(AccountKind::Contract, CONTRACT)
 }
 
-/// Which RPC node and account belongs to whom. The RPC nodes are those of travellers, of an economy's users, of the operators at the
+/// The owners of RPC nodes and accounts. The RPC nodes are those of travellers, of an economy's users, of the operators at the
 /// fleet's hosts, of the attester and of the relayers, in this order. The first two are the *origins* of transfers, and are numbered
 /// alike on all venues.
 #[derive(Clone, Debug, Default)]
@@ -90,7 +90,7 @@ impl Accounts {
         let operators = next + common as u32..next + (common + made.hosts) as u32 + 1;
         let mut holders: Vec<_> =
             (BRIDGE_ACCOUNTS..next).map(|account| (account, U256::from(PURSE), true)).collect();
-        // The attester and the relayers take the bridges' own sites in turn.
+        // The attester and the relayers are placed at the bridges' sites round-robin.
         let hosts = config.hosts.iter().map(|node| (*node, 0));
         let mut sites = of_users.into_iter().take(common).chain(hosts).chain(sites.iter().copied().cycle());
         let mut add = |count: usize, held: U256| {
@@ -117,7 +117,7 @@ impl Accounts {
         self.origins.start + origin as usize
     }
 
-    /// The users' RPC node on the node of one of the travellers'; any other RPC node itself.
+    /// Maps a travellers' RPC node to the users' one on the same node, and any other to itself.
     pub fn observer(&self, rpc_node: u16) -> u16 {
         let origin = rpc_node.checked_sub(self.origins.start as u16);
         origin.filter(|origin| u32::from(*origin) < self.of_travellers).unwrap_or(rpc_node)
@@ -144,7 +144,7 @@ impl Accounts {
     }
 }
 
-/// The number of a bridge's relayers, and what each holds of every token on every rollup at first.
+/// The number of a bridge's relayers, and each one's initial balance per token and rollup.
 pub(super) fn inventory(kind: &BridgeKind) -> (usize, U256) {
     let BridgeKind::Intents { relayers, inventory_ppb, .. } = *kind else { return (0, U256::ZERO) };
     let all = U256::from(RESERVE / 1_000_000_000) * U256::from(inventory_ppb);

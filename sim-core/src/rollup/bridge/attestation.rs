@@ -1,11 +1,10 @@
-//! Burnt here and minted there on the word of an attester.
+//! Burn-and-mint bridges that rely on an attester.
 //!
-//! **Captures.** *Fast*: the source's sequencer shows the attester's node the block; after some blocks of the source
-//! and a time for its word it lets the tokens arrive, and keeps a fee. *Standard*: the attester waits for the batch to be final on the L1, or
-//! only confirmed or posted, at the source's node, and a time after that; nothing is kept. Minting is a transaction of the attester that travels
-//! to the destination's sequencer.
+//! **Captures.** *Fast*: the source's sequencer sends the block to the attester's node; after some source blocks and an attestation delay, the
+//! attester releases the tokens and charges a fee. *Standard*: the attester waits until the batch is final on the L1 (or only confirmed or
+//! posted) at the source's node, plus a delay; there is no fee. Minting is a transaction that the attester sends to the destination's sequencer.
 //!
-//! **Leaves out.** The allowance that bounds fast transfers; several attesters; a price for the transaction there.
+//! **Leaves out.** The allowance that bounds fast transfers; several attesters; a charge for the minting transaction.
 //!
 //! **Parameters** [`super::params::BridgeKind::Fast`], [`super::params::BridgeKind::Standard`]. **Source** CCTP v2: about 8 s from a
 //! rollup after one confirmation, for a basis point; or 65 blocks of the L1 after the batch, for nothing.

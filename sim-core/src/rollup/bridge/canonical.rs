@@ -1,13 +1,12 @@
-//! The canonical bridge: through the L1, on nobody's word.
+//! The canonical bridge, which settles trustlessly through the L1.
 //!
-//! **Captures.** Tokens that leave wait for the batch with their transaction to be posted, and for its proof or assertion to be final
-//! on the L1 at the source's node, and for the window after it. Then that node claims all that have become ready
-//! together, by a transaction on the L1 that bids for gas like any other. When its block is final at a destination's
-//! node, its sequencer derives the deposit: a transaction of its own in its queue. A deposit from the L1 itself waits only until
-//! its block is final. Nothing is kept.
+//! **Captures.** A withdrawal waits for its batch to be posted, for the proof or assertion to be final on the L1 at the source's
+//! node, and for the challenge window. That node then claims all withdrawals that became ready together, in one L1 transaction that
+//! bids for gas like any other. When its block is final at a destination's node, the sequencer derives the deposit and queues it as a
+//! transaction. A deposit from the L1 itself waits only until its block is final. There is no fee.
 //!
-//! **Leaves out.** The contract on the L1 and who pays for the claim (it is counted); claims one by one; deposits
-//! before their L1 block is final.
+//! **Leaves out.** The contract on the L1 and who pays for the claim (it is counted); individual claims; deposits before their L1
+//! block is final.
 //!
 //! **Parameters** [`CLAIM_GAS`], [`CLAIM_EACH_GAS`], [`CLAIM_BYTES`]; the rest is the rollup's own
 //! ([`crate::rollup::params::ProofPlan`]). **Source** OP Stack and Arbitrum withdrawals; gas is our estimate. **Checked against** the labels of the
@@ -20,15 +19,15 @@ use crate::kernel::sorted::SortedMap;
 use crate::rollup::directory::Venues;
 use crate::rollup::venue::batcher::Post;
 
-/// Gas of a claim, whatever it claims.
+/// Fixed gas of a claim.
 pub const CLAIM_GAS: u64 = 100_000;
-/// Gas of each transfer it claims.
+/// Gas per claimed transfer.
 pub const CLAIM_EACH_GAS: u64 = 60_000;
 /// Bytes of a claim and of each transfer in it.
 pub const CLAIM_BYTES: u64 = 500;
-/// Most transfers in a claim.
+/// Maximum transfers per claim.
 const CLAIMED_AT_ONCE: usize = 64;
-/// Accounts that claim are apart from those of batchers and provers.
+/// Separates the claiming accounts from those of batchers and provers.
 const CLAIMS: u64 = 1 << 42;
 const _: () = assert!(CLAIMS < crate::chain::offer::IN_NONCE_ORDER, "claims are included in any order");
 
@@ -68,12 +67,14 @@ impl Settlement {
 
     /// The fleets and the posts that claim a transfer over a bridge.
     pub fn claims_of(&self, transfers: &Transfers, bridge: u32) -> impl Iterator<Item = (u32, u32)> {
-        let claims =
-            self.claims.iter().filter(move |(_, of)| of.iter().any(|n| transfers[*n].bridge == bridge));
+        let claims = self
+            .claims
+            .iter()
+            .filter(move |(_, numbers)| numbers.iter().any(|n| transfers[*n].bridge == bridge));
         claims.map(|(post, _)| *post)
     }
 
-    /// The transfers in a batch may have what they wait for.
+    /// Advances the transfers that were waiting for this batch or proof.
     pub fn on_posted(
         &mut self,
         venues: &mut Venues<'_>,

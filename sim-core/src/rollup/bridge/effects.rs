@@ -1,7 +1,7 @@
-//! What blocks with transactions of bridges bring about.
+//! The effects of blocks that contain bridge transactions.
 //!
-//! What came of a transaction is known when its block is executed and takes effect when the block counts: then tokens have left
-//! circulation, or arrived, and the sequencer's node tells whom it concerns. May import what `rollup` may.
+//! A transaction's result is known when its block is executed, and takes effect when the block is sealed: tokens then leave
+//! circulation or arrive, and the sequencer's node notifies those concerned. May import what `rollup` may.
 
 use super::params::BridgeKind;
 use super::record::Stage;
@@ -13,7 +13,7 @@ use crate::rollup::directory::{TxRef, Venues};
 use crate::rollup::venue::core::NewBlock;
 
 impl Bridges {
-    /// Notes the advances in a block that a venue has begun to execute, which must not be refunded any more.
+    /// Notes the fills in a block that a venue has begun to execute, which must no longer be refunded.
     pub fn on_executed(&mut self, venue: u32, block: &NewBlock) {
         for (handle, receipt) in block.receipts() {
             if let Some(Step::Transfer(Action::Fill, number)) = self.transfers.step(TxRef { venue, handle }) {
@@ -63,7 +63,7 @@ impl Bridges {
         if !venues.tx(tx).paid.is_some_and(|paid| paid.success) {
             match action {
                 Action::Send => transfer.stage = Stage::Failed,
-                // The deadline was over; its relayer learns of it.
+                // The deadline had passed, which the relayer will learn.
                 Action::Fill => {}
                 Action::Arrive | Action::Repay | Action::Refund => {
                     let reason =

@@ -1,13 +1,13 @@
-//! Intents: relayers advance tokens at the destination and are paid back later.
+//! Intents: relayers advance tokens at the destination and are repaid later.
 //!
-//! **Captures.** The source's sequencer tells a relayer (they take turns) of tokens that were sent; if the relayer has as much of the token at
-//! the destination, it pays there by a transaction with the order's deadline in it, and keeps a fee. What it paid is out of its
-//! hands until the bridge pays it back there, by a transaction, some time later. What it cannot pay it keeps in mind,
-//! oldest first, until it can or the deadline is over. After the deadline and the same time again the bridge gives
-//! the tokens back at the source. What relayers have at hand and are owed is counted at every block.
+//! **Captures.** The source's sequencer reports a deposit to a relayer, chosen round-robin. If the relayer holds enough of the token at the
+//! destination, it fills the order there with a transaction that carries the deadline, and keeps a fee. That capital is locked until the
+//! bridge repays it there, by a transaction after a delay. Orders that it cannot fill are queued, oldest first, until it can or they expire.
+//! The same delay after the deadline, the bridge refunds the tokens at the source. The relayers' idle and owed amounts are counted at every
+//! block.
 //!
-//! **Leaves out.** Auctions for orders, fees that rise as inventories run low, relayers who move tokens about
-//! on their own; repayment on another rollup than the one where they paid.
+//! **Leaves out.** Auctions for orders, fees that rise as inventories run low, rebalancing by relayers; repayment on another
+//! rollup than the one where they paid.
 //!
 //! **Parameters** [`super::params::BridgeKind::Intents`]. **Source** Across: 0.02 to 0.12 % of the amount, repaid after two hours of liveness or
 //! more. **Checked against** Little's law: owed = flow x lag (`validation`, `bridge-relayers`).
@@ -22,28 +22,28 @@ use crate::rollup::liquidity::float;
 use crate::workload::economy::RESERVE;
 use parallel_evm::U256;
 
-/// Inventories are noted at most so often, ns.
+/// Minimum interval between samples of an inventory, ns.
 const SAMPLE_NS: u64 = 1_000_000_000;
 
-/// One relayer, as it knows itself.
+/// A relayer's local state.
 #[derive(Clone, Debug, Default)]
 struct Relayer {
-    /// By rollup and token: what it can still pay; what it had at first where there is no entry.
+    /// By rollup and token: its available balance. A missing entry means the initial one.
     balances: SortedMap<(u32, u32), U256>,
-    /// Orders it could not pay yet.
+    /// Orders it could not fill yet.
     waiting: Vec<u32>,
     /// When it next tries the orders that were refused, ns.
     poll_ns: u64,
 }
 
-/// A payment of a relayer, or one back to it.
+/// A relayer's payment or repayment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Change {
     at_ns: u64,
     transfer: u64,
     back: bool,
     amount: U256,
-    /// What is owed for it.
+    /// The amount owed for it.
     owed: U256,
 }
 
@@ -55,7 +55,7 @@ pub(super) struct Inventory {
 }
 
 impl Inventory {
-    /// What is at hand and owed after every change, in the order of time: (ns, at hand, owed).
+    /// The amounts after every change, in chronological order: (ns, idle, owed).
     fn history(&self) -> Vec<(u64, U256, U256)> {
         let mut changes = self.changes.clone();
         changes.sort_unstable();
@@ -73,7 +73,7 @@ impl Inventory {
         history
     }
 
-    /// Means until `end_ns` of what is at hand and owed, over a pool that holds all liquidity.
+    /// The mean idle and owed amounts until `end_ns`, relative to a pool with all liquidity.
     pub fn means(&self, end_ns: u64) -> [f64; 2] {
         let history = self.history();
         let ends = history.iter().skip(1).map(|(ns, ..)| *ns).chain([end_ns]);
@@ -85,14 +85,14 @@ impl Inventory {
         areas.map(|area| float(area) / (end_ns.max(1) as f64) / RESERVE as f64)
     }
 
-    /// The same over time, at most one value a second.
+    /// The idle and owed amounts over time, at most one sample per second.
     pub fn samples(&self, chain: u32, bridge: u32) -> Vec<InventoryRecord> {
         let part = |amount: U256| float(amount) / RESERVE as f64;
         let mut samples: Vec<InventoryRecord> = Vec::new();
         for (at_ns, idle, owed) in self.history() {
             let sample = InventoryRecord { chain, bridge, at_ns, idle: part(idle), owed: part(owed) };
             match samples.last_mut() {
-                // The first of all stays.
+                // The initial sample is kept.
                 Some(last) if last.at_ns > 0 && last.at_ns / SAMPLE_NS == at_ns / SAMPLE_NS => *last = sample,
                 _ => samples.push(sample),
             }
@@ -124,7 +124,7 @@ impl Relayers {
         &self.inventories[bridge as usize]
     }
 
-    /// A block has the advance of a transfer, or with `back` its repayment.
+    /// Records the fill of a transfer, or with `back` its repayment.
     pub fn note_payment(&mut self, at_ns: u64, transfer: &Transfer, back: bool) {
         let amount = if back { transfer.amount } else { transfer.net() };
         let change = Change { at_ns, transfer: transfer.id(), back, amount, owed: transfer.amount };
@@ -135,7 +135,7 @@ impl Relayers {
         &mut self.relayers.entry(relayer).or_default().waiting
     }
 
-    /// What a transfer's relayer can still pay of its token at its destination.
+    /// The available balance of a transfer's relayer in its token at its destination.
     fn balance(&mut self, transfers: &Transfers, number: u32) -> &mut U256 {
         let transfer = &transfers[number];
         let balances = &mut self.relayers.entry(transfer.relayer).or_default().balances;
@@ -148,7 +148,7 @@ impl Relayers {
         self.fill_orders(venues, transfers, transfers[number].relayer);
     }
 
-    /// A relayer pays the orders it can, oldest first, and forgets those that have expired.
+    /// A relayer fills the orders it can, oldest first, and forgets those that have expired.
     pub fn fill_orders(&mut self, venues: &mut Venues<'_>, transfers: &mut Transfers, relayer: (u32, u32)) {
         let mut kept = Vec::new();
         for number in std::mem::take(self.waiting(relayer)) {
@@ -167,7 +167,7 @@ impl Relayers {
                 self.on_refused(venues, transfers, number);
             }
         }
-        // What came in the meantime is younger.
+        // Orders that arrived meanwhile are newer.
         self.waiting(relayer).splice(..0, kept);
     }
 
@@ -200,9 +200,9 @@ impl Relayers {
         }
     }
 
-    /// A relayer still has what it tried to advance.
+    /// Restores a relayer's balance after a failed fill.
     fn undo_advance(&mut self, transfers: &mut Transfers, number: u32) {
-        // It may be on its way back already.
+        // A refund may already be in flight.
         if transfers[number].stage == Stage::Arriving {
             transfers[number].stage = Stage::Travelling;
         }
@@ -210,7 +210,7 @@ impl Relayers {
     }
 }
 
-/// The deadline, and the time after it, is over: what was not advanced is refunded.
+/// Refunds a transfer that is unfilled after its deadline and the refund delay.
 pub(super) fn on_expired(venues: &mut Venues<'_>, transfers: &mut Transfers, number: u32) {
     if !transfers[number].filled {
         transfers[number].stage = Stage::Returning;

@@ -1,11 +1,11 @@
-//! Native interop: the destination's sequencer takes the source's word.
+//! Native interop: the destination's sequencer trusts the source's.
 //!
-//! **Captures.** As soon as the source's sequencer has executed the block that sends tokens, it tells the destination's sequencer over
-//! the network; that one puts a transaction of its own into its queue, and they arrive with its next block. Nothing is
-//! kept. With verification, the message is the source's block itself, which the destination's sequencer executes first
-//! (`rollup/followers.rs`). **Leaves out.** What happens when the source's block is not the one that is posted: here it always is.
-//! **Parameters** none. **Source** OP Stack interop (about 2 s, minted and burnt). **Checked against** a wait of at
-//! most a block and the way there (`tests/it/rollup_bridges.rs`).
+//! **Captures.** As soon as the source's sequencer has executed the block that sends tokens, it notifies the destination's sequencer
+//! over the network, which queues a transaction, so that the tokens arrive with its next block. There is no fee. With verification,
+//! the message is the source's block itself, which the destination's sequencer executes first (`rollup/followers.rs`). **Leaves out.**
+//! What happens when the source's block is not the one that is posted: here it always is.
+//! **Parameters** none. **Source** OP Stack interop (about 2 s, minted and burnt). **Checked against** a wait of at most a block plus
+//! the network delay (`tests/it/rollup_bridges.rs`).
 
 use super::transfers::Transfers;
 use crate::rollup::directory::Venues;

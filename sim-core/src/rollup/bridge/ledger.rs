@@ -1,10 +1,9 @@
-//! What is on bridges is what was sent and has not arrived.
+//! Checks that bridges hold exactly the tokens in flight.
 //!
-//! **Captures.** Two statements, to the unit, beside those of every fleet ([`crate::rollup::venue::conservation`]). After every block
-//! that counts and has a bridge's transaction in it: what the bridge's contract
-//! holds of each token, read from the rollup's state, is what it held at first, and what was sent, less what
-//! arrived, was paid back or returned. At the same time and at the end of the run: over all rollups, what the
-//! contracts hold beyond that is the sum of all transfers that were sent and not settled. A run in which one of them fails ends with an error.
+//! **Captures.** Two exact invariants, in addition to those of every fleet ([`crate::rollup::venue::conservation`]). After every sealed block
+//! with a bridge transaction, the contract's balance of each token, read from the rollup's state, equals its initial balance plus deposits,
+//! less arrivals, repayments and refunds. At the same time and at the end of the run, the contracts' surplus over all rollups equals the sum
+//! of all transfers that were sent and not settled. A violation ends the run with an error.
 //!
 //! **Leaves out.** What batches pay on the L1; venues after a fork of the L1, whose blocks are still audited one by one. **Parameters** none. **Source** the definition of a
 //! transfer. **Checked against** random fleets and bridges (`tests/it/rollup_bridges.rs`), and by breaking each.
@@ -20,7 +19,7 @@ use crate::rollup::venue::core::{Core, Rollup};
 use parallel_evm::U256;
 use parallel_evm::contracts::erc20;
 
-/// What was sent and what was released, by rollup and token.
+/// The amounts sent and released, by rollup and token.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Ledger {
     entries: SortedMap<(u32, u32), [U256; 2]>,
@@ -38,7 +37,7 @@ impl Ledger {
         }
     }
 
-    /// Compares what the bridge holds on a rollup with what it must hold.
+    /// Compares the bridge's balances on a rollup with the expected ones.
     ///
     /// # Errors
     /// When they differ.
@@ -67,8 +66,7 @@ fn has_forked(core: &Core) -> bool {
 
 /// Accounts for all tokens over all rollups and bridges.
 ///
-/// # Errors
-/// When what bridges hold is not what is on the way.
+/// When the bridges' balances differ from the tokens in flight.
 pub(super) fn audit(venues: &View<'_>, transfers: &Transfers) -> Result<(), RunError> {
     let (core, cores) = (venues.core(0), || venues.fleets().map(|first| venues.core(first)));
     if transfers.bridges.is_empty() || cores().any(has_forked) {
@@ -79,7 +77,7 @@ pub(super) fn audit(venues: &View<'_>, transfers: &Transfers) -> Result<(), RunE
     for transfer in transfers.all() {
         let open = match transfer.stage {
             Stage::Travelling | Stage::Arriving | Stage::Returning => true,
-            // An advance leaves the tokens on the bridge until it is paid back.
+            // An advance leaves the tokens on the bridge until it is repaid.
             Stage::Arrived => {
                 matches!(transfers.bridges[transfer.bridge as usize].kind, BridgeKind::Intents { .. })
             }
@@ -91,7 +89,7 @@ pub(super) fn audit(venues: &View<'_>, transfers: &Transfers) -> Result<(), RunE
     }
     for (number, (token, open)) in tokens.iter().zip(in_flight).enumerate() {
         let slot = erc20::balance_slot(contract());
-        // On rollups nobody used it holds what it held at first.
+        // On unused rollups it holds its initial balance.
         let holds = |sum: U256, rollup: &Rollup| sum + rollup.state.slot(*token, slot);
         let held = cores().flat_map(|core| &core.active).fold(U256::ZERO, holds);
         let at_first = U256::from(STOCK) * U256::from(cores().map(|core| core.active.len()).sum::<usize>());

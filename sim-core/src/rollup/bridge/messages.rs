@@ -1,6 +1,6 @@
-//! What venues report about transfers to those who act on them.
+//! Reports from venues to the parties of a transfer.
 //!
-//! In an economy, a report is repeated until it is acknowledged, with the backoff of transactions. That stands for relayers and wallets
+//! In an economy, a report is repeated until it is acknowledged, with the backoff of transactions. That models relayers and wallets
 //! that read past blocks after an outage. A repeated order goes to the next relayer, and the first to get it fills it.
 
 use super::MESSAGE_TAG;
@@ -17,7 +17,7 @@ use crate::rollup::venue::resend::{AGAIN, DOUBLINGS_MAX, GRACE_NS};
 /// A transfer in a message, bytes: number, token, account, amount (our estimate).
 const TRANSFER_BYTES: u64 = 160;
 
-/// What one node reports to another about a transfer.
+/// A notification about a transfer, from one node to another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Message {
     /// It was sent: to its relayer, the attester, or the destination's sequencer.
@@ -37,13 +37,13 @@ pub(crate) enum Message {
 pub(crate) struct Report {
     pub venue: u32,
     pub message: Message,
-    /// Of the transfer.
+    /// The transfer's number.
     pub number: u32,
     pub attempt: u32,
 }
 
 impl Report {
-    /// Whether an L1 block brings it. None brings the news that another one is final.
+    /// Whether an L1 block carries it. No block carries the news that another is final.
     fn is_carried(self, venues: &Venues<'_>) -> bool {
         self.message != Message::Final && venues.core(self.venue).carrier.is_some()
     }
@@ -97,7 +97,7 @@ impl Messages {
         }
     }
 
-    /// Sends a report, unless it is acknowledged. Returns whether its receiver has learnt it at once.
+    /// Sends a report, unless it is acknowledged. Returns whether its receiver got it immediately.
     pub fn send(&mut self, venues: &mut Venues<'_>, transfers: &mut Transfers, report: Report) -> bool {
         let key = (report.number, report.message);
         if report.attempt > 0 && !self.unacknowledged.contains(&key) {

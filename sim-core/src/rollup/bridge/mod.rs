@@ -1,15 +1,15 @@
 //! Bridges between venues.
 //!
-//! * [`canonical`], [`intents`], [`attestation`], [`interop`]: what a bridge waits for until tokens may arrive.
+//! * [`canonical`], [`intents`], [`attestation`], [`interop`]: each bridge's conditions for releasing tokens.
 //! * `transfers`: tokens in flight and the transactions that move them, on which all of the above work.
-//! * `effects`: what blocks with these transactions bring about. `accounts`: contracts, accounts and RPC nodes.
-//! * [`ledger`]: what is in flight is what was sent and has not arrived.
-//! * [`params`], [`record`]: what a plan says, what a run leaves behind.
+//! * `effects`: the effects of blocks with these transactions. `accounts`: contracts, accounts and RPC nodes.
+//! * [`ledger`]: the audit of the tokens in flight.
+//! * [`params`], [`record`]: the settings, and the results of a run.
 //!
-//! **Captures.** Tokens move by transactions on bytecode: somebody sends them to the bridge's contract at the source,
-//! where they leave circulation; a message travels over the network to whoever acts for the bridge; that one sends a transaction to the
-//! destination's sequencer, which lets them arrive or advances them. Each of these travels, queues, pays and may be
-//! reverted or refused; what operators and relayers send is sent again until it is in.
+//! **Captures.** Tokens move by transactions on bytecode: a user sends them to the bridge's contract at the source, where they leave
+//! circulation; a message travels over the network to the bridge's operator or relayer, which sends a transaction to the destination's
+//! sequencer to release or advance them. Each transaction travels, queues, pays and may be reverted or refused; those of operators and
+//! relayers are retried until they are included.
 //!
 //! **Leaves out.** Ether; contracts of the L1 (a claim there takes gas and bytes and pays, and is not executed, as
 //! batches are not); attesters who lie, reorganised rollups. Outside an economy, messages to nodes that are down are lost.
@@ -52,7 +52,7 @@ use crate::kernel::sorted::SortedMap;
 /// Distinguishes these messages from others of a node.
 pub(super) const MESSAGE_TAG: u64 = 1 << 37;
 
-/// What a user has learnt.
+/// A notification to a user.
 #[derive(Clone, Copy)]
 pub(crate) enum News {
     Arrived(u32),
@@ -67,7 +67,7 @@ pub(crate) enum News {
 #[derive(Clone)]
 pub(crate) struct Bridges {
     pub transfers: Transfers,
-    /// For users, who take it after every event.
+    /// Drained by users after every event.
     pub news: Vec<News>,
     /// The blocks that have executed interop messages.
     pub dependencies: Vec<Dependency>,
@@ -173,7 +173,7 @@ impl Bridges {
         }
     }
 
-    /// A venue reports an event of a transfer to whom it concerns.
+    /// Reports an event of a transfer from a venue to the party concerned.
     fn notify(&mut self, venues: &mut Venues<'_>, venue: u32, message: Message, number: u32) {
         self.send(venues, Report { venue, message, number, attempt: 0 });
     }

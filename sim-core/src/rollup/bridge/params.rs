@@ -17,41 +17,40 @@ pub struct BridgePlan {
 /// How a bridge works.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BridgeKind {
-    /// Through the L1: proven there, claimed there, derived at the destination.
+    /// Through the L1: proven and claimed there, then derived at the destination.
     Canonical,
-    /// Relayers pay at the destination out of their own pockets and are paid back later.
+    /// Relayers pay at the destination from their inventory and are repaid later.
     Intents {
-        /// What they keep, parts per billion.
+        /// Their fee, parts per billion.
         fee_ppb: u64,
-        /// How many there are; orders go round.
+        /// Their number; orders are assigned round-robin.
         relayers: u32,
-        /// What all of them together have of each token on each rollup, parts per billion of a pool that holds all
-        /// liquidity.
+        /// Their total inventory per token and rollup, parts per billion of a pool that holds all liquidity.
         inventory_ppb: u64,
-        /// From a payment until it is paid back, and from a deadline until a refund, ns.
+        /// From a payment until it is repaid, and from a deadline until a refund, ns.
         repay_ns: u64,
     },
-    /// Burnt and minted on the word of an attester who waits for blocks of the source.
+    /// Burn and mint, with an attester who waits for blocks of the source.
     Fast {
-        /// Blocks of the source.
+        /// The source blocks to wait for.
         confirmations: u32,
-        /// Then, until the word is given, ns.
+        /// From then until the attestation, ns.
         attest_ns: u64,
-        /// What is kept, parts per billion.
+        /// The fee, parts per billion.
         fee_ppb: u64,
     },
-    /// Burnt and minted on the word of an attester who waits for the L1.
+    /// Burn and mint, with an attester who waits for the L1.
     Standard {
-        /// From the finality of the batch on the L1 until the word is given, ns.
+        /// From the finality of the batch on the L1 until the attestation, ns.
         after_final_ns: u64,
     },
-    /// The destination's sequencer takes the source's word.
+    /// The destination's sequencer trusts the source's.
     Interop,
     /// The destination's sequencer receives and executes the source's block first.
     VerifiedInterop,
     /// Like `Standard`, with an attester who does not wait for finality.
     BeforeFinality {
-        /// What the batch must have reached.
+        /// The stage that the batch must reach.
         stage: L1Stage,
         /// From then until the attestation, ns.
         after_ns: u64,
@@ -98,7 +97,7 @@ impl BridgeKind {
         }
     }
 
-    /// What it keeps, parts per billion.
+    /// Its fee, parts per billion.
     pub fn fee_ppb(&self) -> u64 {
         match self {
             Self::Intents { fee_ppb, .. } | Self::Fast { fee_ppb, .. } => *fee_ppb,
@@ -118,64 +117,64 @@ impl BridgePlan {
     }
 }
 
-/// Users who want something done, here or elsewhere.
+/// Users whose operations may span several rollups.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TravellersPlan {
     /// Name shown in reports.
     pub name: String,
-    /// How many start over all RPC nodes, thousandths a second.
+    /// Their arrival rate over all RPC nodes, thousandths per second.
     pub rate_milli_tps: u64,
-    /// Nobody starts after this, ns; `None`: as long as users send.
+    /// No operation starts after this, ns; `None`: as long as users send.
     pub until_ns: Option<u64>,
-    /// What they do.
+    /// Their strategy.
     pub policy: PolicyPlan,
-    /// What they bring: median, parts per million of a pool that holds all liquidity ...
+    /// Their amount: median, parts per million of a pool that holds all liquidity ...
     pub value_ppm: u64,
     /// ... and 90th percentile over the median, parts per million.
     pub value_p90_ppm: u64,
-    /// Time they give it, ns.
+    /// Time allowed for an operation, ns.
     pub deadline_ns: u64,
-    /// What a trade may yield less than they were quoted, parts per billion.
+    /// Slippage tolerance relative to the quote, parts per billion.
     pub slippage_ppb: u64,
     /// The rollup they start from; `None`: drawn by the fleet's shares of demand.
     pub home: Option<u32>,
-    /// The rollup of what they want; `None`: drawn by the shares of liquidity, or of demand where it is not spread.
+    /// Their target rollup; `None`: drawn by the shares of liquidity, or of demand where it is not spread.
     pub target: Option<u32>,
-    /// Accounts that take turns.
+    /// The number of accounts, used round-robin.
     pub accounts: u32,
 }
 
-/// What travellers do.
+/// The strategy of travellers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PolicyPlan {
     /// Trade at home.
     Local,
-    /// Trade over several rollups, home among them.
+    /// Trade over several rollups, including home.
     Route {
-        /// At most so many.
+        /// The maximum number of rollups.
         chains: u32,
         /// The bridge, a position in the fleet's list.
         bridge: u32,
-        /// What comes out is brought home.
+        /// Whether the proceeds are bridged home.
         back: bool,
-        /// What each further rollup costs them beside, parts per billion of a pool that holds all liquidity.
+        /// The extra cost of each further rollup, parts per billion of a pool that holds all liquidity.
         hop_cost_ppb: u64,
     },
     /// Trade at the target.
     Bridge {
         /// The bridge.
         bridge: u32,
-        /// What comes out is brought home.
+        /// Whether the proceeds are bridged home.
         back: bool,
     },
-    /// Trade over several rollups at once, with what they have on each.
+    /// Trade over several rollups at once, with their funds on each.
     Together {
-        /// At most so many.
+        /// The maximum number of rollups.
         chains: u32,
-        /// What each further rollup costs them beside, parts per billion of a pool that holds all liquidity.
+        /// The extra cost of each further rollup, parts per billion of a pool that holds all liquidity.
         hop_cost_ppb: u64,
     },
-    /// Bring what they have to the target.
+    /// Move their funds to the target.
     Move {
         /// The bridge.
         bridge: u32,
@@ -184,7 +183,7 @@ pub enum PolicyPlan {
     Remote {
         /// The bridge.
         bridge: u32,
-        /// What comes out is brought home.
+        /// Whether the proceeds are bridged home.
         back: bool,
     },
 }

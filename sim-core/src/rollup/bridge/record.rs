@@ -1,4 +1,4 @@
-//! What a run leaves behind of bridges and of users who cross them: plain data.
+//! The records of bridges and of their users: plain data.
 
 use serde::{Deserialize, Serialize};
 
@@ -26,11 +26,11 @@ pub enum Outcome {
     Slippage,
     /// Done, but after the deadline.
     Deadline,
-    /// No relayer had enough before the deadline; the money came back.
+    /// No relayer had enough before the deadline; the funds were refunded.
     NoInventory,
-    /// The money came back for another reason.
+    /// The funds were refunded for another reason.
     Refunded,
-    /// The money is elsewhere and the trade there, or the way home, did not happen.
+    /// The funds are on another rollup, where the trade or the return transfer did not happen.
     Stuck,
     /// A sequencer refused the transaction until the deadline.
     Refused,
@@ -38,11 +38,11 @@ pub enum Outcome {
     NoBridge,
     /// Of trades on several rollups at once, some were done and others not.
     Partial,
-    /// Not over when the run ended, though its deadline had passed.
+    /// Unfinished when the run ended, though its deadline had passed.
     Overdue,
 }
 
-/// One operation: what somebody wanted, and what came of it.
+/// One cross-rollup operation and its outcome.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TripRecord {
     /// Chain number of the fleet.
@@ -51,50 +51,50 @@ pub struct TripRecord {
     pub travellers: u32,
     /// Where it started.
     pub home: u32,
-    /// Where it led to (of a route: where most is).
+    /// Its destination; for a route, the rollup with the largest part.
     pub target: u32,
-    /// Rollups it was spread over.
+    /// The number of rollups it was split over.
     pub legs: u32,
     /// Bridge transfers.
     pub hops: u32,
-    /// What was brought, over a pool that holds all liquidity.
+    /// Its amount, relative to a pool with all liquidity.
     pub size: f64,
-    /// Started, ns.
+    /// When it started, ns.
     pub started_ns: u64,
-    /// The traveller knew that it was over, ns.
+    /// When the user learnt that it had ended, ns.
     pub ended_ns: Option<u64>,
-    /// How it ended; `None`: it was under way when the run ended, and in time.
+    /// How it ended; `None`: it was in flight and not overdue when the run ended.
     pub outcome: Option<Outcome>,
-    /// What was lost of its value at the price when it started; `None`: it did not end well.
+    /// The share of its value lost, at the initial price; `None` if it failed.
     pub loss: Option<f64>,
-    /// Of that, what bridges kept.
+    /// The part of the loss that is bridge fees.
     pub bridge_fees: f64,
-    /// Part of what was brought that went through.
+    /// The share of the amount that was executed.
     pub through: f64,
-    /// Fees the traveller paid for gas, reverted trades among them, wei.
+    /// Fees the traveller paid for gas, including reverted trades, wei.
     pub paid_wei: u128,
     /// Inside the measured part of the run.
     pub measured: bool,
 }
 
-/// Where tokens on a bridge are.
+/// The status of a bridge transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Stage {
-    /// The transaction that sends them is under way.
+    /// The deposit transaction is in flight.
     Asked,
-    /// Sent, and waiting for what the bridge waits for.
+    /// Sent, and waiting for the bridge's release condition.
     Travelling,
-    /// The transaction that lets them arrive is under way.
+    /// The releasing transaction is in flight.
     Arriving,
-    /// There.
+    /// At the destination.
     Arrived,
-    /// There, and whoever paid for it has it back.
+    /// At the destination, and the relayer is repaid.
     Settled,
-    /// The transaction that gives them back is under way.
+    /// The refund transaction is in flight.
     Returning,
-    /// Back where they came from.
+    /// Refunded at the source.
     Returned,
-    /// They were never sent.
+    /// The tokens were never sent.
     Failed,
 }
 
@@ -110,7 +110,7 @@ impl Stage {
         Self::Failed,
     ];
 
-    /// In words.
+    /// Its name.
     pub fn name(self) -> &'static str {
         match self {
             Self::Asked => "asked",
@@ -132,29 +132,29 @@ pub struct CrossingRecord {
     pub chain: u32,
     /// Position in the fleet's bridges.
     pub bridge: u32,
-    /// From this rollup.
+    /// The source rollup.
     pub from: u32,
-    /// To this one.
+    /// The destination rollup.
     pub to: u32,
-    /// Amount, over a pool that holds all liquidity.
+    /// Amount, relative to a pool with all liquidity.
     pub amount: f64,
-    /// Fee, likewise; what arrives is less by it.
+    /// Fee, in the same unit; deducted on arrival.
     pub fee: f64,
-    /// The transaction was handed in, ns.
+    /// When the transaction was submitted, ns.
     pub asked_ns: u64,
     /// Executed at the source, ns.
     pub sent_ns: Option<u64>,
-    /// What the bridge waits for (proof, finality, the attester) was there, ns.
+    /// When the release condition (proof, finality, attestation) was met, ns.
     pub ready_ns: Option<u64>,
     /// The claim's block of the L1 was final at the destination's sequencer, ns.
     pub derived_ns: Option<u64>,
-    /// There, or back at the source, ns.
+    /// When it arrived or was refunded, ns.
     pub arrived_ns: Option<u64>,
-    /// Whoever paid for it has it back, ns.
+    /// When its relayer was repaid, ns.
     pub settled_ns: Option<u64>,
-    /// How far it got.
+    /// The stage it reached.
     pub stage: Stage,
-    /// Its relayer had too little when it came.
+    /// Whether it had to wait for its relayer's inventory.
     pub waited: bool,
     /// Inside the measured part of the run.
     pub measured: bool,
@@ -169,26 +169,26 @@ pub struct BridgeRecord {
     pub name: String,
     /// How it works.
     pub kind: String,
-    /// Mean of what relayers have at hand while users send, over a pool that holds all liquidity.
+    /// The relayers' mean idle inventory while users send, relative to a pool with all liquidity.
     pub idle_mean: f64,
-    /// Mean of what they are owed, likewise.
+    /// The mean amount owed to them, in the same unit.
     pub owed_mean: f64,
     /// What claims on the L1 paid, wei.
     pub claims_wei: u128,
-    /// Claims on the L1's winning chain.
+    /// Claims on the L1's canonical chain.
     pub claims: u64,
 }
 
-/// What relayers had at a time, over a pool that holds all liquidity; summed over rollups and tokens.
+/// The relayers' inventory at a time, relative to a pool with all liquidity; summed over rollups and tokens.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct InventoryRecord {
     /// Chain number of the fleet.
     pub chain: u32,
     /// Position in the fleet's bridges.
     pub bridge: u32,
-    /// When, ns.
+    /// The time, ns.
     pub at_ns: u64,
-    /// At hand.
+    /// Idle inventory.
     pub idle: f64,
     /// Owed to them.
     pub owed: f64,

@@ -1,4 +1,4 @@
-//! What bridges leave behind at the end of a run.
+//! Builds the records of bridges at the end of a run.
 
 use super::Bridges;
 use super::params::BridgeKind;
@@ -30,7 +30,8 @@ impl Bridges {
         &self,
         chain: u32,
         paid_wei: &dyn Fn((u32, u32)) -> Option<u128>,
-        (end_ns, measured): (u64, [u64; 2]),
+        end_ns: u64,
+        measured: [u64; 2],
         into: &mut RollupsRecord,
     ) {
         for (number, bridge) in (0..).zip(self.transfers.bridges.iter()) {

@@ -1,4 +1,4 @@
-//! Bridge transfers, the transactions that move them on, and their timers: what users and all kinds of bridges work on.
+//! Bridge transfers with their transactions and timers, shared by users and all kinds of bridges.
 
 use super::accounts::contract;
 use super::canonical::Claim;
@@ -18,14 +18,14 @@ use parallel_evm::{Address, Bytes, U256};
 use std::ops::{Deref, Index, IndexMut};
 use std::sync::Arc;
 
-/// What was refused is sent again after so long at least, ns.
+/// Minimum delay before a refused transaction is retried, ns.
 const RETRY_NS: u64 = 1_000_000_000;
 /// Gas limits of the contract's calls.
 const SEND_GAS: u64 = 100_000;
 const ARRIVE_GAS: u64 = 160_000;
 const FILL_GAS: u64 = 130_000;
 
-/// Roles a transfer has on a chain: numbers of the contract are four times the transfer's id, and one of these.
+/// Roles of a transfer on a chain. The contract's ids are four times the transfer's id plus one of these.
 mod role {
     pub const ARRIVAL: u64 = 0;
     pub const REPAYMENT: u64 = 1;
@@ -64,17 +64,17 @@ pub(crate) enum Timer {
     Attested(u32),
     /// The destination's sequencer has executed the block that sent this transfer.
     Verified(u32),
-    /// The window after a proof is over.
+    /// The challenge window after a proof has ended.
     Claimable(Claim),
     /// This transfer has been final on the L1 for long enough.
     Final(u32),
     /// The relayer of this transfer is to be repaid.
     Repay(u32),
-    /// The deadline of this transfer, and the time until refunds, is over.
+    /// The deadline of this transfer, and the time until refunds, have passed.
     Expired(u32),
     /// The relayer of this transfer has waited for its confirmations.
     Order(u32),
-    /// A report has had the time to be acknowledged.
+    /// The timeout for a report's acknowledgement.
     Repeat(super::messages::Report),
     /// This relayer of a bridge tries its orders again.
     Poll((u32, u32)),
@@ -104,7 +104,7 @@ pub(crate) enum Owner {
 pub(crate) struct Order {
     pub owner: Owner,
     pub origin: u32,
-    /// Who sends and receives.
+    /// The sending and receiving account.
     pub account: u32,
     pub bridge: u32,
     pub from: u32,
@@ -119,18 +119,18 @@ pub(crate) struct Order {
 #[derive(Clone, Debug)]
 pub(crate) struct Transfer {
     order: Order,
-    /// The count of its origin.
+    /// Its sequence number at its origin.
     sequence: u32,
     /// Its bridge, and the relayer that has taken it.
     pub relayer: (u32, u32),
     pub fee: U256,
     pub stage: Stage,
-    /// The transactions that sent it and that let it arrive.
+    /// The transactions that sent it and that released it.
     pub sent_by: u32,
     pub arrived_by: u32,
     /// An advance of it was executed.
     pub filled: bool,
-    /// Its relayer had too little.
+    /// Whether it had to wait for its relayer's inventory.
     pub waited: bool,
     /// Its claim has been derived at the destination.
     pub derived_ns: u64,
@@ -150,7 +150,7 @@ impl Deref for Transfer {
 }
 
 impl Transfer {
-    /// What distinguishes it from all others.
+    /// Its unique id.
     pub fn id(&self) -> u64 {
         u64::from(self.origin) << 31 | u64::from(self.sequence)
     }
@@ -169,7 +169,7 @@ impl Transfer {
         TxRef { venue: self.from, handle: self.sent_by }
     }
 
-    /// The RPC node of somebody on a venue.
+    /// The RPC node of an operator on a venue.
     fn rpc_node(&self, venues: &Venues<'_>, venue: u32, operator: Operator) -> usize {
         let accounts = &venues.site(venue).accounts;
         match operator {
@@ -180,18 +180,18 @@ impl Transfer {
         }
     }
 
-    /// The node of somebody who acts on its destination.
+    /// The node of an operator at its destination.
     pub fn node(&self, venues: &Venues<'_>, operator: Operator) -> NodeId {
         venues.core(self.to).rpc_nodes[self.rpc_node(venues, self.to, operator)].node
     }
 }
 
-/// What a bridge keeps of an amount, rounded down.
+/// A bridge's fee on an amount, rounded down.
 pub(crate) fn fee(amount: U256, fee_ppb: u64) -> U256 {
     amount * U256::from(fee_ppb) / U256::from(1_000_000_000)
 }
 
-/// The delay before something that was refused is sent again, ns.
+/// The delay before a refused transaction is retried, ns.
 pub(crate) fn retry_ns(config: &Config) -> u64 {
     config.plan.rules.block_ns.max(RETRY_NS)
 }
@@ -327,35 +327,39 @@ impl Transfers {
 
     /// Submits the transaction for an action through the RPC node of whoever takes it, and returns it if it was refused at once.
     pub fn submit(&mut self, venues: &mut Venues<'_>, action: Action, number: u32) -> Option<TxRef> {
-        let (of, kind) = (&self[number], self.kind(number));
+        let (transfer, kind) = (&self[number], self.kind(number));
         let is_attested = matches!(kind, BridgeKind::Fast { .. }) || kind.attested_after().is_some();
         let (operator, venue) = match action {
-            Action::Send => (Operator::User, of.from),
-            Action::Fill => (Operator::Relayer, of.to),
-            Action::Arrive if is_attested => (Operator::Attester, of.to),
-            Action::Arrive | Action::Repay => (Operator::Host, of.to),
-            Action::Refund => (Operator::Host, of.from),
+            Action::Send => (Operator::User, transfer.from),
+            Action::Fill => (Operator::Relayer, transfer.to),
+            Action::Arrive if is_attested => (Operator::Attester, transfer.to),
+            Action::Arrive | Action::Repay => (Operator::Host, transfer.to),
+            Action::Refund => (Operator::Host, transfer.from),
         };
-        let (config, rpc_node) = (venues.config(venue), of.rpc_node(venues, venue, operator));
-        let account = |operator| venues.core(venue).rpc_nodes[of.rpc_node(venues, venue, operator)].account();
-        let (token, user) = (config.economy.tokens()[of.token as usize], config.address(of.account));
-        let id = |role: u64| U256::from(of.id() * 4 + role);
+        let (config, rpc_node) = (venues.config(venue), transfer.rpc_node(venues, venue, operator));
+        let account =
+            |operator| venues.core(venue).rpc_nodes[transfer.rpc_node(venues, venue, operator)].account();
+        let (token, user) =
+            (config.economy.tokens()[transfer.token as usize], config.address(transfer.account));
+        let id = |role: u64| U256::from(transfer.id() * 4 + role);
         let (input, gas_limit) = match action {
-            Action::Send => (bridge::send(token, of.amount, id(role::ARRIVAL)), SEND_GAS),
-            Action::Arrive => (bridge::arrive(token, user, of.net(), of.fee, id(role::ARRIVAL)), ARRIVE_GAS),
+            Action::Send => (bridge::send(token, transfer.amount, id(role::ARRIVAL)), SEND_GAS),
+            Action::Arrive => {
+                (bridge::arrive(token, user, transfer.net(), transfer.fee, id(role::ARRIVAL)), ARRIVE_GAS)
+            }
             Action::Fill => {
-                let deadline = config.economy.environment().timestamp(of.deadline_ns);
-                (bridge::fill(token, user, of.net(), id(role::ARRIVAL), deadline), FILL_GAS)
+                let deadline = config.economy.environment().timestamp(transfer.deadline_ns);
+                (bridge::fill(token, user, transfer.net(), id(role::ARRIVAL), deadline), FILL_GAS)
             }
             Action::Repay => {
                 let relayer = config.address(account(Operator::Relayer));
-                (bridge::arrive(token, relayer, of.amount, U256::ZERO, id(role::REPAYMENT)), ARRIVE_GAS)
+                (bridge::arrive(token, relayer, transfer.amount, U256::ZERO, id(role::REPAYMENT)), ARRIVE_GAS)
             }
             Action::Refund => {
-                (bridge::arrive(token, user, of.amount, U256::ZERO, id(role::REFUND)), ARRIVE_GAS)
+                (bridge::arrive(token, user, transfer.amount, U256::ZERO, id(role::REFUND)), ARRIVE_GAS)
             }
         };
-        let sender = if action == Action::Send { of.account } else { account(operator) };
+        let sender = if action == Action::Send { transfer.account } else { account(operator) };
         // Under Amsterdam, a gas limit also covers the state gas of new slots.
         let call = request(config, sender, contract(), input, gas_limit * config.plan.fork.pick(1, 5));
         let tx = self.enter(venues, venue, rpc_node, Step::Transfer(action, number), call);

@@ -51,25 +51,25 @@ pub(super) fn typical<'a>(terms: &'a Terms, class: &ClassModel) -> Typical<'a> {
     actions
 }
 
-/// What a venue gets per action that users consider.
+/// A venue's load per action that users consider.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Flow {
     pub actions: f64,
-    /// With deposits and payouts.
+    /// Including deposits and payouts.
     pub transactions: f64,
     pub gas: f64,
-    /// Where that is metered.
+    /// Only where the fee market meters keys.
     pub gas_by_key: BTreeMap<Address, f64>,
     pub bytes: f64,
     pub swapped_wei: f64,
     /// What a second of waiting costs these actions, wei.
     pub waiting_wei_per_s: f64,
-    /// By bridge: what arrives for swaps.
+    /// By bridge: the amount that arrives for swaps.
     pub bridged_wei: Vec<f64>,
 }
 
 impl Flow {
-    fn add_actions(&mut self, terms: &Terms, offer: &Offer, (action, keys): (&Action, &Keys), weight: f64) {
+    fn add_actions(&mut self, terms: &Terms, offer: &Offer, action: &Action, keys: &Keys, weight: f64) {
         self.actions += weight;
         self.waiting_wei_per_s += weight * action.waiting_wei_per_s;
         self.swapped_wei += weight * action.swap_wei;
@@ -113,7 +113,7 @@ pub(super) struct Served {
 
 impl Served {
     fn add(&mut self, weight: f64, cost_wei: f64) {
-        // What is out of reach has an infinite cost.
+        // An unreachable option has an infinite cost.
         if weight > 0.0 {
             self.actions += weight;
             self.cost_wei += weight * cost_wei;
@@ -162,7 +162,7 @@ fn offers(seen: &Observed, state: &State) -> Vec<Offer> {
     let offer = |at: usize| {
         let (plan, load, fixed_s) = (&terms.venues[at].plan, &state.venues[at], seen.venues[at].fixed_s);
         let soft_s = seen.venues[at].interval_s.max(fixed_s);
-        // A block on demand begins at once if the last one is long enough ago.
+        // A block on demand begins at once if the last one is old enough.
         let waits = if plan.rules.on_demand { -math::exp_m1(-load.txs_per_s * soft_s) } else { 1.0 };
         let busy = (load.gas_per_s * seen.venues[at].execution_s_per_gas).min(1.0);
         let (keyed_by, plain_wei) = (plan.fee_market().market().keyed_by(), gas_wei(terms, state, at, &[]));
@@ -190,7 +190,7 @@ fn offers(seen: &Observed, state: &State) -> Vec<Offer> {
     (0..terms.venues.len()).map(offer).collect()
 }
 
-/// Given an action's cost and the sure part of its value: the probability that it is worth the cost, and the mean of the lesser of the two.
+/// Given an action's cost and the certain part of its value: the probability that it is worth the cost, and the mean of the lesser of the two.
 fn acting(value: LogNormalWei) -> impl Fn(f64, f64) -> (f64, f64) {
     let (median_wei, sigma) = (value.median_wei as f64, value.sigma());
     let mean_wei = median_wei * math::exp(sigma * sigma / 2.0);
@@ -267,7 +267,8 @@ pub(super) fn flows(seen: &Observed, typical: &[Typical<'_>], state: &State) -> 
                     flows.venues[at].add_actions(
                         terms,
                         &near[at],
-                        (action, keys),
+                        action,
+                        keys,
                         group.weight * weight * probability * way,
                     );
                 }
@@ -279,7 +280,7 @@ pub(super) fn flows(seen: &Observed, typical: &[Typical<'_>], state: &State) -> 
                 burdens_wei[home] += weight * burden_wei;
                 let acting = group.weight * weight * funds[home] * probability;
                 flows.served[group.class].add(acting, cost_wei);
-                flows.venues[home].add_actions(terms, &near[home], (action, keys), acting * options.ways[0]);
+                flows.venues[home].add_actions(terms, &near[home], action, keys, acting * options.ways[0]);
                 for (all, way) in bridging.iter_mut().zip(&options.ways[1..]) {
                     *all += acting * way;
                     flows.venues[home].add_transfers(terms, &near[home], DEPOSIT, acting * way);
@@ -291,7 +292,7 @@ pub(super) fn flows(seen: &Observed, typical: &[Typical<'_>], state: &State) -> 
                 for ((flow, offer), probability) in
                     flows.venues.iter_mut().zip(&near).zip(options.destinations(bridge))
                 {
-                    flow.add_actions(terms, offer, (action, keys), all * probability);
+                    flow.add_actions(terms, offer, action, keys, all * probability);
                     flow.add_transfers(terms, offer, PAYOUT, all * probability);
                     flow.bridged_wei[bridge] += all * probability * action.swap_wei;
                 }

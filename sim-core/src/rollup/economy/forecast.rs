@@ -64,6 +64,6 @@ pub struct ClassForecast {
     /// Of these, those that are worth their cost.
     pub served_per_s: f64,
     /// Their mean cost without the pools' fee, wei; `None` if none is served. It is the inclusive cost of the users' choice,
-    /// which is up to a tenth below what they pay if many options tie.
+    /// which is up to 10 % below what they pay if many options tie.
     pub cost_wei: Option<f64>,
 }

@@ -8,7 +8,7 @@
 use crate::kernel::math;
 use parallel_evm::contracts::amm::Fee;
 
-/// The least share of the liquidity that a venue keeps, so that its pools exist.
+/// The minimum share of the liquidity that a venue keeps, so that its pools exist.
 pub(super) const SHARE_MIN: f64 = 1e-6;
 
 /// What a pool loses to arbitrage per second, net of the arbitrageurs' fees, as a share of its value. `variance_per_s` is that of
@@ -17,7 +17,7 @@ pub fn arbitrage_loss_per_s(variance_per_s: f64, interval_s: f64) -> f64 {
     arbitrage_loss_at(Fee::default().share(), variance_per_s, interval_s)
 }
 
-/// The same for a pool that keeps another share of each swap.
+/// The arbitrage loss of a pool with the given fee share.
 pub(super) fn arbitrage_loss_at(fee: f64, variance_per_s: f64, interval_s: f64) -> f64 {
     variance_per_s / 8.0 / (1.0 + 1.7164 * fee / math::sqrt(variance_per_s * interval_s))
 }

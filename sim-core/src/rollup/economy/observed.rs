@@ -18,7 +18,7 @@ pub(crate) struct Conditions {
     pub idle_s: f64,
     /// The mean time that its backlog took in the latest run.
     pub queue_s: f64,
-    /// The transactions on which the following rest.
+    /// The number of transactions behind the following measurements.
     pub transactions: f64,
     /// The mean gas limit, which `sustain` lowers.
     pub gas_limit: f64,
@@ -55,7 +55,7 @@ pub(crate) struct Observed {
 }
 
 impl Observed {
-    /// Moves this far towards the measurements of a later run.
+    /// Moves by `weight` towards the measurements of a later run.
     pub fn towards(&self, later: &Self, weight: f64) -> Self {
         let mix = |old: f64, new: f64| old + weight * (new - old);
         let venue = |(old, new): (&Conditions, &Conditions)| {

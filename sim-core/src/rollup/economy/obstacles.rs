@@ -15,12 +15,12 @@ const SURE_TO_PAY: f64 = 0.125;
 /// The first obstacle to a state, as a clause.
 pub(super) fn first(seen: &Observed, state: &State, flows: &Flows) -> Option<String> {
     let (terms, prices) = (&seen.terms, l1_prices(&seen.terms, state));
-    let is_too_dear = |median_wei: u64| prices.blob_gas_wei > SURE_TO_PAY * median_wei as f64;
+    let is_too_expensive = |median_wei: u64| prices.blob_gas_wei > SURE_TO_PAY * median_wei as f64;
     let bytes_per_s = |at: usize| flows.venues[at].bytes * terms.rate() * seen.bytes_ratio;
     let posted =
         |at: usize| posting(&terms.venues[at].plan, bytes_per_s(at), state.venues[at].txs_per_s, prices);
     let of_venue = |at: usize| {
-        let (venue, own) = (&terms.venues[at], &state.venues[at]);
+        let (venue, solved) = (&terms.venues[at], &state.venues[at]);
         let (rules, neighbours) = (
             &venue.plan.rules,
             (0..terms.venues.len()).filter(|other| terms.venues[*other].host() == venue.host()),
@@ -51,7 +51,7 @@ pub(super) fn first(seen: &Observed, state: &State, flows: &Flows) -> Option<Str
                 "sequencing.lead",
             ),
             (
-                posted(at).blobs > 0.0 && is_too_dear(venue.plan.batcher.max_blob_fee_median_wei),
+                posted(at).blobs > 0.0 && is_too_expensive(venue.plan.batcher.max_blob_fee_median_wei),
                 "might not pay the blob fee",
                 "batch.max_blob_fee",
             ),
@@ -60,14 +60,18 @@ pub(super) fn first(seen: &Observed, state: &State, flows: &Flows) -> Option<Str
                 "would post more than its node's part of the data layer carries",
                 "batch.external.throughput",
             ),
-            (own.queue_s * own.txs_per_s > queue_max, "would have a longer queue than it can hold", "queue"),
             (
-                rules.timeout_ns > 0 && own.queue_s * 1e9 > rules.timeout_ns as f64,
+                solved.queue_s * solved.txs_per_s > queue_max,
+                "would have a longer queue than it can hold",
+                "queue",
+            ),
+            (
+                rules.timeout_ns > 0 && solved.queue_s * 1e9 > rules.timeout_ns as f64,
                 "would drop its queue as too old",
                 "timeout",
             ),
         ];
-        let (_, what, key) = obstacles.into_iter().find(|own| own.0)?;
+        let (_, what, key) = obstacles.into_iter().find(|obstacle| obstacle.0)?;
         let key = if venue.plan.is_l1() {
             if key == "fees" { "chain.fee_market" } else { "chain.gas_limit" }.to_owned()
         } else {
@@ -94,12 +98,12 @@ pub(super) fn first(seen: &Observed, state: &State, flows: &Flows) -> Option<Str
             "batches and proofs would exceed the L1's gas target (`chain.gas_limit`)",
         ),
         (
-            terms.l1.others_pay_wei.is_some_and(is_too_dear),
+            terms.l1.others_pay_wei.is_some_and(is_too_expensive),
             "a fleet with a demand of its own might not pay the blob fee (its `batch.max_blob_fee`)",
         ),
     ];
     (0..terms.venues.len())
         .find_map(of_venue)
         .or_else(|| terms.plan.bridges.iter().enumerate().find_map(of_bridge))
-        .or_else(|| Some(of_l1.into_iter().find(|own| own.0)?.1.to_owned()))
+        .or_else(|| Some(of_l1.into_iter().find(|obstacle| obstacle.0)?.1.to_owned()))
 }

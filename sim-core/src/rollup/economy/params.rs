@@ -90,7 +90,7 @@ impl EconomyModel {
     }
 }
 
-/// Users who are alike.
+/// A class of similar users.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ClassModel {
@@ -150,7 +150,7 @@ pub enum Policy {
         /// The extra cost that makes a venue e times less likely, wei.
         scale_wei: u64,
     },
-    /// As the plan at this position among the `travellers` says.
+    /// As specified by the plan at this position in `travellers`.
     Travel(u32),
 }
 
@@ -170,7 +170,7 @@ pub struct L1VenueModel {
     pub liquidity_ppm: u64,
     /// The users' median tip, wei per gas.
     pub tip_wei: u64,
-    /// The least base fee of an equilibrium, wei.
+    /// The minimum base fee of an equilibrium, wei.
     pub floor_wei: u64,
     /// Its appeal, parts per million; `None` means 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -259,7 +259,7 @@ pub struct EquilibriumModel {
     pub has_two_starts: bool,
     /// The largest residual that is accepted, parts per million.
     pub tolerance_ppm: u64,
-    /// The most runs from one start.
+    /// The maximum number of runs from one start.
     pub iterations: u32,
     /// The slots of each of these runs.
     pub blocks: u32,
@@ -296,7 +296,7 @@ pub struct VenueModel {
     /// The economy's further classes, each of which has accounts of its own.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) classes: u32,
-    /// Whether the fleet only stands for the L1.
+    /// Whether the fleet only represents the L1.
     #[serde(skip)]
     pub(crate) is_l1: bool,
     /// Whether the blocks of that L1 come at random times.

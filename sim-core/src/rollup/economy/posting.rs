@@ -81,7 +81,7 @@ pub(super) struct Posting {
     pub cost_wei: f64,
 }
 
-/// The posting of a venue that has so many compressed bytes and transactions per second.
+/// The posting of a venue that has this many compressed bytes and transactions per second.
 pub(super) fn posting(venue: &FleetModel, bytes_per_s: f64, txs_per_s: f64, prices: L1Prices) -> Posting {
     if txs_per_s <= 0.0 || venue.is_l1() {
         return Posting { blobs: 0.0, gas: 0.0, cost_wei: 0.0 };

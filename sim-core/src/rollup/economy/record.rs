@@ -1,4 +1,4 @@
-//! What a run leaves behind of its economy: plain data. Counts and sums cover the actions that began in the measured time.
+//! The records of an economy: plain data. Counts and sums cover the actions that began in the measured time.
 
 use crate::kernel::math;
 use serde::{Deserialize, Serialize};
@@ -76,7 +76,7 @@ pub struct DemandRecord {
     pub class: u32,
     /// The share of the region's users whose funds are on the venue.
     pub funds_share: f64,
-    /// Actions that those users considered and left undone.
+    /// Actions that those users considered and abstained from.
     pub abstained: u64,
     /// The actions of all of the region's users that went to the venue.
     pub actions: ActionTotals,
@@ -98,7 +98,7 @@ pub struct VenueRecord {
     pub liquidity_share: f64,
     /// Its mean base fee over its quotes, wei per gas.
     pub base_fee_wei: f64,
-    /// In a local fee market: the mean of what its dearest account costs beyond that, wei per gas.
+    /// In a local fee market: the mean of what its most expensive account costs beyond that, wei per gas.
     pub surcharge_wei: f64,
     /// The mean time that its backlog takes, by its quotes, s.
     pub queue_s: f64,
@@ -130,7 +130,7 @@ pub(crate) const LOWERED: f64 = 0.95;
 /// Two states further apart than this are different equilibria.
 pub(crate) const DISTINCT: f64 = 0.1;
 
-/// Whether a venue's share of so many actions is more than five points from the expected one, beyond sampling error.
+/// Whether a venue's share of this many actions is more than five points from the expected one, beyond sampling error.
 pub(crate) fn departs(share: f64, expected: f64, actions: f64) -> bool {
     (share - expected).abs() > 0.05 + 4.0 * math::sqrt((expected * (1.0 - expected)).max(0.0) / actions)
 }
@@ -145,7 +145,7 @@ pub struct EquilibriumRecord {
     pub residual: f64,
     /// The price of blob gas, wei.
     pub blob_fee_wei: f64,
-    /// The least price of blob gas, which is the reserve price, wei.
+    /// The minimum price of blob gas, which is the reserve price, wei.
     pub blob_floor_wei: f64,
     /// What a second start led to.
     pub second_start: SecondStart,
@@ -189,7 +189,7 @@ impl SecondStart {
     }
 }
 
-/// The solver's way from the scenario's shares to their equilibrium. Its steps are no measure of time.
+/// The solver's path from the scenario's shares to their equilibrium. Its steps are no measure of time.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Iteration {

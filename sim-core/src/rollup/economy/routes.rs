@@ -8,7 +8,7 @@ use crate::rollup::bridge::params::{PolicyPlan, TravellersPlan};
 use crate::rollup::users::decision::{Menu, Offer};
 use crate::rollup::users::journey::Journey;
 
-/// The probabilities of the venues but one; all 0 if no other has a share.
+/// The probabilities of all venues except one; all 0 if no other has a share.
 fn others(shares: &[f64], except: usize) -> impl Iterator<Item = (usize, f64)> {
     let others = move || shares.iter().copied().enumerate().filter(move |(at, _)| *at != except);
     let total = others().map(|(_, share)| share).sum::<f64>().max(f64::MIN_POSITIVE);
@@ -39,7 +39,7 @@ pub(super) fn ends(plan: &TravellersPlan, funds: &[f64], liquidity: &[f64]) -> V
     }
 }
 
-/// Gives a journey its legs. One that may be split adds as many of the deepest venues as pay.
+/// Sets a journey's legs. A splittable one adds the deepest venues as far as that is profitable.
 pub(super) fn lay(journey: &mut Journey, menu: &Menu, offers: &[Offer]) {
     let Journey { strategy, home, legs, target, action, .. } = journey;
     legs.clear();

@@ -25,7 +25,7 @@ use crate::rollup::venue::core::{NONE, Totals};
 use crate::rollup::venue::sustain::Machine;
 use std::sync::Arc;
 
-/// The most transactions that one venue's queue starts with.
+/// The maximum initial length of a venue's queue.
 pub(super) const BACKLOG_MAX: f64 = 500_000.0;
 /// Ratios of sums are shrunk towards 1 with the weight of this many transactions, so that a few large calls do not decide them.
 const PRIOR_TRANSACTIONS: f64 = 100.0;
@@ -48,17 +48,17 @@ pub(crate) struct RunningEconomy {
     pub demand: Demand,
 }
 
-/// `otherwise` if there is no whole.
+/// `part / whole`, or `otherwise` if `whole` is not positive.
 fn ratio(part: f64, whole: f64, otherwise: f64) -> f64 {
     if whole > 0.0 { part / whole } else { otherwise }
 }
 
-fn shares(of: impl Iterator<Item = f64>) -> Shares {
-    Shares::Given(Weighted::new(of.map(|share| (share * 1e12) as u64)).expect("shares add up to 1"))
+fn shares(fractions: impl Iterator<Item = f64>) -> Shares {
+    Shares::Given(Weighted::new(fractions.map(|share| (share * 1e12) as u64)).expect("shares add up to 1"))
 }
 
 impl RunningEconomy {
-    /// An economy that has not started, or a class with a region that has no users.
+    /// Creates an economy. Fails with a class and a region of it that has no users.
     pub fn new(setup: EconomySetup, sites: &dyn Sites) -> Result<Self, (usize, u16)> {
         let EconomySetup { plan, venues: listed, mut start, l1, measured_ns } = setup;
         let directory = Directory::Listed(listed.iter().map(|venue| (venue.fleet, venue.rollup)).collect());
@@ -205,7 +205,7 @@ impl RunningEconomy {
         }
         into.equilibria.extend(solution.map(|solution| solution.record.clone()));
         let (l1, paid_wei) = (terms.common().l1, |(first, post)| paid_wei(venues.config(first).chain, post));
-        self.demand.record(&venues, l1, &paid_wei, (end_ns, measured_ns), into);
+        self.demand.record(&venues, l1, &paid_wei, end_ns, measured_ns, into);
         // An unlimited inventory has no history.
         into.inventories
             .retain(|sample| sample.chain != l1 || terms.plan.bridges[sample.bridge as usize].kind.is_some());

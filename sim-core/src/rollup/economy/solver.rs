@@ -32,20 +32,20 @@ use crate::rollup::users::decision::Action;
 use parallel_evm::Address;
 use std::collections::BTreeMap;
 
-/// The most steps, and the imbalance at which they end.
+/// The maximum number of steps, and the imbalance at which they end.
 const STEPS_MAX: u32 = 6_000;
 const SETTLED: f64 = 3e-4;
 /// The pace of liquidity while a venue is congested. Faster liquidity would chase the fees in a cycle.
 const SLOW_PACE: f64 = 0.03;
 /// A state is stable if it comes back this close after the largest venue has gained this much on the smallest. The test is
-/// repeated at most so often.
+/// repeated at most `PUSHES_MAX` times.
 const RETURNED: f64 = 0.02;
 const PUSH: f64 = 0.2;
 const PUSHES_MAX: u32 = 5;
 const NO_ROOM: &str = "; `chain.blobs.others`, or batches that `batch.max_delay` forces, may exceed the blob target at any price";
 /// Prices stay below this, wei.
 const PRICE_MAX_WEI: f64 = 1e15;
-/// A queue moves in proportion to its length plus this, s, and stays below the second.
+/// A queue moves in proportion to its length plus this, s, and stays below `QUEUE_MAX_S`.
 const QUEUE_OFFSET_S: f64 = 0.05;
 const QUEUE_MAX_S: f64 = 86_400.0;
 
@@ -113,7 +113,7 @@ impl<'a> Solver<'a> {
         self.solve_watched(state, &mut |_| ())
     }
 
-    /// The same, which shows every step.
+    /// Like `solve`, but passes every step to `watch`.
     pub fn solve_watched(&self, mut state: State, watch: &mut dyn FnMut(&State)) -> Result<State, String> {
         let terms = &self.seen.terms;
         state.place_funds(terms);
@@ -220,23 +220,23 @@ impl<'a> Solver<'a> {
             if fits {
                 self.move_appeals(state, &flows, &mut worst)?;
             } else if self.plan.moves_funds {
-                self.move_funds(state, &flows, (&auctioneers, &mut pacer), &mut worst);
+                self.move_funds(state, &flows, &auctioneers, &mut pacer, &mut worst);
             }
             if self.plan.moves_liquidity {
                 self.move_liquidity(state, &flows, &mut worst);
             }
             watch(state);
             steps += 1;
-            // Waits follow the load of the step before.
+            // Waits follow the load of the previous step.
             if worst.size < SETTLED && steps > 1 {
                 return Ok(flows);
             }
             if steps == STEPS_MAX || worst.size.is_nan() {
-                let of = |at: usize| format!(" of `{}`", self.seen.terms.venues[at].name());
+                let venue_suffix = |at: usize| format!(" of `{}`", self.seen.terms.venues[at].name());
                 return Err(format!(
                     "{}{} does not settle{}",
                     worst.what,
-                    worst.venue.map(of).unwrap_or_default(),
+                    worst.venue.map(venue_suffix).unwrap_or_default(),
                     if worst.venue.is_none() {
                         NO_ROOM
                     } else {
@@ -247,7 +247,7 @@ impl<'a> Solver<'a> {
         }
     }
 
-    /// The gas per second at which a venue's base fee stays, and the most that it can serve.
+    /// The gas per second at which a venue's base fee is steady, and its capacity.
     fn limits(&self, at: usize) -> (f64, f64) {
         let (plan, seen) = (&self.seen.terms.venues[at].plan, &self.seen.venues[at]);
         let block_s = plan.rules.block_ns as f64 / 1e9;
@@ -274,9 +274,9 @@ impl<'a> Solver<'a> {
     ) {
         let (terms, prices) = (&self.seen.terms, l1_prices(&self.seen.terms, state));
         let (rate, mut blobs_per_s, mut posted_gas_per_s) = (terms.rate(), 0.0, 0.0);
-        let mean = |of: &dyn Fn(&Action) -> f64| {
+        let mean = |quantity: &dyn Fn(&Action) -> f64| {
             let of_class = |class: usize| {
-                self.typical[class].iter().map(|(action, _, weight)| weight * of(action)).sum::<f64>()
+                self.typical[class].iter().map(|(action, _, weight)| weight * quantity(action)).sum::<f64>()
             };
             terms.groups.iter().map(|group| group.weight * of_class(group.class)).sum::<f64>()
         };
@@ -395,7 +395,8 @@ impl<'a> Solver<'a> {
         &self,
         state: &mut State,
         flows: &Flows,
-        (auctioneers, pacer): (&[[Auctioneer; 2]], &mut Pacer),
+        auctioneers: &[[Auctioneer; 2]],
+        pacer: &mut Pacer,
         worst: &mut Imbalance,
     ) {
         let mut gaps = Vec::new();

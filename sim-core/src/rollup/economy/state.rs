@@ -34,7 +34,7 @@ pub(crate) struct State {
     pub blob_fee_wei: Option<f64>,
 }
 
-/// How a run starts, and what the solver says about that.
+/// How a run starts, and the solver's solution.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Start {
     pub state: State,

@@ -1,16 +1,16 @@
 //! How far the solver moves prices and funds in one step. Nothing here changes a steady state, only whether it is reached.
 //!
-//! Prices and funds alone swing: funds overfill the deepest venue, its price overshoots, and all flee to the next. As in an
+//! Prices and funds alone oscillate: funds overfill the deepest venue, its price overshoots, and all flee to the next. As in an
 //! augmented Lagrangian method, funds therefore anticipate the price that an excess of demand will cause.
 
 use crate::kernel::math;
 
 /// The largest part of the way to their targets that funds and liquidity go in a step.
 pub(super) const PACE: f64 = 0.25;
-/// The most that a step changes the logarithm of a price.
+/// The maximum change per step of the logarithm of a price.
 const STEP_MAX: f64 = 0.4;
 
-/// What a price does to demand.
+/// The response of demand to a price.
 #[derive(Clone, Copy)]
 pub(super) struct Response {
     /// What a unit of the price adds to the cost of an action, as a share of that cost.

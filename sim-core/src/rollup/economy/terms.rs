@@ -15,7 +15,7 @@ use crate::rollup::users::population::Stream;
 use parallel_evm::contracts::amm::Fee;
 use std::sync::Arc;
 
-/// The calls of a kind from which its keys are found, and the share of its gas from which one may get a local price.
+/// The calls sampled per kind to find its keys, and the minimum share of its gas for a key to get a local price.
 const SAMPLED_CALLS: u32 = 4_000;
 const KEY_SHARE_MIN: f64 = 0.02;
 
@@ -38,13 +38,14 @@ impl Venue {
     pub fn all(fleets: &[FleetModel]) -> Vec<Self> {
         let mut venues = Vec::new();
         for (fleet, plan) in fleets.iter().enumerate() {
-            let Some(own) = plan.venue else { continue };
+            let Some(settings) = plan.venue else { continue };
             let shares = Shares::new(&plan.shares, plan.count)
                 .or_else(|_| Shares::new(&SharesPlan::Equal, plan.count));
             let plan = Arc::new(plan.clone());
             venues.extend((0..plan.count).map(|rollup| {
                 let part = shares.as_ref().map_or(0.0, |shares| shares.of(rollup)) / 1e6;
-                let (users, liquidity) = (part * own.users_ppm as f64, part * own.liquidity_ppm as f64);
+                let (users, liquidity) =
+                    (part * settings.users_ppm as f64, part * settings.liquidity_ppm as f64);
                 Self { fleet, rollup, plan: Arc::clone(&plan), part: part * 1e6, users, liquidity }
             }));
         }
@@ -55,7 +56,7 @@ impl Venue {
         venue_name(&self.plan.name, self.plan.count, self.rollup)
     }
 
-    /// Names the node of its sequencer, which it may share with other rollups of its fleet.
+    /// Identifies the node of its sequencer, which it may share with other rollups of its fleet.
     pub fn host(&self) -> (usize, u32) {
         (self.fleet, self.rollup % self.plan.sequencers)
     }
@@ -64,7 +65,7 @@ impl Venue {
         self.plan.rules.base_fee_min_wei as f64
     }
 
-    /// As the scenario gives it.
+    /// Its appeal in the scenario.
     pub fn appeal(&self) -> f64 {
         self.plan.venue.and_then(|venue| venue.appeal_ppm).map_or(1.0, |ppm| ppm as f64 / 1e6)
     }
@@ -74,7 +75,7 @@ impl Venue {
     }
 
     pub fn fixed_wei_per_s(&self) -> f64 {
-        self.plan.venue.map_or(0.0, |own| own.fixed_wei_per_day as f64 / 86_400.0)
+        self.plan.venue.map_or(0.0, |venue| venue.fixed_wei_per_day as f64 / 86_400.0)
     }
 }
 
@@ -109,10 +110,10 @@ pub(crate) struct L1Terms {
     pub blobs: BlobPlan,
     /// The mean number of blobs per block that are not the economy's.
     pub other_blobs: f64,
-    /// The least median of the blob fees that fleets with a demand of their own pay, wei.
+    /// The lowest median of the blob fees that fleets with a demand of their own pay, wei.
     pub others_pay_wei: Option<u64>,
     pub gas_limit: f64,
-    /// The most transactions of a block.
+    /// The maximum transactions per block.
     pub transactions: f64,
     pub fork: Fork,
 }
@@ -157,7 +158,7 @@ fn large_keys(view: &View<'_>, menu: &Menu, kind: usize) -> Vec<(Keys, f64)> {
     let draws = 0..if menu.keyed.is_empty() { 1 } else { SAMPLED_CALLS };
     let gas = draws.clone().map(|draws| view.core(0).intended(0, kind as u8, draws).gas_limit.max(1) as f64);
     let calls: Vec<_> =
-        draws.map(|draws| menu.keys(view, 0, (0, kind, draws))).zip(normalised(gas.collect())).collect();
+        draws.map(|draws| menu.keys(view, 0, 0, kind, draws)).zip(normalised(gas.collect())).collect();
     let (mut by_key, mut by_keys) = (SortedMap::<_, f64>::new(), SortedMap::new());
     for (Keys(all), share) in &calls {
         let each = all.iter().flat_map(|(keyed_by, keys)| keys.iter().map(|key| (*keyed_by, *key)));
@@ -231,7 +232,7 @@ impl Terms {
         &self.venues[0].plan
     }
 
-    /// The positions in another economy of a venue's fleet. That has its name, or else its place and a name that is gone.
+    /// The positions in another economy of a venue's fleet. It is matched by name, or by position if it was renamed.
     pub fn fleet_in(&self, venue: &Venue, other: &Self) -> Vec<usize> {
         let lacks =
             |terms: &Self, venue: &Venue| terms.venues.iter().all(|known| known.plan.name != venue.plan.name);
@@ -252,9 +253,9 @@ impl Terms {
     }
 
     /// A mean over all actions.
-    pub fn mean(&self, of: impl Fn(Usage) -> f64) -> f64 {
+    pub fn mean(&self, quantity: impl Fn(Usage) -> f64) -> f64 {
         let weights = normalised(self.common().demand.mix.iter().map(|(_, weight)| *weight as f64).collect());
-        self.menu.kinds.iter().zip(weights).map(|(kind, weight)| weight * of(kind.usage)).sum()
+        self.menu.kinds.iter().zip(weights).map(|(kind, weight)| weight * quantity(kind.usage)).sum()
     }
 
     /// The L1's base fee, which is steady unless the L1 is a venue, wei.
@@ -263,7 +264,7 @@ impl Terms {
         last.map_or(self.l1.base_fee_wei, |(_, state)| state.base_fee_wei)
     }
 
-    /// The price of blob gas below which it does not stay (EIP-7918), wei.
+    /// The reserve price of blob gas (EIP-7918), wei.
     pub fn blob_floor_wei(&self, state: &State) -> f64 {
         let market = &self.l1.blobs.market;
         market.fee_wei(market.reserve_excess(self.l1_base_fee_wei(state) as u64)) as f64

@@ -68,7 +68,7 @@ impl Fleet {
         native::hand_over(core, l1, std::mem::take(&mut sequencing.for_l1));
     }
 
-    /// A node has executed an L1 block with posts, or holds it final.
+    /// A node has executed an L1 block with posts, or has finalised it.
     pub fn on_notice<D: Dissemination>(
         &mut self,
         host: &mut Host<'_, D>,
@@ -125,7 +125,7 @@ impl Fleet {
         self.on_stage(host, now, notice, posts, L1Stage::Confirmed);
     }
 
-    /// Tells the bridges that an L1 block has reached a stage at the host of these posts.
+    /// Notifies the bridges that an L1 block has reached a stage at the host of these posts.
     fn on_stage(
         &mut self,
         host: &mut dyn Machines,

@@ -19,11 +19,11 @@ use crate::rollup::venue::stages::Role;
 use crate::workload::application::{ApplicationRecord, Wallets};
 use std::sync::Arc;
 
-/// Takes a transaction with its RPC node.
+/// A callback that receives a transaction with its RPC node.
 type Rest<'a> = &'a mut dyn FnMut(usize, Settled);
 
 impl Fleet {
-    /// What became of everything; `canonical` are the blocks of the L1's winning chain.
+    /// Adds the fleet's records; `canonical` are the blocks of the L1's canonical chain.
     pub fn record(
         &self,
         l1: &impl L1View,
@@ -35,8 +35,8 @@ impl Fleet {
         self.record_streamed(l1, canonical, (end_ns, measured), into, (None, &|_| Awaited::default()));
     }
 
-    /// As [`Fleet::record`]. If transactions of users were [taken out](Fleet::take_settled), `rest` gets the others.
-    /// `awaited_at` stands for [`Fleet::awaited_at`] where the bridges are those of an economy.
+    /// As [`Fleet::record`]. If transactions of users were [taken out](Fleet::take_settled), `rest` gets the others. `awaited_at`
+    /// replaces [`Fleet::awaited_at`] where the bridges are those of an economy.
     pub(crate) fn record_streamed(
         &self,
         l1: &impl L1View,
@@ -56,8 +56,10 @@ impl Fleet {
         let sum =
             |get: fn(&Rollup) -> u64| core.active.iter().map(|rollup| u128::from(get(rollup))).sum::<u128>();
         let [from, until] = measured.map(|ns| ns / core.config.slot_ns);
-        let growth =
-            core.growth.range(from..until.max(from)).fold(StateGrowth::default(), |sum, (_, own)| sum + *own);
+        let growth = core
+            .growth
+            .range(from..until.max(from))
+            .fold(StateGrowth::default(), |sum, (_, slot_growth)| sum + *slot_growth);
         into.fleets.push(FleetRecord {
             growth: Some(growth),
             growth_ns: until.saturating_sub(from) * core.config.slot_ns,
@@ -129,9 +131,7 @@ impl Fleet {
         into.batches.extend(batches);
         into.conservation.push(core.auditor.record());
         let paid_wei = |(_, post)| Some(slots.get(&post)?.1);
-        self.of_demand(|demand, venues| {
-            demand.record(venues, self.chain, &paid_wei, (end_ns, measured), into)
-        });
+        self.of_demand(|demand, venues| demand.record(venues, self.chain, &paid_wei, end_ns, measured, into));
         outcomes
     }
 
@@ -174,7 +174,7 @@ impl Fleet {
         self.site.rollups.core.executor.journal = Some(Arc::default());
     }
 
-    /// Those of them that lead to the head of each active rollup, by its number.
+    /// The kept blocks that lead to the head of each active rollup, by its number.
     pub(crate) fn journals(&self) -> SortedMap<u32, Vec<Arc<Entry>>> {
         let Some(journal) = &self.site.rollups.core.executor.journal else { return SortedMap::new() };
         self.site
@@ -202,7 +202,7 @@ impl Fleet {
         })
     }
 
-    /// By post on the winning chain: its slot, and what it paid, wei.
+    /// By post on the canonical chain: its slot, and what it paid, wei.
     pub(crate) fn posted_slots(
         &self,
         l1: &impl L1View,

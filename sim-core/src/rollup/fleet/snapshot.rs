@@ -119,7 +119,7 @@ fn tx_view(fleet: &Fleet, l1: &impl L1View, handle: u32) -> TxView {
         let window_ns = fleet.model().proof.map_or(0, |proof| proof.window_ns);
         push(Step::Proven, proven_ns.map_or(0, |ns| ns + window_ns), rpc_node);
     }
-    // An RPC node may hear of its transaction after the L1 has it.
+    // An RPC node may get the receipt of its transaction after the L1 has it.
     steps.cold_sort_by_key(|step| step.at_ns);
     let kind = fleet.model().demand.mix[usize::from(tx.kind)].0;
     let region = fleet.site.rollups.core.rpc_node_of(handle).region;

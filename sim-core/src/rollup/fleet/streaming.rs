@@ -9,7 +9,7 @@ use crate::rollup::venue::resend::first_timeout_ns;
 /// How far the transactions of a fleet have been taken out.
 #[derive(Clone, Default)]
 pub(super) struct Taken {
-    /// The first handle that was not looked at. Earlier ones that were not taken stay until the end.
+    /// The first handle that was not examined. Earlier ones that were not taken stay until the end.
     next: usize,
     pub included: u64,
     pub dropped: [u64; DROP_REASONS.len()],
@@ -37,7 +37,7 @@ impl Taken {
                 break;
             }
             self.next += 1;
-            // A retransmission may still be on its way.
+            // A retransmission may still be in flight.
             if rpc_node < users && tx.answered && !tx.was_resent {
                 take(rpc_node, settled(core, markets, handle as u32));
                 match tx.fate {
@@ -53,7 +53,7 @@ impl Taken {
     }
 }
 
-/// A transaction as it stands in `core`.
+/// The current state of a transaction in `core`.
 pub(super) fn settled(core: &Core, markets: &Markets, handle: u32) -> Settled {
     let tx = &core.txs[handle as usize];
     let is_included = tx.fate == Fate::Included;

@@ -1,23 +1,21 @@
-//! Arbitrageurs: they even out prices between rollups and the world outside.
+//! Arbitrageurs, who align the rollups' prices with the reference price.
 //!
-//! **Captures.** Each sits at a node and has an inventory of every token on every rollup. After every block with swaps the
-//! rollup's sequencer shows it what the pools hold now, by a message that travels; until then it goes by what it was
-//! shown last (at first: the genesis). When the reference price moves, and when it is shown something, it works out the
-//! most profitable trade of the pools concerned; if that is worth more than its cost, it sends a swap that gives up
-//! nothing against the reference price. The swap travels to the sequencer, queues, pays for gas and is reverted if
-//! somebody was faster. While one is under way for a pool it sends no other there. Profits are counted at the
+//! **Captures.** Each runs at a node and has an inventory of every token on every rollup. After every block with swaps, the
+//! sequencer sends it the pools' state over the network; until that arrives it uses the previous update (at first, the genesis).
+//! On every update and every move of the reference price, it computes the most profitable trade on the affected pools. If the
+//! profit exceeds the cost, it sends a swap that cannot lose against the reference price. The swap travels to the sequencer,
+//! queues, pays for gas and reverts if a rival was faster. It has at most one swap in flight per pool. Profits are counted at the
 //! reference price at execution ([`super::trades::Trade::gain_atto`]).
 //!
-//! A trade costs a fixed part of all liquidity; or, where the plan says what liquidity is worth, the gas limit of a swap at
-//! the rollup's base fee in the block it was shown last and its own tip. Rivals then raise their tips with the gain (`bids`).
+//! A trade costs a fixed part of all liquidity; or, where the plan gives the liquidity's value, the gas limit of a swap at the
+//! rollup's base fee in the last block it saw, plus its own tip. Rivals then raise their tips with the gain (`bids`).
 //!
 //! On the venues of an economy, an inventory is finite, and a swap sells no more than is left of it.
 //!
-//! **Leaves out.** Inventories that are carried by bridges. Trades in a circle
-//! on one rollup are [`super::searchers`]'.
+//! **Leaves out.** Inventories that are carried by bridges. For cyclic arbitrage on one rollup, see [`super::searchers`].
 //!
-//! **Parameters.** [`MarketPlan`], [`TIPS`]. **Source** inventory arbitrage is two thirds of what happens between chains
-//! (arXiv 2501.17335). **Checked against** the band of [`super::arbitrage`] in whole runs (`tests/it/rollup_agents.rs`).
+//! **Parameters.** [`MarketPlan`], [`TIPS`]. **Source** inventory arbitrage is two thirds of cross-chain arbitrage (arXiv
+//! 2501.17335). **Checked against** the band of [`super::arbitrage`] in whole runs (`tests/it/rollup_agents.rs`).
 
 use super::pool::Pool;
 use super::price::{PricePlan, ReferencePrice, of_log};
@@ -75,7 +73,7 @@ impl Path {
         logs[first] - logs[(first + 1) % logs.len()]
     }
 
-    /// Values of a pool's two tokens outside, units for 10^18 units of each.
+    /// Reference values of a pool's two tokens, units for 10^18 units of each.
     pub fn values(&mut self, at_ns: u64, pool: u32) -> [u128; 2] {
         self.log(at_ns, pool);
         let (logs, first) = (&self.logs[(at_ns / self.step_ns) as usize], pool as usize);
@@ -86,14 +84,14 @@ impl Path {
 /// What an arbitrageur knows of a rollup.
 #[derive(Clone, Debug)]
 struct View {
-    /// Of each pool, the block it was last shown of.
+    /// By pool: the block of its last update.
     blocks: Vec<u64>,
     pools: Vec<Pool>,
     /// Logarithms of their prices.
     logs: Vec<f64>,
-    /// A swap is under way there.
+    /// By pool: whether a swap is in flight.
     busy: Vec<bool>,
-    /// Price of gas in the block it was last shown of, wei.
+    /// The base fee in the last update, wei.
     base_fee_wei: u64,
     /// By token: what it holds there and has not offered; `None` if that is unlimited.
     inventory: Option<Vec<U256>>,
@@ -104,7 +102,7 @@ struct View {
     revert_gas: u64,
 }
 
-/// What a sequencer shows of a block.
+/// The pool states that a sequencer publishes after a block.
 #[derive(Clone, Debug)]
 pub struct Shown {
     pub(super) rollup: u32,
@@ -142,7 +140,7 @@ pub struct Order {
 }
 
 impl Order {
-    /// The token that it sells and the one that it buys, of so many.
+    /// The token that it sells and the one that it buys, among `count` tokens.
     fn tokens(&self, count: usize) -> [usize; 2] {
         let [first, second] = [self.pool as usize, (self.pool as usize + 1) % count];
         if self.zero_for_one { [first, second] } else { [second, first] }
@@ -239,7 +237,7 @@ impl Agents {
         self.trade(cx, rpc, path, agent, shown.rollup);
     }
 
-    /// A swap was executed or refused: its pool is free for the next.
+    /// A swap was executed or refused, which frees its pool for the next.
     pub(super) fn on_reply(&mut self, core: &Core, handle: u32, trade: Option<Trade>) {
         let (Some(order), tx) = (self.orders.remove(&handle), &core.txs[handle as usize]) else { return };
         let view = &mut self.views[usize::from(tx.rpc_node) - self.first][tx.rollup as usize];
@@ -323,7 +321,7 @@ impl View {
     /// The most profitable swap on a pool, if it gains more than it costs.
     fn best_order(&self, cx: &Context<'_>, path: &mut Path, pool: usize) -> Option<Order> {
         let log = path.log(cx.now_ns, pool as u32);
-        // Inside the fee nothing can be gained; most pools are, most of the time.
+        // There is no profit within the fee band, where most pools are most of the time.
         if self.busy[pool] || (self.logs[pool] - log).abs() < cx.config().plan.pool_fee().share() {
             return None;
         }
@@ -348,7 +346,7 @@ impl View {
         if trade.profit <= cost {
             return None;
         }
-        // The least that is worth what is paid in, at the reference price.
+        // The minimum output, which is worth the input at the reference price.
         let least = if trade.zero_for_one {
             arbitrage::value(trade.amount_in, price)?
         } else {

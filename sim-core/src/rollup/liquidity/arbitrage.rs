@@ -1,15 +1,14 @@
-//! What a pool with a wrong price is worth to whoever puts it right.
+//! The arbitrage profit on a mispriced pool.
 //!
-//! **Captures.** With reserves x of token 0 and y of token 1, a reference price P (token 1 for token 0) and g = 0.997
-//! left of what is paid in, the most profitable purchase of token 0 pays in `(sqrt(P x y g) - y) / g` and is worth
-//! `(sqrt(P x) - sqrt(y / g))^2` of token 1; a sale likewise with the roles exchanged. Neither exists while the pool's
-//! price is within the fee of P. With a cost c a trade, nobody trades while the profit is below it: for a small
-//! mispricing z (a logarithm) of a pool of value V = 2 y the profit is near `V (z - fee)^2 / 8`, which reaches c at the
-//! edge of the no-trade band, `z* = fee + sqrt(8 c / V)`. A pool with an n-th of the liquidity has a band
-//! whose second part is sqrt(n) times as wide.
+//! **Captures.** With reserves x of token 0 and y of token 1, a reference price P (token 1 for token 0) and g = 0.997 of the
+//! input left after the fee, the most profitable purchase of token 0 pays in `(sqrt(P x y g) - y) / g` and is worth
+//! `(sqrt(P x) - sqrt(y / g))^2` of token 1; a sale likewise with the roles exchanged. Neither exists while the pool's price is
+//! within the fee of P. With a cost c per trade, nobody trades while the profit is below it: for a small mispricing z (a
+//! logarithm) of a pool of value V = 2 y the profit is near `V (z - fee)^2 / 8`, which reaches c at the edge of the no-trade
+//! band, `z* = fee + sqrt(8 c / V)`. A pool with an n-th of the liquidity has a band whose second part is sqrt(n) times as wide.
 //!
-//! With liquidity in ranges the same holds on every stretch: the best trade ends where the next unit gains nothing, at a
-//! price of P / g for a sale and P g for a purchase, or where the liquidity ends.
+//! With liquidity in ranges the same holds on every segment: the best trade ends where the next unit gains nothing, at a price of
+//! P / g for a sale and P g for a purchase, or where the liquidity ends.
 //!
 //! **Leaves out.** Competition for the profit; several pools at once; the time until the trade is executed.
 //!
@@ -24,16 +23,16 @@ use parallel_evm::contracts::ranges::Market;
 /// A price of 1: prices are units of token 1 for 10^18 units of token 0.
 pub const PRICE_ONE: u128 = 1_000_000_000_000_000_000;
 
-/// A trade that profits from a wrong price.
+/// A trade that profits from a mispricing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Arbitrage {
     /// Whether token 0 is sold.
     pub zero_for_one: bool,
-    /// Paid in.
+    /// The input amount.
     pub amount_in: U256,
-    /// Received.
+    /// The output amount.
     pub amount_out: U256,
-    /// What was received less what was paid in at the reference price, units of token 1.
+    /// Output less input at the reference price, units of token 1.
     pub profit: U256,
 }
 
@@ -48,7 +47,7 @@ pub fn best(pool: Reserves, price: u128) -> Option<Arbitrage> {
     best_at(Fee::default(), pool, price)
 }
 
-/// The same at another fee.
+/// Like [`best`], with the given fee.
 pub(crate) fn best_at(fee: Fee, pool: Reserves, price: u128) -> Option<Arbitrage> {
     if price == 0 || pool.token0.is_zero() || pool.token1.is_zero() {
         return None;
@@ -61,7 +60,7 @@ pub fn best_in_ranges(market: &Market, price: u128) -> Option<Arbitrage> {
     best_in_ranges_at(Fee::default(), market, price)
 }
 
-/// The same at another fee.
+/// Like [`best_in_ranges`], with the given fee.
 pub(crate) fn best_in_ranges_at(fee: Fee, market: &Market, price: u128) -> Option<Arbitrage> {
     [false, true].into_iter().find_map(|zero_for_one| {
         let [left, whole] = fee.fraction();
@@ -87,14 +86,14 @@ fn profit(zero_for_one: bool, amount_in: U256, amount_out: U256, price: u128) ->
 
 fn towards(fee: Fee, pool: Reserves, price: u128, zero_for_one: bool) -> Option<Arbitrage> {
     let (reserve_in, reserve_out) = pool.sides(zero_for_one);
-    // The other reserve at the reference price, in what is paid in.
+    // The other reserve at the reference price, in the input token.
     let worth = if zero_for_one {
         reserve_out.checked_mul(U256::from(PRICE_ONE))? / U256::from(price)
     } else {
         value(reserve_out, price)?
     };
     let [left, whole] = fee.fraction();
-    // sqrt(P x y g), with the product taken apart so that it stays below 256 bits.
+    // sqrt(P x y g), with the product split so that it stays below 256 bits.
     let after = (worth.checked_mul(left)? / whole).checked_mul(reserve_in)?.root(2);
     let amount_in = after.checked_sub(reserve_in)?.checked_mul(whole)? / left;
     let amount_out = pool.quote_at(fee, zero_for_one, amount_in)?;
@@ -114,8 +113,8 @@ mod tests {
         for (price_ppm, sold) in
             [(1_002_900, None), (997_100, None), (1_003_200, Some(false)), (996_800, Some(true))]
         {
-            let found = best(pool, PRICE_ONE / 1_000_000 * price_ppm);
-            assert_eq!(found.map(|trade| trade.zero_for_one), sold, "{price_ppm}");
+            let best_trade = best(pool, PRICE_ONE / 1_000_000 * price_ppm);
+            assert_eq!(best_trade.map(|trade| trade.zero_for_one), sold, "{price_ppm}");
         }
         assert_eq!(best(pool, 0), None);
         assert_eq!(best(Reserves { token0: U256::ZERO, ..pool }, PRICE_ONE), None);

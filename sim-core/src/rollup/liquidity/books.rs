@@ -1,11 +1,10 @@
-//! The accounting of a fleet with reference prices: what transactions paid for gas, and what the pools came to.
+//! The accounting of a fleet with reference prices: gas fees and the pools' profit and loss.
 //!
-//! **Captures.** Of every executed transaction the gas and its price. Beside it, seen from the other side and from the state
-//! alone: what each block changed in the pools' own storage (of concentrated pools, in what tokens say they hold), at the tokens' values outside when it was executed; what it
-//! added to the account of the sequencer's node (the tips); its gas times the base fee. A block moves tokens between
-//! traders and pools and ether from senders to the rollup: so what all traders gained and what the pools
-//! gained sums to zero but for rounding, and so do fees. **Leaves out.** What users want their trades for. **Parameters.**
-//! None. **Source** the definitions. **Checked against** each other in whole runs (`tests/it/rollup_searchers.rs`).
+//! **Captures.** The gas and gas price of every executed transaction. Independently, from the state alone: each block's change to the pools' storage
+//! (for concentrated pools, to their token balances), at the reference values at execution; its credit to the account of the sequencer's node (the
+//! tips); its gas times the base fee. A block moves tokens between traders and pools, and ether from senders to the rollup, so the gains of traders
+//! and pools sum to zero up to rounding, and so do fees. **Leaves out.** The users' motives for trading. **Parameters.** None. **Source** the
+//! definitions. **Checked against** each other in whole runs (`tests/it/rollup_searchers.rs`).
 
 use super::Reserves;
 use super::agents::Path;
@@ -24,7 +23,7 @@ pub use crate::rollup::venue::paid::Paid;
 /// What a fleet's blocks changed, from their states.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Books {
-    /// What pools gained at values outside, units: their result against a portfolio that made the same trades there.
+    /// The pools' gain at reference values, units, relative to a portfolio that made the same trades at those values.
     pub pools_units: i128,
     /// Gas used times the base fee, wei.
     pub base_wei: u128,
@@ -40,7 +39,7 @@ impl std::ops::AddAssign for Books {
     }
 }
 
-/// What one amount is worth less another, units; saturates far beyond what pools hold.
+/// The difference in value of two amounts, units; saturates far beyond what pools hold.
 pub(super) fn worth((more, more_value): (U256, u128), (less, less_value): (U256, u128)) -> i128 {
     let units = |amount: U256, at: u128| {
         value(amount, at).and_then(|units| i128::try_from(units).ok()).unwrap_or(i128::MAX)
@@ -49,7 +48,7 @@ pub(super) fn worth((more, more_value): (U256, u128), (less, less_value): (U256,
 }
 
 impl Books {
-    /// What a block comes to for pools and the sequencer.
+    /// A block's effect on the pools and the sequencer.
     pub(super) fn of_block(cx: &Context<'_>, path: &mut Path, block: &NewBlock) -> Self {
         let (economy, parent) = (&cx.config().economy, &block.parent);
         let (before, Some(after)) = (&parent.state, &block.executed.state) else { return Self::default() };
@@ -59,7 +58,7 @@ impl Books {
             let holds = |state: &WorldState| -> Reserves {
                 match economy.pools_plan() {
                     PoolsPlan::Constant => reserves(state, *address),
-                    // What it has earned in fees is the pool's too.
+                    // Earned fees also belong to the pool.
                     PoolsPlan::Concentrated { .. } => {
                         let held = |token| state.slot(token, erc20::balance_slot(*address));
                         let [token0, token1] = economy.pair(pool);
@@ -71,7 +70,7 @@ impl Books {
             pools_units += worth((held.token0, value0), (then.token0, value0))
                 + worth((held.token1, value1), (then.token1, value1));
         }
-        let base_wei = block.receipts().map(|(_, own)| u128::from(own.gas_used)).sum::<u128>()
+        let base_wei = block.receipts().map(|(_, receipt)| u128::from(receipt.gas_used)).sum::<u128>()
             * u128::from(parent.base_fee_wei);
         let beneficiary = parent.beneficiary;
         let tips_wei = (after.balance(beneficiary) - before.balance(beneficiary)).saturating_to();

@@ -96,7 +96,7 @@ impl Markets {
         reserve / RESERVE as f64 * concentration(config.economy.pools_plan())
     }
 
-    /// Shares in the pools of active rollups over those at first, parts per million; `None` where nobody can leave.
+    /// Shares in the pools of active rollups relative to the initial ones, parts per million; `None` where there are no providers.
     pub fn provided_ppm(&self, core: &Core) -> Option<u64> {
         if self.providers.rpc_nodes().is_empty() { None } else { providers::provided_ppm(core) }
     }
@@ -134,7 +134,7 @@ impl Markets {
         }
     }
 
-    /// Nobody asks for a user's swap again.
+    /// Drops a user's swap that is no longer needed.
     pub fn forget(&mut self, tx: u32) {
         self.trades.forget(tx);
     }
@@ -173,14 +173,15 @@ impl Markets {
         }
         let shown = Shown::new(cx.core, place, &traded, !providers.is_empty());
         let pool_bytes: u64 = shown.pools.iter().map(|(_, pool)| pool.bytes()).sum();
-        // Those who compare gas with gains are sent its price.
+        // Agents who compare gas costs with gains are also sent the gas price.
         let price_bytes =
             cx.config().plan.market.as_ref().and_then(|plan| plan.worth_milli_eth).map_or(0, |_| 8);
         for (viewer, rpc_node) in (0_u64..).zip(arbitrageurs.chain(providers.clone())) {
             // Providers get their confirmations as users do.
             let is_provider = providers.contains(&rpc_node);
-            let own = |tx: &u32| !is_provider && usize::from(cx.core.txs[*tx as usize].rpc_node) == rpc_node;
-            let confirmed: Vec<u32> = txs.iter().copied().filter(own).collect();
+            let is_from_receiver =
+                |tx: &u32| !is_provider && usize::from(cx.core.txs[*tx as usize].rpc_node) == rpc_node;
+            let confirmed: Vec<u32> = txs.iter().copied().filter(is_from_receiver).collect();
             if traded.is_empty() && confirmed.is_empty() {
                 continue;
             }

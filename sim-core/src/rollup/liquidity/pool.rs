@@ -1,11 +1,11 @@
 //! A pool as a trader sees it, of either kind.
 //!
 //! **Captures.** A constant-product pool by its reserves; a concentrated one by the root of its price, the edge below it, the
-//! liquidity there and where ranges end: everything the contract goes by
-//! ([`ranges::Market`](parallel_evm::contracts::ranges::Market)). Both are read from a rollup's state, quoted to the unit, and
-//! moved on by a swap. A concentrated pool whose liquidity ends before a swap is filled refuses all of it: the contract
-//! takes an amount whole or reverts. Then its price stays where it is, at most at the end of the range, until somebody
-//! trades the other way. **Leaves out.** Ranges that are moved. **Parameters.** [`PoolsPlan`]. **Source** the contracts.
+//! liquidity there and where ranges end: everything the contract uses
+//! ([`ranges::Market`](parallel_evm::contracts::ranges::Market)). Both are read from a rollup's state, quoted exactly, and
+//! updated by a swap. A concentrated pool whose liquidity ends before a swap is filled refuses all of it: the contract takes an
+//! amount whole or reverts. Then its price stays where it is, at most at the end of the range, until somebody trades the other
+//! way. **Leaves out.** Ranges that are moved. **Parameters.** [`PoolsPlan`]. **Source** the contracts.
 //! **Checked against** every swap of whole runs, to the unit (`tests/it/rollup_ranges.rs`).
 
 use super::arbitrage::{self, Arbitrage};
@@ -20,9 +20,9 @@ use parallel_evm::contracts::openamm::Change;
 use parallel_evm::contracts::ranges::{Around, FEES_SLOTS, Market};
 use parallel_evm::{Address, U256};
 
-/// What a constant-product pool takes in a message, bytes: number and two words.
+/// Size of a constant-product pool in a message, bytes: number and two words.
 const CONSTANT_BYTES: u64 = 68;
-/// What a concentrated one takes: number, edge and two words; where ranges end is known from the genesis.
+/// Size of a concentrated pool: number, edge and two words; where ranges end is known from the genesis.
 const CONCENTRATED_BYTES: u64 = 72;
 /// 2^80, in which roots of prices are expressed.
 const ROOT_ONE: U256 = U256::from_limbs([0, 1 << 16, 0, 0]);
@@ -37,7 +37,7 @@ pub enum Pool {
 }
 
 impl Pool {
-    /// A pool with this reserve of both tokens that nobody has used.
+    /// An unused pool with this reserve of both tokens.
     ///
     /// # Panics
     /// Where a range cannot hold it: plans do not name such ranges.
@@ -51,7 +51,7 @@ impl Pool {
         }
     }
 
-    /// A pool as a state has it.
+    /// Reads a pool from a state.
     ///
     /// # Panics
     /// Where the state has no such pool.
@@ -74,7 +74,7 @@ impl Pool {
         }
     }
 
-    /// Two amounts, of what a sale adds to the pool and of what it is paid from, that are worth the same at the pool's price.
+    /// Amounts of a sale's input and output tokens that have equal value at the pool's price.
     pub fn sides(&self, zero_for_one: bool) -> (U256, U256) {
         match self {
             Self::Constant(reserves) => reserves.sides(zero_for_one),
@@ -95,12 +95,12 @@ impl Pool {
         }
     }
 
-    /// What a swap pays out, to the unit; `None` where the contract refuses it.
+    /// A swap's exact output; `None` where the contract refuses it.
     pub fn quote(&self, zero_for_one: bool, amount_in: U256) -> Option<U256> {
         self.quote_at(Fee::default(), zero_for_one, amount_in)
     }
 
-    /// The same at another fee.
+    /// Like [`Self::quote`], with the given fee.
     pub(crate) fn quote_at(&self, fee: Fee, zero_for_one: bool, amount_in: U256) -> Option<U256> {
         match self {
             Self::Constant(reserves) => reserves.quote_at(fee, zero_for_one, amount_in),
@@ -108,12 +108,12 @@ impl Pool {
         }
     }
 
-    /// The pool after a swap that paid out `amount_out`; `None` if it never could have.
+    /// The pool after a swap that paid out `amount_out`; `None` if that is impossible.
     pub fn after(&self, zero_for_one: bool, amount_in: U256, amount_out: U256) -> Option<Self> {
         self.after_at(Fee::default(), zero_for_one, amount_in, amount_out)
     }
 
-    /// The same at another fee.
+    /// Like [`Self::after`], with the given fee.
     pub(crate) fn after_at(
         &self,
         fee: Fee,
@@ -156,7 +156,7 @@ impl Pool {
         self.arbitrage_at(Fee::default(), price)
     }
 
-    /// The same at another fee.
+    /// Like [`Self::arbitrage`], with the given fee.
     pub(crate) fn arbitrage_at(&self, fee: Fee, price: u128) -> Option<Arbitrage> {
         match self {
             Self::Constant(reserves) => arbitrage::best_at(fee, *reserves, price),
@@ -164,7 +164,7 @@ impl Pool {
         }
     }
 
-    /// What it takes in a message.
+    /// Its size in a message.
     pub fn bytes(&self) -> u64 {
         match self {
             Self::Constant(_) => CONSTANT_BYTES,
@@ -203,7 +203,7 @@ impl Config {
 }
 
 impl Core {
-    /// The logarithm of the price of a rollup's first pool; `None` where swaps are not followed.
+    /// The logarithm of the price of a rollup's first pool; `None` where swaps are not tracked.
     pub(crate) fn log_price(&self, place: usize) -> Option<f64> {
         let followed = self.config.plan.demand.trade.is_some() && !self.config.economy.pools().is_empty();
         followed.then(|| self.config.pool(&self.active[place].state, 0).log_price())
@@ -238,7 +238,7 @@ mod tests {
             );
             before = out;
         }
-        // Narrow: all of one token is there for a little more than all of the other, and no more.
+        // A narrow range sells all of one token for a little more than all of the other, and no more.
         let narrow = Pool::at_genesis(kinds[2], reserve);
         assert_eq!(narrow.quote(true, reserve * U256::from(2)), None);
         let (_, price) = narrow.sides(true);

@@ -1,9 +1,9 @@
 //! A reference price: what the tokens are worth elsewhere.
 //!
-//! **Captures.** A geometric Brownian motion with jumps (Merton 1976) without drift: over a time t the logarithm
-//! gains a normal number of variance `sigma^2 t`, and with probability `1 - exp(-r t)` one of variance `j^2` more, each
-//! less half its variance, so that the expected price stays where it is. A step is a function of (seed, entity, number
-//! of the step): who asks in the same steps sees the same path, in every arm of a comparison.
+//! **Captures.** A geometric Brownian motion with jumps (Merton 1976) without drift: over a time t the logarithm gains a normal
+//! number of variance `sigma^2 t`, and with probability `1 - exp(-r t)` one of variance `j^2` more, each less half its variance,
+//! so that the expected price stays where it is. A step is a function of (seed, entity, number of the step): the same steps give
+//! the same path, in every arm of a comparison.
 //!
 //! **Leaves out.** Volatility that changes; several jumps within one step, which matter only for steps near 1 / r.
 //!
@@ -16,7 +16,7 @@ use crate::kernel::math;
 use crate::kernel::random::{Purpose, chance, draw, standard_normal};
 use serde::{Deserialize, Serialize};
 
-/// Apart from draws for other purposes of the same entity.
+/// Distinct from the entity's other draws.
 const MOVE: u64 = 1 << 32;
 const JUMPS: u64 = MOVE + 1;
 const JUMP: u64 = MOVE + 2;
@@ -26,20 +26,20 @@ const LOG_MAX: f64 = 24.0;
 /// Parameters of a reference price.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PricePlan {
-    /// Standard deviation of the logarithm over a second (over a day: 294 times as much), parts per billion.
+    /// Standard deviation of the logarithm over a second (294 times as much over a day), parts per billion.
     pub volatility_ppb: u64,
-    /// Jumps a day, thousandths.
+    /// Jumps per day, thousandths.
     pub jumps_milli_per_day: u64,
     /// Standard deviation of a jump's logarithm, parts per million.
     pub jump_ppm: u64,
 }
 
-/// A price by its logarithm: units of token 1 for 10^18 units of token 0.
+/// A price from its logarithm: units of token 1 for 10^18 units of token 0.
 pub fn of_log(log: f64) -> u128 {
     (math::exp(log.clamp(-2.0 * LOG_MAX, 2.0 * LOG_MAX)) * PRICE_ONE as f64) as u128
 }
 
-/// A price and how far it has come.
+/// A reference price and its current step.
 #[derive(Clone, Copy, Debug)]
 pub struct ReferencePrice {
     plan: PricePlan,
@@ -50,12 +50,12 @@ pub struct ReferencePrice {
 }
 
 impl ReferencePrice {
-    /// A price of 1, before its first step. `entity` tells prices of one seed apart.
+    /// A price of 1, before its first step. `entity` distinguishes the prices of one seed.
     pub fn new(plan: PricePlan, seed: u64, entity: u64) -> Self {
         Self { plan, seed, entity: entity << 34, step: 0, log: 0.0 }
     }
 
-    /// One step of so many ns.
+    /// Advances by one step of `elapsed_ns`.
     pub fn advance(&mut self, elapsed_ns: u64) {
         let random = |field: u64| draw(self.seed, Purpose::MARKET, self.entity | field, self.step);
         let seconds = elapsed_ns as f64 / 1e9;
@@ -104,19 +104,19 @@ mod tests {
 
     #[test]
     fn the_variance_of_a_step_is_that_of_its_parts() {
-        // The error of a variance of n normal numbers is sqrt(2 / n) of it, 0.7 % here; three of these are 2.1 %.
+        // The error of a variance of n normal numbers is sqrt(2 / n) of it, 0.7 % here; three standard errors are 2.1 %.
         let smooth = PricePlan { volatility_ppb: 100_000, jumps_milli_per_day: 0, jump_ppm: 0 };
         for seconds in [1, 12] {
             let expected = 1e-8 * seconds as f64;
-            let found = variance(&path(smooth, seconds * 1_000_000_000));
-            assert!((found / expected - 1.0).abs() < 0.021, "{seconds}: {found} {expected}");
+            let measured = variance(&path(smooth, seconds * 1_000_000_000));
+            assert!((measured / expected - 1.0).abs() < 0.021, "{seconds}: {measured} {expected}");
         }
-        // A jump in every tenth step. Of 4,000 numbers the error is 2.2 %, and as many jumps come as they do, 1.6 %:
-        // three of both together are 8.3 %.
+        // A jump in 10 % of the steps. The error is 2.2 % for 4,000 samples, and 1.6 % for the number of jumps; three combined
+        // standard errors are 8.3 %.
         let rate_milli = (-math::ln(0.9) * 86_400.0 * 1e3) as u64;
         let jumping = PricePlan { volatility_ppb: 0, jumps_milli_per_day: rate_milli, jump_ppm: 10_000 };
-        let found = variance(&path(jumping, 1_000_000_000));
-        assert!((found / 1e-5 - 1.0).abs() < 0.083, "{found}");
+        let measured = variance(&path(jumping, 1_000_000_000));
+        assert!((measured / 1e-5 - 1.0).abs() < 0.083, "{measured}");
     }
 
     #[test]

@@ -1,17 +1,16 @@
-//! Providers of liquidity: they take it out where it loses and bring it back where it gains.
+//! Liquidity providers, who withdraw from losing pools and return to profitable ones.
 //!
-//! **Captures.** All liquidity belongs to a few providers, in equal parts. After every block with swaps a sequencer shows
-//! them what the pools hold and how many shares there are, by a message that travels. What a share holds moves by trades
-//! only; its change at the tokens' values outside is a provider's result against rebalancing, fees included. It is summed
-//! over about a window (an exponential mean) and divided by what a share is worth. Once a window at most, pool by
-//! pool, a provider whose result is below minus a threshold takes out [`PART_PERMILLE`] of what it had at first, down to
-//! that part; one whose result is above zero brings as much back. Both are transactions that travel, queue and
-//! pay; what is brought back is in the proportion last shown, and what is out of proportion by then is a gift to the pool.
+//! **Captures.** All liquidity belongs to a few providers, in equal parts. After every block with swaps, a sequencer sends them
+//! the pools' reserves and share supply over the network. A share's holdings change only by trades; that change at the reference
+//! values is a provider's result against rebalancing, fees included. It is summed over about a window (an exponential mean) and
+//! divided by a share's value. At most once per window and pool, a provider whose loss exceeds a threshold withdraws
+//! [`PART_PERMILLE`] of its initial stake, down to that part; one whose result is positive deposits as much again. Both are
+//! transactions that travel, queue and pay. A deposit uses the last reported reserve ratio, and any excess at execution is
+//! donated to the pool.
 //!
-//! **Leaves out.** Other uses of what is taken out; moving a range to the price;
-//! providers who foresee. **Parameters.** [`ProvidersPlan`]. **Source** loss versus rebalancing: Milionis, Moallemi,
-//! Roughgarden, Zhang (2022); the rule is ours. **Checked against** books that add up and who leaves when
-//! (`tests/it/rollup_providers.rs`).
+//! **Leaves out.** Other uses of withdrawn liquidity; moving a range to the price; providers with foresight. **Parameters.**
+//! [`ProvidersPlan`]. **Source** loss versus rebalancing: Milionis, Moallemi, Roughgarden, Zhang (2022); the rule is ours.
+//! **Checked against** balanced accounts and the order of withdrawals (`tests/it/rollup_providers.rs`).
 
 use super::agents::{Path, Shown};
 use super::arbitrage::PRICE_ONE;
@@ -26,9 +25,9 @@ use parallel_evm::U256;
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
 
-/// What is taken out or brought back at a time, and what stays, thousandths of what was there at first.
+/// The size of a withdrawal or deposit, and the minimum stake, in thousandths of the initial stake.
 pub const PART_PERMILLE: u64 = 250;
-/// Providers pay up to so many times what most users would.
+/// Providers pay up to this many times what most users would.
 const FEE_ROOM: u64 = 4;
 
 /// Liquidity that was added or removed.
@@ -36,26 +35,26 @@ const FEE_ROOM: u64 = 4;
 pub struct Moved {
     /// Which pool.
     pub pool: u32,
-    /// Added, or removed.
+    /// Whether it was added rather than removed.
     pub added: bool,
     /// Shares, over those of a pool that holds all liquidity, parts per billion.
     pub part_ppb: u64,
-    /// What it took out less what it put in, at values outside, units.
+    /// Withdrawn less deposited tokens, at reference values, units.
     pub surplus_units: i128,
 }
 
 /// A provider's liquidity in a pool.
 #[derive(Clone, Copy, Debug)]
 struct Stake {
-    /// Its shares at first.
+    /// Its initial shares.
     shares: U256,
-    /// Of these in the pool, thousandths.
+    /// The part of them in the pool, thousandths.
     in_permille: u64,
-    /// Block last shown, and what the pool held and its shares.
+    /// The last update: its block, and the pool's reserves and share supply.
     block: u64,
     pool: Reserves,
     supply: U256,
-    /// Result over the window, over what a share is worth, as of `since_ns`.
+    /// Result over the window, relative to a share's value, as of `since_ns`.
     result: f64,
     since_ns: u64,
     decided_ns: u64,
@@ -84,7 +83,7 @@ pub struct Providers {
 }
 
 impl Stake {
-    /// Takes note of what the pool holds now, at these values of its tokens.
+    /// Records the pool's current reserves, at these values of its tokens.
     fn update(&mut self, now_ns: u64, window_ns: u64, pool: Reserves, supply: U256, values: [u128; 2]) {
         let value = |pool: Reserves, supply: U256| {
             let tokens = [(pool.token0, values[0]), (pool.token1, values[1])];
@@ -100,7 +99,7 @@ impl Stake {
         (self.pool, self.supply, self.since_ns) = (pool, supply, now_ns);
     }
 
-    /// What to do now; `None`: nothing.
+    /// The next deposit or withdrawal, if any.
     fn decide(&mut self, now_ns: u64, plan: ProvidersPlan, pool: u32) -> Option<Provision> {
         if self.busy || now_ns < self.decided_ns + plan.window_ns || self.supply.is_zero() {
             return None;
@@ -197,7 +196,7 @@ impl Providers {
     }
 }
 
-/// Shares in the pools of active rollups over those at first, parts per million; `None` if no rollup is active.
+/// Shares in the pools of active rollups relative to the initial ones, parts per million; `None` if no rollup is active.
 pub(super) fn provided_ppm(core: &Core) -> Option<u64> {
     let (mut there, mut at_first) = (0.0, 0.0);
     for rollup in &core.active {

@@ -1,11 +1,11 @@
 //! The best way to sell over pools on several chains.
 //!
-//! **Captures.** A trader sells an amount into constant-product pools, and what goes to another chain is reduced by a
-//! bridge's fee. The most comes out where a further unit yields the same in every pool used:
-//! `x + g q = u sqrt(g x y)` with reserves x (in) and y (out), g what is left of a unit after bridge and pool, q what is
-//! sold there, and one u for all; the sum of the q is the amount, which gives u. Pools whose first unit yields less are
-//! left out. With a fixed cost for every further chain, [`best`] tries how many are worth it. For n equal pools that
-//! hold L in all, the least cost is near `m* = sqrt((n q^2 / L - q b) / c)` chains (trade q, bridge fee b, fixed cost c).
+//! **Captures.** A trader sells an amount into constant-product pools, and what goes to another chain is reduced by a bridge's
+//! fee. The output is largest where a further unit yields the same in every pool used: `x + g q = u sqrt(g x y)` with reserves x
+//! (in) and y (out), g what is left of a unit after bridge and pool, q what is sold there, and one u for all; the sum of the q is
+//! the amount, which gives u. Pools whose first unit yields less are left out. With a fixed cost for every further chain,
+//! [`best`] finds the best number of chains. For n equal pools that hold L in all, the least cost is near
+//! `m* = sqrt((n q^2 / L - q b) / c)` chains (trade q, bridge fee b, fixed cost c).
 //!
 //! **Leaves out.** Prices that move while the parts travel; trades that go through a third token.
 //!
@@ -16,31 +16,31 @@ use super::Reserves;
 use parallel_evm::U256;
 use parallel_evm::contracts::amm::Fee;
 
-/// Parts of a whole in which fees are counted.
+/// The denominator of fees.
 const WHOLE: u64 = 1_000_000_000;
 
-/// What it costs to trade elsewhere than at home.
+/// The costs of trading away from home.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Costs {
-    /// For every further chain, units of what is bought.
+    /// Fixed cost per further chain, in units of the output token.
     pub chain_out: U256,
-    /// What a bridge keeps of what goes to another chain, parts per billion.
+    /// The bridge fee on the part that goes to another chain, parts per billion.
     pub bridge_ppb: u64,
 }
 
 /// A trade split over pools.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Route {
-    /// What is sold for each pool, before a bridge's fee; sums to the amount.
+    /// The input per pool, before a bridge's fee; sums to the amount.
     pub parts: Vec<U256>,
-    /// What comes out of all, before fixed costs.
+    /// The total output, before fixed costs.
     pub out: U256,
-    /// Further chains that are used.
+    /// The number of further chains used.
     pub further: u32,
 }
 
 impl Route {
-    /// What remains after fixed costs; zero if they take all.
+    /// The output after fixed costs; zero if they exceed it.
     pub fn net(&self, costs: Costs) -> U256 {
         self.out.saturating_sub(costs.chain_out.saturating_mul(U256::from(self.further)))
     }
@@ -63,13 +63,13 @@ struct Line {
     floor: U256,
 }
 
-/// Splits a sale of `amount` over all `pools` (the first is at home) so that the most comes out; fixed costs are not
-/// looked at. `None` if no pool holds anything, or an amount or reserve is 2^100 or more: products stay below 2^256.
+/// Splits a sale of `amount` over all `pools` (the first is at home) for the largest output, ignoring fixed costs. `None` if no
+/// pool holds anything, or an amount or reserve is 2^100 or more: products stay below 2^256.
 pub fn split(amount: U256, zero_for_one: bool, pools: &[Reserves], costs: Costs) -> Option<Route> {
     split_at(Fee::default(), amount, zero_for_one, pools, costs)
 }
 
-/// The same at another fee.
+/// Like [`split`], with the given fee.
 pub(crate) fn split_at(
     fee: Fee,
     amount: U256,
@@ -94,7 +94,7 @@ pub(crate) fn split_at(
         lines.push(Line { index, weight: floor.checked_mul(y)?.root(2), floor });
     }
     lines.retain(|line| !line.weight.is_zero());
-    // Best first unit first: floor / weight is least where y g / x is largest.
+    // Best marginal price first: floor / weight is least where y g / x is largest.
     lines.sort_by(|a, b| (a.floor * b.weight).cmp(&(b.floor * a.weight)).then(a.index.cmp(&b.index)));
     let (mut weights, mut sum, mut used) = (U256::ZERO, amount, 0);
     for line in &lines {
@@ -111,7 +111,7 @@ pub(crate) fn split_at(
         parts[line.index] = part;
         rest -= part;
     }
-    // Rounding leaves a few units: to where a unit yields most.
+    // The rounding remainder goes to the pool with the best marginal price.
     parts[lines.first()?.index] += rest;
     finish(fee, parts, zero_for_one, pools, costs)
 }
@@ -126,13 +126,13 @@ fn finish(fee: Fee, parts: Vec<U256>, zero_for_one: bool, pools: &[Reserves], co
     Some(Route { parts, out, further })
 }
 
-/// The best route with fixed costs: all pools in the order given are tried up to the m-th, for every m. Best where
-/// pools are in the order of what they hold; for equal pools it is the optimum. Errors as [`split`].
+/// The best route with fixed costs: tries the first m pools, for every m. It works best if pools are sorted by reserves; for
+/// equal pools it is the optimum. Errors as [`split`].
 pub fn best(amount: U256, zero_for_one: bool, pools: &[Reserves], costs: Costs) -> Option<Route> {
     best_at(Fee::default(), amount, zero_for_one, pools, costs)
 }
 
-/// The same at another fee.
+/// Like [`best`], with the given fee.
 pub(crate) fn best_at(
     fee: Fee,
     amount: U256,
@@ -173,9 +173,9 @@ mod tests {
         let route =
             split(U256::from(4_000_000), true, &[one, dear, one, one, one], Costs::default()).unwrap();
         let part = U256::from(1_000_000);
-        for (index, found) in route.parts.iter().enumerate() {
+        for (index, actual) in route.parts.iter().enumerate() {
             let expected = if index == 1 { U256::ZERO } else { part };
-            assert!(found.abs_diff(expected) <= U256::from(4), "{index}: {found}");
+            assert!(actual.abs_diff(expected) <= U256::from(4), "{index}: {actual}");
         }
         assert_eq!(route.further, 3);
     }

@@ -1,19 +1,17 @@
-//! Searchers: they spend block space on looking.
+//! Searchers, who spend block space on probing for arbitrage.
 //!
-//! **Captures.** Each has a contract of its own that reads a ring of pools on chain and trades around it when that gains
-//! something ([`parallel_evm::contracts::cycle`]); else the call does nothing and its gas is paid all the same. Searchers do not
-//! know what is there to gain: they send such probes to every rollup at random times, at a low tip, as many as pay.
-//! A probe pays while its chance times what it gains is above its price. Both are learned from own probes: with gains
-//! of so much ether a second lately (an exponential mean over the window) at a rate of probes r, the chance times the gain is
-//! that over r; so the rate at which the next probe just pays is the gains a second over the price of a probe (with the margin
-//! asked for). Gas per probe and its price are those of the receipts seen. So cheap gas makes more probes; of
-//! several searchers each has the others' probes between its own and gains less; and as a whole they spend
-//! on gas what they take, whatever the price. Every rollup is probed at least once in a window, to learn.
+//! **Captures.** Each has its own contract, which reads a ring of pools on chain and trades around it if that is profitable
+//! ([`parallel_evm::contracts::cycle`]); otherwise the call does nothing but still pays for gas. Searchers do not know the
+//! opportunities: they send such probes to every rollup at random times, at a low tip, as long as a probe's expected gain exceeds
+//! its price. They learn both from their own probes. At a probe rate r, the expected gain is the recent gain per second (an
+//! exponential mean over the window) divided by r. So the break-even rate is the gain per second over the price of a probe,
+//! including the required margin. Gas per probe and its price come from the receipts. Cheap gas therefore causes more probes;
+//! competing searchers interleave their probes and each gains less; and together they spend their gains on gas, whatever its
+//! price. Every rollup is probed at least once per window, to keep learning.
 //!
-//! **Leaves out.** Probes sent because of a pending transaction (sequencers show none); amounts found off chain; bids for
-//! the first place; contracts' upkeep. Gas that a probe reserved and did not use is not offered to others within a block,
-//! as for everybody ([`crate::rollup::venue::sequencer`]): near the gas limit probes crowd more than on rollups whose builders
-//! fill up.
+//! **Leaves out.** Probes sent because of a pending transaction (sequencers show none); amounts found off chain; bids for the top
+//! of the block; contracts' upkeep. Gas that a probe reserved and did not use is not offered to others within a block, as for
+//! everybody ([`crate::rollup::venue::sequencer`]): near the gas limit probes displace more than where builders refill blocks.
 //!
 //! **Parameters.** [`SearchersPlan`], [`RATE_MAX`], [`UNDERWAY_MAX`], [`FEE_ROOM`]. **Source** cyclic arbitrage searched on
 //! chain uses over half of the gas on Base and Optimism, 7 % on Arbitrum, and pays under a quarter of the fees (arXiv
@@ -33,21 +31,21 @@ use crate::rollup::venue::rpc::TxRequest;
 use parallel_evm::contracts::cycle;
 use parallel_evm::{Bytes, U256};
 
-/// Most probes a second that one searcher sends to one rollup.
+/// Maximum probes per second from one searcher to one rollup.
 pub const RATE_MAX: f64 = 200.0;
-/// While so many are under way to a rollup, no more are sent there.
+/// Maximum probes in flight to one rollup.
 pub const UNDERWAY_MAX: u32 = 2_000;
-/// Probes may cost up to so many times the price last seen.
+/// Probes may cost up to this many times the price last seen.
 pub const FEE_ROOM: u64 = 4;
-/// How much of a probe's gas a receipt changes in what is expected.
+/// The weight of a receipt in the moving average of a probe's gas.
 const GAS_WEIGHT: f64 = 0.05;
-/// Apart from the entities of reference prices.
+/// Distinct from the entities of reference prices.
 const PROBES: u64 = 1 << 62;
 
 /// What a searcher knows of a rollup.
 #[derive(Clone, Debug)]
 struct Target {
-    /// Gains a second, wei, as of `since_ns`.
+    /// Gains per second, wei, as of `since_ns`.
     gains: f64,
     since_ns: u64,
     /// Gas of a probe.
@@ -63,7 +61,7 @@ struct Target {
 /// A probe that was sent.
 #[derive(Clone, Copy, Debug)]
 pub struct Probe {
-    /// Least gain it trades for, units of the first token.
+    /// Minimum gain for which it trades, units of the first token.
     least: u128,
 }
 
@@ -78,13 +76,13 @@ pub struct Searchers {
 }
 
 impl Target {
-    /// Gains a second by now, wei.
+    /// Gains per second at `now_ns`, wei.
     fn gains_at(&self, now_ns: u64, window_s: f64) -> f64 {
         let since_s = now_ns.saturating_sub(self.since_ns) as f64 / 1e9;
         self.gains * math::exp(-since_s / window_s)
     }
 
-    /// Probes a second that pay.
+    /// The profitable rate of probes, per second.
     fn rate(&self, now_ns: u64, plan: SearchersPlan) -> f64 {
         let window_s = plan.window_ns as f64 / 1e9;
         let price = self.gas * (self.base_fee_wei as f64 + plan.tip_wei as f64);
@@ -99,8 +97,9 @@ impl Searchers {
     pub(super) fn new(config: &Config, first: usize) -> Self {
         let plan = &config.plan;
         let searchers = plan.market.as_ref().and_then(|market| market.searchers);
-        let searchers =
-            searchers.map(|own| if plan.takes_tips() { own } else { SearchersPlan { tip_wei: 0, ..own } });
+        let searchers = searchers.map(|settings| {
+            if plan.takes_tips() { settings } else { SearchersPlan { tip_wei: 0, ..settings } }
+        });
         let many = searchers.and(plan.demand.trade).map_or(0, |trade| trade.searchers);
         let target = |number: u32| Target {
             gains: 0.0,
@@ -191,7 +190,7 @@ impl Searchers {
 impl Probe {
     /// A probe at a gas price, where the ring's first token has this reference value.
     fn new(config: &Config, price_wei: u64, value: u128) -> Self {
-        // What trading adds to the gas of looking has to come out of the gain.
+        // The gain must cover the gas that trading adds to probing.
         let more = config.economy.trading_gas();
         let market = config.plan.market.as_ref();
         let units = market.and_then(|market| market.units(u128::from(more) * u128::from(price_wei)));

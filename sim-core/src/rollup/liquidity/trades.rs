@@ -1,11 +1,11 @@
-//! What swaps came to.
+//! The results of swaps.
 //!
-//! **Captures.** Every executed swap of a followed fleet: its size, and its cost against the price that its pool had
-//! the moment before, `1 - out x / (in y)` with reserves x of what is sold and y of what is bought: the effective half
-//! spread, fee and slippage together, as the transaction met them after whatever stood before it in the block.
-//! **Leaves out.** The way from the price a trader saw to the one the trade met. **Parameters** none.
-//! **Source** the definition. **Checked against** the pools' own storage after every block (debug assertion) and the
-//! closed form (`tests/it/rollup_liquidity.rs`). Swaps of a probe around a ring are read from the pools' events.
+//! **Captures.** Every executed swap of a tracked fleet: its size, and its cost against the price that its pool had the moment
+//! before, `1 - out x / (in y)` with reserves x of what is sold and y of what is bought: the effective half spread, fee and
+//! slippage together, after the earlier transactions of the block.
+//! **Leaves out.** The price change between quote and execution. **Parameters** none.
+//! **Source** the definition. **Checked against** the pools' own storage after every block (debug assertion) and the closed form
+//! (`tests/it/rollup_liquidity.rs`). Swaps of a probe around a ring are read from the pools' events.
 
 use super::Reserves;
 use super::agents::Path;
@@ -25,41 +25,41 @@ use parallel_evm::contracts::{amm, openamm, ranges};
 use parallel_evm::{Address, Log, U256};
 use serde::{Deserialize, Serialize};
 
-/// Parts of a whole in which sizes and costs are counted.
+/// The denominator of sizes and costs.
 const WHOLE: u64 = 1_000_000_000;
-/// Parts of a unit of liquidity in which gains are counted.
+/// The denominator of gains, relative to a unit of liquidity.
 const ATTO: u128 = 1_000_000_000_000_000_000;
 
 /// One executed swap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Trade {
-    /// What was sold, over the reserve of a pool that holds the liquidity of all chains; parts per billion.
+    /// The input, relative to the reserve of a pool that holds the liquidity of all chains; parts per billion.
     pub size_ppb: u64,
-    /// What was lost against the pool's price before it, parts per billion; `None`: it was reverted.
+    /// The loss against the pool's price before it, parts per billion; `None`: it was reverted.
     pub cost_ppb: Option<u64>,
     /// Which pool.
     pub pool: u32,
-    /// The rollup's own count of swaps.
+    /// Its sequence number among the rollup's swaps.
     pub order: u32,
     /// Gas used.
     pub gas: u64,
-    /// Where there is a reference price: what was bought less what was sold at that price when it was executed, over
-    /// the reserve of a pool that holds all liquidity; parts per 10^18.
+    /// Where there is a reference price: output less input at that price at execution, relative to the reserve of a pool with all
+    /// liquidity; parts per 10^18.
     pub gain_atto: i64,
-    /// What was sold at that price, likewise.
+    /// The input's value at that price, in the same unit.
     pub sold_atto: i64,
     /// Logarithm of the pool's price after it, parts per billion.
     pub log_ppb: i64,
-    /// Where there are prices outside: what was bought less what was sold at the tokens' values outside when it was
-    /// executed, units (a pool that holds all liquidity holds [`RESERVE`] of each token).
+    /// Where there are reference prices: output less input at the tokens' reference values at execution, units (a pool with all
+    /// liquidity holds [`RESERVE`] of each token).
     pub surplus_units: i128,
-    /// What was sold at these values, units.
+    /// The input at these values, units.
     pub sold_units: i128,
-    /// Sold, units; of a reverted one, what should have been.
+    /// The input, units; for a reverted swap, the intended input.
     pub sold: u128,
-    /// Bought, units; of a reverted one none.
+    /// The output, units; 0 for a reverted swap.
     pub bought: u128,
-    /// It was reverted for want of liquidity: the pool's range of prices ends before so much is sold.
+    /// It was reverted for lack of liquidity: the pool's range of prices ends before the amount is sold.
     pub out_of_range: bool,
 }
 
@@ -70,7 +70,7 @@ fn read_swap(input: &[u8]) -> Option<(bool, U256)> {
     Some((!word(0)?.is_zero(), word(1)?))
 }
 
-/// What a pool holds in a state.
+/// A pool's reserves in a state.
 pub(in crate::rollup) fn reserves(state: &WorldState, pool: Address) -> Reserves {
     let slot = |slot| state.slot(pool, slot);
     Reserves { token0: slot(amm::RESERVE0_SLOT), token1: slot(amm::RESERVE1_SLOT) }
@@ -81,7 +81,7 @@ fn ppb(part: U256, whole: U256) -> u64 {
     part.saturating_mul(U256::from(WHOLE)).checked_div(whole).map_or(0, |ratio| ratio.saturating_to())
 }
 
-/// What a swap gained at the reference price, and what it sold was worth, in parts of 10^-18 of all liquidity.
+/// A swap's gain and its input's value at the reference price, in parts of 10^-18 of all liquidity.
 fn gain(price: u128, zero_for_one: bool, amount: U256, out: U256) -> Option<[i64; 2]> {
     let (got, gave) = if zero_for_one {
         (out, arbitrage::value(amount, price)?)
@@ -133,9 +133,9 @@ impl Trades {
         for (tx, receipt) in block.receipts() {
             let events = receipt.logs.iter().filter_map(|log| Some((number(&log.address)?, log)));
             match cx.core.rpc_node_of(tx).party {
-                // The gas of a probe is in what it paid.
+                // A probe's gas is recorded with its fee.
                 Party::Searcher => {
-                    // A block on another branch may have had it.
+                    // A block on another branch may have included it.
                     self.legs.remove(&tx);
                     for (pool, log) in events {
                         let Some((zero_for_one, amount, out)) = amm::read_swap_event(log) else { continue };
@@ -181,7 +181,7 @@ impl Trades {
 /// Follows the pools of a rollup through a block, trade by trade.
 struct Replay<'a> {
     config: &'a Config,
-    /// Before the block.
+    /// The state before the block.
     state: &'a WorldState,
     now_ns: u64,
     path: Option<&'a mut Path>,

@@ -1,7 +1,7 @@
-//! Actions that users have begun: their way over a bridge to their confirmation, and what they cost.
+//! Actions that users have begun: their path over a bridge to their confirmation, and what they cost.
 //!
-//! **Captures.** A user pays the gas and the data of the deposit and of the payout, and acts once the payout is confirmed.
-//! A traveller pays so for every leg. **Leaves out** the gas of claims on the L1, and that actions other than swaps need funds from relayers.
+//! **Captures.** A user pays the gas and the data of the deposit and of the payout, and acts once the payout is confirmed. A traveller pays
+//! these for every leg. **Leaves out** the gas of claims on the L1, and that actions other than swaps need funds from relayers.
 
 use super::decision::{Action, Menu, Usage};
 use super::population::act;
@@ -16,10 +16,10 @@ use crate::rollup::venue::context::Slab;
 use parallel_evm::U256;
 use std::sync::Arc;
 
-/// A relayer may fill a user's order for so long, ns (our assumption).
+/// A relayer may fill a user's order for this long, ns (our assumption).
 const DEADLINE_NS: u64 = 3_600_000_000_000;
 
-/// What tells the fees of a transaction.
+/// The sources of a transaction's fees.
 type Prices<'a, 'b> = (&'a Venues<'b>, &'a Quotes);
 
 /// An action that has begun.
@@ -40,7 +40,9 @@ pub(super) struct Pending {
 
 impl Pending {
     pub fn new(
-        (stream, rpc_node, draws): (usize, usize, u32),
+        stream: usize,
+        rpc_node: usize,
+        draws: u32,
         action: Action,
         venue: u32,
         began_ns: u64,

@@ -5,7 +5,7 @@ use crate::kernel::time::SimDuration;
 use crate::rollup::venue::rpc::{DRAWS_PER_CLASS, field};
 use crate::workload::load::Load;
 
-/// The next arrival is checked at least this often, so that a changed load takes hold, ns.
+/// The next arrival is checked at least this often, so that a changed load takes effect, ns.
 const POLL_NS: u64 = 250_000_000;
 
 #[derive(Clone)]
@@ -26,7 +26,9 @@ pub(super) struct Arrivals {
 impl Arrivals {
     /// The part of a rate that an RPC node with `weight` in `total` has. Its actions are drawn from the number `draws` on.
     pub fn new(
-        (seed, entity, draws): (u64, u64, u32),
+        seed: u64,
+        entity: u64,
+        draws: u32,
         rate_milli_tps: u64,
         [weight, total]: [u64; 2],
         span_ns: [u64; 2],
@@ -75,7 +77,7 @@ impl Arrivals {
         (self.draws..=self.draws | (DRAWS_PER_CLASS - 1)).rev()
     }
 
-    /// How long until it looks for its next arrival, ns; `None` if users have stopped by then.
+    /// The time until it checks for its next arrival, ns; `None` if users have stopped by then.
     pub fn wait_ns(&self, now_ns: u64, last_ns: u64) -> Option<u64> {
         let wait_ns =
             self.next_ns.saturating_sub(now_ns).min(if self.is_steady { u64::MAX } else { POLL_NS });

@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 
 /// The logit scale as a share of the cheapest cost with a bridge's flat fee. It keeps demand continuous (our assumption).
 const BLUR: f64 = 0.05;
-/// Options that are this many scales dearer than the cheapest are never taken.
+/// Options that are this many scales above the cheapest are never taken.
 const NEGLIGIBLE: f64 = 25.0;
 
 /// Positions in the prices and waits of an [`Offer`].
@@ -28,7 +28,7 @@ pub(super) const ACTION: usize = 0;
 pub(crate) const DEPOSIT: usize = 1;
 pub(crate) const PAYOUT: usize = 2;
 
-/// What users expect a transaction to take.
+/// The gas and bytes that users expect of a transaction.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Usage {
     /// Under Osaka and under Amsterdam.
@@ -128,9 +128,9 @@ impl Menu {
     }
 
     /// What a user's call would touch.
-    pub fn keys(&self, venues: &View<'_>, now_ns: u64, (rpc_node, kind, draws): (usize, usize, u32)) -> Keys {
-        let of = |core: &Core| keys_now(core, now_ns, 0, &core.intended(rpc_node, kind as u8, draws));
-        Keys(self.keyed.iter().map(|(keyed_by, venue)| (*keyed_by, of(venues.core(*venue)))).collect())
+    pub fn keys(&self, venues: &View<'_>, now_ns: u64, rpc_node: usize, kind: usize, draws: u32) -> Keys {
+        let keys_on = |core: &Core| keys_now(core, now_ns, 0, &core.intended(rpc_node, kind as u8, draws));
+        Keys(self.keyed.iter().map(|(keyed_by, venue)| (*keyed_by, keys_on(venues.core(*venue)))).collect())
     }
 
     /// What a traveller's swap touches: the pool, and its tokens, which it does not declare.
@@ -184,7 +184,7 @@ pub(crate) struct Action {
 }
 
 impl Action {
-    /// The same with a share of its amount.
+    /// This action with a share of its amount.
     pub fn part(&self, share: f64) -> Self {
         Self { swap_wei: self.swap_wei * share, ..*self }
     }
@@ -263,7 +263,7 @@ pub(crate) struct Options {
     /// By bridge and venue: the cost of a user who starts there, and the probability that a user goes there.
     bridged_wei: Vec<Vec<f64>>,
     destinations: Vec<Vec<f64>>,
-    /// The probabilities of the ways whose cost was asked for last.
+    /// The probabilities of the alternatives in the last cost query.
     pub ways: Vec<f64>,
 }
 
@@ -300,7 +300,7 @@ impl Options {
         }
     }
 
-    /// The inclusive cost for a user whose funds are on `home`; infinite if the action is out of reach. The ways are to act at
+    /// The inclusive cost for a user whose funds are on `home`; infinite if the action is unreachable. The ways are to act at
     /// home, and then each bridge.
     pub fn cost_from(&mut self, home: usize) -> f64 {
         self.ways.clear();
@@ -331,11 +331,11 @@ impl Options {
 
 /// The position that a uniform number falls on, given probabilities.
 pub(super) fn pick(probabilities: &[f64], mut uniform: f64) -> usize {
-    let found = probabilities.iter().position(|probability| {
+    let position = probabilities.iter().position(|probability| {
         uniform -= probability;
         uniform < 0.0
     });
-    found.or_else(|| probabilities.iter().rposition(|probability| *probability > 0.0)).unwrap_or(0)
+    position.or_else(|| probabilities.iter().rposition(|probability| *probability > 0.0)).unwrap_or(0)
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! What a traveller expects an operation to cost. The solver shares it.
 //!
-//! **Captures** the costs of [any action](super::decision) for every leg. Legs run side by side, so the slowest decides the wait.
+//! **Captures** the costs of [any action](super::decision) for every leg. Legs run in parallel, so the slowest decides the wait.
 //! **Leaves out** gains from differences between the pools' prices, and the risk of failure.
 
 use super::decision::{ACTION, Action, DEPOSIT, Keys, Menu, Offer, PAYOUT, Usage};
@@ -33,7 +33,7 @@ impl Journey {
         self.action.swap_wei * (menu.swap_value + unpaid)
     }
 
-    /// Infinite if a leg is out of reach.
+    /// Its cost; infinite if a leg is unreachable.
     pub fn cost_wei(&self, menu: &Menu, offers: &[Offer]) -> f64 {
         let (mut cost_wei, mut longest_s) = (0.0, 0.0);
         for (venue, share) in self.legs.iter().copied() {

@@ -2,7 +2,7 @@
 //!
 //! **Captures.** Each class is a Poisson process, split over the RPC nodes of its regions. An arrival draws a kind of its mix, its
 //! values and its home, and follows its class's policy. A burst is a second process of each class that calls its application.
-//! **Leaves out** the way from a user to the RPC node, and users who retry.
+//! **Leaves out** the path from a user to the RPC node, and users who retry.
 
 use super::actions::{Actions, Pending};
 use super::arrivals::Arrivals;
@@ -22,7 +22,7 @@ use crate::workload::economy::RESERVE;
 use std::sync::Arc;
 
 const WHOLE_PPM: u64 = 1_000_000;
-/// Sets the draws of a fleet's own travellers apart from those of users and arbitrageurs.
+/// Separates the draws of a fleet's own travellers from those of users and arbitrageurs.
 const TRAVELLERS_ENTITY: u64 = 1 << 38;
 
 /// The users of one class at one RPC node.
@@ -34,7 +34,7 @@ pub(crate) struct Stream {
     pub region: u32,
     /// Its share of all actions outside a burst.
     pub weight: f64,
-    /// Where their funds are; `None` means as the fleet's `shares` say.
+    /// Where their funds are; `None` means according to the fleet's `shares`.
     pub funds: Option<Shares>,
     pub(super) arrivals: Arrivals,
 }
@@ -85,9 +85,9 @@ pub(crate) fn streams(venues: &View<'_>, classes: &[ClassModel]) -> Result<Vec<S
         for (rate, share, first, span_ns) in [steady].into_iter().chain(burst).filter(|(rate, ..)| *rate > 0)
         {
             for (at, weight) in weights.clone().enumerate().filter(|(_, weight)| *weight > 0) {
-                let draws =
-                    (rpc_nodes[at].seed, rpc_nodes[at].entity, class as u32 * DRAWS_PER_CLASS + first);
-                let arrivals = Arrivals::new(draws, rate, [weight, total], span_ns);
+                let RpcNode { seed, entity, .. } = rpc_nodes[at];
+                let draws = class as u32 * DRAWS_PER_CLASS + first;
+                let arrivals = Arrivals::new(seed, entity, draws, rate, [weight, total], span_ns);
                 streams.push(Stream::new(venues, class, at, share * weight as f64 / total as f64, arrivals));
             }
         }
@@ -104,7 +104,7 @@ pub(crate) struct Population {
     pub quotes: Quotes,
     pub actions: Actions,
     pub trips: Option<Trips>,
-    /// In a closed economy, users act at any cost, and only this share of them looks at quotes, parts per million.
+    /// In a closed economy, users act at any cost, and only this share of them reads quotes, parts per million.
     choosing_ppm: Option<u64>,
     /// By venue: the transactions that wait there at the start.
     pub backlogs: Vec<f64>,
@@ -155,7 +155,9 @@ impl Population {
             let span_ns = [0, travellers.until_ns.unwrap_or(u64::MAX)];
             streams.extend((0..origins).map(|origin: u64| {
                 let arrivals = Arrivals::new(
-                    (config.seed, entity | origin << 8, 0),
+                    config.seed,
+                    entity | origin << 8,
+                    0,
                     rate_milli_tps,
                     [1, origins],
                     span_ns,
@@ -231,7 +233,7 @@ impl Population {
         let (menu, stream, config) = (&*self.menu, &self.streams[number], venues.config(0));
         let (class, funds) = (&menu.classes[stream.class], stream.funds.as_ref().unwrap_or(&config.shares));
         if let Policy::Travel(plan) = class.policy {
-            return self.travel(venues, bridges, (number, draws), plan);
+            return self.travel(venues, bridges, number, draws, plan);
         }
         let random = |field| stream.arrivals.random(field, draws);
         let hot = config
@@ -255,11 +257,9 @@ impl Population {
         self.quotes.offers(
             stream.rpc_node,
             venues.now_ns,
-            (
-                menu,
-                &config.plan.rules,
-                &menu.keys(&venues.view(), venues.now_ns, (stream.rpc_node, kind, draws)),
-            ),
+            menu,
+            &config.plan.rules,
+            &menu.keys(&venues.view(), venues.now_ns, stream.rpc_node, kind, draws),
             &mut self.offers,
         );
         self.options.consider(menu, class.policy, &action, &self.offers);
@@ -281,7 +281,7 @@ impl Population {
             self.actions.on_abstained(number, home, venues.now_ns);
         } else {
             let pending =
-                Pending::new((number, stream.rpc_node, draws), action, venue, venues.now_ns, value_wei);
+                Pending::new(number, stream.rpc_node, draws, action, venue, venues.now_ns, value_wei);
             self.actions.begin(venues, bridges, pending, bridge.map(|bridge| (home, bridge, sold)));
         }
     }
@@ -291,12 +291,13 @@ impl Population {
         &mut self,
         venues: &mut Venues<'_>,
         bridges: &mut Bridges,
-        (number, draws): (usize, u32),
+        number: usize,
+        draws: u32,
         plan: u32,
     ) {
         let (menu, stream, now_ns) = (&*self.menu, &self.streams[number], venues.now_ns);
         let (class, trips) = (&menu.classes[stream.class], self.trips.as_mut().expect("a class travels"));
-        let planned = trips.plan(venues, &bridges.transfers.bridges, (stream, draws), plan);
+        let planned = trips.plan(venues, &bridges.transfers.bridges, stream, draws, plan);
         if self.choosing_ppm.is_none() {
             let journey = planned.journey(
                 &venues.view(),
@@ -308,14 +309,18 @@ impl Population {
             self.quotes.offers(
                 stream.rpc_node,
                 now_ns,
-                (menu, &venues.config(0).plan.rules, &journey.keys),
+                menu,
+                &venues.config(0).plan.rules,
+                &journey.keys,
                 &mut self.offers,
             );
             if journey.cost_wei(menu, &self.offers) > value_wei {
                 return self.actions.on_abstained(number, journey.home as u32, now_ns);
             }
             let pending = Pending::new(
-                (number, stream.rpc_node, draws),
+                number,
+                stream.rpc_node,
+                draws,
                 journey.action,
                 journey.target as u32,
                 now_ns,
@@ -341,7 +346,7 @@ impl Population {
                     .sample(venues.core(0).rpc_nodes[stream.rpc_node].random(field::KIND, draws));
                 let action = Action { kind, swap_wei: 0.0, waiting_wei_per_s: 0.0 };
                 self.actions
-                    .submit(venues, Pending::new((number, stream.rpc_node, draws), action, venue, 0, 0.0));
+                    .submit(venues, Pending::new(number, stream.rpc_node, draws, action, venue, 0, 0.0));
             }
         }
     }

@@ -1,9 +1,9 @@
 //! What venues publish, and what a node knows from that.
 //!
 //! **Captures** the prices of gas and data, the depth of pools, and the time until a new transaction is executed. A user adds the
-//! round trip. The venues of an economy quote at regular intervals, so quotes that stay away, as in an outage, add their delay to the
-//! wait. Other rollups quote after each block, so silence means that they are idle: prices fall, and the queue drains. Where blocks
-//! come with the L1's, a node reads the quote from each. **Leaves out** the prices of pools.
+//! round trip. The venues of an economy quote at regular intervals, so missing quotes, as in an outage, add their delay to the wait.
+//! Other rollups quote after each block, so silence means that they are idle: prices fall, and the queue drains. Where blocks come
+//! with the L1's, a node reads the quote from each. **Leaves out** the prices of pools.
 
 use super::decision::{ACTION, DEPOSIT, Keys, Menu, Offer, PAYOUT};
 use crate::chain::fee_market::MarketState;
@@ -23,7 +23,7 @@ const PRICE_BYTES: u64 = 28;
 const QUOTE_TAG: u64 = 3 << 38;
 /// A quote is overdue this long after the next one should have come, ns.
 const GRACE_NS: u64 = 1_000_000_000;
-/// Slots are missed, so an L1 block is expected only within so many, and a mined one within more.
+/// Slots are missed, so an L1 block is expected only within this many, and a mined one within more.
 const L1_INTERVALS: u64 = 3;
 const MINED_INTERVALS: u64 = 8;
 
@@ -32,7 +32,7 @@ const MINED_INTERVALS: u64 = 8;
 pub(crate) struct Schedule {
     pub interval_ns: u64,
     pub measured_ns: [u64; 2],
-    /// Until a batcher has looked at the L1.
+    /// The L1's prices until a batcher has polled it.
     pub first_prices: L1Prices,
 }
 
@@ -50,9 +50,9 @@ impl Schedule {
 struct Published {
     venue: u32,
     sent_ns: u64,
-    /// The next one is due so much later.
+    /// The time until the next one is due.
     interval_ns: u64,
-    /// A user's wait includes its delay so many times.
+    /// A user's wait includes its delay this many times.
     ways: u64,
     quote: Quote,
     /// With the tip as its price of gas, and without a wait.
@@ -61,7 +61,7 @@ struct Published {
 
 /// What one node knows of one venue.
 #[derive(Clone)]
-struct Known {
+struct KnownVenue {
     latest: Arc<Published>,
     delay_ns: u64,
     /// All quotes so far, and the time that they took.
@@ -74,7 +74,7 @@ struct Known {
 pub(crate) struct Sums {
     pub count: f64,
     pub base_fee_wei: f64,
-    /// What the dearest key costs beyond that.
+    /// What the most expensive key costs beyond that.
     pub surcharge_wei: f64,
     pub queue_s: f64,
     pub gas_limit: f64,
@@ -85,20 +85,24 @@ pub(crate) struct Quotes {
     /// `None` if quotes follow blocks.
     schedule: Option<Schedule>,
     /// By RPC node and venue.
-    known: Vec<Vec<Known>>,
+    known: Vec<Vec<KnownVenue>>,
     messages: Mailbox<(usize, Arc<Published>)>,
     /// By venue.
     pub sums: Vec<Sums>,
 }
 
 impl Quotes {
-    /// Quotes for the first so many RPC nodes, which know how the venues start.
+    /// Quotes for the first `rpc_nodes` RPC nodes, which know how the venues start.
     pub fn new(venues: &View<'_>, rpc_nodes: usize, schedule: Option<Schedule>) -> Self {
         let count = if rpc_nodes > 0 { venues.count() } else { 0 };
         let sums = vec![Sums::default(); count as usize];
         let quotes = Self { schedule, known: Vec::new(), messages: Mailbox::new(Port::Quotes), sums };
-        let first =
-            |venue| Known { latest: quotes.current(venues, venue, 0), delay_ns: 0, count: 0, delays_ns: 0 };
+        let first = |venue| KnownVenue {
+            latest: quotes.current(venues, venue, 0),
+            delay_ns: 0,
+            count: 0,
+            delays_ns: 0,
+        };
         Self { known: vec![(0..count).map(first).collect(); rpc_nodes], ..quotes }
     }
 
@@ -201,11 +205,13 @@ impl Quotes {
         &self,
         rpc_node: usize,
         now_ns: u64,
-        (menu, rules, keys): (&Menu, &RulesPlan, &Keys),
+        menu: &Menu,
+        rules: &RulesPlan,
+        keys: &Keys,
         into: &mut Vec<Offer>,
     ) {
         into.clear();
-        into.extend(self.known[rpc_node].iter().map(|Known { latest, delay_ns, .. }| {
+        into.extend(self.known[rpc_node].iter().map(|KnownVenue { latest, delay_ns, .. }| {
             let Published { sent_ns, interval_ns, ways, quote, offer, .. } = &**latest;
             let silent_ns = now_ns.saturating_sub(sent_ns + delay_ns + interval_ns);
             let (busy_s, mut empty_blocks) = (quote.execution_s + quote.queue_s, 0);
@@ -242,8 +248,9 @@ impl Quotes {
 
     /// By RPC node: what the network adds to the wait on a venue, on average.
     pub fn round_trips_s(&self, venue: usize) -> Vec<f64> {
-        let mean_s =
-            |known: &Known| (known.latest.ways * known.delays_ns) as f64 / known.count.max(1) as f64 / 1e9;
+        let mean_s = |known: &KnownVenue| {
+            (known.latest.ways * known.delays_ns) as f64 / known.count.max(1) as f64 / 1e9
+        };
         self.known.iter().map(|known| mean_s(&known[venue])).collect()
     }
 }

@@ -1,15 +1,14 @@
-//! Users with something to do, at home or elsewhere.
+//! Cross-rollup users and their operations.
 //!
-//! **Captures.** A user of a class with the policy `Travel` draws a
-//! home, a target (where liquidity is), a pair of tokens, a direction, an amount. They go by what the RPC node has been shown of the pools of
-//! every rollup, by messages that travel: what a trade would yield there is the contract's own arithmetic on these
-//! reserves; a trade that would yield less than that, less the slippage they accept, is reverted. *Local*: they trade
-//! at home. *Bridge*: they bring the amount to the target, trade there, and bring home what came out; *Remote* does so with a target other than home. *Route*: they split it over home and the
-//! rollups that hold most, as [`crate::rollup::liquidity::route`] says. *Together*: they trade on several at once (`together`). *Move*: they only bring it, to another rollup. Every step
-//! begins when the RPC node has heard of the one before. An operation ends with one of [`OUTCOMES`](crate::rollup::bridge::record::OUTCOMES), or is under
-//! way at the end.
+//! **Captures.** A user of a class with the policy `Travel` draws a home, a target (where liquidity is), a pair of tokens, a direction, an amount.
+//! They use the pool updates that their RPC node has received from every rollup. A quote applies the contract's arithmetic to these reserves, and a
+//! trade that falls short of it by more than their slippage tolerance reverts. *Local*: they trade at home. *Bridge*: they bridge the amount to the
+//! target, trade there, and bridge the proceeds home; *Remote* does so with a target other than home. *Route*: they split it over home and the
+//! rollups with the deepest pools, as [`crate::rollup::liquidity::route`] computes. *Together*: they trade on several at once (`together`). *Move*:
+//! they only bridge it to another rollup. Every step begins when the RPC node has learnt the result of the one before. An operation ends with one of
+//! [`OUTCOMES`](crate::rollup::bridge::record::OUTCOMES), or is in flight at the end.
 //!
-//! **Leaves out.** Users who change their minds, trade again what is stuck, or compare bridges; the way from the user to the RPC node.
+//! **Leaves out.** Users who change their minds, trade again what is stuck, or compare bridges; the path from the user to the RPC node.
 //!
 //! **Parameters** [`crate::rollup::bridge::params::TravellersPlan`]. **Source** the kinds of operations: our own. **Checked against**
 //! conservation of operations and tokens (`tests/it/rollup_bridges.rs`), closed forms (`validation`).
@@ -43,7 +42,7 @@ use std::sync::Arc;
 
 /// A pool in a message, bytes: number and two words.
 const POOL_BYTES: u64 = 68;
-/// Parts of a whole.
+/// The denominator of parts per billion.
 const WHOLE: u64 = 1_000_000_000;
 
 mod field {
@@ -57,7 +56,7 @@ mod field {
 
 /// What an RPC node knows of a pool on every rollup: the reserves, and the block that they are from.
 #[derive(Clone, Debug)]
-struct Known {
+struct KnownPool {
     reserves: Vec<Reserves>,
     blocks: Vec<u64>,
 }
@@ -78,7 +77,7 @@ struct Trip {
     pub amount: U256,
     /// What the amount is worth in the other token at the start.
     pub fair: f64,
-    /// The RPC node's own count of such operations.
+    /// Its sequence number at its RPC node.
     pub order: u32,
     pub started_ns: u64,
     pub deadline_ns: u64,
@@ -87,9 +86,9 @@ struct Trip {
     pub open: u32,
     pub hops: u32,
     pub received: U256,
-    /// What was brought and went through.
+    /// The part of the amount that was executed.
     pub through: U256,
-    /// Parts of its value that bridges kept.
+    /// The share of its value paid as bridge fees.
     pub fees: f64,
     pub outcome: Option<Outcome>,
 }
@@ -107,11 +106,11 @@ struct Update {
 #[derive(Clone, Debug)]
 struct Leg {
     pub trip: u32,
-    /// What is sold.
-    brought: U256,
-    /// Least that must come out.
-    least: U256,
-    /// What came out of the trade; `None`: nothing, or not yet.
+    /// The swap's input.
+    amount_in: U256,
+    /// The swap's minimum output.
+    min_out: U256,
+    /// The swap's output; `None` if it reverted or is pending.
     out: Option<U256>,
     /// The transaction of the trade, once it is in a block.
     pub swap: Option<TxRef>,
@@ -127,7 +126,7 @@ pub(crate) struct Trips {
     /// The venues' shares of the liquidity.
     places: Arc<Shares>,
     /// By RPC node and pool.
-    known: Vec<Vec<Known>>,
+    known: Vec<Vec<KnownPool>>,
     updates: Mailbox<Update>,
     trips: Vec<Trip>,
     legs: Vec<Leg>,
@@ -178,7 +177,7 @@ impl Trips {
             )
         };
         let reserves = (0..venues.count()).map(|venue| pool(venue).virtual_reserves()).collect();
-        let known = Known { reserves, blocks: vec![0; venues.count() as usize] };
+        let known = KnownPool { reserves, blocks: vec![0; venues.count() as usize] };
         Some(Self {
             plans: plans.into(),
             places: Arc::new(places.clone()),
@@ -251,7 +250,8 @@ impl Trips {
         &self,
         venues: &mut Venues<'_>,
         bridges: &[BridgePlan],
-        (stream, draws): (&Stream, u32),
+        stream: &Stream,
+        draws: u32,
         number: u32,
     ) -> Planned {
         let (config, origin) = (Arc::clone(&venues.core(0).config), stream.rpc_node as u32);
@@ -263,7 +263,7 @@ impl Trips {
             PolicyPlan::Remote { .. } => places.sample_other(random(field::TARGET), home),
             _ => plan.target.unwrap_or_else(|| places.sample(random(field::TARGET))),
         };
-        // Who only bridges has nothing to do at home, so the end that the plan leaves open is drawn again.
+        // A pure transfer needs two distinct ends, so the one that the plan leaves open is drawn again.
         let other = |shares: &Shares| shares.sample_elsewhere(random(field::OTHER), home);
         let (home, target) = match plan.policy {
             PolicyPlan::Move { .. } if home == target && plan.target.is_none() => (home, other(places)),
@@ -281,7 +281,7 @@ impl Trips {
         let path = site.markets.reference_prices();
         let log = path.map_or_else(|| pools[home as usize].log_price(), |path| path.log(now.time.0, pool));
         let (first, origins) = (site.accounts.first_traveller(number), site.accounts.of_travellers);
-        // Accounts take turns, each at one RPC node: who counts an account's nonces is one node.
+        // Accounts are used round-robin, each at a single RPC node, which tracks its nonces.
         let turn = draws % (plan.accounts / origins).max(1) * origins + origin;
         let route =
             route(bridges, plan.policy, (pools, config.plan.pool_fee()), home, target, zero_for_one, amount);
@@ -318,8 +318,17 @@ impl Trips {
             outcome: None,
         };
         let legs = route.into_iter().map(|(rollup, part, quote)| {
-            let least = quote - quote * U256::from(plan.slippage_ppb) / U256::from(WHOLE);
-            Leg { trip: self.next(), brought: part, least, out: None, swap: None, rollup, part, over: false }
+            let min_out = quote - quote * U256::from(plan.slippage_ppb) / U256::from(WHOLE);
+            Leg {
+                trip: self.next(),
+                amount_in: part,
+                min_out,
+                out: None,
+                swap: None,
+                rollup,
+                part,
+                over: false,
+            }
         });
         Planned { trip, legs: legs.collect() }
     }
@@ -330,7 +339,7 @@ impl Trips {
         if leg.rollup != trip.home {
             self.transfer(venues, transfers, number, false, leg.part);
         } else if !trip.policy.trades() {
-            // It is there already.
+            // The funds are already at the target.
             self.end_leg(venues, number, Outcome::Done, leg.part);
         } else {
             let tx = self.enter_swap(venues, transfers, number);
@@ -345,7 +354,7 @@ impl Trips {
             (venues.config(leg.rollup), venues.site(leg.rollup).accounts.origin(trip.origin));
         let (pool, input) = (
             config.economy.pools()[trip.pool as usize],
-            amm::swap(trip.zero_for_one, leg.brought, leg.least),
+            amm::swap(trip.zero_for_one, leg.amount_in, leg.min_out),
         );
         let call =
             transfers::request(config, trip.account, pool, input, config.economy.gas_limit(TxKind::Swap));
@@ -370,7 +379,7 @@ impl Trips {
         let (config, leg) = (venues.config(0), &self.legs[number as usize]);
         let (trip, tokens) = (&self.trips[leg.trip as usize], config.economy.tokens().len() as u32);
         let Some(bridge) = trip.policy.bridge() else { return };
-        // What is sold goes there, what was bought comes back.
+        // The sold token goes out, and the bought token comes back.
         let second = trip.zero_for_one == homewards;
         let token = if second { (trip.pool + 1) % tokens } else { trip.pool };
         let (from, to) = if homewards { (leg.rollup, trip.home) } else { (trip.home, leg.rollup) };
@@ -441,7 +450,7 @@ impl Trips {
     /// The RPC node learns that the transfer of a leg was reverted or refunded.
     pub fn on_transfer_failed(&mut self, venues: &Venues<'_>, transfer: &Transfer, leg: u32) {
         let outcome = match transfer.stage {
-            // It cannot pay: but it is their own money.
+            // The deposit failed, so the user still has the funds.
             Stage::Failed => Outcome::Refused,
             _ if transfer.to == self.trip_of(leg).home => Outcome::Stuck,
             _ if transfer.waited => Outcome::NoInventory,
@@ -455,7 +464,8 @@ impl Trips {
         &mut self,
         venues: &mut Venues<'_>,
         transfers: &mut Transfers,
-        (transfer, number): (u32, u32),
+        transfer: u32,
+        number: u32,
     ) {
         let (transfer, leg) = (&transfers[transfer], &mut self.legs[number as usize]);
         let trip = &mut self.trips[leg.trip as usize];
@@ -464,7 +474,7 @@ impl Trips {
         if transfer.to == trip.home || !trip.policy.trades() {
             return self.end_leg(venues, number, Outcome::Done, transfer.net());
         }
-        leg.brought = transfer.net();
+        leg.amount_in = transfer.net();
         let tx = self.enter_swap(venues, transfers, number);
         self.submit(venues, transfers, tx);
     }
@@ -513,7 +523,7 @@ impl Trips {
         self.end_leg(venues, leg, outcome, U256::ZERO);
     }
 
-    /// A leg is over; with the last one the operation is.
+    /// Ends a leg, and with the last one its operation.
     fn end_leg(&mut self, venues: &Venues<'_>, number: u32, outcome: Outcome, received: U256) {
         let leg = &mut self.legs[number as usize];
         debug_assert!(!leg.over, "a leg ends once");
@@ -524,7 +534,7 @@ impl Trips {
         if outcome == Outcome::Done {
             trip.through += leg.part;
         }
-        // The first that goes wrong is what it was.
+        // The first failure determines the outcome.
         if trip.outcome.is_none_or(|known| known == Outcome::Done) {
             trip.outcome = Some(outcome);
         }
@@ -558,7 +568,7 @@ fn route(
         PolicyPlan::Move { .. } => return vec![(target, amount, U256::ZERO)],
         PolicyPlan::Bridge { .. } | PolicyPlan::Remote { .. } => vec![(target, amount)],
         PolicyPlan::Together { chains, hop_cost_ppb } => {
-            together::split((pools, pool_fee), zero_for_one, amount, chains, hop_cost_ppb)
+            together::split(pools, pool_fee, zero_for_one, amount, chains, hop_cost_ppb)
         }
         PolicyPlan::Route { chains, back, hop_cost_ppb, bridge } => {
             let bridge = &bridges[bridge as usize];
@@ -570,9 +580,9 @@ fn route(
             });
             others.truncate(chains.saturating_sub(1) as usize);
             let rollups: Vec<u32> = std::iter::once(home).chain(others).collect();
-            // On the way back as much is kept again; of small fees the sum will do.
+            // The return transfer pays the fee again; adding the two is accurate for small fees.
             let bridge_ppb = fee_ppb * if back { 2 } else { 1 };
-            together::best_parts((pools, pool_fee), rollups, zero_for_one, amount, hop_cost_ppb, bridge_ppb)
+            together::best_parts(pools, pool_fee, rollups, zero_for_one, amount, hop_cost_ppb, bridge_ppb)
         }
     };
     let quoted = |(rollup, part): (u32, U256)| {

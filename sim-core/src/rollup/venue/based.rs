@@ -1,21 +1,20 @@
 //! Based rollups: whoever proposes the L1's next block sequences them.
 //!
-//! **Captures.** An RPC node sends its transactions to the proposers of the next [`LEADERS`] slots, and again to later
-//! ones until it holds an L1 block with them final. `lead_ns` before its slot a proposer takes what has reached it, on
-//! the state after the latest L1 block that it has executed, in the rollup's order, as far as gas, the base fee and the
-//! blobs of one batch allow; executes it on its own cores; compresses it; and offers the batch to itself. A batch that is
-//! not ready when the slot begins, or that others outbid, is lost, and so is one in an L1 block that loses: its
-//! transactions go to later proposers. A batch whose L1 block was built on another branch than the batch is void: it is
-//! paid for and changes nothing. There is no sequencer and no soft confirmation: the first thing users see is the L1
-//! block. State follows the L1's tree of blocks, so a reorganisation of the L1 is one of the rollup. Where slots
-//! follow no clock, each node predicts them from the recent blocks.
+//! **Captures.** An RPC node sends its transactions to the proposers of the next [`LEADERS`] slots, and again to later ones until
+//! an L1 block with them is final there. `lead_ns` before its slot a proposer takes what has reached it, on the state after the
+//! latest L1 block that it has executed, in the rollup's order, as far as gas, the base fee and the blobs of one batch allow;
+//! executes it on its own cores; compresses it; and offers the batch to itself. A batch that is not ready when the slot begins,
+//! or that others outbid, is lost, and so is one in a stale L1 block: its transactions go to later proposers. A batch whose L1
+//! block was built on another branch than the batch is void: it is paid for and changes nothing. There is no sequencer and no
+//! soft confirmation: the first thing users see is the L1 block. State follows the L1's tree of blocks, so a reorganisation of
+//! the L1 is one of the rollup. Where slots follow no clock, each node predicts them from the recent blocks.
 //!
 //! **Leaves out.** Promises of proposers to include (preconfirmations); proposers that keep rollups waiting for profit;
 //! several batches of a rollup in an L1 block; common blobs.
 //!
 //! **Parameters.** [`crate::rollup::params::SequencingPlan::Based`]. **Source** "Based rollups" (J. Drake, ethresear.ch, 2023):
 //! sequencing by the next L1 proposer, liveness and reorganisations those of the L1. **Checked against** a replay of the
-//! winning batches from the genesis, conservation of transactions and the wait for a slot (`tests/it/rollup_based.rs`).
+//! canonical batches from the genesis, conservation of transactions and the wait for a slot (`tests/it/rollup_based.rs`).
 
 use super::batcher::{Batch, Batcher, Offers};
 use super::carrier::Landing;
@@ -48,7 +47,7 @@ const POLL_MIN_NS: u64 = 5_000_000;
 /// Distinguishes the messages of RPC nodes from others.
 const MESSAGE_TAG: u64 = 1 << 37;
 
-/// What based sequencing keeps.
+/// The state of based sequencing.
 #[derive(Clone)]
 pub(crate) struct Based {
     schedule: Arc<Schedule>,
@@ -64,20 +63,20 @@ pub(crate) struct Based {
     pending: Vec<SortedMap<u32, u32>>,
     /// By post.
     built: SortedMap<u32, Built>,
-    /// By rollup: L1 blocks with a batch that holds, and its post, as somebody executed them first.
+    /// By rollup: L1 blocks with a valid batch, and its post, in the order of their first execution.
     landed: SortedMap<u32, Vec<(BlockIx, u32)>>,
     known: SortedSet<BlockIx>,
-    /// Batches that do not hold in the L1 block they are in.
+    /// Batches that are void in the L1 block that contains them.
     void: SortedSet<(BlockIx, u32)>,
 }
 
-/// A batch, and what it leads to.
+/// A batch and its resulting state.
 #[derive(Clone)]
 struct Built {
     rollup: u32,
     batch: u32,
     slot: u32,
-    /// The post with the batch before it, on whose state it stands.
+    /// The post with the previous batch, on whose state it builds.
     parent: Option<u32>,
     state: WorldState,
     burnt_wei: u128,
@@ -86,7 +85,7 @@ struct Built {
     used: Budget,
     metered: BlockUse,
     gas_used: u64,
-    /// Until it lands, if somebody reacts to that.
+    /// Kept until it lands, if users or bridges react to that.
     block: Option<NewBlock>,
     execution_ns: u64,
     raw_bytes: u64,
@@ -98,7 +97,7 @@ struct Built {
 }
 
 impl Built {
-    /// The prices of a batch so many slots later.
+    /// The prices of a batch `slots` slots later.
     fn prices_after(&self, config: &Config, slots: u64) -> MarketState {
         let (rules, by_key) = (&config.plan.rules, self.metered.by_key.clone());
         let used = BlockUse { gas: self.used.metered_gas(), by_key, ..BlockUse::new(rules.gas_limit) };
@@ -118,7 +117,7 @@ impl Built {
 }
 
 impl Based {
-    /// Nothing sent yet; `None` where the plan has sequencers.
+    /// Creates the initial state; `None` if the plan has sequencers.
     pub fn new(plan: SequencingPlan, schedule: Schedule, last_slot: u32, rpc_nodes: usize) -> Option<Self> {
         let SequencingPlan::Based { lead_ns } = plan else { return None };
         Some(Self {
@@ -136,7 +135,7 @@ impl Based {
         })
     }
 
-    /// The L1's slots follow no clock.
+    /// Switches to predicting slots, for an L1 without a clock.
     pub fn predict_slots(&mut self) {
         self.first_slots = Some(vec![1; self.pending.len()]);
     }
@@ -146,7 +145,7 @@ impl Based {
         self.void.contains(&(block, post))
     }
 
-    /// The post of a rollup that an L1 block and those before it lead to.
+    /// A rollup's latest post on the branch that ends at an L1 block.
     fn latest(&self, l1: &impl L1View, rollup: u32, block: BlockIx) -> Option<u32> {
         let landed = self.landed.get(&rollup)?;
         let on_branch = |(ix, _): &&(BlockIx, u32)| l1.ledger().leads_to(*ix, block);
@@ -242,7 +241,7 @@ impl Based {
         self.inboxes.entry(slot).or_default().extend(txs);
     }
 
-    /// An RPC node sends again what is not on the L1.
+    /// An RPC node retransmits the transactions that are not on the L1.
     pub fn on_resend(&mut self, cx: &mut Context<'_>, l1: &mut impl L1View, rpc_node: usize) {
         let node = cx.core.rpc_nodes[rpc_node].node;
         let (wait_ns, head) = (self.look_ahead(cx, l1, rpc_node), executed_head(l1, node));
@@ -358,7 +357,7 @@ impl Based {
                     if packed.bytes <= limit || filled.txs.len() == 1 {
                         break (filled, raw.len() as u64, packed);
                     }
-                    // More than a batch holds: fewer of them, for the same room.
+                    // The batch is too large, so the block is filled again with fewer bytes.
                     let first_bytes = filled.bodies[0].wire_size_bytes();
                     terms.room.estimated_bytes =
                         (filled.used.bytes * limit * 97 / 100 / packed.bytes).max(first_bytes);
@@ -366,18 +365,20 @@ impl Based {
             }
         };
         let burnt_wei = core.auditor.check_block(&core.config, &parent, &filled.executed, 0)?;
-        core.note_usage(&filled, &parent, (header.time_ns, class));
+        core.note_usage(&filled, &parent, header.time_ns, class);
         let Filled { txs: chosen, bodies, executed, used, metered, no_room } = filled;
-        let paid = core.charge(&parent, (&chosen, bodies), &executed);
+        let paid = core.charge(&parent, &chosen, bodies, &executed);
         let stages = core.pricing.stages(&executed.trace);
         // These machines have no queue of writes, so each block pays what it would wait in a long run.
-        let durations: Vec<u64> = stages.iter().map(|own| own.pace_ns(core.pricing.backlog())).collect();
-        let own = Stages { writing_ns: durations[class] - stages[class].total_ns(), ..stages[class] };
-        core.dedicated.note(Role::Sequencer, cx.now_ns / core.config.slot_ns, &own);
+        let durations: Vec<u64> =
+            stages.iter().map(|of_class| of_class.pace_ns(core.pricing.backlog())).collect();
+        let proposer_stages =
+            Stages { writing_ns: durations[class] - stages[class].total_ns(), ..stages[class] };
+        core.dedicated.note(Role::Sequencer, cx.now_ns / core.config.slot_ns, &proposer_stages);
         let work = cx.run(node, &durations);
         let state = executed.state.clone().expect("a block on a state leads to a state");
         let batch = Batch::new(rollup, slot, chosen.len(), raw_bytes, packed.bytes, cx.now_ns);
-        let post = batcher.add_based(cx.config(), node, (batch, packed), l1_prices_wei);
+        let post = batcher.add_based(cx.config(), node, batch, packed, l1_prices_wei);
         cx.timer(work.end_ns - cx.now_ns, node, FleetTimer::Built, post);
         let block =
             Block { rollup, txs: chosen.clone(), durations, height: height.into(), state: state.id() };
@@ -410,7 +411,7 @@ impl Based {
         Ok(Some(block))
     }
 
-    /// What a batch for `slot` is executed on after the post `previous`, and its prices.
+    /// The parent state of a batch for `slot` after the post `previous`, and its prices.
     fn parent(
         &self,
         config: &Config,

@@ -1,17 +1,16 @@
 //! The batcher: from executed blocks to bytes on the L1.
 //!
-//! **Captures.** Executed blocks fill a channel. It is due when its first transaction is old enough or it is likely
-//! to fill the blobs wanted. A node runs the batchers of its rollups: four times a slot it looks at its own view of
-//! the L1, takes of what is due the best payers that cover the price of blob gas, as many as a block could hold,
-//! closes and compresses them (`sizes`) and offers them to the proposer of the next slot. What the
-//! channel gathers until then goes along. A tip doubles every so often until the batch is in; so among equals the
-//! oldest goes first. A channel that is due by its size is cut to whole blobs. Several batches of a rollup are in flight,
-//! each until the node has executed an L1 block with it, and the L1 takes them in nonce order. A batch whose block
-//! was orphaned is offered again. With sharing, batches of a node's rollups are packed into common
-//! blobs, each compressed by itself; a common blob bids what the most willing of its members would.
+//! **Captures.** Executed blocks fill a channel, which is due when its first transaction is old enough or it is likely to fill
+//! the target number of blobs. A node runs the batchers of its rollups. Four times per slot it polls its view of the L1, takes
+//! the highest-paying due channels that cover the price of blob gas, as many as a block could hold, closes and compresses them
+//! (`sizes`) and offers them to the next slot's proposer. Whatever a channel has gathered by then is included. A tip doubles at
+//! regular intervals until the batch is included, so among equals the oldest goes first. A channel that is due by its size is cut
+//! to whole blobs. Several batches of a rollup are in flight, each until the node has executed an L1 block with it, and the L1
+//! takes them in nonce order. A batch whose block was orphaned is offered again. With sharing, batches of a node's rollups are
+//! compressed separately and packed into common blobs, which bid the maximum of their members.
 //!
-//! **Leaves out.** Channels that span several L1 transactions; fee bumps by the rules of a mempool (an offer is
-//! simply made anew); what batchers earn.
+//! **Leaves out.** Channels that span several L1 transactions; fee bumps by the rules of a mempool (an offer is simply made
+//! again); what batchers earn.
 //!
 //! **Parameters.** [`crate::rollup::params::BatcherPlan`]. Willingness to pay is rounded down to a quarter of an octave.
 //! **Source** op-batcher's `--max-pending-tx` and `--target-num-frames`; Nitro's batch poster and data poster; EIP-4844.
@@ -49,11 +48,11 @@ const HASH_BYTES: u64 = 33;
 const PART_BYTES: u64 = 8;
 /// Other transactions (proofs) offered at once.
 const PROOFS_AT_ONCE: usize = 64;
-/// Willingness to pay is a quarter of an octave or more apart.
+/// Steps of willingness to pay per doubling of the price.
 const STEPS_AN_OCTAVE: f64 = 4.0;
-/// Most a tip is raised: 2^20 times.
+/// Maximum number of doublings of a tip.
 const DOUBLINGS_MAX: f64 = 20.0;
-/// Accounts of provers are apart from those of batchers.
+/// Separates the accounts of provers from those of batchers.
 const PROVER: u64 = 1 << 40;
 /// Accounts of nodes that post shared blobs.
 const SHARED: u64 = 1 << 41;
@@ -66,7 +65,7 @@ const PHASE: u64 = 3;
 const WITHHELD: u64 = 4;
 
 impl BatcherPlan {
-    /// The most compressed bytes of a batch.
+    /// The maximum compressed size of a batch, bytes.
     pub(crate) fn capacity_bytes(&self) -> u64 {
         match self.data {
             _ if self.sharing => BLOB_PAYLOAD_BYTES - PART_BYTES,
@@ -76,7 +75,7 @@ impl BatcherPlan {
     }
 }
 
-/// Moves a batch from blobs into calldata if its fleet says so at these prices of gas and blob gas.
+/// Moves a batch from blobs into calldata if its fleet chooses that at these prices of gas and blob gas.
 fn choose_calldata(config: &Config, post: &mut Post, packed: Packed, (base_fee, blob_fee): (u64, u128)) {
     let calldata_gas = config.l1_fork.data_gas(packed.bytes, packed.zeros);
     let in_calldata = match config.plan.batcher.data {
@@ -131,11 +130,12 @@ impl Batch {
         }
     }
 
-    /// What its own transactions bear, given what its L1 transaction paid, wei.
+    /// The cost attributed to the run's transactions, given its L1 transaction's fee, wei.
     pub fn cost_wei(&self, config: &Config, paid_wei: u128) -> u128 {
-        let (own, all) = (self.compressed_bytes.max(1), self.compressed_bytes.max(1) + self.carried_bytes);
-        paid_wei * u128::from(own) / u128::from(all)
-            + config.plan.data_layer.map_or(0, |layer| layer.cost_wei(own))
+        let (run_bytes, all) =
+            (self.compressed_bytes.max(1), self.compressed_bytes.max(1) + self.carried_bytes);
+        paid_wei * u128::from(run_bytes) / u128::from(all)
+            + config.plan.data_layer.map_or(0, |layer| layer.cost_wei(run_bytes))
     }
 }
 
@@ -196,7 +196,7 @@ struct Host {
     /// The slot whose proposer gets its offers, and the posts that were offered to it.
     target: u32,
     offered: SortedSet<u32>,
-    /// The same on an L1 without a clock.
+    /// The targeted slots on an L1 without a clock.
     targets: Targets,
     /// Batches for the next shared blob, their size, and the number of shared blobs so far.
     shared: Vec<u32>,
@@ -224,7 +224,7 @@ fn rollup_draw(config: &Config, rollup: u32, entity: u64) -> u64 {
     draw(config.seed, Purpose::MARKET, u64::from(config.chain) << 8 | entity, u64::from(rollup))
 }
 
-/// Most a rollup pays per blob gas, as a step.
+/// A rollup's maximum price per blob gas, as a step.
 fn limit_step(config: &Config, rollup: u32) -> i32 {
     let plan = &config.plan.batcher;
     let sigma = math::ln(plan.max_blob_fee_p90_ppm as f64 / 1e6) / Z90;
@@ -232,7 +232,7 @@ fn limit_step(config: &Config, rollup: u32) -> i32 {
     (math::log2(limit.max(1.0)) * STEPS_AN_OCTAVE) as i32
 }
 
-/// The tip a rollup begins with, wei.
+/// A rollup's initial tip, wei.
 fn first_tip_wei(config: &Config, rollup: u32) -> u64 {
     let sigma = math::ln(2.0) / Z90;
     let tip = log_normal(rollup_draw(config, rollup, TIP), config.plan.batcher.tip_wei as f64, sigma);
@@ -388,7 +388,7 @@ impl Batcher {
         if config.plan.batcher.sharing {
             return self.share(cx, place, host);
         }
-        // Tips double at the same pace for all, so who is ahead now stays ahead: the order is fixed.
+        // Tips double at the same pace for all, so the order never changes.
         let lead = math::log2(first_tip_wei(config, rollup) as f64);
         let key = channel.due_ns as i64 - (lead * config.plan.batcher.tip_doubles_ns as f64) as i64;
         self.hosts[host].queue.entry(limit_step(config, rollup)).or_default().insert((key, rollup));
@@ -421,7 +421,7 @@ impl Batcher {
             if packed.bytes <= limit || count == 1 {
                 break (count, contents.bytes, packed);
             }
-            // It compressed worse than the last one: take less.
+            // It compressed worse than the last one, so take fewer bytes.
             raw_limit = contents.bytes * limit * 97 / 100 / packed.bytes;
         };
         channel.note_ratio(packed.bytes, raw_bytes);
@@ -452,7 +452,7 @@ impl Batcher {
         self.enqueue(cx, place);
     }
 
-    /// What the last batch left in a channel may be due already.
+    /// The remainder of a channel after a batch may be due already.
     fn schedule_rest(&mut self, cx: &mut Context<'_>, place: usize) {
         let (plan, channel) = (&cx.config().plan, &mut self.channels[place]);
         if channel.txs.is_empty() {
@@ -463,7 +463,7 @@ impl Batcher {
         if channel.due_ns == 0 && (channel.is_full(plan) || left_ns == 0) {
             channel.due_ns = cx.now_ns;
         } else if channel.due_ns == 0 {
-            // What the last batch left over has a deadline of its own.
+            // The remainder has a deadline of its own.
             cx.timer(left_ns, cx.core.sequencer(place), FleetTimer::Channel, place as u32);
         }
         self.enqueue(cx, place);
@@ -471,7 +471,7 @@ impl Batcher {
 
     // --- posts -----------------------------------------------------------------------------------------
 
-    /// A transaction with batches of one host in blobs. It bids what the most willing of their rollups would.
+    /// A transaction with batches of one host in blobs. It bids the maximum of their rollups' bids.
     fn blob_post(&self, config: &Config, id: OfferId, batches: Vec<u32>, blobs: u32) -> Post {
         let (mut host, mut limit, mut tip_wei, mut due_ns) = (0, i32::MIN, 0, u64::MAX);
         for batch in batches.iter().map(|batch| &self.batches[*batch as usize]) {
@@ -487,7 +487,7 @@ impl Batcher {
     }
 
     /// A transaction with one batch in blobs of its own.
-    fn own_post(&self, config: &Config, handle: u32) -> Post {
+    fn single_batch_post(&self, config: &Config, handle: u32) -> Post {
         let batch = &self.batches[handle as usize];
         let blobs = (batch.compressed_bytes + batch.carried_bytes).div_ceil(BLOB_PAYLOAD_BYTES).max(1) as u32;
         let account = u64::from(batch.rollup) | if config.plan.is_based() { 0 } else { IN_NONCE_ORDER };
@@ -508,7 +508,7 @@ impl Batcher {
             }
         };
         let (batch, packed) = self.close(cx.core, cx.now_ns, place, limit);
-        let mut post = self.own_post(cx.config(), batch);
+        let mut post = self.single_batch_post(cx.config(), batch);
         choose_calldata(cx.config(), &mut post, packed, prices_wei);
         self.schedule_rest(cx, place);
         self.submit(post)
@@ -527,7 +527,7 @@ impl Batcher {
 
     /// The external layer has certified a batch, and the certificate goes to the L1.
     pub fn on_certified(&mut self, config: &Config, batch: u32) {
-        let mut post = self.own_post(config, batch);
+        let mut post = self.single_batch_post(config, batch);
         post.offer = Offer { blobs: 0, gas: CERTIFICATE_GAS, bytes: CERTIFICATE_BYTES, ..post.offer };
         self.submit(post);
     }
@@ -570,11 +570,12 @@ impl Batcher {
         &mut self,
         config: &Config,
         proposer: NodeId,
-        (batch, packed): (Batch, Packed),
+        batch: Batch,
+        packed: Packed,
         prices_wei: (u64, u128),
     ) -> u32 {
         self.batches.push(batch);
-        let mut post = self.own_post(config, self.batches.len() as u32 - 1);
+        let mut post = self.single_batch_post(config, self.batches.len() as u32 - 1);
         choose_calldata(config, &mut post, packed, prices_wei);
         post.offer.host = proposer;
         self.add(post)
@@ -593,10 +594,11 @@ impl Batcher {
 
     /// A proof (or an assertion) of a post's batches is ready.
     pub fn on_proved(&mut self, config: &Config, post: u32) {
-        let (Some(proof), of) = (config.plan.proof, self.post(post)) else { return };
-        let id = (config.chain, PROVER | of.offer.id.1 & !IN_NONCE_ORDER, of.offer.id.2);
-        let post = Post::plain(config, of.host, id, proof.gas, proof.bytes, of.first_tip_wei, of.due_ns);
-        self.submit(Post { batches: of.batches.clone(), ..post });
+        let (Some(proof), proved) = (config.plan.proof, self.post(post)) else { return };
+        let id = (config.chain, PROVER | proved.offer.id.1 & !IN_NONCE_ORDER, proved.offer.id.2);
+        let post =
+            Post::plain(config, proved.host, id, proof.gas, proof.bytes, proved.first_tip_wei, proved.due_ns);
+        self.submit(Post { batches: proved.batches.clone(), ..post });
     }
 
     // --- offering --------------------------------------------------------------------------------------
@@ -651,7 +653,7 @@ impl Batcher {
         Some(Offers { node, slot, offers: offers.iter().map(|post| self.post(*post).offer).collect() })
     }
 
-    /// On an L1 without a clock, the slot for which a host can offer these posts, after those that are on their way.
+    /// On an L1 without a clock, the slot for which a host can offer these posts, after those that are in flight.
     fn target(&self, cx: &mut Context<'_>, l1: &impl L1View, index: usize, posts: &[u32]) -> Option<u32> {
         let (targets, rules) = (&self.hosts[index].targets, &l1.market()?.plan);
         let offers = targets.since(0).chain(posts.iter().copied()).map(|post| &self.post(post).offer);
@@ -679,7 +681,7 @@ impl Batcher {
         let mut blobs: u32 =
             offers.iter().map(|p| &self.posts[*p as usize]).filter(|p| able(p)).map(|p| p.offer.blobs).sum();
         while blobs < most {
-            // Who may use calldata does not depend on the price of blobs.
+            // A rollup that may use calldata ignores the price of blobs.
             let in_blobs = cx.config().plan.batcher.data == DataPlan::Blobs;
             let Some(rollup) = self.dequeue(index, if in_blobs { blob_fee_wei } else { 0 }) else { break };
             let post = self.post_alone(cx, rollup, most - blobs, (base_fee_wei, blob_fee_wei));
@@ -689,7 +691,7 @@ impl Batcher {
         for post in &*offers {
             self.bid(cx, *post, base_fee_wei);
         }
-        // The best that could go into one block, and a few that carry nothing.
+        // Keep the best that fit into one block, and a few without blobs.
         self.rank(offers);
         let (mut blobs, mut others) = (0, 0);
         offers.retain(|p| {
@@ -721,7 +723,7 @@ impl Batcher {
         posts.cold_sort_by_key(|post| keys[post]);
     }
 
-    /// Sets the fees of a post for the present, and returns its offer.
+    /// Sets the fees of a post for the current time, and returns its offer.
     pub fn bid(&mut self, cx: &Context<'_>, post: u32, base_fee_wei: u64) -> Offer {
         let doubles_ns = cx.config().plan.batcher.tip_doubles_ns.max(1) as f64;
         let post = &mut self.posts[post as usize];
@@ -751,7 +753,7 @@ impl Batcher {
         }
     }
 
-    /// The host of a post has executed an L1 block with it, or holds it final. Returns whether a pending post became final.
+    /// The host of a post has executed an L1 block with it, or has finalised it. Returns whether a pending post became final.
     pub fn on_included(&mut self, cx: &mut Context<'_>, number: u32, notice: Notice) -> bool {
         let post = &self.posts[number as usize];
         let (host, is_proof) = (post.host, post.is_proof);

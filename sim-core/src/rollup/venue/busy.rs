@@ -9,7 +9,7 @@ use crate::kernel::sorted::SortedMap;
 #[derive(Clone, Default)]
 pub(crate) struct BusyTime {
     spans: Vec<(NodeId, [u64; 2])>,
-    /// Of work that was offered.
+    /// The queues behind `offer`.
     queues: SortedMap<NodeId, CpuState>,
 }
 
@@ -18,7 +18,7 @@ impl BusyTime {
         self.spans.push((node, [work.start_ns, work.end_ns]));
     }
 
-    /// Notes work that begins when what was offered before it is done.
+    /// Notes work that begins when all earlier work is done.
     pub fn offer(&mut self, node: NodeId, now_ns: u64, duration_ns: u64) {
         self.spans.push((node, self.queues.entry(node).or_default().run(now_ns, duration_ns).into()));
     }
@@ -27,7 +27,7 @@ impl BusyTime {
         self.spans.is_empty()
     }
 
-    /// The share of a span of time for which the busiest node was busy, parts per million; `None` of an empty span.
+    /// The share of a span of time for which the busiest node was busy, parts per million; `None` for an empty span.
     pub fn busiest_ppm(&self, [from_ns, to_ns]: [u64; 2]) -> Option<u64> {
         let mut by_node: SortedMap<NodeId, u64> = SortedMap::new();
         for (node, [start_ns, end_ns]) in &self.spans {

@@ -2,8 +2,8 @@
 //!
 //! **Captures.** Nobody confirms anything, because every node reads the block. So what a sequencer would send to a node is *carried*
 //! by the L1 block, and arrives when that node has executed it on the branch of its head. The expected wait is the mean of recent
-//! waits, which holds under any consensus. **Leaves out** that a reorg takes a confirmation or a bridge's message back: the
-//! transaction is included again later. **Checked against** the closed forms in `tests/it/venues.rs`.
+//! waits, which holds under any consensus. **Leaves out** that a reorg undoes a confirmation or a bridge's message: the transaction
+//! is included again later. **Checked against** the closed forms in `tests/it/venues.rs`.
 
 use super::context::Port;
 use super::core::{Core, NONE, NewBlock};
@@ -22,14 +22,14 @@ use crate::rollup::record::Fate;
 use parallel_evm::Address;
 use std::collections::BTreeMap;
 
-/// The planned wait weighs as much as those of so many transactions.
+/// The planned wait weighs as much as those of this many transactions.
 const PRIOR_TRANSACTIONS: f64 = 10.0;
-/// Waits fade over so many blocks, and over at least so long.
+/// Waits fade over this many blocks, and over at least `MEMORY_MIN_S`.
 const MEMORY_BLOCKS: f64 = 8.0;
 const MEMORY_MIN_S: f64 = 20.0;
 /// A wait counts with at most this multiple of the mean, because an outage says little about the time after it.
 const OUTLIER: f64 = 4.0;
-/// Messages on a branch that is so many slots behind a node's head are forgotten.
+/// Messages on a branch that is this many slots behind a node's head are forgotten.
 const STALE_SLOTS: u32 = 64;
 
 /// A venue's block in an L1 block that some node has executed.
@@ -139,7 +139,7 @@ impl Carrier {
         let (slot, mut arrived) = (ledger.id(block).slot, Vec::new());
         messages.retain(|(carrier, content)| {
             let sent_slot = ledger.id(*carrier).slot;
-            // A bridge's message is sent once, so the next block stands in for one that was lost.
+            // A bridge's message is sent once, so the next block replaces one that was lost.
             let is_replaced = matches!(Port::of(*content), Port::Bridges) && sent_slot < slot;
             let has_arrived = is_replaced || ledger.leads_to(*carrier, block);
             arrived.extend(has_arrived.then_some(*content));
@@ -193,7 +193,7 @@ pub(crate) fn land(core: &mut Core, now_ns: u64, landing: &Landing) -> Vec<u32> 
         .filter(|call| core.transaction(call.tx).max_fee_per_gas >= landing.next.price_wei(&call.keys))
         .collect();
     let queues_s =
-        metering::queues_s(core, landing.block.place, (&landing.block.txs, &landing.used), paying.iter());
+        metering::queues_s(core, landing.block.place, &landing.block.txs, &landing.used, paying.iter());
     if let Some(carrier) = &mut core.carrier {
         carrier.waits.entry(landing.block.parent.rollup).or_default().queues_s = queues_s;
     }

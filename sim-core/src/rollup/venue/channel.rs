@@ -10,7 +10,7 @@ use crate::rollup::model::FleetModel;
 use crate::rollup::options::IN_FLIGHT;
 use crate::rollup::params::BatcherPlan;
 
-/// Compressed over raw before anything is known, parts per million.
+/// The initial estimate of compressed size over raw size, parts per million.
 const FIRST_RATIO_PPM: u64 = 600_000;
 /// A steady channel measures that ratio once it has this many bytes.
 const SAMPLE_BYTES: u64 = 32 << 10;
@@ -49,13 +49,13 @@ impl Channel {
         self.ratio_ppm = (packed_bytes * 1_000_000 / raw_bytes).max(1);
     }
 
-    fn own_bytes(&self) -> u64 {
+    fn run_bytes(&self) -> u64 {
         self.txs.bytes() * self.ratio_ppm() / 1_000_000
     }
 
     /// Its expected compressed size, bytes.
     pub fn expected_bytes(&self) -> u64 {
-        self.own_bytes() + self.carried_bytes as u64
+        self.run_bytes() + self.carried_bytes as u64
     }
 
     /// Whether it is likely to fill a batch.
@@ -82,7 +82,7 @@ impl Channel {
     /// The time until it is due if no further transaction of the run enters it, ns.
     pub fn left_ns(&self, plan: &FleetModel, now_ns: u64) -> u64 {
         let missing_bytes = plan.full_batch_bytes().saturating_sub(self.expected_bytes());
-        // The byte beyond makes up for rounding.
+        // The extra byte compensates for rounding.
         let filling_ns =
             |(rate, _)| if missing_bytes == 0 { 0 } else { ((missing_bytes + 1) as f64 / rate) as u64 + 1 };
         self.deadline_ns(&plan.batcher).saturating_sub(now_ns).min(self.inflow.map_or(u64::MAX, filling_ns))
@@ -96,7 +96,7 @@ impl Channel {
             self.note_ratio(packed_bytes, raw_bytes);
         }
         if self.phase > 0.0 && self.inflow.is_none() {
-            let by_rate = self.own_bytes() as f64 * self.phase / (1.0 - self.phase);
+            let by_rate = self.run_bytes() as f64 * self.phase / (1.0 - self.phase);
             self.carried_bytes = by_rate.min(self.phase * plan.full_batch_bytes() as f64);
         }
     }

@@ -1,11 +1,11 @@
 //! Real bytes: transactions as they are signed and sent, batches as they are compressed.
 //!
-//! **Captures** a batch as its blocks in order: for each the time since the last block and the number of
-//! transactions, then the transactions in their EIP-2718 encoding, compressed by Brotli. Signatures are drawn at
-//! random, which is what signatures look like to a compressor. **Leaves out** the framing of a particular rollup
-//! (frames, span batches that take transactions apart, Arbitrum's segments), some bytes a block either way.
-//! **Parameters** Brotli's quality; the window is 2^22 bytes. **Source** Brotli (RFC 7932) is what Arbitrum and, since
-//! Fjord, the OP Stack use. **Checked against** published bytes per transaction by kind (`tests/it/rollup_compress.rs`).
+//! **Captures** a batch as its blocks in order: for each the time since the last block and the number of transactions, then the
+//! transactions in their EIP-2718 encoding, compressed by Brotli. Signatures are drawn at random, which is what signatures look
+//! like to a compressor. **Leaves out** the framing of a particular rollup (frames, span batches that take transactions apart,
+//! Arbitrum's segments), which changes a block by a few bytes.
+//! **Parameters** Brotli's quality; the window is 2^22 bytes. **Source** Brotli (RFC 7932) is what Arbitrum and, since Fjord, the
+//! OP Stack use. **Checked against** published bytes per transaction by kind (`tests/it/rollup_compress.rs`).
 
 use crate::chain::transaction::{Signature, Transaction};
 use crate::kernel::random::{Purpose, draw_pair};
@@ -15,7 +15,7 @@ use std::ops::RangeInclusive;
 /// Logarithm of Brotli's window. Below the lower end, its header and its blocks have other lengths.
 const WINDOW_BITS: RangeInclusive<u32> = 18..=22;
 
-/// Appends a transaction as it was signed; `seed` and `number` name the signature.
+/// Appends a transaction as it was signed; `seed` and `number` determine the signature.
 pub fn encode(transaction: &Transaction, seed: u64, number: u64, out: &mut Vec<u8>) {
     let mut words = [[0_u8; 32]; 2];
     for (index, half) in words.iter_mut().flat_map(|w| w.chunks_exact_mut(16)).enumerate() {
@@ -60,12 +60,12 @@ fn with_window(raw: &[u8], quality: u8, bits: u32) -> Vec<u8> {
         ..BrotliEncoderParams::default()
     };
     let mut out = Vec::with_capacity(raw.len() / 2 + 64);
-    // Memory to memory: there is nothing that could fail.
+    // Compressing from memory to memory cannot fail.
     brotli::BrotliCompress(&mut &raw[..], &mut out, &params).expect("a vector takes all bytes");
     out
 }
 
-/// What was compressed.
+/// Decompresses a batch.
 pub fn decompress(compressed: &[u8]) -> Option<Vec<u8>> {
     let mut out = Vec::new();
     brotli::BrotliDecompress(&mut &compressed[..], &mut out).ok()?;
@@ -96,8 +96,8 @@ mod tests {
         for length in [0, 300, 20_000, 65_535, 65_536, 131_071, 200_000] {
             for quality in 0..=if length < 100_000 { 11 } else { 9 } {
                 let raw = &bytes[..length];
-                let (own, full) = (compress(raw, quality), with_window(raw, quality, *WINDOW_BITS.end()));
-                assert!(own[0] != 0 && own[1..] == full[1..], "{length} bytes at quality {quality}");
+                let (fitted, full) = (compress(raw, quality), with_window(raw, quality, *WINDOW_BITS.end()));
+                assert!(fitted[0] != 0 && fitted[1..] == full[1..], "{length} bytes at quality {quality}");
             }
         }
     }

@@ -1,12 +1,12 @@
-//! Nothing is made and nothing is lost.
+//! Checks that tokens and ether are conserved.
 //!
-//! **Captures.** Three statements, to the unit, in every fleet, whoever sequences it. After every executed block of a
-//! rollup: the balances of each token sum to what they summed to before, and all ether does less the base fees that were
-//! burnt (tips are with whoever collected them). After a rollup's first block, its second, fourth, eighth and so on, and at the end of
-//! the run: all accounts that differ from the rollup's genesis, read from its state, hold together what they held there, but for all base
-//! fees burnt since; so a balance that no block changed is found, too. A run in which one of them fails ends with an error.
-//! The first costs what the block wrote; the second looks at a state when it may have doubled, so together that is no
-//! more than a few times what all blocks wrote. What is on bridges between rollups: [`crate::rollup::bridge::ledger`].
+//! **Captures.** Three exact invariants, in every fleet, whoever sequences it. After every executed block of a rollup, the balances of
+//! each token have the same sum as before, and so does ether, less the burnt base fees (tips stay with their collector). After a rollup's
+//! first block, its second, fourth, eighth and so on, and at the end of the run, all accounts whose state differs from the rollup's
+//! genesis together hold their genesis total, less all base fees burnt since; this also catches a balance that changed outside a block. A
+//! violation ends the run with an error. The block check costs as much as the block wrote. The state check runs whenever the state may
+//! have doubled, so in total it costs a few times what all blocks wrote. For tokens on bridges between rollups, see
+//! [`crate::rollup::bridge::ledger`].
 //!
 //! **Leaves out.** What batches pay on the L1. **Parameters** none. **Source** the definition of a
 //! transfer; EIP-1559 for what is burnt. **Checked against** random fleets (`tests/it/rollup_conservation.rs`), and by breaking
@@ -24,7 +24,7 @@ use parallel_evm::{AccountChange, Address, StateDelta, U256};
 struct Tokens(Vec<(Address, usize)>);
 
 impl Tokens {
-    /// Those of a list, numbered in its order.
+    /// Numbers the tokens in the order given.
     fn new(addresses: &[Address]) -> Self {
         let mut sorted: Vec<_> = addresses.iter().copied().zip(0..).collect();
         sorted.sort_unstable();
@@ -37,8 +37,8 @@ impl Tokens {
     }
 }
 
-/// What a block did to tokens and ether; the words of an error where something appeared or vanished. Whatever else a token
-/// stores (allowances without limit, the supply) no call changes.
+/// Checks that a block conserves tokens and ether, or describes the violation. No call changes a token's other storage (unlimited
+/// allowances, the supply).
 fn audit_block(
     before: &WorldState,
     delta: &StateDelta,
@@ -74,7 +74,7 @@ fn audit_block(
     Ok(())
 }
 
-/// What all blocks since the genesis together did, from the two states alone.
+/// Checks conservation since the genesis, from the two states alone.
 fn audit_state(
     genesis: &WorldState,
     state: &WorldState,
@@ -107,7 +107,7 @@ impl Auditor {
         Self { tokens: Tokens::new(config.economy.tokens()), record }
     }
 
-    /// Accounts for a block that burns its base fee and `surcharges_wei`. Returns what it and all below it burnt, wei.
+    /// Accounts for a block that burns its base fee and `surcharges_wei`. Returns the total burnt up to and including it, wei.
     ///
     /// # Errors
     /// When a token or ether appeared or vanished.

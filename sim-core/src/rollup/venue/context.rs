@@ -1,4 +1,4 @@
-//! What a part of a fleet acts through while it handles an event: the core, the clock, timers, links and CPUs.
+//! The context of a fleet's part while it handles an event: the core, the clock, timers, links and CPUs.
 //!
 //! The context hides the dissemination protocol, which rollups do not use, so the parts are compiled only once.
 
@@ -99,9 +99,9 @@ impl<'a> Context<'a> {
         let usual = self.stages_at(node, stages);
         let (usual_ns, number) = (usual.total_ns(), self.core.dedicated.blocks_of(node));
         let stretch = Stretch { usual_ns, taken_ns: self.on_host_ns(node, 2 * number, usual_ns) };
-        let (mut own, core) = (usual.stretched(stretch), &mut *self.core);
-        let work = core.dedicated.run(node, self.now_ns, &mut own, core.pricing.backlog());
-        core.dedicated.note(role, self.now_ns / core.config.slot_ns, &own);
+        let (mut stretched, core) = (usual.stretched(stretch), &mut *self.core);
+        let work = core.dedicated.run(node, self.now_ns, &mut stretched, core.pricing.backlog());
+        core.dedicated.note(role, self.now_ns / core.config.slot_ns, &stretched);
         self.machines.fabric().witness(node, work.end_ns);
         (work, stretch)
     }
@@ -117,7 +117,7 @@ impl<'a> Context<'a> {
         self.machines.fabric().entry_at(node, stages).unwrap_or_default()
     }
 
-    /// The same, as its host takes them on average.
+    /// Like [`Self::stages_at`], scaled to its host's mean speed.
     pub fn mean_stages_at(&mut self, node: NodeId, stages: &[Stages]) -> Stages {
         let usual = self.stages_at(node, stages);
         let usual_ns = usual.total_ns();
@@ -249,7 +249,7 @@ impl<T> Mailbox<T> {
         None
     }
 
-    /// The same over a link in any case, as late as its sender behaves.
+    /// Like [`Self::send`], but always over a link, and after its sender's publication delay.
     pub fn send_direct(
         &mut self,
         cx: &mut Context<'_>,

@@ -7,7 +7,7 @@ use super::conservation::Auditor;
 use super::context::{Held, Slab};
 use super::filling::Filled;
 use super::queue::{Budget, NoRoom};
-use super::rpc::{BRIDGE_ACCOUNTS, OwnCall, RpcNode, Samplers, Tx};
+use super::rpc::{BRIDGE_ACCOUNTS, RpcNode, Samplers, Tx, WalletCall};
 use super::stages::Dedicated;
 use crate::chain::account::{AccountKind, address};
 use crate::chain::fee_market::{FeeMarketPlan, KeyedBy, MarketState, local};
@@ -39,7 +39,7 @@ use std::sync::Arc;
 pub(crate) const NONE: u32 = u32::MAX;
 /// Chain ids of rollups start here.
 const FIRST_CHAIN_ID: u64 = 10_000_000;
-/// Chain ids of a fleet.
+/// The number of chain ids per fleet.
 const CHAIN_IDS: u64 = 20_000_000;
 
 /// The positions of a rollup's `each` followers among those `machines` of its fleet.
@@ -62,7 +62,7 @@ pub(crate) struct VenueStart {
     pub verifiers: Vec<Vec<NodeId>>,
 }
 
-/// What does not change during a run.
+/// The configuration of a fleet, which is constant during a run.
 pub(crate) struct Config {
     pub chain: u32,
     pub plan: FleetModel,
@@ -119,11 +119,11 @@ impl Config {
 
     /// EIP-155 id of a rollup. With an application, all have the one that it was deployed under.
     pub fn chain_id(&self, rollup: u32) -> u64 {
-        let own = FIRST_CHAIN_ID + u64::from(self.chain) * CHAIN_IDS + u64::from(rollup);
+        let distinct_id = FIRST_CHAIN_ID + u64::from(self.chain) * CHAIN_IDS + u64::from(rollup);
         if self.economy.application().is_some() || self.plan.is_l1() {
             self.economy.environment().chain_id
         } else {
-            own
+            distinct_id
         }
     }
 
@@ -139,8 +139,8 @@ impl Config {
     /// The reserve of each token in each pool of a rollup at genesis.
     pub fn reserve(&self, rollup: u32) -> U256 {
         let whole = U256::from(RESERVE);
-        let own = || self.liquidity.as_ref().map_or(whole, |shares| shares.part(rollup, whole));
-        self.start_of(rollup).map_or_else(own, |start| start.reserve)
+        let by_share = || self.liquidity.as_ref().map_or(whole, |shares| shares.part(rollup, whole));
+        self.start_of(rollup).map_or_else(by_share, |start| start.reserve)
     }
 
     pub fn start_of(&self, rollup: u32) -> Option<&VenueStart> {
@@ -170,7 +170,7 @@ impl Config {
         }
     }
 
-    /// What a block with this gas limit may hold.
+    /// The budget of a block with this gas limit.
     pub fn budget(&self, gas_limit: u64) -> Budget {
         let bytes = if self.limits.size_bytes == 0 { u64::MAX } else { self.limits.size_bytes };
         Budget { gas: gas_limit, footprint: gas_limit, bytes, estimated_bytes: u64::MAX }
@@ -224,17 +224,17 @@ impl Rollup {
     }
 }
 
-/// What a rollup has done.
+/// The running totals of a rollup.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Totals {
     pub blocks: u64,
-    /// Of these: left somebody out at the gas limit, by gas used or by DA footprint.
+    /// Of these: left a transaction out at the gas limit, by gas used or by DA footprint.
     pub full: u64,
     /// Of these: by DA footprint only.
     pub footprint_limited: u64,
-    /// Of all: left somebody out at the size limit.
+    /// Of all: left a transaction out at the size limit.
     pub size_limited: u64,
-    /// Of these: left somebody out because a throttled block holds so many bytes.
+    /// Of these: left a transaction out at the throttle's byte limit.
     pub throttled: u64,
     pub gas_used: u64,
     /// The gas that the base fee follows.
@@ -259,15 +259,15 @@ impl Totals {
     }
 }
 
-/// What a block is executed on, with its base fee and beneficiary.
+/// A block's parent state, with the block's base fee and beneficiary.
 #[derive(Clone)]
 pub(crate) struct Parent {
     pub rollup: u32,
     pub state: WorldState,
-    /// Blocks below it, and what they burnt together, wei.
+    /// The number of earlier blocks, and the total that they burnt, wei.
     pub blocks: u64,
     pub burnt_wei: u128,
-    /// Of the block itself.
+    /// The base fee and the beneficiary are those of the new block.
     pub base_fee_wei: u64,
     pub beneficiary: Address,
 }
@@ -345,12 +345,12 @@ pub(crate) struct Core {
     /// By rollup: the wallets of the application's users.
     pub wallets: SortedMap<u32, Wallets>,
     /// By handle: the calls that they have made.
-    pub calls: SortedMap<u32, OwnCall>,
+    pub calls: SortedMap<u32, WalletCall>,
     /// By handle, where the fee market needs them.
     pub write_sets: SortedMap<u32, Vec<Address>>,
     /// By slot of the L1: what blocks have added to the states of all rollups.
     pub growth: SortedMap<u64, StateGrowth>,
-    /// Where blocks come with those of the L1, and somebody reacts to them.
+    /// Present if blocks come with those of the L1, and users or bridges react to them.
     pub carrier: Option<Carrier>,
 }
 
@@ -433,13 +433,13 @@ impl Core {
     }
 
     /// Counts the state growth and the application's calls of a block that a machine of this class has executed.
-    pub fn note_usage(&mut self, block: &Filled, parent: &Parent, (time_ns, class): (u64, usize)) {
+    pub fn note_usage(&mut self, block: &Filled, parent: &Parent, time_ns: u64, class: usize) {
         let growth = self.growth.entry(time_ns / self.config.slot_ns).or_default();
         *growth = *growth + block.executed.trace.growth.unwrap_or_default();
         if let Some(application) = self.config.economy.application() {
             let bodies = block.txs.iter().zip(&block.bodies);
             let transactions =
-                bodies.map(|(tx, body)| Included { call: self.calls.get(tx).map(|own| own.number), body });
+                bodies.map(|(tx, body)| Included { call: self.calls.get(tx).map(|call| call.number), body });
             let usage = Usage::of(
                 application,
                 transactions,
@@ -461,6 +461,6 @@ impl Core {
         self.places.capacity() * 4
             + self.active.capacity() * size_of::<Rollup>()
             + self.txs.len() * size_of::<Tx>()
-            + self.calls.values().map(OwnCall::heap_bytes).sum::<usize>()
+            + self.calls.values().map(WalletCall::heap_bytes).sum::<usize>()
     }
 }

@@ -1,19 +1,17 @@
-//! Nodes that derive a rollup from its L1: they take nobody's word, only what was posted.
+//! Nodes that derive a rollup from its L1, trusting only the posted data.
 //!
-//! **Captures.** Of each rollup [`FleetPlan::derivers`](crate::rollup::params::FleetPlan) nodes. When such a node has executed an L1 block with
-//! a batch of its rollup, it needs the batch's bytes. Calldata came with the block, and where nodes keep whole blobs they
-//! have those, too. Where a node has only its columns of a blob, it asks one that had it whole to offer or to propose it, the batch's own node or
-//! the block's proposer, for the blobs, whole and over the network; if nothing comes in [`PATIENCE_NS`], the other of the two, each time twice
-//! as patient. Then it executes the blocks which the batch completes, one after the other, at the price of its own
-//! hardware and on the cores that it shares with all else it does. Batches are taken in the order in which the node
-//! executed their L1 blocks. What it derives belongs to the L1 block: of a batch in a block that loses nothing counts as
-//! derived, and it is derived again where the winning chain holds it.
+//! **Captures.** Each rollup has [`FleetPlan::derivers`](crate::rollup::params::FleetPlan) such nodes. When one has executed an L1 block with a
+//! batch of its rollup, it needs the batch's bytes. Calldata comes with the block, and so do blobs where nodes keep them whole. A node that has
+//! only its columns requests the whole blobs over the network from the batch's node or the block's proposer. After [`PATIENCE_NS`] without a
+//! response it asks the other one, doubling the timeout each time. It then executes the blocks that the batch completes, in sequence, at the cost
+//! of its own hardware and on the cores that it shares with its other work. Batches are taken in the order in which the node executed their L1
+//! blocks. The result belongs to the L1 block: a batch in a stale block does not count as derived, and is derived again from the canonical chain.
 //!
-//! **Leaves out.** Blobs put together from columns of many nodes; checking them against their commitments, decompressing (a
-//! few ms); following one head only: a node derives from every L1 block it executes. **Parameters** the number of nodes; the
-//! size of a request is that of an announcement. **Source** the OP Stack specification (the safe head is derived from the
-//! L1 alone), EIP-7594 (custody of columns). **Checked against** the order of labels, the sequencer's own states and the wait on a quiet
-//! network in closed form (`tests/it/rollup_derivers.rs`).
+//! **Leaves out.** Blobs reconstructed from columns of many nodes; checking them against their commitments, decompressing (a few ms);
+//! following one head only: a node derives from every L1 block it executes. **Parameters** the number of nodes; the size of a request is
+//! that of an announcement. **Source** the OP Stack specification (the safe head is derived from the L1 alone), EIP-7594 (custody of
+//! columns). **Checked against** the order of labels, the sequencer's own states and the wait on a quiet network in closed form
+//! (`tests/it/rollup_derivers.rs`).
 
 use super::batcher::Batcher;
 use super::context::Context;
@@ -33,9 +31,9 @@ use crate::rollup::record::DerivationRecord;
 use parallel_evm::B256;
 use std::collections::VecDeque;
 
-/// After so long without an answer a node asks somebody else, ns (our assumption).
+/// The timeout after which a node asks another holder, ns (our assumption).
 pub const PATIENCE_NS: u64 = 10_000_000_000;
-/// Patience is doubled so often at most.
+/// Maximum number of doublings of the timeout.
 const DOUBLINGS_MAX: u32 = 6;
 /// Entity of the draws that place these nodes.
 const DERIVERS: u64 = 11;
@@ -44,7 +42,7 @@ const HOLDERS: u64 = 12;
 /// Distinguishes these messages from others of a node.
 const MESSAGE_TAG: u64 = 1 << 38;
 
-/// What to derive, and how far nodes are.
+/// The batches to derive, and the nodes' progress.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Derivation {
     /// By rollup: blocks that are not wholly in closed batches, with the number of their transactions that are in none.
@@ -63,7 +61,7 @@ pub(crate) struct Derivation {
     /// By node and post.
     fetch_of: SortedMap<(NodeId, u32), u32>,
     jobs: Vec<Job>,
-    /// By rollup and node: what waits for its bytes, in order.
+    /// By rollup and node: the jobs that wait for their bytes, in order.
     queues: SortedMap<(u32, NodeId), VecDeque<u32>>,
 }
 
@@ -78,19 +76,19 @@ pub(crate) struct Block {
     pub state: B256,
 }
 
-/// What a batch completes.
+/// The blocks that a batch completes.
 #[derive(Clone, Debug, Default)]
 struct Content {
     /// Execution by hardware class, ns; empty: it completes no block.
     durations: Vec<u64>,
     blocks: u32,
     transactions: u32,
-    /// Of the last block.
+    /// The height and the state of the last block.
     height: u64,
     state: B256,
 }
 
-/// The blobs of a post on their way to a node.
+/// The blobs of a post in flight to a node.
 #[derive(Clone, Debug)]
 struct Fetch {
     node: NodeId,
@@ -126,7 +124,7 @@ impl Content {
 }
 
 impl Derivation {
-    /// A block of a rollup is on its way into batches.
+    /// Adds a block of a rollup that later batches will contain.
     pub fn add_block(&mut self, block: Block) {
         let count = block.txs.len();
         self.open.entry(block.rollup).or_default().push_back((block, count));
@@ -163,7 +161,7 @@ impl Derivation {
         }
     }
 
-    /// A node has executed an L1 block with these valid posts, or holds it final without: it derives its rollups' batches.
+    /// A node has executed an L1 block with these valid posts, or finalised it unexecuted, and derives its rollups' batches.
     pub fn on_notice(
         &mut self,
         cx: &mut Context<'_>,
@@ -174,7 +172,7 @@ impl Derivation {
     ) {
         let (Notice { node, block, .. }, derivers) = (notice, cx.config().plan.derivers);
         if derivers > 0 && self.known.insert(block) {
-            // Who has to derive what is the same whichever node comes first.
+            // The assignment of batches to nodes does not depend on which node comes first.
             let (nodes, posts) = (cx.node_count(), posts.iter().map(|post| batcher.post(*post)));
             for batch in posts.filter(|post| !post.is_proof).flat_map(|post| &post.batches) {
                 let rollup = batcher.batches()[*batch as usize].rollup;
@@ -184,12 +182,12 @@ impl Derivation {
             }
         }
         for batch in self.due.remove(&(block, node)).unwrap_or_default() {
-            let of = &batcher.batches()[batch as usize];
-            let fetch = self.fetch(cx, l1, batcher, notice, of.post);
-            self.queues.entry((of.rollup, node)).or_default().push_back(self.jobs.len() as u32);
+            let closed = &batcher.batches()[batch as usize];
+            let fetch = self.fetch(cx, l1, batcher, notice, closed.post);
+            self.queues.entry((closed.rollup, node)).or_default().push_back(self.jobs.len() as u32);
             let (l1_ns, here_ns, derived_ns) = (cx.now_ns, None, None);
             self.jobs.push(Job { node, batch, block, fetch, l1_ns, here_ns, derived_ns, execution_ns: 0 });
-            self.execute_ready(cx, of.rollup, node);
+            self.execute_ready(cx, closed.rollup, node);
         }
     }
 
@@ -295,11 +293,11 @@ impl Derivation {
         self.split.get(&tx).copied()
     }
 
-    /// By batch: when each of its nodes had derived it from the winning chain, ns, in the order of time.
+    /// By batch: when each of its nodes had derived it from the canonical chain, ns, in chronological order.
     pub fn derived_times(&self, canonical: &[BlockIx]) -> SortedMap<u32, Vec<u64>> {
-        let winning: SortedSet<BlockIx> = canonical.iter().copied().collect();
+        let canonical_blocks: SortedSet<BlockIx> = canonical.iter().copied().collect();
         let mut times: SortedMap<u32, Vec<u64>> = SortedMap::new();
-        for job in self.jobs.iter().filter(|job| winning.contains(&job.block)) {
+        for job in self.jobs.iter().filter(|job| canonical_blocks.contains(&job.block)) {
             times.entry(job.batch).or_default().extend(job.derived_ns);
         }
         times.values_mut().for_each(|times| times.sort_unstable());
@@ -314,7 +312,7 @@ impl Derivation {
         batcher: &Batcher,
         canonical: &[BlockIx],
     ) -> Vec<DerivationRecord> {
-        let winning: SortedSet<BlockIx> = canonical.iter().copied().collect();
+        let canonical_blocks: SortedSet<BlockIx> = canonical.iter().copied().collect();
         let nothing = Content::default();
         let record = |job: &Job| {
             let batch = &batcher.batches()[job.batch as usize];
@@ -325,7 +323,7 @@ impl Derivation {
                 number: batch.number,
                 node: job.node.0,
                 slot: l1.ledger().id(job.block).slot,
-                canonical: winning.contains(&job.block),
+                canonical: canonical_blocks.contains(&job.block),
                 l1_ns: job.l1_ns,
                 here_ns: job.here_ns,
                 derived_ns: job.derived_ns,

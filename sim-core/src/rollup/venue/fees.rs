@@ -1,8 +1,8 @@
-//! The price of a rollup's gas: its fee market, and a lowest base fee.
+//! The price of a rollup's gas: its fee market, and a minimum base fee.
 //!
-//! **Captures** the prices of the chains' markets ([`FeesPlan`]): EIP-1559 with a rollup's own
-//! parameters, several targets over several times, as Arbitrum has it, or a price for every key. Blocks that a rollup does not make, because
-//! nobody wants anything, count as empty ones, and time passes. **Leaves out** a fee for data on the L1 in the balances of users (metrics count its cost). **Parameters** [`RulesPlan`]. **Source** the markets'.
+//! **Captures** the prices of the chains' markets ([`FeesPlan`]): EIP-1559 with a rollup's own parameters, several targets over several times, as
+//! Arbitrum has it, or a price for every key. Blocks that a rollup does not make, for lack of transactions, count as empty ones, and time passes.
+//! **Leaves out** a fee for data on the L1 in the balances of users (metrics count its cost). **Parameters** [`RulesPlan`]. **Source** the markets'.
 //! **Checked against** the formula in integers, block by block of a saturated rollup (`tests/it/rollup_fees.rs`).
 
 use crate::chain::fee_market::windows::Windows;
@@ -10,11 +10,11 @@ use crate::chain::fee_market::windows::exponent_at;
 use crate::chain::fee_market::{BlockUse, FeeMarket, MarketState};
 use crate::rollup::params::{FeesPlan, RulesPlan};
 
-/// Empty blocks that are followed at most; by then the base fee is at its least.
+/// Maximum number of empty blocks that are simulated; by then the base fee is at its minimum.
 const EMPTY_BLOCKS_MAX: u64 = 4_096;
 
 impl RulesPlan {
-    /// Before the first block.
+    /// The prices before the first block.
     pub(crate) fn first_prices(&self) -> MarketState {
         MarketState::flat(self.base_fee_min_wei)
     }
@@ -42,7 +42,7 @@ impl RulesPlan {
         self.prices_after(state, BlockUse { gas, ..BlockUse::new(self.gas_limit) }, blocks, elapsed_ns)
     }
 
-    /// The same after a block with a gas limit of its own, or with gas by key.
+    /// Like [`Self::next_prices`], after a block with a gas limit of its own, or with gas by key.
     pub(crate) fn prices_after(
         &self,
         mut state: MarketState,
@@ -88,7 +88,7 @@ mod tests {
         let target = Target { gas_per_s: 1_000_000, window_s: 10 };
         let rules = rules(FeesPlan::Windows(vec![target]));
         let first = rules.first_prices();
-        // An e-fold of backlog, and none of it paid back.
+        // A backlog that raises the price by a factor of e, none of which has drained.
         let dear = rules.next_prices(first.clone(), 10_000_000, 1, 0);
         assert_eq!(
             dear.base_fee_wei,
@@ -96,7 +96,7 @@ mod tests {
             "the series of e up to the fourth power, as in Nitro"
         );
         assert_eq!(rules.next_prices(dear.clone(), 0, 40, 0), dear);
-        // After ten seconds, whatever blocks there were in them.
+        // After 10 s it has drained, whatever the number of blocks.
         for blocks in [1, 40] {
             let later = rules.next_prices(dear.clone(), 0, blocks, 10_000_000_000);
             assert_eq!((later.base_fee_wei, later.gauges), (20_000_000, vec![0]));

@@ -1,8 +1,8 @@
 //! Filling a rollup's block: what a transaction takes of its limits, and the execution of those that the queue yields.
 //!
 //! **Captures** the gas used, the size, and the OP Stack's DA footprint: a transaction's size after FastLZ gives an estimate of
-//! its share of a batch, of at least 100 B, and each byte counts as so much gas. An RPC node refuses a transaction that no block
-//! or batch could hold. **Leaves out** system transactions; that Nitro admits any gas limit while a block has gas left;
+//! its share of a batch, of at least 100 B, and each byte counts as a fixed amount of gas. An RPC node refuses a transaction that
+//! no block or batch could hold. **Leaves out** system transactions; that Nitro admits any gas limit while a block has gas left;
 //! channels that span several L1 transactions. **Source** ethereum-optimism/specs, `fjord/exec-engine.md` and
 //! `jovian/exec-engine.md`; Nitro's `MaxTxDataSize`. **Checked against** the capacities in `tests/it/rollup_blocks.rs`.
 
@@ -21,7 +21,7 @@ use crate::rollup::record::{Fate, INVALID};
 use parallel_evm::{Address, BlockEnv, ExecuteError, U256};
 use std::sync::Arc;
 
-/// What a block's environment says of its place in the chain.
+/// A block's position in the chain, as its environment shows it.
 #[derive(Clone, Copy)]
 pub(crate) struct Header {
     pub number: u32,
@@ -150,7 +150,8 @@ impl Core {
         rollup: u32,
         state: &'a WorldState,
         header: Header,
-        (beneficiary, basefee): (Address, u64),
+        beneficiary: Address,
+        basefee: u64,
     ) -> GrowingBlock<'a> {
         let config = &self.config;
         let rules = Rules { spec: config.plan.fork.spec(), chain_id: config.chain_id(rollup) };
@@ -183,7 +184,7 @@ impl Core {
         selection.meter = (by_resource || config.keyed_by().is_some())
             .then(|| Meter::new(config.fee_market.market(), metered));
         let mut block =
-            self.begin_block(parent.rollup, &parent.state, header, (parent.beneficiary, parent.base_fee_wei));
+            self.begin_block(parent.rollup, &parent.state, header, parent.beneficiary, parent.base_fee_wei);
         let (mut txs, mut bodies, mut metered_gas) = (Vec::new(), Vec::new(), 0);
         loop {
             let round = selection.round(if by_resource { metered_gas } else { block.gas_used() });
@@ -220,7 +221,8 @@ impl Core {
     pub fn charge(
         &self,
         parent: &Parent,
-        (txs, bodies): (&[u32], Vec<Transaction>),
+        txs: &[u32],
+        bodies: Vec<Transaction>,
         executed: &ExecutedBlock,
     ) -> Vec<Paid> {
         let head = &self.active[self.place(parent.rollup)];

@@ -29,8 +29,8 @@ const ADDRESS_BYTES: u64 = 20;
 const ACCOUNT_BYTES: u64 = 32;
 const SLOT_BYTES: u64 = 64;
 
-/// A block on its way to all receivers.
-struct Spreading {
+/// A block propagating to all receivers.
+struct PropagatingBlock {
     feed: Feed,
     round: u64,
     /// Each with its position in `Followers::deliveries`, if it is one of the fleet's followers.
@@ -76,7 +76,7 @@ pub(crate) fn children(fanout: Option<u32>, sender: Option<usize>, count: usize)
 #[derive(Clone)]
 pub(crate) struct Followers {
     /// Each with the position of its receiver.
-    blocks: Mailbox<(Arc<Spreading>, usize)>,
+    blocks: Mailbox<(Arc<PropagatingBlock>, usize)>,
     /// By block and follower: when the sequencer sent it, and when the follower has executed it, ns.
     deliveries: Vec<(u64, Option<u64>)>,
     cpus: BusyTime,
@@ -108,7 +108,7 @@ impl Followers {
         };
         let receivers: Vec<_> = receivers(cx.config(), rollup.number).into_iter().map(receiver).collect();
         if !receivers.is_empty() {
-            let block = Spreading {
+            let block = PropagatingBlock {
                 feed: block.feed.clone(),
                 round,
                 receivers,
@@ -119,7 +119,13 @@ impl Followers {
     }
 
     /// The sequencer or the receiver at position `sender` sends a block to its children.
-    fn send(&mut self, cx: &mut Context<'_>, from: NodeId, sender: Option<usize>, block: &Arc<Spreading>) {
+    fn send(
+        &mut self,
+        cx: &mut Context<'_>,
+        from: NodeId,
+        sender: Option<usize>,
+        block: &Arc<PropagatingBlock>,
+    ) {
         let bytes = CONTROL_BYTES + block.feed.bytes;
         for at in children(cx.config().plan.fanout, sender, block.receivers.len()) {
             let to = block.receivers[at].0;

@@ -1,12 +1,11 @@
 //! Labels of a transaction as its user sees them: soft, posted, L1-final, proven.
 //!
-//! **Captures.** *Soft*: the sequencer's confirmation is at the user's RPC node. *Posted*: the RPC node has executed the
-//! L1 block with the batch (of the block that became final, where it got that far). *L1-final*: that block is final
-//! there. *Proven*: the L1 block with the proof or assertion is final there, and the window after it is over; the
-//! window is added by rule and may end after the run. So the labels come in this order by construction of the
-//! events, which a test checks.
+//! **Captures.** *Soft*: the sequencer's confirmation is at the user's RPC node. *Posted*: the RPC node has executed the L1 block
+//! with the batch (the one that became final, if any). *L1-final*: that block is final there. *Proven*: the L1 block with the
+//! proof or assertion is final there, and the window after it has ended; the window is added by rule and may end after the run.
+//! So the labels come in this order by construction of the events, which a test checks.
 //!
-//! *Derived*: a node that takes nothing but the L1 has executed the transaction's block (`derive`).
+//! *Derived*: a node that reads only the L1 has executed the transaction's block (`derive`).
 //!
 //! **Leaves out.** RPC nodes that derive and execute batches themselves: they check that data is there.
 
@@ -34,11 +33,11 @@ impl Inclusion {
         settled.or_else(|| self.executed.first().map(|(block, _)| *block))
     }
 
-    /// (posted, final), ns.
+    /// The times at which it was posted and final, ns.
     pub fn times(&self) -> [Option<u64>; 2] {
         let settled = self.settled.map(|(block, _)| block);
-        let of = self.executed.iter().find(|(block, _)| settled.is_none_or(|s| s == *block));
-        [of.map(|(_, ns)| *ns), self.settled.map(|(_, ns)| ns)]
+        let posted = self.executed.iter().find(|(block, _)| settled.is_none_or(|s| s == *block));
+        [posted.map(|(_, ns)| *ns), self.settled.map(|(_, ns)| ns)]
     }
 }
 
@@ -71,7 +70,7 @@ impl Labels {
         self.seen.get(&(post, rpc_node))
     }
 
-    /// An RPC node has executed an L1 block with a post, or holds it final.
+    /// An RPC node has executed an L1 block with a post, or has finalised it.
     pub fn on_notice(&mut self, l1: &impl L1View, now_ns: u64, post: u32, rpc_node: u32, notice: Notice) {
         let seen = self.seen.entry((post, rpc_node)).or_default();
         if !notice.is_final {
@@ -84,7 +83,7 @@ impl Labels {
     }
 }
 
-/// The blobs of a chain's blocks; `canonical` are those of its winning chain.
+/// The blobs of a chain's blocks; `canonical` are those of its canonical chain.
 pub fn blob_blocks(l1: &impl L1View, canonical: &[BlockIx], into: &mut RollupsRecord) {
     let Some(market) = l1.market() else { return };
     let canonical: SortedSet<BlockIx> = canonical.iter().copied().collect();

@@ -25,7 +25,7 @@ const NEGLIGIBLE: f64 = 0.25;
 pub enum Metering {
     /// The transactions that touch one key may use only a share of a block.
     Cap {
-        /// How keys are known, unless local prices say so.
+        /// How keys are known, unless local prices specify it.
         keyed_by: KeyedBy,
         /// That share, parts per million.
         cap_ppm: u64,
@@ -53,7 +53,7 @@ impl<'a> Meter<'a> {
         Self { market, reserved: used.clone(), used }
     }
 
-    /// Whether a call may fit, and whether it does whatever the reserved ones use.
+    /// Whether a call may fit, and whether it fits regardless of what the reserved ones use.
     pub fn admits(&self, call: &Waiting) -> [bool; 2] {
         [&self.used, &self.reserved].map(|used| self.market.admit(used, &call.ask(call.gas_limit)))
     }
@@ -80,7 +80,7 @@ pub(crate) fn keys_now(core: &Core, now_ns: u64, rollup: u32, body: &Transaction
         let number = head.map_or(0, |head| head.height) + 1;
         let header = Header { number, randao: number, time_ns: now_ns };
         let mut block =
-            core.begin_block(rollup, &state, header, (beneficiary(core.config.sequencer(rollup)), 0));
+            core.begin_block(rollup, &state, header, beneficiary(core.config.sequencer(rollup)), 0);
         block.extend(vec![TxEnv { nonce: state.nonce(body.from), ..body.to_env() }]).ok()?;
         let (receipt, report) = block.results().next()?;
         receipt.success.then(|| keyed_by.after(Vec::new(), body.from, report))
@@ -99,7 +99,8 @@ pub(crate) fn keys(core: &Core, tx: u32, body: &Transaction) -> Box<[Address]> {
 pub(crate) fn queues_s<'a>(
     core: &Core,
     place: usize,
-    (txs, used): (&[u32], &BlockUse),
+    txs: &[u32],
+    used: &BlockUse,
     left: impl Iterator<Item = &'a Waiting>,
 ) -> BTreeMap<Address, f64> {
     let (plan, mut queues, mut last_gas) = (&core.config.plan, BTreeMap::new(), BTreeMap::new());

@@ -1,6 +1,6 @@
 //! The L1 as a venue: its consensus orders the transactions, and its nodes execute them.
 //!
-//! Transactions go to the L1's RPC nodes and take the same way as those of a `Users` workload. Each block is audited like a rollup's.
+//! Transactions go to the L1's RPC nodes and take the same path as those of a `Users` workload. Each block is audited like a rollup's.
 
 use super::carrier::Landing;
 use super::core::{Core, NewBlock, Parent};

@@ -1,10 +1,9 @@
-//! What waits at a sequencer, and which of it goes into the next block.
+//! A sequencer's queue, and the selection of the next block's transactions.
 //!
-//! **Captures.** Transactions in the rollup's order, the nonces of a sender without gaps: whichever stands first among
-//! those whose sender's earlier ones are in. One that overtook its predecessor on the way is therefore taken right after
-//! it. One that does not fit, cannot pay the base fee or whose turn is not yet come holds up its sender and nobody else.
-//! As in go-ethereum's miner, a transaction fits if its gas limit is at most what those before it have left, and takes the gas
-//! that it uses.
+//! **Captures.** Transactions are taken in the rollup's order, without gaps in a sender's nonces: the next is the first whose
+//! sender's earlier ones are included. One that overtook its predecessor in the network is therefore taken right after it. One
+//! that does not fit, cannot pay the base fee or is not yet due holds up only its sender. As in go-ethereum's miner, a
+//! transaction fits if its gas limit is at most the remaining gas, and takes only the gas that it uses.
 //!
 //! **Leaves out.** Builders that reorder for profit. **Parameters** [`OrderPlan`]. **Checked against** going through the queue
 //! one transaction at a time, on random queues. May import what `rollup` may. Must never be true: that a transaction is taken
@@ -22,7 +21,7 @@ use std::cmp::Reverse;
 pub(crate) struct Waiting {
     pub tx: u32,
     pub sender: u32,
-    /// What its fee market counts it under.
+    /// The keys under which its fee market counts it.
     pub keys: Box<[Address]>,
     pub nonce: u64,
     pub turn_ns: u64,
@@ -36,10 +35,10 @@ pub(crate) struct Waiting {
     pub footprint: u64,
 }
 
-/// What a block, or a part of one, may hold or holds.
+/// The capacity or the usage of a block, or of a part of one.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Budget {
-    /// Where resources are metered apart, that of the fullest.
+    /// Where resources are metered separately, that of the fullest.
     pub gas: u64,
     /// The DA footprint, gas.
     pub footprint: u64,
@@ -72,7 +71,7 @@ impl NoRoom {
     }
 }
 
-/// What decides which transactions a block takes.
+/// The conditions under which a block takes transactions.
 #[derive(Clone, Copy)]
 pub(crate) struct Terms<'a> {
     pub now_ns: u64,
@@ -94,20 +93,20 @@ pub(crate) fn sort(queue: &mut [Waiting], order: OrderPlan, base_fee_wei: u64) {
     }
 }
 
-/// A walk through a sorted queue that yields a block's transactions in rounds. A round ends where it depends on the gas that
-/// the round uses whether the next transaction fits.
+/// A walk through a sorted queue that yields a block's transactions in rounds. A round ends when the next transaction's fit
+/// depends on the gas that the round uses.
 pub(crate) struct Selection<'a> {
     queue: &'a [Waiting],
     terms: Terms<'a>,
     /// A sender's nonce in the rollup's state.
     nonce_of: &'a dyn Fn(u32) -> u64,
     next_nonces: SortedMap<u32, u64>,
-    /// Passed over because an earlier one of the sender was missing: by sender, nonce and place in the order.
+    /// Skipped because an earlier one of the sender was missing: by sender, nonce and place in the order.
     early: SortedSet<(u32, u64, usize)>,
-    /// The first place that was not looked at, and an earlier one that comes before it.
+    /// The first place not yet examined, and an earlier one to examine before it.
     next: usize,
     open: Option<usize>,
-    /// The least that a transaction takes of each limit.
+    /// The minimum that a transaction takes of each limit.
     least: Budget,
     /// What the rounds so far have taken.
     pub used: Budget,
@@ -185,17 +184,18 @@ impl<'a> Selection<'a> {
                     chosen.push(waiting);
                 }
             }
-            // Next come those before it in the order that waited for it.
-            let found = self.early.range((sender, *nonce, 0)..=(sender, *nonce, usize::MAX)).next().copied();
-            if let Some(found) = found {
-                self.early.remove(&found);
-                self.open = Some(found.2);
+            // Next, revisit an earlier transaction that was waiting for this nonce.
+            let successor =
+                self.early.range((sender, *nonce, 0)..=(sender, *nonce, usize::MAX)).next().copied();
+            if let Some(successor) = successor {
+                self.early.remove(&successor);
+                self.open = Some(successor.2);
             }
         }
         chosen
     }
 
-    /// Whether the rest of the queue need not be looked at.
+    /// Whether the rest of the queue can be skipped.
     fn is_full(&self, gas_left: u64) -> bool {
         let Self { no_room, used, least, terms, .. } = self;
         no_room.size && used.bytes + least.bytes > terms.room.bytes
@@ -305,23 +305,23 @@ mod tests {
         loop {
             let nonce = |w: &Waiting| next.get(&w.sender).copied().unwrap_or(0);
             let Some(at) = open.iter().position(|w| w.nonce == nonce(w)) else { return chosen };
-            let own = open.remove(at);
-            let pays = own.turn_ns <= TERMS.now_ns && own.max_fee_wei >= TERMS.base_fee_wei;
+            let call = open.remove(at);
+            let pays = call.turn_ns <= TERMS.now_ns && call.max_fee_wei >= TERMS.base_fee_wei;
             if pays
-                && keys(own.tx).iter().all(|key| own.gas_limit <= left.gas.min(caps[*key]))
-                && own.estimated_bytes <= left.estimated_bytes
-                && own.footprint <= left.footprint
-                && own.bytes <= left.bytes
+                && keys(call.tx).iter().all(|key| call.gas_limit <= left.gas.min(caps[*key]))
+                && call.estimated_bytes <= left.estimated_bytes
+                && call.footprint <= left.footprint
+                && call.bytes <= left.bytes
             {
-                *next.entry(own.sender).or_default() += 1;
+                *next.entry(call.sender).or_default() += 1;
                 left = Budget {
-                    gas: left.gas - gas_used(&own),
-                    footprint: left.footprint - own.footprint,
-                    bytes: left.bytes - own.bytes,
-                    estimated_bytes: left.estimated_bytes - own.estimated_bytes,
+                    gas: left.gas - gas_used(&call),
+                    footprint: left.footprint - call.footprint,
+                    bytes: left.bytes - call.bytes,
+                    estimated_bytes: left.estimated_bytes - call.estimated_bytes,
                 };
-                keys(own.tx).iter().for_each(|key| caps[*key] -= gas_used(&own));
-                chosen.push(own.tx);
+                keys(call.tx).iter().for_each(|key| caps[*key] -= gas_used(&call));
+                chosen.push(call.tx);
             }
         }
     }

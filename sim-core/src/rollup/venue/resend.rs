@@ -1,26 +1,26 @@
-//! RPC nodes that send again what nobody answered.
+//! Retransmission of unanswered transactions by RPC nodes.
 //!
 //! **Captures.** A message to a sequencer's node that is down is lost, and so is a sequencer's answer to an RPC node that is
-//! down. An RPC node therefore sends a transaction again that has had no answer for two blocks and [`GRACE_NS`]; then after
-//! twice as long, four times, and so on, up to [`DOUBLINGS_MAX`]. A sequencer that has it already does nothing while it
-//! waits, and repeats its answer if there was one. An RPC node has one timer, and only while something is unanswered;
-//! where nothing is lost and nothing waits that long, no message is sent. Ways within a node lose nothing.
+//! down. An RPC node therefore retransmits a transaction that has had no answer for two blocks and [`GRACE_NS`]; then after twice
+//! as long, four times, and so on, up to [`DOUBLINGS_MAX`]. A sequencer that has it already does nothing while it waits, and
+//! repeats its answer if there was one. An RPC node has one timer, and only while something is unanswered; where nothing is lost
+//! and nothing waits that long, no message is sent. Messages within a node are never lost.
 //!
-//! **Leaves out.** Users who give up or turn to another node; messages of bridges. Based rollups have their own rule
-//! (`based`). **Parameters** [`GRACE_NS`], [`DOUBLINGS_MAX`]: our assumptions. **Checked against** an outage after which
-//! every transaction is included (`tests/it/rollup_outages.rs`). May import what `rollup` may. Must never be true: that a
-//! transaction counts twice, or that an RPC node hears of one twice.
+//! **Leaves out.** Users who give up or turn to another node; messages of bridges. Based rollups have their own rule (`based`).
+//! **Parameters** [`GRACE_NS`], [`DOUBLINGS_MAX`]: our assumptions. **Checked against** an outage after which every transaction
+//! is included (`tests/it/rollup_outages.rs`). May import what `rollup` may. Must never be true: that a transaction counts twice,
+//! or that an RPC node reports one twice.
 
 use super::context::Context;
 use crate::execution::host::FleetTimer;
 use crate::kernel::sorted::SortedSet;
 use crate::rollup::model::FleetModel;
 
-/// Beside two blocks, how long an answer may take, ns: a few round trips and a busy sequencer.
+/// The time allowed for a reply in addition to two blocks, ns: a few round trips and a busy sequencer.
 pub const GRACE_NS: u64 = 5_000_000_000;
-/// Most a wait is doubled.
+/// Maximum number of doublings of the timeout.
 pub const DOUBLINGS_MAX: u8 = 6;
-/// Tells what is sent again from what is sent first.
+/// Distinguishes a retransmission from the first attempt.
 pub(crate) const AGAIN: u64 = 1 << 51;
 
 /// How long an RPC node waits before its first retransmission, ns.
@@ -28,10 +28,10 @@ pub(crate) fn first_timeout_ns(plan: &FleetModel) -> u64 {
     2 * plan.rules.block_ns + GRACE_NS
 }
 
-/// What an RPC node waits for.
+/// The transactions for which an RPC node awaits a reply.
 #[derive(Clone, Debug, Default)]
 struct Unanswered {
-    /// By the time it is sent again: transaction, and how often it was.
+    /// By retransmission time: the transaction, and its retransmissions so far.
     due: SortedSet<(u64, u32, u8)>,
     timer_pending: bool,
 }

@@ -1,10 +1,10 @@
 //! RPC nodes, which make the transactions of their accounts.
 //!
 //! **Captures.** A user's transaction draws its sender among the RPC node's own accounts, its call and its fees. Accounts have the
-//! same address on every rollup and a nonce on each; when a transaction is refused, the nonce is used again. What is not answered is
-//! sent again ([`super::resend`]).
+//! same address on every rollup and a nonce on each; when a transaction is refused, the nonce is used again. Unanswered transactions
+//! are retransmitted ([`super::resend`]).
 //!
-//! **Leaves out.** The way from the user to the RPC node.
+//! **Leaves out.** The path from the user to the RPC node.
 //!
 //! The body of a user's transaction is a function of (seed, RPC node, number) and its nonce: it is made when it is needed,
 //! never stored. Only the requests of agents and bridges and the calls of an application are kept, because they depend on what these knew.
@@ -31,7 +31,7 @@ use std::ops::Range;
 /// 90th percentile of the standard normal distribution.
 pub(crate) const Z90: f64 = 1.281_551_565_544_600_4;
 /// Users beyond this rank are equally popular counterparties.
-const POPULAR_PEOPLE: usize = 10_000;
+const POPULAR_USERS: usize = 10_000;
 /// The standard deviation of the logarithm of users' tips (our assumption).
 const TIP_SIGMA: f64 = 0.5;
 /// Accounts from this number on belong to bridges and their users.
@@ -60,10 +60,10 @@ pub(crate) mod field {
     pub const DESTINATION: u64 = 14;
 }
 
-/// What transactions are drawn from.
+/// The distributions from which transactions are drawn.
 pub(crate) struct Samplers {
     pub instances: Zipf,
-    people: Zipf,
+    users: Zipf,
     fee_sigma: f64,
 }
 
@@ -72,7 +72,7 @@ impl Samplers {
         let exponent = plan.zipf_ppm as f64 / 1e6;
         Ok(Self {
             instances: Zipf::new(economy.instances(), exponent)?,
-            people: Zipf::new((economy.people() as usize).min(POPULAR_PEOPLE), exponent)?,
+            users: Zipf::new((economy.people() as usize).min(POPULAR_USERS), exponent)?,
             fee_sigma: math::ln(plan.max_fee_p90_ppm as f64 / 1e6) / Z90,
         })
     }
@@ -117,9 +117,9 @@ pub(crate) struct TxRequest {
     pub tip_wei: u64,
 }
 
-/// What a wallet has made of a call of the application.
+/// An application call as a wallet has generated it.
 #[derive(Clone)]
-pub(crate) struct OwnCall {
+pub(crate) struct WalletCall {
     /// Its position among the application's calls.
     pub number: u16,
     gas_limit: u64,
@@ -127,7 +127,7 @@ pub(crate) struct OwnCall {
     whole: Option<Box<Call>>,
 }
 
-impl OwnCall {
+impl WalletCall {
     pub fn heap_bytes(&self) -> usize {
         size_of::<Self>() + self.whole.as_ref().map_or(0, |call| size_of::<Call>() + call.input.len())
     }
@@ -141,7 +141,7 @@ pub(crate) struct Tx {
     pub executed_ns: u64,
     pub soft_ns: u64,
     pub rollup: u32,
-    /// Count of its RPC node.
+    /// Its sequence number at its RPC node.
     pub sequence: u32,
     /// The number from which its contents are drawn: its sequence number, or that of its action in the economy.
     pub draws: u32,
@@ -270,7 +270,7 @@ impl RpcNode {
     fn call(&self, config: &Config, sequence: u32, kind: u8) -> Call {
         let drawn = || config.samplers.instances.sample(self.random(field::INSTANCE, sequence));
         let instance = config.burst_of(sequence).map_or_else(drawn, |burst| burst.instance as usize);
-        let other = config.samplers.people.sample(self.random(field::OTHER, sequence)) as u32;
+        let other = config.samplers.users.sample(self.random(field::OTHER, sequence)) as u32;
         let sender = self.sender(config, sequence, kind);
         let kind = config.plan.demand.mix[usize::from(kind)].0;
         config.economy.call_by(sender, kind, instance, other, self.random(field::CALL, sequence))
@@ -285,11 +285,13 @@ impl RpcNode {
             .economy
             .application()
             .filter(|_| config.plan.demand.mix[usize::from(kind)].0 == TxKind::Application);
-        application.and_then(|own| own.sender(|| self.random(field::CALL, sequence))).unwrap_or_else(|| {
-            let accounts = self.accounts_of(config, sequence);
-            accounts.start
-                + uniform_below(self.random(field::ACCOUNT, sequence), accounts.len() as u64) as u32
-        })
+        application
+            .and_then(|application| application.sender(|| self.random(field::CALL, sequence)))
+            .unwrap_or_else(|| {
+                let accounts = self.accounts_of(config, sequence);
+                accounts.start
+                    + uniform_below(self.random(field::ACCOUNT, sequence), accounts.len() as u64) as u32
+            })
     }
 
     /// The accounts that may send an action. The burst and each class have their own if there are enough, because a transaction that
@@ -333,17 +335,17 @@ impl Core {
     }
 
     /// The sender of a transaction, and the RPC node that counts its nonces. That is another one for a call that only one user makes.
-    fn counter(&mut self, tx: &Tx) -> (u32, &mut RpcNode) {
-        let (sender, own) = (self.sender(tx), usize::from(tx.rpc_node));
+    fn nonce_keeper(&mut self, tx: &Tx) -> (u32, &mut RpcNode) {
+        let (sender, origin) = (self.sender(tx), usize::from(tx.rpc_node));
         let is_home =
             |rpc_node: &RpcNode| rpc_node.party == Party::Person && rpc_node.accounts.contains(&sender);
-        let is_away = self.rpc_nodes[own].requests.is_empty() && !is_home(&self.rpc_nodes[own]);
+        let is_away = self.rpc_nodes[origin].requests.is_empty() && !is_home(&self.rpc_nodes[origin]);
         let home = is_away.then(|| self.rpc_nodes.iter().rposition(is_home)).flatten();
-        (sender, &mut self.rpc_nodes[home.unwrap_or(own)])
+        (sender, &mut self.rpc_nodes[home.unwrap_or(origin)])
     }
 
     fn return_nonce(&mut self, tx: &Tx) {
-        let (sender, rpc_node) = self.counter(tx);
+        let (sender, rpc_node) = self.nonce_keeper(tx);
         rpc_node.returned.insert((tx.rollup, sender, tx.nonce));
     }
 
@@ -367,7 +369,7 @@ impl Core {
     pub fn enter(&mut self, now_ns: u64, index: usize, rollup: u32, kind: u8, draws: u32) -> Option<u32> {
         let tx = self.numbered(now_ns, index, rollup, kind, draws);
         if self.config.plan.demand.mix[usize::from(kind)].0 == TxKind::Application
-            && self.make_own_call(&tx).is_err()
+            && self.make_wallet_call(&tx).is_err()
         {
             self.return_nonce(&tx);
             return None;
@@ -383,7 +385,7 @@ impl Core {
             sequence: self.rpc_nodes[index].sent,
             ..Tx::new(index, kind, draws)
         };
-        let (sender, rpc_node) = self.counter(&tx);
+        let (sender, rpc_node) = self.nonce_keeper(&tx);
         Tx { nonce: rpc_node.next_nonce(rollup, sender), ..tx }
     }
 
@@ -398,13 +400,13 @@ impl Core {
         handle
     }
 
-    /// Has a user's wallet make the call of the application for the transaction that is added next.
-    fn make_own_call(&mut self, tx: &Tx) -> Result<(), Skipped> {
+    /// Lets a user's wallet generate the application call for the transaction that is added next.
+    fn make_wallet_call(&mut self, tx: &Tx) -> Result<(), Skipped> {
         let (config, rpc_node) = (&self.config, &self.rpc_nodes[usize::from(tx.rpc_node)]);
         let Some(application) = config.economy.application() else { return Ok(()) };
         let (user, random) = ((self.sender(tx), tx.nonce.into()), rpc_node.random(field::CALL, tx.draws));
         let (head, height, base_fee_wei) = match self.active.get(self.place(tx.rollup)) {
-            Some(own) => (own.state.clone(), own.height, own.base_fee_wei),
+            Some(rollup) => (rollup.state.clone(), rollup.height, rollup.base_fee_wei),
             None => (config.genesis_of(tx.rollup), 0, config.first_prices(tx.rollup).base_fee_wei),
         };
         let rules = &config.plan.rules;
@@ -425,7 +427,7 @@ impl Core {
         let is_generated = application.plan().has_generators();
         self.calls.insert(
             self.txs.len() as u32,
-            OwnCall { number, gas_limit: call.gas_limit, whole: is_generated.then(|| Box::new(call)) },
+            WalletCall { number, gas_limit: call.gas_limit, whole: is_generated.then(|| Box::new(call)) },
         );
         Ok(())
     }
@@ -435,7 +437,7 @@ impl Core {
         self.body(&Tx::new(rpc_node, kind, draws), None)
     }
 
-    /// A transaction like those of users, and what names its signature. It is not sent.
+    /// A transaction like those of users, and the number of its signature. It is not sent.
     pub fn sample(&self, kind: u8, number: u32) -> (Transaction, u64) {
         let users = self
             .rpc_nodes
@@ -464,7 +466,7 @@ impl Core {
         self.body(&self.txs[handle as usize], self.calls.get(&handle))
     }
 
-    fn body(&self, tx: &Tx, own: Option<&OwnCall>) -> Transaction {
+    fn body(&self, tx: &Tx, wallet_call: Option<&WalletCall>) -> Transaction {
         let (config, rpc_node) = (&self.config, &self.rpc_nodes[usize::from(tx.rpc_node)]);
         let sender = self.sender(tx);
         let mut id = TxId { producer: rpc_node.node.0, sequence: u64::from(tx.sequence) };
@@ -476,17 +478,19 @@ impl Core {
         } else {
             let (plan, samplers) = (&config.plan.demand, &config.samplers);
             let random = |field: u64| rpc_node.random(field, tx.draws);
-            let whole = own.and_then(|own| own.whole.as_deref().cloned());
+            let whole = wallet_call.and_then(|wallet_call| wallet_call.whole.as_deref().cloned());
             let mut call = whole.unwrap_or_else(|| rpc_node.call(config, tx.draws, tx.kind));
-            call.gas_limit = own.map_or(call.gas_limit, |own| own.gas_limit);
+            call.gas_limit = wallet_call.map_or(call.gas_limit, |wallet_call| wallet_call.gas_limit);
             if config.keyed_by() == Some(KeyedBy::AccessList) {
                 access_list = call.declared();
                 call.gas_limit += access_list.len() as u64 * config.plan.fork.listed_address_gas();
             }
             let fee = log_normal(random(field::FEE), plan.max_fee_median_wei as f64, samplers.fee_sigma);
             let max_fee_wei = (fee as u64).max(1);
-            let max_fee_wei =
-                config.economy.application().map_or(max_fee_wei, |own| own.max_fee_wei(sender, max_fee_wei));
+            let max_fee_wei = config
+                .economy
+                .application()
+                .map_or(max_fee_wei, |application| application.max_fee_wei(sender, max_fee_wei));
             let tip = log_normal(random(field::TIP), config.plan.median_tip_wei() as f64, TIP_SIGMA) as u64;
             let (to, input, gas_limit, tip_wei) = (call.to, call.input, call.gas_limit, tip.min(max_fee_wei));
             (TxRequest { sender, to, input, gas_limit, max_fee_wei, tip_wei }, call.value)
@@ -512,7 +516,7 @@ impl Core {
         txs.iter().map(|tx| self.transaction(*tx).wire_size_bytes()).sum()
     }
 
-    /// What names a transaction's signature.
+    /// The number from which a transaction's signature is drawn.
     pub fn signature_number(&self, tx: u32) -> u64 {
         self.rpc_node_of(tx).random(field::SIGNATURE, self.txs[tx as usize].draws)
     }
@@ -522,7 +526,7 @@ impl Core {
         self.active.get(self.place(tx.rollup)).is_some_and(|rollup| rollup.lane_holder == Some(tx.rpc_node))
     }
 
-    /// When a transaction's turn is decided, ns: its arrival, and the delay of those outside an express lane.
+    /// The time by which a transaction is ordered, ns: its arrival, plus the delay of those outside an express lane.
     pub fn turn_ns(&self, tx: &Tx) -> u64 {
         let OrderPlan::Timeboost { delay_ns, express_ppm } = self.config.plan.rules.order else {
             return tx.received_ns;

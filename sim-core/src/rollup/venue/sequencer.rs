@@ -1,13 +1,11 @@
 //! The sequencer of a rollup: a queue, an order, a block, a soft confirmation.
 //!
-//! **Captures.** Transactions wait in the sequencer's queue for the next block (on a clock with a phase of its own,
-//! or on demand) and are taken ([`super::queue`]) in the rollup's order, nonces of a sender without gaps, as far as the
-//! block's limits (`filling`), the base fee and a throttle on unposted bytes allow. They are executed for real, once, on the rollup's own state; the time that
-//! takes is priced like any block's and spent on the sequencer's CPU, which all rollups of the node share. Only then
-//! are senders told: one message to each RPC node. With flashblocks a block is confirmed in parts, each with its
-//! share of the gas. What waits at a sequencer whose node goes down is still there when it is back, as if it were
-//! written to disk; a block under execution is finished then. The base fee follows the rollup's market (`fees`), empty blocks
-//! and the time without any included.
+//! **Captures.** Transactions wait in the sequencer's queue for the next block (on a clock with a phase of its own, or on demand) and are taken
+//! ([`super::queue`]) in the rollup's order, nonces of a sender without gaps, as far as the block's limits (`filling`), the base fee and a throttle
+//! on unposted bytes allow. They are executed for real, once, on the rollup's own state; the time that takes comes from the usual cost model and
+//! spent on the sequencer's CPU, which all rollups of the node share. Only then are senders notified: one message to each RPC node. With flashblocks
+//! a block is confirmed in parts, each with its share of the gas. A sequencer's queue survives an outage of its node, as if it were on disk, and a
+//! block under execution finishes afterwards. The base fee follows the rollup's market (`fees`), empty blocks and the time without any included.
 //!
 //! **Leaves out.** Builders that reorder for profit. A transaction that cannot pay the base fee waits, except on Nitro (`admission`).
 //!
@@ -59,7 +57,7 @@ pub(crate) struct Sequencer {
     last_start_ns: u64,
     /// The execution time of the last sealed block, ns, and its number of transactions.
     last_sealed: (u64, u64),
-    /// What the block that was opened last may hold.
+    /// The budget of the block that was opened last.
     room: Budget,
     compression: Compression,
     gaps: NonceGaps,
@@ -205,13 +203,13 @@ pub(crate) fn next_tick_ns(config: &Config, rollup: u32, now_ns: u64) -> u64 {
     next_confirmation_ns(config, rollup, now_ns, config.plan.rules.soft_ns)
 }
 
-/// The same where only the last tick of each interval counts, so that the last part of a block has all of its gas.
+/// Like [`next_tick_ns`], but only the last tick of each interval counts, so that the last part of a block has all of its gas.
 fn next_confirmation_ns(config: &Config, rollup: u32, now_ns: u64, interval_ns: u64) -> u64 {
     let first_ns = phase_ns(config, rollup) + interval_ns - config.plan.rules.soft_ns;
     first_ns + ((now_ns + interval_ns - first_ns) / interval_ns) * interval_ns
 }
 
-/// What the next block of a rollup is executed on.
+/// The parent of a rollup's next block.
 fn parent(core: &Core, place: usize) -> Parent {
     let rollup = &core.active[place];
     Parent {
@@ -386,7 +384,7 @@ impl Sequencers {
         }
     }
 
-    /// Drops what has waited too long.
+    /// Drops the transactions that have timed out.
     pub fn expire(&mut self, cx: &mut Context<'_>, local: &mut Vec<u32>, place: usize) {
         let timeout_ns = cx.config().plan.rules.timeout_ns;
         if timeout_ns > 0 {
@@ -518,18 +516,18 @@ impl Sequencers {
         let (core, Candidate { place, filled, stages, .. }) = (&mut *cx.core, candidate);
         let parent = parent(core, place);
         let burnt_wei = core.auditor.check_block(&core.config, &parent, &filled.executed, 0)?;
-        core.note_usage(&filled, &parent, (cx.now_ns, class));
+        core.note_usage(&filled, &parent, cx.now_ns, class);
         let (raw, ends) = core.encode_all(&filled);
         let Filled { txs, bodies, executed, used, metered, no_room } = filled;
         let feed = followers::feed(core, &executed, raw.len() as u64, &stages);
-        let paid = core.charge(&parent, (&txs, bodies), &executed);
+        let paid = core.charge(&parent, &txs, bodies, &executed);
         txs.iter().zip(paid).for_each(|(tx, paid)| core.txs[*tx as usize].paid = Some(paid));
         core.active[place].totals.note_limits(no_room);
         let sequencer = &mut self.by_place[place];
         sequencer.count(cx.now_ns);
         sequencer.queue.retain(|waiting| core.txs[waiting.tx as usize].paid.is_none());
         sequencer.queues_s =
-            metering::queues_s(core, place, (&txs, &metered), sequencer.left_behind(parent.base_fee_wei));
+            metering::queues_s(core, place, &txs, &metered, sequencer.left_behind(parent.base_fee_wei));
         sequencer.window_metered = metered;
         sequencer.had_room = no_room.cap && !no_room.is_full();
         sequencer.building = Some(Box::new(Building {
@@ -566,7 +564,7 @@ impl Sequencers {
         }
         let number = cx.core.active[place].number;
         if let Some(share_ppm) = cx.config().plan.options.sustain_ppm {
-            sequencer.pace.note(cx, (number, share_ppm), used.metered_gas(), &block);
+            sequencer.pace.note(cx, number, share_ppm, used.metered_gas(), &block);
         }
         cx.witness(cx.core.sequencer(place), number, gas_used);
         Some(block)

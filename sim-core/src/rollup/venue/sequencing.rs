@@ -16,14 +16,14 @@ use crate::kernel::ids::NodeId;
 use crate::net::message::MessageKind;
 use crate::rollup::record::{Fate, INVALID, QUEUE_FULL};
 
-/// Who orders the transactions of a fleet, and how they get there.
+/// The ordering of a fleet's transactions, and their path to it.
 #[derive(Clone)]
 pub(crate) struct Sequencing {
     sequencers: Sequencers,
     resends: Resends,
     shared: Option<Shared>,
     based: Option<Based>,
-    /// Of the L1 itself: transactions that have yet to be handed to its RPC nodes.
+    /// For the L1 itself: transactions that have yet to be handed to its RPC nodes.
     pub for_l1: Vec<u32>,
 }
 

@@ -1,21 +1,20 @@
 //! One sequencer for all rollups of a fleet: one clock, and transactions that are taken together or not at all.
 //!
-//! **Captures.** All rollups of the fleet have their blocks on the same ticks, built by one node. Transactions for several
-//! of them may come in one message, a *bundle*. At a tick the sequencer goes through every queue; a bundle of which one
-//! part cannot be taken (its rollup's gas, base fee, bytes, or an earlier transaction of its sender that is missing)
-//! stays out of all blocks of the tick and waits for a later one, until its deadline or the queue's. One that is part of
-//! no valid block is refused whole. Then all blocks are executed on the node's cores, and confirmed together when the last
-//! one is. With atomic *inclusion* that is all: parts may still revert one by one. With atomic *execution* a bundle
-//! with a part that reverts is taken out of all blocks and refused whole, what it left is filled up, and the blocks
-//! concerned are executed once more, at the cost of that time.
+//! **Captures.** All rollups of the fleet have their blocks on the same ticks, built by one node. Transactions for several of
+//! them may come in one message, a *bundle*. At a tick the sequencer goes through every queue; a bundle of which one part cannot
+//! be taken (its rollup's gas, base fee, bytes, or an earlier transaction of its sender that is missing) stays out of all blocks
+//! of the tick and waits for a later one, until its deadline or the queue's. One that is part of no valid block is refused whole.
+//! Then all blocks are executed on the node's cores, and confirmed together when the last one is. With atomic *inclusion* parts
+//! may still revert one by one. With atomic *execution* a bundle with a part that reverts is taken out of all blocks and refused
+//! whole, the freed space is refilled, and the blocks concerned are executed once more, at the cost of that time.
 //!
 //! **Leaves out.** Consensus among several sequencers, and its time; builders who bid; promises of rollups with
 //! other rules; tokens that cross within a tick. A rollup whose blocks are ready early waits for the others of the tick.
 //!
 //! **Parameters.** [`crate::rollup::params::SequencingPlan::Shared`]. **Source** the two kinds of atomicity: shared sequencers'
-//! own words (`sim-core/data/rollups/presets.ron`). **Checked against** all-or-none of every bundle in whole runs, in
-//! an outage too (`tests/it/rollup_shared.rs`). May import what `rollup` may. Must never be true: that one part of a
-//! bundle is in a block and another is not, or is in a block of another tick.
+//! own descriptions (`sim-core/data/rollups/presets.ron`). **Checked against** all-or-none of every bundle in whole runs, in an
+//! outage too (`tests/it/rollup_shared.rs`). May import what `rollup` may. Must never be true: that one part of a bundle is in a
+//! block and another is not, or is in a block of another tick.
 
 use super::context::Context;
 use super::core::{Core, NONE, NewBlock};
@@ -40,7 +39,7 @@ impl Bundle {
     }
 }
 
-/// What a shared sequencer keeps.
+/// The state of a shared sequencer.
 #[derive(Clone)]
 pub(crate) struct Shared {
     atomic: Atomic,
@@ -48,13 +47,13 @@ pub(crate) struct Shared {
     /// Places of rollups with a block of the tick under execution.
     building: Vec<usize>,
     bundles: Vec<Bundle>,
-    /// By transaction.
-    of: SortedMap<u32, u32>,
+    /// The number of each bundled transaction's bundle.
+    bundle_by_tx: SortedMap<u32, u32>,
     /// Bundles that wait.
     waiting: SortedSet<u32>,
 }
 
-/// A tick's blocks while they are put together.
+/// A tick's blocks while they are assembled.
 struct Tick<'a> {
     sequencers: &'a mut Sequencers,
     local: &'a mut Vec<u32>,
@@ -68,7 +67,7 @@ struct Tick<'a> {
 }
 
 impl Shared {
-    /// Nothing sent yet; `None` where rollups have sequencers of their own, or none.
+    /// Creates the initial state; `None` unless the plan has a shared sequencer.
     pub fn new(plan: SequencingPlan) -> Option<Self> {
         let SequencingPlan::Shared { atomic } = plan else { return None };
         Some(Self {
@@ -76,25 +75,25 @@ impl Shared {
             tick_pending: false,
             building: Vec::new(),
             bundles: Vec::new(),
-            of: SortedMap::new(),
+            bundle_by_tx: SortedMap::new(),
             waiting: SortedSet::new(),
         })
     }
 
     /// Registers a bundle that is about to be sent.
     pub fn add_bundle(&mut self, txs: Vec<u32>, deadline_ns: u64) {
-        self.of.extend(txs.iter().map(|tx| (*tx, self.bundles.len() as u32)));
+        self.bundle_by_tx.extend(txs.iter().map(|tx| (*tx, self.bundles.len() as u32)));
         self.bundles.push(Bundle { txs, deadline_ns });
     }
 
     /// All transactions of the bundle that a transaction is part of.
     pub fn bundle_of(&self, tx: u32) -> Option<&[u32]> {
-        Some(&self.bundles[*self.of.get(&tx)? as usize].txs)
+        Some(&self.bundles[*self.bundle_by_tx.get(&tx)? as usize].txs)
     }
 
     /// A transaction, with its bundle if it has one, enters the queues.
     pub fn on_admitted(&mut self, tx: u32) {
-        self.waiting.extend(self.of.get(&tx));
+        self.waiting.extend(self.bundle_by_tx.get(&tx));
     }
 
     /// Sets the timer of the next tick.
@@ -135,10 +134,10 @@ impl Shared {
             if tick.open.is_empty() && self.atomic != Atomic::Inclusion {
                 // Bundles with a part that reverts are refused, and their places are open again.
                 let filled = tick.blocks.values().map(|block| &block.filled);
-                let receipts = filled.flat_map(|own| own.txs.iter().zip(&own.executed.output.receipts));
+                let receipts = filled.flat_map(|block| block.txs.iter().zip(&block.executed.output.receipts));
                 let failed = receipts
-                    .filter(|(_, own)| !own.success)
-                    .filter_map(|(tx, _)| self.of.get(tx).copied())
+                    .filter(|(_, receipt)| !receipt.success)
+                    .filter_map(|(tx, _)| self.bundle_by_tx.get(tx).copied())
                     .collect();
                 self.refuse(cx, &mut tick, failed, BUNDLE_FAILED);
             }
@@ -146,7 +145,7 @@ impl Shared {
         self.building = tick.blocks.keys().copied().collect();
         let mut blocks = Vec::new();
         for candidate in tick.blocks.into_values() {
-            for bundle in candidate.filled.txs.iter().filter_map(|tx| self.of.get(tx)) {
+            for bundle in candidate.filled.txs.iter().filter_map(|tx| self.bundle_by_tx.get(tx)) {
                 self.waiting.remove(bundle);
             }
             blocks.push(tick.sequencers.commit(cx, candidate)?);
@@ -164,12 +163,12 @@ impl Shared {
         std::mem::take(&mut self.building)
     }
 
-    /// Drops what has waited too long and opens a block on every rollup with something in its queue.
+    /// Drops expired transactions and opens a block on every rollup with something in its queue.
     fn open_tick(&mut self, cx: &mut Context<'_>, tick: &mut Tick<'_>) {
         for place in tick.sequencers.backlogged().collect::<Vec<_>>() {
             tick.sequencers.expire(cx, tick.local, place);
         }
-        // All parts came at once, so that all have waited too long at once.
+        // A bundle's parts arrived together, so they also expire together.
         self.waiting.retain(|bundle| self.bundles[*bundle as usize].status(cx.core) == Fate::Queued);
         let late =
             self.waiting.iter().filter(|bundle| self.bundles[**bundle as usize].deadline_ns < cx.now_ns);
@@ -183,12 +182,13 @@ impl Shared {
         let mut chosen = SortedMap::new();
         while !tick.open.is_empty() {
             for place in std::mem::take(&mut tick.open) {
-                let stays_out = |tx| self.of.get(&tx).is_some_and(|bundle| tick.out.contains(bundle));
+                let stays_out =
+                    |tx| self.bundle_by_tx.get(&tx).is_some_and(|bundle| tick.out.contains(bundle));
                 tick.blocks.remove(&place);
                 chosen.insert(place, tick.sequencers.choose(cx, place, &stays_out)?);
             }
             if chosen.values().any(|verdict| matches!(verdict, Verdict::Invalid(_))) {
-                // Bundles are looked at when that block has been chosen again.
+                // Bundles are checked when that block has been chosen again.
                 break;
             }
             let block_at = |place: usize| match tick.blocks.get(&place) {
@@ -215,8 +215,9 @@ impl Shared {
                 tick.blocks.insert(place, candidate);
             }
             Attempt::Invalid(mut refused) => {
-                let bundles = refused.iter().filter_map(|(tx, _)| self.of.get(tx).copied()).collect();
-                refused.retain(|(tx, _)| !self.of.contains_key(tx));
+                let bundles =
+                    refused.iter().filter_map(|(tx, _)| self.bundle_by_tx.get(tx).copied()).collect();
+                refused.retain(|(tx, _)| !self.bundle_by_tx.contains_key(tx));
                 tick.sequencers.evict(cx, tick.local, place, &refused);
                 tick.open.insert(place);
                 self.refuse(cx, tick, bundles, INVALID);

@@ -107,7 +107,7 @@ impl Sizes {
             return Packed::exact(batch.kept, quality);
         }
         let is_whole = batch.kept.len() as u64 == batch.bytes;
-        let nearest = self.0.keys().copied().min_by_key(|own| own.abs_diff(key));
+        let nearest = self.0.keys().copied().min_by_key(|known_key| known_key.abs_diff(key));
         let octave = self.0.entry(nearest.filter(|_| !is_whole).unwrap_or(key)).or_default();
         let is_due = octave.sampled_bytes < FIRST_BYTES + octave.seen_bytes / INTERVAL;
         octave.seen_bytes += batch.bytes;

@@ -1,4 +1,4 @@
-//! What the blocks of a fleet take on its sequencers and followers, by stage, and the machines' queues of unwritten blocks.
+//! The time that a fleet's blocks take on its sequencers and followers, by stage, and the machines' queues of unwritten blocks.
 
 use super::busy::BusyTime;
 use super::context::CpuWork;
@@ -42,7 +42,7 @@ impl Dedicated {
 
     /// How many blocks a machine has been given.
     pub fn blocks_of(&self, node: NodeId) -> u64 {
-        self.machines.get(&node).map_or(0, |own| own.2)
+        self.machines.get(&node).map_or(0, |machine| machine.2)
     }
 
     pub fn note(&mut self, role: Role, slot: u64, stages: &Stages) {
@@ -53,7 +53,7 @@ impl Dedicated {
     /// The mean block that the machines of a role received in some slots of the L1.
     pub fn mean(&self, role: Role, slots: Range<u64>) -> Option<Stages> {
         let sums = self.sums.range((role, slots.start)..(role, slots.end));
-        sums.fold(StageSum::default(), |sum, (_, own)| sum.and(*own)).mean()
+        sums.fold(StageSum::default(), |sum, (_, of_slot)| sum.and(*of_slot)).mean()
     }
 
     /// The utilisation of the busiest writer over a span, parts per million; `None` if nothing is written.

@@ -14,10 +14,10 @@ use super::followers::{children, receivers};
 use crate::execution::stages::Stages;
 use crate::rollup::params::{RulesPlan, SequencingPlan};
 
-/// A block halves the weight of those before it if it lasts at least so long. Shorter ones hold too few transactions, ns.
+/// A block of at least this length, ns, halves the weight of earlier ones. Shorter ones hold too few transactions.
 const HALVING_NS: u64 = 200_000_000;
 
-/// What has to keep up with a rollup's blocks.
+/// A resource that has to keep up with a rollup's blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Machine {
     Sequencer,
@@ -34,7 +34,7 @@ pub(crate) struct Pace {
     pub interval_ns: u64,
 }
 
-/// What a block takes of the machines that must keep up with it.
+/// A block's load on the machines that must keep up with it.
 struct Work {
     /// By CPU, the sequencer's first: the block's stages, and the number of rollups that share it.
     cpus: Vec<(Stages, u64)>,
@@ -72,7 +72,7 @@ pub(crate) fn least_ns(rules: &RulesPlan, fixed_ns: u64, share_ppm: u64) -> u64 
     (fixed_ns.saturating_mul(2_000_000) / share_ppm.max(1)).min(longest_ns).max(rules.soft_ns)
 }
 
-/// The shortest run of flashblocks that divides a block and lasts at least so long, ns.
+/// The shortest run of flashblocks that divides a block and lasts at least `least_ns`, ns.
 pub(crate) fn merged_ns(rules: &RulesPlan, least_ns: u64) -> u64 {
     let parts = (rules.block_ns / rules.soft_ns).max(1);
     (least_ns.div_ceil(rules.soft_ns)..parts).find(|run| parts.is_multiple_of(*run)).unwrap_or(parts)
@@ -81,13 +81,7 @@ pub(crate) fn merged_ns(rules: &RulesPlan, least_ns: u64) -> u64 {
 
 impl Pace {
     /// Adds a block of a rollup, whose machines may be busy for a share of the time.
-    pub fn note(
-        &mut self,
-        cx: &mut Context<'_>,
-        (rollup, share_ppm): (u32, u64),
-        gas: u64,
-        block: &SealedBlock,
-    ) {
+    pub fn note(&mut self, cx: &mut Context<'_>, rollup: u32, share_ppm: u64, gas: u64, block: &SealedBlock) {
         let (work, backlog) = (Work::of(cx, rollup, block), cx.core.pricing.backlog());
         let fixed_ns = work.cpus.iter().map(|(stages, rollups)| stages.fixed_ns * rollups).max().unwrap_or(0);
         let rules = &cx.config().plan.rules;
@@ -116,7 +110,7 @@ impl Pace {
         };
     }
 
-    /// `None` before the first block.
+    /// The slowest kind of machine; `None` before the first block.
     pub fn slowest(&self) -> Option<Machine> {
         let machines =
             [Machine::Sequencer, Machine::Follower, Machine::Link].into_iter().zip(self.by_machine_ns);

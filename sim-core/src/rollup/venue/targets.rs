@@ -1,4 +1,4 @@
-//! To which of the L1's next proposers a batcher offers its transactions, where no clock says so.
+//! A batcher's choice among the next proposers of an L1 without a slot clock.
 //!
 //! **Captures** leaders whose turns are shorter than the transfer of a batch. A transaction goes to the first proposer that it can
 //! reach, and later ones follow without waiting for it. If it is not in that block, all are offered again, because the L1 takes
@@ -7,11 +7,11 @@
 
 use crate::kernel::sorted::SortedMap;
 
-/// The time allowed for a transfer, in percent of its estimate. It doubles with each miss, up to so many times.
+/// The time allowed for a transfer, in percent of its estimate. It doubles with each miss, up to `DOUBLINGS_MAX` times.
 const MARGIN_PERCENT: u64 = 125;
 const DOUBLINGS_MAX: u32 = 3;
 
-/// The transactions of one node that are on their way into a block.
+/// The transactions of one node that are offered and not yet included.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Targets {
     /// By post: the slot for which it was offered.

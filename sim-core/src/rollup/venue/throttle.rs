@@ -2,8 +2,8 @@
 //!
 //! **Captures** op-batcher's step and quadratic controllers. Blocks are limited in estimated compressed bytes, as for the DA
 //! footprint. **Leaves out** the limit per transaction, and the limit that applies without a backlog, which `da_footprint` can
-//! stand for. **Source** ethereum-optimism/optimism at 4b619d2d, `op-batcher/flags/throttle_flags.go`. **Checked against** the
-//! rates in `tests/it/rollup_admission.rs`.
+//! model. **Source** ethereum-optimism/optimism at 4b619d2d, `op-batcher/flags/throttle_flags.go`. **Checked against** the rates
+//! in `tests/it/rollup_admission.rs`.
 
 use crate::rollup::params::ThrottlePlan;
 use schemars::JsonSchema;

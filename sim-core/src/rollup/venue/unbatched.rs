@@ -22,7 +22,7 @@ struct Entry {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Unbatched {
     entries: VecDeque<Entry>,
-    /// The first of all `bytes`.
+    /// A prefix of the `bytes` bytes.
     kept: Vec<u8>,
     bytes: u64,
     last_block_ns: u64,
@@ -54,9 +54,9 @@ impl Unbatched {
         compress::encode_block_head(since_ms, block.txs.len() as u32, &mut head);
         let (mut from, mut before) = (0, &head[..]);
         self.entries.extend(block.txs.iter().zip(&block.ends).map(|(tx, end)| {
-            let own = &block.raw[std::mem::replace(&mut from, *end) as usize..*end as usize];
+            let signed = &block.raw[std::mem::replace(&mut from, *end) as usize..*end as usize];
             let before = std::mem::take(&mut before);
-            let (bytes, non_zero) = (before.len() + own.len(), non_zero(before) + non_zero(own));
+            let (bytes, non_zero) = (before.len() + signed.len(), non_zero(before) + non_zero(signed));
             Entry { tx: *tx, bytes: bytes as u32, non_zero: non_zero as u32, executed_ns: now_ns }
         }));
         if keeps_all || self.kept.len() as u64 == self.bytes && self.kept.len() < KEPT_BYTES {
@@ -69,7 +69,7 @@ impl Unbatched {
         bytes
     }
 
-    /// The number of the first transactions that have at most so many bytes, at least one; and their contents.
+    /// The length and the contents of the longest prefix within `most_bytes`, with at least one transaction.
     pub fn prefix(&self, most_bytes: u64) -> (usize, Contents<'_>) {
         let (mut count, mut bytes, mut non_zero) = (0, 0, 0);
         for entry in &self.entries {

@@ -1,6 +1,7 @@
 //! The appeals at which the venues' given shares of the actions are a steady state.
 //!
-//! An appeal stands for all that the model leaves out, such as applications and trust. Only ratios matter, so their geometric mean is 1.
+//! An appeal represents everything that the model leaves out, such as applications and trust. Only ratios matter, so their geometric
+//! mean is 1.
 //! **Source** the inversion of market shares in Berry (1994), by the contraction of Berry, Levinsohn and Pakes (1995). Prices and
 //! liquidity move meanwhile. **Checked against** closed forms in `tests/it/appeal.rs`.
 
@@ -12,10 +13,10 @@ use crate::rollup::economy::steps::PACE;
 
 /// The rounds of the contraction in each step.
 const ROUNDS: usize = 8;
-/// A venue cannot have its share of the actions if the odds of its share of the funds would be so many times as high. Its share would
-/// come about only because the others have no users left.
+/// A venue cannot have its share of the actions if the odds of its share of the funds would be this many times as high. Its share
+/// would come about only because the others have no users left.
 const ODDS_MAX: f64 = 5.0;
-/// Nor can it if it gets too many actions with so little of that share as funds.
+/// Nor can it if it gets too many actions with this little of that share as funds.
 const FUNDS_MIN: f64 = 1e-3;
 const UNSTABLE: &str = "no appeal makes the given shares stable, because depth draws users to a venue that gains a little; lower \
                         `economy.substitution`, or make bridges dearer";

@@ -1,4 +1,4 @@
-//! What travellers show: views of their operations during a run, and records at its end.
+//! Views of the travellers' operations during a run, and records at its end.
 
 use super::{Trip, Trips};
 use crate::kernel::cold_sort::ColdSort;
@@ -17,7 +17,7 @@ impl Trips {
         trips.rev().take(RECENT_MAX).filter_map(|trip| self.trip_view(venues, transfers, trip)).collect()
     }
 
-    /// An operation from its RPC node over its transfers and trades, as far as it has come.
+    /// The steps of an operation so far: its start, its transfers and its trades.
     pub fn trip_view(&self, venues: &View<'_>, transfers: &Transfers, number: u32) -> Option<TripView> {
         let (trip, legs) = (self.trips.get(number as usize)?, &self.legs);
         let origin_node = venues.core(0).rpc_nodes[trip.origin as usize].node.0;
@@ -66,7 +66,8 @@ impl Trips {
         venues: &View<'_>,
         transfers: &Transfers,
         chain: u32,
-        (end_ns, measured): (u64, [u64; 2]),
+        end_ns: u64,
+        measured: [u64; 2],
     ) -> Vec<TripRecord> {
         let mut trips: Vec<(&Trip, u128)> = self.trips.iter().map(|trip| (trip, 0)).collect();
         let deposits = transfers.all().iter().filter_map(|transfer| match transfer.owner {
