@@ -51,7 +51,7 @@ pub fn add_liquidity(amount0: U256, amount1: U256) -> Bytes {
 /// The fee of a pool; 0.30 % by default.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fee {
-    /// So much of `whole` is left after the fee.
+    /// The numerator, over `whole`, of the share left after the fee.
     left: u16,
     whole: u16,
 }
@@ -91,7 +91,7 @@ impl Fee {
     pub fn applied_to(self, code: &Bytecode) -> Bytecode {
         const PUSH0: u8 = 0x5f;
         const PUSH32: u8 = 0x7f;
-        // A 1,000 that is further from every 997 has another meaning.
+        // A 1,000 that is further than this from every 997 is not part of the fee.
         const NEAR_BYTES: usize = 250;
         let (mut bytes, mut at, mut constants) = (code.original_byte_slice().to_vec(), 0, Vec::new());
         while let Some(opcode) = bytes.get(at) {
@@ -106,7 +106,7 @@ impl Fee {
             at = end;
         }
         let places =
-            |value: u16| constants.iter().filter(move |(_, found)| *found == value).map(|(at, _)| *at);
+            |value: u16| constants.iter().filter(move |(_, constant)| *constant == value).map(|(at, _)| *at);
         let Self { left, whole } = Self::default();
         let wholes = places(whole).filter(|at| places(left).any(|other| at.abs_diff(other) < NEAR_BYTES));
         for (at, value) in places(left).map(|at| (at, self.left)).chain(wholes.map(|at| (at, self.whole))) {
@@ -122,7 +122,7 @@ pub fn amount_out(amount_in: U256, reserve_in: U256, reserve_out: U256) -> Optio
     Fee::default().amount_out(amount_in, reserve_in, reserve_out)
 }
 
-/// A swap as its event tells it: whether token 0 was sold, what was paid in, what was paid out.
+/// Decodes a swap event: whether token 0 was sold, the amount in and the amount out.
 pub fn read_swap_event(log: &Log) -> Option<(bool, U256, U256)> {
     let topics = log.data.topics();
     let word = |n: usize| log.data.data.get(n * 32..n * 32 + 32).map(U256::from_be_slice);
@@ -147,7 +147,7 @@ pub struct Pool {
     pub reserve0: U256,
     /// Reserve of token 1.
     pub reserve1: U256,
-    /// Who owns all shares; so many as a first deposit of the reserves would have minted.
+    /// The owner of all shares, which are as many as a first deposit of the reserves would mint.
     pub provider: Address,
 }
 

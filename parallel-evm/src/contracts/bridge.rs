@@ -1,4 +1,4 @@
-//! Where tokens leave a chain and arrive on it (`contracts/Bridge.sol`).
+//! A bridge that sends tokens to other chains and receives them (`contracts/Bridge.sol`).
 
 use super::abi::{call, mapping_slot, word};
 use revm::{
@@ -18,7 +18,7 @@ pub fn runtime_code() -> Bytecode {
     super::runtime(include_str!("../../contracts/Bridge.runtime.hex"))
 }
 
-/// The input of a creating transaction. Nobody may let anything arrive until the storage names operators.
+/// The input of a creating transaction. `arrive` fails until the storage names operators.
 pub fn init_code() -> Bytes {
     super::init(include_str!("../../contracts/Bridge.init.hex"), &[])
 }
@@ -38,12 +38,12 @@ pub fn fill(token: Address, to: Address, amount: U256, number: U256, deadline: U
     call(FILL, &[word(token), word(to), amount, number, deadline])
 }
 
-/// Where it says whether `account` is an operator (1) or not (0).
+/// The slot that stores whether `account` is an operator (1) or not (0).
 pub fn operator_slot(account: Address) -> U256 {
     mapping_slot(word(account), U256::ZERO)
 }
 
-/// Where it says whether message `number` has arrived here (1) or not (0).
+/// The slot that stores whether message `number` has arrived (1) or not (0).
 pub fn done_slot(number: U256) -> U256 {
     mapping_slot(number, U256::ONE)
 }

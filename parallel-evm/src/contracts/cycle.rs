@@ -1,5 +1,5 @@
-//! A searcher's contract (`contracts/Cycle.sol`): looks at a ring of markets on chain and trades around it where that
-//! gains something; else does nothing, and has used the gas of looking.
+//! A searcher's contract (`contracts/Cycle.sol`). It reads a ring of markets on chain and trades around it if that is profitable;
+//! otherwise it only uses the gas of the reads.
 
 use super::{
     abi::{call_with_list, word},
@@ -26,7 +26,7 @@ pub fn init_code() -> Bytes {
     super::init(include_str!("../../contracts/Cycle.init.hex"), &[])
 }
 
-/// A market of a ring, and whether the way forward sells its token 0.
+/// A market of a ring, and whether the forward direction sells its token 0.
 pub type Leg = (Address, bool);
 
 /// Input of `probe`: trades around the ring, either way, where that gains at least `least` of the first leg's token.
@@ -35,19 +35,19 @@ pub fn probe(legs: &[Leg], least: U256) -> Bytes {
     call_with_list(PROBE, &words.collect::<Vec<_>>(), &[least])
 }
 
-/// What the contract would do with a ring.
+/// The trade that the contract would make around a ring.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Round {
     /// Whether it goes forward.
     pub forward: bool,
-    /// What the first leg takes in.
+    /// The input of the first leg.
     pub amount_in: U256,
-    /// What comes out at the end beyond that.
+    /// The final output minus that input.
     pub gain: U256,
 }
 
-/// What the contract finds in a ring of markets with these reserves, each given as what the way forward takes in and
-/// pays out; `None` where nothing is to be gained, or beyond the contract's arithmetic.
+/// The contract's trade for a ring of markets with these reserves, each given as input and output in the forward direction;
+/// `None` if there is no profit or the contract's arithmetic overflows.
 pub fn best(reserves: &[(U256, U256)]) -> Option<Round> {
     let backward: Vec<(U256, U256)> = reserves.iter().rev().map(|(a, b)| (*b, *a)).collect();
     let way = |forward: bool, reserves: &[(U256, U256)]| {

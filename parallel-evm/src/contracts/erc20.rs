@@ -61,7 +61,7 @@ pub const TOTAL_SUPPLY_SLOT: U256 = U256::from_limbs([2, 0, 0, 0]);
 
 /// Places a token with given balances and allowances `(owner, spender, amount)`; the supply is their sum.
 ///
-/// Of several balances of one owner the last counts.
+/// If an owner has several balances, the last counts.
 ///
 /// # Panics
 /// If the supply exceeds 256 bits.

@@ -1,5 +1,5 @@
-//! The market of [`amm`](super::amm) whose providers can leave again (`contracts/OpenAmm.sol`): storage slots and all other
-//! calls are the same.
+//! The market of [`amm`](super::amm) with withdrawable liquidity (`contracts/OpenAmm.sol`). Storage slots and all other calls are
+//! the same.
 
 use super::abi::{call, word};
 use revm::{
@@ -32,17 +32,17 @@ pub fn remove_liquidity(burnt: U256) -> Bytes {
 /// Liquidity that was added or removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// Added, or removed.
+    /// Whether it was added.
     pub added: bool,
-    /// Of token 0.
+    /// Amount of token 0.
     pub amount0: U256,
-    /// Of token 1.
+    /// Amount of token 1.
     pub amount1: U256,
     /// Shares minted or burnt.
     pub shares: U256,
 }
 
-/// A change of liquidity as its event tells it.
+/// Decodes a liquidity event.
 pub fn read_event(log: &Log) -> Option<Change> {
     let topic = log.data.topics().first()?;
     let added = *topic == ADDED_EVENT;

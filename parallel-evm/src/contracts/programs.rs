@@ -1,5 +1,5 @@
-//! Some of the contracts as programs in WASM (`contracts/wasm/`): with the same functions, events and storage slots, so that
-//! one can be placed for the other.
+//! Some of the contracts as WASM programs (`contracts/wasm/`). They have the same functions, events and storage slots, so the two
+//! forms are interchangeable.
 
 use super::amm::Fee;
 use crate::wasm;
@@ -27,11 +27,11 @@ programs! {
     amm = "Amm",
     /// Pure computation: see [`super::compute`].
     compute = "Compute",
-    /// Checks of signatures: see [`super::signatures`].
+    /// Signature checks: see [`super::signatures`].
     signatures = "Signatures",
 }
 
-/// The market whose providers can leave, with this fee: see [`super::openamm`].
+/// The market with withdrawable liquidity, with this fee: see [`super::openamm`].
 pub fn openamm(fee: Fee) -> Bytecode {
     with_fee(include_bytes!("../../contracts/wasm/OpenAmm.wasm"), fee)
 }

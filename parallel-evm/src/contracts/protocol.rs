@@ -1,4 +1,4 @@
-//! A stand-in for mainnet's contracts (`contracts/Protocol.sol`), whose input says what work it does.
+//! A stand-in for mainnet's contracts (`contracts/Protocol.sol`), whose input specifies its work.
 
 use super::abi::{mapping_slot, word};
 use revm::{

@@ -1,4 +1,4 @@
-//! A market whose liquidity lies in ranges of price (`contracts/Ranges.sol`), and the same on integers.
+//! A market with concentrated liquidity (`contracts/Ranges.sol`), and an integer model of it.
 //!
 //! Edge e is at the price 1.006^e, token 1 for token 0; roots of prices are in units of 2^-80. Between two neighbouring edges
 //! the market is a constant-product one with the liquidity L of all ranges over that stretch: reserves `L / root` and
@@ -18,11 +18,11 @@ use std::collections::BTreeMap;
 pub const ADD: [u8; 4] = [0x7b, 0xf9, 0x0b, 0xbc];
 /// Selector of `remove(int256,int256,uint256)`.
 pub const REMOVE: [u8; 4] = [0x17, 0x4a, 0xa6, 0xb6];
-/// Edges are from minus to plus this.
+/// The maximum absolute value of an edge.
 pub const EDGE_MAX: i32 = 1_000;
 /// Liquidity and amounts are below this power of two.
 pub const LIQUIDITY_BITS: usize = 90;
-/// Bits of a root behind the point.
+/// Fractional bits of a root.
 const ROOT_BITS: usize = 80;
 /// Root of 1.006, in units of 2^-80.
 const STEP: U256 = U256::from_limbs([5_791_713_761_141_319_294, 65_732, 0, 0]);
@@ -60,7 +60,7 @@ pub fn read_event(log: &Log) -> Option<Change> {
     Some(Change { added: *topic == ADDED, shares: word(2)?, amount0: word(3)?, amount1: word(4)? })
 }
 
-/// Root of an edge's price, units of 2^-80, as the contract works it out; `None` beyond [`EDGE_MAX`].
+/// Square root of an edge's price in units of 2^-80, as the contract computes it; `None` beyond [`EDGE_MAX`].
 pub fn root_at(edge: i32) -> Option<U256> {
     let one = U256::ONE << ROOT_BITS;
     let (mut power, mut result, mut n) = (STEP, one, edge.unsigned_abs());
@@ -98,7 +98,7 @@ fn edge_slot(edge: i32) -> U256 {
     mapping_slot(signed(edge), EDGES_SLOT)
 }
 
-/// All liquidity of a market in one range, as far up as down from the price of edge 0, where the price is.
+/// All liquidity of a market in one range, symmetric around the current price, that of edge 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Around {
     /// Edges to either side.
@@ -119,7 +119,7 @@ impl Around {
         (liquidity >> LIQUIDITY_BITS).is_zero().then(|| Self { edges, liquidity: liquidity.saturating_to() })
     }
 
-    /// The market on integers.
+    /// The integer model of the market.
     pub fn market(&self) -> Market {
         let change = self.liquidity as i128;
         Market {
@@ -130,7 +130,7 @@ impl Around {
         }
     }
 
-    /// What the contract stores of it, tokens and owner left out; fees are zero.
+    /// The contract's storage, without tokens and owner; fees are zero.
     pub fn slots(&self) -> Vec<(U256, U256)> {
         let (lower, upper, liquidity) =
             (edge_slot(-self.edges), edge_slot(self.edges), U256::from(self.liquidity));
@@ -145,12 +145,12 @@ impl Around {
     }
 }
 
-/// What matters of a market for swaps.
+/// The state of a market that swaps depend on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Market {
     /// Root of the price, units of 2^-80.
     pub root: U256,
-    /// The price is from this edge to the next.
+    /// The price lies between this edge and the next.
     pub at: i32,
     /// Liquidity there.
     pub liquidity: U256,
@@ -164,8 +164,8 @@ impl Market {
         Some(Self { root: root_at(edge)?, at: edge, liquidity: U256::ZERO, edges: BTreeMap::new() })
     }
 
-    /// The market as the contract stores it, slot by slot, if ranges begin and end at these edges; `None` where that is
-    /// no market.
+    /// Reads a market from the contract's slots, given the edges at which ranges begin and end; `None` if they hold no valid
+    /// market.
     pub fn read(slot: impl Fn(U256) -> U256, edges: impl IntoIterator<Item = i32>) -> Option<Self> {
         let changes = edges.into_iter().map(|edge| {
             let change = i128::try_from(I256::from_raw(slot(edge_slot(edge)))).ok()?;
@@ -179,13 +179,13 @@ impl Market {
         })
     }
 
-    /// What has to be sold, fee included, to bring the price near a root, and not beyond it or where there is no liquidity;
-    /// 0 if it is there or beyond. `None` outside of all edges.
+    /// The amount to sell, fee included, to move the price near `root` without passing it or leaving the liquidity; 0 if it is
+    /// there or beyond. `None` outside of all edges.
     pub fn amount_to(&self, zero_for_one: bool, root: U256) -> Option<U256> {
         self.amount_to_at(Fee::default(), zero_for_one, root)
     }
 
-    /// The same at another fee.
+    /// As [`Self::amount_to`], at this fee.
     pub fn amount_to_at(&self, fee: Fee, zero_for_one: bool, root: U256) -> Option<U256> {
         let [kept, all] = fee.fraction();
         let (mut price, mut at, mut depth, mut amount) = (self.root, self.at, self.liquidity, U256::ZERO);
@@ -212,7 +212,7 @@ impl Market {
         Some(amount)
     }
 
-    /// Adds liquidity over a range; what that takes of both tokens. `None` where the contract refuses.
+    /// Adds liquidity over a range, and returns its cost in both tokens; `None` if the contract reverts.
     pub fn add(&mut self, lower: i32, upper: i32, liquidity: u128) -> Option<[U256; 2]> {
         if lower >= upper || liquidity == 0 || liquidity >> LIQUIDITY_BITS > 0 {
             return None;
@@ -222,7 +222,7 @@ impl Market {
         Some(held)
     }
 
-    /// Takes liquidity out of a range that has it; what that pays out of both tokens, without fees.
+    /// Removes liquidity from a range that has it, and returns the payout in both tokens, without fees.
     pub fn remove(&mut self, lower: i32, upper: i32, liquidity: u128) -> Option<[U256; 2]> {
         let held = self.holdings(lower, upper, liquidity, false)?;
         self.change(lower, upper, -i128::try_from(liquidity).ok()?)?;
@@ -238,19 +238,19 @@ impl Market {
         (self.liquidity >> LIQUIDITY_BITS).is_zero().then_some(())
     }
 
-    /// What so much liquidity over a range holds of both tokens.
+    /// The amounts of both tokens that this liquidity holds over a range.
     pub fn holdings(&self, lower: i32, upper: i32, liquidity: u128, round_up: bool) -> Option<[U256; 2]> {
         let (low, high, depth) = (root_at(lower)?, root_at(upper)?, U256::from(liquidity));
         let middle = self.root.clamp(low, high);
         Some([first(middle, high, depth, round_up), second(low, middle, depth, round_up)])
     }
 
-    /// A swap: what it pays out; `None`, and nothing changes, where the contract refuses.
+    /// Swaps and returns the output; `None`, without any change, if the contract reverts.
     pub fn swap(&mut self, zero_for_one: bool, amount_in: U256) -> Option<U256> {
         self.swap_at(Fee::default(), zero_for_one, amount_in)
     }
 
-    /// The same at another fee.
+    /// As [`Self::swap`], at this fee.
     pub fn swap_at(&mut self, fee: Fee, zero_for_one: bool, amount_in: U256) -> Option<U256> {
         if !(amount_in >> LIQUIDITY_BITS).is_zero() {
             return None;
@@ -284,7 +284,7 @@ impl Market {
     }
 }
 
-/// A liquidity changed by so much; `None` below zero.
+/// Applies a change to a liquidity; `None` below zero.
 fn moved(liquidity: U256, change: i128) -> Option<U256> {
     let size = U256::from(change.unsigned_abs());
     if change < 0 { liquidity.checked_sub(size) } else { liquidity.checked_add(size) }

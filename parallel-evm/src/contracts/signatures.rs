@@ -1,4 +1,4 @@
-//! Checks of signatures (`contracts/Signatures.sol`): much input, some computation, no conflicts between callers.
+//! Signature checks (`contracts/Signatures.sol`): much input, some computation, no conflicts between callers.
 
 use super::abi::{call, mapping_slot, word};
 use crate::MemoryState;
@@ -12,7 +12,7 @@ pub const RECOVER: [u8; 4] = [0xc2, 0xbf, 0x17, 0xb0];
 /// Selector of `verify(bytes32,bytes32,bytes32[67])`.
 pub const VERIFY: [u8; 4] = [0x53, 0xb8, 0xc9, 0xea];
 
-/// Hash chains of a one-time signature: 64 for the message's half bytes, 3 for the sum of what they lack.
+/// Hash chains of a one-time signature: 64 for the message's nibbles, 3 for their checksum.
 const CHAINS: usize = 67;
 /// Steps of a chain.
 const STEPS: usize = 15;
@@ -27,12 +27,12 @@ pub fn init_code() -> Bytes {
     super::init(include_str!("../../contracts/Signatures.init.hex"), &[])
 }
 
-/// Input of `recover`: who signed a message, by the precompile.
+/// Input of `recover`: recovers a message's signer with the precompile.
 pub fn recover(message: B256, v: u8, r: U256, s: U256) -> Bytes {
     call(RECOVER, &[message.into(), U256::from(v), r, s])
 }
 
-/// Input of `verify` with a valid one-time signature of the message by who knows `secret`.
+/// Input of `verify`, with a valid one-time signature of the message under `secret`.
 pub fn verify(secret: B256, message: B256) -> Bytes {
     let digits = digits(message);
     let links = digits.iter().enumerate().map(|(place, digit)| chain(first(secret, place), *digit));
@@ -41,7 +41,7 @@ pub fn verify(secret: B256, message: B256) -> Bytes {
     call(VERIFY, &[&arguments[..], &links].concat())
 }
 
-/// The public key of who knows `secret`.
+/// The public key for `secret`.
 pub fn key(secret: B256) -> B256 {
     let ends: Vec<u8> = (0..CHAINS).flat_map(|place| chain(first(secret, place), STEPS).0).collect();
     keccak256(ends)
