@@ -25,7 +25,7 @@ use std::{collections::BTreeMap, path::Path};
 
 const SCHEMA: &str = "evm-block/1";
 
-// Keys are written as here or as nodes write them, `gas_limit` or `gasLimit`; those that are not known are left out.
+// Keys may be in either style, `gas_limit` or `gasLimit` as nodes write them. Unknown keys are ignored.
 
 #[derive(Deserialize)]
 struct SchemaOnly {
@@ -66,7 +66,7 @@ struct Header {
     transactions_root: B256,
     #[serde(alias = "receiptsRoot")]
     receipts_root: B256,
-    // What an execution can be compared with, and what the environment repeats.
+    // Fields to compare an execution with, and fields that the environment repeats.
     #[serde(alias = "gasUsed")]
     gas_used: Option<Number<U256>>,
     #[serde(alias = "logsBloom")]
@@ -158,7 +158,7 @@ struct AuthorizationEntry {
     s: Number<U256>,
 }
 
-/// An account, also as tracers list it: what is zero may be left out, and its code stands in it.
+/// An account, also in the form of tracers: zero fields may be omitted, and its code may be inline.
 #[derive(Deserialize)]
 struct Account {
     #[serde(default)]
@@ -173,7 +173,7 @@ struct Account {
 }
 
 impl Account {
-    /// Nothing in it, not even in its storage.
+    /// Whether all its fields and its storage are empty.
     fn is_empty(&self) -> bool {
         let zero = |value: &Option<Number<U256>>| value.is_none_or(|value| value.0.is_zero());
         zero(&self.balance)
@@ -208,7 +208,7 @@ pub(super) fn parse(path: &Path, content: &[u8]) -> Result<LoadedBlock, BlockFil
     let text =
         text::decode(content).map_err(|error| BlockFileError::NotText { path: path.to_owned(), error })?;
     let malformed = |error| BlockFileError::Malformed { path: path.to_owned(), error };
-    // The schema first: a newer one may differ in every other field.
+    // Check the schema first, since a newer one may differ in every other field.
     let schema = serde_json::from_str::<SchemaOnly>(text).map(|file| file.schema);
     if !matches!(&schema, Ok(Some(schema)) if schema == SCHEMA) {
         if let Some(what) = recognise(text).filter(|_| !matches!(schema, Ok(Some(_)))) {
@@ -274,7 +274,7 @@ fn access_list(given: &serde_json::Value, expected: &Expected) -> Result<BlockAc
     Ok(list)
 }
 
-/// What an execution must yield: what the header says, which what else is in the file must not contradict.
+/// The expected results, taken from the header. The rest of the file must not contradict them.
 fn expected(file: &File, spec: SpecId, tx_count: usize) -> Result<Expected, String> {
     let recorded = &file.expected;
     let gas_used = given(recorded.gas_used);
@@ -327,7 +327,7 @@ fn expected(file: &File, spec: SpecId, tx_count: usize) -> Result<Expected, Stri
     })
 }
 
-/// One of two values that must not differ where both are there.
+/// Either of two values, which must be equal if both are present.
 fn same<T: PartialEq + std::fmt::Display>(
     name: &str,
     of_header: &str,
@@ -342,7 +342,7 @@ fn same<T: PartialEq + std::fmt::Display>(
     }
 }
 
-/// Rules by the names that files have for them, earliest first.
+/// The forks by their names in files, earliest first.
 const SPECS: [(&str, SpecId); 14] = [
     ("FRONTIER", SpecId::FRONTIER),
     ("HOMESTEAD", SpecId::HOMESTEAD),
@@ -382,8 +382,8 @@ fn spec(name: &str) -> Option<SpecId> {
     SPECS.iter().chain(&DRAFTS).find(|(known, _)| letters(known) == wanted).map(|(_, spec)| *spec)
 }
 
-/// The most excess blob gas a file may state, in update fractions. The price per blob gas grows e-fold with each: here
-/// it is thirty ether, and far beyond, computing it would not end.
+/// The maximum excess blob gas in a file, in update fractions. The price per blob gas grows e-fold with each: here it is 30
+/// ether, and far beyond, computing it would not end.
 const EXCESS_BLOB_GAS_MAX_FRACTIONS: u64 = 45;
 
 fn env(env: &Env, spec: SpecId) -> Result<BlockEnv, String> {
@@ -462,24 +462,24 @@ fn pre_state(
     let mut state = MemoryState::new();
     for (hash, code) in &codes {
         let code = bytecode(code);
-        let found = code.hash_slow();
-        if found != *hash {
-            return Err(format!("the code listed under {hash} hashes to {found}"));
+        let actual_hash = code.hash_slow();
+        if actual_hash != *hash {
+            return Err(format!("the code listed under {hash} hashes to {actual_hash}"));
         }
         state.insert_code(code);
     }
     for (address, account) in accounts {
-        // Tracers list whatever was looked at. Since the merge there are no empty accounts (EIP-7523).
+        // Tracers list every accessed account. Since the merge there are no empty accounts (EIP-7523).
         if spec.is_enabled_in(SpecId::MERGE) && account.is_empty() {
             continue;
         }
         let mut code_hash = account.code_hash;
         if let Some(code) = &account.code {
-            let found = state.insert_code(bytecode(code));
-            if code_hash.is_some_and(|hash| hash != found) {
-                return Err(format!("the code of account {address} hashes to {found}"));
+            let actual_hash = state.insert_code(bytecode(code));
+            if code_hash.is_some_and(|hash| hash != actual_hash) {
+                return Err(format!("the code of account {address} hashes to {actual_hash}"));
             }
-            code_hash = Some(found);
+            code_hash = Some(actual_hash);
         } else if let Some(hash) = code_hash.filter(|hash| *hash != KECCAK_EMPTY && !codes.contains_key(hash))
         {
             return Err(format!("account {address} has code {hash}, which is not listed"));

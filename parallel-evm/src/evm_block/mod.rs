@@ -24,7 +24,7 @@ use thiserror::Error;
 /// The forks whose rules a file can name, earliest first.
 pub const FORKS: [&str; 14] = file::FORKS;
 
-/// The longest file that is read, unpacked: many times the largest known.
+/// The maximum size of a file, unpacked: many times the largest known.
 const MAX_FILE_BYTES: u64 = 256 << 20;
 
 /// A block file, ready to execute.
@@ -94,7 +94,7 @@ pub enum BlockFileError {
     Unreadable {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The operating system's error.
         error: std::io::Error,
     },
     /// The content is not JSON, or lacks or mistypes a field.
@@ -102,7 +102,7 @@ pub enum BlockFileError {
     Malformed {
         /// The file.
         path: PathBuf,
-        /// Where and what, by line and column.
+        /// The parser's error, with line and column.
         error: serde_json::Error,
     },
     /// The file declares a schema this version does not read.
@@ -121,7 +121,7 @@ pub enum BlockFileError {
         /// What is wrong.
         what: String,
     },
-    /// The content is no text in UTF-8.
+    /// The content is not UTF-8 text.
     #[error("{}: {error}", path.display())]
     NotText {
         /// The file.
@@ -129,7 +129,7 @@ pub enum BlockFileError {
         /// What it is instead.
         error: NotText,
     },
-    /// The content is something else that nodes and tools write.
+    /// The content is in another format that nodes and tools write.
     #[error("{}: {what}", path.display())]
     Other {
         /// The file.
@@ -184,11 +184,11 @@ pub fn read(path: impl AsRef<Path>) -> Result<LoadedBlock, BlockFileError> {
     }
     let mut file = BufReader::new(fs::File::open(path).map_err(unreadable)?);
     let mut text = Vec::new();
-    // Not by the name: browsers unpack files and leave their names.
+    // The name is unreliable: browsers unpack files without renaming them.
     let packed = file.fill_buf().map_err(unreadable)?.starts_with(GZIP);
     let mut content: Box<dyn Read> =
         if packed { Box::new(flate2::read::GzDecoder::new(file)) } else { Box::new(file) };
-    // A few kilobytes can be packed to stand for more than there is memory.
+    // A few kilobytes can unpack to more than the available memory.
     content.by_ref().take(MAX_FILE_BYTES + 1).read_to_end(&mut text).map_err(unreadable)?;
     if text.len() as u64 > MAX_FILE_BYTES {
         let what = format!("longer than {MAX_FILE_BYTES} bytes, unpacked");
@@ -200,7 +200,7 @@ pub fn read(path: impl AsRef<Path>) -> Result<LoadedBlock, BlockFileError> {
 /// Reads a block from the content of a file; `path` names it in errors.
 ///
 /// # Errors
-/// As [`read`], save that nothing needs to be opened.
+/// As [`read`], except that no file is opened.
 pub fn parse(path: impl AsRef<Path>, content: &[u8]) -> Result<LoadedBlock, BlockFileError> {
     file::parse(path.as_ref(), content)
 }
@@ -245,9 +245,9 @@ pub fn verify(loaded: &LoadedBlock, output: &BlockOutput) -> Result<(), Mismatch
         return Err(Mismatch::LogsBloom);
     }
     if let Some(root) = expected.receipts_root {
-        let found = output.receipts_root();
-        if found != Some(root) {
-            return Err(Mismatch::ReceiptsRoot { expected: root, found });
+        let actual_root = output.receipts_root();
+        if actual_root != Some(root) {
+            return Err(Mismatch::ReceiptsRoot { expected: root, found: actual_root });
         }
     }
     Ok(())

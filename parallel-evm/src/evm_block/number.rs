@@ -4,7 +4,7 @@ use revm::primitives::U256;
 use serde::{Deserialize, Deserializer, de};
 use std::{fmt, marker::PhantomData};
 
-/// A whole number in any of the ways to write one.
+/// An integer in any of these notations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Number<T>(pub T);
 
@@ -30,7 +30,7 @@ impl<T: TryFrom<U256>> de::Visitor<'_> for NumberVisitor<T> {
     }
 
     fn visit_f64<E: de::Error>(self, number: f64) -> Result<Number<T>, E> {
-        // What does not fit 64 bits arrives here, rounded.
+        // Integers that do not fit 64 bits arrive here, rounded.
         let problem = format!("{number:e} cannot be read exactly: write it in quotes, decimal or with 0x");
         Err(E::custom(problem))
     }

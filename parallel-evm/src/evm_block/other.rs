@@ -1,4 +1,4 @@
-//! JSON that is no block file: what it is, and how to get one.
+//! Recognises JSON that is not a block file, and explains how to get one.
 
 use serde::{
     Deserialize, Deserializer,
@@ -6,13 +6,13 @@ use serde::{
 };
 use std::fmt;
 
-/// The shape of a JSON, as far as it tells what wrote it.
+/// Enough of a JSON value's shape to identify what wrote it.
 #[derive(Debug, Default)]
 struct Shape {
     kind: Kind,
     /// The first keys of an object.
     keys: Vec<String>,
-    /// What the first key or place of it holds, or its `result`.
+    /// The shape of its first value or element, or of its `result`.
     inner: Option<Box<Shape>>,
     /// A block's number, as nodes write it.
     number: Option<u64>,
@@ -27,7 +27,7 @@ enum Kind {
     Object,
 }
 
-/// Keys that are remembered: a block has about thirty.
+/// The maximum number of keys kept; a block has about 30.
 const KEYS_MAX: usize = 64;
 
 impl<'de> Deserialize<'de> for Shape {
@@ -89,10 +89,10 @@ impl<'de> Deserialize<'de> for Shape {
 
 impl Shape {
     fn has(&self, keys: &[&str]) -> bool {
-        keys.iter().all(|key| self.keys.iter().any(|found| found == key))
+        keys.iter().all(|key| self.keys.iter().any(|present| present == key))
     }
 
-    /// Accounts by their address, as tracers list them.
+    /// Whether it maps addresses to accounts, as tracers' output does.
     fn is_accounts(&self) -> bool {
         let address = |key: &String| key.len() == 42 && key.starts_with("0x");
         !self.keys.is_empty() && self.keys.iter().all(address)
@@ -111,7 +111,7 @@ impl Shape {
     }
 }
 
-/// What a JSON without a known schema is, as a sentence with the way to a block file; `None` if it is not known.
+/// Describes JSON without a known schema, and how to get a block file; `None` if it is not recognised.
 pub(super) fn recognise(text: &str) -> Option<String> {
     let mut shape: Shape = serde_json::from_str(text).ok()?;
     let answer = shape.has(&["jsonrpc"]) || shape.has(&["id", "result"]);
@@ -166,8 +166,8 @@ mod tests {
             (r#"{"config": {}, "alloc": {}}"#.to_owned(), "genesis"),
             (r#"{"version": 1, "base": "broadcast"}"#.to_owned(), "a scenario"),
         ] {
-            let found = recognise(&text).unwrap_or_else(|| panic!("{text}"));
-            assert!(found.contains(says), "{text}: {found}");
+            let description = recognise(&text).unwrap_or_else(|| panic!("{text}"));
+            assert!(description.contains(says), "{text}: {description}");
         }
         for text in ["{}", "1", "null", "{", r#"{"a": [1, {"b": null}]}"#] {
             assert_eq!(recognise(text), None, "{text}");

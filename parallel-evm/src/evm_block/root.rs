@@ -1,4 +1,4 @@
-//! What a block file holds to compute the state root after its block.
+//! The data in a block file for computing the post-state root.
 
 use super::LoadedBlock;
 use super::number::Number;
@@ -19,7 +19,7 @@ pub(super) struct TrieInput {
     parent_root: Option<B256>,
     #[serde(default)]
     nodes: Vec<Bytes>,
-    /// Of the system calls before and after the transactions.
+    /// The writes of the system calls before and after the transactions.
     #[serde(default, alias = "writesBefore")]
     writes_before: Writes,
     #[serde(default, alias = "writesAfter")]
