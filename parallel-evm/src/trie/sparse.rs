@@ -24,7 +24,7 @@ impl Nodes {
     pub(super) fn new(nodes: impl IntoIterator<Item = Bytes>) -> Self {
         let all: BTreeMap<B256, Bytes> = nodes.into_iter().map(|node| (keccak256(&node), node)).collect();
         let extension = |(hash, node): (&B256, &Bytes)| match alloy_rlp::decode_exact(node) {
-            Ok(TrieNode::Extension(own)) => Some((own.child.as_hash()?, *hash)),
+            Ok(TrieNode::Extension(extension)) => Some((extension.child.as_hash()?, *hash)),
             _ => None,
         };
         Self { extensions: all.iter().filter_map(extension).collect(), all, used: BTreeSet::new() }
@@ -134,8 +134,8 @@ impl Sparse {
                 self.0.insert(path.join(&leaf.key), Item::Leaf(leaf.value));
                 Ok(())
             }
-            TrieNode::Extension(own) if (1..left).contains(&own.key.len()) => {
-                self.add(path.join(&own.key), &own.child)
+            TrieNode::Extension(extension) if (1..left).contains(&extension.key.len()) => {
+                self.add(path.join(&extension.key), &extension.child)
             }
             TrieNode::Branch(branch) if left > 0 => {
                 let digits = (0..16).filter(|digit| branch.state_mask.is_bit_set(*digit));
@@ -147,7 +147,7 @@ impl Sparse {
         }
     }
 
-    /// A node of fewer than 32 bytes stands in its parent in place of its hash.
+    /// A node of fewer than 32 bytes is embedded in its parent in place of its hash.
     fn add(&mut self, path: Nibbles, child: &RlpNode) -> Result<(), TrieError> {
         let Some(hash) = child.as_hash() else { return self.expand(path, child) };
         self.0.insert(path, Item::Subtrie(hash));
@@ -174,7 +174,7 @@ mod tests {
         )
     }
 
-    /// Few keys, which share long prefixes. That gives extensions, and nodes that are short enough to stand in their parents.
+    /// Few keys, which share long prefixes. That gives extensions, and nodes that are short enough to be embedded in their parents.
     fn key() -> impl Strategy<Value = B256> {
         [0..3_u8, 0..2, 0..3].prop_map(|[first, middle, last]| {
             let mut key = B256::with_last_byte(last);
@@ -204,8 +204,8 @@ mod tests {
                 changes.iter().try_for_each(|(key, value)| trie.set(*key, value.clone(), &mut nodes))?;
                 Ok((trie.root(&mut nodes)?, nodes.used().cloned().collect::<Vec<_>>()))
             };
-            let (found, used) = changed(all).unwrap();
-            prop_assert_eq!(found, expected);
+            let (actual_root, used) = changed(all).unwrap();
+            prop_assert_eq!(actual_root, expected);
             prop_assert_eq!(changed(used.clone()).unwrap().0, expected);
             for left_out in 0..used.len() {
                 let result = changed([&used[..left_out], &used[left_out + 1..]].concat());
