@@ -34,8 +34,7 @@ pub fn access_list(block: &Block, state: &dyn PreState) -> Result<Vec<u8>, Execu
             }
         })?;
         let mut state = done.state;
-        // Where all that happened to an account was undone, its balance may be anything: nobody commits it, but it
-        // would be listed.
+        // An account whose changes were all reverted may have any balance: it is never committed, but it would be listed.
         for account in state.values_mut().filter(|account| !account.is_touched()) {
             account.info = account.original_info();
         }

@@ -1,8 +1,8 @@
 //! One account: what a transaction sees of it, what it changes, and how changes fold in block order.
 //!
-//! A transaction never says what a balance becomes, only by how much it shifts: shifts commute. Nor does it say
-//! whether an account exists afterwards: touching decides that when the change is folded, for an account that is
-//! empty then vanishes (EIP-161 on) or comes into being (before).
+//! A transaction records a balance delta, never the new balance, because deltas commute. Nor does it record whether an account
+//! exists afterwards: that is decided when the change is folded, since a touched empty account is deleted (since EIP-161) or
+//! created (before).
 
 use crate::{AccountChange, AccountDelta, AccountFields};
 use revm::{
@@ -22,12 +22,12 @@ pub(crate) struct AccountRead {
 
 /// A difference of two balances.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Shift {
+pub(crate) enum BalanceDelta {
     Up(U256),
     Down(U256),
 }
 
-/// The end of an account's previous life within a transaction. Its storage from before is void.
+/// Ends an account's previous life within a transaction, which clears its earlier storage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reset {
     Destroyed,
@@ -38,23 +38,23 @@ pub(crate) enum Reset {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Change {
     pub(crate) reset: Option<Reset>,
-    pub(crate) shift: Shift,
+    pub(crate) balance_delta: BalanceDelta,
     pub(crate) nonce: Option<u64>,
     pub(crate) code: Option<(B256, Bytecode)>,
 }
 
-/// What folding a change found out; everything else about a change is known before.
+/// The facts about a change that are only known once it is folded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Facts {
     /// The account existed before.
     pub(crate) existed: bool,
-    /// It is gone afterwards: destroyed, or touched while empty.
+    /// It no longer exists afterwards: destroyed, or touched while empty.
     pub(crate) gone: bool,
-    /// An empty account came into being by being touched (before EIP-161).
+    /// Touching created an empty account (before EIP-161).
     pub(crate) materialised: bool,
 }
 
-impl Shift {
+impl BalanceDelta {
     pub(crate) const NONE: Self = Self::Up(U256::ZERO);
 
     pub(crate) fn between(before: U256, after: U256) -> Self {
@@ -66,8 +66,8 @@ impl Shift {
         amount.is_zero()
     }
 
-    /// The balance after. A shift that does not fit belongs to an attempt that saw stale values and will be
-    /// discarded; then any balance will do.
+    /// The new balance. A delta that overflows belongs to an attempt that read stale values and will be discarded, so any balance
+    /// will do.
     pub(crate) const fn apply(self, balance: U256) -> U256 {
         match self {
             Self::Up(amount) => balance.saturating_add(amount),
@@ -98,7 +98,7 @@ impl AccountRead {
             *self = Self::ABSENT;
             return Facts { existed, gone: true, materialised: false };
         }
-        self.balance = change.shift.apply(self.balance);
+        self.balance = change.balance_delta.apply(self.balance);
         self.nonce = change.nonce.unwrap_or(self.nonce);
         if let Some((hash, _)) = &change.code {
             self.code_hash = *hash;
@@ -127,7 +127,7 @@ impl AccountRead {
 #[derive(Clone, Debug)]
 pub(crate) struct AccountState {
     pub(crate) read: AccountRead,
-    /// The code, once somebody fetched it.
+    /// The code, once it has been fetched.
     pub(crate) code: Option<Bytecode>,
     pub(crate) info_written: bool,
     pub(crate) storage_cleared: bool,
@@ -138,7 +138,7 @@ impl AccountState {
         Self { read, code, info_written: false, storage_cleared: false }
     }
 
-    /// Folds the next change. Storage from before is void if [`Facts::voids_storage`] says so.
+    /// Folds the next change. [`Facts::voids_storage`] decides whether earlier storage is cleared.
     pub(crate) fn apply(&mut self, change: &Change, clearing: bool) -> Facts {
         let facts = self.read.apply(change, clearing);
         if facts.gone {
@@ -148,8 +148,10 @@ impl AccountState {
             if let Some((_, code)) = &change.code {
                 self.code = Some(code.clone());
             }
-            self.info_written |=
-                !facts.existed || !change.shift.is_none() || change.nonce.is_some() || change.code.is_some();
+            self.info_written |= !facts.existed
+                || !change.balance_delta.is_none()
+                || change.nonce.is_some()
+                || change.code.is_some();
         }
         self.storage_cleared |= facts.voids_storage(change);
         facts
@@ -161,7 +163,7 @@ impl AccountState {
         self.info_written |= self.read != before;
     }
 
-    /// What the block did to the account, if it did anything; `storage`: what it wrote there.
+    /// The block's changes to the account, if any; `storage` holds the slots that it wrote.
     pub(crate) fn delta(&self, storage: BTreeMap<U256, U256>) -> Option<AccountDelta> {
         let current = self.read;
         let info = match (self.info_written, current.exists) {
@@ -202,8 +204,8 @@ pub(crate) fn by_address<T>(
 mod tests {
     use super::*;
 
-    fn touch(shift: Shift) -> Change {
-        Change { reset: None, shift, nonce: None, code: None }
+    fn touch(balance_delta: BalanceDelta) -> Change {
+        Change { reset: None, balance_delta, nonce: None, code: None }
     }
 
     fn holding(balance: u64) -> AccountRead {
@@ -212,8 +214,10 @@ mod tests {
 
     #[test]
     fn shifts_commute_and_undo_each_other() {
-        let (up, down) =
-            (touch(Shift::Up(U256::from(7))), touch(Shift::between(U256::from(5), U256::from(2))));
+        let (up, down) = (
+            touch(BalanceDelta::Up(U256::from(7))),
+            touch(BalanceDelta::between(U256::from(5), U256::from(2))),
+        );
         let (mut a, mut b) = (holding(5), holding(5));
         a.apply(&up, true);
         a.apply(&down, true);
@@ -225,25 +229,25 @@ mod tests {
     #[test]
     fn a_touch_of_an_empty_account_deletes_it_since_eip_161_and_creates_it_before() {
         let (mut legacy, mut absent) = (holding(0), AccountRead::ABSENT);
-        let facts = legacy.apply(&touch(Shift::NONE), true);
+        let facts = legacy.apply(&touch(BalanceDelta::NONE), true);
         assert!(facts.existed && facts.gone && !legacy.exists);
-        let facts = absent.apply(&touch(Shift::NONE), false);
+        let facts = absent.apply(&touch(BalanceDelta::NONE), false);
         assert!(facts.materialised && absent.exists);
         let mut kept = holding(0);
-        let facts = kept.apply(&touch(Shift::NONE), false);
+        let facts = kept.apply(&touch(BalanceDelta::NONE), false);
         assert!(!facts.materialised && !facts.gone && kept.exists);
     }
 
     #[test]
     fn a_credit_to_an_absent_account_also_creates_it() {
         let mut state = AccountState::new(AccountRead::ABSENT, None);
-        let facts = state.apply(&touch(Shift::Up(U256::ONE)), true);
+        let facts = state.apply(&touch(BalanceDelta::Up(U256::ONE)), true);
         assert!(!facts.existed && state.read.exists && state.info_written && !state.storage_cleared);
     }
 
     #[test]
     fn destruction_voids_what_existed_and_nothing_else() {
-        let destroyed = Change { reset: Some(Reset::Destroyed), ..touch(Shift::NONE) };
+        let destroyed = Change { reset: Some(Reset::Destroyed), ..touch(BalanceDelta::NONE) };
         let mut state = AccountState::new(holding(3), None);
         state.apply(&destroyed, true);
         assert!(!state.read.exists && state.storage_cleared && state.info_written);

@@ -21,7 +21,7 @@ pub struct Block {
 }
 
 impl Block {
-    /// What the beneficiary gets for the transaction at `index` if that uses this much gas, wei.
+    /// The beneficiary's fee in wei if the transaction at `index` uses this much gas.
     ///
     /// # Panics
     /// If the block has no such transaction.
@@ -36,8 +36,8 @@ impl Block {
     pub(crate) fn cfg(&self) -> CfgEnv {
         let mut cfg = CfgEnv::new_with_spec(self.spec);
         cfg.chain_id = self.chain_id;
-        // No transaction can carry more than a block may: six (EIP-4844), nine (EIP-7691). Since Osaka a limit of
-        // its own holds, whatever a block may (EIP-7594).
+        // A transaction is bound by the block's blob limit: 6 (EIP-4844), 9 (EIP-7691). Since Osaka it has a separate limit,
+        // independent of the block's (EIP-7594).
         cfg.max_blobs_per_tx = Some(if self.spec == SpecId::PRAGUE { 9 } else { 6 });
         cfg
     }

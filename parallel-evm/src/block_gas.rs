@@ -43,7 +43,7 @@ impl BlockGas {
             .find_map(|(needed, remaining)| (needed > remaining).then_some(remaining))
     }
 
-    /// What an executed transaction counts.
+    /// The block gas of an executed transaction.
     pub(crate) fn of(spec: SpecId, gas: &ResultGas) -> Self {
         if spec.is_enabled_in(SpecId::AMSTERDAM) {
             Self { execution: gas.block_regular_gas_used(), state: gas.block_state_gas_used() }

@@ -1,4 +1,4 @@
-//! The ordered end of every execution: outcomes go in by index, the block's output comes out.
+//! The commit stage, which takes outcomes in block order and produces the block's output.
 //!
 //! All engines end here, so errors, cumulative gas and receipts cannot differ between them.
 
@@ -39,7 +39,7 @@ impl Ledger {
         Err(ExecuteError::InvalidTransaction { index: self.receipts.len(), reason })
     }
 
-    /// The next transaction as executed, or why there is none.
+    /// The next transaction's execution, or the error that rejects it.
     pub(crate) fn accept(&self, outcome: Outcome) -> Result<Box<Executed>, ExecuteError> {
         let index = self.receipts.len();
         match outcome {
@@ -50,7 +50,7 @@ impl Ledger {
         }
     }
 
-    /// Enters the next transaction. Returns what is left of it: memory.
+    /// Appends the next transaction, and returns its allocation for reuse.
     pub(crate) fn push(&mut self, mut executed: Box<Executed>) -> Box<Executed> {
         let receipt = std::mem::take(&mut executed.receipt);
         let report = executed.report.take().map(|report| report.0);
@@ -58,7 +58,7 @@ impl Ledger {
         executed
     }
 
-    /// Enters the receipt of the next transaction, and its report if there is one.
+    /// Appends the receipt of the next transaction, and its report if there is one.
     pub(crate) fn push_receipt(&mut self, mut receipt: Receipt, report: Option<TxReport>) {
         self.block_gas += receipt.block_gas;
         self.cumulative_gas_used = self.cumulative_gas_used.saturating_add(receipt.gas_used);

@@ -100,7 +100,7 @@ impl Dependencies {
         let mut ends: Vec<u64> = Vec::with_capacity(self.0.len());
         let mut started = vec![false; costs.len()];
         ends.resize(costs.len(), u64::MAX);
-        // Cores by the time they are free; at every step the lowest transaction that can start does.
+        // The time at which each core is free. Every step starts the lowest transaction that is ready.
         let mut free = vec![0_u64; cores.max(1)];
         for _ in 0..costs.len() {
             free.sort_unstable();
@@ -140,7 +140,7 @@ impl Dependencies {
         let mut waiting = vec![false; count];
         let mut ready: BTreeSet<usize> = BTreeSet::new();
         let (mut next, mut now) = (0, 0_u64);
-        // When each busy core ends what, and whether that was in vain.
+        // For each busy core: its finish time, its transaction, and whether that aborts.
         let mut busy: BinaryHeap<Reverse<(u64, usize, bool)>> = BinaryHeap::new();
         loop {
             while busy.len() < cores.max(1) {
@@ -149,15 +149,15 @@ impl Dependencies {
                     break;
                 }
                 next = next.max(index + 1);
-                let in_vain = !self.0[index].iter().all(|lower| finished[*lower]);
-                busy.push(Reverse((now.saturating_add(costs[index]), index, in_vain)));
+                let aborted = !self.0[index].iter().all(|lower| finished[*lower]);
+                busy.push(Reverse((now.saturating_add(costs[index]), index, aborted)));
             }
             let Some(Reverse((end, ..))) = busy.peek() else { return now };
             now = *end;
             while busy.peek().is_some_and(|Reverse((end, ..))| *end == now) {
-                let Some(Reverse((_, index, in_vain))) = busy.pop() else { break };
-                finished[index] = !in_vain;
-                waiting[index] = in_vain;
+                let Some(Reverse((_, index, aborted))) = busy.pop() else { break };
+                finished[index] = !aborted;
+                waiting[index] = aborted;
             }
             let free = |index: &usize| waiting[*index] && self.0[*index].iter().all(|lower| finished[*lower]);
             let freed: Vec<_> = (0..next).filter(free).collect();
@@ -219,7 +219,7 @@ fn fine<P: PreState + ?Sized>(
             on.extend(balance.admitted_since(usage));
             balance.change(index, usage);
             if usage.address == block.env.beneficiary && usage.changes() {
-                // Paid already, as part of the use.
+                // Already included in the balance use.
                 fee = None;
             }
         }
@@ -269,7 +269,7 @@ impl Balance {
     ) -> Result<&'b mut Self, StateError> {
         use revm::primitives::hash_map::Entry;
         Ok(match all.entry(address) {
-            Entry::Occupied(found) => found.into_mut(),
+            Entry::Occupied(occupied) => occupied.into_mut(),
             Entry::Vacant(gap) => {
                 let initial = pre.account(address)?.map(|account| account.balance).unwrap_or_default();
                 gap.insert(Self { initial, after: Vec::new() })
@@ -361,7 +361,7 @@ mod tests {
         assert_eq!((free.optimistic_replay(&[5; 4], 1), free.optimistic_replay(&[5; 4], 2)), (20, 10));
         let chain = Dependencies(vec![vec![], vec![0], vec![1], vec![2]]);
         assert_eq!((chain.optimistic_replay(&[5; 4], 1), chain.optimistic_replay(&[5; 4], 2)), (20, 20));
-        // The second is executed in vain beside the first, then again beside the third.
+        // The second aborts while the first runs, and is re-executed alongside the third.
         let pair = Dependencies(vec![vec![], vec![0], vec![], vec![]]);
         assert_eq!(pair.optimistic_replay(&[4, 4, 4, 4], 2), 12);
         // The last waits for the slow first, not for its core.

@@ -67,15 +67,15 @@ impl StateDelta {
             self.codes.insert(*hash, code.clone());
         }
         for (address, change) in &next.accounts {
-            let own = self.accounts.entry(*address).or_default();
+            let merged = self.accounts.entry(*address).or_default();
             if !matches!(change.info, AccountChange::Unchanged) {
-                own.info = change.info;
+                merged.info = change.info;
             }
             if change.storage_cleared {
-                own.storage_cleared = true;
-                own.storage.clear();
+                merged.storage_cleared = true;
+                merged.storage.clear();
             }
-            own.storage.extend(change.storage.iter().map(|(slot, value)| (*slot, *value)));
+            merged.storage.extend(change.storage.iter().map(|(slot, value)| (*slot, *value)));
         }
     }
 

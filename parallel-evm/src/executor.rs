@@ -151,7 +151,7 @@ impl Executor {
     /// Wakes sleeping threads for a block that is about to be [executed with its access list](Self::execute_listed), so that
     /// they start while the caller decodes the list. They stay awake for 0.5 ms. Results are not affected.
     pub fn announce(&self, block: &Block) {
-        parallel::rouse(block, self.threads_for(block));
+        parallel::wake_helpers(block, self.threads_for(block));
     }
 
     /// The number of threads worth using for a block whose transactions never wait for each other.
@@ -259,7 +259,7 @@ fn is_small_on(block: &Block, pre: &dyn PreState) -> bool {
     // The engine reports a state that fails or panics, with the transaction that needs it.
     let has_code = |to: &Address| {
         let account = catch_unwind(AssertUnwindSafe(|| pre.account(*to)));
-        matches!(account, Ok(Ok(Some(own))) if !own.is_empty_code_hash())
+        matches!(account, Ok(Ok(Some(info))) if !info.is_empty_code_hash())
     };
     let calls = |tx: &TxEnv| has_input(tx) || may_call(tx) && tx.kind.to().is_some_and(has_code);
     is_small(block) && (is_small_with(block, &may_call) || is_small_with(block, &calls))
@@ -274,7 +274,7 @@ fn is_small_with(block: &Block, is_call: &dyn Fn(&TxEnv) -> bool) -> bool {
         .iter()
         .map(|tx| call_picos(block, tx))
         .fold((count - calls) * TRANSFER_PICOS, u64::saturating_add);
-    // A handful of calls among many transfers, with less gas than would make up for these, keeps no second thread busy.
+    // A few calls among many transfers, with too little gas to outweigh them, cannot keep a second thread busy.
     let each = if calls < 8 && calls * 20 < count { 2 * SMALL_EACH_PICOS } else { SMALL_EACH_PICOS };
     if count < 2 || total < SMALL_PICOS || total / count < each {
         return true;
@@ -304,10 +304,10 @@ fn call_picos(block: &Block, tx: &TxEnv) -> u64 {
     gas.saturating_mul(GAS_PICOS).saturating_add(CALL_PICOS)
 }
 
-/// Without the state, whatever has the gas for a call counts as one.
+/// Without the state, any transaction with enough gas for a call counts as one.
 fn block_picos(block: &Block) -> u64 {
-    let own = |tx: &TxEnv| if may_call(tx) { call_picos(block, tx) } else { TRANSFER_PICOS };
-    block.transactions.iter().map(own).fold(0, u64::saturating_add)
+    let tx_picos = |tx: &TxEnv| if may_call(tx) { call_picos(block, tx) } else { TRANSFER_PICOS };
+    block.transactions.iter().map(tx_picos).fold(0, u64::saturating_add)
 }
 
 struct Borrowed<'p, P: ?Sized>(&'p P);
@@ -335,7 +335,7 @@ mod tests {
     use super::*;
     use crate::{BlockEnv, Bytes, SpecId};
 
-    /// So many transactions, each from and to whom `parties` says, with some input unless it is a plain transfer.
+    /// A block of `count` transactions between the accounts given by `parties`, with input unless they are plain transfers.
     fn block(count: usize, input: &'static [u8], gas_limit: u64, parties: fn(u8) -> (u8, u8)) -> Block {
         let transactions = (0..count).map(|index| {
             let (from, to) = parties((index % 256) as u8);

@@ -1,12 +1,12 @@
 //! The state as of the last committed transaction: changes over a pre-state.
 //!
-//! Transactions are applied strictly in block order. Fees that were kept apart are credited here, one
-//! transaction after the other, because crediting can create or clear the beneficiary's account.
+//! Transactions are applied strictly in block order. Deferred fees are credited here, one transaction at a time, because
+//! crediting can create or clear the beneficiary's account.
 
 use crate::{
     PreState, StateDelta, StateError,
     account::{AccountRead, AccountState, by_address},
-    evm::{Effects, Given},
+    evm::{Effects, ViewAccount},
 };
 use revm::{
     primitives::{Address, B256, HashMap, U256},
@@ -36,12 +36,12 @@ impl<'p> Overlay<'p> {
         Self { pre, beneficiary, clearing, accounts, codes: BTreeMap::new() }
     }
 
-    pub(crate) fn account(&self, address: Address) -> Result<Given, StateError> {
+    pub(crate) fn account(&self, address: Address) -> Result<ViewAccount, StateError> {
         let (read, code) = match self.accounts.get(&address) {
             Some(entry) => (entry.state.read, entry.state.code.clone()),
             None => AccountRead::from_info(self.pre.account(address)?),
         };
-        Ok(Given { read, code, place: None })
+        Ok(ViewAccount { read, code, place: None })
     }
 
     pub(crate) fn slot(&self, address: Address, slot: U256) -> Result<U256, StateError> {
@@ -77,7 +77,7 @@ impl<'p> Overlay<'p> {
                 self.codes.insert(*hash, code.clone());
             }
             let entry = self.accounts.entry(effect.address).or_insert_with(|| Entry {
-                // Nobody has written it: it is what the transaction was given.
+                // It has not been written, so it is what the transaction read.
                 state: AccountState::new(effect.given, None),
                 storage: HashMap::default(),
             });

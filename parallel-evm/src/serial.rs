@@ -3,7 +3,7 @@
 use crate::{
     Block, Diagnostics, ExecuteError, HostContract, PreState, StateError, Trial,
     commit::Ledger,
-    evm::{Given, Runner, View},
+    evm::{Runner, View, ViewAccount},
     executor::Options,
     overlay::Overlay,
 };
@@ -35,7 +35,7 @@ pub(crate) fn execute(
         let started = options.timing.then(Instant::now);
         let executed = ledger.accept(runner.run(tx, true))?;
         failed_calls = failed_calls.saturating_add(runner.failed_calls());
-        // The beneficiary is loaded here, by a state that may panic as it may while a transaction runs.
+        // This loads the beneficiary, and the state may panic here as it may during a transaction.
         let applied = catch_unwind(AssertUnwindSafe(|| state.0.borrow_mut().apply(&executed.effects)));
         let applied = applied.map_err(|_| ExecuteError::WorkerPanicked { index })?;
         applied.map_err(|error| ExecuteError::State { index, error })?;
@@ -58,7 +58,7 @@ impl View for Committed<'_> {
         self.1
     }
 
-    fn account(&self, address: Address) -> Result<Given, StateError> {
+    fn account(&self, address: Address) -> Result<ViewAccount, StateError> {
         self.0.borrow().account(address)
     }
 

@@ -115,19 +115,19 @@ impl MemoryState {
         self.codes.values().any(|code| code.original_byte_slice().starts_with(prefix))
     }
 
-    /// The changes that make its accounts from nothing, without their code.
+    /// The changes that create its accounts in an empty state, without their code.
     pub(crate) fn as_delta(&self) -> StateDelta {
-        let account = |own: &MemoryAccount| AccountDelta {
+        let account = |stored: &MemoryAccount| AccountDelta {
             info: AccountChange::Updated(AccountFields {
-                nonce: own.nonce,
-                balance: own.balance,
-                code_hash: own.code_hash,
+                nonce: stored.nonce,
+                balance: stored.balance,
+                code_hash: stored.code_hash,
             }),
             storage_cleared: true,
-            storage: own.storage.iter().map(|(slot, value)| (*slot, *value)).collect(),
+            storage: stored.storage.iter().map(|(slot, value)| (*slot, *value)).collect(),
         };
         StateDelta {
-            accounts: self.accounts.iter().map(|(at, own)| (*at, account(own))).collect(),
+            accounts: self.accounts.iter().map(|(at, stored)| (*at, account(stored))).collect(),
             ..StateDelta::default()
         }
     }
@@ -169,7 +169,7 @@ impl PreState for MemoryState {
             balance: account.balance,
             code_hash: account.code_hash,
             code: None,
-            // Not `..default()`: that counts a reference to one empty code, which all threads would fight over.
+            // `..default()` would increment the reference count of one empty code, for which all threads would contend.
             account_id: None,
         }))
     }

@@ -18,7 +18,7 @@ pub trait HostContract {
 #[derive(Clone, Copy, Default)]
 #[non_exhaustive]
 pub struct TrialOptions<'a> {
-    /// A further contract.
+    /// An additional contract.
     pub host: Option<&'a dyn HostContract>,
     /// Whether the limits on the size of code and on a transaction's gas are lifted.
     pub is_unlimited: bool,

@@ -147,8 +147,8 @@ impl WorkVector {
 
     /// Attributes units to a precompile. Add them to its class separately, with [`Self::add`].
     pub const fn add_precompile(&mut self, precompile: Precompile, units: u32) {
-        let own = &mut self.precompiles[precompile as usize];
-        *own = own.saturating_add(units);
+        let counter = &mut self.precompiles[precompile as usize];
+        *counter = counter.saturating_add(units);
     }
 
     /// The inner calls and creations that ran out of gas, up to 255. They have no cost of their own.
@@ -156,7 +156,7 @@ impl WorkVector {
         self.calls_out_of_gas
     }
 
-    /// Adds to these.
+    /// Adds to [`Self::calls_out_of_gas`].
     pub const fn add_calls_out_of_gas(&mut self, calls: u8) {
         self.calls_out_of_gas = self.calls_out_of_gas.saturating_add(calls);
     }
@@ -165,8 +165,8 @@ impl WorkVector {
     pub fn add_all(&mut self, other: &Self) {
         self.add_calls_out_of_gas(other.calls_out_of_gas);
         let precompiles = self.precompiles.iter_mut().zip(other.precompiles);
-        for (own, more) in self.counts.iter_mut().zip(other.counts).chain(precompiles) {
-            *own = own.saturating_add(more);
+        for (counter, more) in self.counts.iter_mut().zip(other.counts).chain(precompiles) {
+            *counter = counter.saturating_add(more);
         }
         #[cfg(feature = "wasm")]
         self.add_wasm(other.wasm.ink, other.wasm.calls);
@@ -179,7 +179,7 @@ impl WorkVector {
             return false;
         }
         let precompiles = self.precompiles.iter().zip(other.precompiles);
-        self.counts.iter().zip(other.counts).chain(precompiles).all(|(own, limit)| *own <= limit)
+        self.counts.iter().zip(other.counts).chain(precompiles).all(|(count, limit)| *count <= limit)
     }
 
     /// The work of WASM programs.

@@ -1,6 +1,6 @@
-//! From a finished transaction's journal to its effects: changes relative to what it was given.
+//! Turns a finished transaction's journal into its effects: changes relative to the state that it read.
 
-use crate::account::{AccountRead, Change, Facts, Reset, Shift};
+use crate::account::{AccountRead, BalanceDelta, Change, Facts, Reset};
 use revm::{
     primitives::{Address, KECCAK_EMPTY, U256},
     state::{Account, AccountId, EvmState},
@@ -15,9 +15,9 @@ pub(crate) struct Effects {
     pub(crate) slots: Vec<(U256, U256)>,
     /// The fee to credit to the beneficiary at commit, if the transaction did not do so itself.
     pub(crate) fee: Option<U256>,
-    /// Slots that new contracts looked at, for which no state was asked.
+    /// Slots that new contracts read, which needed no access to the state.
     pub(crate) newborn: Vec<(Address, U256)>,
-    /// Slots of destroyed accounts that it looked at and that were not zero.
+    /// Non-zero slots of destroyed accounts that it read.
     pub(crate) wiped: Vec<(Address, U256)>,
 }
 
@@ -25,19 +25,19 @@ pub(crate) struct Effects {
 #[derive(Clone, Debug)]
 pub(crate) struct AccountEffect {
     pub(crate) address: Address,
-    /// The place that the view told.
+    /// The handle that the view returned.
     pub(crate) place: Option<AccountId>,
-    /// The account as it was given.
+    /// The account as the transaction read it.
     pub(crate) given: AccountRead,
     pub(crate) change: Change,
     /// How many slots were written; they belong to the account's new life if the change resets it.
     pub(crate) slots: usize,
-    /// What folding into the account as given would find out.
+    /// The facts that folding into `given` would yield.
     pub(crate) expected: Facts,
 }
 
 impl Effects {
-    /// Forgets the transaction before; memory is kept.
+    /// Resets it for the next transaction, keeping its allocations.
     pub(super) fn clear(&mut self) {
         let Self { accounts, slots, fee, newborn, wiped } = self;
         accounts.clear();
@@ -47,12 +47,12 @@ impl Effects {
         *fee = None;
     }
 
-    /// Collects what the journal holds and empties it. Memory is kept, here and there.
+    /// Drains the journal into the effects. Both keep their allocations.
     pub(super) fn drain(&mut self, journal: &mut EvmState, fee: Option<U256>, clearing: bool) {
         self.clear();
         self.fee = fee;
         for (address, account) in journal.iter_mut() {
-            // A creation that was reverted leaves an account without code, and the slots that it looked at.
+            // A reverted creation leaves an account without code, and the slots that it read.
             if account.is_created_locally() || account.info.code_hash == KECCAK_EMPTY {
                 self.newborn.extend(account.storage.keys().map(|slot| (*address, *slot)));
             }
@@ -77,25 +77,25 @@ impl Effects {
         let reset = if account.is_selfdestructed() {
             Some(Reset::Destroyed)
         } else {
-            // `is_created` alone may also mean: touched into being before EIP-161.
+            // `is_created` alone may also mean that a touch created it, before EIP-161.
             account.is_created_locally().then_some(Reset::Created)
         };
         let existed = !account.is_loaded_as_not_existing();
         let (mut place, mut before_balance, mut before_nonce) = (None, U256::ZERO, 0);
         let mut before_code = KECCAK_EMPTY;
         if existed {
-            // Not a copy, which would count a reference to the code.
+            // A clone would increment the code's reference count.
             let given = account.original_info_mut();
             (place, before_balance, before_nonce) = (given.account_id, given.balance, given.nonce);
             before_code = if given.code_hash.is_zero() { KECCAK_EMPTY } else { given.code_hash };
         }
         let now = &mut account.info;
         let change = if reset == Some(Reset::Destroyed) {
-            Change { reset, shift: Shift::NONE, nonce: None, code: None }
+            Change { reset, balance_delta: BalanceDelta::NONE, nonce: None, code: None }
         } else {
             Change {
                 reset,
-                shift: Shift::between(before_balance, now.balance),
+                balance_delta: BalanceDelta::between(before_balance, now.balance),
                 nonce: (now.nonce != before_nonce).then_some(now.nonce),
                 code: (now.code_hash != before_code)
                     .then(|| (now.code_hash, now.code.take().unwrap_or_default())),
@@ -113,7 +113,7 @@ impl Effects {
         // Even if it has a nonce here: unless that mattered, it may turn out to have none.
         let may_be_empty = account.info.code_hash == KECCAK_EMPTY;
         let is_effect = reset.is_some()
-            || !change.shift.is_none()
+            || !change.balance_delta.is_none()
             || change.nonce.is_some()
             || change.code.is_some()
             || slots > 0

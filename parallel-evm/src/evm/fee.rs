@@ -16,7 +16,7 @@ use revm::{
 };
 use std::marker::PhantomData;
 
-/// revm's mainnet handler, which keeps the beneficiary's fee apart and counts the inner calls that fail.
+/// revm's mainnet handler, changed to defer the beneficiary's fee and to count the inner calls that fail.
 #[derive(Default)]
 pub(super) struct FeeApartHandler<'v>(PhantomData<&'v ()>);
 

@@ -1,5 +1,5 @@
-//! Memory for calls, kept by each thread from block to block: stacks of some 300 kB would be allocated anew for every
-//! block and thread. It holds nothing that an execution reads.
+//! Memory for calls, which each thread reuses across blocks. Otherwise stacks of about 300 kB would be allocated for every block
+//! and thread. It holds nothing that an execution reads.
 
 use revm::{
     context::LocalContext,
@@ -9,7 +9,7 @@ use revm::{
 };
 use std::cell::RefCell;
 
-/// How many calls deep most transactions go.
+/// The call depth that most transactions stay within.
 const DEPTH: usize = 8;
 
 /// Longer memory is not kept.
@@ -26,7 +26,7 @@ thread_local! {
 }
 
 impl Frames {
-    /// Those that this thread has kept, or new ones.
+    /// Takes this thread's cached frames, or creates new ones.
     pub(super) fn take() -> Self {
         let kept = KEPT.try_with(RefCell::take).ok().flatten();
         kept.unwrap_or_else(|| Self {
@@ -39,7 +39,7 @@ impl Frames {
     pub(super) fn keep(mut self) {
         self.local.clear();
         if self.local.shared_memory_buffer.borrow().capacity() <= MEMORY_MAX_BYTES {
-            // Fails while the thread ends; then nobody needs them.
+            // This fails while the thread exits, when they are no longer needed.
             let _ = KEPT.try_with(|kept| kept.replace(Some(self)));
         }
     }

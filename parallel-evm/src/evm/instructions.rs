@@ -1,8 +1,7 @@
-//! Instruction tables: revm's own, wrapped where something must be noted.
+//! Instruction tables: revm's own, wrapped where something must be recorded.
 //!
-//! The observing table notes only what decides conflicts: looks at balances and creations of contracts. The
-//! counting table also counts every opcode in its class; the class is a constant of the wrapper, so that the
-//! cost is one addition.
+//! The observing table records only what decides conflicts: balance reads and contract creations. The counting table also counts
+//! every opcode in its class; the class is a constant of the wrapper, so that the cost is one addition.
 
 use super::{
     Ctx,
@@ -24,12 +23,12 @@ use revm::{
 type Table<'v> = InstructionTable<EthInterpreter, Ctx<'v>>;
 type Step<'i, 'v> = InstructionContext<'i, Ctx<'v>, EthInterpreter>;
 
-/// revm's table as it is: enough where nothing is noted.
+/// revm's unmodified table, used when nothing is recorded.
 pub(super) const fn plain_table<'v>() -> Table<'v> {
     instruction_table::<EthInterpreter, Ctx<'v>>()
 }
 
-/// revm's table, with observations of balances, emptiness and nonces noted.
+/// revm's table, recording observations of balances, emptiness and nonces.
 pub(super) fn observing_table<'v>() -> Table<'v> {
     const { observing::<'v>() }
 }
@@ -39,7 +38,7 @@ pub(super) fn counting_table<'v>() -> Table<'v> {
     const { counting::<'v>() }
 }
 
-/// revm's table, with the inputs of hashes kept.
+/// revm's table, recording the inputs of hashes.
 pub(super) fn hashing_table<'v>() -> Table<'v> {
     let mut table = plain_table::<'v>();
     table[opcode::KECCAK256 as usize] = Instruction::new(keep_hashed::<{ opcode::KECCAK256 }>);
@@ -56,7 +55,7 @@ fn keep_hashed<'v, const OP: u8>(mut step: Step<'_, 'v>) -> InstructionExecResul
         _ => [0, 64],
     };
     let run = const { plain_table::<'v>()[OP as usize] };
-    run.execute(again(&mut step))?;
+    run.execute(reborrow(&mut step))?;
     let (kept, memory) = (&mut step.host.journaled_state.db_mut().hashed, &step.interpreter.memory);
     if matches!(len, 32 | 64) && offset + len <= MemoryTr::size(memory) && kept.len() < KEPT_MAX {
         let input = Bytes::copy_from_slice(&MemoryTr::slice(memory, offset..offset + len));
@@ -78,21 +77,21 @@ const fn observing<'v>() -> Table<'v> {
     table
 }
 
-/// Notes which balance, nonce or emptiness the opcode looks at, and runs it.
+/// Records which balance, nonce or emptiness the opcode observes, and runs it.
 ///
-/// The journal's balances are provisional plus what the transaction has done so far; an account that the opcode
-/// itself fetches is in the journal only afterwards. What is noted of an opcode that fails is noted in vain: a
-/// dependence too many, never one too few. That a call or creation can pay for the value it passes on is checked
-/// when its frame begins; no balance changes until then, so it is noted here.
+/// The journal's balances are provisional plus the transaction's changes so far; an account that the opcode itself fetches is in
+/// the journal only afterwards. A failing opcode may record a needless dependency, but never misses one. Whether a call or
+/// creation can pay the value that it sends is checked when its frame begins; no balance changes until then, so it is recorded
+/// here.
 fn observe<'v, const OP: u8>(mut step: Step<'_, 'v>) -> InstructionExecResult {
     let run = const { plain_table::<'v>()[OP as usize] };
-    let own = step.interpreter.input.target_address();
+    let contract = step.interpreter.input.target_address();
     let db = step.host.journaled_state.db();
-    if !db.noting.observations {
+    if !db.tracing.observations {
         return run.execute(step);
     }
     let (top, second, third) = (peek(&step, 0), peek(&step, 1), peek(&step, 2));
-    let own_balance = current_balance(&step, own);
+    let own_balance = current_balance(&step, contract);
     let target = match OP {
         opcode::CALL | opcode::CALLCODE => second.map(address_of),
         _ => top.map(address_of),
@@ -103,7 +102,7 @@ fn observe<'v, const OP: u8>(mut step: Step<'_, 'v>) -> InstructionExecResult {
         opcode::SELFDESTRUCT => own_balance,
         _ => U256::ZERO,
     };
-    // What it holds before the opcode pays it; what it is given if the opcode fetches it.
+    // The target's balance before the opcode pays it; the loaded one if the opcode fetches it.
     let target_balance = match OP {
         opcode::SELFDESTRUCT => {
             target.filter(|to| is_loaded(&step, *to)).map(|to| current_balance(&step, to))
@@ -113,24 +112,24 @@ fn observe<'v, const OP: u8>(mut step: Step<'_, 'v>) -> InstructionExecResult {
     let db = step.host.journaled_state.db_mut();
     match OP {
         opcode::BALANCE => target.into_iter().for_each(|target| db.note_balance(target)),
-        opcode::SELFBALANCE | opcode::SELFDESTRUCT => db.note_balance(own),
-        opcode::CALL | opcode::CALLCODE if !value.is_zero() => db.note_balance(own),
+        opcode::SELFBALANCE | opcode::SELFDESTRUCT => db.note_balance(contract),
+        opcode::CALL | opcode::CALLCODE if !value.is_zero() => db.note_balance(contract),
         opcode::CREATE | opcode::CREATE2 => {
-            db.note_balance(own);
-            db.note_creator(own);
+            db.note_balance(contract);
+            db.note_creator(contract);
         }
         _ => {}
     }
-    let result = run.execute(again(&mut step));
+    let result = run.execute(reborrow(&mut step));
     match OP {
         opcode::BALANCE => seen(&mut step, target, Loaded::balance_seen),
-        opcode::SELFBALANCE => seen(&mut step, Some(own), Loaded::balance_seen),
+        opcode::SELFBALANCE => seen(&mut step, Some(contract), Loaded::balance_seen),
         opcode::EXTCODEHASH => emptiness_seen(&mut step, target, None),
         opcode::SELFDESTRUCT => {
-            seen(&mut step, Some(own), Loaded::balance_seen);
+            seen(&mut step, Some(contract), Loaded::balance_seen);
             let log = &mut step.host.journaled_state.db_mut().log;
             let given = target.and_then(|to| log.loaded(to)).map(|loaded| loaded.read.balance);
-            emptiness_seen(&mut step, target.filter(|to| *to != own), target_balance.or(given));
+            emptiness_seen(&mut step, target.filter(|to| *to != contract), target_balance.or(given));
         }
         opcode::CALL | opcode::CALLCODE => {
             let spec = step.host.cfg.spec;
@@ -138,13 +137,13 @@ fn observe<'v, const OP: u8>(mut step: Step<'_, 'v>) -> InstructionExecResult {
                 emptiness_seen(&mut step, target, None);
             }
             if !value.is_zero() {
-                seen(&mut step, Some(own), |own| own.checked(own_balance, value));
+                seen(&mut step, Some(contract), |loaded| loaded.checked(own_balance, value));
             }
         }
         opcode::CREATE | opcode::CREATE2 => {
-            seen(&mut step, Some(own), |own| {
-                own.checked(own_balance, value);
-                own.exact_nonce = true;
+            seen(&mut step, Some(contract), |creator| {
+                creator.checked(own_balance, value);
+                creator.exact_nonce = true;
             });
         }
         _ => {}
@@ -178,7 +177,7 @@ fn seen(step: &mut Step<'_, '_>, address: Option<Address>, note: impl FnOnce(&mu
     }
 }
 
-/// The opcode asked whether the account is empty; `before`: its balance then, if not the one of now.
+/// Records that the opcode tested the account for emptiness; `before`: its balance then, if not the current one.
 fn emptiness_seen(step: &mut Step<'_, '_>, address: Option<Address>, before: Option<U256>) {
     let Some(address) = address else { return };
     let clearing = step.host.cfg.spec.is_enabled_in(SpecId::SPURIOUS_DRAGON);
@@ -221,7 +220,7 @@ fn count<'v, const OP: usize>(mut step: Step<'_, 'v>) -> InstructionExecResult {
         Data::None => run.execute(step),
         Data::Slot => {
             let fetched = step.host.journaled_state.db().log.slots.len();
-            run.execute(again(&mut step))?;
+            run.execute(reborrow(&mut step))?;
             if step.host.journaled_state.db().log.slots.len() == fetched {
                 step.host.journaled_state.db_mut().work.add(WorkClass::StorageReadWarm, 1);
             }
@@ -231,9 +230,9 @@ fn count<'v, const OP: usize>(mut step: Step<'_, 'v>) -> InstructionExecResult {
         Data::Bytes { class, len_at, per_unit } => {
             let len = peek(&step, len_at);
             let result = if OP == opcode::EXTCODECOPY as usize {
-                counting_account(again(&mut step), run)
+                counting_account(reborrow(&mut step), run)
             } else {
-                run.execute(again(&mut step))
+                run.execute(reborrow(&mut step))
             };
             if let (Ok(()), Some(len)) = (&result, len) {
                 let units = len.saturating_to::<u64>().div_ceil(per_unit);
@@ -249,7 +248,7 @@ fn count<'v, const OP: usize>(mut step: Step<'_, 'v>) -> InstructionExecResult {
         Data::InitCode => {
             // Read before the opcode takes it off the stack; a creation always leaves the interpreter.
             let len = peek(&step, 2).map_or(0, |len| len.saturating_to::<u64>());
-            let result = run.execute(again(&mut step));
+            let result = run.execute(reborrow(&mut step));
             if len <= MAX_INIT_CODE_BYTES {
                 step.host.journaled_state.db_mut().work.add_wide(WorkClass::CreateByte, len);
             }
@@ -258,23 +257,23 @@ fn count<'v, const OP: usize>(mut step: Step<'_, 'v>) -> InstructionExecResult {
     }
 }
 
-/// Runs an opcode that looks at an account; counts a warm access if it fetched none.
+/// Runs an opcode that accesses an account; counts a warm access if it fetched none.
 fn counting_account<'v>(
     mut step: Step<'_, 'v>,
     run: Instruction<EthInterpreter, Ctx<'v>>,
 ) -> InstructionExecResult {
     let fetched = step.host.journaled_state.db().log.account_prefixes.len();
-    let result = run.execute(again(&mut step));
+    let result = run.execute(reborrow(&mut step));
     if step.host.journaled_state.db().log.account_prefixes.len() == fetched {
         step.host.journaled_state.db_mut().work.add(WorkClass::AccountWarm, 1);
     }
     result
 }
 
-/// More init code than memory gas could ever pay for is an opcode that failed, not work.
+/// Init code longer than memory gas could ever pay for means that the opcode failed, and is not work.
 const MAX_INIT_CODE_BYTES: u64 = 1 << 24;
 
-/// What an opcode handles beyond its fixed part.
+/// The data that an opcode handles in addition to its fixed work.
 enum Data {
     None,
     Slot,
@@ -323,7 +322,7 @@ const fn fixed_class(op: u8) -> Option<WorkClass> {
     })
 }
 
-fn again<'s, 'v>(step: &'s mut Step<'_, 'v>) -> Step<'s, 'v> {
+fn reborrow<'s, 'v>(step: &'s mut Step<'_, 'v>) -> Step<'s, 'v> {
     InstructionContext { interpreter: &mut *step.interpreter, host: &mut *step.host }
 }
 

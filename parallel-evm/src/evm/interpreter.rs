@@ -21,7 +21,7 @@ use revm::{
     },
 };
 
-/// What the interpreter keeps during a block; `None` if revm takes every step.
+/// The interpreter's per-block cache; `None` if revm executes every step.
 pub(super) struct Shortcuts(Option<RecentHashes>);
 
 impl Shortcuts {
@@ -55,7 +55,7 @@ pub(super) fn run_code(evm: &mut PlainEvm<'_>) -> InterpreterAction {
     let (table, costs) = (instruction.instruction_table(), instruction.gas_table());
     let interpreter = &mut frame_stack.get().interpreter;
     let Some(hashes) = &mut shortcuts.0 else { return interpreter.run_plain(table, costs, ctx) };
-    let is_counted = ctx.journaled_state.database.noting.counts;
+    let is_counted = ctx.journaled_state.database.tracing.counts;
     let end = loop {
         let taken = common::run(interpreter).unwrap_or_default();
         let work = &mut ctx.journaled_state.database.work;

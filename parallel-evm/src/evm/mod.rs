@@ -1,8 +1,8 @@
-//! One transaction on revm: run it against a view, log what it looks at, turn its journal into writes.
+//! Runs one transaction on revm against a view, logs its reads, and turns its journal into writes.
 //!
-//! Nothing here knows of other transactions or of threads. revm is used as it is, except for five changes. Without reports, ordinary
-//! transfers are executed without it. Common opcodes have faster handlers. Opcodes that observe balances or nonces are noted. The
-//! beneficiary's fee is kept apart where possible. With reports, every opcode and precompile is counted.
+//! This module is unaware of other transactions and of threads. revm is used with five changes. Without reports, ordinary
+//! transfers are executed without it. Common opcodes have faster handlers. Opcodes that observe balances or nonces are recorded.
+//! The beneficiary's fee is deferred where possible. With reports, every opcode and precompile is counted.
 
 mod codes;
 mod effects;
@@ -19,11 +19,11 @@ mod trace;
 mod transfer;
 mod view;
 
-pub(crate) use codes::own_copy;
+pub(crate) use codes::unshared_copy;
 pub(crate) use effects::{AccountEffect, Effects};
 pub(crate) use observation::Loaded;
 pub(crate) use runner::{Executed, Outcome, Runner};
-pub(crate) use view::{Given, View};
+pub(crate) use view::{View, ViewAccount};
 
 use precompiles::CountingPrecompiles;
 use revm::{
@@ -37,7 +37,7 @@ use view::TxDb;
 type Ctx<'v> = Context<BlockEnv, TxEnv, CfgEnv, TxDb<'v>, Journal<TxDb<'v>>, ()>;
 type PlainEvm<'v> = Evm<
     Ctx<'v>,
-    // In the place of an inspector, which is never used.
+    // This takes the place of the inspector, which is never used.
     interpreter::Shortcuts,
     EthInstructions<EthInterpreter, Ctx<'v>>,
     CountingPrecompiles<'v>,

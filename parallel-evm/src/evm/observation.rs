@@ -1,34 +1,33 @@
-//! On which values of an account a transaction's outcome depends.
+//! The values of an account on which a transaction's outcome depends.
 //!
-//! Every check of a balance (a debit that is or is not covered, emptiness, an exact look) admits a range of
-//! balances that the account may have had when the transaction began; outside it the check would have come out
-//! otherwise. The ranges of all checks, passed and failed, reverted frames' included, are intersected. With
-//! `d` the change the transaction itself had made by then, "at least `a`" passed means `balance >= a - d`, and
-//! failed means `balance < a - d`.
+//! Every check of a balance (a debit that is or is not covered, emptiness, an exact read) admits a range of balances that the
+//! account may have had when the transaction began; outside it the check would have had another result. The ranges of all checks,
+//! passed and failed, including those in reverted frames, are intersected. If the transaction itself had changed the balance by
+//! `d`, then a passed check for "at least `a`" means `balance >= a - d`, and a failed one means `balance < a - d`.
 
 use crate::account::AccountRead;
 use revm::primitives::{Address, KECCAK_EMPTY, U256};
 
-/// Balances of which no sum can overflow: whoever holds more is observed exactly.
+/// Sums of balances of this size cannot overflow; a larger balance is observed exactly.
 const ORDINARY_BITS: usize = 255;
-/// Amounts of which no transaction can move enough to make an ordinary balance overflow.
+/// With amounts of this size, no transaction can make an ordinary balance overflow.
 const ORDINARY_AMOUNT_BITS: usize = 128;
 
-/// An account as it was given to a transaction, and what of it mattered.
+/// An account as a transaction read it, and the parts that the outcome depends on.
 #[derive(Clone, Debug)]
 pub(crate) struct Loaded {
     pub(crate) address: Address,
-    /// As given; the balance may be provisional.
+    /// The account as read; the balance may be provisional.
     pub(crate) read: AccountRead,
-    /// Least balance with the same outcome.
+    /// Minimum balance with the same outcome.
     pub(crate) least: U256,
-    /// Greatest balance with the same outcome.
+    /// Maximum balance with the same outcome.
     pub(crate) most: U256,
     pub(crate) exact_nonce: bool,
-    /// Whether the nonce is zero mattered.
+    /// The outcome depends on whether the nonce is zero.
     pub(crate) zero_nonce: bool,
     pub(crate) existence: bool,
-    /// The nonce is the transaction's own: only the committed one can be compared with it.
+    /// The nonce was taken from the transaction, so it can only be compared with the committed one.
     pub(crate) static_nonce: bool,
 }
 
@@ -51,13 +50,13 @@ impl Loaded {
         }
     }
 
-    /// The exact balance mattered.
+    /// Records that the exact balance was read.
     pub(crate) fn balance_seen(&mut self) {
         self.least = self.least.max(self.read.balance);
         self.most = self.most.min(self.read.balance);
     }
 
-    /// It was checked whether the balance, `current` by then, covers an amount.
+    /// Records a check of whether the balance, `current` at the time, covers an amount.
     pub(crate) fn checked(&mut self, current: U256, amount: U256) {
         let given = self.read.balance;
         if current >= amount {
@@ -67,10 +66,10 @@ impl Loaded {
         }
     }
 
-    /// It was checked whether the account is empty, by the rule of EIP-161 if `clearing`; before, existence
-    /// decides. Balance and nonce are those of then.
+    /// Records a check of whether the account is empty: by EIP-161 if `clearing`, otherwise by existence. Balance and nonce are
+    /// those at the time of the check.
     ///
-    /// The nonce is looked at before the balance, so that what is noted is a function of the final state.
+    /// The nonce is checked before the balance, so that the record is a function of the final state.
     pub(crate) fn emptiness_seen(&mut self, balance: U256, nonce: u64, has_code: bool, clearing: bool) {
         if !clearing {
             self.existence = true;
@@ -84,8 +83,8 @@ impl Loaded {
         }
     }
 
-    /// Whether the transaction would have had the same outcome on this account. `committed`: all earlier
-    /// transactions are, so that the sender's nonce is what it will be.
+    /// Whether the transaction would have had the same outcome on this account. `committed`: all earlier transactions are
+    /// committed, so the sender's nonce is final.
     pub(crate) fn admits(&self, now: &AccountRead, committed: bool) -> bool {
         let ordinary = |balance: U256| balance.bit_len() <= ORDINARY_BITS;
         now.code_hash == self.read.code_hash
@@ -104,7 +103,7 @@ impl Loaded {
             && (!self.existence || now.exists == self.read.exists)
     }
 
-    /// Whether the account was given with code.
+    /// Whether the account had code when it was read.
     pub(crate) fn has_code(&self) -> bool {
         self.read.code_hash != KECCAK_EMPTY
     }

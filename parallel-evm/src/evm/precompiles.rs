@@ -56,7 +56,7 @@ fn count(db: &mut TxDb<'_>, address: Address, input_len: usize, gas: u64) {
         (Some(precompile), _) => {
             let units = match precompile {
                 Precompile::Sha256 | Precompile::Ripemd160 | Precompile::Identity => words,
-                // blake2f charges one gas a round.
+                // blake2f charges one gas per round.
                 _ => gas,
             };
             db.work.add_wide(precompile.class(), units);

@@ -1,8 +1,7 @@
 //! Frames of WASM programs among those of the EVM.
 //!
-//! revm runs the chain of calls; only the top frame's steps are taken here if its code is a program. What a program asks of the
-//! state is executed as an opcode on the frame's own interpreter. A call suspends the program until revm has run the
-//! callee's frame.
+//! revm runs the call stack; this module only executes the top frame if its code is a program. A program's state accesses are
+//! executed as opcodes on the frame's own interpreter. A call suspends the program until revm has run the callee's frame.
 
 mod loading;
 mod running;
@@ -11,7 +10,7 @@ use super::{Ctx, PlainEvm, interpreter};
 use crate::{
     StateError,
     executor::Options,
-    wasm::{Host, PREFIX, Pages, Request, Scene, Step, is_program, return_data_gas},
+    wasm::{CallContext, Host, PREFIX, Pages, Request, Step, is_program, return_data_gas},
 };
 use loading::Recent;
 use revm::{
@@ -22,7 +21,7 @@ use revm::{
     },
     primitives::{Address, Bytes, U256, hardfork::SpecId},
 };
-use running::{Answer, Bench, End, Running, Served};
+use running::{Answer, End, FrameEnv, Running, Served};
 use std::ops::{Deref, DerefMut};
 
 type Frame = EthFrame<EthInterpreter>;
@@ -30,7 +29,7 @@ type Frame = EthFrame<EthInterpreter>;
 /// revm, whose frames may be programs.
 pub(super) struct ProgramEvm<'v> {
     plain: PlainEvm<'v>,
-    /// Code that begins as a program's is one.
+    /// Whether code with a program's prefix runs as a program.
     enabled: bool,
     /// Programs run as machine code if they can.
     compiled: bool,
@@ -40,8 +39,8 @@ pub(super) struct ProgramEvm<'v> {
     waiting: Vec<Waiting>,
     /// Memory of the transaction's programs.
     pages: Pages,
-    /// On whose storage the frames work, from the first to the top one; `None`: with foreign code, which does not count as
-    /// being in the contract.
+    /// The account whose storage each frame uses, from the first to the top one; `None` for delegated code, which does not count
+    /// as being in the contract.
     places: Vec<Option<Address>>,
 }
 
@@ -80,14 +79,14 @@ impl<'v> ProgramEvm<'v> {
         }
     }
 
-    /// The code of the top frame is a program's. Init code never is.
+    /// Whether the top frame's code is a program. Init code never is.
     fn is_program(&mut self) -> bool {
         let frame = self.plain.frame_stack.get();
         matches!(frame.data, FrameData::Call(_))
             && is_program(frame.interpreter.bytecode.original_byte_slice())
     }
 
-    /// Notes where the top frame is; those below it have been here before.
+    /// Records the top frame's account; those of lower frames are already recorded.
     fn enter(&mut self) {
         let frame = self.plain.frame_stack.get();
         let input = &frame.interpreter.input;
@@ -103,27 +102,27 @@ impl<'v> ProgramEvm<'v> {
         let depth = frame.depth;
         let known = waiting.last().filter(|program| program.depth == depth);
         let before = known.map_or(pages.open, |program| program.before);
-        let mut bench = Bench {
+        let mut frame_env = FrameEnv {
             interpreter: &mut frame.interpreter,
             ctx: &mut plain.ctx,
             instructions: &plain.instruction,
             compiled: *compiled,
         };
-        let action = match run(&mut bench, (depth, before), waiting, pages, places, recent.as_mut()) {
+        let action = match run(&mut frame_env, depth, before, waiting, pages, places, recent.as_mut()) {
             Ok(action) | Err(End::Action(action)) => action,
             Err(End::Halt(result)) => {
-                bench.interpreter.halt(result);
-                bench.interpreter.take_next_action()
+                frame_env.interpreter.halt(result);
+                frame_env.interpreter.take_next_action()
             }
         };
-        // Whatever the end, its memory is gone.
+        // However the program ends, its memory is freed.
         if matches!(action, InterpreterAction::Return(_)) {
             pages.open = before;
         }
         action
     }
 
-    /// Has a program that was just created paid for, and checks it. Other code may not begin as if it were no opcode.
+    /// Checks a newly created program and charges for it. Other code must not begin with `EF`.
     fn activate(&mut self, action: InterpreterAction) -> InterpreterAction {
         let frame = self.plain.frame_stack.get();
         let InterpreterAction::Return(mut result) = action else { return action };
@@ -141,8 +140,9 @@ impl<'v> ProgramEvm<'v> {
 }
 
 fn run(
-    bench: &mut Bench<'_, '_>,
-    (depth, before): (usize, u16),
+    frame_env: &mut FrameEnv<'_, '_>,
+    depth: usize,
+    before: u16,
     waiting: &mut Vec<Waiting>,
     pages: &mut Pages,
     places: &[Option<Address>],
@@ -151,16 +151,16 @@ fn run(
     let (mut running, mut step) = match waiting.pop_if(|program| program.depth == depth) {
         Some(Waiting { mut running, answer, .. }) => {
             running.machine.host_mut().pages = *pages;
-            let value = running.answer(answer, bench)?;
-            running.fill(&bench.interpreter.gas);
+            let value = running.answer(answer, frame_env)?;
+            running.fill(&frame_env.interpreter.gas);
             let step = running.machine.resume(value);
             (running, step)
         }
-        None => begin(bench, pages, places, recent)?,
+        None => begin(frame_env, pages, places, recent)?,
     };
     let status = loop {
-        // Before anything else: what was asked for comes after it.
-        running.settle(bench)?;
+        // Settle first, because the request comes after the ink spent so far.
+        running.settle(frame_env)?;
         let request = match step {
             Step::Finished(status) => break status,
             Step::Asks(Request::Exit { status }) => break status as i32,
@@ -168,9 +168,9 @@ fn run(
             Step::Trapped if running.machine.ink() < 0 => return Err(InstructionResult::OutOfGas.into()),
             Step::Trapped => return Err(InstructionResult::InvalidFEOpcode.into()),
         };
-        match running.serve(request, bench)? {
+        match running.serve(request, frame_env)? {
             Served::Now(value) => {
-                running.fill(&bench.interpreter.gas);
+                running.fill(&frame_env.interpreter.gas);
                 step = running.machine.resume(value);
             }
             Served::Later(action, answer) => {
@@ -183,42 +183,42 @@ fn run(
     let host = running.machine.host_mut();
     *pages = host.pages;
     let output = Bytes::from(std::mem::take(&mut host.output));
-    // A begun unit of gas is a unit.
-    if running.ink > 0 && !bench.interpreter.gas.record_regular_cost(1) {
+    // A partial unit of gas is rounded up.
+    if running.ink > 0 && !frame_env.interpreter.gas.record_regular_cost(1) {
         return Err(InstructionResult::OutOfGas.into());
     }
-    let gas = &mut bench.interpreter.gas;
+    let gas = &mut frame_env.interpreter.gas;
     let shortfall = return_data_gas(output.len()).saturating_sub(gas.limit().saturating_sub(gas.remaining()));
     if !gas.record_regular_cost(shortfall) {
         return Err(InstructionResult::OutOfGas.into());
     }
     let result = if status == 0 { InstructionResult::Return } else { InstructionResult::Revert };
-    Ok(InterpreterAction::new_return(result, output, bench.interpreter.gas))
+    Ok(InterpreterAction::new_return(result, output, frame_env.interpreter.gas))
 }
 
-/// Starts the program that a frame's code is.
+/// Starts the program in a frame's code.
 fn begin(
-    bench: &mut Bench<'_, '_>,
+    frame_env: &mut FrameEnv<'_, '_>,
     pages: &mut Pages,
     places: &[Option<Address>],
     recent: Option<&mut Recent>,
 ) -> Result<(Running, Step), End> {
-    let hash = bench.interpreter.bytecode.get_or_calculate_hash();
-    let program = loading::load(hash, bench.interpreter.bytecode.original_byte_slice(), bench.ctx)?;
+    let hash = frame_env.interpreter.bytecode.get_or_calculate_hash();
+    let program = loading::load(hash, frame_env.interpreter.bytecode.original_byte_slice(), frame_env.ctx)?;
     let is_cached = recent.is_none_or(|recent| recent.touch(hash));
     let start_gas = program.parts.call_gas() + if is_cached { 0 } else { program.parts.uncached_gas() };
     let memory_gas = pages.take(program.parts.pages).ok_or(InstructionResult::MemoryLimitOOG)?;
-    let db = &mut bench.ctx.journaled_state.database;
-    if db.noting.counts {
+    let db = &mut frame_env.ctx.journaled_state.database;
+    if db.tracing.counts {
         db.work.add_wasm(0, 1);
     }
-    if !bench.interpreter.gas.record_regular_cost(start_gas + memory_gas) {
+    if !frame_env.interpreter.gas.record_regular_cost(start_gas + memory_gas) {
         return Err(InstructionResult::OutOfGas.into());
     }
-    let (ctx, input) = (&*bench.ctx, &bench.interpreter.input);
+    let (ctx, input) = (&*frame_env.ctx, &frame_env.interpreter.input);
     let (block, tx) = (&ctx.block, &ctx.tx);
     let address = input.target_address;
-    let scene = Scene {
+    let context = CallContext {
         address,
         sender: input.caller_address,
         value: input.call_value,
@@ -232,10 +232,10 @@ fn begin(
         chain_id: ctx.cfg.chain_id(),
         reentrant: places.iter().filter(|place| **place == Some(address)).count() > 1,
     };
-    let host = Host::new(scene, input.input.bytes(ctx), *pages);
-    let machine = program.instance(host, bench.compiled).ok_or(InstructionResult::InvalidFEOpcode)?;
+    let host = Host::new(context, input.input.bytes(ctx), *pages);
+    let machine = program.instance(host, frame_env.compiled).ok_or(InstructionResult::InvalidFEOpcode)?;
     let mut running = Running::new(machine);
-    running.fill(&bench.interpreter.gas);
+    running.fill(&frame_env.interpreter.gas);
     let step = running.machine.start();
     Ok((running, step))
 }

@@ -11,7 +11,7 @@ use super::{
     precompiles::CountingPrecompiles,
     trace::Trace,
     transfer::Transfers,
-    view::{AccessLog, Noting, TxDb, View},
+    view::{AccessLog, Tracing, TxDb, View},
 };
 use crate::{
     Block, BlockGas, InvalidReason, Receipt, StateError, TxReport, WorkClass, WorkVector, executor::Options,
@@ -29,7 +29,7 @@ use revm::{
 };
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-/// More is not kept for later: a thread may commit what others executed.
+/// The limit on spare allocations, needed because a thread may commit what others executed.
 const SPARE_MAX: usize = 64;
 
 /// How an attempt at a transaction ended.
@@ -46,14 +46,14 @@ pub(crate) struct Executed {
     /// The receipt, with `cumulative_gas_used` still to be set.
     pub(crate) receipt: Receipt,
     pub(crate) effects: Effects,
-    /// What the outcome depends on, if it was noted: the accounts in the order they were fetched.
+    /// The accounts that the outcome depends on, if recorded, in the order they were fetched.
     pub(crate) accounts: Vec<Loaded>,
     /// The report and what it was made from, if reports are wanted.
     pub(crate) report: Option<Box<(TxReport, Trace)>>,
 }
 
 impl Executed {
-    /// Makes the report again after a change of what the effects are known to do.
+    /// Rebuilds the report after the effects' expected facts have changed.
     pub(crate) fn renew_report(&mut self) {
         if let Some(made) = &mut self.report {
             made.0 = made.1.report(&self.effects);
@@ -70,21 +70,21 @@ pub(crate) struct Runner<'v> {
     speculates: bool,
     /// How transfers are executed without the EVM, if they may be.
     transfers: Option<Transfers>,
-    /// Memory of earlier executions, to be used again.
+    /// Allocations of earlier executions, for reuse.
     #[expect(clippy::vec_box, reason = "what is handed on and comes back is the box")]
     spare: Vec<Box<Executed>>,
 }
 
 impl<'v> Runner<'v> {
-    /// `speculates`: the view may be wrong, so that everything the outcome depends on must be noted.
+    /// `speculates`: the view may be wrong, so everything that the outcome depends on must be recorded.
     pub(crate) fn new(block: &'v Block, view: &'v dyn View, options: Options, speculates: bool) -> Self {
         let evm = build(block, view, options, speculates);
-        // A report tells of every step; only the EVM takes them.
+        // A report counts every step, which needs the EVM.
         let transfers = Transfers::new(block).filter(|_| !options.reports);
         Self { evm, block, view, options, speculates, transfers, spare: Vec::new() }
     }
 
-    /// Whom a transaction pays if, by its form, it may be a transfer that needs no EVM.
+    /// The recipient, if the transaction has the form of a transfer that needs no EVM.
     pub(crate) fn transfers_to(&self, tx: &TxEnv) -> Option<Address> {
         self.transfers.as_ref()?.payee(tx)
     }
@@ -94,21 +94,21 @@ impl<'v> Runner<'v> {
         self.evm.ctx.journaled_state.database.failed_calls
     }
 
-    /// The inputs of hashes that it has kept.
+    /// Takes the recorded inputs of hashes.
     pub(crate) fn take_hashed(&mut self) -> Vec<Bytes> {
         std::mem::take(&mut self.evm.ctx.journaled_state.database.hashed)
     }
 
-    /// Takes back what is no longer needed.
+    /// Keeps an execution's allocation for reuse.
     pub(crate) fn recycle(&mut self, executed: Box<Executed>) {
         if self.spare.len() < SPARE_MAX {
             self.spare.push(executed);
         }
     }
 
-    /// Runs one transaction. The view must show the state before it; `definite`: as it will be.
-    pub(crate) fn run(&mut self, tx: &TxEnv, definite: bool) -> Outcome {
-        match catch_unwind(AssertUnwindSafe(|| self.attempt(tx, definite))) {
+    /// Runs one transaction. The view must show the state before it; `non_speculative`: that state is final.
+    pub(crate) fn run(&mut self, tx: &TxEnv, non_speculative: bool) -> Outcome {
+        match catch_unwind(AssertUnwindSafe(|| self.attempt(tx, non_speculative))) {
             Ok(outcome) => outcome,
             Err(_) => {
                 // The journal may be in any state: start from a fresh one.
@@ -118,12 +118,12 @@ impl<'v> Runner<'v> {
         }
     }
 
-    fn attempt(&mut self, tx: &TxEnv, definite: bool) -> Outcome {
+    fn attempt(&mut self, tx: &TxEnv, non_speculative: bool) -> Outcome {
         if let Err(reason) = check_form(tx) {
             return Outcome::Invalid(reason);
         }
-        let speculative = self.speculates && !definite;
-        let noting = Noting {
+        let speculative = self.speculates && !non_speculative;
+        let tracing = Tracing {
             counts: self.options.reports,
             observations: self.options.reports || speculative,
             static_nonce: speculative,
@@ -131,8 +131,8 @@ impl<'v> Runner<'v> {
         let ctx: &mut Ctx<'v> = &mut self.evm.ctx;
         ctx.error = Ok(());
         let db = &mut ctx.journaled_state.database;
-        db.start(noting, tx.caller, tx.nonce);
-        if noting.counts {
+        db.start(tracing, tx.caller, tx.nonce);
+        if tracing.counts {
             db.work = work_upfront(tx);
             db.note_balance(tx.caller);
         }
@@ -149,7 +149,7 @@ impl<'v> Runner<'v> {
                 }
                 Ok(None) => {
                     self.spare.push(executed);
-                    db.again();
+                    db.reset_reads();
                 }
                 Err(error) => return Outcome::State(error),
             }
@@ -162,7 +162,7 @@ impl<'v> Runner<'v> {
         let journal = &mut self.evm.ctx.journaled_state;
         let mut executed = self.spare.pop().unwrap_or_default();
         executed.effects.drain(&mut journal.inner.state, journal.database.fee, clearing);
-        // The journal's accounts are gone; this resets the rest of it, and keeps the memory of all.
+        // The journal's accounts are drained; this resets the rest of it and keeps all allocations.
         journal.inner.commit_tx();
         let result = match result {
             Ok(result) => result,
@@ -176,7 +176,7 @@ impl<'v> Runner<'v> {
         };
         let db = &mut self.evm.ctx.journaled_state.database;
         executed.receipt = receipt(self.block.spec, tx, result);
-        if noting.observations {
+        if tracing.observations {
             conclude(&mut db.log, tx, self.block.spec);
         }
         if self.options.reports {
@@ -201,8 +201,8 @@ impl Drop for Runner<'_> {
     }
 }
 
-/// Refuses what revm lets pass: types it does not know, which it takes for a chain's own, and creations by types that
-/// cannot say so in their encoding (EIP-4844, EIP-7702).
+/// Rejects what revm accepts: unknown types, which it treats as chain-specific, and creations by types whose encoding cannot
+/// express one (EIP-4844, EIP-7702).
 fn check_form(tx: &TxEnv) -> Result<(), InvalidReason> {
     match TransactionType::from(tx.tx_type) {
         TransactionType::Custom => Err(InvalidReason::UnknownType(tx.tx_type)),
@@ -216,10 +216,10 @@ fn check_form(tx: &TxEnv) -> Result<(), InvalidReason> {
     }
 }
 
-/// Adds what a valid transaction's outcome depends on besides what its programs looked at.
+/// Adds the dependencies of a valid transaction's outcome other than what its code read.
 fn conclude(log: &mut AccessLog, tx: &TxEnv, spec: SpecId) {
     let clearing = spec.is_enabled_in(SpecId::SPURIOUS_DRAGON);
-    // More than any balance: then the transaction would have been invalid.
+    // On overflow the transaction would have been invalid.
     let needed = tx.max_balance_spending().unwrap_or_default();
     let authorises = !tx.authorization_list.is_empty();
     for loaded in &mut log.accounts {
@@ -288,7 +288,7 @@ fn build<'v>(block: &Block, view: &'v dyn View, options: Options, speculates: bo
     evm
 }
 
-/// What is known before anything is read.
+/// The work that is known before anything is read.
 fn work_upfront(tx: &TxEnv) -> WorkVector {
     let mut work = WorkVector::ZERO;
     let input_len = tx.data.len() as u64;

@@ -1,11 +1,11 @@
-//! From what was noted of a transaction to its report.
+//! Builds a transaction's report from its recorded accesses.
 
 use super::{AccountEffect, Effects, view::AccessLog};
-use crate::{Access, BalanceUse, Location, TxReport, WorkVector, account::Shift};
+use crate::{Access, BalanceUse, Location, TxReport, WorkVector, account::BalanceDelta};
 use revm::primitives::{Address, U256};
 use std::collections::BTreeMap;
 
-/// Everything noted of a finished transaction.
+/// Everything recorded about a finished transaction.
 pub(crate) struct Trace {
     pub(super) sender: Address,
     pub(super) gas_used: u64,
@@ -14,7 +14,7 @@ pub(crate) struct Trace {
 }
 
 impl Trace {
-    /// Reads and writes as [`TxReport`] defines them, given that folding found out what the effects expect.
+    /// Reads and writes as [`TxReport`] defines them, assuming that the effects' expected facts hold.
     pub(crate) fn report(&self, all: &Effects) -> TxReport {
         let effects: BTreeMap<Address, &AccountEffect> =
             all.accounts.iter().map(|effect| (effect.address, effect)).collect();
@@ -32,11 +32,12 @@ impl Trace {
             if (self.log.nonces_matter || written.nonce) && address != self.sender {
                 read(Location::Nonce(address), self.log.nonces.get(&address).unwrap_or(prefix));
             }
-            let shift = effects.get(&address).map_or(Shift::NONE, |effect| effect.change.shift);
+            let balance_delta =
+                effects.get(&address).map_or(BalanceDelta::NONE, |effect| effect.change.balance_delta);
             let vanishes = effects.get(&address).is_some_and(|effect| effect.expected.gone);
-            let (credit, debit) = match shift {
-                Shift::Up(amount) => (amount, Default::default()),
-                Shift::Down(amount) => (Default::default(), amount),
+            let (credit, debit) = match balance_delta {
+                BalanceDelta::Up(amount) => (amount, Default::default()),
+                BalanceDelta::Down(amount) => (Default::default(), amount),
             };
             let (least, most) = (loaded.least, loaded.most);
             let usage = BalanceUse { address, least, most, credit, debit, vanishes };
@@ -47,7 +48,7 @@ impl Trace {
         for ((address, slot), prefix) in &self.log.slots {
             reads.push(Access { location: Location::Slot(*address, *slot), prefix: *prefix });
         }
-        // Stable: of equal locations the first access comes first. Accesses are large: only their keys are sorted.
+        // The sort is stable, so a location's first access comes first. Accesses are large, so only their keys are sorted.
         reads.sort_by_cached_key(|access| access.location);
         reads.dedup_by_key(|access| access.location);
         balances.sort_unstable_by_key(|usage| usage.address);
@@ -77,7 +78,7 @@ impl Written {
             return Self { balance: all, nonce: all, code: all, slots: false };
         }
         Self {
-            balance: !change.shift.is_none(),
+            balance: !change.balance_delta.is_none(),
             nonce: change.nonce.is_some(),
             code: change.code.is_some() || !facts.existed,
             slots: true,

@@ -1,9 +1,8 @@
-//! Plain transfers without an EVM: most of a transaction that runs no code is setting up what would run it.
+//! Plain transfers without an EVM: a transaction that runs no code would spend most of its time setting one up.
 //!
-//! A transfer is taken here only if everything about it is ordinary: it is valid on the state that the view shows,
-//! calls nobody's code and no precompile, and nobody pays himself. Anything else, invalid transactions among
-//! them, is left to revm, which finds out the same from the start. What is noted and what comes out is what revm's
-//! execution would note and yield; the `equivalence` test compares the two.
+//! A transfer is handled here only if it is entirely ordinary: it is valid on the view's state, calls no code and no precompile,
+//! and its sender is not its recipient. Anything else, including invalid transactions, is left to revm, which starts from
+//! scratch. The observations and results are those of revm; the `equivalence` test compares the two.
 
 use super::{
     effects::{AccountEffect, Effects},
@@ -11,7 +10,7 @@ use super::{
 };
 use crate::{
     Block, BlockGas, Receipt, StateError,
-    account::{AccountRead, Change, Shift},
+    account::{AccountRead, BalanceDelta, Change},
 };
 use revm::{
     context::{Transaction, TxEnv},
@@ -20,13 +19,13 @@ use revm::{
     state::AccountId,
 };
 
-/// What a transfer uses, since the beginning.
+/// The gas of a transfer, unchanged since Frontier.
 const GAS: u64 = 21_000;
 
-/// No fork allows transactions of less (EIP-7825).
+/// Every fork allows a transaction at least this gas limit (EIP-7825).
 const GAS_LIMIT_MAX: u64 = 1 << 24;
 
-/// Balances and amounts of which no sum can overflow.
+/// Sums of balances and amounts of this size cannot overflow.
 const BALANCE_BITS: usize = 255;
 const AMOUNT_BITS: usize = 128;
 
@@ -51,12 +50,12 @@ struct Plain {
 }
 
 impl Transfers {
-    /// None if the block is such that all of its transactions are invalid.
+    /// `None` if all transactions of such a block are invalid.
     pub(super) fn new(block: &Block) -> Option<Self> {
         let Block { spec, chain_id, env, .. } = block;
         let complete = (!spec.is_enabled_in(SpecId::MERGE) || env.prevrandao.is_some())
             && (!spec.is_enabled_in(SpecId::CANCUN) || env.blob_excess_gas_and_price.is_some());
-        // Later rules than are tested may charge otherwise.
+        // Forks later than the tested ones may charge differently.
         let known = *spec <= SpecId::OSAKA;
         (complete && known).then(|| Self {
             spec: *spec,
@@ -67,11 +66,11 @@ impl Transfers {
         })
     }
 
-    /// Executes a transaction if it is an ordinary transfer. Returns its receipt; without one, nothing is known
-    /// of it but what the view was asked.
+    /// Executes a transaction if it is an ordinary transfer, and returns its receipt. Otherwise it only leaves reads of the view
+    /// behind.
     ///
     /// # Errors
-    /// The state cannot answer.
+    /// A read from the state failed.
     pub(super) fn execute(
         &self,
         tx: &TxEnv,
@@ -93,7 +92,7 @@ impl Transfers {
         let (mut paid, mut got) = (tx.value + U256::from(plain.price) * U256::from(GAS), tx.value);
         let fee = U256::from(plain.tip) * U256::from(GAS);
         effects.clear();
-        // A beneficiary that takes part is paid at once.
+        // A beneficiary that is the sender or recipient is paid at once.
         match self.beneficiary {
             beneficiary if beneficiary == tx.caller => paid -= fee,
             beneficiary if beneficiary == plain.to => got += fee,
@@ -112,7 +111,7 @@ impl Transfers {
         }))
     }
 
-    /// Whom a transaction pays if its form is that of an ordinary transfer.
+    /// The recipient, if the transaction has the form of an ordinary transfer.
     pub(super) fn payee(&self, tx: &TxEnv) -> Option<Address> {
         self.plain(tx).map(|plain| plain.to)
     }
@@ -160,8 +159,8 @@ fn effect(
     nonce: Option<u64>,
     clearing: bool,
 ) -> AccountEffect {
-    let shift = Shift::between(given.balance, balance);
-    let change = Change { reset: None, shift, nonce, code: None };
+    let balance_delta = BalanceDelta::between(given.balance, balance);
+    let change = Change { reset: None, balance_delta, nonce, code: None };
     let expected = { given }.apply(&change, clearing);
     AccountEffect { address, place, given, change, slots: 0, expected }
 }

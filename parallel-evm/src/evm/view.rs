@@ -1,9 +1,9 @@
-//! How a running transaction sees the state, and the log of what it looked at.
+//! A running transaction's view of the state, and the log of its reads.
 //!
-//! The EVM's journal starts empty for every transaction, so each account and slot passes here exactly once,
-//! at its first use: the log of loads is the raw material of read sets and of work prefixes.
+//! The EVM's journal starts empty for every transaction, so each account and slot is loaded here exactly once, at its first use.
+//! Read sets and work prefixes are derived from the log of loads.
 
-use super::{codes::own_empty, observation::Loaded};
+use super::{codes::unshared_empty, observation::Loaded};
 use crate::{HostContract, StateError, WorkClass, WorkVector, account::AccountRead};
 use revm::{
     Database,
@@ -15,42 +15,42 @@ use std::fmt;
 
 /// The state before one transaction, as far as it is known.
 pub(crate) trait View {
-    fn account(&self, address: Address) -> Result<Given, StateError>;
-    /// `place`: where the view said it keeps the account.
+    fn account(&self, address: Address) -> Result<ViewAccount, StateError>;
+    /// `place`: the handle that the view returned for the account.
     fn slot(&self, address: Address, place: Option<AccountId>, slot: U256) -> Result<U256, StateError>;
     fn code(&self, hash: B256) -> Result<Bytecode, StateError>;
     fn block_hash(&self, number: u64) -> Result<B256, StateError>;
-    /// The running transaction begins anew: what it was told no longer counts.
-    fn again(&self) {}
-    /// The further contract of a trial.
+    /// Discards the reads so far, because the running transaction restarts.
+    fn reset_reads(&self) {}
+    /// The host contract of a trial.
     fn host(&self) -> Option<&dyn HostContract> {
         None
     }
 }
 
-/// What a view knows of an account.
-pub(crate) struct Given {
+/// An account as a view returns it.
+pub(crate) struct ViewAccount {
     pub(crate) read: AccountRead,
-    /// The code, if it is at hand.
+    /// The code, if it is cached.
     pub(crate) code: Option<Bytecode>,
-    /// Where the view keeps the account, so that it need not be searched again.
+    /// The view's handle of the account, which saves a second lookup.
     pub(crate) place: Option<AccountId>,
 }
 
 impl DBErrorMarker for StateError {}
 
-/// What is noted of a running transaction.
+/// What is recorded about a running transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Noting {
+pub(crate) struct Tracing {
     /// Work, accesses and their prefixes, for a report.
     pub(crate) counts: bool,
-    /// On which values of the state the outcome depends, for validation (and for a report).
+    /// The values of the state that the outcome depends on, for validation and reports.
     pub(crate) observations: bool,
-    /// Take the sender's nonce from the transaction; whoever commits it checks that it was right.
+    /// Takes the sender's nonce from the transaction; it is checked at commit.
     pub(crate) static_nonce: bool,
 }
 
-/// What one attempt at a transaction has looked at so far.
+/// The accesses of one attempt at a transaction so far.
 #[derive(Default)]
 pub(crate) struct AccessLog {
     /// Accounts fetched, in order.
@@ -59,14 +59,14 @@ pub(crate) struct AccessLog {
     pub(crate) account_prefixes: Vec<WorkVector>,
     /// Slots fetched, in order, each with the work done before.
     pub(crate) slots: Vec<((Address, U256), WorkVector)>,
-    /// Balances the program has looked at, with the work done before the first look.
+    /// Balances that the program has read, with the work done before the first read.
     pub(crate) balances: AddressMap<WorkVector>,
-    /// Creators, whose nonces make addresses, with the work done before the first creation.
+    /// Creators, whose nonces determine addresses, with the work done before the first creation.
     pub(crate) nonces: AddressMap<WorkVector>,
     /// Whether nonces of all fetched accounts may have mattered: contracts were created (collisions) or
     /// authorisations applied.
     pub(crate) nonces_matter: bool,
-    /// So much was moved that a balance could overflow: every balance is taken to matter exactly.
+    /// An amount was so large that a balance could overflow, so every balance counts as read exactly.
     pub(crate) huge: bool,
 }
 
@@ -90,12 +90,12 @@ impl AccessLog {
 /// The EVM's database: a view, the log and the work counters of the running transaction.
 pub(crate) struct TxDb<'v> {
     view: &'v dyn View,
-    pub(crate) noting: Noting,
+    pub(crate) tracing: Tracing,
     pub(crate) log: AccessLog,
     pub(crate) work: WorkVector,
     /// Inner calls that have reverted or halted.
     pub(crate) failed_calls: u32,
-    /// Of all transactions so far, with the hashing table.
+    /// The hash inputs of all transactions so far, if the hashing table is used.
     pub(crate) hashed: Vec<Bytes>,
     /// The fee owed to the beneficiary, unless the transaction touched the beneficiary and paid it itself.
     pub(crate) fee: Option<U256>,
@@ -105,11 +105,11 @@ pub(crate) struct TxDb<'v> {
 
 impl<'v> TxDb<'v> {
     pub(crate) fn new(view: &'v dyn View) -> Self {
-        let noting = Noting { counts: false, observations: false, static_nonce: false };
-        let (sender, empty_code) = ((Address::ZERO, 0), own_empty());
+        let tracing = Tracing { counts: false, observations: false, static_nonce: false };
+        let (sender, empty_code) = ((Address::ZERO, 0), unshared_empty());
         Self {
             view,
-            noting,
+            tracing,
             log: AccessLog::default(),
             work: WorkVector::ZERO,
             failed_calls: 0,
@@ -120,8 +120,8 @@ impl<'v> TxDb<'v> {
         }
     }
 
-    pub(crate) fn start(&mut self, noting: Noting, sender: Address, nonce: u64) {
-        self.noting = noting;
+    pub(crate) fn start(&mut self, tracing: Tracing, sender: Address, nonce: u64) {
+        self.tracing = tracing;
         self.sender = (sender, nonce);
         self.log.clear();
         self.work = WorkVector::ZERO;
@@ -129,55 +129,55 @@ impl<'v> TxDb<'v> {
         self.fee = None;
     }
 
-    /// Forgets what the running transaction has looked at.
-    pub(crate) fn again(&mut self) {
+    /// Discards the running transaction's reads.
+    pub(crate) fn reset_reads(&mut self) {
         self.log.clear();
-        self.view.again();
+        self.view.reset_reads();
     }
 
-    /// An account as revm would be given it, its code left out. Not for counting.
+    /// An account as revm would get it, without its code. It counts no work.
     pub(super) fn given_without_code(
         &mut self,
         address: Address,
     ) -> Result<(AccountRead, Option<AccountId>), StateError> {
-        let Given { read, place, .. } = self.given(address)?;
+        let ViewAccount { read, place, .. } = self.given(address)?;
         match !read.exists && read.nonce == 0 {
             true => Ok((AccountRead::ABSENT, None)),
             false => Ok((AccountRead { exists: true, ..read }, place)),
         }
     }
 
-    /// The program looks at a balance, by an opcode about to run.
+    /// Records that the next opcode reads a balance.
     pub(crate) fn note_balance(&mut self, address: Address) {
-        if self.noting.counts {
+        if self.tracing.counts {
             self.log.balances.entry(address).or_insert(self.work);
         }
     }
 
-    /// The program creates a contract, by an opcode about to run.
+    /// Records that the next opcode creates a contract.
     pub(crate) fn note_creator(&mut self, address: Address) {
         self.log.nonces_matter = true;
-        if self.noting.counts {
+        if self.tracing.counts {
             self.log.nonces.entry(address).or_insert(self.work);
         }
     }
 }
 
 impl TxDb<'_> {
-    fn given(&mut self, address: Address) -> Result<Given, StateError> {
+    fn given(&mut self, address: Address) -> Result<ViewAccount, StateError> {
         let mut given = self.view.account(address)?;
-        let static_nonce = self.noting.static_nonce && address == self.sender.0;
+        let static_nonce = self.tracing.static_nonce && address == self.sender.0;
         if static_nonce {
             given.read.nonce = self.sender.1;
         }
-        if self.noting.observations {
+        if self.tracing.observations {
             self.log.accounts.push(Loaded { static_nonce, ..Loaded::new(address, given.read) });
         }
         Ok(given)
     }
 
     fn fetch(&mut self, address: Address, place: Option<AccountId>, slot: U256) -> Result<U256, StateError> {
-        if self.noting.counts {
+        if self.tracing.counts {
             self.log.slots.push(((address, slot), self.work));
             self.work.add(WorkClass::StorageReadCold, 1);
         }
@@ -195,11 +195,11 @@ impl Database for TxDb<'_> {
     type Error = StateError;
 
     fn basic(&mut self, address: Address) -> Result<Option<AccountInfo>, StateError> {
-        if self.noting.counts {
+        if self.tracing.counts {
             self.log.account_prefixes.push(self.work);
             self.work.add(WorkClass::AccountCold, 1);
         }
-        let Given { read, code, place } = self.given(address)?;
+        let ViewAccount { read, code, place } = self.given(address)?;
         if !read.exists && read.nonce == 0 {
             return Ok(None);
         }

@@ -1,5 +1,5 @@
-//! The cells of the multi-version memory: one account or one slot each, its committed value and the entries of
-//! uncommitted transactions over it, in order. Whoever uses a cell holds the lock of its shard.
+//! The cells of the multi-version memory. Each holds the committed value of one account or slot, and the entries of uncommitted
+//! transactions in order. A cell is only used under the lock of its shard.
 
 use super::memory::{Handle, SlotSeen};
 use crate::{
@@ -23,13 +23,13 @@ pub(super) struct SlotKey {
 pub(super) struct AccountCell {
     pub(super) address: Address,
     pub(super) state: AccountState,
-    /// Changes with everything that can change what a transaction sees, commits of what it saw excepted.
+    /// Changes whenever what a transaction sees can change, except when an entry that it saw is committed.
     pub(super) stamp: u32,
-    /// The last committed transaction that voided the storage.
+    /// The last committed transaction that cleared the storage.
     pub(super) voided: Option<u32>,
     pub(super) entries: SmallVec<[AccountEntry; 1]>,
-    /// The state with all entries folded in, if that is known, they do no more than shift and count, and none
-    /// is an estimate: what most readers of an account with many entries see.
+    /// The state with all entries folded in, if it is known, they only change balances and nonces, and none is an estimate. Most
+    /// readers of an account with many entries see this.
     pub(super) tip: Option<AccountRead>,
     /// One above the highest transaction that has read it.
     pub(super) readers: u32,
@@ -89,7 +89,7 @@ impl AccountCell {
         self.tip.as_ref().filter(|_| (last.tx as usize) < index)
     }
 
-    /// As below, without the code.
+    /// As [`Self::resolve`], without the code.
     pub(super) fn resolve_read(&self, index: usize, clearing: bool) -> (AccountRead, Option<usize>) {
         if self.entries.is_empty() {
             return (self.state.read, None);
@@ -150,11 +150,11 @@ impl AccountCell {
         });
         let mut disturbs = new.change.disturbs();
         match self.entries.binary_search_by_key(&new.tx, |entry| entry.tx) {
-            Ok(found) => {
-                let old = &self.entries[found].change;
+            Ok(position) => {
+                let old = &self.entries[position].change;
                 disturbs |= old.disturbs();
                 disturbs &= *old != new.change;
-                self.entries[found] = new;
+                self.entries[position] = new;
             }
             Err(gap) => self.entries.insert(gap, new),
         }
@@ -167,12 +167,12 @@ impl AccountCell {
         self.entries.retain(|entry| entry.tx != tx);
     }
 
-    /// Returns what was found out, and whether higher transactions may have missed more than a shift.
+    /// Returns the facts, and whether higher transactions may have missed more than a balance delta.
     pub(super) fn fold(&mut self, tx: u32, change: &Change, clearing: bool, recorded: bool) -> (Facts, bool) {
         if recorded {
-            // The lowest: what all entries amount to stays the same.
-            if let Ok(own) = self.entries.binary_search_by_key(&tx, |entry| entry.tx) {
-                self.entries.remove(own);
+            // It is the lowest entry, so the result of folding all entries stays the same.
+            if let Ok(position) = self.entries.binary_search_by_key(&tx, |entry| entry.tx) {
+                self.entries.remove(position);
             }
         } else {
             self.stamp = self.stamp.wrapping_add(1);
@@ -191,8 +191,8 @@ impl SlotCell {
         Self { key, pre: None, committed: None, entries: SmallVec::new_const(), readers: 0 }
     }
 
-    /// What the transaction at `index` sees, and the highest estimate in it. No value: that of the pre-state,
-    /// which nobody has asked for yet.
+    /// What the transaction at `index` sees, and the highest estimate in it. The value is `None` if it is the pre-state's and has
+    /// not been loaded yet.
     pub(super) fn version(
         &self,
         index: usize,
@@ -229,13 +229,13 @@ impl SlotCell {
         Ok(SlotSeen { value, version, key: self.key, handle: Some(handle), blocker })
     }
 
-    /// Returns whether the value is not what was there already.
+    /// Returns whether the value changed.
     pub(super) fn put(&mut self, written: SlotValue) -> bool {
         let entry = SlotEntry { written, estimate: false };
         match self.entries.binary_search_by_key(&written.tx, |entry| entry.written.tx) {
-            Ok(found) => {
-                let same = self.entries[found].written.value == written.value;
-                self.entries[found] = entry;
+            Ok(position) => {
+                let same = self.entries[position].written.value == written.value;
+                self.entries[position] = entry;
                 !same
             }
             Err(gap) => {
@@ -247,7 +247,7 @@ impl SlotCell {
 }
 
 impl Change {
-    /// Whether it changes more than a balance or a nonce, which hardly anybody reads exactly.
+    /// Whether it changes more than a balance or a nonce, which are seldom read exactly.
     pub(super) fn disturbs(&self) -> bool {
         self.reset.is_some() || self.code.is_some()
     }

@@ -1,4 +1,4 @@
-//! From the cells of a finished block to its changes, in order.
+//! Collects the ordered changes of a finished block from its cells.
 
 use super::{
     cells::{AccountCell, SlotCell},
@@ -8,7 +8,7 @@ use crate::{AccountDelta, account::by_address};
 use revm::primitives::Address;
 use std::collections::BTreeMap;
 
-/// What the block did to each account. Cells come by shards, as handles say.
+/// The block's changes to each account. Cells are grouped by shard, as handles index them.
 pub(super) fn changes(
     accounts: Vec<Vec<AccountCell>>,
     slots: Vec<Vec<SlotCell>>,
@@ -27,8 +27,9 @@ pub(super) fn changes(
     let cells = accounts.iter().enumerate().flat_map(handled);
     let change = |(handle, cell): (Handle, &AccountCell)| {
         let first = slots.partition_point(|(number, ..)| number >> 64 < u128::from(handle.number()));
-        let own = slots[first..].iter().take_while(|(_, slot, _)| slot.key.account == handle);
-        let valid = own.filter(|(_, _, written)| cell.voided.is_none_or(|voided| voided <= written.tx));
+        let account_slots = slots[first..].iter().take_while(|(_, slot, _)| slot.key.account == handle);
+        let valid =
+            account_slots.filter(|(_, _, written)| cell.voided.is_none_or(|voided| voided <= written.tx));
         let storage: BTreeMap<_, _> =
             valid.map(|(_, slot, written)| (slot.key.slot, written.value)).collect();
         Some((cell.address, cell.state.delta(storage)?))

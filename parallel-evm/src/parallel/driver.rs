@@ -1,37 +1,36 @@
-//! Who executes, checks and commits what, and when. Knows transactions only as numbers.
+//! The scheduler: decides which thread executes, validates and commits which transaction. It knows transactions only by index.
 //!
-//! Every transaction has a phase; a thread owns what it has moved, by one atomic exchange, into a phase of work.
-//! Transactions are claimed in order. One at the commit frontier (all lower ones are committed) is executed
-//! definitely: what it sees is final, so it is committed without a check. Any other is executed ahead, on the
-//! state as far as it is known, and its writes are recorded for higher ones to see. The frontier advances under a
-//! lock that nobody waits for, over executed transactions whose reads still hold; one whose reads do not is
-//! executed again, definitely, by the thread that found out.
+//! Every transaction has a phase; a thread owns a transaction once it has atomically moved it into a working phase. Transactions
+//! are claimed in order. One at the commit frontier (all lower ones are committed) is executed non-speculatively: it reads final
+//! values, so it is committed without validation. Any other is executed speculatively, on the state as far as it is known, and
+//! its writes are recorded for higher ones to see. The frontier advances under a lock that no thread waits for, over executed
+//! transactions whose reads are still valid; a stale one is re-executed non-speculatively by the thread that detected it.
 //!
-//! That alone is correct. The rest saves work: a transaction that wrote where a higher one had read has the
-//! higher ones checked at once; one that fails is retracted (its writes become estimates) and executed again;
-//! one that met an estimate runs to its end and then waits for the highest transaction it met an estimate of;
-//! one that is expected to read what a lower one is about to write is put off until that is executed; nobody
-//! runs further ahead than a window; if nearly everything is executed twice, the next stretch is executed in
-//! order, by one thread at a time. A few long transactions may be claimed ahead of their turn, even beyond the window.
+//! That alone is correct; the rest saves work. A write to a location that a higher transaction has read validates the higher ones
+//! at once. One that fails is retracted (its writes become estimates) and re-executed. One that reads estimates runs to its end
+//! and then waits for the highest of their writers. One that is expected to read what a lower one is about to write is deferred
+//! until that is executed. Speculation is limited to a window. If nearly everything is executed twice, the next stretch is
+//! executed in order, by one thread at a time. A few long transactions may be claimed ahead of their turn, even beyond the
+//! window.
 
 use super::sync::{
     AtomicBool, AtomicU8, AtomicUsize, Condvar, Mutex, SPINS, SeqCst, WINDOW, lock, spin, try_lock, wait,
 };
 use std::collections::BTreeSet;
 
-/// What is driven. Transactions are numbered from 0.
+/// The work that the driver schedules. Transactions are numbered from 0.
 /// `Worker` is what a thread needs to execute.
 pub(super) trait Work<Worker>: Sync {
-    /// Executes a transaction. `definite`: all lower ones are committed; then this also commits it. Otherwise
-    /// it may commit it instead of recording it if `arrived` says that they are committed by the end.
+    /// Executes a transaction. `non_speculative`: all lower ones are committed, and this also commits it. Otherwise it may commit
+    /// it instead of recording it if `arrived` returns true at the end, meaning that they are committed by then.
     fn execute(
         &self,
         worker: &mut Worker,
         index: usize,
-        definite: bool,
+        non_speculative: bool,
         arrived: &dyn Fn() -> bool,
     ) -> Finished;
-    /// Whether what an executed transaction read still holds, as far as is known.
+    /// Validates an executed transaction's reads against the current state.
     fn check(&self, index: usize) -> Check;
     /// Marks the writes of an executed transaction as estimates.
     fn retract(&self, index: usize);
@@ -41,37 +40,37 @@ pub(super) trait Work<Worker>: Sync {
     fn expects(&self, _index: usize) -> Option<usize> {
         None
     }
-    /// Whether a transaction is so short that executing it ahead costs more than it saves: then it is left to
-    /// whoever brings the frontier there.
+    /// Whether a transaction is so short that speculation costs more than it saves. It is then left to the thread that moves the
+    /// frontier there.
     fn is_brief(&self, _worker: &Worker, _index: usize) -> bool {
         false
     }
-    /// Whether an attempt at the frontier may be definite; otherwise it is recorded and checked like any other.
-    fn may_be_definite(&self, _index: usize) -> bool {
+    /// Whether an attempt at the frontier may be non-speculative; otherwise it is recorded and validated like any other.
+    fn may_be_non_speculative(&self, _index: usize) -> bool {
         true
     }
-    /// A thread runs out of work, or has some again.
+    /// Called when a thread becomes idle or busy again.
     fn rests(&self, _worker: &mut Worker, _rests: bool) {}
 }
 
 /// How an execution ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Finished {
-    /// Executed ahead and recorded.
+    /// Executed speculatively and recorded.
     Recorded {
         /// The highest transaction of which an estimate was read.
         blocker: Option<usize>,
         /// The highest transaction that may have missed what was written.
         disturbed: Option<usize>,
     },
-    /// Executed definitely and committed.
+    /// Executed non-speculatively and committed.
     Committed {
-        /// As above.
+        /// The highest transaction that may have missed what was written.
         disturbed: Option<usize>,
     },
-    /// Executed ahead; all lower ones are committed, and its reads do not hold.
+    /// Executed speculatively; all lower ones are committed, and its reads are stale.
     Stale,
-    /// Executed definitely, and the block cannot go on.
+    /// Executed non-speculatively, and the block cannot continue.
     Failed,
 }
 
@@ -79,7 +78,7 @@ pub(super) enum Finished {
 pub(super) enum Check {
     Holds,
     Stale,
-    /// An estimate of this transaction is in the way.
+    /// The reads include an estimate of this transaction.
     Blocked(usize),
 }
 
@@ -100,76 +99,76 @@ const CLAIMED: u8 = 4;
 const COMMITTED: u8 = 5;
 /// Not executed yet, and waiting for a lower one to be.
 const DEFERRED: u8 = 6;
-/// Not executed yet, and left to whoever brings the frontier here.
+/// Not executed yet, and left to the thread that moves the frontier here.
 const LEFT: u8 = 7;
 
-/// Commits after which it is decided whether executing ahead pays.
+/// The number of commits between decisions on whether speculation pays.
 const STRETCH: usize = 16;
-/// Executions in vain, of a stretch, from which on it does not.
-const STRETCH_VAIN: usize = 10;
-/// The first and the longest stretch executed in order, transactions.
+/// The number of aborts in a stretch from which it does not.
+const STRETCH_ABORTS: usize = 10;
+/// The initial and the maximum length of a stretch executed in order, in transactions.
 const IN_ORDER_MIN: usize = 64;
 const IN_ORDER_MAX: usize = 512;
 
 pub(super) struct Driver {
     transactions: Box<[Transaction]>,
     window: usize,
-    /// Where claiming in block order goes on. It skips transactions that were claimed in another way.
-    next: Line<AtomicUsize>,
+    /// The next index to claim in block order. It skips transactions that were claimed in another way.
+    next: CachePadded<AtomicUsize>,
     /// Transactions to claim ahead of their turn, once `early_from` are committed, and how many of them were tried.
     early: Vec<usize>,
     early_from: usize,
-    early_tried: Line<AtomicUsize>,
-    committed: Line<AtomicUsize>,
-    committing: Line<Mutex<()>>,
+    early_tried: CachePadded<AtomicUsize>,
+    committed: CachePadded<AtomicUsize>,
+    committing: CachePadded<Mutex<()>>,
     /// Transactions to execute that were claimed before, and how many.
-    redo: Line<Mutex<BTreeSet<usize>>>,
-    redo_len: Line<AtomicUsize>,
+    redo: CachePadded<Mutex<BTreeSet<usize>>>,
+    redo_len: CachePadded<AtomicUsize>,
     /// Seldom written.
-    flags: Line<Flags>,
-    /// Counts reasons to look for work again.
-    news: Line<AtomicUsize>,
+    flags: CachePadded<Flags>,
+    /// Incremented whenever there may be new work.
+    wake_epoch: CachePadded<AtomicUsize>,
     sleepers: Mutex<()>,
     sleeping: AtomicUsize,
     wake: Condvar,
-    in_vain: AtomicUsize,
-    /// Of these, in the present stretch.
-    in_vain_lately: AtomicUsize,
+    aborts: AtomicUsize,
+    /// The aborts in the current stretch.
+    stretch_aborts: AtomicUsize,
     waits: AtomicUsize,
     checks: AtomicUsize,
     fallbacks: AtomicUsize,
 }
 
-/// Cache lines of its own, so that threads that write different things do not disturb each other.
+/// Gives a value its own cache lines, to avoid false sharing.
 #[repr(align(128))]
-pub(super) struct Line<T>(pub(super) T);
+pub(super) struct CachePadded<T>(pub(super) T);
 
 #[repr(align(64))]
 struct Transaction {
     phase: AtomicU8,
-    /// Whether anybody waits, or is about to.
+    /// Whether any transaction waits for this one, or is about to.
     awaited: AtomicBool,
     waiters: Mutex<Vec<usize>>,
 }
 
 struct Flags {
     halted: AtomicBool,
-    /// Somebody would claim transactions if the window allowed it.
+    /// A thread would claim transactions if the window allowed it.
     held_back: AtomicBool,
-    /// How often a transaction may have disturbed higher ones.
+    /// How often a transaction may have invalidated higher ones.
     disturbances: AtomicUsize,
     /// Below this index transactions are executed only at the frontier.
     in_order_until: AtomicUsize,
-    /// Commits up to here belong to the present stretch.
+    /// Commits up to here belong to the current stretch.
     stretch_end: AtomicUsize,
     /// How long the next stretch in order will be.
     in_order_next: AtomicUsize,
 }
 
-/// What happened; differs from run to run.
+/// Scheduling statistics, which differ between runs.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Tally {
-    pub(super) in_vain: usize,
+    pub(super) aborts: usize,
     pub(super) waits: usize,
     pub(super) checks: usize,
     pub(super) fallbacks: usize,
@@ -193,21 +192,21 @@ impl Driver {
         Self {
             transactions: (0..count).map(transaction).collect(),
             window: WINDOW.saturating_mul(threads),
-            next: Line(AtomicUsize::new(0)),
+            next: CachePadded(AtomicUsize::new(0)),
             early: Vec::new(),
             early_from: 0,
-            early_tried: Line(AtomicUsize::new(0)),
-            committed: Line(AtomicUsize::new(0)),
-            committing: Line(Mutex::new(())),
-            redo: Line(Mutex::new(BTreeSet::new())),
-            redo_len: Line(AtomicUsize::new(0)),
-            flags: Line(flags),
-            news: Line(AtomicUsize::new(0)),
+            early_tried: CachePadded(AtomicUsize::new(0)),
+            committed: CachePadded(AtomicUsize::new(0)),
+            committing: CachePadded(Mutex::new(())),
+            redo: CachePadded(Mutex::new(BTreeSet::new())),
+            redo_len: CachePadded(AtomicUsize::new(0)),
+            flags: CachePadded(flags),
+            wake_epoch: CachePadded(AtomicUsize::new(0)),
             sleepers: Mutex::new(()),
             sleeping: AtomicUsize::new(0),
             wake: Condvar::new(),
-            in_vain: AtomicUsize::new(0),
-            in_vain_lately: AtomicUsize::new(0),
+            aborts: AtomicUsize::new(0),
+            stretch_aborts: AtomicUsize::new(0),
             waits: AtomicUsize::new(0),
             checks: AtomicUsize::new(0),
             fallbacks: AtomicUsize::new(0),
@@ -219,26 +218,26 @@ impl Driver {
         Self { early, early_from, ..self }
     }
 
-    /// Works until everything is committed or somebody halts.
+    /// Works until everything is committed or a thread halts.
     pub(super) fn work<X, W: Work<X>>(&self, work: &W, worker: &mut X) {
         loop {
-            let news = self.news.0.load(SeqCst);
+            let wake_epoch = self.wake_epoch.0.load(SeqCst);
             if self.is_over() {
                 return;
             }
             match self.claim(work, worker) {
                 Some(index) => self.run(work, worker, index),
-                None if self.is_held_back() => {}
+                None if self.has_room_after_all() => {}
                 None => {
                     work.rests(worker, true);
-                    self.rest(news);
+                    self.rest(wake_epoch);
                     work.rests(worker, false);
                 }
             }
         }
     }
 
-    /// Sends everybody home.
+    /// Stops all threads.
     pub(super) fn halt(&self) {
         self.flags.0.halted.store(true, SeqCst);
         self.announce();
@@ -251,7 +250,7 @@ impl Driver {
 
     pub(super) fn tally(&self) -> Tally {
         Tally {
-            in_vain: self.in_vain.load(SeqCst),
+            aborts: self.aborts.load(SeqCst),
             waits: self.waits.load(SeqCst),
             checks: self.checks.load(SeqCst),
             fallbacks: self.fallbacks.load(SeqCst),
@@ -315,7 +314,7 @@ impl Driver {
             }
             let leaves = self.committed() != index && work.is_brief(worker, index);
             if leaves && self.moves(index, READY, LEFT) {
-                // Whoever brings the frontier here looks for it; unless it got here before.
+                // The thread that moves the frontier here will claim it, unless the frontier is already here.
                 if self.committed() == index && self.moves(index, LEFT, EXECUTING) {
                     return Some(index);
                 }
@@ -340,8 +339,8 @@ impl Driver {
         None
     }
 
-    /// Whether there is room in the window after all. If not, whoever makes room will announce it.
-    fn is_held_back(&self) -> bool {
+    /// Whether the window has room after all. If not, the thread that makes room will announce it.
+    fn has_room_after_all(&self) -> bool {
         if self.next.0.load(SeqCst) >= self.len() || self.is_in_order(self.committed()) {
             return false;
         }
@@ -357,7 +356,7 @@ impl Driver {
     /// Executes a claimed transaction, and whatever that leaves to this thread.
     fn run<X, W: Work<X>>(&self, work: &W, worker: &mut X, claimed: usize) {
         let mut next = Some((claimed, false));
-        while let Some((index, again)) = next.take() {
+        while let Some((index, was_aborted)) = next.take() {
             if self.is_halted() {
                 return;
             }
@@ -367,12 +366,13 @@ impl Driver {
             {
                 return;
             }
-            let definite = again || at_frontier && work.may_be_definite(index);
+            let non_speculative = was_aborted || at_frontier && work.may_be_non_speculative(index);
             let disturbances = self.flags.0.disturbances.load(SeqCst);
-            let disturbed = match work.execute(worker, index, definite, &|| self.committed() == index) {
+            let disturbed = match work.execute(worker, index, non_speculative, &|| self.committed() == index)
+            {
                 Finished::Failed => return self.halt(),
                 Finished::Stale => {
-                    self.count_in_vain();
+                    self.count_abort();
                     next = Some((index, true));
                     continue;
                 }
@@ -384,7 +384,7 @@ impl Driver {
                 Finished::Recorded { blocker, disturbed } => {
                     if !blocker.is_some_and(|by| self.waits_for(index, by, EXECUTING, WAITING)) {
                         self.enter(index, EXECUTED);
-                        // Somebody may have missed this one while it was being executed.
+                        // A validation pass may have skipped this one while it was executing.
                         if blocker.is_some() || self.flags.0.disturbances.load(SeqCst) != disturbances {
                             self.check(work, index);
                         }
@@ -408,8 +408,8 @@ impl Driver {
         }
     }
 
-    /// Commits what can be committed; adds how many others that made ready. Returns a claimed transaction at the
-    /// frontier, and whether it was executed in vain before.
+    /// Commits what can be committed, and adds the number of transactions that became ready to `ready`. Returns a claimed
+    /// transaction at the frontier, and whether it was aborted before.
     fn commit<X, W: Work<X>>(&self, work: &W, worker: &mut X, ready: &mut usize) -> Option<(usize, bool)> {
         loop {
             let index = self.committed();
@@ -421,7 +421,7 @@ impl Driver {
                 LEFT if self.moves(index, LEFT, EXECUTING) => return Some((index, false)),
                 _ => return None,
             }
-            // Whoever has the lock looks again after giving it back.
+            // The holder of the lock checks again after releasing it.
             let guard = try_lock(&self.committing.0)?;
             loop {
                 let index = self.committed();
@@ -436,7 +436,7 @@ impl Driver {
                         *ready += self.release(work, index);
                     }
                     Verdict::Stale => {
-                        self.count_in_vain();
+                        self.count_abort();
                         work.retract(index);
                         self.enter(index, EXECUTING);
                         return Some((index, true));
@@ -460,8 +460,8 @@ impl Driver {
         self.committed.0.store(committed, SeqCst);
         let in_order_until = flags.in_order_until.load(SeqCst);
         if committed >= flags.stretch_end.load(SeqCst) {
-            let in_vain = self.in_vain_lately.swap(0, SeqCst);
-            if committed >= in_order_until && in_vain >= STRETCH_VAIN {
+            let aborts = self.stretch_aborts.swap(0, SeqCst);
+            if committed >= in_order_until && aborts >= STRETCH_ABORTS {
                 self.fallbacks.fetch_add(1, SeqCst);
                 let in_order = flags.in_order_next.load(SeqCst);
                 flags.in_order_next.store((in_order * 2).min(IN_ORDER_MAX), SeqCst);
@@ -481,7 +481,7 @@ impl Driver {
         }
     }
 
-    /// Has a transaction retracted and executed again if it is executed and its reads no longer hold.
+    /// Validates an executed transaction, and retracts it for re-execution if its reads are stale.
     fn check<X, W: Work<X>>(&self, work: &W, index: usize) {
         if self.phase(index) != EXECUTED {
             return;
@@ -493,7 +493,7 @@ impl Driver {
                 if self.waits_for(index, by, EXECUTED, WAITING) {
                     return;
                 }
-                // It has arrived: look again, once. What is still wrong then shows at the frontier.
+                // The blocker has finished, so validate once more. Anything still stale is detected at the frontier.
                 if work.check(index) == Check::Stale {
                     self.retract(work, index);
                 }
@@ -506,7 +506,7 @@ impl Driver {
         if !self.moves(index, EXECUTED, CLAIMED) {
             return;
         }
-        self.count_in_vain();
+        self.count_abort();
         work.retract(index);
         self.make_ready(index);
         self.announce();
@@ -519,16 +519,16 @@ impl Driver {
         self.redo_len.0.store(redo.len(), SeqCst);
     }
 
-    fn count_in_vain(&self) {
-        self.in_vain.fetch_add(1, SeqCst);
-        self.in_vain_lately.fetch_add(1, SeqCst);
+    fn count_abort(&self) {
+        self.aborts.fetch_add(1, SeqCst);
+        self.stretch_aborts.fetch_add(1, SeqCst);
     }
 
     /// Makes a transaction wait for a lower one, unless that is executed.
     fn waits_for(&self, index: usize, by: usize, from: u8, to: u8) -> bool {
         let lower = &self.transactions[by];
         let mut waiters = lock(&lower.waiters);
-        // Whoever executes it changes its phase first and looks for waiters then.
+        // The thread that executes it changes its phase first and then checks for waiters.
         lower.awaited.store(true, SeqCst);
         if matches!(self.phase(by), EXECUTED | COMMITTED) || !self.moves(index, from, to) {
             return false;
@@ -539,7 +539,7 @@ impl Driver {
         true
     }
 
-    /// Lets those go on that waited for an executed transaction. Returns how many of them are to be executed.
+    /// Releases the waiters of an executed transaction. Returns how many of them need executing.
     fn release<X, W: Work<X>>(&self, work: &W, index: usize) -> usize {
         let transaction = &self.transactions[index];
         if !transaction.awaited.load(SeqCst) {
@@ -560,7 +560,7 @@ impl Driver {
     }
 
     fn announce(&self) {
-        self.news.0.fetch_add(1, SeqCst);
+        self.wake_epoch.0.fetch_add(1, SeqCst);
         if self.sleeping.load(SeqCst) > 0 {
             let guard = lock(&self.sleepers);
             self.wake.notify_all();
@@ -568,17 +568,17 @@ impl Driver {
         }
     }
 
-    /// Waits for news.
-    fn rest(&self, news: usize) {
+    /// Waits until the wake epoch changes.
+    fn rest(&self, wake_epoch: usize) {
         for _ in 0..SPINS {
-            if self.news.0.load(SeqCst) != news {
+            if self.wake_epoch.0.load(SeqCst) != wake_epoch {
                 return;
             }
             spin();
         }
         let mut guard = lock(&self.sleepers);
         self.sleeping.fetch_add(1, SeqCst);
-        while self.news.0.load(SeqCst) == news {
+        while self.wake_epoch.0.load(SeqCst) == wake_epoch {
             guard = wait(&self.wake, guard);
         }
         self.sleeping.fetch_sub(1, SeqCst);

@@ -1,31 +1,29 @@
 //! Which transactions are likely to conflict: learned from the block while it is executed.
 //!
-//! Two transactions that call the same contract may or may not meet in a slot; it depends on the function. So for
-//! every function (the first four bytes of the input; what a contract does without input is a function of its own) it
-//! is counted how often a call that was executed ahead while an earlier call of the same contract was under way turned
-//! out stale, and how often not; once for calls by the same sender and once for all. Of a function of which nothing
-//! was counted yet it is assumed what was counted for its contract. Only who executes what when follows from it, never a
-//! result.
+//! Whether two calls of the same contract conflict on a slot depends on the function (the first four bytes of the input; a call
+//! without input is a separate function of its contract). For every function, this counts how often a speculative call turned out
+//! stale or valid while an earlier call of the same contract was uncommitted: once for calls by the same sender, and once for
+//! all. A function without counts uses those of its contract. Hints affect only the schedule, never a result.
 //!
-//! Nothing is set up, looked up or counted before the first transactions were executed in vain.
+//! Nothing is set up, looked up or counted before the first aborts.
 
 use super::sync::{AtomicUsize, SeqCst};
 use crate::Block;
 use revm::primitives::{Address, HashMap, TxKind};
 use std::sync::OnceLock;
 
-/// Executions in vain before which nothing is learned.
-const PATIENCE: usize = 2;
+/// The number of aborts before learning starts.
+const ABORTS_BEFORE_LEARNING: usize = 2;
 
-/// What a plain transfer uses.
+/// The gas of a plain transfer.
 const TRANSFER_GAS: u64 = 21_000;
 
-/// How many more stale executions than others make a call put off.
-const DOUBT: usize = 1;
+/// A call is deferred if stale executions outnumber valid ones by more than this.
+const STALE_MARGIN: usize = 1;
 
 pub(super) struct Hints<'b> {
     block: &'b Block,
-    in_vain: AtomicUsize,
+    aborts: AtomicUsize,
     learned: OnceLock<Learned>,
 }
 
@@ -40,7 +38,7 @@ struct Learned {
 struct Call {
     function: usize,
     contract: usize,
-    /// The last lower call of the same contract: by the same sender, by anybody.
+    /// The last lower call of the same contract: by the same sender, and by any sender.
     before: [Option<usize>; 2],
 }
 
@@ -52,7 +50,7 @@ struct Score {
 
 impl<'b> Hints<'b> {
     pub(super) fn new(block: &'b Block) -> Self {
-        Self { block, in_vain: AtomicUsize::new(0), learned: OnceLock::new() }
+        Self { block, aborts: AtomicUsize::new(0), learned: OnceLock::new() }
     }
 
     /// The lower transaction that this one is likely to conflict with.
@@ -60,9 +58,9 @@ impl<'b> Hints<'b> {
         let learned = self.learned.get()?;
         let call = learned.calls[index].as_ref()?;
         let scores = learned.functions[call.function].iter().zip(&learned.contracts[call.contract]);
-        let scores = scores.map(|(of_function, of_contract)| match of_function.is_untold() {
-            true => of_contract,
-            false => of_function,
+        let scores = scores.map(|(function_score, contract_score)| match function_score.is_empty() {
+            true => contract_score,
+            false => function_score,
         });
         call.before
             .iter()
@@ -72,9 +70,9 @@ impl<'b> Hints<'b> {
             .max()
     }
 
-    /// A transaction executed ahead, when so many were committed, turned out to have read stale values or not.
+    /// Records whether a speculative execution, begun after `committed_then` commits, read stale values.
     pub(super) fn learn(&self, index: usize, committed_then: usize, stale: bool) {
-        if stale && self.in_vain.fetch_add(1, SeqCst) + 1 == PATIENCE {
+        if stale && self.aborts.fetch_add(1, SeqCst) + 1 == ABORTS_BEFORE_LEARNING {
             self.learned.get_or_init(|| Learned::new(self.block));
         }
         let Some(learned) = self.learned.get() else { return };
@@ -90,7 +88,7 @@ impl<'b> Hints<'b> {
 
 impl Score {
     fn count(&self, stale: bool) {
-        // Who was put off does not show what would have happened otherwise.
+        // A deferred call does not show what would have happened otherwise.
         if stale {
             self.stale.fetch_add(1, SeqCst);
         } else if !self.is_bad() {
@@ -98,14 +96,14 @@ impl Score {
         }
     }
 
-    fn is_untold(&self) -> bool {
+    fn is_empty(&self) -> bool {
         self.stale.load(SeqCst) + self.held.load(SeqCst) == 0
     }
 
-    /// More often stale than not. Nothing was counted before the first executions in vain, so a few of them say
-    /// nothing yet.
+    /// Whether it is stale more often than not. Nothing was counted before the first aborts, so a few of them are not
+    /// significant.
     fn is_bad(&self) -> bool {
-        self.stale.load(SeqCst) > self.held.load(SeqCst) + DOUBT
+        self.stale.load(SeqCst) > self.held.load(SeqCst) + STALE_MARGIN
     }
 }
 
@@ -119,7 +117,7 @@ impl Learned {
             let TxKind::Call(callee) = tx.kind else { return None };
             let function = match tx.data.first_chunk::<4>() {
                 Some(function) => (None, *function),
-                // A transfer can do no more.
+                // This much gas only pays for a transfer.
                 None if tx.gas_limit <= TRANSFER_GAS => return None,
                 None => (Some(callee), [0; 4]),
             };

@@ -1,8 +1,8 @@
-//! What nobody has written yet, known without a lock.
+//! A lock-free test for locations that have not been written yet.
 //!
-//! Most of what transactions read is never written in a block. A location is hashed to a mark, which is set before
-//! anything is written there, ever. While it is not set, the location holds what the pre-state says, and threads that
-//! look share the mark's cache line. Marks are shared by locations: a set one says nothing.
+//! Most of what transactions read is never written in a block. A location is hashed to a mark, which is set before its first
+//! write. While the mark is clear, the location holds its pre-state value, and readers share the mark's cache line. Locations
+//! share marks, so a set one proves nothing.
 
 use super::sync::{AtomicBool, SeqCst};
 
@@ -16,19 +16,19 @@ impl Marks {
 
     /// Whether nothing with this hash was written.
     pub(super) fn is_clean(&self, hash: u64) -> bool {
-        !self.of(hash).load(SeqCst)
+        !self.mark(hash).load(SeqCst)
     }
 
     /// Something with this hash is about to be written.
     pub(super) fn set(&self, hash: u64) {
-        let mark = self.of(hash);
-        // Setting it again would take the cache line from those who look.
+        let mark = self.mark(hash);
+        // Setting it again would invalidate the readers' cache line.
         if !mark.load(SeqCst) {
             mark.store(true, SeqCst);
         }
     }
 
-    fn of(&self, hash: u64) -> &AtomicBool {
+    fn mark(&self, hash: u64) -> &AtomicBool {
         &self.0[hash as usize & (self.0.len() - 1)]
     }
 }

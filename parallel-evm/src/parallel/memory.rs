@@ -1,10 +1,10 @@
-//! Multi-version memory: the committed state, and over it what executed transactions would change.
+//! Multi-version memory: the committed state, overlaid with the writes of executed transactions.
 //!
-//! Every account and every slot has a cell: its committed value and the entries of uncommitted transactions, in
-//! order. Transaction `i` sees the committed value with the entries below `i` folded in. Entries of retracted
-//! attempts stay, as estimates: they are read, and told. Committing a transaction folds its entries into the
-//! committed values, so cells stay short. Storage belongs to an account's life: a slot written before the account
-//! was last destroyed or created counts as zero.
+//! Every account and every slot has a cell: its committed value and the entries of uncommitted transactions, in order.
+//! Transaction `i` sees the committed value with the entries below `i` folded in. Entries of retracted attempts stay as
+//! estimates, which are read and reported as blockers. Committing a transaction folds its entries into the committed values, so
+//! cells stay short. Storage belongs to an account's life: a slot written before the account was last destroyed or created counts
+//! as zero.
 //!
 //! Cells live in shards, each behind a lock held for one access; a handle finds a cell again without hashing.
 //! Slots are keyed by their account's handle. No two locks are held at once. What nobody has written yet is read from
@@ -27,7 +27,7 @@ use revm::{
 };
 use std::{collections::BTreeMap, convert::Infallible, sync::PoisonError};
 
-/// Many more shards than threads, so that threads seldom meet at a lock.
+/// There are many more shards than threads, so locks are seldom contended.
 const SHARD_BITS: u32 = 6;
 
 pub(super) struct Memory<'p> {
@@ -38,13 +38,13 @@ pub(super) struct Memory<'p> {
     slots: Box<[Shard<SlotKey, SlotCell>]>,
     written_accounts: Marks,
     written_slots: Marks,
-    /// Accounts whose storage was ever voided; spares the look at all others.
+    /// Accounts whose storage was ever cleared; saves the lookup for all others.
     voided_accounts: Marks,
     /// Codes that committed transactions have set.
     codes: Mutex<BTreeMap<B256, Bytecode>>,
 }
 
-/// Own cache lines for each, so that locks do not disturb each other.
+/// Each shard has its own cache lines, to avoid false sharing.
 #[repr(align(128))]
 struct Shard<K, C>(Mutex<Cells<K, C>>);
 
@@ -62,7 +62,7 @@ pub(super) struct AccountSeen {
     pub(super) read: AccountRead,
     pub(super) code: Option<Bytecode>,
     pub(super) handle: Handle,
-    /// Zero: as in the pre-state.
+    /// Zero if the account is as in the pre-state.
     pub(super) stamp: u32,
     pub(super) blocker: Option<usize>,
 }
@@ -73,7 +73,7 @@ pub(super) struct SlotSeen {
     pub(super) value: U256,
     pub(super) version: Version,
     pub(super) key: SlotKey,
-    /// None: nobody had written it.
+    /// `None` if it had not been written.
     pub(super) handle: Option<Handle>,
     pub(super) blocker: Option<usize>,
 }
@@ -83,12 +83,12 @@ pub(super) struct SlotSeen {
 pub(super) struct Written {
     accounts: Vec<Handle>,
     slots: Vec<Handle>,
-    /// Memory of the attempt before.
+    /// The handles of the previous attempt, kept to reuse their allocations.
     before: (Vec<Handle>, Vec<Handle>),
 }
 
 impl Written {
-    /// Whether it has neither content nor memory.
+    /// Whether it has never allocated.
     pub(super) fn is_unused(&self) -> bool {
         self.accounts.capacity() == 0
     }
@@ -114,14 +114,14 @@ impl Handle {
     }
 
     const fn mark(self) -> u64 {
-        Spread::of(self.0 as u64).mark()
+        LocationHash::of(self.0 as u64).mark()
     }
 
     pub(super) const fn number(self) -> u32 {
         self.0
     }
 
-    /// As revm carries it from an account to its slots.
+    /// The handle in the form that revm carries from an account to its slots.
     pub(super) fn place(self) -> Option<AccountId> {
         AccountId::new(self.0 as usize)
     }
@@ -133,11 +133,11 @@ impl From<AccountId> for Handle {
     }
 }
 
-/// A hash whose upper bits choose a shard, and the ones below a mark.
+/// A hash whose upper bits choose a shard, and whose next bits choose a mark.
 #[derive(Clone, Copy)]
-struct Spread(u64);
+struct LocationHash(u64);
 
-impl Spread {
+impl LocationHash {
     const fn of(mixed: u64) -> Self {
         Self(mixed.wrapping_mul(0x9e37_79b9_7f4a_7c15))
     }
@@ -164,7 +164,7 @@ impl Spread {
 
 impl<'p> Memory<'p> {
     pub(super) fn new(block: &Block, pre: &'p dyn PreState) -> Self {
-        // About two accounts and two slots a transaction; more make a shard grow.
+        // About two accounts and two slots per transaction; more make a shard grow.
         let capacity = (block.transactions.len() * 2) >> SHARD_BITS;
         Self {
             pre,
@@ -179,14 +179,14 @@ impl<'p> Memory<'p> {
         }
     }
 
-    /// The account as the transaction at `index` sees it; its code unless who asks `knows` it.
+    /// The account as the transaction at `index` sees it, with its code unless the caller `knows` that.
     pub(super) fn account(
         &self,
         index: usize,
         address: Address,
         knows: impl FnOnce(&B256) -> bool,
     ) -> Result<AccountSeen, StateError> {
-        let shard = Spread::account(&address).shard();
+        let shard = LocationHash::account(&address).shard();
         let mut cells = lock(&self.accounts[shard].0);
         let at = cells.find_or(address, || AccountCell::load(self.pre, address))?;
         let cell = &mut cells.cells[at as usize];
@@ -206,13 +206,13 @@ impl<'p> Memory<'p> {
     ) -> Result<SlotSeen, StateError> {
         let account = self.handle(address, place)?;
         let key = SlotKey { account, slot };
-        let spread = Spread::slot(&key);
-        if self.is_unwritten(account, spread) {
+        let location_hash = LocationHash::slot(&key);
+        if self.is_unwritten(account, location_hash) {
             let value = self.pre.storage(address, slot)?;
             return Ok(SlotSeen { value, version: Version::Pre, key, handle: None, blocker: None });
         }
         let voided = self.voided(index, account);
-        let shard = spread.shard();
+        let shard = location_hash.shard();
         let mut cells = lock(&self.slots[shard].0);
         let Ok(at) = cells.find_or(key, || Ok::<_, Infallible>(SlotCell::new(key)));
         let cell = &mut cells.cells[at as usize];
@@ -222,16 +222,16 @@ impl<'p> Memory<'p> {
 
     /// Whether an account is as in the pre-state, for all that is committed or recorded.
     pub(super) fn is_unwritten_account(&self, address: &Address) -> bool {
-        self.written_accounts.is_clean(Spread::account(address).mark())
+        self.written_accounts.is_clean(LocationHash::account(address).mark())
     }
 
-    /// Whether an account was given with code by the pre-state. A guess is all that is needed.
+    /// Whether an account has code in the pre-state. A guess is sufficient.
     pub(super) fn had_code(&self, address: Address) -> bool {
         let account = self.pre.account(address).ok().flatten();
         account.is_some_and(|account| !account.is_empty_code_hash() && !account.code_hash.is_zero())
     }
 
-    fn is_unwritten(&self, account: Handle, slot: Spread) -> bool {
+    fn is_unwritten(&self, account: Handle, slot: LocationHash) -> bool {
         self.written_slots.is_clean(slot.mark()) && self.voided_accounts.is_clean(account.mark())
     }
 
@@ -239,7 +239,7 @@ impl<'p> Memory<'p> {
         if let Some(place) = place {
             return Ok(place.into());
         }
-        let shard = Spread::account(&address).shard();
+        let shard = LocationHash::account(&address).shard();
         let at = lock(&self.accounts[shard].0).find_or(address, || AccountCell::load(self.pre, address))?;
         Ok(Handle::new(shard, at))
     }
@@ -252,8 +252,8 @@ impl<'p> Memory<'p> {
         self.pre.block_hash(number)
     }
 
-    /// The last transaction below `index` that voided the account's storage, and the highest estimate among
-    /// those that touched the account.
+    /// The last transaction below `index` that cleared the account's storage, and the highest estimate among those that touched
+    /// the account.
     fn voided(&self, index: usize, account: Handle) -> (Option<u32>, Option<usize>) {
         if self.voided_accounts.is_clean(account.mark()) {
             return (None, None);
@@ -261,8 +261,7 @@ impl<'p> Memory<'p> {
         lock(&self.accounts[account.shard()].0).cells[account.cell()].voided(index, self.clearing)
     }
 
-    /// Whether an account still admits the outcome of the transaction at `index`, and the highest estimate
-    /// that was looked at.
+    /// Whether an account still admits the outcome of the transaction at `index`, and the highest estimate that was read.
     pub(super) fn admits(
         &self,
         index: usize,
@@ -287,30 +286,30 @@ impl<'p> Memory<'p> {
 
     /// Whether the transaction at `index` would read the same from a slot.
     pub(super) fn still_reads(&self, index: usize, seen: &SlotSeen) -> (bool, Option<usize>) {
-        let spread = Spread::slot(&seen.key);
-        if seen.handle.is_none() && self.is_unwritten(seen.key.account, spread) {
+        let location_hash = LocationHash::slot(&seen.key);
+        if seen.handle.is_none() && self.is_unwritten(seen.key.account, location_hash) {
             return (true, None);
         }
         let voided = self.voided(index, seen.key.account);
         let handle = match seen.handle {
             Some(handle) => handle,
             None => {
-                let mut cells = lock(&self.slots[spread.shard()].0);
+                let mut cells = lock(&self.slots[location_hash.shard()].0);
                 let Ok(at) = cells.find_or(seen.key, || Ok::<_, Infallible>(SlotCell::new(seen.key)));
-                Handle::new(spread.shard(), at)
+                Handle::new(location_hash.shard(), at)
             }
         };
         let cells = lock(&self.slots[handle.shard()].0);
-        // First versions, which say more often than not that nothing happened; then values.
+        // Compare versions first, which are usually unchanged, and then values.
         let (version, value, blocker) = cells.cells[handle.cell()].version(index, voided);
         (version == seen.version || value == Some(seen.value), blocker)
     }
 
-    /// Replaces a transaction's entries by those of a new attempt. Returns the highest transaction that may
-    /// have missed them. Shifts of balances do not count: what they invalidate is found at the frontier.
+    /// Replaces a transaction's entries by those of a new attempt. Returns the highest transaction that may have missed them.
+    /// Balance deltas do not count: what they invalidate is detected at the frontier.
     ///
     /// # Errors
-    /// The pre-state does not give an account.
+    /// Reading an account from the pre-state failed.
     pub(super) fn record(
         &self,
         index: usize,
@@ -328,7 +327,7 @@ impl<'p> Memory<'p> {
             if effect.change.reset.is_some() {
                 self.voided_accounts.set(account.mark());
             }
-            self.written_accounts.set(Spread::account(&effect.address).mark());
+            self.written_accounts.set(LocationHash::account(&effect.address).mark());
             let mut cells = lock(&self.accounts[account.shard()].0);
             let cell = &mut cells.cells[account.cell()];
             let entry = AccountEntry { tx, estimate: false, change: effect.change.clone() };
@@ -338,9 +337,9 @@ impl<'p> Memory<'p> {
             written.accounts.push(account);
             for (slot, value) in slots {
                 let key = SlotKey { account, slot: *slot };
-                let spread = Spread::slot(&key);
-                self.written_slots.set(spread.mark());
-                let shard = spread.shard();
+                let location_hash = LocationHash::slot(&key);
+                self.written_slots.set(location_hash.mark());
+                let shard = location_hash.shard();
                 let mut cells = lock(&self.slots[shard].0);
                 let Ok(at) = cells.find_or(key, || Ok::<_, Infallible>(SlotCell::new(key)));
                 let cell = &mut cells.cells[at as usize];
@@ -355,7 +354,7 @@ impl<'p> Memory<'p> {
         Ok((readers as usize).checked_sub(1).filter(|reader| *reader > index))
     }
 
-    /// Removes the entries of an attempt where its successor has none. Returns who may have read them.
+    /// Removes the entries of an attempt that its successor lacks. Returns one above their highest possible reader.
     fn remove(&self, tx: u32, old: (&[Handle], &[Handle]), new: &Written) -> u32 {
         fn gone(old: &[Handle], new: &[Handle]) -> Vec<Handle> {
             if old == new {
@@ -397,13 +396,12 @@ impl<'p> Memory<'p> {
         }
     }
 
-    /// Commits a transaction's effects; all lower ones are committed. Facts that turn out otherwise than the
-    /// effects expect are put right in them. `recorded`: the effects are those that were recorded last, where
-    /// `written` says. Returns whether any fact was put right, and who may have missed the effects if they had
-    /// not been recorded.
+    /// Commits a transaction's effects; all lower ones are committed. Corrects the effects' expected facts where they differ.
+    /// `recorded`: these effects were recorded last, at the handles in `written`. Returns whether any fact was corrected, and the
+    /// highest transaction that may have missed the effects if they were not recorded.
     ///
     /// # Errors
-    /// The pre-state does not give an account.
+    /// Reading an account from the pre-state failed.
     pub(super) fn fold(
         &self,
         index: usize,
@@ -432,7 +430,7 @@ impl<'p> Memory<'p> {
                 true => written.accounts[at],
                 false => self.handle(effect.address, effect.place)?,
             };
-            self.written_accounts.set(Spread::account(&effect.address).mark());
+            self.written_accounts.set(LocationHash::account(&effect.address).mark());
             let mut cells = lock(&self.accounts[account.shard()].0);
             let cell = &mut cells.cells[account.cell()];
             let (facts, disturbs) = cell.fold(tx, change, self.clearing, recorded);
@@ -452,9 +450,9 @@ impl<'p> Memory<'p> {
                     cell.committed = Some(value);
                 } else {
                     let key = SlotKey { account, slot: *slot };
-                    let spread = Spread::slot(&key);
-                    self.written_slots.set(spread.mark());
-                    let mut cells = lock(&self.slots[spread.shard()].0);
+                    let location_hash = LocationHash::slot(&key);
+                    self.written_slots.set(location_hash.mark());
+                    let mut cells = lock(&self.slots[location_hash.shard()].0);
                     let Ok(at) = cells.find_or(key, || Ok::<_, Infallible>(SlotCell::new(key)));
                     let cell = &mut cells.cells[at as usize];
                     readers = readers.max(cell.readers);
@@ -463,9 +461,9 @@ impl<'p> Memory<'p> {
             }
         }
         if let Some(fee) = effects.fee {
-            let spread = Spread::account(&self.beneficiary);
-            self.written_accounts.set(spread.mark());
-            let mut cells = lock(&self.accounts[spread.shard()].0);
+            let location_hash = LocationHash::account(&self.beneficiary);
+            self.written_accounts.set(location_hash.mark());
+            let mut cells = lock(&self.accounts[location_hash.shard()].0);
             let at = cells.find_or(self.beneficiary, || AccountCell::load(self.pre, self.beneficiary))?;
             let cell = &mut cells.cells[at as usize];
             cell.state.credit_fee(fee, self.clearing);
@@ -499,7 +497,7 @@ impl<K: std::hash::Hash + Eq + Copy, C> Cells<K, C> {
     fn find_or<E>(&mut self, key: K, make: impl FnOnce() -> Result<C, E>) -> Result<u32, E> {
         use revm::primitives::hash_map::Entry;
         match self.by_key.entry(key) {
-            Entry::Occupied(found) => Ok(*found.get()),
+            Entry::Occupied(occupied) => Ok(*occupied.get()),
             Entry::Vacant(gap) => {
                 let cell = self.cells.len() as u32;
                 self.cells.push(make()?);

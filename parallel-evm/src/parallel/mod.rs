@@ -1,10 +1,10 @@
-//! The optimistic engine: run transactions ahead of order, check what they read, run again what read stale
-//! values, commit in order.
+//! The optimistic engine: executes transactions speculatively, validates their reads, re-executes those that read stale values,
+//! and commits in order.
 //!
-//! `driver` decides who does what and when, `hints` guesses what to put off and `heavy` what to start early, `memory` and `cells`
-//! hold what everybody wrote, `marks` know what nobody wrote, `view` shows it to a running transaction, `pool` keeps the
-//! threads. Here they meet revm. What the threads did shows in [`Diagnostics`] and nowhere else. `docs/algorithm.md` says why
-//! the results cannot differ from serial ones.
+//! `driver` schedules, `hints` predicts what to defer and `heavy` what to start early, `memory` and `cells` hold the writes,
+//! `marks` identifies unwritten locations, `view` shows the state to a running transaction, and `pool` keeps the threads. This
+//! module connects them to revm. The schedule shows only in [`Diagnostics`]. `docs/algorithm.md` explains why the results cannot
+//! differ from serial ones.
 
 mod cells;
 mod changes;
@@ -26,7 +26,7 @@ use crate::{
     evm::{Effects, Executed, Outcome, Runner},
     executor::Options,
 };
-use driver::{Check, Driver, Finished, Line, Verdict, Work};
+use driver::{CachePadded, Check, Driver, Finished, Verdict, Work};
 use hints::Hints;
 use memory::{Memory, Written};
 use pool::POOL;
@@ -41,14 +41,14 @@ use std::{
 use sync::lock;
 use view::{ReadLog, TxView};
 
-/// Wakes the helpers for a block on so many threads, and returns their number.
-pub(crate) fn rouse(block: &Block, threads: usize) -> usize {
+/// Wakes the helpers for a block on this many threads, and returns their number.
+pub(crate) fn wake_helpers(block: &Block, threads: usize) -> usize {
     let helpers = threads.min(block.transactions.len()).saturating_sub(1);
-    POOL.rouse(helpers);
+    POOL.wake_helpers(helpers);
     helpers
 }
 
-/// Executes a block on so many threads, the calling one included.
+/// Executes a block on this many threads, including the calling one.
 pub(crate) fn execute(
     block: &Block,
     pre: &dyn PreState,
@@ -58,15 +58,15 @@ pub(crate) fn execute(
     let started = Instant::now();
     let count = block.transactions.len();
     // They wake up while memory is set up.
-    let helpers = rouse(block, threads);
+    let helpers = wake_helpers(block, threads);
     let run = Run {
         block,
         options,
         memory: Memory::new(block, pre),
-        attempts: (0..count).map(|_| Line(Mutex::default())).collect(),
+        attempts: (0..count).map(|_| CachePadded(Mutex::default())).collect(),
         hints: Hints::new(block),
-        committed: Line(AtomicUsize::new(0)),
-        ledger: Line(Mutex::new(Ledger::new(block))),
+        committed: CachePadded(AtomicUsize::new(0)),
+        ledger: CachePadded(Mutex::new(Ledger::new(block))),
         failure: Mutex::new(None),
         executions: AtomicU64::new(0),
         incarnations_max: AtomicU32::new(0),
@@ -96,17 +96,17 @@ struct Run<'b> {
     block: &'b Block,
     options: Options,
     memory: Memory<'b>,
-    attempts: Vec<Line<Mutex<Attempt>>>,
+    attempts: Vec<CachePadded<Mutex<Attempt>>>,
     hints: Hints<'b>,
     /// How many transactions are committed.
-    committed: Line<AtomicUsize>,
-    ledger: Line<Mutex<Ledger>>,
+    committed: CachePadded<AtomicUsize>,
+    ledger: CachePadded<Mutex<Ledger>>,
     failure: Mutex<Option<ExecuteError>>,
     executions: AtomicU64,
     incarnations_max: AtomicU32,
-    /// Of all threads that took part, their rests left out.
+    /// The working time of all threads that took part, excluding idle time.
     at_work_nanos: AtomicU64,
-    /// Until the first helper began.
+    /// The time until the first helper began.
     waking_nanos: AtomicU64,
 }
 
@@ -121,11 +121,11 @@ struct Attempt {
     written: Written,
 }
 
-/// What a thread has of its own.
+/// Per-thread state.
 struct Worker<'w> {
     view: &'w TxView<'w>,
     runner: Runner<'w>,
-    /// Memory of earlier attempts, to be used again.
+    /// Allocations of earlier attempts, for reuse.
     spare: Vec<(ReadLog, Written)>,
     executions: u64,
     incarnations_max: u32,
@@ -133,14 +133,14 @@ struct Worker<'w> {
     rested: Duration,
 }
 
-/// More is not kept for later.
+/// The limit on spare allocations.
 const SPARE_MAX: usize = 64;
 
-/// What a transfer uses.
+/// The gas of a transfer.
 const TRANSFER_GAS: u64 = 21_000;
 
 impl Worker<'_> {
-    /// Takes the memory of an attempt that is over.
+    /// Keeps a finished attempt's allocations for reuse.
     fn recycle(&mut self, attempt: &mut Attempt) {
         if self.spare.len() < SPARE_MAX {
             self.spare.push((std::mem::take(&mut attempt.reads), std::mem::take(&mut attempt.written)));
@@ -175,7 +175,7 @@ impl Run<'_> {
     }
 
     /// Executes on the final state and commits.
-    fn execute_definitely(&self, worker: &mut Worker<'_>, index: usize) -> Finished {
+    fn execute_non_speculatively(&self, worker: &mut Worker<'_>, index: usize) -> Finished {
         let tx = &self.block.transactions[index];
         let mut ledger = lock(&self.ledger.0);
         if let Err(error) = ledger.check_gas_limit(tx) {
@@ -206,7 +206,7 @@ impl Run<'_> {
         }
     }
 
-    /// Commits what was executed. All lower ones are committed; this is what it does to the state they leave.
+    /// Commits an execution. All lower transactions are committed, and it is valid on their resulting state.
     fn enter(
         &self,
         worker: &mut Worker<'_>,
@@ -228,8 +228,8 @@ impl Run<'_> {
         Ok(disturbed)
     }
 
-    /// Commits an attempt at the transaction at the frontier if its reads hold: then returns who may have missed
-    /// what it does.
+    /// Commits an attempt at the frontier if its reads are valid, and then returns the highest transaction that may have missed
+    /// its writes.
     fn try_commit(
         &self,
         worker: &mut Worker<'_>,
@@ -241,7 +241,7 @@ impl Run<'_> {
         let fits = lock(&self.ledger.0).check_gas_limit(&self.block.transactions[index]).is_ok();
         let holds = fits && self.holds(index, attempt, true).0;
         self.hints.learn(index, attempt.committed_then, !holds);
-        // Whatever is wrong is found again, and told, by executing definitely.
+        // The non-speculative re-execution finds and reports any error.
         if stressed || !holds {
             return Ok(None);
         }
@@ -251,7 +251,7 @@ impl Run<'_> {
         self.enter(worker, index, attempt, executed, recorded).map(Some)
     }
 
-    /// Whether what an attempt read still holds, and the highest estimate in the way.
+    /// Whether an attempt's reads are still valid, and the highest estimate among them.
     fn holds(&self, index: usize, attempt: &Attempt, committed: bool) -> (bool, Option<usize>) {
         // A failure may be due to stale values; it is repeated where nothing is stale.
         let Some(Outcome::Executed(executed)) = &attempt.outcome else {
@@ -287,7 +287,7 @@ impl Run<'_> {
         let diagnostics = Diagnostics {
             parallel: true,
             executions: self.executions.into_inner(),
-            aborts: tally.in_vain as u64,
+            aborts: tally.aborts as u64,
             waits: tally.waits as u64,
             validations: tally.checks as u64,
             incarnations_max: self.incarnations_max.into_inner(),
@@ -309,12 +309,12 @@ impl<'w> Work<Worker<'w>> for Run<'_> {
         &self,
         worker: &mut Worker<'w>,
         index: usize,
-        definite: bool,
+        non_speculative: bool,
         arrived: &dyn Fn() -> bool,
     ) -> Finished {
         worker.executions += 1;
-        if definite {
-            return self.execute_definitely(worker, index);
+        if non_speculative {
+            return self.execute_non_speculatively(worker, index);
         }
         let committed_then = self.committed.0.load(Ordering::SeqCst);
         worker.view.start(index, false);
@@ -335,7 +335,7 @@ impl<'w> Work<Worker<'w>> for Run<'_> {
             }
         }
         attempt.reads = worker.view.take_reads(spare);
-        // Nobody need see what is about to be committed.
+        // Writes that are about to be committed need not be recorded.
         if arrived() && self.options.stress.is_none_or(|stress| stress.hurries(index)) {
             return match self.try_commit(worker, index, &mut attempt, false) {
                 Ok(Some(disturbed)) => Finished::Committed { disturbed },
@@ -404,11 +404,11 @@ impl<'w> Work<Worker<'w>> for Run<'_> {
         let Some(payee) = worker.runner.transfers_to(tx) else {
             return false;
         };
-        // With no more gas than that, code does nothing either.
+        // With only this much gas, code cannot run either.
         tx.gas_limit == TRANSFER_GAS || !self.memory.had_code(payee)
     }
 
-    fn may_be_definite(&self, index: usize) -> bool {
+    fn may_be_non_speculative(&self, index: usize) -> bool {
         self.options.stress.is_none() || lock(&self.attempts[index].0).incarnation > 0
     }
 
@@ -421,7 +421,7 @@ impl<'w> Work<Worker<'w>> for Run<'_> {
     }
 }
 
-/// Lets the other threads go home when one dies.
+/// Stops the other threads when one panics.
 struct HaltOnPanic<'d>(&'d Driver);
 
 impl Drop for HaltOnPanic<'_> {

@@ -1,13 +1,13 @@
-//! Threads that stay, for the whole process, and help whoever executes a block.
+//! A process-wide pool of persistent threads that help the caller execute a block.
 //!
-//! Help is offered, not assigned: a thread that has not begun by the time the block is done is not waited for.
-//! On a busy machine waking a thread can take longer than a small block. Hence also: a helper stays awake for a
-//! moment after a block, and who waits for a helper to leave looks for it a while before going to sleep.
+//! Work is offered, not assigned: the caller does not wait for a thread that has not begun by the time the block is done. On a
+//! busy machine, waking a thread can take longer than a small block. For the same reason a helper stays awake briefly after a
+//! block, and a caller that waits for a helper to leave spins before it sleeps.
 //!
-//! It knows nothing of blocks, and of threads only what `sync` offers: the model check compiles it with others.
+//! The pool is unaware of blocks, and uses threads only through `sync`, which the model check replaces.
 
 use super::sync::{
-    Arc, AtomicBool, AtomicUsize, Condvar, Mutex, SeqCst, Stopwatch, lock, look_away, start, wait,
+    Arc, AtomicBool, AtomicUsize, Condvar, Mutex, SeqCst, Stopwatch, back_off, lock, start, wait,
 };
 use std::{
     collections::VecDeque,
@@ -15,21 +15,21 @@ use std::{
     time::Duration,
 };
 
-/// The one that all executions of a process share.
+/// The pool that all executions of a process share.
 pub(super) static POOL: Pool = Pool::new();
 
-/// More threads than this are never made, whatever is asked for.
+/// The maximum number of threads, however many are requested.
 const THREADS_MAX: usize = 256;
 
-/// How long a helper looks for another block before it goes to sleep: ten times what waking it up takes.
+/// How long a helper polls for another block before it sleeps: ten times its wake-up time.
 const AWAKE: Duration = Duration::from_micros(500);
 
-/// How long the owner of a block looks for the last helper to leave before it goes to sleep.
+/// How long the owner of a block polls for the last helper to leave before it sleeps.
 const PARTING: Duration = Duration::from_micros(100);
 
 pub(super) struct Pool {
     state: Mutex<State>,
-    /// How many offers there are; to look at without the lock.
+    /// The number of offers, readable without the lock.
     open: AtomicUsize,
     offered: Condvar,
 }
@@ -38,13 +38,12 @@ struct State {
     /// One entry for every helper that is wanted.
     offers: VecDeque<Arc<Job>>,
     idle: usize,
-    /// Those of the idle that must be woken up.
+    /// How many of the idle threads are asleep.
     asleep: usize,
     threads: usize,
-    /// How many helpers all open jobs want; more threads are not made, though some may still be on their way back from
-    /// a job that is over.
+    /// How many helpers all open jobs want. No more threads are spawned, even if some are still returning from a finished job.
     wanted: usize,
-    /// Threads with nothing to do end.
+    /// Whether idle threads exit.
     closing: bool,
 }
 
@@ -64,12 +63,12 @@ struct Helpers {
     awaited: bool,
 }
 
-// SAFETY: `work` points to something that is `Sync`, and is followed only while its owner waits (see `help`).
+// SAFETY: `work` points to something that is `Sync`, and is dereferenced only while its owner waits (see `help`).
 unsafe impl Send for Job {}
 // SAFETY: as above; everything else in it is `Sync`.
 unsafe impl Sync for Job {}
 
-/// Closes the job and waits for those that have begun, however its owner goes on.
+/// Closes the job and waits for the helpers that have begun, even if its owner panics.
 struct Close<'j> {
     pool: &'j Pool,
     job: &'j Arc<Job>,
@@ -89,7 +88,7 @@ impl Drop for Close<'_> {
         let closed = Stopwatch::start();
         while helpers.at_work > 0 && closed.is_below(PARTING) {
             drop(helpers);
-            look_away();
+            back_off();
             helpers = lock(&job.helpers);
         }
         helpers.awaited = true;
@@ -122,22 +121,22 @@ impl Job {
 }
 
 impl Pool {
-    /// A pool without threads; they are made when they are wanted.
+    /// A pool without threads; they are spawned on demand.
     pub(super) const fn new() -> Self {
         let state =
             State { offers: VecDeque::new(), idle: 0, asleep: 0, threads: 0, wanted: 0, closing: false };
         Self { state: Mutex::new(state), open: AtomicUsize::new(0), offered: Condvar::new() }
     }
 
-    /// Runs `work` on the calling thread and on up to so many helpers at once. Returns whether it panicked anywhere.
+    /// Runs `work` on the calling thread and on up to `helpers` others at once. Returns whether it panicked anywhere.
     ///
-    /// If the system refuses threads, fewer must do.
+    /// If the system refuses to spawn threads, it runs on fewer.
     pub(super) fn run(&'static self, helpers: usize, work: &(dyn Fn() + Sync)) -> bool {
         if helpers == 0 {
             return catch_unwind(AssertUnwindSafe(work)).is_err();
         }
         let pointer: *const (dyn Fn() + Sync + '_) = work;
-        // SAFETY: only the lifetime changes. `Close` lets nobody follow the pointer once this function has returned.
+        // SAFETY: only the lifetime changes. `Close` prevents any use of the pointer once this function has returned.
         let pointer = unsafe {
             std::mem::transmute::<*const (dyn Fn() + Sync + '_), *const (dyn Fn() + Sync + 'static)>(pointer)
         };
@@ -155,8 +154,8 @@ impl Pool {
         crashed || job.crashed.load(SeqCst)
     }
 
-    /// So many helpers will be wanted soon: those that sleep wake up.
-    pub(super) fn rouse(&self, helpers: usize) {
+    /// Wakes sleeping threads, because this many helpers will be needed soon.
+    pub(super) fn wake_helpers(&self, helpers: usize) {
         let state = lock(&self.state);
         let awake = state.idle - state.asleep;
         let (wanted, asleep) = (helpers.saturating_sub(awake), state.asleep);
@@ -171,7 +170,7 @@ impl Pool {
         self.offered.notify_all();
     }
 
-    /// How many threads were made.
+    /// How many threads were spawned.
     #[cfg(test)]
     pub(super) fn threads(&self) -> usize {
         lock(&self.state).threads
@@ -220,7 +219,7 @@ impl Pool {
                     drop(state);
                     let since = Stopwatch::start();
                     while self.open.load(SeqCst) == 0 && since.is_below(AWAKE) {
-                        look_away();
+                        back_off();
                     }
                     state = lock(&self.state);
                     if state.offers.is_empty() && !state.closing {

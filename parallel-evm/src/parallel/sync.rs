@@ -1,4 +1,4 @@
-//! What driver, memory and pool need of threads. The model check compiles them against a module of the same shape.
+//! Threading primitives for the driver, memory and pool. The model check compiles them against a module of the same shape.
 
 pub(super) use std::sync::{
     Arc, Condvar, Mutex,
@@ -10,11 +10,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How often a thread looks for work before it goes to sleep: some ten microseconds, less than it takes to be
-/// woken up.
+/// How often a thread polls for work before it sleeps: some ten microseconds, less than a wake-up takes.
 pub(super) const SPINS: u32 = 3_000;
 
-/// How far beyond the frontier transactions are executed ahead, per thread.
+/// How far beyond the frontier transactions are executed speculatively, per thread.
 pub(super) const WINDOW: usize = 256;
 
 /// How many marks there are for accounts, and for slots.
@@ -24,15 +23,15 @@ pub(super) fn spin() {
     std::hint::spin_loop();
 }
 
-/// Some tenths of a microsecond, and a chance for others if the machine is busy.
-pub(super) fn look_away() {
+/// Spins for a fraction of a microsecond, then yields in case the machine is busy.
+pub(super) fn back_off() {
     for _ in 0..16 {
         spin();
     }
     thread::yield_now();
 }
 
-/// Time since it was started.
+/// Measures the time since its start.
 pub(super) struct Stopwatch(Instant);
 
 impl Stopwatch {
@@ -45,12 +44,12 @@ impl Stopwatch {
     }
 }
 
-/// Starts a thread that nobody waits for. Returns whether the system had one to give.
+/// Spawns a detached thread, and returns whether that succeeded.
 pub(super) fn start(name: String, run: impl FnOnce() + Send + 'static) -> bool {
     thread::Builder::new().name(name).spawn(run).is_ok()
 }
 
-/// Locks a mutex whose data stay usable even if a thread panicked: the run is given up then anyway.
+/// Locks a mutex and ignores poisoning, since a panic aborts the run anyway.
 pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

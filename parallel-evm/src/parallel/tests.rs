@@ -1,5 +1,5 @@
-//! What the engine's parts promise each other; what blocks yield is tested from outside, all interleavings by a model
-//! checker (`tests/model`).
+//! Tests of the contracts between the engine's parts. Integration tests cover block results, and a model checker (`tests/model`)
+//! covers all interleavings.
 
 use super::{
     driver::{Check, Driver, Finished, Verdict, Work},
@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     Address, Block, BlockEnv, MemoryState, SpecId, U256,
-    account::{AccountRead, Change, Shift},
+    account::{AccountRead, BalanceDelta, Change},
     evm::{AccountEffect, Effects, Loaded, View},
 };
 use std::{
@@ -36,13 +36,13 @@ fn block() -> Block {
     Block { spec: SpecId::OSAKA, chain_id: 1, env: BlockEnv::default(), transactions: Vec::new() }
 }
 
-/// Slots of the contract set to values.
+/// Effects that write these slots of the contract.
 fn sets(slots: &[(u64, u64)]) -> Effects {
-    effects(CONTRACT, Shift::NONE, slots)
+    effects(CONTRACT, BalanceDelta::NONE, slots)
 }
 
-fn effects(address: Address, shift: Shift, slots: &[(u64, u64)]) -> Effects {
-    let change = Change { reset: None, shift, nonce: None, code: None };
+fn effects(address: Address, balance_delta: BalanceDelta, slots: &[(u64, u64)]) -> Effects {
+    let change = Change { reset: None, balance_delta, nonce: None, code: None };
     let given = AccountRead { exists: true, ..AccountRead::ABSENT };
     let expected = { given }.apply(&change, true);
     let effect = AccountEffect { address, place: None, given, change, slots: slots.len(), expected };
@@ -100,7 +100,7 @@ fn a_read_of_a_changed_balance_holds_within_its_range() {
     let admits = |loaded: &Loaded| memory.admits(4, (seen.handle, seen.stamp), loaded, false);
     assert_eq!(admits(&loaded), (true, None), "as it was");
     for (index, paid, holds) in [(1, 30, true), (2, 20, false)] {
-        let paid = effects(ALICE, Shift::Down(U256::from(paid)), &[]);
+        let paid = effects(ALICE, BalanceDelta::Down(U256::from(paid)), &[]);
         memory.record(index, 1, &paid, &mut Written::default()).unwrap();
         assert_eq!(admits(&loaded), (holds, None), "70 cover 60, 50 do not");
     }
@@ -113,7 +113,7 @@ fn a_read_of_a_changed_balance_holds_within_its_range() {
 #[derive(Default)]
 struct TwoEstimates {
     happened: Mutex<BTreeSet<(&'static str, usize)>>,
-    news: Condvar,
+    changed: Condvar,
     executions: [AtomicUsize; 5],
     late: AtomicBool,
 }
@@ -121,21 +121,21 @@ struct TwoEstimates {
 impl TwoEstimates {
     fn tell(&self, what: &'static str, index: usize) {
         self.happened.lock().unwrap().insert((what, index));
-        self.news.notify_all();
+        self.changed.notify_all();
     }
 
-    /// Waits for something that another thread does; not forever, so that a defect fails the test.
+    /// Waits for another thread's event, with a timeout so that a defect fails the test.
     fn await_that(&self, what: &'static str, index: usize) {
         let happened = self.happened.lock().unwrap();
         let waiting = |happened: &mut BTreeSet<_>| !happened.contains(&(what, index));
         let (_happened, result) =
-            self.news.wait_timeout_while(happened, Duration::from_secs(20), waiting).unwrap();
+            self.changed.wait_timeout_while(happened, Duration::from_secs(20), waiting).unwrap();
         self.late.fetch_or(result.timed_out(), Ordering::SeqCst);
     }
 }
 
 impl Work<()> for TwoEstimates {
-    fn execute(&self, (): &mut (), index: usize, definite: bool, _: &dyn Fn() -> bool) -> Finished {
+    fn execute(&self, (): &mut (), index: usize, non_speculative: bool, _: &dyn Fn() -> bool) -> Finished {
         let before = self.executions[index].fetch_add(1, Ordering::SeqCst);
         let (mut blocker, mut disturbed) = (None, None);
         match (index, before) {
@@ -154,7 +154,7 @@ impl Work<()> for TwoEstimates {
             }
             _ => {}
         }
-        match definite {
+        match non_speculative {
             true => Finished::Committed { disturbed },
             false => Finished::Recorded { blocker, disturbed },
         }
@@ -186,8 +186,8 @@ fn a_blocked_transaction_waits_for_the_highest_blocker_alone() {
     });
     assert_eq!(driver.committed(), 5);
     assert_eq!(driver.tally().waits, 1, "one edge");
-    assert_eq!(driver.tally().in_vain, 2);
-    // It held when its blocker had been executed: it was checked, not repeated.
+    assert_eq!(driver.tally().aborts, 2);
+    // It was valid once its blocker had been executed, so it was validated, not re-executed.
     assert_eq!(work.executions.map(AtomicUsize::into_inner), [1, 2, 1, 2, 1]);
 }
 
@@ -225,7 +225,7 @@ fn blocks_one_after_the_other_are_helped_by_the_same_threads() {
         let crashed = pool.run(1, &|| {
             let me = thread::current();
             if me.id() == owner {
-                // Not forever: a busy machine may not get the helper going.
+                // The wait is bounded, because a busy machine may not schedule the helper.
                 (0..10_000).take_while(|_| !met.load(Ordering::SeqCst)).for_each(|_| thread::yield_now());
             } else {
                 met.store(true, Ordering::SeqCst);

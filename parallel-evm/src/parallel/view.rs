@@ -1,10 +1,10 @@
-//! One thread's view of the state before the transaction it runs, with a log of all it answered.
+//! One thread's view of the state before the transaction it runs, with a log of all reads.
 
 use super::memory::{AccountSeen, Handle, Memory, SlotSeen};
 use crate::{
     StateError,
     account::AccountRead,
-    evm::{Given, View, own_copy},
+    evm::{View, ViewAccount, unshared_copy},
     stress::Stress,
 };
 use revm::{
@@ -13,12 +13,12 @@ use revm::{
 };
 use std::cell::{Cell, RefCell};
 
-/// What an attempt was told: accounts (with the stamp of what was told) and slots, each in order.
+/// An attempt's reads: accounts (with their stamps) and slots, each in order.
 #[derive(Default)]
 pub(super) struct ReadLog {
     pub(super) accounts: Vec<(Handle, u32)>,
     pub(super) slots: Vec<SlotSeen>,
-    /// The highest transaction of which an estimate was told.
+    /// The highest transaction of which an estimate was read.
     pub(super) blocker: Option<usize>,
 }
 
@@ -26,19 +26,19 @@ pub(super) struct TxView<'r> {
     memory: &'r Memory<'r>,
     stress: Option<Stress>,
     index: Cell<usize>,
-    definite: Cell<bool>,
+    non_speculative: Cell<bool>,
     reads: RefCell<ReadLog>,
-    codes: RefCell<HashMap<B256, Known>>,
+    codes: RefCell<HashMap<B256, CachedCode>>,
     /// Accounts with code as in the pre-state, to be read without a lock while nobody has written them.
     contracts: RefCell<HashMap<Address, (Handle, AccountRead)>>,
 }
 
 /// A code that this thread has used.
-enum Known {
-    /// Once.
+enum CachedCode {
+    /// Used once.
     Shared(Bytecode),
-    /// Often enough for a copy.
-    Own(Bytecode),
+    /// Used often enough for a private copy.
+    Unshared(Bytecode),
 }
 
 impl<'r> TxView<'r> {
@@ -47,7 +47,7 @@ impl<'r> TxView<'r> {
             memory,
             stress,
             index: Cell::new(0),
-            definite: Cell::new(true),
+            non_speculative: Cell::new(true),
             reads: RefCell::default(),
             codes: RefCell::default(),
             contracts: RefCell::default(),
@@ -81,51 +81,51 @@ impl<'r> TxView<'r> {
     fn known(&self, hash: &B256) -> Option<Bytecode> {
         let mut codes = self.codes.borrow_mut();
         let known = codes.get_mut(hash)?;
-        if let Known::Shared(code) = known {
-            *known = Known::Own(own_copy(code));
+        if let CachedCode::Shared(code) = known {
+            *known = CachedCode::Unshared(unshared_copy(code));
         }
-        let (Known::Shared(code) | Known::Own(code)) = known;
+        let (CachedCode::Shared(code) | CachedCode::Unshared(code)) = known;
         Some(code.clone())
     }
 
     fn learn(&self, hash: B256, code: &Bytecode) {
-        self.codes.borrow_mut().insert(hash, Known::Shared(code.clone()));
+        self.codes.borrow_mut().insert(hash, CachedCode::Shared(code.clone()));
     }
 
     /// From now on shows the state before the transaction with this index.
-    pub(super) fn start(&self, index: usize, definite: bool) {
+    pub(super) fn start(&self, index: usize, non_speculative: bool) {
         self.index.set(index);
-        self.definite.set(definite);
-        self.again();
+        self.non_speculative.set(non_speculative);
+        self.reset_reads();
     }
 
-    /// What was told since the start, in exchange for memory for the next log.
+    /// Takes the reads since the start, and reuses `spare` for the next log.
     pub(super) fn take_reads(&self, spare: ReadLog) -> ReadLog {
         self.reads.replace(spare)
     }
 }
 
 impl View for TxView<'_> {
-    fn account(&self, address: Address) -> Result<Given, StateError> {
+    fn account(&self, address: Address) -> Result<ViewAccount, StateError> {
         let index = self.index.get();
         let (mut seen, code) = self.look(index, address)?;
-        if !self.definite.get() {
+        if !self.non_speculative.get() {
             if let Some(stress) = self.stress {
                 stress.stumble(index as u64 ^ u64::from(address[19]));
                 stress.pretend(&mut seen.read, index, address);
-                // No stamp vouches for what is pretended.
+                // A faked value must match no stamp.
                 seen.stamp = u32::MAX;
             }
             let mut reads = self.reads.borrow_mut();
             reads.accounts.push((seen.handle, seen.stamp));
             reads.blocker = reads.blocker.max(seen.blocker);
         }
-        Ok(Given { read: seen.read, code, place: seen.handle.place() })
+        Ok(ViewAccount { read: seen.read, code, place: seen.handle.place() })
     }
 
     fn slot(&self, address: Address, place: Option<AccountId>, slot: U256) -> Result<U256, StateError> {
         let seen = self.memory.slot(self.index.get(), address, place, slot)?;
-        if !self.definite.get() {
+        if !self.non_speculative.get() {
             if let Some(stress) = self.stress {
                 stress.stumble(self.index.get() as u64 ^ slot.as_limbs()[0]);
             }
@@ -149,7 +149,7 @@ impl View for TxView<'_> {
         self.memory.block_hash(number)
     }
 
-    fn again(&self) {
+    fn reset_reads(&self) {
         let mut reads = self.reads.borrow_mut();
         reads.accounts.clear();
         reads.slots.clear();

@@ -1,7 +1,7 @@
 //! Programs as machine code, by wasmtime.
 //!
-//! A program runs on a stack of its own. Where it asks for something, it hands over its [`Page`] and stands still until that
-//! comes back with the answer.
+//! A program runs on its own stack. To make a request, it hands over its [`Mailbox`] and is suspended until that comes back with
+//! the answer.
 
 use super::{
     host::{self, Answer, Guest, Host, Request},
@@ -21,14 +21,14 @@ use wasmtime::{
     ResourceLimiter, Store, Val,
 };
 
-/// Programs that can be open at once, of all threads. Others are interpreted.
+/// The maximum number of live instances across all threads. Further programs are interpreted.
 const OPEN_MAX: u32 = 512;
-/// More than programs can have open: they count that themselves, in words.
+/// Exceeds the stack that programs can use; they enforce their own limit, in words.
 const STACK_MAX_BYTES: usize = 1 << 24;
-/// Memory that stays with whoever had it last.
+/// Memory that stays resident between instances.
 const KEPT_BYTES: usize = 1 << 18;
 
-/// `None`: this machine has no room for it.
+/// `None` if this machine lacks the memory for it.
 static ENGINE: LazyLock<Option<(Engine, Linker<Data>)>> = LazyLock::new(|| {
     let mut places = PoolingAllocationConfig::default();
     places
@@ -51,37 +51,37 @@ static ENGINE: LazyLock<Option<(Engine, Linker<Data>)>> = LazyLock::new(|| {
     Some((engine, linker))
 });
 
-/// What belongs to a running program.
+/// The state of a running program.
 pub(crate) struct Data {
-    page: Option<Box<Page>>,
+    mailbox: Option<Box<Mailbox>>,
     shared: Shared,
     parts: Option<(Memory, Global)>,
 }
 
-/// Where the page lies while the other side has it.
-type Shared = Arc<Mutex<Option<Box<Page>>>>;
+/// Holds the mailbox while it passes between the two sides.
+type Shared = Arc<Mutex<Option<Box<Mailbox>>>>;
 
-/// What a program and whoever answers it tell each other.
-struct Page {
+/// The data exchanged between a program and the code that serves it.
+struct Mailbox {
     host: Host,
     ink: i64,
     request: Option<Request>,
-    /// The part of its memory that the request names, and where it begins; `None`: there is no such part.
+    /// The start and contents of the memory range that the request names; `None` if it is out of bounds.
     lent: Option<(u32, Vec<u8>)>,
     memory_bytes: usize,
     answer: Option<i32>,
-    /// What to write, and where to.
+    /// Pending writes to its memory: offset and bytes.
     writes: Vec<(u32, Vec<u8>)>,
 }
 
 const HERE: &str = "whoever runs has the page";
 
-fn take(shared: &Shared) -> Option<Box<Page>> {
+fn take(shared: &Shared) -> Option<Box<Mailbox>> {
     shared.lock().unwrap_or_else(PoisonError::into_inner).take()
 }
 
-fn give(shared: &Shared, page: Option<Box<Page>>) {
-    *shared.lock().unwrap_or_else(PoisonError::into_inner) = page;
+fn give(shared: &Shared, mailbox: Option<Box<Mailbox>>) {
+    *shared.lock().unwrap_or_else(PoisonError::into_inner) = mailbox;
 }
 
 impl ResourceLimiter for Data {
@@ -91,7 +91,7 @@ impl ResourceLimiter for Data {
         desired: usize,
         maximum: Option<usize>,
     ) -> wasmtime::Result<bool> {
-        Ok(self.page.as_mut().expect(HERE).host.grows(current, desired, maximum))
+        Ok(self.mailbox.as_mut().expect(HERE).host.grows(current, desired, maximum))
     }
 
     fn table_growing(&mut self, _: usize, _: usize, _: Option<usize>) -> wasmtime::Result<bool> {
@@ -103,11 +103,11 @@ impl std::error::Error for Request {}
 
 impl Guest for Caller<'_, Data> {
     fn host(&self) -> &Host {
-        &self.data().page.as_ref().expect(HERE).host
+        &self.data().mailbox.as_ref().expect(HERE).host
     }
 
     fn host_mut(&mut self) -> &mut Host {
-        &mut self.data_mut().page.as_mut().expect(HERE).host
+        &mut self.data_mut().mailbox.as_mut().expect(HERE).host
     }
 
     fn ink(&mut self) -> i64 {
@@ -129,7 +129,7 @@ impl Guest for Caller<'_, Data> {
     }
 }
 
-/// Stands still once.
+/// A future that suspends once.
 struct Pause(bool);
 
 impl Future for Pause {
@@ -140,7 +140,7 @@ impl Future for Pause {
     }
 }
 
-/// What a function returns, now or when its request is served.
+/// A host function's result, now or once its request is served.
 pub(super) fn answered<'c, T: Send + 'c>(
     caller: Caller<'c, Data>,
     answer: Answer<T>,
@@ -160,16 +160,16 @@ async fn ask(mut caller: Caller<'_, Data>, request: Request) -> wasmtime::Result
         return Err(request.into());
     }
     let (ink, shared) = (caller.ink(), caller.data().shared.clone());
-    let mut page = caller.data_mut().page.take().expect(HERE);
-    (page.ink, page.request) = (ink, Some(request));
+    let mut mailbox = caller.data_mut().mailbox.take().expect(HERE);
+    (mailbox.ink, mailbox.request) = (ink, Some(request));
     let memory = caller.memory();
-    page.memory_bytes = memory.len();
-    page.lent = request.part().and_then(|part| Some((part.0, memory.get(host::range(part))?.to_vec())));
-    give(&shared, Some(page));
+    mailbox.memory_bytes = memory.len();
+    mailbox.lent = request.part().and_then(|part| Some((part.0, memory.get(host::range(part))?.to_vec())));
+    give(&shared, Some(mailbox));
     Pause(false).await;
-    let mut page = take(&shared).expect(HERE);
-    let (ink, answer, mut writes) = (page.ink, page.answer.take(), mem::take(&mut page.writes));
-    caller.data_mut().page = Some(page);
+    let mut mailbox = take(&shared).expect(HERE);
+    let (ink, answer, mut writes) = (mailbox.ink, mailbox.answer.take(), mem::take(&mut mailbox.writes));
+    caller.data_mut().mailbox = Some(mailbox);
     caller.set_ink(ink);
     for (at, bytes) in writes.drain(..) {
         caller.write(at, &bytes)?;
@@ -177,27 +177,27 @@ async fn ask(mut caller: Caller<'_, Data>, request: Request) -> wasmtime::Result
     Ok(answer.unwrap_or_default())
 }
 
-/// A program that can be started again and again.
+/// A program that can be instantiated repeatedly.
 pub(super) type Ready = InstancePre<Data>;
 
-/// Makes a module ready to run; `None`: it can only be interpreted.
+/// Compiles a module; `None` if it can only be interpreted.
 pub(super) fn compiled(metered: &[u8]) -> Option<Ready> {
     let (engine, linker) = ENGINE.as_ref()?;
     linker.instantiate_pre(&Module::new(engine, metered).ok()?).ok()
 }
 
-/// A program that runs.
+/// A running program.
 pub(crate) struct Compiled {
-    /// There while the program stands still.
-    page: Option<Box<Page>>,
+    /// Present while the program is suspended.
+    mailbox: Option<Box<Mailbox>>,
     shared: Shared,
     run: Pin<Box<dyn Future<Output = wasmtime::Result<i32>> + Send>>,
 }
 
 impl Compiled {
-    /// Gives the host back if there is no place.
+    /// Returns the host if no instance is available.
     pub(super) fn new(ready: &Ready, host: Host) -> Result<Self, Box<Host>> {
-        let page = Page {
+        let mailbox = Mailbox {
             host,
             ink: 0,
             request: None,
@@ -208,36 +208,36 @@ impl Compiled {
         };
         let shared = Shared::default();
         let run = Box::pin(run(ready.clone(), shared.clone()));
-        let mut new = Self { page: Some(Box::new(page)), shared, run };
-        // Up to its first step.
-        match new.go_on() {
+        let mut new = Self { mailbox: Some(Box::new(mailbox)), shared, run };
+        // Run it up to its first step.
+        match new.advance() {
             None => Ok(new),
-            Some(_) => Err(Box::new(new.page.take().expect(HERE).host)),
+            Some(_) => Err(Box::new(new.mailbox.take().expect(HERE).host)),
         }
     }
 
-    /// Lets the program run until it asks or ends.
-    fn go_on(&mut self) -> Option<wasmtime::Result<i32>> {
-        give(&self.shared, self.page.take());
+    /// Runs the program until it makes a request or ends.
+    fn advance(&mut self) -> Option<wasmtime::Result<i32>> {
+        give(&self.shared, self.mailbox.take());
         let polled = self.run.as_mut().poll(&mut Context::from_waker(Waker::noop()));
-        self.page = take(&self.shared);
+        self.mailbox = take(&self.shared);
         match polled {
             Poll::Pending => None,
             Poll::Ready(outcome) => Some(outcome),
         }
     }
 
-    fn page(&self) -> &Page {
-        self.page.as_ref().expect(HERE)
+    fn mailbox(&self) -> &Mailbox {
+        self.mailbox.as_ref().expect(HERE)
     }
 
-    fn page_mut(&mut self) -> &mut Page {
-        self.page.as_mut().expect(HERE)
+    fn mailbox_mut(&mut self) -> &mut Mailbox {
+        self.mailbox.as_mut().expect(HERE)
     }
 
     fn step(&mut self) -> Step {
-        match self.go_on() {
-            None => Step::Asks(self.page_mut().request.take().unwrap_or(Request::Fault)),
+        match self.advance() {
+            None => Step::Asks(self.mailbox_mut().request.take().unwrap_or(Request::Fault)),
             Some(Ok(status)) => Step::Finished(status),
             Some(Err(error)) => match error.downcast_ref::<Request>() {
                 Some(request) => Step::Asks(*request),
@@ -248,15 +248,16 @@ impl Compiled {
 }
 
 async fn run(ready: Ready, shared: Shared) -> wasmtime::Result<i32> {
-    let page = take(&shared);
-    let mut store = Store::new(ready.module().engine(), Data { page, shared: shared.clone(), parts: None });
+    let mailbox = take(&shared);
+    let mut store =
+        Store::new(ready.module().engine(), Data { mailbox, shared: shared.clone(), parts: None });
     store.limiter(|data| data);
     let outcome = started(&mut store, &ready).await;
-    // The other side wants it back, whatever came of it.
-    if let Some(mut page) = store.data_mut().page.take() {
+    // The other side needs the mailbox back, whatever the outcome.
+    if let Some(mut mailbox) = store.data_mut().mailbox.take() {
         let ink = store.data().parts.map(|parts| parts.1);
-        page.ink = ink.and_then(|ink| ink.get(&mut store).i64()).unwrap_or(-1);
-        give(&shared, Some(page));
+        mailbox.ink = ink.and_then(|ink| ink.get(&mut store).i64()).unwrap_or(-1);
+        give(&shared, Some(mailbox));
     }
     outcome
 }
@@ -268,43 +269,43 @@ async fn started(store: &mut Store<Data>, ready: &Ready) -> wasmtime::Result<i32
     let entry = instance.get_typed_func::<i32, i32>(&mut *store, ENTRY)?;
     let data = store.data_mut();
     data.parts = Some((memory, ink));
-    let mut page = data.page.take();
-    page.as_mut().expect(HERE).host.has_begun = true;
+    let mut mailbox = data.mailbox.take();
+    mailbox.as_mut().expect(HERE).host.has_begun = true;
     let shared = data.shared.clone();
-    give(&shared, page);
+    give(&shared, mailbox);
     Pause(false).await;
-    let page = take(&shared).expect(HERE);
-    let (left, length) = (page.ink, page.host.input.len() as i32);
-    store.data_mut().page = Some(page);
+    let mailbox = take(&shared).expect(HERE);
+    let (left, length) = (mailbox.ink, mailbox.host.input.len() as i32);
+    store.data_mut().mailbox = Some(mailbox);
     ink.set(&mut *store, Val::I64(left))?;
     entry.call_async(store, length).await
 }
 
 impl Machine for Compiled {
     fn host(&self) -> &Host {
-        &self.page().host
+        &self.mailbox().host
     }
 
     fn host_mut(&mut self) -> &mut Host {
-        &mut self.page_mut().host
+        &mut self.mailbox_mut().host
     }
 
     fn ink(&self) -> i64 {
-        self.page().ink
+        self.mailbox().ink
     }
 
     fn set_ink(&mut self, ink: i64) {
-        self.page_mut().ink = ink;
+        self.mailbox_mut().ink = ink;
     }
 
     fn bytes(&self, (at, length): (u32, u32)) -> Option<&[u8]> {
-        let (start, lent) = self.page().lent.as_ref()?;
+        let (start, lent) = self.mailbox().lent.as_ref()?;
         lent.get(host::range((at.checked_sub(*start)?, length)))
     }
 
     fn write(&mut self, at: u32, bytes: &[u8]) -> Option<()> {
-        let fits = host::range((at, bytes.len() as u32)).end <= self.page().memory_bytes;
-        fits.then(|| self.page_mut().writes.push((at, bytes.to_vec())))
+        let fits = host::range((at, bytes.len() as u32)).end <= self.mailbox().memory_bytes;
+        fits.then(|| self.mailbox_mut().writes.push((at, bytes.to_vec())))
     }
 
     fn start(&mut self) -> Step {
@@ -312,7 +313,7 @@ impl Machine for Compiled {
     }
 
     fn resume(&mut self, value: Option<i32>) -> Step {
-        self.page_mut().answer = value;
+        self.mailbox_mut().answer = value;
         self.step()
     }
 }

@@ -29,7 +29,7 @@ impl FrameSize {
         self.reach(BLOCK_METER_WORDS);
     }
 
-    /// The next instruction, with the numbers of its operands and results.
+    /// Accounts for the next instruction, given its numbers of operands and results.
     pub(super) fn step(&mut self, step: &Operator<'_>, (operands, results): (u32, u32)) {
         match step {
             Operator::Block { blockty } | Operator::Loop { blockty } => self.open(*blockty),

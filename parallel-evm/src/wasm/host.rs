@@ -1,8 +1,8 @@
-//! Host functions: what a program can ask for.
+//! The host functions that a program can call.
 //!
-//! What the call and the block tell is answered at once. Whatever needs the state or the chain of calls leaves the program
-//! with a [`Request`]; it goes on when that is served. Functions that ask are marked, as compiled programs wait in another way
-//! than they return.
+//! Queries about the call and the block are answered at once. Anything that needs the state or the call stack suspends the
+//! program with a [`Request`] until that is served. Such functions are marked, because compiled programs suspend differently from
+//! how they return.
 
 #[cfg(feature = "wasm-compiled")]
 use super::compiled;
@@ -16,17 +16,17 @@ use super::{
 use revm::primitives::{Address, B256, Bytes, U256, keccak256};
 use std::fmt;
 
-/// What programs import the functions from.
+/// The module from which programs import the functions.
 const MODULE: &str = "vm_hooks";
 /// Bytes of a page of memory.
 const PAGE_BYTES: usize = 1 << 16;
-/// Most memory of a program.
+/// The maximum memory of a program.
 #[cfg(feature = "wasm-compiled")]
 pub(super) const MEMORY_MAX_BYTES: usize = super::prices::PAGES_MAX as usize * PAGE_BYTES;
 
-/// What a call and its block are, as far as a program can ask.
+/// The properties of a call and its block that a program can query.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Scene {
+pub(crate) struct CallContext {
     pub(crate) address: Address,
     pub(crate) sender: Address,
     pub(crate) value: U256,
@@ -41,29 +41,29 @@ pub(crate) struct Scene {
     pub(crate) reentrant: bool,
 }
 
-/// What belongs to a program that runs.
+/// The host's state for a running program.
 pub(crate) struct Host {
-    pub(crate) scene: Scene,
+    pub(crate) context: CallContext,
     pub(crate) input: Bytes,
     pub(crate) output: Vec<u8>,
-    /// What the last call returned.
+    /// The return data of the last call.
     pub(crate) returned: Bytes,
-    /// It has been set up: memory that it takes now is paid for by itself.
+    /// Whether it has been set up, after which it pays for memory growth itself.
     pub(super) has_begun: bool,
-    /// Of all programs of the transaction.
+    /// The memory of all programs of the transaction.
     pub(crate) pages: Pages,
-    /// For memory that it took since it last paid.
+    /// Gas owed for memory growth since it last paid.
     pub(crate) due_gas: u64,
-    /// Since it was last counted.
+    /// Hashing since work was last counted.
     pub(crate) hashed: Hashed,
 }
 
-/// What a program had hashed.
+/// The hashing that a program has done.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Hashed {
     pub(crate) calls: u32,
     pub(crate) words: u64,
-    /// What it paid for that.
+    /// The ink that it paid for hashing.
     pub(crate) ink: u64,
 }
 
@@ -117,28 +117,28 @@ pub(crate) enum Request {
         topics: u32,
     },
     Balance {
-        of: Address,
+        account: Address,
         into: u32,
     },
     Code {
-        of: Address,
+        account: Address,
         part: (u32, u32),
         into: u32,
     },
     CodeSize {
-        of: Address,
+        account: Address,
     },
     CodeHash {
-        of: Address,
+        account: Address,
         into: u32,
     },
     /// It is done.
     Exit {
         status: u32,
     },
-    /// It cannot pay.
+    /// It has run out of ink.
     OutOfInk,
-    /// It gave an address outside of its memory, or a log too many topics.
+    /// It passed an address outside of its memory, or too many log topics.
     Fault,
 }
 
@@ -149,7 +149,7 @@ impl fmt::Display for Request {
 }
 
 impl Request {
-    /// The part of the program's memory that it names.
+    /// The range of the program's memory that the request names.
     #[cfg(feature = "wasm-compiled")]
     pub(super) const fn part(&self) -> Option<(u32, u32)> {
         match self {
@@ -161,15 +161,15 @@ impl Request {
 }
 
 impl Host {
-    /// A program that is looked at, not run.
+    /// A host for a program that is only inspected, not run.
     pub(super) fn idle() -> Self {
-        Self::new(Scene::default(), Bytes::new(), Pages::default())
+        Self::new(CallContext::default(), Bytes::new(), Pages::default())
     }
 
-    pub(crate) fn new(scene: Scene, input: Bytes, pages: Pages) -> Self {
+    pub(crate) fn new(context: CallContext, input: Bytes, pages: Pages) -> Self {
         let (output, returned) = (Vec::new(), Bytes::new());
         Self {
-            scene,
+            context,
             input,
             output,
             returned,
@@ -180,9 +180,9 @@ impl Host {
         }
     }
 
-    /// Whether its memory may grow, bytes.
+    /// Whether its memory may grow; sizes are in bytes.
     pub(super) fn grows(&mut self, current: usize, desired: usize, maximum: Option<usize>) -> bool {
-        // What it begins with is paid for by the call.
+        // The call pays for the initial memory.
         if !self.has_begun {
             return true;
         }
@@ -196,7 +196,7 @@ impl Host {
     }
 }
 
-/// What a host function returns, or why it does not yet or never.
+/// A host function's result, or the request that suspends or ends the program.
 pub(super) type Answer<T = ()> = Result<T, Request>;
 
 /// A program that has called a host function.
@@ -285,12 +285,12 @@ impl<G: Guest> Guest for &mut G {
     }
 }
 
-/// Where a part of memory is.
+/// The index range of a part of memory.
 pub(super) fn range((at, length): (u32, u32)) -> std::ops::Range<usize> {
     at as usize..(at as usize).saturating_add(length as usize)
 }
 
-/// The part of some bytes that there is.
+/// A slice of `bytes`, clipped to their length.
 pub(crate) fn part(bytes: &[u8], (offset, length): (u32, u32)) -> &[u8] {
     let rest = bytes.get(offset as usize..).unwrap_or_default();
     &rest[..rest.len().min(length as usize)]
@@ -298,7 +298,7 @@ pub(crate) fn part(bytes: &[u8], (offset, length): (u32, u32)) -> &[u8] {
 
 macro_rules! functions {
     ($( $(#$asks:tt)? $name:ident($guest:ident $(, $argument:ident: $kind:ty)*) $(-> $result:ty)? $body:block )+) => {
-        /// What they do.
+        /// The functions' implementations.
         mod bodies {
             use super::*;
             $(
@@ -307,7 +307,7 @@ macro_rules! functions {
             )+
         }
 
-        /// All of them, for the interpreter.
+        /// Links all host functions for the interpreter.
         pub(super) fn interpreted(engine: &wasmi::Engine) -> wasmi::Linker<interpreted::Data> {
             let mut linker = wasmi::Linker::new(engine);
             $(
@@ -319,7 +319,7 @@ macro_rules! functions {
             linker
         }
 
-        /// The same for compiled programs.
+        /// Links all host functions for compiled programs.
         #[cfg(feature = "wasm-compiled")]
         pub(super) fn compiled(engine: &wasmtime::Engine) -> wasmtime::Linker<compiled::Data> {
             let mut linker = wasmtime::Linker::new(engine);
@@ -388,13 +388,13 @@ functions! {
 
     #asks call_contract(guest, to: u32, data: u32, length: u32, value: u32, gas: u64, length_into: u32) -> u32 {
         let value = guest.word(value)?;
-        call(&mut guest, CallKind::Call, to, (data, length), value, (gas, length_into))
+        call(&mut guest, CallKind::Call, to, (data, length), value, gas, length_into)
     }
     #asks delegate_call_contract(guest, to: u32, data: u32, length: u32, gas: u64, length_into: u32) -> u32 {
-        call(&mut guest, CallKind::Delegate, to, (data, length), U256::ZERO, (gas, length_into))
+        call(&mut guest, CallKind::Delegate, to, (data, length), U256::ZERO, gas, length_into)
     }
     #asks static_call_contract(guest, to: u32, data: u32, length: u32, gas: u64, length_into: u32) -> u32 {
-        call(&mut guest, CallKind::Static, to, (data, length), U256::ZERO, (gas, length_into))
+        call(&mut guest, CallKind::Static, to, (data, length), U256::ZERO, gas, length_into)
     }
     #asks create1(guest, code: u32, length: u32, value: u32, into: u32, length_into: u32) {
         guest.pay(HOST_INK + 3 * POINTER_INK + EVM_INK + 2 * read_ink(length))?;
@@ -422,71 +422,71 @@ functions! {
         Err(if topics > 4 || length / 32 < topics { Request::Fault } else { Request::Log { data: (data, length), topics } })
     }
 
-    #asks account_balance(guest, of: u32, into: u32) {
+    #asks account_balance(guest, account: u32, into: u32) {
         guest.pay(HOST_INK + 2 * POINTER_INK + EVM_INK)?;
-        Err(Request::Balance { of: guest.address(of)?, into })
+        Err(Request::Balance { account: guest.address(account)?, into })
     }
-    #asks account_code(guest, of: u32, offset: u32, length: u32, into: u32) -> u32 {
+    #asks account_code(guest, account: u32, offset: u32, length: u32, into: u32) -> u32 {
         guest.pay(HOST_INK + EVM_INK)?;
-        Err(Request::Code { of: guest.address(of)?, part: (offset, length), into })
+        Err(Request::Code { account: guest.address(account)?, part: (offset, length), into })
     }
-    #asks account_code_size(guest, of: u32) -> u32 {
+    #asks account_code_size(guest, account: u32) -> u32 {
         guest.pay(HOST_INK + EVM_INK)?;
-        Err(Request::CodeSize { of: guest.address(of)? })
+        Err(Request::CodeSize { account: guest.address(account)? })
     }
-    #asks account_codehash(guest, of: u32, into: u32) {
+    #asks account_codehash(guest, account: u32, into: u32) {
         guest.pay(HOST_INK + 2 * POINTER_INK + EVM_INK)?;
-        Err(Request::CodeHash { of: guest.address(of)?, into })
+        Err(Request::CodeHash { account: guest.address(account)?, into })
     }
 
     block_basefee(guest, into: u32) {
         guest.pay(HOST_INK + POINTER_INK)?;
-        let word = guest.host().scene.base_fee;
+        let word = guest.host().context.base_fee;
         guest.write_word(into, word)
     }
     block_coinbase(guest, into: u32) {
         guest.pay(HOST_INK + POINTER_INK)?;
-        let address = guest.host().scene.coinbase;
+        let address = guest.host().context.coinbase;
         guest.write(into, address.as_slice())
     }
     block_gas_limit(guest) -> u64 {
         guest.pay(HOST_INK)?;
-        Ok(guest.host().scene.gas_limit)
+        Ok(guest.host().context.gas_limit)
     }
     block_number(guest) -> u64 {
         guest.pay(HOST_INK)?;
-        Ok(guest.host().scene.number)
+        Ok(guest.host().context.number)
     }
     block_timestamp(guest) -> u64 {
         guest.pay(HOST_INK)?;
-        Ok(guest.host().scene.timestamp)
+        Ok(guest.host().context.timestamp)
     }
     chainid(guest) -> u64 {
         guest.pay(HOST_INK)?;
-        Ok(guest.host().scene.chain_id)
+        Ok(guest.host().context.chain_id)
     }
     contract_address(guest, into: u32) {
         guest.pay(HOST_INK + POINTER_INK)?;
-        let address = guest.host().scene.address;
+        let address = guest.host().context.address;
         guest.write(into, address.as_slice())
     }
     msg_reentrant(guest) -> u32 {
         guest.pay(HOST_INK)?;
-        Ok(guest.host().scene.reentrant.into())
+        Ok(guest.host().context.reentrant.into())
     }
     msg_sender(guest, into: u32) {
         guest.pay(HOST_INK + POINTER_INK)?;
-        let address = guest.host().scene.sender;
+        let address = guest.host().context.sender;
         guest.write(into, address.as_slice())
     }
     msg_value(guest, into: u32) {
         guest.pay(HOST_INK + POINTER_INK)?;
-        let word = guest.host().scene.value;
+        let word = guest.host().context.value;
         guest.write_word(into, word)
     }
     tx_gas_price(guest, into: u32) {
         guest.pay(HOST_INK + POINTER_INK)?;
-        let word = guest.host().scene.gas_price;
+        let word = guest.host().context.gas_price;
         guest.write_word(into, word)
     }
     tx_ink_price(guest) -> u32 {
@@ -495,7 +495,7 @@ functions! {
     }
     tx_origin(guest, into: u32) {
         guest.pay(HOST_INK + POINTER_INK)?;
-        let address = guest.host().scene.origin;
+        let address = guest.host().context.origin;
         guest.write(into, address.as_slice())
     }
     evm_gas_left(guest) -> u64 {
@@ -542,7 +542,8 @@ fn call(
     to: u32,
     data: (u32, u32),
     value: U256,
-    (gas, length_into): (u64, u32),
+    gas: u64,
+    length_into: u32,
 ) -> Answer<u32> {
     guest.pay(HOST_INK + 3 * POINTER_INK + EVM_INK + 2 * read_ink(data.1))?;
     Err(Request::Call { kind, to: guest.address(to)?, value, gas, data, length_into })

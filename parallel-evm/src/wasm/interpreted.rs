@@ -14,17 +14,17 @@ use wasmi::{
     errors::{HostError, LimiterError},
 };
 
-/// What a program must have.
+/// The memory that a program must export, as errors name it.
 pub(super) const MEMORY: &str = "memory with the name `memory`";
 
-/// More than programs can have open: they count that themselves.
+/// Exceeds the call depth that programs can reach; they enforce their own limit.
 const CALLS_MAX: usize = 1 << 16;
 const STACK_MAX_BYTES: usize = 1 << 23;
 
 static ENGINE: LazyLock<(Engine, Linker<Data>)> = LazyLock::new(|| {
     let mut config = Config::default();
     config
-        // What a call costs must not depend on who called before.
+        // A call's cost must not depend on earlier calls.
         .compilation_mode(CompilationMode::Eager)
         .enforced_limits(EnforcedLimits::strict())
         .set_max_recursion_depth(CALLS_MAX)
@@ -41,7 +41,7 @@ static ENGINE: LazyLock<(Engine, Linker<Data>)> = LazyLock::new(|| {
     (engine, linker)
 });
 
-/// What belongs to a running program.
+/// The state of a running program.
 pub(crate) struct Data {
     host: Host,
     parts: Option<(Memory, Global)>,
@@ -121,7 +121,7 @@ pub(super) fn compiled(metered: &[u8]) -> Result<Module, ModuleError> {
     Ok(module)
 }
 
-/// A program that runs.
+/// A running program.
 pub(crate) struct Interpreted {
     store: Store<Data>,
     memory: Memory,

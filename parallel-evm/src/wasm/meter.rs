@@ -1,4 +1,4 @@
-//! Has a program count its own ink and the depth of its calls, so that both are the same whatever runs it.
+//! Instruments a program to meter its own ink and call depth, so that both are the same on every runtime.
 //!
 //! The scheme is that of Stylus (OffchainLabs/nitro, `crates/prover/src/programs/{meter,dynamic,depth}.rs`, read in 2026): every
 //! basic block pays for all its steps before it begins, and copying or filling memory by the byte. A function checks on entry that
@@ -21,16 +21,16 @@ use wasmparser::{
     WasmFeatures,
 };
 
-/// The global with the ink that is left; below zero once there was too little.
+/// The global with the remaining ink; negative once it has run out.
 pub(super) const INK_LEFT: &str = "stylus_ink_left";
 
-/// What programs may be made of.
+/// The WASM features that programs may use.
 const FEATURES: WasmFeatures = WasmFeatures::WASM1
     .difference(WasmFeatures::FLOATS)
     .union(WasmFeatures::SIGN_EXTENSION)
     .union(WasmFeatures::BULK_MEMORY);
 
-/// The same module, counting.
+/// The module with metering code added.
 pub(super) fn metered(wasm: &[u8]) -> Result<Vec<u8>, ModuleError> {
     let refused = |error: &dyn std::fmt::Display| ModuleError::Module(error.to_string());
     let mut meter = Meter::new(wasm).map_err(|error| refused(&error))?;
@@ -52,24 +52,24 @@ struct Frame {
 }
 
 struct Meter {
-    /// Parameters of every type.
+    /// The number of parameters of each type.
     parameters: Vec<u32>,
-    /// Functions that are imported: these take no frame.
+    /// The number of imported functions, which take no frame.
     imported: u32,
-    /// Of every function of the module.
+    /// The frame of each function of the module.
     frames: Vec<Frame>,
-    /// Functions that were written.
+    /// The number of functions written so far.
     written: usize,
     /// The global [`INK_LEFT`]; the next one is what is left of [`STACK_WORDS`].
     ink: u32,
     has_globals: bool,
     has_exports: bool,
-    /// A step that no program may take.
+    /// A forbidden instruction, if one was found.
     unpriced: Option<String>,
 }
 
 impl Meter {
-    /// Checks a module and looks at what counting depends on.
+    /// Validates a module and collects what metering needs.
     fn new(wasm: &[u8]) -> wasmparser::Result<Self> {
         let mut validator = Validator::new_with_features(FEATURES);
         let mut buffers = FuncValidatorAllocations::default();
@@ -87,8 +87,8 @@ impl Meter {
             let payload = payload?;
             match &payload {
                 Payload::TypeSection(types) => {
-                    for own in types.clone().into_iter_err_on_gc_types() {
-                        new.parameters.push(own?.params().len() as u32);
+                    for signature in types.clone().into_iter_err_on_gc_types() {
+                        new.parameters.push(signature?.params().len() as u32);
                     }
                 }
                 Payload::ImportSection(imports) => {
@@ -142,7 +142,7 @@ impl Meter {
     }
 }
 
-/// Takes `amount`, which is on the stack, from a global; the program ends if there is not so much. `spare`: a variable.
+/// Subtracts `amount`, which is on the stack, from a global; the program ends if that is too small. `spare`: a scratch local.
 macro_rules! take {
     ($out:ident, $global:expr, $amount:expr, $spare:expr, $sub:ident, $zero:expr, $below:ident) => {
         $out.extend([Instruction::GlobalGet($global)]);
@@ -283,7 +283,7 @@ impl Reencode for Meter {
     }
 }
 
-/// What comes after this step may not come, or may come from elsewhere.
+/// Whether this instruction ends a basic block: the next may be skipped, or be reached from elsewhere.
 const fn ends_block(step: &Operator<'_>) -> bool {
     matches!(
         step,

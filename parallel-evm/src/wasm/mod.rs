@@ -1,4 +1,4 @@
-//! WASM contracts beside the EVM's, in one state.
+//! WASM contracts alongside the EVM's, in one state.
 //!
 //! A contract whose code begins with [`PREFIX`] is a WASM module; with [`ROOT_PREFIX`], the module is stored in other accounts
 //! (see [`deployment`]). It is called as any other, calls others, and sees the state through host functions that have the names
@@ -6,9 +6,8 @@
 //! what was done in either.
 //! [`Executor::with_programs`](crate::Executor::with_programs) turns it on.
 //!
-//! Whatever touches the state or the chain of calls is executed as the opcode with the same meaning, on the interpreter that
-//! belongs to the program's frame and is otherwise idle: its rules, its gas, what is noted of it for conflicts and work are
-//! those of the EVM.
+//! Anything that touches the state or the call stack is executed as the equivalent opcode, on the otherwise idle interpreter of
+//! the program's frame. Its rules, its gas, and its recorded conflicts and work are those of the EVM.
 //!
 //! Costs and limits are those of ArbOS 60. A program is activated when it is created, not by a transaction of its own.
 //! `docs/stylus.md` lists the sources and the other differences from Arbitrum.
@@ -28,7 +27,7 @@ pub use fragments::{FRAGMENT_PREFIX, FRAGMENTS_MAX, ROOT_PREFIX, check_code, dep
 pub use program::{MODULE_MAX_BYTES, ModuleError, PREFIX, check, code, prepared, unpacked};
 
 pub(crate) use fragments::{Root, fragment_piece};
-pub(crate) use host::{CallKind, Host, Request, Scene, part};
+pub(crate) use host::{CallContext, CallKind, Host, Request, part};
 pub(crate) use machine::{Machine, Step};
 pub(crate) use prices::{
     ACTIVATION_BASE_GAS, CODE_READ_GAS, EVM_INK, INK_PER_GAS, Pages, STORE_RESERVE_GAS, cached_read_gas,

@@ -1,4 +1,4 @@
-//! What WASM costs, in ink: 10,000 to a unit of gas.
+//! The costs of WASM, in ink: 10,000 per unit of gas.
 //!
 //! Source: OffchainLabs/nitro, `pricing_v1` in `crates/prover/src/programs/meter.rs`, `crates/arbutil/src/pricing.rs`,
 //! `crates/prover/src/programs/{mod,binary,config}.rs`, `arbos/programs/{memory,params}.go`, read in 2026. Steps and host
@@ -7,13 +7,13 @@
 use super::host::Request;
 use wasmparser::Operator;
 
-/// Ink to a unit of gas.
+/// Ink per unit of gas.
 pub(crate) const INK_PER_GAS: u64 = 10_000;
 /// Every call of a host function.
 pub(crate) const HOST_INK: u64 = 8_400;
-/// Every pointer that it gets.
+/// Each pointer argument.
 pub(crate) const POINTER_INK: u64 = 5_040;
-/// Asking the EVM.
+/// A request to the EVM.
 pub(crate) const EVM_INK: u64 = 59_673;
 /// 256-bit division or remainder.
 pub(crate) const DIVIDE_INK: u64 = 20_000;
@@ -32,13 +32,13 @@ const COLD_ACCOUNT_GAS: u64 = 2_600;
 const WARM_ACCOUNT_GAS: u64 = 100;
 const COLD_SLOT_GAS: u64 = 2_100;
 
-/// Most pages of 64 KiB that the programs of a transaction may hold at once.
+/// The maximum number of 64 KiB pages that the programs of a transaction may hold at once.
 pub(crate) const PAGES_MAX: u16 = 128;
 /// Pages that cost nothing.
 const PAGES_FREE: u16 = 2;
 const PAGE_GAS: u64 = 1_000;
 
-/// Counting the ink of a basic block.
+/// Metering a basic block.
 pub(super) const METER_INK: u64 = 2_450;
 /// A byte that is copied or filled.
 pub(super) const BULK_INK: u64 = 100;
@@ -63,7 +63,7 @@ pub(crate) const fn power_ink(bytes: usize) -> u64 {
     3_000 + 17_500 * (1 + bytes as u64)
 }
 
-/// Reading a slot that the program has at hand, gas: by how often it did so.
+/// Gas for reading a cached slot, by the number of such reads.
 pub(crate) const fn cached_read_gas(reads: u32) -> u64 {
     match reads {
         0..=32 => 0,
@@ -72,7 +72,7 @@ pub(crate) const fn cached_read_gas(reads: u32) -> u64 {
     }
 }
 
-/// Changing a slot that the program has at hand, gas: by how often it did so.
+/// Gas for writing a cached slot, by the number of such writes.
 pub(crate) const fn cached_write_gas(writes: u32) -> u64 {
     match writes {
         0..=8 => 0,
@@ -111,12 +111,12 @@ pub(crate) const fn fragment_read_gas(is_cold: bool, bytes: usize) -> u64 {
 pub(crate) struct Pages {
     /// Held now.
     pub(crate) open: u16,
-    /// The most that were held.
+    /// The peak number held.
     pub(crate) ever: u16,
 }
 
 impl Pages {
-    /// Takes more pages. Returns what they cost, gas; `None` if there are not so many.
+    /// Allocates more pages and returns their cost in gas; `None` if too few are left.
     pub(crate) fn take(&mut self, new: u16) -> Option<u64> {
         let open = self.open.checked_add(new).filter(|open| *open <= PAGES_MAX)?;
         let ever = self.ever.max(open);
@@ -128,7 +128,7 @@ impl Pages {
     }
 }
 
-/// What the most pages ever held cost beyond the price of each, gas: it doubles every five pages.
+/// The gas for the peak number of pages, in addition to the price of each. It doubles every five pages.
 const RISE_GAS: [u32; PAGES_MAX as usize + 1] = [
     1, 1, 1, 1, 1, 1, 2, 2, 2, 3, 3, 4, 5, 5, 6, 7, 8, 9, 11, 12, 14, 17, 19, 22, 25, 29, 33, 38, 43, 50, 57,
     65, 75, 85, 98, 112, 128, 147, 168, 193, 221, 253, 289, 331, 379, 434, 497, 569, 651, 745, 853, 976,
@@ -140,7 +140,7 @@ const RISE_GAS: [u32; PAGES_MAX as usize + 1] = [
     10826093, 12390601, 14181199, 16230562, 18576084, 21260563, 24332984, 27849408, 31873999,
 ];
 
-/// What a program is made of, as far as prices depend on it.
+/// The properties of a program that its costs depend on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Parts {
     pub(crate) bytes: u64,
@@ -156,7 +156,7 @@ pub(crate) struct Parts {
 }
 
 impl Parts {
-    /// Calling the program, its memory not counted, gas.
+    /// Gas for calling the program, excluding its memory.
     pub(crate) const fn call_gas(&self) -> u64 {
         let Self { bytes, functions, types, globals, data_bytes, elements, pages, .. } = *self;
         11 * 32
@@ -186,7 +186,7 @@ impl Parts {
     }
 }
 
-/// What a step costs; `None`: no program may take it. `parameters`: how many every type of the module has.
+/// An instruction's cost; `None` if it is forbidden. `parameters`: the number of parameters of each type of the module.
 pub(super) fn step_ink(step: &Operator<'_>, parameters: &[u32]) -> Option<u64> {
     macro_rules! price {
         ($($ink:expr => $($name:ident)+,)+) => {

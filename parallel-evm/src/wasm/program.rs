@@ -1,7 +1,7 @@
 //! From the code of an account to a program that can be called.
 //!
 //! The code is the prefix `EF F0 00`, the number of a dictionary (0: none), and a module compressed with Brotli, as tools for
-//! Stylus make it. What a module may be is bounded before anything is compiled.
+//! Stylus make it. A module's limits are checked before anything is compiled.
 
 #[cfg(feature = "wasm-compiled")]
 use super::compiled;
@@ -28,18 +28,18 @@ pub const PREFIX: [u8; 3] = [0xef, 0xf0, 0x00];
 pub const MODULE_MAX_BYTES: usize = 256 * 1024;
 /// A larger module always loses its custom sections, which are then mostly debug information.
 const VERBATIM_MAX_BYTES: usize = 128 * 1024;
-/// The function that a call begins with.
+/// The entry point of a call.
 pub(crate) const ENTRY: &str = "user_entrypoint";
 
-/// Compiled programs that are kept.
+/// The maximum number of cached compiled programs.
 const KEPT_MAX: usize = 256;
-/// Entries of all tables.
+/// The limit on the entries of all tables.
 const TABLE_MAX: u64 = 4_096;
-/// Functions, and steps of one.
+/// The limits on functions, and on instructions per function.
 const FUNCTIONS_MAX: u64 = 4_096;
 const STEPS_MAX: u64 = 65_536;
 
-/// Why code is no program.
+/// Why code is not a valid program.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ModuleError {
     /// It does not begin with [`PREFIX`].
@@ -54,10 +54,10 @@ pub enum ModuleError {
     /// It is too large.
     #[error("the module has more than {MODULE_MAX_BYTES} bytes")]
     Size,
-    /// It has too much of something.
+    /// It exceeds a limit on the number of items.
     #[error("the module has too many {0}")]
     TooMany(&'static str),
-    /// It is no module, or does what programs may not: floating-point numbers, start functions, unknown imports.
+    /// It is not a module, or uses forbidden features: floating-point numbers, start functions, unknown imports.
     #[error("the module cannot be used: {0}")]
     Module(String),
     /// Its entry point or its memory is missing.
@@ -68,14 +68,14 @@ pub enum ModuleError {
 /// A program that can be called.
 pub(crate) struct Program {
     interpreted: wasmi::Module,
-    /// The module that counts, and what it was compiled to when it was first called.
+    /// The metered module, and its machine code, compiled at the first call.
     #[cfg(feature = "wasm-compiled")]
     compiled: (Vec<u8>, std::sync::OnceLock<Option<compiled::Ready>>),
     pub(crate) parts: Parts,
 }
 
 impl Program {
-    /// An instance of it, which has not begun.
+    /// A new instance that has not started.
     pub(crate) fn instance(&self, host: Host, compiled: bool) -> Option<Box<dyn Machine>> {
         #[cfg(feature = "wasm-compiled")]
         let host = match self.compiled.1.get_or_init(|| compiled::compiled(&self.compiled.0)) {
@@ -91,7 +91,7 @@ impl Program {
     }
 }
 
-/// Programs by a hash that identifies their module; `None`: the code is none.
+/// Programs by a hash that identifies their module; `None` for invalid code.
 type Programs = HashMap<B256, Option<Arc<Program>>>;
 
 static PROGRAMS: LazyLock<RwLock<Programs>> = LazyLock::new(RwLock::default);
@@ -124,10 +124,10 @@ fn compiled(wasm: &[u8]) -> Result<Program, ModuleError> {
     })
 }
 
-/// Checks a module: whether it can be called as a program.
+/// Checks that a module can be called as a program.
 ///
 /// # Errors
-/// [`ModuleError`]: the first reason against it.
+/// [`ModuleError`]: the first reason why it cannot.
 pub fn check(module: &[u8]) -> Result<(), ModuleError> {
     compiled(module).map(|_| ())
 }
@@ -156,12 +156,12 @@ pub fn prepared(module: &[u8]) -> Result<Cow<'_, [u8]>, ModuleError> {
 /// splits such a program into fragments.
 ///
 /// # Errors
-/// [`ModuleError`]: it is none.
+/// [`ModuleError`]: the module is not a valid program.
 pub fn code(module: &[u8]) -> Result<Bytes, ModuleError> {
     code_of(&prepared(module)?)
 }
 
-/// The prefix, the number of no dictionary, and the compressed module.
+/// The prefix, the dictionary number 0, and the compressed module.
 pub(super) fn code_of(module: &[u8]) -> Result<Bytes, ModuleError> {
     let mut code = PREFIX.to_vec();
     code.push(0);
@@ -170,7 +170,7 @@ pub(super) fn code_of(module: &[u8]) -> Result<Bytes, ModuleError> {
     Ok(code.into())
 }
 
-/// The same module with every number as short as it can be, and without what only tools read.
+/// The module with every number in its shortest encoding, and without custom sections.
 fn reencoded(wasm: &[u8]) -> Option<Vec<u8>> {
     struct Short;
     impl Reencode for Short {
@@ -192,7 +192,7 @@ fn reencoded(wasm: &[u8]) -> Option<Vec<u8>> {
 /// The module in an account's code.
 ///
 /// # Errors
-/// [`ModuleError`]: there is none.
+/// [`ModuleError`]: the code holds no module.
 pub fn unpacked(code: &[u8]) -> Result<Vec<u8>, ModuleError> {
     let packed = code.strip_prefix(&PREFIX).ok_or(ModuleError::Prefix)?;
     let (dictionary, packed) = packed.split_first().ok_or(ModuleError::Packed)?;

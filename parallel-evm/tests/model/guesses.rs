@@ -1,4 +1,4 @@
-//! The hints' own source, asked and told by several threads at once.
+//! The real source of the hints, queried and updated by several threads at once.
 
 use crate::{Block, hints::Hints, iterations};
 use parallel_evm::{Address, BlockEnv, SpecId, TxEnv, TxKind};
@@ -38,7 +38,7 @@ fn hints_learned_by_several_threads_name_lower_calls_of_the_same_contract() {
             })
             .collect();
         threads.into_iter().for_each(|thread| thread.join().unwrap());
-        // Of twelve calls nine were stale; those told before anything was learned do not count.
+        // Of twelve calls nine were stale; those reported before learning started do not count.
         (0..8).for_each(|_| hints.learn(11, 0, true));
         assert_eq!(hints.expected(11), Some(9), "the last lower call of the same contract");
         assert_eq!(hints.expected(0), None, "nobody called before");

@@ -1,8 +1,8 @@
-//! Small transactions over the crate's own multi-version memory: accounts and slots, payments that fail for want of
-//! funds, looks at balances, contracts that come and go.
+//! Small transactions over the crate's own multi-version memory: accounts and slots, payments that fail for lack of funds,
+//! balance reads, and contracts that are created and destroyed.
 
 use crate::{
-    account::{Change, Reset, Shift},
+    account::{BalanceDelta, Change, Reset},
     cells::Version,
     driver::{Check, Finished, Verdict, Work},
     evm::{AccountEffect, Effects, Loaded},
@@ -24,20 +24,20 @@ pub enum Step {
     },
     /// Rewrites a slot of an account that has code.
     Bump {
-        of: u8,
+        target: u8,
         slot: u8,
     },
     /// Stores an exact balance in a slot of an account that has code.
     Look {
         at: u8,
-        of: u8,
+        target: u8,
     },
     Destroy {
-        of: u8,
+        target: u8,
     },
     /// Creates a contract with one slot set, unless there is one.
     Create {
-        of: u8,
+        target: u8,
     },
 }
 
@@ -106,9 +106,9 @@ impl Ledger {
         state.apply(&self.memory.into_delta());
         let expected = Plain::after(&self.steps);
         for number in 0..ACCOUNTS {
-            let found = state.account(address(number)).unwrap().unwrap_or_default();
-            assert_eq!(found.balance, expected.balance(number), "balance of {number}: {:?}", self.steps);
-            let has_code = found.code_hash == code().hash_slow();
+            let account = state.account(address(number)).unwrap().unwrap_or_default();
+            assert_eq!(account.balance, expected.balance(number), "balance of {number}: {:?}", self.steps);
+            let has_code = account.code_hash == code().hash_slow();
             assert_eq!(
                 has_code,
                 expected.contracts.contains_key(&number),
@@ -137,40 +137,58 @@ impl Ledger {
                 attempt.loaded[0].checked(payer.read.balance, amount);
                 if payer.read.balance >= amount {
                     let payee = self.load(index, attempt, to);
-                    change(attempt, from, &payer, Change { shift: Shift::Down(amount), ..NOTHING }, &[]);
-                    change(attempt, to, &payee, Change { shift: Shift::Up(amount), ..NOTHING }, &[]);
+                    change(
+                        attempt,
+                        from,
+                        &payer,
+                        Change { balance_delta: BalanceDelta::Down(amount), ..NOTHING },
+                        &[],
+                    );
+                    change(
+                        attempt,
+                        to,
+                        &payee,
+                        Change { balance_delta: BalanceDelta::Up(amount), ..NOTHING },
+                        &[],
+                    );
                 }
             }
-            Step::Bump { of, slot } => {
-                let contract = self.load(index, attempt, of);
+            Step::Bump { target, slot } => {
+                let contract = self.load(index, attempt, target);
                 if attempt.loaded[0].has_code() {
                     let key = U256::from(slot);
-                    let value = self.read(index, attempt, of, &contract, key);
-                    change(attempt, of, &contract, NOTHING, &[(key, bumped(value, index))]);
+                    let value = self.read(index, attempt, target, &contract, key);
+                    change(attempt, target, &contract, NOTHING, &[(key, bumped(value, index))]);
                 }
             }
-            Step::Look { at, of } => {
-                let contract = self.load(index, attempt, of);
+            Step::Look { at, target } => {
+                let contract = self.load(index, attempt, target);
                 if attempt.loaded[0].has_code() {
                     let seen = self.load(index, attempt, at);
                     attempt.loaded[1].balance_seen();
-                    change(attempt, of, &contract, NOTHING, &[(U256::ZERO, seen.read.balance)]);
+                    change(attempt, target, &contract, NOTHING, &[(U256::ZERO, seen.read.balance)]);
                 }
             }
-            Step::Destroy { of } => {
-                let contract = self.load(index, attempt, of);
+            Step::Destroy { target } => {
+                let contract = self.load(index, attempt, target);
                 if attempt.loaded[0].has_code() {
-                    change(attempt, of, &contract, Change { reset: Some(Reset::Destroyed), ..NOTHING }, &[]);
+                    change(
+                        attempt,
+                        target,
+                        &contract,
+                        Change { reset: Some(Reset::Destroyed), ..NOTHING },
+                        &[],
+                    );
                 }
             }
-            Step::Create { of } => {
-                let place = self.load(index, attempt, of);
+            Step::Create { target } => {
+                let place = self.load(index, attempt, target);
                 attempt.loaded[0].zero_nonce = true;
                 if !attempt.loaded[0].has_code() && place.read.nonce == 0 {
                     let reset = Some(Reset::Created);
                     let code = Some((code().hash_slow(), code()));
                     let made = Change { reset, nonce: Some(1), code, ..NOTHING };
-                    change(attempt, of, &place, made, &[(U256::ONE, U256::from(index + 100))]);
+                    change(attempt, target, &place, made, &[(U256::ONE, U256::from(index + 100))]);
                 }
             }
         }
@@ -184,15 +202,15 @@ impl Ledger {
         seen
     }
 
-    fn read(&self, index: usize, attempt: &mut Attempt, of: u8, at: &AccountSeen, key: U256) -> U256 {
-        let seen = self.memory.slot(index, address(of), at.handle.place(), key).unwrap();
+    fn read(&self, index: usize, attempt: &mut Attempt, target: u8, at: &AccountSeen, key: U256) -> U256 {
+        let seen = self.memory.slot(index, address(target), at.handle.place(), key).unwrap();
         assert!(seen.version != Version::Voided { tx: index as u32 }, "nobody voids before itself");
         attempt.blocker = attempt.blocker.max(seen.blocker);
         attempt.slots.push(seen);
         seen.value
     }
 
-    /// Whether what an attempt read still holds, and the highest estimate in the way.
+    /// Whether an attempt's reads are still valid, and the highest estimate among them.
     fn holds(&self, index: usize, attempt: &Attempt, committed: bool) -> (bool, Option<usize>) {
         let accounts = attempt.accounts.iter().zip(&attempt.loaded);
         let accounts = accounts.map(|(at, loaded)| self.memory.admits(index, *at, loaded, committed));
@@ -210,7 +228,7 @@ impl Ledger {
     }
 }
 
-const NOTHING: Change = Change { reset: None, shift: Shift::NONE, nonce: None, code: None };
+const NOTHING: Change = Change { reset: None, balance_delta: BalanceDelta::NONE, nonce: None, code: None };
 
 fn change(attempt: &mut Attempt, number: u8, seen: &AccountSeen, change: Change, slots: &[(U256, U256)]) {
     let given = seen.read;
@@ -222,10 +240,16 @@ fn change(attempt: &mut Attempt, number: u8, seen: &AccountSeen, change: Change,
 }
 
 impl Work<()> for Ledger {
-    fn execute(&self, (): &mut (), index: usize, definite: bool, arrived: &dyn Fn() -> bool) -> Finished {
+    fn execute(
+        &self,
+        (): &mut (),
+        index: usize,
+        non_speculative: bool,
+        arrived: &dyn Fn() -> bool,
+    ) -> Finished {
         let mut attempt = lock(&self.attempts[index]);
         self.attempt(index, &mut attempt);
-        if definite {
+        if non_speculative {
             return Finished::Committed { disturbed: self.fold(index, &mut attempt, false) };
         }
         if arrived() {
@@ -296,22 +320,22 @@ impl Plain {
                     self.balances.insert(to, self.balance(to) + amount);
                 }
             }
-            Step::Bump { of, slot } => {
-                let value = bumped(self.slot(of, slot), index);
-                self.contracts.entry(of).and_modify(|slots| _ = slots.insert(slot, value));
+            Step::Bump { target, slot } => {
+                let value = bumped(self.slot(target, slot), index);
+                self.contracts.entry(target).and_modify(|slots| _ = slots.insert(slot, value));
             }
-            Step::Look { at, of } => {
+            Step::Look { at, target } => {
                 let balance = self.balance(at);
-                self.contracts.entry(of).and_modify(|slots| _ = slots.insert(0, balance));
+                self.contracts.entry(target).and_modify(|slots| _ = slots.insert(0, balance));
             }
-            Step::Destroy { of } => {
-                if self.contracts.remove(&of).is_some() {
-                    self.balances.remove(&of);
+            Step::Destroy { target } => {
+                if self.contracts.remove(&target).is_some() {
+                    self.balances.remove(&target);
                 }
             }
-            Step::Create { of } => {
+            Step::Create { target } => {
                 let slots = BTreeMap::from([(1, U256::from(index + 100))]);
-                self.contracts.entry(of).or_insert(slots);
+                self.contracts.entry(target).or_insert(slots);
             }
         }
     }

@@ -1,7 +1,7 @@
 //! The concurrent core under a model checker: the driver's own source, on threads whose every interleaving
 //! [shuttle](https://docs.rs/shuttle) chooses, driving small transactions over a small multi-version memory, and
 //! over the crate's own; the pool of threads that runs it, with owners that share it and work that panics; the hints.
-//! All that hints can decide, toy transactions decide that expect conflicts at random.
+//! Toy transactions that expect conflicts at random cover every decision that hints can make.
 //!
 //! Whatever the order: every transaction commits once, in order, with the values of serial execution; a failure
 //! is that of the lowest index; nobody sleeps forever (shuttle reports a deadlock).
@@ -59,7 +59,7 @@ mod sync {
         atomic::{AtomicBool, AtomicU8, AtomicUsize, Ordering::SeqCst},
     };
 
-    /// Sleep at once: a spinning thread has no end under a model checker.
+    /// Sleep at once: a spinning thread never terminates under a model checker.
     pub(super) const SPINS: u32 = 0;
 
     /// So small that it holds threads back.
@@ -72,11 +72,11 @@ mod sync {
         shuttle::thread::yield_now();
     }
 
-    pub(super) fn look_away() {
+    pub(super) fn back_off() {
         spin();
     }
 
-    /// There is no time in a model: the first look comes too early, the second too late.
+    /// A model has no time: the first check is below the limit, the second above it.
     pub(super) struct Stopwatch(std::cell::Cell<bool>);
 
     impl Stopwatch {
@@ -107,7 +107,7 @@ mod sync {
     }
 }
 
-/// Runs a program on so many threads and compares with serial execution.
+/// Runs a program on this many threads and compares with serial execution.
 fn run(program: &Program, threads: usize) -> (Arc<Driver>, Arc<Toy>) {
     let (early, early_from) = program.early.clone();
     let driver = Arc::new(Driver::new(program.len(), threads).with_early(early, early_from));
@@ -122,7 +122,7 @@ fn run(program: &Program, threads: usize) -> (Arc<Driver>, Arc<Toy>) {
     helpers.into_iter().for_each(|helper| helper.join().unwrap());
     toy.compare_with_serial(driver.committed());
     let tally = driver.tally();
-    assert!(tally.waits <= tally.checks + tally.in_vain + program.len() * 4);
+    assert!(tally.waits <= tally.checks + tally.aborts + program.len() * 4);
     (driver, toy)
 }
 
@@ -191,10 +191,10 @@ fn the_fallback_is_of_the_uncommitted_suffix_alone() {
     let one = move || {
         let (driver, toy) = run(&program, 3);
         FALLBACKS.fetch_add(driver.tally().fallbacks, Ordering::SeqCst);
-        // That nothing committed is executed again, the toy asserts at every execution.
+        // The toy asserts at every execution that nothing committed is executed again.
         assert!((0..16).all(|index| toy.executions(index) == 1), "nobody writes what these read");
     };
-    // No fewer, or chance decides whether one of them falls back.
+    // With fewer iterations, none of them might fall back.
     shuttle::check_random(one, iterations(60).max(60));
     assert!(FALLBACKS.load(Ordering::SeqCst) > 0, "no schedule fell back");
 }
@@ -249,7 +249,7 @@ fn an_early_transaction_starts_beyond_the_window_but_not_before_enough_commits()
         let (_, toy) = run(&program, 2);
         EARLIEST.fetch_min(toy.first_began_at(9), Ordering::SeqCst);
     };
-    // No fewer, or chance decides whether the earliest start is among them.
+    // With fewer iterations, the earliest start might not be among them.
     shuttle::check_random(one, iterations(300).max(300));
     assert_eq!(EARLIEST.load(Ordering::SeqCst), 2);
 }
@@ -259,7 +259,7 @@ fn checks_that_fail_for_no_reason_cost_time_only() {
     random(Program::mixed(3, 5, 2).with_false_alarms(), 3, 700);
 }
 
-/// Runs steps on so many threads and compares with serial execution.
+/// Runs steps on this many threads and compares with serial execution.
 fn run_ledger(steps: &[Step], threads: usize) {
     let driver = Arc::new(Driver::new(steps.len(), threads));
     let ledger = Arc::new(Ledger::new(steps.to_vec()));
@@ -291,8 +291,11 @@ fn the_memory_keeps_payments_in_order_that_may_lack_funds() {
 
 #[test]
 fn the_memory_keeps_the_lives_of_contracts_apart() {
-    let (bump, destroy, create) =
-        (|of, slot| Step::Bump { of, slot }, |of| Step::Destroy { of }, |of| Step::Create { of });
+    let (bump, destroy, create) = (
+        |target, slot| Step::Bump { target, slot },
+        |target| Step::Destroy { target },
+        |target| Step::Create { target },
+    );
     let lives =
         vec![bump(3, 1), destroy(3), bump(3, 1), create(3), bump(3, 1), bump(3, 0), destroy(3), create(3)];
     random_ledger(lives.clone(), 2, 700);
@@ -304,14 +307,15 @@ fn the_memory_keeps_the_lives_of_contracts_apart() {
 #[test]
 fn the_memory_shows_exact_balances_to_those_who_look() {
     let pay = |from, to, amount| Step::Pay { from, to, amount };
-    let look = |at| Step::Look { at, of: 3 };
-    let steps = vec![pay(0, 1, 2), look(1), pay(1, 0, 1), look(2), Step::Bump { of: 3, slot: 0 }, look(0)];
+    let look = |at| Step::Look { at, target: 3 };
+    let steps =
+        vec![pay(0, 1, 2), look(1), pay(1, 0, 1), look(2), Step::Bump { target: 3, slot: 0 }, look(0)];
     random_ledger(steps.clone(), 3, 700);
     shuttle::check_pct(move || run_ledger(&steps, 3), iterations(400), 3);
 }
 
 #[test]
 fn all_orders_of_two_steps_on_one_slot_are_tried() {
-    let steps = [Step::Bump { of: 3, slot: 1 }, Step::Bump { of: 3, slot: 1 }];
+    let steps = [Step::Bump { target: 3, slot: 1 }, Step::Bump { target: 3, slot: 1 }];
     shuttle::check_dfs(move || run_ledger(&steps, 2), Some(iterations(4_000)));
 }

@@ -1,5 +1,5 @@
-//! The pool's own source: started, run, panicked in, used again, shared, closed. A thread that somebody still waits for
-//! at the end, or that is never told to end, is a deadlock, which shuttle reports.
+//! The real source of the pool: starting, running, panics, reuse, sharing and closing. A thread that is still awaited at the end,
+//! or is never stopped, is a deadlock, which shuttle reports.
 
 use crate::{
     driver::Driver,
@@ -10,12 +10,12 @@ use crate::{
 };
 use std::sync::Arc;
 
-/// A pool of its own for every schedule; the few bytes are never given back.
+/// A separate pool for every schedule; its few bytes are leaked.
 fn pool() -> &'static Pool {
     Box::leak(Box::new(Pool::new()))
 }
 
-/// Has something run; panics in one of the threads if wanted.
+/// Runs a job, which optionally panics in one of the threads.
 fn run(pool: &'static Pool, helpers: usize, panics: bool) {
     let (inside, calls, first) = (AtomicUsize::new(0), AtomicUsize::new(0), AtomicBool::new(true));
     let crashed = pool.run(helpers, &|| {
@@ -24,7 +24,7 @@ fn run(pool: &'static Pool, helpers: usize, panics: bool) {
         shuttle::thread::yield_now();
         inside.fetch_sub(1, SeqCst);
         if panics && first.swap(false, SeqCst) {
-            // Not by the macro: shuttle's hook would take it for the test's own.
+            // With `panic!`, shuttle's hook would treat it as a failure of the test.
             std::panic::resume_unwind(Box::new("part of the test"));
         }
     });
@@ -52,7 +52,7 @@ fn helpers_join_and_nobody_is_left_behind() {
 fn threads_are_used_again_for_the_next_block() {
     let blocks = |pool| {
         (0..3).for_each(|_| run(pool, 2, false));
-        pool.rouse(1);
+        pool.wake_helpers(1);
         run(pool, 1, false);
         assert!(pool.threads() <= 2, "{} threads were made for two helpers", pool.threads());
     };

@@ -42,7 +42,7 @@ impl Program {
         Self::new((0..count).map(|index| (vec![index % CELLS], vec![])).collect())
     }
 
-    /// Reads and writes drawn from so many cells.
+    /// Reads and writes drawn from this many cells.
     pub fn mixed(seed: u64, count: usize, cells: usize) -> Self {
         let draw = |index: usize, salt: u64| (mix(seed ^ salt, index as u64) % cells as u64) as usize;
         let transaction =
@@ -50,7 +50,7 @@ impl Program {
         Self::new((0..count).map(transaction).collect())
     }
 
-    /// Followed by so many that each write what the next one reads; nobody before reads that.
+    /// Appends `count` transactions that each write what the next one reads, and that no earlier one reads.
     pub fn then_chain(mut self, count: usize) -> Self {
         self.transactions.iter_mut().for_each(|(reads, _)| reads.retain(|cell| *cell > 0));
         self.transactions.extend((0..count).map(|_| (vec![0], vec![0])));
@@ -146,13 +146,13 @@ impl Toy {
 
     pub fn compare_with_serial(&self, committed: usize) {
         let mut cells = [0; CELLS];
-        let found = lock(&self.committed);
-        assert_eq!(found.len(), committed);
+        let commits = lock(&self.committed);
+        assert_eq!(commits.len(), committed);
         assert_eq!(committed, self.program.fails_at.unwrap_or(self.program.len()));
-        for (index, found) in found.iter().enumerate() {
+        for (index, committed_writes) in commits.iter().enumerate() {
             let read: Vec<_> = self.program.transactions[index].0.iter().map(|cell| cells[*cell]).collect();
             let writes = self.program.outcome(index, &read);
-            assert_eq!(*found, writes, "transaction {index}");
+            assert_eq!(*committed_writes, writes, "transaction {index}");
             writes.iter().for_each(|(cell, value)| cells[*cell] = *value);
         }
         for (cell, value) in self.cells.iter().zip(cells) {
@@ -177,7 +177,7 @@ impl Toy {
         (read.collect(), blocker)
     }
 
-    /// Replaces the entries of an attempt, or commits in their place. Returns who may have missed something.
+    /// Replaces the entries of an attempt, or commits in their place. Returns the highest reader that may have missed a write.
     fn write(&self, index: usize, old: &[(usize, u64)], new: &[(usize, u64)], commit: bool) -> Option<usize> {
         let mut readers = 0;
         for (number, cell) in self.cells.iter().enumerate() {
@@ -207,21 +207,27 @@ impl Toy {
 }
 
 impl Work<()> for Toy {
-    fn execute(&self, (): &mut (), index: usize, definite: bool, arrived: &dyn Fn() -> bool) -> Finished {
+    fn execute(
+        &self,
+        (): &mut (),
+        index: usize,
+        non_speculative: bool,
+        arrived: &dyn Fn() -> bool,
+    ) -> Finished {
         let committed_then = lock(&self.committed).len();
         assert!(committed_then <= index, "{index} is committed");
         let (read, blocker) = self.read(index);
         let writes = self.program.outcome(index, &read);
-        if definite && self.program.fails_at == Some(index) {
+        if non_speculative && self.program.fails_at == Some(index) {
             return Finished::Failed;
         }
         let mut attempt = lock(&self.attempts[index]);
         attempt.incarnation += 1;
         attempt.first_began_at.get_or_insert(committed_then);
-        if definite || arrived() {
-            let alarm = !definite && self.false_alarm(index, &attempt);
+        if non_speculative || arrived() {
+            let alarm = !non_speculative && self.false_alarm(index, &attempt);
             let fails = self.program.fails_at == Some(index);
-            if !definite && (fails || alarm || self.read(index).0 != read) {
+            if !non_speculative && (fails || alarm || self.read(index).0 != read) {
                 return Finished::Stale;
             }
             let disturbed = self.write(index, &attempt.writes, &writes, true);

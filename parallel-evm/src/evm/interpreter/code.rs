@@ -11,7 +11,7 @@ pub(super) struct Code<'a> {
     jumps: &'a JumpTable,
 }
 
-/// It points to an opcode.
+/// A pointer that always points to an opcode.
 #[derive(Clone, Copy)]
 pub(super) struct Cursor<'a>(*const u8, PhantomData<&'a [u8]>);
 

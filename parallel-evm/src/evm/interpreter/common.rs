@@ -36,9 +36,9 @@ struct Meter(i32);
 impl Meter {
     /// Every step costs gas, so the steps fit into these bits.
     const STEP_BITS: u32 = 16;
-    /// What one entry may spend. It bounds the recursion where tail calls are not optimised.
+    /// The maximum gas per entry into the handlers. It bounds the recursion where tail calls are not optimised.
     const LENT_MAX: u64 = 512;
-    /// The most that one handler spends.
+    /// The maximum gas that one handler spends.
     const RESERVE: u64 = (COSTS[PUSH2 as usize] + COSTS[JUMPI as usize] + COSTS[JUMPDEST as usize]) as u64;
 
     #[inline(always)]
@@ -82,14 +82,14 @@ pub(super) fn run(interpreter: &mut Interpreter) -> Option<Taken> {
     let Interpreter { bytecode, gas, stack, memory, runtime_flag, .. } = interpreter;
     let lent = gas.remaining().checked_sub(Meter::RESERVE)?.min(Meter::LENT_MAX) as i32;
     let (code, meter) = (Code::of(bytecode)?, Meter(lent << Meter::STEP_BITS));
-    // SAFETY: revm's counter stands at the next opcode.
+    // SAFETY: revm's program counter points to the next opcode.
     let cursor = unsafe { code.at(bytecode.pc()) };
     let (memory, end) = (&mut *memory.context_memory_mut(), (cursor, stack.len(), meter));
     let mut frame = Frame { code, memory, spec: runtime_flag.spec_id, memory_words: 0, end };
     HANDLERS[usize::from(cursor.opcode())](&mut frame, cursor, Words::of(stack)?, meter);
     let Frame { end: (cursor, len, meter), memory_words, .. } = frame;
     let pc = code.pc(cursor);
-    // SAFETY: so many words are initialised, says `Words`.
+    // SAFETY: `Words` guarantees that `len` words are initialised.
     unsafe { stack.data_mut().set_len(len) };
     gas.set_remaining(gas.remaining() - (lent - meter.gas()) as u64);
     bytecode.absolute_jump(pc);
@@ -212,10 +212,10 @@ impl<'a> Machine<'_, 'a> {
     }
 
     /// # Safety
-    /// The opcode is the push of so many bytes.
+    /// The opcode is a push of `BYTES` bytes.
     #[inline(always)]
     unsafe fn push<const OP: u8, const BYTES: usize>(&mut self) -> Option<()> {
-        // SAFETY: the caller's promise.
+        // SAFETY: guaranteed by the caller.
         let (bytes, after) = unsafe { self.cursor.split::<BYTES>() };
         let mut word = [0; 32];
         word[32 - BYTES..].copy_from_slice(&bytes);
@@ -245,7 +245,7 @@ impl<'a> Machine<'_, 'a> {
         Some(())
     }
 
-    /// A jump that is taken, with so many operands on the stack, and the `JUMPDEST` at its target.
+    /// A taken jump, with `OPERANDS` operands on the stack, and the `JUMPDEST` at its target.
     #[inline(always)]
     fn jump<const OP: u8, const OPERANDS: usize>(&mut self, target: usize) -> Option<()> {
         let after = self.frame.code.after_destination(target)?;

@@ -1,4 +1,4 @@
-//! The last hashes of two words. Solidity computes the slot of a mapping's entry for each access, and a block uses the same entries again.
+//! Recent hashes of two-word inputs. Solidity computes the slot of a mapping's entry for each access, and a block reuses entries.
 
 use super::common::small;
 use revm::{
@@ -18,7 +18,7 @@ const BITS: u32 = 8;
 pub(super) struct RecentHashes(Vec<Option<([u8; BYTES], U256)>>);
 
 impl RecentHashes {
-    /// Takes a `KECCAK256` of two words in memory that is paid for. Changes nothing if it is another, or would fail.
+    /// Executes a `KECCAK256` of two words in memory that is paid for. Changes nothing for other inputs, or if it would fail.
     #[inline(never)]
     pub(super) fn step(
         &mut self,

@@ -35,7 +35,7 @@ impl<'a> Words<'a> {
             .then(|| unsafe { &mut *self.bottom.byte_add(self.bytes).sub(N).cast() })
     }
 
-    /// Removes the top `N` words, if there are so many.
+    /// Removes the top `N` words, if there are enough.
     #[inline(always)]
     pub(super) fn discard<const N: usize>(&mut self) -> Option<()> {
         (self.bytes >= N * WORD_BYTES).then(|| self.bytes -= N * WORD_BYTES)

@@ -40,7 +40,7 @@ impl Recent {
 struct Fragments {
     codes: Vec<Bytes>,
     hashes: Vec<B256>,
-    /// What activation pays for reading them.
+    /// The gas that activation pays for reading them.
     gas: u64,
 }
 

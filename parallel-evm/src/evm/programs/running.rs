@@ -1,4 +1,4 @@
-//! A program between its start and its end: what it asks for, served by opcodes on its frame's interpreter.
+//! A running program, whose requests are served by opcodes on its frame's interpreter.
 
 use super::super::{Ctx, PlainEvm};
 use crate::{
@@ -19,22 +19,22 @@ use revm::{
 };
 use std::collections::BTreeMap;
 
-/// A slot that a program has at hand.
+/// A slot in a program's storage cache.
 #[derive(Clone, Copy)]
-pub(super) struct Word {
+pub(super) struct CachedSlot {
     value: U256,
-    /// What the state has, if that is known.
+    /// The value in the state, if known.
     known: Option<U256>,
 }
 
-/// A program that runs, or would.
+/// A running or suspended program.
 pub(super) struct Running {
     pub(super) machine: Box<dyn Machine>,
-    /// What it may still spend before gas is settled, ink.
+    /// The ink that it may still spend before gas is settled.
     granted: i64,
-    /// Spent, but less than a unit of gas.
+    /// Spent ink that is less than a unit of gas.
     pub(super) ink: u64,
-    slots: BTreeMap<U256, Word>,
+    slots: BTreeMap<U256, CachedSlot>,
     reads: u32,
     writes: u32,
     /// The code that it read last, if not empty: reading that again costs no gas.
@@ -48,9 +48,9 @@ pub(super) enum Answer {
     Create { into: u32, length_into: u32 },
 }
 
-/// What a request led to.
+/// The result of serving a request.
 pub(super) enum Served {
-    /// The program goes on with this result, if the function has one.
+    /// The program resumes with this result, if the function has one.
     Now(Option<i32>),
     /// It waits for a call.
     Later(InterpreterAction, Answer),
@@ -60,7 +60,7 @@ pub(super) enum Served {
 pub(super) enum End {
     /// An exceptional halt: all gas is gone.
     Halt(InstructionResult),
-    /// The opcode has said how.
+    /// The opcode has set the next action.
     Action(InterpreterAction),
 }
 
@@ -71,7 +71,7 @@ impl From<InstructionResult> for End {
 }
 
 /// The frame's interpreter, and what its opcodes need.
-pub(super) struct Bench<'f, 'v> {
+pub(super) struct FrameEnv<'f, 'v> {
     pub(super) interpreter: &'f mut Interpreter<EthInterpreter>,
     pub(super) ctx: &'f mut Ctx<'v>,
     pub(super) instructions: &'f <PlainEvm<'v> as EvmTr>::Instructions,
@@ -79,7 +79,7 @@ pub(super) struct Bench<'f, 'v> {
     pub(super) compiled: bool,
 }
 
-impl Bench<'_, '_> {
+impl FrameEnv<'_, '_> {
     /// Executes an opcode; the first operand is the top of the stack.
     fn opcode(&mut self, opcode: u8, operands: &[U256]) -> Result<(), End> {
         for operand in operands.iter().rev() {
@@ -101,8 +101,8 @@ impl Bench<'_, '_> {
         }
     }
 
-    /// The same, with a result.
-    fn asked(&mut self, opcode: u8, operands: &[U256]) -> Result<U256, End> {
+    /// Executes an opcode and returns its result.
+    fn opcode_result(&mut self, opcode: u8, operands: &[U256]) -> Result<U256, End> {
         self.opcode(opcode, operands)?;
         self.interpreter.stack.pop().map_err(|_| InstructionResult::StackUnderflow.into())
     }
@@ -119,22 +119,23 @@ impl Bench<'_, '_> {
         left.map(drop).ok_or_else(|| InstructionResult::OutOfGas.into())
     }
 
-    /// The code hash as the state has it: unlike with `EXTCODEHASH`, it is zero only if the account does not exist.
-    fn code_hash(&mut self, of: Address) -> Result<B256, End> {
-        let hash = B256::from(self.asked(opcode::EXTCODEHASH, &[word(of)])?);
+    /// The code hash in the state. Unlike with `EXTCODEHASH`, it is zero only if the account does not exist.
+    fn code_hash(&mut self, account: Address) -> Result<B256, End> {
+        let hash = B256::from(self.opcode_result(opcode::EXTCODEHASH, &[word(account)])?);
         if !hash.is_zero() {
             return Ok(hash);
         }
         let journal = &mut self.ctx.journaled_state;
-        if let Some(loaded) = journal.database.log.loaded(of) {
+        if let Some(loaded) = journal.database.log.loaded(account) {
             loaded.existence = true;
         }
-        let exists = journal.inner.state.get(&of).is_some_and(|account| !account.is_loaded_as_not_existing());
+        let exists =
+            journal.inner.state.get(&account).is_some_and(|account| !account.is_loaded_as_not_existing());
         Ok(if exists { KECCAK_EMPTY } else { B256::ZERO })
     }
 
-    /// Lays bytes where opcodes find them, at the start of the frame's memory. The program has paid for copying them.
-    fn lay(&mut self, bytes: &[u8]) {
+    /// Copies bytes to the start of the frame's memory, where opcodes read them. The program has paid for the copy.
+    fn write_memory(&mut self, bytes: &[u8]) {
         self.room(bytes.len());
         if !bytes.is_empty() {
             self.interpreter.memory.set(0, bytes);
@@ -159,22 +160,22 @@ impl Running {
         Self { machine, granted: 0, ink: 0, slots: BTreeMap::new(), reads: 0, writes: 0, last_code: None }
     }
 
-    /// Lets the program spend as much as there is gas.
+    /// Grants the program ink for the remaining gas.
     pub(super) fn fill(&mut self, gas: &Gas) {
         let ink = gas.remaining().saturating_mul(INK_PER_GAS).saturating_sub(self.ink);
         self.granted = i64::try_from(ink).unwrap_or(i64::MAX);
         self.machine.set_ink(self.granted);
     }
 
-    /// Turns what was counted into gas, and into work if that is counted.
-    pub(super) fn settle(&mut self, bench: &mut Bench<'_, '_>) -> Result<(), End> {
+    /// Converts the spent ink into gas, and into work if that is counted.
+    pub(super) fn settle(&mut self, frame_env: &mut FrameEnv<'_, '_>) -> Result<(), End> {
         let left = self.machine.ink().max(0);
         let spent = (self.granted - left).max(0) as u64;
         self.granted = left;
         let host = self.machine.host_mut();
         let (gas, hashed) = (std::mem::take(&mut host.due_gas), std::mem::take(&mut host.hashed));
-        let db = &mut bench.ctx.journaled_state.database;
-        if db.noting.counts {
+        let db = &mut frame_env.ctx.journaled_state.database;
+        if db.tracing.counts {
             // Hashing is work of its own class.
             db.work.add_wasm(spent.saturating_sub(hashed.ink), 0);
             db.work.add(WorkClass::HashCall, hashed.calls);
@@ -183,18 +184,18 @@ impl Running {
         self.ink += spent;
         let gas = gas.saturating_add(self.ink / INK_PER_GAS);
         self.ink %= INK_PER_GAS;
-        match bench.interpreter.gas.record_regular_cost(gas) {
+        match frame_env.interpreter.gas.record_regular_cost(gas) {
             true => Ok(()),
             false => Err(InstructionResult::OutOfGas.into()),
         }
     }
 
-    /// Pays ink for something that was found out only now.
-    fn pay(&mut self, ink: u64, bench: &mut Bench<'_, '_>) -> Result<(), End> {
+    /// Charges ink for a cost that is only known now.
+    fn pay(&mut self, ink: u64, frame_env: &mut FrameEnv<'_, '_>) -> Result<(), End> {
         self.ink += ink;
         let gas = self.ink / INK_PER_GAS;
         self.ink %= INK_PER_GAS;
-        match bench.interpreter.gas.record_regular_cost(gas) {
+        match frame_env.interpreter.gas.record_regular_cost(gas) {
             true => Ok(()),
             false => Err(InstructionResult::OutOfGas.into()),
         }
@@ -208,17 +209,17 @@ impl Running {
         self.write(at, &word.to_be_bytes::<32>())
     }
 
-    /// Copies a part of the program's memory to where opcodes find it.
-    fn lend(&self, part: (u32, u32), bench: &mut Bench<'_, '_>) -> Result<U256, End> {
-        bench.lay(self.machine.bytes(part).ok_or(InstructionResult::InvalidOperandOOG)?);
+    /// Copies a range of the program's memory to where opcodes read it.
+    fn lend(&self, part: (u32, u32), frame_env: &mut FrameEnv<'_, '_>) -> Result<U256, End> {
+        frame_env.write_memory(self.machine.bytes(part).ok_or(InstructionResult::InvalidOperandOOG)?);
         Ok(U256::from(part.1))
     }
 
-    /// Writes what the program has changed to the state.
-    fn flush(&mut self, clear: bool, bench: &mut Bench<'_, '_>) -> Result<(), End> {
+    /// Writes the program's changed slots to the state.
+    fn flush(&mut self, clear: bool, frame_env: &mut FrameEnv<'_, '_>) -> Result<(), End> {
         for (key, slot) in &mut self.slots {
             if slot.known != Some(slot.value) {
-                bench.store(*key, slot.value)?;
+                frame_env.store(*key, slot.value)?;
                 slot.known = Some(slot.value);
             }
         }
@@ -229,25 +230,31 @@ impl Running {
     }
 
     /// Reads an account's code, and pays for that.
-    fn code(&mut self, of: Address, bench: &mut Bench<'_, '_>) -> Result<Bytes, End> {
-        if let Some((_, code)) = self.last_code.as_ref().filter(|(address, _)| *address == of) {
+    fn code(&mut self, code_address: Address, frame_env: &mut FrameEnv<'_, '_>) -> Result<Bytes, End> {
+        if let Some((_, code)) = self.last_code.as_ref().filter(|(address, _)| *address == code_address) {
             return Ok(code.clone());
         }
-        self.pay(CODE_READ_GAS * INK_PER_GAS, bench)?;
-        bench.asked(opcode::EXTCODESIZE, &[word(of)])?;
-        let account = bench.ctx.journaled_state.inner.state.get(&of);
+        self.pay(CODE_READ_GAS * INK_PER_GAS, frame_env)?;
+        frame_env.opcode_result(opcode::EXTCODESIZE, &[word(code_address)])?;
+        let account = frame_env.ctx.journaled_state.inner.state.get(&code_address);
         let code = account.and_then(|account| account.info.code.as_ref());
         let code = code.map_or_else(Bytes::new, revm::state::Bytecode::original_bytes);
         if !code.is_empty() {
-            self.last_code = Some((of, code.clone()));
+            self.last_code = Some((code_address, code.clone()));
         }
         Ok(code)
     }
 
     #[allow(clippy::too_many_lines, reason = "a table")]
-    pub(super) fn serve(&mut self, request: Request, bench: &mut Bench<'_, '_>) -> Result<Served, End> {
-        // Whole units only: a begun one is not left.
-        if bench.interpreter.gas.remaining().saturating_sub(u64::from(self.ink > 0)) < reserve_gas(&request) {
+    pub(super) fn serve(
+        &mut self,
+        request: Request,
+        frame_env: &mut FrameEnv<'_, '_>,
+    ) -> Result<Served, End> {
+        // Only whole units count: a partly spent one is gone.
+        if frame_env.interpreter.gas.remaining().saturating_sub(u64::from(self.ink > 0))
+            < reserve_gas(&request)
+        {
             return Err(InstructionResult::OutOfGas.into());
         }
         let zero = U256::ZERO;
@@ -255,13 +262,13 @@ impl Running {
         match request {
             Request::Load { key, into } => {
                 self.reads += 1;
-                self.pay(cached_read_gas(self.reads) * INK_PER_GAS, bench)?;
+                self.pay(cached_read_gas(self.reads) * INK_PER_GAS, frame_env)?;
                 let value = match self.slots.get(&key) {
                     Some(slot) => slot.value,
                     None => {
-                        self.pay(EVM_INK, bench)?;
-                        let value = bench.asked(opcode::SLOAD, &[key])?;
-                        self.slots.insert(key, Word { value, known: Some(value) });
+                        self.pay(EVM_INK, frame_env)?;
+                        let value = frame_env.opcode_result(opcode::SLOAD, &[key])?;
+                        self.slots.insert(key, CachedSlot { value, known: Some(value) });
                         value
                     }
                 };
@@ -269,34 +276,36 @@ impl Running {
             }
             Request::Store { key, value } => {
                 self.writes += 1;
-                self.pay(cached_write_gas(self.writes) * INK_PER_GAS, bench)?;
-                self.slots.entry(key).or_insert(Word { value, known: None }).value = value;
+                self.pay(cached_write_gas(self.writes) * INK_PER_GAS, frame_env)?;
+                self.slots.entry(key).or_insert(CachedSlot { value, known: None }).value = value;
             }
-            Request::Flush { clear } => self.flush(clear, bench)?,
+            Request::Flush { clear } => self.flush(clear, frame_env)?,
             Request::TransientLoad { key, into } => {
-                let value = bench.asked(opcode::TLOAD, &[key])?;
+                let value = frame_env.opcode_result(opcode::TLOAD, &[key])?;
                 self.write_word(into, value)?;
             }
-            Request::TransientStore { key, value } => bench.opcode(opcode::TSTORE, &[key, value])?,
+            Request::TransientStore { key, value } => frame_env.opcode(opcode::TSTORE, &[key, value])?,
             Request::Call { kind, to, value, gas, data, length_into } => {
-                let length = self.lend(data, bench)?;
+                let length = self.lend(data, frame_env)?;
                 let (gas, to) = (U256::from(gas), word(to));
                 let called = match kind {
-                    CallKind::Call => bench.opcode(opcode::CALL, &[gas, to, value, zero, length, zero, zero]),
+                    CallKind::Call => {
+                        frame_env.opcode(opcode::CALL, &[gas, to, value, zero, length, zero, zero])
+                    }
                     CallKind::Delegate => {
-                        bench.opcode(opcode::DELEGATECALL, &[gas, to, zero, length, zero, zero])
+                        frame_env.opcode(opcode::DELEGATECALL, &[gas, to, zero, length, zero, zero])
                     }
                     CallKind::Static => {
-                        bench.opcode(opcode::STATICCALL, &[gas, to, zero, length, zero, zero])
+                        frame_env.opcode(opcode::STATICCALL, &[gas, to, zero, length, zero, zero])
                     }
                 };
                 return waits(called, Answer::Call { length_into });
             }
             Request::Create { value, salt, code, into, length_into } => {
-                let length = self.lend(code, bench)?;
+                let length = self.lend(code, frame_env)?;
                 let created = match salt {
-                    None => bench.opcode(opcode::CREATE, &[value, zero, length]),
-                    Some(salt) => bench.opcode(opcode::CREATE2, &[value, zero, length, salt]),
+                    None => frame_env.opcode(opcode::CREATE, &[value, zero, length]),
+                    Some(salt) => frame_env.opcode(opcode::CREATE2, &[value, zero, length, salt]),
                 };
                 return waits(created, Answer::Create { into, length_into });
             }
@@ -306,32 +315,38 @@ impl Running {
                     let bytes = self.machine.bytes((at.saturating_add(topic * 32), 32));
                     operands.push(U256::from_be_slice(bytes.ok_or(InstructionResult::InvalidOperandOOG)?));
                 }
-                self.lend((at.saturating_add(topics * 32), length - topics * 32), bench)?;
-                bench.opcode(opcode::LOG0 + topics as u8, &operands)?;
+                self.lend((at.saturating_add(topics * 32), length - topics * 32), frame_env)?;
+                frame_env.opcode(opcode::LOG0 + topics as u8, &operands)?;
             }
-            Request::Balance { of, into } => {
-                let balance = bench.asked(opcode::BALANCE, &[word(of)])?;
+            Request::Balance { account, into } => {
+                let balance = frame_env.opcode_result(opcode::BALANCE, &[word(account)])?;
                 self.write_word(into, balance)?;
             }
-            Request::CodeSize { of } => result = Some(self.code(of, bench)?.len() as i32),
-            Request::Code { of, part: wanted, into } => {
-                let code = self.code(of, bench)?;
-                self.pay(write_ink(code.len() as u32), bench)?;
+            Request::CodeSize { account } => result = Some(self.code(account, frame_env)?.len() as i32),
+            Request::Code { account, part: wanted, into } => {
+                let code = self.code(account, frame_env)?;
+                self.pay(write_ink(code.len() as u32), frame_env)?;
                 let copied = part(&code, wanted);
                 self.write(into, copied)?;
                 result = Some(copied.len() as i32);
             }
-            Request::CodeHash { of, into } => self.write(into, bench.code_hash(of)?.as_slice())?,
+            Request::CodeHash { account, into } => {
+                self.write(into, frame_env.code_hash(account)?.as_slice())?
+            }
             Request::OutOfInk => return Err(InstructionResult::OutOfGas.into()),
             Request::Exit { .. } | Request::Fault => return Err(InstructionResult::InvalidOperandOOG.into()),
         }
         Ok(Served::Now(result))
     }
 
-    /// The outcome of a call, as the program is told it.
-    pub(super) fn answer(&mut self, answer: Answer, bench: &mut Bench<'_, '_>) -> Result<Option<i32>, End> {
-        let outcome = bench.interpreter.stack.pop().unwrap_or_default();
-        let returned = bench.interpreter.return_data.0.clone();
+    /// Passes the outcome of a call to the program.
+    pub(super) fn answer(
+        &mut self,
+        answer: Answer,
+        frame_env: &mut FrameEnv<'_, '_>,
+    ) -> Result<Option<i32>, End> {
+        let outcome = frame_env.interpreter.stack.pop().unwrap_or_default();
+        let returned = frame_env.interpreter.return_data.0.clone();
         let length = (returned.len() as u32).to_le_bytes();
         self.machine.host_mut().returned = returned;
         match answer {
@@ -353,7 +368,7 @@ pub(super) fn waits(called: Result<(), End>, answer: Answer) -> Result<Served, E
     match called {
         Err(End::Action(action @ InterpreterAction::NewFrame(_))) => Ok(Served::Later(action, answer)),
         Err(end) => Err(end),
-        // It could not be made, and the stack says so: no opcode of this kind does that before Amsterdam.
+        // The call failed and left its status on the stack, which no such opcode does before Amsterdam.
         Ok(()) => Err(InstructionResult::CallTooDeep.into()),
     }
 }

@@ -1,9 +1,9 @@
-//! Whether one executed transaction did what the list says.
+//! Checks one executed transaction against the access list.
 
 use super::{
     ListEntry, ListFault, ListPart, ListValues, Run,
-    list::{by, of},
-    told::ToldView,
+    list::{by, in_range},
+    state::BalView,
 };
 use crate::{
     ExecuteError,
@@ -12,21 +12,20 @@ use crate::{
 };
 use revm::primitives::{Address, B256, KECCAK_EMPTY, U256};
 
-/// A transaction's changes beside the list.
+/// The result of comparing a transaction's changes with the list.
 #[derive(Default)]
 struct Tally {
     confirmed: u32,
-    /// The least, not the first: effects come in the order of hash maps.
+    /// The lowest entry, not the first, because effects come in hash map order.
     fault: Option<(ListEntry, ListFault)>,
 }
 
 impl Tally {
-    fn compare(&mut self, entry: ListEntry, listed: Option<U256>, found: U256) {
+    fn compare(&mut self, entry: ListEntry, listed: Option<U256>, actual: U256) {
         match listed {
-            Some(listed) if listed == found => self.confirmed += 1,
-            Some(listed) => {
-                self.note(entry, ListFault::Wrong { entry, values: ListValues { listed, found }.into() })
-            }
+            Some(listed) if listed == actual => self.confirmed += 1,
+            Some(listed) => self
+                .note(entry, ListFault::Wrong { entry, values: ListValues { listed, found: actual }.into() }),
             None => self.missing(entry),
         }
     }
@@ -44,15 +43,15 @@ impl Tally {
 }
 
 impl Run<'_> {
-    /// Whether a transaction does what the list says; false: it does what no list can tell. Notes who has new storage.
+    /// Checks a transaction against the list; false if no list can express what it does. Adds cleared accounts to `cleared`.
     pub(super) fn confirm(
         &self,
-        view: &ToldView<'_>,
+        view: &BalView<'_>,
         index: u32,
         executed: &Executed,
         cleared: &mut Vec<Address>,
     ) -> Result<bool, ExecuteError> {
-        let list = self.told.list;
+        let list = self.state.list;
         let wrong =
             |fault: ListFault| ExecuteError::AccessList { index: Some(index as usize), fault: fault.into() };
         let mut tally = Tally::default();
@@ -63,7 +62,7 @@ impl Run<'_> {
             if effect.expected.gone && effect.expected.existed && !is_destroyed {
                 return Ok(false);
             }
-            // Before EIP-3541 a contract's code could look like a delegation, which the list would take it for.
+            // Before EIP-3541 a contract's code could look like a delegation, and the list would mistake it for one.
             let code = effect.change.code.as_ref().map(|(_, code)| code).filter(|code| !code.is_eip7702());
             if code.is_some_and(|code| code.original_byte_slice().starts_with(&[0xef, 0x01])) {
                 return Ok(false);
@@ -74,19 +73,19 @@ impl Run<'_> {
                 continue;
             };
             if effect.expected.voids_storage(&effect.change) {
-                // The end of a contract shows in the list; that an address without code loses its storage does not.
-                if effect.given.code_hash == KECCAK_EMPTY && self.told.may_have_had_storage(number) {
+                // The list shows a contract's destruction, but not that an address without code loses its storage.
+                if effect.given.code_hash == KECCAK_EMPTY && self.state.may_have_had_storage(number) {
                     return Ok(false);
                 }
                 cleared.push(address);
             }
             let mut after = effect.given;
             after.apply(&effect.change, self.clearing);
-            if !is_told(&effect.given, &after) {
+            if !is_expressible(&effect.given, &after) {
                 return Ok(false);
             }
             self.fields(&mut tally, index, number, &effect.given, &after);
-            for (_, key) in executed.effects.wiped.iter().filter(|(of, _)| *of == address) {
+            for (_, key) in executed.effects.wiped.iter().filter(|(owner, _)| *owner == address) {
                 self.slot(&mut tally, index, number, *key, U256::ZERO);
             }
             for (key, value) in slots {
@@ -95,7 +94,7 @@ impl Run<'_> {
         }
         for (address, key) in &executed.effects.newborn {
             let number = list.account(address);
-            // A second life, which a wrong list may not show.
+            // The contract was re-created, which a wrong list may not show.
             if number.is_some_and(|number| (1..=index).contains(&list.accounts[number as usize].destroyed)) {
                 return Ok(false);
             }
@@ -109,13 +108,13 @@ impl Run<'_> {
             let address = self.block.env.beneficiary;
             if let Some(number) = list.account(&address) {
                 view.touch_account(number);
-                let given = self.told.account(number, index);
+                let given = self.state.account(number, index);
                 let given = given.map_err(|error| ExecuteError::State { index: index as usize, error })?;
                 let mut after = given;
                 after.credit_fee(fee, self.clearing);
                 // A fee that would overflow is lost.
                 pays = after.balance != given.balance;
-                if !is_told(&given, &after) {
+                if !is_expressible(&given, &after) {
                     return Ok(false);
                 }
                 self.fields(&mut tally, index, number, &given, &after);
@@ -131,34 +130,37 @@ impl Run<'_> {
             return Ok(true);
         }
         let is_done = |entry: &ListEntry| self.is_done(entry, executed, pays);
-        let own = list.changes().filter(|(_, by)| *by == index + 1).map(|(entry, _)| entry);
-        let surplus = own.into_iter().find(|entry| !is_done(entry)).expect("more is listed than was done");
+        let listed_changes = list.changes().filter(|(_, by)| *by == index + 1).map(|(entry, _)| entry);
+        let surplus =
+            listed_changes.into_iter().find(|entry| !is_done(entry)).expect("more is listed than was done");
         Err(wrong(ListFault::Surplus(surplus)))
     }
 
     /// Compares one change of a slot.
     fn slot(&self, tally: &mut Tally, index: u32, number: u32, key: U256, value: U256) {
-        let list = self.told.list;
+        let list = self.state.list;
         let entry = ListEntry { address: list.accounts[number as usize].address, part: ListPart::Slot(key) };
-        let changes = list.slot(number, key).map(|at| of(&list.values, &list.slots[at as usize].values));
+        let changes =
+            list.slot(number, key).map(|at| in_range(&list.values, &list.slots[at as usize].values));
         tally.compare(entry, changes.and_then(|changes| by(changes, index)).copied(), value);
     }
 
     /// Compares those of an account's own fields that a transaction changes.
     fn fields(&self, tally: &mut Tally, index: u32, number: u32, given: &AccountRead, after: &AccountRead) {
-        let (list, account) = (self.told.list, &self.told.list.accounts[number as usize]);
+        let (list, account) = (self.state.list, &self.state.list.accounts[number as usize]);
         let entry = |part| ListEntry { address: account.address, part };
         if given.balance != after.balance {
-            let listed = by(of(&list.balances, &account.balances), index).copied();
+            let listed = by(in_range(&list.balances, &account.balances), index).copied();
             tally.compare(entry(ListPart::Balance), listed, after.balance);
         }
         if given.nonce != after.nonce {
-            let listed = by(of(&list.nonces, &account.nonces), index).map(|nonce| U256::from(*nonce));
+            let listed = by(in_range(&list.nonces, &account.nonces), index).map(|nonce| U256::from(*nonce));
             tally.compare(entry(ListPart::Nonce), listed, U256::from(after.nonce));
         }
         if given.code_hash != after.code_hash {
             let number = |hash: B256| U256::from_be_bytes(hash.0);
-            let listed = by(of(&list.codes, &account.codes), index).map(|code| number(code.analysed().0));
+            let listed =
+                by(in_range(&list.codes, &account.codes), index).map(|code| number(code.analysed().0));
             tally.compare(entry(ListPart::Code), listed, number(after.code_hash));
         }
     }
@@ -185,7 +187,7 @@ impl Run<'_> {
     }
 }
 
-/// Whether a list tells if an account exists after a change: it takes one that changed to exist unless it is empty.
-fn is_told(given: &AccountRead, after: &AccountRead) -> bool {
+/// Whether a list can express if an account exists after a change: it assumes that a changed account exists unless it is empty.
+fn is_expressible(given: &AccountRead, after: &AccountRead) -> bool {
     given == after || !after.is_empty() || !after.exists && !given.is_empty()
 }

@@ -8,10 +8,10 @@ use revm::{
 };
 use std::{ops::Range, sync::OnceLock};
 
-/// No block has so many transactions.
-const MOST: u32 = 1 << 24;
+/// No block has this many transactions.
+const INDEX_LIMIT: u32 = 1 << 24;
 
-/// A change: its block access index, which counts transactions from one, and what it leaves.
+/// A change: its block access index, which counts transactions from one, and the new value.
 pub(super) type After<T> = (u32, T);
 
 /// A decoded block-level access list (EIP-7928), ready to [execute the block] with.
@@ -20,9 +20,9 @@ pub(super) type After<T> = (u32, T);
 #[derive(Clone, Debug)]
 pub struct BlockAccessList {
     pub(super) encoded: Bytes,
-    pub(super) accounts: Vec<Listed>,
+    pub(super) accounts: Vec<ListedAccount>,
     by_address: HashMap<Address, u32>,
-    /// Account by account.
+    /// Grouped by account.
     pub(super) slots: Vec<ListedSlot>,
     pub(super) balances: Vec<After<U256>>,
     pub(super) nonces: Vec<After<u64>>,
@@ -30,19 +30,19 @@ pub struct BlockAccessList {
     pub(super) values: Vec<After<U256>>,
     /// How many changes each transaction makes, counted from one.
     made: Vec<u32>,
-    /// A contract is destroyed and created again. The list runs the storage of its two lives together.
+    /// Whether a contract is destroyed and re-created. The list merges the storage of its two lives.
     pub(super) has_rebirth: bool,
 }
 
 /// An account, and where its changes are.
 #[derive(Clone, Debug)]
-pub(super) struct Listed {
+pub(super) struct ListedAccount {
     pub(super) address: Address,
     pub(super) slots: Range<u32>,
     pub(super) balances: Range<u32>,
     pub(super) nonces: Range<u32>,
     pub(super) codes: Range<u32>,
-    /// The first transaction that destroyed it, counted from one: then its storage vanished, which is not listed. None since
+    /// The first transaction that destroyed it, counted from one. This cleared its storage, which is not listed. None does since
     /// Cancun.
     pub(super) destroyed: u32,
 }
@@ -54,7 +54,7 @@ pub(super) struct ListedSlot {
     pub(super) values: Range<u32>,
 }
 
-/// A new code. It is hashed and analysed by the first thread that needs it, not while all wait for the list.
+/// New code. It is hashed and analysed by the first thread that needs it, not while all threads wait for the list.
 #[derive(Clone, Debug)]
 pub(super) struct ListedCode {
     pub(super) bytes: Bytes,
@@ -77,7 +77,7 @@ pub(super) fn until<T>(changes: &[After<T>], last: u32) -> &[After<T>] {
 }
 
 /// The changes in a range.
-pub(super) fn of<'l, T>(all: &'l [After<T>], range: &Range<u32>) -> &'l [After<T>] {
+pub(super) fn in_range<'l, T>(all: &'l [After<T>], range: &Range<u32>) -> &'l [After<T>] {
     &all[range.start as usize..range.end as usize]
 }
 
@@ -90,7 +90,7 @@ pub(super) fn before<T>(changes: &[After<T>], index: u32) -> Option<&T> {
     }
 }
 
-/// What a transaction makes of it, if it changes it.
+/// The value that a transaction writes, if any.
 pub(super) fn by<T>(changes: &[After<T>], index: u32) -> Option<&T> {
     let at = changes.partition_point(|(by, _)| *by <= index);
     changes.get(at).filter(|(by, _)| *by == index + 1).map(|(_, value)| value)
@@ -110,7 +110,7 @@ impl BlockAccessList {
         let mut list = Self {
             encoded: Bytes::copy_from_slice(encoded),
             by_address: HashMap::default(),
-            // About what main-net blocks have.
+            // Typical sizes for mainnet blocks.
             accounts: Vec::with_capacity(encoded.len() / 64),
             slots: Vec::with_capacity(encoded.len() / 48),
             balances: Vec::with_capacity(encoded.len() / 64),
@@ -168,7 +168,7 @@ impl BlockAccessList {
             self.slots.push(ListedSlot { key, values: 0..0 });
         }
         if (first + 1..self.slots.len()).contains(&first_read) {
-            // Two runs, which this merges.
+            // The sort merges two sorted runs.
             self.slots[first..].sort_by_key(|slot| slot.key);
             if let Some(pair) = self.slots[first..].windows(2).find(|pair| pair[0].key == pair[1].key) {
                 return Err(ListFault::Order(entry(ListPart::Slot(pair[0].key))));
@@ -184,20 +184,21 @@ impl BlockAccessList {
         if !account.is_empty() {
             return Err(ListFault::Encoding(format!("account {address} has more than six parts")));
         }
-        let own = of(&self.nonces, &nonces);
+        let nonce_changes = in_range(&self.nonces, &nonces);
         let is_end = |(at, code): &&After<ListedCode>| {
-            let nonce = own.iter().find(|(by, _)| by == at);
+            let nonce = nonce_changes.iter().find(|(by, _)| by == at);
             code.bytes.is_empty() && nonce.is_none_or(|(_, nonce)| *nonce == 0)
         };
-        let destroyed = of(&self.codes, &codes).iter().filter(is_end).map(|(by, _)| *by).next().unwrap_or(0);
+        let destroyed =
+            in_range(&self.codes, &codes).iter().filter(is_end).map(|(by, _)| *by).next().unwrap_or(0);
         if destroyed > 0 {
-            let nonces = own.iter().map(|(by, _)| by);
-            let codes = of(&self.codes, &codes).iter().map(|(by, _)| by);
+            let nonces = nonce_changes.iter().map(|(by, _)| by);
+            let codes = in_range(&self.codes, &codes).iter().map(|(by, _)| by);
             let values = self.values[first_value..].iter().map(|(by, _)| by);
             self.has_rebirth |= nonces.chain(codes).chain(values).any(|by| *by > destroyed);
         }
         let slots = first as u32..self.slots.len() as u32;
-        self.accounts.push(Listed { address, slots, balances, nonces, codes, destroyed });
+        self.accounts.push(ListedAccount { address, slots, balances, nonces, codes, destroyed });
         Ok(())
     }
 
@@ -209,8 +210,8 @@ impl BlockAccessList {
     /// The number of a slot.
     pub(super) fn slot(&self, account: u32, key: U256) -> Option<u32> {
         let range = &self.accounts[account as usize].slots;
-        let own = &self.slots[range.start as usize..range.end as usize];
-        let at = own.binary_search_by(|slot| slot.key.cmp(&key)).ok()?;
+        let account_slots = &self.slots[range.start as usize..range.end as usize];
+        let at = account_slots.binary_search_by(|slot| slot.key.cmp(&key)).ok()?;
         Some(range.start + at as u32)
     }
 
@@ -225,23 +226,23 @@ impl BlockAccessList {
     }
 
     /// The slots of an account, written or read, in the order of their keys.
-    pub(super) fn slots_of(&self, account: &Listed) -> &[ListedSlot] {
+    pub(super) fn slots_of(&self, account: &ListedAccount) -> &[ListedSlot] {
         &self.slots[account.slots.start as usize..account.slots.end as usize]
     }
 
-    /// All that is listed: changes with the transaction that makes them and what they leave; what was only touched with 0.
+    /// All entries: changes with their transaction and new value, and mere accesses with 0.
     pub(super) fn everything(&self) -> impl Iterator<Item = ((ListEntry, u32), U256)> + '_ {
         self.accounts.iter().flat_map(move |account| {
             let address = account.address;
             let slots = self.slots_of(account);
-            let balances = of(&self.balances, &account.balances).iter();
+            let balances = in_range(&self.balances, &account.balances).iter();
             let balances = balances.map(|(by, value)| (ListPart::Balance, *by, *value));
-            let nonces = of(&self.nonces, &account.nonces).iter();
+            let nonces = in_range(&self.nonces, &account.nonces).iter();
             let nonces = nonces.map(|(by, value)| (ListPart::Nonce, *by, U256::from(*value)));
-            let codes = of(&self.codes, &account.codes).iter();
+            let codes = in_range(&self.codes, &account.codes).iter();
             let codes = codes.map(|(by, code)| (ListPart::Code, *by, code.analysed().0.into()));
             let values = slots.iter().flat_map(|slot| {
-                of(&self.values, &slot.values)
+                in_range(&self.values, &slot.values)
                     .iter()
                     .map(|(by, value)| (ListPart::Slot(slot.key), *by, *value))
             });
@@ -257,7 +258,7 @@ impl BlockAccessList {
         })
     }
 
-    /// Every change: of what, and by which transaction, counted from one.
+    /// Every change: its entry and its transaction, counted from one.
     pub(super) fn changes(&self) -> impl Iterator<Item = (ListEntry, u32)> + '_ {
         self.everything().map(|(entry, _)| entry).filter(|(_, by)| *by > 0)
     }
@@ -276,7 +277,7 @@ fn note<T>(
     while !changes.is_empty() {
         let mut change = items(&mut changes)?;
         let by = index(&mut change)?;
-        let by = Some(by).filter(|by| *by < MOST).ok_or(ListFault::Outside(entry))?;
+        let by = Some(by).filter(|by| *by < INDEX_LIMIT).ok_or(ListFault::Outside(entry))?;
         if all.len() > first && all[all.len() - 1].0 >= by {
             return Err(ListFault::Order(entry));
         }

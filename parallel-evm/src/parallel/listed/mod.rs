@@ -1,13 +1,11 @@
-//! Execution where the block's access list is known beforehand (EIP-7928).
+//! Execution with a block-level access list (BAL) that is known in advance (EIP-7928).
 //!
-//! Every transaction sees what the list says that it will see, so that none waits for another and none is executed in vain.
-//! That the list is right follows by induction: each transaction, on what those before it are said to leave, must leave
-//! exactly what it is said to, and nothing may be listed that nobody touched. Entries of system calls and withdrawals are
-//! the exception: see `system`.
+//! Every transaction reads its values from the list, so none waits for another and none aborts. The list is verified by
+//! induction: each transaction, on the listed values of earlier ones, must write exactly its listed values, and nothing may be
+//! listed that was not accessed. Entries of system calls and withdrawals are the exception: see `system`.
 //!
-//! Old rules allow what no list tells: an empty account that comes or goes by a touch, a contract that is destroyed and created
-//! again, or created where storage lies. A block in which that happens is executed without its list, which is then made anew and
-//! compared.
+//! Old forks allow what no list can express: an empty account that a touch creates or deletes, and a contract that is re-created
+//! or created over existing storage. Such a block is executed without its list, which is then recomputed and compared.
 
 mod confirm;
 mod fault;
@@ -16,13 +14,13 @@ mod list;
 mod order;
 mod rlp;
 mod system;
-mod told;
+mod state;
 
 pub use fault::{ListEntry, ListFault, ListPart, ListValues};
 pub use list::BlockAccessList;
 pub(crate) use system::AfterSystemCalls;
 
-use super::{driver::Line, pool::POOL, sync::lock};
+use super::{driver::CachePadded, pool::POOL, sync::lock};
 use crate::{
     Block, BlockOutput, Diagnostics, ExecuteError, PreState, Receipt, StateDelta, TxReport,
     commit::Ledger,
@@ -31,6 +29,7 @@ use crate::{
 };
 use order::Order;
 use revm::primitives::{Address, U256, hardfork::SpecId};
+use state::{BalState, BalView, Touched};
 use std::{
     collections::BTreeMap,
     panic::{AssertUnwindSafe, catch_unwind},
@@ -40,9 +39,8 @@ use std::{
     },
     time::Instant,
 };
-use told::{Told, ToldView, Touched};
 
-/// Executes a block with its access list on so many threads. `None`: it does what no list can tell.
+/// Executes a block with its access list on this many threads. `None` if no list can express what it does.
 pub(crate) fn execute(
     block: &Block,
     list: &BlockAccessList,
@@ -57,17 +55,17 @@ pub(crate) fn execute(
     if list.has_rebirth {
         return None;
     }
-    let helpers = super::rouse(block, threads);
+    let helpers = super::wake_helpers(block, threads);
     let run = Run {
         block,
         options,
-        told: Told { list, pre },
+        state: BalState { list, pre },
         threads: helpers + 1,
         order: OnceLock::new(),
         clearing: block.spec.is_enabled_in(SpecId::SPURIOUS_DRAGON),
-        next: Line(AtomicUsize::new(0)),
+        next: CachePadded(AtomicUsize::new(0)),
         stop_at: AtomicUsize::new(usize::MAX),
-        untold_at: AtomicUsize::new(usize::MAX),
+        inexpressible_at: AtomicUsize::new(usize::MAX),
         failure: Mutex::new(None),
         done: Mutex::new(Vec::new()),
         delta: Mutex::new(None),
@@ -76,8 +74,9 @@ pub(crate) fn execute(
     let ready = Instant::now();
     let crashed = POOL.run(helpers, &|| run.work());
     let done = Instant::now();
-    // What comes first in the block decides, not what a thread met first.
-    if run.untold_at.load(SeqCst) < lock(&run.failure).as_ref().map_or(usize::MAX, |(index, _)| *index) {
+    // Block order decides, not the order in which threads got there.
+    if run.inexpressible_at.load(SeqCst) < lock(&run.failure).as_ref().map_or(usize::MAX, |(index, _)| *index)
+    {
         return None;
     }
     Some(run.finish(crashed).map(|mut output| {
@@ -98,31 +97,31 @@ struct Done {
 struct Run<'b> {
     block: &'b Block,
     options: Options,
-    told: Told<'b>,
+    state: BalState<'b>,
     threads: usize,
     order: OnceLock<Order>,
     /// Whether touched empty accounts vanish (EIP-161).
     clearing: bool,
-    next: Line<AtomicUsize>,
+    next: CachePadded<AtomicUsize>,
     /// Transactions from here on need not be executed: a lower one failed.
     stop_at: AtomicUsize,
-    /// The lowest transaction that did what no list can tell.
-    untold_at: AtomicUsize,
-    /// Of the lowest index so far.
+    /// The lowest transaction whose effects no list can express.
+    inexpressible_at: AtomicUsize,
+    /// The failure with the lowest index so far.
     failure: Mutex<Option<(usize, ExecuteError)>>,
     /// By thread.
     done: Mutex<Vec<(Vec<Done>, Touched)>>,
     delta: Mutex<Option<StateDelta>>,
-    /// Accounts whose storage begins anew, which the list does not tell.
+    /// Accounts whose storage was cleared, which the list does not show.
     cleared: Mutex<Vec<Address>>,
 }
 
 impl Run<'_> {
     fn work(&self) {
-        let view = ToldView::new(self.told);
+        let view = BalView::new(self.state);
         let mut runner = Runner::new(self.block, &view, self.options, false);
         let count = self.block.transactions.len();
-        let (mut own, mut cleared) = (Vec::with_capacity(count), Vec::new());
+        let (mut finished, mut cleared) = (Vec::with_capacity(count), Vec::new());
         for index in std::iter::from_fn(|| self.claim()).flatten() {
             let index = *index as usize;
             if index >= self.stop_at.load(SeqCst) {
@@ -154,27 +153,27 @@ impl Run<'_> {
                     continue;
                 }
             };
-            // The state is asked for the beneficiary here.
+            // This reads the beneficiary from the state.
             let confirm = AssertUnwindSafe(|| self.confirm(&view, index as u32, &executed, &mut cleared));
             match catch_unwind(confirm).unwrap_or(Err(ExecuteError::WorkerPanicked { index })) {
                 Ok(true) => {}
                 Ok(false) => {
-                    self.untold_at.fetch_min(index, SeqCst);
+                    self.inexpressible_at.fetch_min(index, SeqCst);
                     self.stop_at.fetch_min(index, SeqCst);
                 }
                 Err(error) => self.fail(index, error),
             }
             let report = executed.report.take().map(|report| Box::new(report.0));
-            own.push(Done { index, receipt: std::mem::take(&mut executed.receipt), report });
+            finished.push(Done { index, receipt: std::mem::take(&mut executed.receipt), report });
             runner.recycle(executed);
         }
         lock(&self.cleared).extend(cleared);
         drop(runner);
-        lock(&self.done).push((own, view.touched));
+        lock(&self.done).push((finished, view.touched));
     }
 
-    /// The next transactions that nobody has. The first to come puts them in order, while the second makes the block's changes:
-    /// these follow from the list alone, and at the end everybody would wait for them.
+    /// Claims the next batch of transactions. The first claim computes the order, and the second the block's changes: these
+    /// follow from the list alone, and at the end all threads would wait for them.
     fn claim(&self) -> Option<&[u32]> {
         loop {
             let order = || self.order.get_or_init(|| Order::new(self.block, self.threads));
@@ -186,11 +185,11 @@ impl Run<'_> {
         }
     }
 
-    /// A failure here ranks behind those of all transactions: they ask for the same accounts, and tell who needed them.
+    /// A failure here ranks behind those of all transactions, which read the same accounts and report the right index.
     fn make_delta(&self) {
         let count = self.block.transactions.len();
         let index = count.saturating_sub(1);
-        match catch_unwind(AssertUnwindSafe(|| self.told.delta(count as u32))) {
+        match catch_unwind(AssertUnwindSafe(|| self.state.delta(count as u32))) {
             Ok(Ok(delta)) => *lock(&self.delta) = Some(delta),
             Ok(Err(error)) => self.fail(count, ExecuteError::State { index, error }),
             Err(_) => self.fail(count, ExecuteError::WorkerPanicked { index }),
@@ -233,7 +232,7 @@ impl Run<'_> {
             return Err(error);
         }
         let touched = touched.into_iter().reduce(Touched::union).expect("the caller has worked");
-        if let Some(entry) = touched.lacks(self.told.list, count as u32) {
+        if let Some(entry) = touched.lacks(self.state.list, count as u32) {
             return Err(ExecuteError::AccessList { index: None, fault: ListFault::Surplus(entry).into() });
         }
         let diagnostics = Diagnostics {
@@ -261,7 +260,7 @@ pub(crate) fn difference(list: &BlockAccessList, right: &[u8], transactions: u32
         Err(fault) => return Some(fault),
     };
     let all = |list: &BlockAccessList| -> BTreeMap<(ListEntry, u32), U256> { list.everything().collect() };
-    let (listed, found) = (all(list), all(&right));
+    let (listed, actual) = (all(list), all(&right));
     let is_of_system = |(entry, by): &(ListEntry, u32)| match (entry.part, *by) {
         (ListPart::Account, _) => list
             .account(&entry.address)
@@ -269,18 +268,17 @@ pub(crate) fn difference(list: &BlockAccessList, right: &[u8], transactions: u32
         (_, 0) => system::is_system_contract(&entry.address),
         (_, by) => by > transactions,
     };
-    let surplus = listed.keys().find(|key| !found.contains_key(key) && !is_of_system(key));
+    let surplus = listed.keys().find(|key| !actual.contains_key(key) && !is_of_system(key));
     // A slot that transactions only read is listed as written if a system call after them writes it.
     let is_listed = |key: &(ListEntry, u32)| {
         listed.contains_key(key) || key.1 == 0 && listed.contains_key(&(key.0, transactions + 1))
     };
-    let missing = || found.keys().find(|key| !is_listed(key)).map(|(entry, _)| ListFault::Missing(*entry));
+    let missing = || actual.keys().find(|key| !is_listed(key)).map(|(entry, _)| ListFault::Missing(*entry));
     let wrong = || {
-        let changes = found.iter().filter(|((_, by), _)| *by > 0);
-        let mut pairs = changes.map(|(key, found)| (key.0, listed[key], *found));
-        pairs.find(|(_, listed, found)| listed != found).map(|(entry, listed, found)| ListFault::Wrong {
-            entry,
-            values: ListValues { listed, found }.into(),
+        let changes = actual.iter().filter(|((_, by), _)| *by > 0);
+        let mut pairs = changes.map(|(key, value)| (key.0, listed[key], *value));
+        pairs.find(|(_, listed, executed)| listed != executed).map(|(entry, listed, executed)| {
+            ListFault::Wrong { entry, values: ListValues { listed, found: executed }.into() }
         })
     };
     surplus.map(|(entry, _)| ListFault::Surplus(*entry)).or_else(missing).or_else(wrong)

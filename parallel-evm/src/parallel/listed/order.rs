@@ -1,4 +1,4 @@
-//! In which order, and in which batches, threads take the transactions of a block whose list is known. No result depends on it.
+//! The order and the batches in which threads claim the transactions of a block with a known list. No result depends on them.
 //!
 //! Calls of one contract follow each other, so that a core finds its code and storage in its caches. Contracts whose calls may use
 //! the most gas come first and transfers last, and batches shrink, so that threads end together.
@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 
 /// A batch is at most this part of a thread's share of what is left: gas limits are a rough guide to time.
 const PARTS: u64 = 6;
-/// Less is not worth a claim, ps.
+/// The minimum cost of a batch that is worth a claim, ps.
 const LEAST_PICOS: u64 = 4_000_000;
 
 pub(super) struct Order {

@@ -1,11 +1,11 @@
-//! Reads the items of an access list. The usual forms are read here, since every thread waits for that; all others, and
-//! all that is wrong, are left to `alloy_rlp`.
+//! Decodes the items of an access list. Common forms have a fast path here, since every thread waits for decoding; all others,
+//! and all errors, are left to `alloy_rlp`.
 
 use super::fault::ListFault;
 use alloy_rlp::{Decodable, Header};
 use revm::primitives::U256;
 
-/// What is in the next list.
+/// The payload of the next list.
 #[inline(always)]
 pub(super) fn items<'l>(rest: &mut &'l [u8]) -> Result<&'l [u8], ListFault> {
     let usual = match *rest {
@@ -18,7 +18,7 @@ pub(super) fn items<'l>(rest: &mut &'l [u8]) -> Result<&'l [u8], ListFault> {
     Ok(items)
 }
 
-/// The next number of a transaction.
+/// The next transaction index.
 #[inline(always)]
 pub(super) fn index(rest: &mut &[u8]) -> Result<u32, ListFault> {
     let (index, tail) = match *rest {

@@ -6,7 +6,7 @@
 
 use super::{
     fault::{ListEntry, ListFault, ListPart},
-    list::{After, BlockAccessList, Listed, ListedSlot, of},
+    list::{After, BlockAccessList, ListedAccount, ListedSlot, in_range},
 };
 use crate::{Block, PreState, StateError};
 use revm::{
@@ -51,7 +51,10 @@ impl BlockAccessList {
     }
 
     fn written_before(&self, slot: &ListedSlot) -> Option<(U256, U256)> {
-        of(&self.values, &slot.values).first().filter(|(by, _)| *by == 0).map(|(_, value)| (slot.key, *value))
+        in_range(&self.values, &slot.values)
+            .first()
+            .filter(|(by, _)| *by == 0)
+            .map(|(_, value)| (slot.key, *value))
     }
 
     /// Checks what needs no execution: the list's size and the indices of its changes.
@@ -75,17 +78,19 @@ impl BlockAccessList {
         }
         self.accounts.iter().find_map(|account| {
             let address = account.address;
-            let part = if exceeds(of(&self.balances, &account.balances), 1, transactions + 1) {
+            let part = if exceeds(in_range(&self.balances, &account.balances), 1, transactions + 1) {
                 ListPart::Balance
-            } else if exceeds(of(&self.nonces, &account.nonces), 1, transactions) {
+            } else if exceeds(in_range(&self.nonces, &account.nonces), 1, transactions) {
                 ListPart::Nonce
-            } else if exceeds(of(&self.codes, &account.codes), 1, transactions) {
+            } else if exceeds(in_range(&self.codes, &account.codes), 1, transactions) {
                 ListPart::Code
             } else {
                 let first = u32::from(!CALLED_BEFORE.contains(&address));
                 let last = transactions + u32::from(CALLED_AFTER.contains(&address));
                 let mut slots = self.slots_of(account).iter();
-                ListPart::Slot(slots.find(|slot| exceeds(of(&self.values, &slot.values), first, last))?.key)
+                ListPart::Slot(
+                    slots.find(|slot| exceeds(in_range(&self.values, &slot.values), first, last))?.key,
+                )
             };
             Some(ListEntry { address, part })
         })
@@ -95,8 +100,8 @@ impl BlockAccessList {
     ///
     /// A withdrawal of zero lists its recipient without a change. So any account may be in a list that covers the whole
     /// block, which is one that has the contracts of the pre-execution system calls.
-    pub(super) fn may_be_unaccessed(&self, account: &Listed, transactions: u32) -> bool {
-        of(&self.balances, &account.balances).last().is_some_and(|(by, _)| *by > transactions)
+    pub(super) fn may_be_unaccessed(&self, account: &ListedAccount, transactions: u32) -> bool {
+        in_range(&self.balances, &account.balances).last().is_some_and(|(by, _)| *by > transactions)
             || is_system_contract(&account.address)
             || CALLED_BEFORE.iter().all(|address| self.account(address).is_some())
     }

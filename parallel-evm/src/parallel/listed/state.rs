@@ -1,14 +1,14 @@
-//! The state before every transaction of a block, as its access list tells it over the state before the block.
+//! The state before each transaction of a block, derived from its access list and the pre-state.
 
 use super::{
     fault::{ListEntry, ListFault, ListPart},
-    list::{BlockAccessList, ListedCode, ListedSlot, before, of, until},
+    list::{BlockAccessList, ListedCode, ListedSlot, before, in_range, until},
     system::is_system_contract,
 };
 use crate::{
     PreState, StateDelta, StateError,
     account::{AccountRead, AccountState},
-    evm::{Given, View, own_copy},
+    evm::{View, ViewAccount, unshared_copy},
 };
 use revm::{
     primitives::{Address, B256, KECCAK_EMPTY, U256},
@@ -20,24 +20,24 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
 };
 
-/// What all threads know of a block's state. Nobody writes here, so they do not disturb each other.
+/// The state that all threads share. It is read-only, so they do not contend.
 #[derive(Clone, Copy)]
-pub(super) struct Told<'b> {
+pub(super) struct BalState<'b> {
     pub(super) list: &'b BlockAccessList,
     pub(super) pre: &'b dyn PreState,
 }
 
-/// Which of a list's accounts and slots were looked at.
+/// Which of a list's accounts and slots were accessed.
 pub(super) struct Touched {
     accounts: Vec<Cell<bool>>,
     slots: Vec<Cell<bool>>,
 }
 
 impl Touched {
-    /// What either has.
+    /// The accesses of both.
     pub(super) fn union(self, other: Self) -> Self {
-        for (own, other) in [(&self.accounts, other.accounts), (&self.slots, other.slots)] {
-            own.iter().zip(other).for_each(|(own, other)| own.set(own.get() | other.get()));
+        for (flags, other) in [(&self.accounts, other.accounts), (&self.slots, other.slots)] {
+            flags.iter().zip(other).for_each(|(flag, other)| flag.set(flag.get() | other.get()));
         }
         self
     }
@@ -61,7 +61,7 @@ impl Touched {
     }
 }
 
-impl Told<'_> {
+impl BalState<'_> {
     /// An account before the transaction with an index.
     pub(super) fn account(&self, number: u32, index: u32) -> Result<AccountRead, StateError> {
         let mut read =
@@ -70,8 +70,8 @@ impl Told<'_> {
         Ok(read)
     }
 
-    /// False if all listed slots of an account were zero before the block. A serial execution may never ask for them, so a
-    /// state that cannot answer is no error.
+    /// False if all listed slots of an account were zero before the block. A serial execution may never read them, so a failing
+    /// read is not an error.
     pub(super) fn may_have_had_storage(&self, number: u32) -> bool {
         let account = &self.list.accounts[number as usize];
         let slots = &self.list.slots[account.slots.start as usize..account.slots.end as usize];
@@ -79,12 +79,12 @@ impl Told<'_> {
         catch_unwind(AssertUnwindSafe(|| slots.iter().any(may_be_set))).unwrap_or(true)
     }
 
-    /// Enters what the transactions below an index change in an account; returns its code if they change that.
+    /// Applies the changes of the transactions below an index to an account; returns its code if they change that.
     fn update(&self, read: &mut AccountRead, number: u32, index: u32) -> Option<&Bytecode> {
         let listed = &self.list.accounts[number as usize];
-        let balance = before(of(&self.list.balances, &listed.balances), index);
-        let nonce = before(of(&self.list.nonces, &listed.nonces), index);
-        let code = before(of(&self.list.codes, &listed.codes), index).map(ListedCode::analysed);
+        let balance = before(in_range(&self.list.balances, &listed.balances), index);
+        let nonce = before(in_range(&self.list.nonces, &listed.nonces), index);
+        let code = before(in_range(&self.list.codes, &listed.codes), index).map(ListedCode::analysed);
         if balance.is_some() || nonce.is_some() || code.is_some() {
             read.balance = balance.copied().unwrap_or(read.balance);
             read.nonce = nonce.copied().unwrap_or(read.nonce);
@@ -95,16 +95,16 @@ impl Told<'_> {
         code.map(|(_, code)| code)
     }
 
-    /// What this many transactions change, if the list is right. Whose storage was cleared the list does not tell.
+    /// The changes of this many transactions, if the list is right. The list does not show whose storage was cleared.
     pub(super) fn delta(&self, transactions: u32) -> Result<StateDelta, StateError> {
         let list = self.list;
         let mut accounts = Vec::with_capacity(list.accounts.len());
         for (number, account) in (0..).zip(&list.accounts) {
-            let balances = until(of(&list.balances, &account.balances), transactions);
+            let balances = until(in_range(&list.balances, &account.balances), transactions);
             let has_fields = !(balances.is_empty() && account.nonces.is_empty() && account.codes.is_empty());
             let slots = list.slots_of(account);
             let last =
-                |slot: &ListedSlot| until(of(&list.values, &slot.values), transactions).last().copied();
+                |slot: &ListedSlot| until(in_range(&list.values, &slot.values), transactions).last().copied();
             // This also leaves out index 0.
             let lasting = |(by, _): &(u32, U256)| *by > account.destroyed;
             let storage = slots.iter().filter_map(|slot| Some((slot.key, last(slot).filter(lasting)?.1)));
@@ -121,11 +121,11 @@ impl Told<'_> {
     }
 }
 
-/// What one thread sees of it.
-pub(super) struct ToldView<'b> {
-    told: Told<'b>,
+/// One thread's view of the state.
+pub(super) struct BalView<'b> {
+    state: BalState<'b>,
     index: Cell<u32>,
-    /// What the running transaction wanted and the list does not have.
+    /// An entry that the running transaction accessed and the list lacks.
     fault: Cell<Option<ListFault>>,
     /// By account: the contracts that were used, as before the block.
     contracts: RefCell<Vec<Option<Box<Contract>>>>,
@@ -136,14 +136,14 @@ struct Contract {
     read: AccountRead,
     code: Bytecode,
     /// Whether the copy of the code is this thread's own.
-    is_own: bool,
+    is_unshared: bool,
 }
 
-impl<'b> ToldView<'b> {
-    pub(super) fn new(told: Told<'b>) -> Self {
-        let (accounts, slots) = (told.list.accounts.len(), told.list.slots.len());
+impl<'b> BalView<'b> {
+    pub(super) fn new(state: BalState<'b>) -> Self {
+        let (accounts, slots) = (state.list.accounts.len(), state.list.slots.len());
         Self {
-            told,
+            state,
             index: Cell::new(0),
             fault: Cell::new(None),
             contracts: RefCell::new(std::iter::repeat_with(|| None).take(accounts).collect()),
@@ -154,12 +154,12 @@ impl<'b> ToldView<'b> {
         }
     }
 
-    /// An account was looked at.
+    /// Marks an account as accessed.
     pub(super) fn touch_account(&self, number: u32) {
         self.touched.accounts[number as usize].set(true);
     }
 
-    /// A slot was looked at.
+    /// Marks a slot as accessed.
     pub(super) fn touch(&self, slot: u32) {
         self.touched.slots[slot as usize].set(true);
     }
@@ -183,58 +183,63 @@ impl<'b> ToldView<'b> {
     fn first(&self, number: u32, address: Address) -> Result<(AccountRead, Option<Bytecode>), StateError> {
         let known = &mut self.contracts.borrow_mut()[number as usize];
         if let Some(contract) = known {
-            if !contract.is_own {
-                (contract.is_own, contract.code) = (true, own_copy(&contract.code));
+            if !contract.is_unshared {
+                (contract.is_unshared, contract.code) = (true, unshared_copy(&contract.code));
             }
             return Ok((contract.read, Some(contract.code.clone())));
         }
-        let (read, code) = AccountRead::from_info(self.told.pre.account(address)?);
+        let (read, code) = AccountRead::from_info(self.state.pre.account(address)?);
         if read.code_hash == KECCAK_EMPTY {
             return Ok((read, None));
         }
-        // A witness lacks code that nobody needs. Who does need it asks again, and fails then.
-        let Some(code) = code.or_else(|| self.told.pre.code(read.code_hash).ok()) else {
+        // A witness lacks unneeded code. A transaction that does need it asks again, and fails then.
+        let Some(code) = code.or_else(|| self.state.pre.code(read.code_hash).ok()) else {
             return Ok((read, None));
         };
-        *known = Some(Box::new(Contract { read, code: code.clone(), is_own: false }));
+        *known = Some(Box::new(Contract { read, code: code.clone(), is_unshared: false }));
         Ok((read, Some(code)))
     }
 }
 
-impl View for ToldView<'_> {
-    fn account(&self, address: Address) -> Result<Given, StateError> {
-        let Some(number) = self.told.list.account(&address) else {
+impl View for BalView<'_> {
+    fn account(&self, address: Address) -> Result<ViewAccount, StateError> {
+        let Some(number) = self.state.list.account(&address) else {
             return Err(self.lacks(address, ListPart::Account));
         };
         self.touch_account(number);
         let (mut read, code) = self.first(number, address)?;
-        let code = self.told.update(&mut read, number, self.index.get()).cloned().or(code);
-        Ok(Given { read, code, place: AccountId::new(number as usize) })
+        let code = self.state.update(&mut read, number, self.index.get()).cloned().or(code);
+        Ok(ViewAccount { read, code, place: AccountId::new(number as usize) })
     }
 
     fn slot(&self, address: Address, place: Option<AccountId>, slot: U256) -> Result<U256, StateError> {
-        let (told, index) = (self.told, self.index.get());
-        let number = place.map(|place| place.get() as u32).or_else(|| told.list.account(&address));
+        let (state, index) = (self.state, self.index.get());
+        let number = place.map(|place| place.get() as u32).or_else(|| state.list.account(&address));
         let number = number.ok_or_else(|| self.lacks(address, ListPart::Account))?;
-        let at = told.list.slot(number, slot).ok_or_else(|| self.lacks(address, ListPart::Slot(slot)))?;
+        let at = state.list.slot(number, slot).ok_or_else(|| self.lacks(address, ListPart::Slot(slot)))?;
         self.touch(at);
-        let changes = of(&told.list.values, &told.list.slots[at as usize].values);
+        let changes = in_range(&state.list.values, &state.list.slots[at as usize].values);
         if let Some(value) = before(changes, index) {
             return Ok(*value);
         }
-        if (1..=index).contains(&told.list.accounts[number as usize].destroyed) {
+        if (1..=index).contains(&state.list.accounts[number as usize].destroyed) {
             return Ok(U256::ZERO);
         }
-        told.pre.storage(address, slot)
+        state.pre.storage(address, slot)
     }
 
     fn code(&self, hash: B256) -> Result<Bytecode, StateError> {
-        let listed =
-            self.told.list.codes.iter().map(|(_, code)| code.analysed()).find(|(own, _)| *own == hash);
-        listed.map_or_else(|| self.told.pre.code(hash), |(_, code)| Ok(code.clone()))
+        let listed = self
+            .state
+            .list
+            .codes
+            .iter()
+            .map(|(_, code)| code.analysed())
+            .find(|(code_hash, _)| *code_hash == hash);
+        listed.map_or_else(|| self.state.pre.code(hash), |(_, code)| Ok(code.clone()))
     }
 
     fn block_hash(&self, number: u64) -> Result<B256, StateError> {
-        self.told.pre.block_hash(number)
+        self.state.pre.block_hash(number)
     }
 }
