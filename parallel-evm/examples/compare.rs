@@ -1,17 +1,16 @@
-//! Measures block files: plain revm, the serial engine, the parallel engine on several numbers of threads, in
-//! turn, in one process; prints a Markdown table with the bounds that the block's own dependencies set, and one of
-//! these dependencies.
+//! Measures plain revm, the serial engine and the parallel engine at several thread counts on block files, interleaved in one
+//! process. Prints a Markdown table with the bounds that each block's dependencies set, and a table of these dependencies.
 //!
 //! `cargo run --release -p parallel-evm --example compare -- [--repeat R] [--threads 1,2] [--reports] FILE...`
 //!
-//! Times are medians of R repetitions (default 15); every variant runs once per repetition, so that what else
-//! happens on the machine hits all alike. Reading files and building pre-states is not measured. "At once" is what
-//! the machine gives: how many serial executions two threads complete in the time that one needs for one.
+//! Times are medians of R repetitions (default 15); every variant runs once per repetition, so that background load affects all
+//! equally. Reading files and building pre-states is not measured. "At once" is the machine's parallel capacity: how many serial
+//! executions two threads complete in the time that one thread needs for one.
 //! `--passes P` goes through all files P times: a shared host can be slow for longer than one block's repetitions take.
-//! `--least` takes the least instead of the median: better where other programs disturb, and too good.
+//! `--least` takes the minimum instead of the median: more robust under background load, but optimistic.
 //! "Listed" is the speed-up over the serial engine on the most threads when the block's access list is known, decoding it
 //! included.
-//! `--forced` executes nothing serially by rule: what the parallel engine costs on one thread, and on small blocks.
+//! `--forced` disables the serial shortcut, to show the parallel engine's cost on one thread and on small blocks.
 //! `--gigagas` adds three synthetic blocks of 1 Ggas: transfers, ERC-20 transfers and swaps. Files are then optional.
 //! `--details` prints what the threads did to standard error.
 
@@ -115,14 +114,14 @@ fn summary(threads: &[usize], sums: &Sums) {
             );
         }
     }
-    let large = || sums.listed.iter().filter(|(_, large, _)| *large);
+    let large = || sums.listed.iter().filter(|gain| gain.large);
     println!(
         "with an access list, decoding included, over serial: all {:.3}, above 2 Mgas {:.3}, of these executed in parallel \
          without one {:.3}, worst {:.3}",
-        mean(sums.listed.iter().map(|of| of.0)),
-        mean(large().map(|of| of.0)),
-        mean(large().filter(|of| of.2).map(|of| of.0)),
-        large().map(|of| of.0).fold(f64::INFINITY, f64::min),
+        mean(sums.listed.iter().map(|gain| gain.speed_up)),
+        mean(large().map(|gain| gain.speed_up)),
+        mean(large().filter(|gain| gain.parallel).map(|gain| gain.speed_up)),
+        large().map(|gain| gain.speed_up).fold(f64::INFINITY, f64::min),
     );
     println!(
         "\nDependencies by whole accounts, then by fine conflicts: transactions with one (%), longest chain,"
@@ -135,7 +134,7 @@ fn summary(threads: &[usize], sums: &Sums) {
     sums.dependencies.iter().for_each(|row| println!("{row}"));
 }
 
-/// What this runs on.
+/// Describes the host machine.
 fn machine() -> String {
     let cores = std::thread::available_parallelism().map_or(0, NonZeroUsize::get);
     let info = std::fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
@@ -159,8 +158,7 @@ struct Sums {
     overhead: Vec<f64>,
     at_once: Vec<f64>,
     speed: Vec<Vec<Speed>>,
-    /// With an access list: speed-up over the serial engine, whether the block is large, whether it gains without a list.
-    listed: Vec<(f64, bool, bool)>,
+    listed: Vec<ListedGain>,
     /// Rows of the table of dependencies.
     dependencies: Vec<String>,
 }
@@ -180,14 +178,22 @@ fn mean(values: impl Iterator<Item = f64>) -> f64 {
 }
 
 impl Options<'_> {
-    /// Of many times the one that counts, milliseconds.
+    /// The median or minimum of the times, in milliseconds.
     fn middle(&self, mut times: Vec<Duration>) -> f64 {
         times.sort_unstable();
         times[if self.least { 0 } else { times.len() / 2 }].as_secs_f64() * 1e3
     }
 }
 
-/// A block and all times that it took.
+/// A block's speed-up over the serial engine with an access list.
+struct ListedGain {
+    speed_up: f64,
+    large: bool,
+    /// Whether it is executed in parallel without a list too.
+    parallel: bool,
+}
+
+/// A block and its measured times.
 struct Measured {
     case: Case,
     /// Its access list.
@@ -300,13 +306,20 @@ fn report(measured: Measured, options: &Options<'_>, sums: &mut Sums) {
     }
     let speed_up = times[1] / times[3 + threads.len()];
     row += &format!(" {speed_up:.2} |");
-    sums.listed.push((speed_up, output.gas_used > 2_000_000, !is_small(block)));
+    sums.listed.push(ListedGain { speed_up, large: output.gas_used > 2_000_000, parallel: !is_small(block) });
     println!("{row}");
     let gas: Vec<u64> = output.receipts.iter().map(|receipt| receipt.gas_used).collect();
-    let cells = |of: &Dependencies| {
-        let share = |costs: &[u64]| costs.iter().sum::<u64>() as f64 / of.critical_path(costs).max(1) as f64;
-        let dependent = 100 * of.dependent() / gas.len();
-        format!(" {dependent} | {} | {:.2} | {:.2} |", of.longest_chain(), share(&costs), share(&gas))
+    let cells = |dependencies: &Dependencies| {
+        let share = |costs: &[u64]| {
+            costs.iter().sum::<u64>() as f64 / dependencies.critical_path(costs).max(1) as f64
+        };
+        let dependent = 100 * dependencies.dependent() / gas.len();
+        format!(
+            " {dependent} | {} | {:.2} | {:.2} |",
+            dependencies.longest_chain(),
+            share(&costs),
+            share(&gas)
+        )
     };
     let (coarse, fine) = (cells(&conflicts.coarse), cells(&conflicts.fine));
     sums.dependencies.push(format!("| {} |{coarse}{fine}", case.name));
@@ -323,12 +336,12 @@ fn at_once(serial: &Executor, block: &parallel_evm::Block, state: &MemoryState) 
     };
     std::thread::scope(|scope| {
         let other = scope.spawn(alone);
-        let own = alone();
-        own.max(other.join().expect("no panic"))
+        let elapsed = alone();
+        elapsed.max(other.join().expect("no panic"))
     })
 }
 
-/// revm as it comes: its own handler, its own database over the same state, every transaction committed.
+/// Unmodified revm, with its own handler and database over the same state. Every transaction is committed.
 fn plain_revm(block: &parallel_evm::Block, state: &MemoryState) -> u64 {
     let mut cfg = CfgEnv::new_with_spec(block.spec);
     cfg.chain_id = block.chain_id;

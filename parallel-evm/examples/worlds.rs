@@ -3,8 +3,8 @@
 //! `cargo run --profile checked -p parallel-evm --features wasm-compiled --example worlds`; with the feature `wasm` alone
 //! programs are only interpreted.
 //!
-//! A block of calls, each by another sender, runs on the serial engine without reports, in turn in either form; the least
-//! time of several rounds counts. A plain transfer shows what any transaction takes.
+//! A block of calls, each by a different sender, runs on the serial engine without reports, alternating between the forms; the
+//! minimum of several rounds counts. A plain transfer shows the fixed cost of a transaction.
 
 use parallel_evm::{
     Address, B256, Block, BlockEnv, Bytecode, Bytes, Executor, MemoryState, SpecId, TxEnv, TxKind, U256,
@@ -52,7 +52,7 @@ fn state(wasm: bool) -> MemoryState {
     state
 }
 
-/// Executors by what runs programs: an interpreter, or they themselves as machine code.
+/// One executor per way of running programs: interpreted or compiled.
 fn executors() -> Vec<Executor> {
     let executor = Executor::serial().with_reports(false).with_programs(true);
     #[cfg(feature = "wasm-compiled")]
@@ -61,7 +61,7 @@ fn executors() -> Vec<Executor> {
     vec![executor]
 }
 
-/// Least time and gas of a call: on the EVM, and as a program by every executor.
+/// Minimum time and gas of a call: on the EVM, and as a program on every executor.
 fn measure(to: Address, data: &Bytes, [evm, wasm]: [&MemoryState; 2]) -> Vec<(Duration, u64)> {
     let transactions = (0..CALLS).map(|index| TxEnv {
         caller: sender(index),
@@ -75,19 +75,20 @@ fn measure(to: Address, data: &Bytes, [evm, wasm]: [&MemoryState; 2]) -> Vec<(Du
     let env = BlockEnv { gas_limit: u64::MAX, ..BlockEnv::default() };
     let block = Block { spec: SpecId::OSAKA, chain_id: 1, env, transactions: transactions.collect() };
     let executors = executors();
-    let forms: Vec<(&MemoryState, &Executor)> =
-        std::iter::once((evm, &executors[0])).chain(executors.iter().map(|own| (wasm, own))).collect();
-    let mut found = vec![(Duration::MAX, 0); forms.len()];
+    let forms: Vec<(&MemoryState, &Executor)> = std::iter::once((evm, &executors[0]))
+        .chain(executors.iter().map(|executor| (wasm, executor)))
+        .collect();
+    let mut measurements = vec![(Duration::MAX, 0); forms.len()];
     for _ in 0..ROUNDS {
-        for ((state, executor), found) in forms.iter().zip(&mut found) {
+        for ((state, executor), measurement) in forms.iter().zip(&mut measurements) {
             let start = Instant::now();
             let output = executor.execute(&block, *state).expect("a valid block");
-            found.0 = found.0.min(start.elapsed() / CALLS as u32);
+            measurement.0 = measurement.0.min(start.elapsed() / CALLS as u32);
             assert!(output.receipts.iter().all(|receipt| receipt.success), "a call failed");
-            found.1 = output.receipts.last().map_or(0, |receipt| receipt.gas_used);
+            measurement.1 = output.receipts.last().map_or(0, |receipt| receipt.gas_used);
         }
     }
-    found
+    measurements
 }
 
 fn main() {
@@ -114,12 +115,12 @@ fn main() {
     println!();
     let only = std::env::args().nth(1).unwrap_or_default();
     for (name, to, data) in cases.into_iter().filter(|case| case.0.contains(&only)) {
-        let found = measure(to, &data, [&evm, &wasm]);
-        let (theirs, ours) = (found[0], found[1]);
+        let measurements = measure(to, &data, [&evm, &wasm]);
+        let (theirs, ours) = (measurements[0], measurements[1]);
         let us = |time: Duration| time.as_secs_f64() * 1e6;
         let ratio = ours.1 as f64 / theirs.1 as f64;
         print!("{name:<28}{:>12}{:>12}{ratio:>9.2}{:>11.2}", theirs.1, ours.1, us(theirs.0));
-        for (time, _) in &found[1..] {
+        for (time, _) in &measurements[1..] {
             print!("{:>11.2}{:>9.2}", us(*time), us(*time) / us(theirs.0));
         }
         println!();

@@ -61,14 +61,14 @@ fn swaps() -> Case {
     let traders: Vec<_> = senders(SWAP_GAS).map(|(_, sender)| sender).collect();
     let mut state = MemoryState::new();
     for pool in 0..POOLS {
-        let own = || traders.iter().copied().filter(|trader| pool_of(*trader) == pool);
+        let pool_traders = || traders.iter().copied().filter(|trader| pool_of(*trader) == pool);
         let (token0, token1) = (address("token0", pool), address("token1", pool));
         for token in [token0, token1] {
-            erc20::place(&mut state, token, own().map(|trader| (trader, FUNDS)), []);
+            erc20::place(&mut state, token, pool_traders().map(|trader| (trader, FUNDS)), []);
         }
         let (address, provider) = (address("pool", pool), address("provider", pool));
         amm::Pool { address, token0, token1, reserve0: FUNDS, reserve1: FUNDS, provider }
-            .place(&mut state, own());
+            .place(&mut state, pool_traders());
     }
     let transactions = traders.iter().map(|trader| {
         let zero_for_one = trader[1] < 0x80;

@@ -1,4 +1,4 @@
-//! Access lists of blocks, byte for byte as EIP-7928 has them, encoded by hand.
+//! Block-level access lists, compared byte for byte with EIP-7928 encodings made by hand.
 
 use alloy_rlp::{Encodable, Header};
 use parallel_evm::{

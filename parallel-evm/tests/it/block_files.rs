@@ -1,4 +1,4 @@
-//! Block files that cannot be used say which file and what is wrong.
+//! Errors for unusable block files name the file and the problem.
 
 use flate2::{Compression, write::GzEncoder};
 use parallel_evm::evm_block::{self, BlockFileError};
@@ -85,7 +85,7 @@ fn unreadable_and_truncated_files_are_told_apart_from_malformed_ones() {
     let compressed = gzip(BLOCK);
     let truncated = error("truncated.json.gz", &compressed[..compressed.len() / 2]);
     assert!(matches!(truncated, BlockFileError::Unreadable { .. }), "{truncated}");
-    // Browsers unpack files and leave their names.
+    // Browsers unpack files without renaming them.
     evm_block::read(&Scratch::new("unpacked.json.gz", BLOCK.as_bytes()).0).unwrap();
     let cut = error("cut.json", &BLOCK.as_bytes()[..300]);
     assert!(matches!(cut, BlockFileError::Malformed { .. }), "{cut}");
@@ -98,7 +98,7 @@ fn unreadable_and_truncated_files_are_told_apart_from_malformed_ones() {
 #[test]
 fn wrong_contents_are_named() {
     let newer = error("newer.json", BLOCK.replace("evm-block/1", "evm-block/2").as_bytes());
-    assert!(matches!(&newer, BlockFileError::Schema { found: Some(found), .. } if found == "evm-block/2"));
+    assert!(matches!(&newer, BlockFileError::Schema { found: Some(schema), .. } if schema == "evm-block/2"));
     let none = error("none.json", b"{}");
     assert!(matches!(none, BlockFileError::Schema { found: None, .. }));
     for (name, from, to, says) in [
@@ -147,18 +147,18 @@ fn the_price_of_blob_gas_follows_the_files_fraction() {
         loaded.block.env.blob_excess_gas_and_price.unwrap().blob_gasprice
     };
     let excess = BLOCK.replace("\"excess_blob_gas\": 0", "\"excess_blob_gas\": 150000000");
-    // e to the power of 150,000,000 over the fraction (EIP-4844), rounded down: computed apart.
+    // e to the power of 150,000,000 over the fraction (EIP-4844), rounded down; computed independently.
     assert_eq!(price(&excess), 10_203_738_961_070);
     let second = excess.replace("150000000", "150000000, \"blob_fee_fraction\": 11684671");
     assert_eq!(price(&second), 375_995);
-    // What no fraction of the past allows, the newest does: a gigawei, and more.
+    // The newest fraction allows what no earlier one does: a gwei and more.
     let more = second.replace("150000000", "250000000");
     assert!(price(&more) > 1_000_000_000);
 }
 
 #[test]
 fn signed_authorisations_are_recovered_and_malformed_ones_skipped() {
-    // Whoever it is: a signature made of small numbers is somebody's, if r is on the curve.
+    // A signature made of small numbers recovers to some address if r is on the curve.
     let entry = |parity: u64, r: &str, s: &str, nonce: u64| {
         format!(
             r#"{{ "chain_id": "0x0", "address": "0x00000000000000000000000000000000000000cc", "nonce": {nonce},
@@ -185,7 +185,7 @@ fn signed_authorisations_are_recovered_and_malformed_ones_skipped() {
         .replace("\"gas_used\": 21000", "\"gas_used\": 146000");
     let loaded = evm_block::parse("1.json", file.as_bytes()).unwrap();
     let serial = parallel_evm::Executor::serial().execute(&loaded.block, &loaded.pre_state).unwrap();
-    // EIP-7702: 25,000 an entry, valid or not.
+    // EIP-7702: 25,000 per entry, valid or not.
     evm_block::verify(&loaded, &serial).unwrap();
     let delegated: Vec<_> = serial.state.codes.values().filter(|code| code.is_eip7702()).collect();
     assert_eq!(delegated.len(), 1, "all delegate to the same address, one does so validly");
@@ -199,7 +199,7 @@ fn signed_authorisations_are_recovered_and_malformed_ones_skipped() {
             executor.with_small_blocks_serial(false).execute(&loaded.block, &loaded.pre_state).unwrap();
         assert!(parallel.same_results(&serial), "{threads} threads");
     }
-    // A parity that is no byte is not even a file.
+    // A parity that does not fit a byte makes the file malformed.
     let worse = file.replace("\"y_parity\": 7", "\"y_parity\": 700");
     assert!(matches!(evm_block::parse("1.json", worse.as_bytes()), Err(BlockFileError::Malformed { .. })));
 }
@@ -307,7 +307,7 @@ fn setting_code_for_an_account_costs_the_same_whether_it_is_listed_with_nothing_
 
 #[test]
 fn the_code_of_an_account_may_stand_in_it() {
-    // Returns 0x2a as its only word; called by the transaction, whose output is not looked at but whose gas is.
+    // Returns 0x2a as its only word. The transaction calls it, and only its gas is checked.
     let callee = "\"pre_state\": { \"0x00000000000000000000000000000000000000bb\": { \"code\": \"0x602a60005260206000f3\" },";
     let text =
         BLOCK.replace("\"pre_state\": {", callee).replace("\"gas_limit\": 21000", "\"gas_limit\": 50000");
@@ -341,7 +341,7 @@ fn a_nodes_answer_and_other_encodings_say_how_to_get_a_block_file() {
 
 #[test]
 fn any_change_of_a_file_is_a_block_or_an_error() {
-    // Every byte in turn left out, and replaced by what means something in JSON.
+    // Each byte in turn is omitted, and replaced by characters that are significant in JSON.
     for at in 0..BLOCK.len() {
         let (before, after) = (&BLOCK.as_bytes()[..at], &BLOCK.as_bytes()[at + 1..]);
         for with in [&b""[..], b"\"", b"9", b"{", b"]", b"-", b"\0", b"\xff"] {

@@ -5,7 +5,7 @@ use crate::data;
 use parallel_evm::{BlockAccessList, BlockOutput, Executor, PreState, access_list, evm_block};
 use std::{collections::BTreeMap, num::NonZeroUsize, path::Path};
 
-/// Blocks of no chain, with the gas that other executions of them used.
+/// Synthetic blocks, with the gas that other executions of them used.
 const SYNTHETIC: [(&str, u64); 4] = [
     ("synth_erc20_indep", 53_875_960),
     ("synth_erc20_clusters", 68_714_084),
@@ -25,7 +25,7 @@ fn every_block_yields_what_the_chain_recorded_from_every_engine() {
         let loaded = evm_block::read(path).unwrap();
         let serial = Executor::serial().execute(&loaded.block, &loaded.pre_state).unwrap();
         evm_block::verify(&loaded, &serial).unwrap_or_else(|error| panic!("{}: {error}", loaded.name));
-        // Whatever is known of the header has been compared: nothing may be missing unnoticed.
+        // Only known header fields were compared, so check that none is missing.
         if let Some((_, gas)) = SYNTHETIC.iter().find(|(name, _)| *name == loaded.name) {
             assert_eq!(serial.gas_used, *gas, "{}", loaded.name);
         } else {

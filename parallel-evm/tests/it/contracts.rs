@@ -1,5 +1,4 @@
-//! Our contracts: the committed bytecode is what the hashes say, and a placed contract behaves like a deployed
-//! one.
+//! Our contracts: the committed bytecode matches the hashes, and a placed contract behaves like a deployed one.
 
 use alloy_primitives::{address, hex, keccak256};
 use parallel_evm::{
@@ -16,7 +15,7 @@ fn units(amount: u64) -> U256 {
     U256::from(amount)
 }
 
-/// A chain of one account's making: every call is a block of its own.
+/// A chain on which every call is a separate block.
 struct Chain {
     state: MemoryState,
 }
@@ -290,16 +289,16 @@ proptest::proptest! {
         let (mut chain, legs) = ring(&reserves);
         let holds = |chain: &Chain| chain.state.slot(TOKENS[0], erc20::balance_slot(SEARCHER));
         let before = holds(&chain);
-        let found = cycle::best(&reserves);
-        let least = found.map_or(U256::ZERO, |round| round.gain + units(over));
+        let best_round = cycle::best(&reserves);
+        let least = best_round.map_or(U256::ZERO, |round| round.gain + units(over));
         let output = chain.call(BOB, SEARCHER, cycle::probe(&legs, least));
         let receipt = &output.receipts[0];
-        let gain = found.map_or(U256::ZERO, |round| if over == 0 { round.gain } else { U256::ZERO });
+        let gain = best_round.map_or(U256::ZERO, |round| if over == 0 { round.gain } else { U256::ZERO });
         proptest::prop_assert_eq!(U256::from_be_slice(&receipt.output), gain);
         proptest::prop_assert_eq!(holds(&chain), before + gain);
         let swaps: Vec<_> = receipt.logs.iter().filter_map(amm::read_swap_event).collect();
         proptest::prop_assert_eq!(swaps.len(), if gain.is_zero() { 0 } else { legs.len() });
-        if let (Some(round), Some(first)) = (found, swaps.first()) {
+        if let (Some(round), Some(first)) = (best_round, swaps.first()) {
             proptest::prop_assert_eq!((first.0, first.1), (round.forward, round.amount_in));
         }
     }
@@ -320,7 +319,7 @@ proptest::proptest! {
             ways.iter().try_fold(amount, |amount, (a, b)| amm::amount_out(amount, *a, *b)).unwrap()
         };
         let amount = round.amount_in * units(other_ppm) / units(1_000_000);
-        // The amount is good to some 2^-48 of the reserves (the slope's unit), and the gain is flat there.
+        // The amount is accurate to about 2^-48 of the reserves (the slope's unit), and the gain is flat there.
         let gain = around(amount).saturating_sub(amount);
         proptest::prop_assert!(gain <= round.gain + (round.gain >> 40) + units(8), "{} {}", gain, round.gain);
     }
@@ -342,7 +341,7 @@ fn a_bridge_takes_and_pays_each_message_once_and_only_for_whom_and_until_when_it
     assert_eq!(chain.code_hash(address), bridge::runtime_code().hash_slow());
     chain.state.insert_storage(address, bridge::operator_slot(BOB), U256::from(1));
     chain.call(ALICE, token, erc20::approve(address, U256::MAX));
-    let balance = |chain: &Chain, of: Address| chain.state.slot(token, erc20::balance_slot(of));
+    let balance = |chain: &Chain, owner: Address| chain.state.slot(token, erc20::balance_slot(owner));
     let fails = |chain: &mut Chain, from: Address, data: Bytes| {
         let output = chain.send(from, TxKind::Call(address), data);
         assert!(!output.receipts[0].success);

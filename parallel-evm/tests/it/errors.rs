@@ -1,4 +1,4 @@
-//! Whatever is wrong with the input, both engines say so, alike, and neither panics nor hangs.
+//! Both engines report the same error for any invalid input, and neither panics nor hangs.
 
 use alloy_primitives::address;
 use parallel_evm::{
@@ -116,11 +116,11 @@ fn missing_code_is_reported_by_its_hash() {
     let hash = B256::repeat_byte(3);
     let info = AccountInfo { code_hash: hash, code: None, ..AccountInfo::default() };
     state.insert_account(CURSED, info);
-    let found = error_of(&block(vec![transfer(0, OTHER), transfer(1, CURSED)]), &state);
-    assert_eq!(found, ExecuteError::State { index: 1, error: StateError::MissingCode(hash) });
+    let error = error_of(&block(vec![transfer(0, OTHER), transfer(1, CURSED)]), &state);
+    assert_eq!(error, ExecuteError::State { index: 1, error: StateError::MissingCode(hash) });
 }
 
-/// A block whose second transaction is spoilt in one way; the reason's name, which must come from every engine.
+/// Makes a block's second transaction invalid, and returns the name of the reason, which every engine must give.
 fn name_of(spec: SpecId, spoil: impl FnOnce(&mut TxEnv)) -> String {
     let mut tx = TxEnv { gas_limit: 60_000, gas_price: 9, ..transfer(1, OTHER) };
     spoil(&mut tx);
@@ -158,7 +158,7 @@ fn every_broken_rule_is_named_alike_by_every_engine() {
     type Spoil = fn(&mut TxEnv);
     let cases: [(&str, SpecId, Spoil); 25] = [
         ("CallGasCostMoreThanGasLimit", SpecId::OSAKA, |tx| tx.gas_limit = 20_999),
-        // EIP-7623: 10 gas a zero byte at least.
+        // EIP-7623: at least 10 gas per zero byte.
         ("GasFloorMoreThanGasLimit", SpecId::OSAKA, |tx| {
             (tx.gas_limit, tx.data) = (30_000, vec![0; 2_000].into());
         }),
@@ -210,8 +210,8 @@ fn every_broken_rule_is_named_alike_by_every_engine() {
         ("UnknownType", SpecId::OSAKA, |tx| tx.tx_type = 5),
     ];
     for (expected, spec, spoil) in cases {
-        let found = name_of(spec, spoil);
-        assert!(found.starts_with(expected), "{found}, expected {expected}");
+        let reason = name_of(spec, spoil);
+        assert!(reason.starts_with(expected), "{reason}, expected {expected}");
     }
 }
 
@@ -222,8 +222,8 @@ fn a_missing_block_hash_is_reported_by_its_number() {
     state.insert_contract(OTHER, Bytecode::new_legacy(vec![0x60, 41, 0x40, 0x00].into()));
     let mut block = block(vec![transfer(0, SENDER), TxEnv { gas_limit: 60_000, ..transfer(1, OTHER) }]);
     block.env.number = U256::from(42);
-    let found = error_of(&block, &state);
-    assert_eq!(found, ExecuteError::State { index: 1, error: StateError::MissingBlockHash(41) });
+    let error = error_of(&block, &state);
+    assert_eq!(error, ExecuteError::State { index: 1, error: StateError::MissingBlockHash(41) });
 }
 
 #[test]

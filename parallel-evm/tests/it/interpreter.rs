@@ -16,7 +16,7 @@ const RETURNED_WORDS: u8 = 8;
 #[derive(Clone, Debug)]
 enum Piece {
     Code(Vec<u8>),
-    /// To the beginning of a piece, which need not be a `JUMPDEST`. Unless it is direct, its push is apart from it.
+    /// Jumps to the start of a piece, which need not be a `JUMPDEST`. Only a direct jump immediately follows its push.
     Jump {
         op: u8,
         piece: usize,
@@ -56,18 +56,18 @@ fn piece() -> impl Strategy<Value = Piece> {
     ]
 }
 
-/// Nine in ten jumps land on a `JUMPDEST`.
+/// 90 % of jumps land on a `JUMPDEST`.
 fn assemble(words: &[U256], pieces: &[Piece]) -> Vec<u8> {
     let mut code: Vec<u8> = words.iter().flat_map(|word| push(*word, 32)).collect();
     let (mut starts, mut jumps) = (Vec::new(), Vec::new());
     let lands_at = |place: usize| {
-        pieces.iter().any(|own| matches!(own, Piece::Jump { piece, .. } if piece % pieces.len() == place && piece / 97 % 10 > 0))
+        pieces.iter().any(|other| matches!(other, Piece::Jump { piece, .. } if piece % pieces.len() == place && piece / 97 % 10 > 0))
     };
     for (place, piece) in pieces.iter().enumerate() {
         starts.push(code.len() as u16);
         code.extend(lands_at(place).then_some(JUMPDEST));
         match piece {
-            Piece::Code(own) => code.extend(own),
+            Piece::Code(opcodes) => code.extend(opcodes),
             &Piece::Jump { op, piece, is_direct } => {
                 jumps.push((code.len() + 1, piece % pieces.len()));
                 code.extend([PUSH2, 0, 0].into_iter().chain((!is_direct).then_some(JUMPDEST)).chain([op]));
@@ -103,13 +103,14 @@ fn agreed(code: &[u8], spec: SpecId, gas: impl Iterator<Item = u64>) -> BlockOut
         transactions: (0..).zip(gas).map(call).collect(),
     };
     let execute = |executor: Executor| executor.execute(&block, &state).unwrap();
-    let (own, revm) = (execute(Executor::serial()), execute(Executor::serial().with_revm_only(true)));
+    let (with_handlers, revm) =
+        (execute(Executor::serial()), execute(Executor::serial().with_revm_only(true)));
     assert_eq!(
-        (&own.receipts, &own.state, &own.transactions),
+        (&with_handlers.receipts, &with_handlers.state, &with_handlers.transactions),
         (&revm.receipts, &revm.state, &revm.transactions)
     );
     assert_eq!(execute(Executor::serial().with_reports(false)).receipts, revm.receipts);
-    own
+    with_handlers
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Wrong access lists are found out, with the entry that is wrong.
+//! Wrong access lists are detected, and the error names the wrong entry.
 
 use alloy_eip7928::{
     AccountChanges, BalanceChange, BlockAccessIndex, NonceChange, SlotChanges, StorageChange,
@@ -36,7 +36,7 @@ fn block() -> (Block, MemoryState) {
     (Block { spec: SpecId::OSAKA, chain_id: 1, env, transactions: transactions.collect() }, state)
 }
 
-/// What comes of a list after a change.
+/// The fault that a change to the list causes.
 fn fault(change: impl Fn(&mut Vec<AccountChanges>)) -> (Option<usize>, ListFault) {
     let (block, state) = block();
     let list = access_list(&block, &state).unwrap();
@@ -61,7 +61,7 @@ fn fault(change: impl Fn(&mut Vec<AccountChanges>)) -> (Option<usize>, ListFault
     outcomes[0].clone()
 }
 
-fn of(accounts: &mut [AccountChanges], address: Address) -> &mut AccountChanges {
+fn changes_of(accounts: &mut [AccountChanges], address: Address) -> &mut AccountChanges {
     accounts.iter_mut().find(|account| account.address == address).expect("it is listed")
 }
 
@@ -139,10 +139,10 @@ fn what_a_new_contract_looks_at_is_listed_and_checked() {
 fn what_is_missing_is_named() {
     let account = fault(|list| list.retain(|account| account.address != TOKEN));
     assert_eq!(account, (Some(0), ListFault::Missing(entry(TOKEN, ListPart::Account))));
-    let balance = fault(|list| of(list, user(3)).balance_changes.clear());
+    let balance = fault(|list| changes_of(list, user(3)).balance_changes.clear());
     assert_eq!(balance, (Some(2), ListFault::Missing(entry(user(3), ListPart::Balance))));
     let slot = erc20::balance_slot(user(5));
-    let value = fault(|list| of(list, TOKEN).storage_changes.retain(|change| change.slot != slot));
+    let value = fault(|list| changes_of(list, TOKEN).storage_changes.retain(|change| change.slot != slot));
     // The fourth pays the fifth.
     assert_eq!(value, (Some(3), ListFault::Missing(entry(TOKEN, ListPart::Slot(slot)))));
 }
@@ -157,13 +157,13 @@ fn what_nobody_did_is_named() {
     assert_eq!(account, (None, ListFault::Surplus(entry(nobody, ListPart::Account))));
     let slot = U256::from(77);
     let read = fault(|list| {
-        let reads = &mut of(list, TOKEN).storage_reads;
+        let reads = &mut changes_of(list, TOKEN).storage_reads;
         reads.push(slot);
         reads.sort_unstable();
     });
     assert_eq!(read, (None, ListFault::Surplus(entry(TOKEN, ListPart::Slot(slot)))));
     let written = fault(|list| {
-        let changes = &mut of(list, TOKEN).storage_changes;
+        let changes = &mut changes_of(list, TOKEN).storage_changes;
         let change = StorageChange::new(BlockAccessIndex::new(4), U256::ONE);
         changes.push(SlotChanges::new(slot, vec![change]));
         changes.sort_unstable_by_key(|change| change.slot);
@@ -171,7 +171,7 @@ fn what_nobody_did_is_named() {
     assert_eq!(written, (Some(3), ListFault::Surplus(entry(TOKEN, ListPart::Slot(slot)))));
     let nonce = fault(|list| {
         let change = NonceChange::new(BlockAccessIndex::new(7), 9);
-        of(list, user(2)).nonce_changes.push(change);
+        changes_of(list, user(2)).nonce_changes.push(change);
     });
     assert_eq!(nonce, (Some(6), ListFault::Surplus(entry(user(2), ListPart::Nonce))));
 }
@@ -180,12 +180,12 @@ fn what_nobody_did_is_named() {
 fn a_wrong_value_is_named_with_the_right_one() {
     let slot = erc20::balance_slot(user(2));
     let (index, fault) = fault(|list| {
-        let changes = &mut of(list, TOKEN).storage_changes;
+        let changes = &mut changes_of(list, TOKEN).storage_changes;
         let change = changes.iter_mut().find(|change| change.slot == slot).unwrap();
         change.changes[0].new_value += U256::ONE;
     });
-    let found = U256::from(108);
-    let values = ListValues { listed: found + U256::ONE, found }.into();
+    let actual = U256::from(108);
+    let values = ListValues { listed: actual + U256::ONE, found: actual }.into();
     let wrong = ListFault::Wrong { entry: entry(TOKEN, ListPart::Slot(slot)), values };
     assert_eq!((index, fault.clone()), (Some(0), wrong));
     assert!(fault.to_string().contains("0x6d") && fault.to_string().contains("0x6c"), "{fault}");
@@ -203,7 +203,7 @@ fn what_no_list_may_hold_is_refused() {
     // Index 9 is that of withdrawals.
     for index in [0, 10] {
         let outside = fault(|list| {
-            let changes = &mut of(list, user(1)).balance_changes;
+            let changes = &mut changes_of(list, user(1)).balance_changes;
             changes.push(BalanceChange::new(BlockAccessIndex::new(index), U256::ONE));
             changes.sort_unstable_by_key(|change| change.block_access_index);
         });
@@ -214,8 +214,8 @@ fn what_no_list_may_hold_is_refused() {
     }
 }
 
-/// Calls in the life of a contract that a factory can create again: `w` counts in its slot 0, `d` looks there and destroys it,
-/// `D` does so without a look, `c` creates it. `t` touches an empty account instead.
+/// Calls in the life of a contract that a factory can create again: `w` counts in its slot 0, `d` reads that and destroys it, `D`
+/// does so without the read, `c` creates it. `t` touches an empty account instead.
 fn life(steps: &str) -> (Block, MemoryState, Address) {
     let code = |text: &str| Bytes::from(hex::decode(text.replace(' ', "")).unwrap());
     let runtime = "36600d57 600054600101600055 5b 36601357 00 5b 36600114601e57 600054 5b 33ff";
@@ -245,7 +245,7 @@ fn life(steps: &str) -> (Block, MemoryState, Address) {
 fn with_changed_list(steps: &str, change: impl Fn(&mut AccountChanges)) -> Result<BlockOutput, ExecuteError> {
     let (block, state, contract) = life(steps);
     let mut accounts = Vec::<AccountChanges>::decode(&mut &access_list(&block, &state).unwrap()[..]).unwrap();
-    change(of(&mut accounts, contract));
+    change(changes_of(&mut accounts, contract));
     let list = BlockAccessList::decode(&alloy_rlp::encode(&accounts)).unwrap();
     Executor::serial().execute_listed(&block, &state, &list)
 }
@@ -331,7 +331,7 @@ fn a_fee_of_nothing_touches_the_beneficiary() {
 
 #[test]
 fn a_second_life_within_one_transaction_cannot_be_left_out() {
-    // Made with a balance, the contract looks at slot 0 and destroys itself at once; otherwise it writes there, and a call destroys it.
+    // Created with a balance, the contract reads slot 0 and destroys itself at once; otherwise it writes there, and a call destroys it.
     let init =
         hex::decode("476016576007600055 6133ff6000526002601ef3 0000 5b60005433ff".replace(' ', "")).unwrap();
     let (mut block, state, _) = life("cwwc");
@@ -344,7 +344,7 @@ fn a_second_life_within_one_transaction_cannot_be_left_out() {
     }
     assert_as_without_a_list(&block, &state);
     let mut accounts = Vec::<AccountChanges>::decode(&mut &access_list(&block, &state).unwrap()[..]).unwrap();
-    let last = of(&mut accounts, contract).storage_changes[0].changes.pop();
+    let last = changes_of(&mut accounts, contract).storage_changes[0].changes.pop();
     assert_eq!(last, Some(StorageChange::new(BlockAccessIndex::new(4), U256::ZERO)));
     let list = BlockAccessList::decode(&alloy_rlp::encode(&accounts)).unwrap();
     assert!(Executor::serial().execute_listed(&block, &state, &list).is_err());
@@ -354,12 +354,12 @@ fn a_second_life_within_one_transaction_cannot_be_left_out() {
 fn of_several_wrong_entries_the_least_is_named() {
     // The order of a transaction's effects differs from run to run.
     for _ in 0..20 {
-        let found = fault(|accounts| {
-            of(accounts, user(1)).nonce_changes.clear();
-            let slots = of(accounts, TOKEN).storage_changes.iter_mut();
+        let reported = fault(|accounts| {
+            changes_of(accounts, user(1)).nonce_changes.clear();
+            let slots = changes_of(accounts, TOKEN).storage_changes.iter_mut();
             slots.for_each(|slot| slot.changes[0].new_value += U256::ONE);
         });
-        assert_eq!(found, (Some(0), ListFault::Missing(entry(user(1), ListPart::Nonce))));
+        assert_eq!(reported, (Some(0), ListFault::Missing(entry(user(1), ListPart::Nonce))));
     }
 }
 
@@ -369,7 +369,7 @@ fn a_listed_balance_that_the_next_fee_overflows_is_named() {
     // Transfers are executed last.
     (block.transactions[0].kind, block.transactions[0].data) = (TxKind::Call(user(2)), Bytes::new());
     let mut accounts = Vec::<AccountChanges>::decode(&mut &access_list(&block, &state).unwrap()[..]).unwrap();
-    of(&mut accounts, user(0xfe)).balance_changes[0].post_balance = U256::MAX;
+    changes_of(&mut accounts, user(0xfe)).balance_changes[0].post_balance = U256::MAX;
     let list = BlockAccessList::decode(&alloy_rlp::encode(&accounts)).unwrap();
     let values = ListValues { listed: U256::MAX, found: U256::from(63_000) }.into();
     let fault = ListFault::Wrong { entry: entry(user(0xfe), ListPart::Balance), values }.into();

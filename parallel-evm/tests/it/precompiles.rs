@@ -31,7 +31,7 @@ const CALLS: [(u64, &str, &str); 17] = [
         "?73eda753299d7d483339d80809a1d80553bda402fffe5bfeffffffff000000001522a4a7f34e1ea350ae07c29c96c7e79655aa926122e95fe69fcbd932ca49e98f59a8d2a1a625a17f3fea0fe5eb8c896db3764f3185481bc22f91b4aaffcca25f26936857bc3a7c2539ea8ec3a952b7a62ad71d14c5719385c0686f1871430475bf3a00f0aa3f7b8dd99a9abc2160744faf0070725e00b60ad9a026a15b1a8c",
         "0000000000000000000000000000000000000000000000000000000000001000",
     ),
-    // Nothing added to nothing, or multiplied by it, and a pair of them.
+    // The point at infinity: added to itself, multiplied, and paired.
     (11, "#256", "#128"),
     (12, "#160", "#128"),
     (13, "#512", "#256"),
@@ -49,7 +49,7 @@ const CALLS: [(u64, &str, &str); 17] = [
     ),
 ];
 
-/// `@n`: a word with a digit; `#n`: so many zero bytes; `?`: the versioned hash of the commitment behind it.
+/// `@n`: a word with a digit; `#n`: n zero bytes; `?`: the versioned hash of the commitment that follows.
 fn bytes(text: &str) -> Vec<u8> {
     if let Some(rest) = text.strip_prefix('?') {
         let rest = bytes(rest);
@@ -93,8 +93,8 @@ fn each_precompile_answers_as_it_should() {
     let block = Block { spec: SpecId::OSAKA, chain_id: 1, env, transactions: transactions.collect() };
     let output = Executor::serial().execute(&block, &state).expect("a valid block");
     for ((number, _, expected), receipt) in CALLS.iter().zip(&output.receipts) {
-        let (expected, found) = (bytes(expected), hex::encode(&receipt.output));
+        let (expected, output_hex) = (bytes(expected), hex::encode(&receipt.output));
         assert!(receipt.success, "precompile {number}");
-        assert!(receipt.output.starts_with(&expected), "precompile {number}: {found}");
+        assert!(receipt.output.starts_with(&expected), "precompile {number}: {output_hex}");
     }
 }

@@ -1,4 +1,4 @@
-//! The market with liquidity in ranges: bytecode pays what the integer reference says, to the unit, and stays solvent.
+//! The market with liquidity in ranges: the bytecode pays exactly what the integer reference does, and stays solvent.
 
 use alloy_primitives::keccak256;
 use parallel_evm::contracts::{amm, erc20, ranges};
@@ -9,7 +9,7 @@ use proptest::prelude::*;
 
 const TOKENS: [Address; 2] = [Address::repeat_byte(0xA0), Address::repeat_byte(0xA1)];
 const MARKET: Address = Address::repeat_byte(0xB0);
-const PEOPLE: [Address; 3] =
+const USERS: [Address; 3] =
     [Address::repeat_byte(0x10), Address::repeat_byte(0x11), Address::repeat_byte(0x12)];
 /// What everybody holds of both tokens.
 const PLENTY: U256 = U256::from_limbs([0, 1 << 60, 0, 0]);
@@ -19,15 +19,15 @@ struct Chain {
 }
 
 impl Chain {
-    /// An empty market at an edge, people with plenty who have approved it.
+    /// An empty market at an edge, and well-funded users who have approved it.
     fn new(edge: i32) -> Self {
         let mut state = MemoryState::new();
-        for person in PEOPLE {
-            state.insert_balance(person, U256::from(10).pow(U256::from(24)));
+        for user in USERS {
+            state.insert_balance(user, U256::from(10).pow(U256::from(24)));
         }
         for token in TOKENS {
-            let balances = PEOPLE.map(|person| (person, PLENTY));
-            erc20::place(&mut state, token, balances, PEOPLE.map(|person| (person, MARKET, U256::MAX)));
+            let balances = USERS.map(|user| (user, PLENTY));
+            erc20::place(&mut state, token, balances, USERS.map(|user| (user, MARKET, U256::MAX)));
         }
         ranges::place(&mut state, MARKET, TOKENS, edge);
         Self { state }
@@ -53,12 +53,12 @@ impl Chain {
         output.receipts[0].clone()
     }
 
-    fn call(&mut self, person: usize, data: Bytes) -> Receipt {
-        self.send(PEOPLE[person], TxKind::Call(MARKET), data)
+    fn call(&mut self, user: usize, data: Bytes) -> Receipt {
+        self.send(USERS[user], TxKind::Call(MARKET), data)
     }
 
-    fn holds(&self, of: Address) -> [U256; 2] {
-        TOKENS.map(|token| self.state.slot(token, erc20::balance_slot(of)))
+    fn holds(&self, owner: Address) -> [U256; 2] {
+        TOKENS.map(|token| self.state.slot(token, erc20::balance_slot(owner)))
     }
 
     /// Root, edge and liquidity as stored.
@@ -72,20 +72,20 @@ fn two(receipt: &Receipt) -> [U256; 2] {
     [0, 32].map(|from| U256::from_be_slice(&receipt.output[from..from + 32]))
 }
 
-/// What people do.
+/// A user's action.
 #[derive(Clone, Debug)]
-enum Act {
-    Add { person: usize, lower: i32, width: i32, liquidity: u128 },
+enum Action {
+    Add { user: usize, lower: i32, width: i32, liquidity: u128 },
     Remove { which: usize, part_ppm: u128 },
     Swap { zero_for_one: bool, amount: u128 },
 }
 
-fn act() -> impl Strategy<Value = Act> {
+fn act() -> impl Strategy<Value = Action> {
     prop_oneof![
         2 => (0..2_usize, -12..12_i32, 1..12_i32, 1_u128..1 << 84)
-            .prop_map(|(person, lower, width, liquidity)| Act::Add { person, lower, width, liquidity }),
-        1 => (0..8_usize, 0..=1_000_000_u128).prop_map(|(which, part_ppm)| Act::Remove { which, part_ppm }),
-        4 => (any::<bool>(), 1_u128..1 << 82).prop_map(|(zero_for_one, amount)| Act::Swap { zero_for_one, amount }),
+            .prop_map(|(user, lower, width, liquidity)| Action::Add { user, lower, width, liquidity }),
+        1 => (0..8_usize, 0..=1_000_000_u128).prop_map(|(which, part_ppm)| Action::Remove { which, part_ppm }),
+        4 => (any::<bool>(), 1_u128..1 << 82).prop_map(|(zero_for_one, amount)| Action::Swap { zero_for_one, amount }),
     ]
 }
 
@@ -97,37 +97,37 @@ proptest! {
     ) {
         let (mut chain, mut market) = (Chain::new(edge), ranges::Market::new(edge).unwrap());
         let mut open: Vec<(usize, i32, i32, u128)> = Vec::new();
-        // Something is there at all prices near.
-        let first = Act::Add { person: 0, lower: -400, width: 800, liquidity: wide };
+        // There is liquidity at all nearby prices.
+        let first = Action::Add { user: 0, lower: -400, width: 800, liquidity: wide };
         for act in std::iter::once(first).chain(acts) {
             let before = chain.holds(MARKET);
             match act {
-                Act::Add { person, lower, width, liquidity } => {
-                    let receipt = chain.call(person, ranges::add(lower, lower + width, U256::from(liquidity)));
+                Action::Add { user, lower, width, liquidity } => {
+                    let receipt = chain.call(user, ranges::add(lower, lower + width, U256::from(liquidity)));
                     prop_assert!(receipt.success);
                     let amounts = market.add(lower, lower + width, liquidity).unwrap();
                     prop_assert_eq!(two(&receipt), amounts);
-                    match open.iter_mut().find(|r| (r.0, r.1, r.2) == (person, lower, lower + width)) {
+                    match open.iter_mut().find(|r| (r.0, r.1, r.2) == (user, lower, lower + width)) {
                         // Its fees are paid out on the way.
                         Some(range) => range.3 += liquidity,
                         None => {
                             let after = chain.holds(MARKET);
                             prop_assert_eq!([0, 1].map(|t| after[t] - before[t]), amounts);
-                            open.push((person, lower, lower + width, liquidity));
+                            open.push((user, lower, lower + width, liquidity));
                         }
                     }
                 }
-                Act::Remove { which, part_ppm } => {
+                Action::Remove { which, part_ppm } => {
                     let which = which % open.len();
-                    let (person, lower, upper, had) = open[which];
+                    let (user, lower, upper, had) = open[which];
                     // The wide one stays.
                     let part = if which == 0 { 0 } else { had * part_ppm / 1_000_000 };
-                    let receipt = chain.call(person, ranges::remove(lower, upper, U256::from(part)));
+                    let receipt = chain.call(user, ranges::remove(lower, upper, U256::from(part)));
                     prop_assert!(receipt.success);
                     prop_assert_eq!(two(&receipt), market.remove(lower, upper, part).unwrap());
                     open[which].3 -= part;
                 }
-                Act::Swap { zero_for_one, amount } => {
+                Action::Swap { zero_for_one, amount } => {
                     let receipt = chain.call(2, amm::swap(zero_for_one, U256::from(amount), U256::ZERO));
                     let expected = market.swap(zero_for_one, U256::from(amount));
                     prop_assert_eq!(receipt.success, expected.is_some());
@@ -143,12 +143,12 @@ proptest! {
         }
         // Everybody takes out everything: the market can pay, and what is left is rounding.
         let steps = 64_u64;
-        for (person, lower, upper, had) in open {
-            prop_assert!(chain.call(person, ranges::remove(lower, upper, U256::from(had))).success, "it can pay");
+        for (user, lower, upper, had) in open {
+            prop_assert!(chain.call(user, ranges::remove(lower, upper, U256::from(had))).success, "it can pay");
         }
         let left = chain.holds(MARKET);
         // Fees per liquidity are rounded by 2^-128 of it and amounts by a unit or one root's step (2^-80 of the liquidity),
-        // at each of at most so many passes, acts and ranges.
+        // at each of a bounded number of passes, actions and ranges.
         let most = U256::from(steps * 64) * U256::from(32);
         prop_assert!(left.iter().all(|units| *units <= most), "{:?}", left);
     }
@@ -215,8 +215,8 @@ fn selectors_are_the_hashes_of_their_signatures() {
 fn a_placed_market_is_a_deployed_one() {
     let mut chain = Chain::new(-3);
     let code = ranges::init_code(TOKENS[0], TOKENS[1], -3);
-    let deployed = chain.send(PEOPLE[0], TxKind::Create, code).contract_address.expect("deployed");
-    let hash = |of: Address| chain.state.account(of).unwrap().unwrap().code_hash;
+    let deployed = chain.send(USERS[0], TxKind::Create, code).contract_address.expect("deployed");
+    let hash = |address: Address| chain.state.account(address).unwrap().unwrap().code_hash;
     assert_eq!(hash(deployed), hash(MARKET));
     for slot in (0_u64..8).map(U256::from) {
         assert_eq!(chain.state.slot(deployed, slot), chain.state.slot(MARKET, slot), "{slot}");
@@ -228,9 +228,9 @@ fn edges_are_where_their_prices_are() {
     // Each of at most 19 products rounds by 2^-80 of a number above 1/20; floats are good to 2^-52.
     for edge in [-1_000, -137, -1, 0, 1, 2, 500, 1_000] {
         let root = ranges::root_at(edge).unwrap();
-        let found = f64::from(root) / f64::from(2.0_f32).powi(80);
+        let actual = f64::from(root) / f64::from(2.0_f32).powi(80);
         let expected = 1.006_f64.powf(f64::from(edge) / 2.0);
-        assert!((found / expected - 1.0).abs() < 1e-11, "{edge}: {found} {expected}");
+        assert!((actual / expected - 1.0).abs() < 1e-11, "{edge}: {actual} {expected}");
     }
     assert_eq!(ranges::root_at(1_001), None);
     assert_eq!(ranges::root_at(i32::MIN), None);
@@ -261,18 +261,18 @@ fn a_range_of_all_prices_quotes_like_a_constant_product_market_and_a_narrow_one_
 fn fees_go_to_the_ranges_in_use_by_liquidity() {
     let mut chain = Chain::new(0);
     let liquidity = U256::from(1_u128 << 80);
-    // Two over the price, one three times the other; one away from it.
-    for (person, lower, upper, times) in [(0, -5, 5, 1), (1, -5, 5, 3), (0, 20, 30, 1)] {
-        assert!(chain.call(person, ranges::add(lower, upper, liquidity * U256::from(times))).success);
+    // Two ranges contain the price, one with three times the other's liquidity; a third does not.
+    for (user, lower, upper, times) in [(0, -5, 5, 1), (1, -5, 5, 3), (0, 20, 30, 1)] {
+        assert!(chain.call(user, ranges::add(lower, upper, liquidity * U256::from(times))).success);
     }
     let amount = U256::from(1_u128 << 70);
     for zero_for_one in [true, false] {
         assert!(chain.call(2, amm::swap(zero_for_one, amount, U256::ZERO)).success);
     }
-    let mut collect = |person: usize, lower: i32, upper: i32| {
-        let before = chain.holds(PEOPLE[person]);
-        assert!(chain.call(person, ranges::remove(lower, upper, U256::ZERO)).success);
-        let after = chain.holds(PEOPLE[person]);
+    let mut collect = |user: usize, lower: i32, upper: i32| {
+        let before = chain.holds(USERS[user]);
+        assert!(chain.call(user, ranges::remove(lower, upper, U256::ZERO)).success);
+        let after = chain.holds(USERS[user]);
         [0, 1].map(|token| after[token] - before[token])
     };
     let (one, three, away) = (collect(0, -5, 5), collect(1, -5, 5), collect(0, 20, 30));

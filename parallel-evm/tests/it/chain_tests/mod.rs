@@ -38,10 +38,10 @@ const SECP256K1N_HALF: U256 = U256::from_limbs([
     0x7fff_ffff_ffff_ffff,
 ]);
 
-/// Where codes of delegated accounts are looked at by the rules of that development network, which are no longer.
+/// Tests that read the code of delegated accounts by the obsolete rules of that development network.
 const OUTDATED: &str = "test_ext_code_on_";
 
-/// A state, and its accounts as plain data to make the root from.
+/// A state, and its accounts as plain data for computing the root.
 #[derive(Clone, Default)]
 struct World {
     state: MemoryState,
@@ -78,7 +78,7 @@ impl World {
         }
     }
 
-    /// What the protocol writes before the first transaction.
+    /// Applies the protocol's writes before the first transaction.
     fn begin(&mut self, header: &Value, spec: SpecId) -> Result<(), Rejected> {
         let (time, height): (u64, u64) = (narrow(&header["timestamp"])?, narrow(&header["number"])?);
         let beacon = BEACON_ROOTS.parse().expect("an address");
@@ -93,7 +93,7 @@ impl World {
         Ok(())
     }
 
-    /// What the protocol pays after the last one.
+    /// Pays the withdrawals after the last transaction.
     fn withdraw(&mut self, withdrawals: &Value) -> Result<(), Rejected> {
         for withdrawal in withdrawals.as_array().into_iter().flatten() {
             let (to, wei) = (
@@ -126,7 +126,7 @@ fn transaction(tx: &Value) -> Result<TxEnv, Rejected> {
             address: address(&item["address"])?,
             nonce: narrow(&item["nonce"])?,
         };
-        // A signature with the larger of two possible values counts for nothing.
+        // A signature with a high `s` is invalid.
         let is_low = number(&item["s"])? <= SECP256K1N_HALF;
         let authority = item.get("signer").filter(|_| is_low).map(address).transpose()?;
         let authority = authority.map_or(RecoveredAuthority::Invalid, RecoveredAuthority::Valid);
@@ -171,7 +171,7 @@ fn block(body: &Value, spec: SpecId, config: &Value) -> Result<Block, Rejected> 
     Ok(Block { spec, chain_id: 1, env, transactions: transactions.collect::<Result<_, _>>()? })
 }
 
-/// The serial output, if every engine has the same.
+/// The serial output, if all engines agree.
 fn everywhere(block: &Block, state: &MemoryState) -> Result<Result<BlockOutput, ExecuteError>, String> {
     let serial = Executor::serial().execute(block, state);
     let same = |name: &str, other: Result<BlockOutput, ExecuteError>| match (&serial, other) {
@@ -237,13 +237,14 @@ fn run(test: &Value) -> Result<[usize; 2], String> {
 
 fn files(folder: &Path) -> Vec<std::path::PathBuf> {
     let entries = fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
-    let found = entries.flat_map(|entry| {
+    let paths = entries.flat_map(|entry| {
         let path = entry.expect("a readable folder").path();
         if path.is_dir() { files(&path) } else { vec![path] }
     });
-    let mut found: Vec<_> = found.filter(|path| path.extension().is_some_and(|end| end == "json")).collect();
-    found.sort();
-    found
+    let mut json_files: Vec<_> =
+        paths.filter(|path| path.extension().is_some_and(|end| end == "json")).collect();
+    json_files.sort();
+    json_files
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! What the random blocks covered: not what the generator meant, but what receipts and reports tell.
+//! The coverage of the random blocks, measured from receipts and reports rather than the generator's intent.
 
 use super::random::{Kind, RandomBlock};
 use parallel_evm::{BlockOutput, Location, Receipt, TxEnv, TxReport, WorkClass};
@@ -15,7 +15,7 @@ pub struct Coverage {
     kinds: BTreeMap<Kind, Times>,
 }
 
-/// How often transactions of a kind did what the kind is about.
+/// How often transactions of a kind had its intended effect.
 #[derive(Clone, Copy, Debug, Default)]
 struct Times {
     happened: u64,
@@ -42,9 +42,9 @@ impl Coverage {
         }
     }
 
-    /// Fails if something the generator is for hardly came up.
+    /// Fails if a case that the generator targets hardly occurred.
     pub fn suffices(&self, count: u64) {
-        // Few blocks need not show everything.
+        // A small sample need not cover everything.
         if count < 1_000 {
             return;
         }
@@ -53,21 +53,20 @@ impl Coverage {
         assert!(self.aborts > count / 8 && self.waits > count / 100, "too little went wrong: {self:#?}");
         for kind in Kind::ALL {
             let times = self.kinds.get(&kind).copied().unwrap_or_default();
-            // A kind is one of some twenty things that some sixteen transactions a block may do; those that need
-            // a late fork come up in few of the fourteen.
+            // There are about 20 kinds and 16 transactions per block; kinds that need a late fork occur in few of the 14 forks.
             let enough = times.happened > count / 20 && times.in_conflict > count / 50;
             assert!(enough, "{kind:?} hardly came up: {times:?} in {count} blocks");
         }
     }
 }
 
-/// Whether the transaction did what its kind is about.
+/// Whether the transaction had the intended effect of its kind.
 fn happened(kind: Kind, tx: &TxEnv, receipt: &Receipt, report: &TxReport) -> bool {
     let work = |class| report.work.get(class);
     let others = || report.balances.iter().filter(|usage| usage.address != tx.caller);
     match kind {
         Kind::Transfer => receipt.success && !tx.value.is_zero(),
-        // Somebody was, or was not, found to be empty.
+        // An account was tested for emptiness.
         Kind::Payout => others().any(|usage| usage.most.is_zero() || usage.least == usage.most || {
             usage.least == parallel_evm::U256::ONE
         }),

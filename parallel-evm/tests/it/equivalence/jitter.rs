@@ -1,5 +1,5 @@
-//! A pre-state that makes threads stumble: some reads, chosen by a hash, put their thread to sleep, so that
-//! transactions overlap and overtake each other even if they are short and cores are few.
+//! A pre-state with jitter: some reads, chosen by a hash, put their thread to sleep, so that transactions overlap and overtake
+//! each other even if they are short and cores are few.
 
 use super::random::Draws;
 use parallel_evm::{AccountInfo, Address, B256, Bytecode, MemoryState, PreState, StateError, U256};

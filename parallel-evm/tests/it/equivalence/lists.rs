@@ -36,7 +36,7 @@ pub fn compare(seed: u64, random: &RandomBlock, serial: &BlockOutput) {
     }
 }
 
-/// Takes an entry away, adds one or alters one; now and then there is none of the kind.
+/// Removes, adds or alters an entry; sometimes there is none of the chosen kind.
 fn change(accounts: &mut Vec<AccountChanges>, transactions: usize, draws: &mut Draws) {
     fn take<T>(entries: &mut Vec<T>, draw: usize) -> Option<T> {
         draw.checked_rem(entries.len()).map(|at| entries.remove(at))

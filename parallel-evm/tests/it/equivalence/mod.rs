@@ -34,7 +34,7 @@ fn random_conflicting_blocks_yield_the_same_from_every_engine() {
         // As drawn, it may be invalid.
         let serial = Executor::serial().execute(&random.block, &random.state);
         agrees(&serial, &parallel(3), &random, &random.state, &format!("block {seed} as drawn"));
-        // Without reports transfers are executed without an EVM; invalid ones must be found out all the same.
+        // Without reports transfers are executed without an EVM; invalid ones must still be detected.
         for silent in [Executor::serial(), parallel(2)] {
             let silent = silent.with_reports(false).execute(&random.block, &random.state);
             assert_eq!(
@@ -47,7 +47,7 @@ fn random_conflicting_blocks_yield_the_same_from_every_engine() {
         random.settle();
         let serial = Executor::serial().execute(&random.block, &random.state);
         for threads in [1, 2, 4, 8] {
-            // Undisturbed, with checks that fail for no reason, on wrong balances: in turn.
+            // Rotate between no faults, spurious validation failures and wrong balances.
             let executor = match (seed + threads as u64) % 3 {
                 0 => parallel(threads),
                 1 => parallel(threads).with_stress(Stress { seed, delays: 10, aborts: 20, pretend: false }),

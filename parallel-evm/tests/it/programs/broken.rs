@@ -1,4 +1,4 @@
-//! Programs that are none, and such that misbehave: a clear reason, or all gas gone, and the same from every engine.
+//! Invalid and misbehaving programs give a clear error or use all gas, identically on every engine.
 
 use super::*;
 use parallel_evm::{
@@ -62,7 +62,7 @@ fn a_module_that_cannot_be_a_program_is_refused_with_the_reason() {
     let large = module("", &format!("(data (i32.const 0) \"{}\")", "x".repeat(60_000)), "i32.const 0");
     assert_eq!(wasm::check(&large), Ok(()));
     assert_eq!(wasm::check(&vec![0; wasm::MODULE_MAX_BYTES + 1]), Err(ModuleError::Size));
-    // Packed so that it would unfold to a gigabyte.
+    // Compressed data that would expand to a gigabyte.
     let mut bomb = vec![0xef, 0xf0, 0, 0];
     let zeros = vec![0; 1 << 24];
     brotli::BrotliCompress(&mut &zeros[..], &mut bomb, &Default::default()).unwrap();
@@ -107,7 +107,7 @@ fn a_program_is_checked_and_paid_for_when_it_is_created() {
     }
 }
 
-/// What comes of a call, which must be the same from every engine.
+/// The receipt of a call, which must be the same from every engine.
 fn outcome(items: &str, imports: &str, body: &str, gas_limit: u64) -> Receipt {
     called(&wasm::code(&module(imports, items, body)).unwrap(), &Bytes::new(), gas_limit)
 }
@@ -140,7 +140,7 @@ fn a_program_without_end_ends_with_its_gas() {
     let grows = "(loop (br_if 0 (i32.ne (memory.grow (i32.const 1)) (i32.const -1)))) i32.const 0";
     let greedy = outcome("", "", grows, 3_000_000);
     assert_eq!((greedy.success, greedy.gas_used), (false, 3_000_000));
-    // With enough gas it learns that there is no more, and has paid for 128 pages.
+    // With enough gas, growth fails at the limit, after it has paid for 128 pages.
     let rich = outcome("", "", grows, 60_000_000);
     assert!(rich.success && rich.gas_used > 31_900_000, "{rich:?}");
     let deep = outcome("(func $f (result i32) (i32.add (call $f) (i32.const 1)))", "", "call $f", 50_000_000);
@@ -225,7 +225,7 @@ fn both_worlds_may_call_each_other_until_the_gas_or_the_depth_ends() {
     calls.extend([0x5a, 0xf1, 0x60, 0, 0x52, 0x60, 32, 0x60, 0, 0xf3]);
     chain.state.insert_contract(contract, Bytecode::new_legacy(calls.into()));
     let receipt = chain.call(ALICE, contract, Bytes::new());
-    // The innermost call fails; whoever made it says so and returns.
+    // The innermost call fails; its caller reports that and returns.
     assert!(receipt.success && receipt.gas_used > 1_000_000, "{receipt:?}");
 }
 
@@ -250,12 +250,12 @@ fn at_any_gas_limit_a_program_ends() {
 
 #[test]
 fn memory_is_paid_for_and_given_back() {
-    // No page at first: growing costs what it costs everybody.
+    // Without an initial page, growing has the usual cost.
     let text = "(module (memory (export \"memory\") 0) (func (export \"user_entrypoint\") (param i32) (result i32) \
                 (i32.ne (memory.grow (i32.const 65536)) (i32.const -1))))";
     let none = called(&wasm::code(&wat::parse_str(text).unwrap()).unwrap(), &Bytes::new(), 15_000_000);
     assert!(none.success && none.gas_used < 30_000, "{none:?}");
-    // What the module itself does not allow costs nothing.
+    // Growth beyond the module's own maximum costs nothing.
     let text = text.replace("0) (func", "1 2) (func");
     let few = called(&wasm::code(&wat::parse_str(text).unwrap()).unwrap(), &Bytes::new(), 15_000_000);
     assert!(few.success && few.gas_used < 30_000, "{few:?}");

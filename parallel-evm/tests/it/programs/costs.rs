@@ -102,13 +102,13 @@ fn reading_code_costs_700_gas_more_unless_it_was_the_last_one_read() {
         let left = |at: usize| u64::from_le_bytes(output[at..at + 8].try_into().unwrap());
         left(0) - left(8)
     };
-    let [other, own, absent] =
+    let [other, own_code, absent] =
         [0, 20, 40].map(|at| format!("(drop (call $account_code_size (i32.const {at})))"));
     // Two basic blocks that end in calls of host functions, a store, two constants, a drop, and the request.
     let steps = 2 * (2_450 + 3_800 + 8_400) + 950 + 2 + 9 + 59_673;
     assert_eq!(ink("", &other), steps + (2_600 + 700) * 10_000);
     assert_eq!(ink(&other, &other), steps);
-    assert_eq!(ink(&format!("{other} {own}"), &other), steps + (100 + 700) * 10_000);
+    assert_eq!(ink(&format!("{other} {own_code}"), &other), steps + (100 + 700) * 10_000);
     // Empty code is not remembered, and displaces nothing.
     assert_eq!(ink(&absent, &absent), steps + (100 + 700) * 10_000);
     assert_eq!(ink(&format!("{other} {absent}"), &other), steps);

@@ -84,8 +84,8 @@ fn a_delegate_call_runs_foreign_code_on_its_own_storage() {
 
 #[test]
 fn a_program_creates_contracts_of_either_world() {
-    let own = wasm::code(&module("", "", "i32.const 0")).unwrap();
-    for code in [vec![0x60, 0x00], own.to_vec()] {
+    let program_code = wasm::code(&module("", "", "i32.const 0")).unwrap();
+    for code in [vec![0x60, 0x00], program_code.to_vec()] {
         let init = init(&code);
         let functions = [
             ("create1", "(param i32 i32 i32 i32 i32)"),
@@ -118,7 +118,7 @@ fn what_is_kept_for_a_transaction_is_gone_after_it() {
         ("transient_store_bytes32", "(param i32 i32)"),
         WRITE,
     ];
-    // Tells what there was before, adds one, tells what there is.
+    // Returns the old value, adds one, and returns the new value.
     let body = "(call $transient_load_bytes32 (i32.const 0) (i32.const 100)) (i32.store8 (i32.const 63) (i32.const 7)) \
                 (call $transient_store_bytes32 (i32.const 0) (i32.const 32)) \
                 (call $transient_load_bytes32 (i32.const 0) (i32.const 132)) \
@@ -183,7 +183,7 @@ fn a_program_learns_what_the_evm_would_tell() {
 
 #[test]
 fn a_program_knows_whether_its_contract_is_already_at_work() {
-    // Returns whether it is; called with input it calls itself first, by way of a contract.
+    // Returns whether the call is reentrant; called with input it calls itself first, through a contract.
     let functions = [
         ("msg_reentrant", "(result i32)"),
         CALL,
@@ -209,7 +209,7 @@ fn a_program_knows_whether_its_contract_is_already_at_work() {
         *chain.call(ALICE, to, Bytes::from_static(input)).output.last().unwrap()
     };
     assert_eq!((answer(PROGRAM, b""), answer(proxy, b""), answer(PROGRAM, b"x")), (0, 0, 1));
-    // Whose code it runs for another is not at work itself.
+    // A contract whose code runs by delegation does not count as entered.
     chain.state.insert_contract(proxy, forward(0xf4, 4));
     assert_eq!(chain.call(ALICE, proxy, Bytes::new()).output.last(), Some(&0));
 }

@@ -1,4 +1,4 @@
-//! Random modules: whatever a program consists of, it may be refused, but not do different things.
+//! Random modules: any program may be rejected, but must behave identically on every runtime.
 
 use super::{broken::called, *};
 use alloy_primitives::keccak256;
@@ -28,11 +28,11 @@ fn config() -> Config {
         max_instructions: 400,
         max_memory32_bytes: 4 << 16,
         max_table_elements: 100,
-        // The one that is exported is added.
+        // The exported memory is added separately.
         max_memories: 0,
         allow_start_export: false,
         allow_floats: false,
-        // Copying and filling memory have their own test; the rest of it is refused.
+        // Copying and filling memory have their own test; the other bulk instructions are rejected.
         bulk_memory_enabled: false,
         compact_imports_enabled: false,
         exceptions_enabled: false,

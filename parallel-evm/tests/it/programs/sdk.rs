@@ -19,7 +19,7 @@ fn word(value: u64) -> U256 {
     U256::from(value)
 }
 
-/// The vault beside a token that is a program itself or not; its constructor has run.
+/// The vault and a token, in WASM or not; the vault's constructor has run.
 fn chain(token_in_wasm: bool) -> Chain {
     let mut state = MemoryState::new();
     for user in [OWNER, STRANGER] {
@@ -62,7 +62,7 @@ fn a_contract_of_the_sdk_does_what_its_source_says() {
         assert_eq!(deposited.topics()[1], B256::from(address));
         assert_eq!(U256::from_be_slice(&deposited.data.data), word(600));
 
-        // The allowance is used up: the token reverts, and the vault says that it was refused.
+        // The allowance is used up: the token reverts, and the vault reports the refusal.
         let refused = send(OWNER, call("deposit(uint256)", &[word(101)]));
         assert!(!refused.success && refused.logs.is_empty());
         assert_eq!(refused.output, call("Refused()", &[]));

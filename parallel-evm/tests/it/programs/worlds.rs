@@ -178,9 +178,9 @@ fn programs_are_those_whose_hashes_were_taken() {
     let hashes = fs::read_to_string(folder.join("hashes.txt")).unwrap();
     for line in hashes.lines() {
         let (hash, name) = line.split_once("  ").expect("hash, two spaces, name");
-        let found = Sha256::digest(fs::read(folder.join(name)).unwrap());
-        let found: String = found.iter().map(|byte| format!("{byte:02x}")).collect();
-        assert_eq!(found, hash, "{name}: run contracts/wasm/build");
+        let digest = Sha256::digest(fs::read(folder.join(name)).unwrap());
+        let digest_hex: String = digest.iter().map(|byte| format!("{byte:02x}")).collect();
+        assert_eq!(digest_hex, hash, "{name}: run contracts/wasm/build");
     }
     let sources = |ending: &str| hashes.lines().filter(|line| line.ends_with(ending)).count();
     assert_eq!((sources(".rs"), sources(".wasm")), (8, 7));

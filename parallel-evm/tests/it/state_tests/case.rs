@@ -37,7 +37,7 @@ pub struct Rejected;
 /// Calls back with every case of a test: fork, index, case. Returns how many are skipped, by reason.
 ///
 /// # Panics
-/// On a fork that nobody has decided about.
+/// On a fork that is neither run nor listed as skipped.
 pub fn each(test: &Value, mut callback: impl FnMut(&str, usize, Case)) -> BTreeMap<String, usize> {
     let mut skipped = BTreeMap::new();
     for (fork, posts) in test["post"].as_object().into_iter().flatten() {

@@ -1,7 +1,7 @@
-//! The Ethereum state tests (GeneralStateTest format), Frontier to Osaka: state root and logs must be those the
-//! test lists, from the serial engine and from executions ahead that were given wrong balances and nonces. A case
-//! is one transaction; threads have something to do only in a block of several, so each case is also executed as
-//! a block of repetitions, which must come out serially as on 1, 2, 4 and 8 threads.
+//! The Ethereum state tests (GeneralStateTest format), Frontier to Osaka. State root and logs must match the test, both from the
+//! serial engine and from speculative executions that were given wrong balances and nonces. A case is one transaction, which
+//! cannot occupy several threads, so each is also executed as a block of repetitions, whose results must be the same serially and
+//! on 1, 2, 4 and 8 threads.
 
 pub(crate) mod case;
 use crate::data;
@@ -23,23 +23,23 @@ const SHARDS: usize = 4;
 const REPETITIONS: u64 = 4;
 
 fn files() -> Option<Vec<PathBuf>> {
-    let mut found = Vec::new();
-    walk(&data::part("evm-tests")?, &mut found);
-    found.sort();
-    if found.is_empty() {
+    let mut paths = Vec::new();
+    walk(&data::part("evm-tests")?, &mut paths);
+    paths.sort();
+    if paths.is_empty() {
         data::say("skipped: no state tests in evm-tests");
         return None;
     }
-    Some(found)
+    Some(paths)
 }
 
-fn walk(folder: &Path, found: &mut Vec<PathBuf>) {
+fn walk(folder: &Path, paths: &mut Vec<PathBuf>) {
     for entry in fs::read_dir(folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display())) {
         let path = entry.unwrap().path();
         if path.is_dir() {
-            walk(&path, found);
+            walk(&path, paths);
         } else if path.extension().is_some_and(|extension| extension == "json") {
-            found.push(path);
+            paths.push(path);
         }
     }
 }
@@ -51,7 +51,7 @@ struct Tally {
     /// By fork, with the reason.
     skipped: BTreeMap<String, usize>,
     rejected: usize,
-    /// Executions ahead, of single transactions on wrong values, that were committed.
+    /// Speculative executions, of single transactions on wrong values, that were committed.
     ahead: u64,
     /// Blocks of repetitions that are valid.
     repeated: usize,
@@ -141,7 +141,7 @@ fn check(case: &Case, tally: &mut Tally) -> Result<(), String> {
 }
 
 /// Executes a block of the case's transaction several times, with ascending nonces, on every number of threads.
-/// Returns whether the block is valid; if it is not, all must say so alike.
+/// Returns whether the block is valid; if it is not, all engines must return the same error.
 fn repeat(case: &Case, block: &Block) -> Result<bool, String> {
     let once = &block.transactions[0];
     let nonces = (0..REPETITIONS).map(|more| once.nonce.saturating_add(more));

@@ -1,8 +1,8 @@
-//! Recorded data that is not part of the tree. A test that needs some skips without it, and says so.
+//! Recorded data that is not part of the tree. A test that lacks its data is skipped with a message.
 
 use std::{io::Write, path::PathBuf};
 
-/// The folder with this part of the data; without, tells what is skipped.
+/// The folder with this part of the data; if it is missing, prints what is skipped.
 pub fn part(name: &str) -> Option<PathBuf> {
     let Some(root) = std::env::var_os("LIGHTCONE_DATA") else {
         say(&format!("skipped: LIGHTCONE_DATA not set, no {name}"));
@@ -16,7 +16,7 @@ pub fn part(name: &str) -> Option<PathBuf> {
     Some(folder)
 }
 
-/// A line that is seen even if the test passes: not by a print macro, which the test harness would swallow.
+/// Prints a line even if the test passes. The test harness would capture a print macro's output.
 pub fn say(line: &str) {
     std::io::stderr().write_all(format!("{line}\n").as_bytes()).expect("stderr");
 }

@@ -1,4 +1,4 @@
-//! A pre-state as a database of plain revm, for what compares with it.
+//! A pre-state as a database of plain revm, for comparisons with it.
 
 use parallel_evm::{AccountInfo, Bytecode, MemoryState, PreState, StateError};
 use revm::{
@@ -10,7 +10,7 @@ use revm::{
 /// Plain revm's way to read the same state.
 pub struct Pre<'s>(pub &'s MemoryState);
 
-/// The state cannot answer.
+/// A read from the state failed.
 #[derive(Debug)]
 pub struct Failed(StateError);
 

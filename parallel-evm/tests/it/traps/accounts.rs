@@ -87,7 +87,7 @@ fn what_is_created_and_destroyed_within_one_transaction_leaves_nothing() {
         };
         let calls = [call(&to_factory, 7, 0), call(&to_child, 0, 0), call(&to_child, 0, 32)].concat();
         let lives = world.program(2, &format!("600035600052 {calls} 00"));
-        // The value goes to the factory; what the child held to the address in the input.
+        // The value goes to the factory, and the child's balance to the address in the input.
         for number in 0..2 {
             world.send(person(number), lives, 7, word(person(9))).gas_limit = 2_000_000;
         }
@@ -125,7 +125,7 @@ fn creations_collide_and_count_the_creators_nonce() {
     let mut world = World::new();
     let (fixed, counting) = (world.program(1, &factory("f5")), world.program(2, &factory("f0")));
     for number in 0..3 {
-        // A collision takes 63 of 64 parts of the gas; the rest must do for the store.
+        // A collision uses 63/64 of the gas; the rest must suffice for the store.
         world.send(person(number), fixed, 1, Bytes::new()).gas_limit = 3_000_000;
         world.send(person(number + 4), counting, 1, Bytes::new());
     }
@@ -248,7 +248,7 @@ fn an_authority_that_exists_although_it_is_empty_is_refunded_until_it_is_touched
     let relic = Address::repeat_byte(0x78);
     let gas_after = |touches: bool| {
         let mut world = World::new();
-        // From before EIP-161. A payment of nothing deletes it.
+        // An empty account from before EIP-161. A payment of zero deletes it.
         world.state.insert_balance(relic, U256::ZERO);
         let program = world.program(1, PASSES_ON);
         world.pay(person(1), if touches { relic } else { person(2) }, 0);
@@ -257,7 +257,7 @@ fn an_authority_that_exists_although_it_is_empty_is_refunded_until_it_is_touched
         assert_eq!(ran.needs(1), if touches { &[0][..] } else { &[] });
         ran.output.receipts[1].gas_used
     };
-    // EIP-7702: 12,500 of the 25,000 are given back for an account that exists, up to a fifth of all.
+    // EIP-7702: 12,500 of the 25,000 are refunded for an account that exists, up to 20 % of the total.
     assert!(gas_after(true) > gas_after(false));
 }
 

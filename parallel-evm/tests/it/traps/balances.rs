@@ -1,4 +1,4 @@
-//! Balances: commutative shifts, predicates, emptiness, observation.
+//! Balances: commutative deltas, predicates, emptiness, observation.
 
 use super::world::{BENEFICIARY, DESTROYS_ITSELF, HASHES, LOOKS, PASSES_ON, RICH, World, person, wei, word};
 use parallel_evm::{AccountChange, Address, PreState, SpecId, U256};
@@ -56,13 +56,13 @@ fn a_failed_check_is_a_predicate_and_outlives_the_revert_of_its_frame() {
 #[test]
 fn a_passed_check_outlives_the_revert_of_its_frame() {
     let mut world = World::new();
-    // Without input pays 100 wei to 0xee and reverts all the same, telling whether it could; with input pays 60.
+    // Without input pays 100 wei to 0xee and reverts anyway, returning whether it could; with input pays 60.
     let payer = world.program(
         1,
         "36601a57 6000600060006000606460ee5af1 600052 60206000fd 5b 6000600060006000603c60ee5af1 00",
     );
     world.state.insert_balance(payer, wei(150));
-    // Calls it and stores what it tells.
+    // Calls it and stores its result.
     let call =
         format!("6020600060006000 6000 73{} 5a f1 50 600051 600055 00", alloy_primitives::hex::encode(payer));
     let caller = world.program(2, &call);
@@ -272,7 +272,7 @@ fn before_eip_161_a_call_asks_whether_its_target_exists() {
     assert_eq!((gas[0] - gas[1], gas[1]), (25_000, gas[2]), "the first call, of nothing, made it exist");
     assert_eq!((ran.needs(1), ran.needs(2)), (&[0][..], &[0][..]));
     assert!(ran.after_account(NOBODY).is_some());
-    // The same since EIP-161: a call of nothing asks nothing, makes nothing.
+    // Since EIP-161, a call without value neither tests for the account nor creates it.
     world.spec = SpecId::SPURIOUS_DRAGON;
     let ran = world.run();
     assert_eq!(ran.conflicts.fine.dependent(), 0);
@@ -318,7 +318,7 @@ fn fees_fold_in_commit_order_around_the_beneficiarys_destruction() {
     world.send(person(1), suicidal, 0, word(person(8)));
     world.pay(person(2), person(9), 1);
     let ran = world.run();
-    // It handed on the first fee; the second, of its own destruction, is gone with it; the third made it anew.
+    // It forwarded the first fee; the second, of its own destruction, is gone with it; the third re-created it.
     assert_eq!(ran.after_account(person(8)).unwrap().balance, wei(RICH + 21_000));
     let anew = ran.after_account(suicidal).unwrap();
     assert_eq!((anew.balance, anew.nonce, anew.is_empty_code_hash()), (wei(21_000), 0, true));

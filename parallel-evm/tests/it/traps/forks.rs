@@ -1,4 +1,4 @@
-//! Every fork, Frontier to Osaka: each runs under its own rules, serially and ahead.
+//! Every fork, Frontier to Osaka: each runs under its own rules, serially and speculatively.
 
 use super::world::{DESTROYS_ITSELF, World, person, wei, word};
 use parallel_evm::{Address, B256, Bytes, SpecId, TxKind, U256};
@@ -107,7 +107,7 @@ fn blob_transactions_see_their_hashes_and_burn_their_fee() {
         let ran = world.run();
         assert_eq!(ran.after.slot(tells, U256::ZERO), U256::from_be_bytes(hash(11).0), "{spec:?}");
         assert_eq!(ran.after.slot(tells, U256::ONE), U256::ONE, "{spec:?}");
-        // EIP-4844: 131,072 blob gas a blob, here at one wei; the beneficiary gets none of it.
+        // EIP-4844: 131,072 blob gas per blob, here at one wei; the beneficiary gets none of it.
         let usage = ran.usage(0, person(0)).unwrap();
         assert_eq!(usage.debit, wei(ran.gas()[0] + 2 * 131_072), "{spec:?}");
         let fees = ran.after_account(world.beneficiary).unwrap().balance;

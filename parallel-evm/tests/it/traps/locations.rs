@@ -1,4 +1,4 @@
-//! Locations: slots, balances, nonces and code of one account are apart, and an access that nobody needs is none.
+//! Locations: the slots, balance, nonce and code of an account are separate, and an unused access is no dependency.
 
 use super::world::{PASSES_ON, RICH, World, person, wei, word};
 use parallel_evm::{Address, Bytes, Location, U256};

@@ -9,7 +9,7 @@ use std::num::NonZeroUsize;
 
 pub const RICH: u64 = 1_000_000_000;
 pub const BENEFICIARY: Address = Address::repeat_byte(0xfe);
-/// Passes the value of the call on to the address in the input and stores whether that worked in slot 0.
+/// Forwards the value of the call to the address in the input and stores whether that worked in slot 0.
 pub const PASSES_ON: &str = "6000600060006000346000355af160005500";
 /// Destroys itself in favour of the address in the input.
 pub const DESTROYS_ITSELF: &str = "600035ff";

@@ -1,4 +1,4 @@
-//! Where the choices come from.
+//! The source of random choices.
 
 /// The `index`-th draw of a stream: two bytes of what a fuzzer gives, as far as that goes, then SplitMix64's
 /// finaliser over (seed, index).

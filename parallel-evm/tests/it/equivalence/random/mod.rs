@@ -1,7 +1,7 @@
 //! Blocks from a counter-based generator: few accounts, many conflicts, every trap we know of.
 //!
-//! A block as drawn may be invalid, which all engines must say alike; [`RandomBlock::settle`] makes it valid. The
-//! `fuzz` crate compiles this folder too.
+//! A block as drawn may be invalid, which all engines must report identically; [`RandomBlock::settle`] makes it valid. The `fuzz`
+//! crate compiles this folder too.
 
 mod draws;
 mod programs;
@@ -39,7 +39,7 @@ pub const SPECS: [SpecId; 15] = [
     SpecId::AMSTERDAM,
 ];
 
-/// What a transaction is meant to do; what came of it, its receipt and report tell.
+/// What a transaction is meant to do; its receipt and report show what it did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
     Transfer,
@@ -86,13 +86,13 @@ impl Kind {
 pub struct RandomBlock {
     pub block: Block,
     pub state: MemoryState,
-    /// Of each transaction.
+    /// The kinds of each transaction.
     pub kinds: Vec<Vec<Kind>>,
     /// Every address the block may touch and that is known beforehand.
     pub addresses: Vec<Address>,
 }
 
-/// Who and what there is.
+/// The accounts and contracts of a block.
 struct World {
     users: Vec<Address>,
     targets: Vec<Address>,
@@ -103,7 +103,7 @@ struct World {
     market: Address,
     collection: Address,
     computer: Address,
-    /// Holds nearly all that fits a balance.
+    /// Holds nearly the maximum balance.
     whale: Address,
 }
 
@@ -113,7 +113,7 @@ impl RandomBlock {
         Self::from_draws(Draws::new(seed))
     }
 
-    /// A block as drawn; one in eight is spoilt on purpose.
+    /// A block as drawn; one in eight is made invalid on purpose.
     pub fn from_draws(mut draws: Draws) -> Self {
         let spec = draws.pick(&SPECS);
         let (world, state) = world(&mut draws, spec);
@@ -140,12 +140,12 @@ impl RandomBlock {
         spoil::spoil(self, &mut Draws::new(seed ^ 0xbad))
     }
 
-    /// Makes the block valid: nonces become what they must be, what is invalid otherwise is dropped.
+    /// Makes the block valid: corrects nonces, and drops transactions that are otherwise invalid.
     pub fn settle(&mut self) {
         self.settle_for(Executor::serial());
     }
 
-    /// The same for an executor under which transactions may cost something else.
+    /// Makes the block valid for an executor under which transactions may have other costs.
     pub fn settle_for(&mut self, executor: Executor) {
         loop {
             match executor.with_reports(false).execute(&self.block, &self.state) {

@@ -1,16 +1,16 @@
-//! Small programs, each for one trap. Arguments are words of the input; `GG` stands for all the gas there is to
-//! pass on, `II` for [`INIT_OF_SUICIDAL`].
+//! Small programs, each for one trap. Arguments are words of the input; `GG` stands for all the gas that can be forwarded, `II`
+//! for [`INIT_OF_SUICIDAL`].
 
 use parallel_evm::{Bytes, SpecId};
 
-/// Counts in slot 0, and deploys code that logs so many bytes and destroys itself in favour of the address it is given.
+/// Counts in slot 0, and deploys code that logs that many bytes and destroys itself in favour of the address it is given.
 pub const INIT_OF_SUICIDAL: &str = "600054600101600055696000546000a0600035ff600052600a6016f3";
 
-/// What `GG` is before EIP-150, when asking for more than is left, after the call's own cost, fails: the block's
-/// number. Elsewhere it is GAS.
+/// The value of `GG` before EIP-150, when a call fails if it asks for more gas than is left after its own cost. It is read from
+/// the block's number. Later `GG` is GAS.
 pub const EARLY_CALL_GAS: u64 = 60_000;
 
-/// Names for places in [`PROGRAMS`].
+/// Names for indices of [`PROGRAMS`].
 pub mod at {
     pub const LOOKS: usize = 0;
     pub const LOOKS_AT_COINBASE: usize = 1;
@@ -36,11 +36,11 @@ pub const PROGRAMS: [&str; 24] = [
     "41 31 600055 00",
     // destroys itself in favour of an address
     "600035 ff",
-    // creates (CREATE2, salt given, value passed on) a suicidal contract and stores its address
+    // creates (CREATE2, salt given, value forwarded) a suicidal contract and stores its address
     "7b II 600052 600035 601c6004 34 f5 600055 00",
     // the same with CREATE: the address depends on the creator's nonce
     "7b II 600052 601c6004 34 f0 600055 00",
-    // passes the value on to an address
+    // forwards the value to an address
     "6000600060006000 34 600035 GG f1 600055 00",
     // pays 5 wei of its own to an address, if it has them
     "6000600060006000 6005 600035 GG f1 600055 00",
@@ -54,7 +54,7 @@ pub const PROGRAMS: [&str; 24] = [
     "600035 3f 600055 00",
     // stores the code size of an address
     "600035 3b 600055 00",
-    // passes the value on to an address, then reverts unless told otherwise: a credit that never was
+    // forwards the value to an address, then reverts unless the input disables that: an undone credit
     "6000600060006000 34 600035 GG f1 50 602035 601a 57 60006000fd 5b 00",
     // pays the value to the sha256 precompile, with input, and stores whether that worked
     "600035600052 60206000602060003460 02 GG f1 600055 00",
@@ -62,7 +62,7 @@ pub const PROGRAMS: [&str; 24] = [
     "6000600060006000 6001 30 GG f1 600054 01 600055 00",
     // calls an address with the whole input and the value, whatever it is, and stores the result
     "366000600037 6000600036600034 600035 GG f1 600055 00",
-    // calls itself until gas or the stack of calls run out; adds the depth to slot 0
+    // calls itself until gas or the call stack runs out; adds the depth to slot 0
     "60206000600060006000 30 6107d0 3330141561753002 01 5a03 f1 50 600051 6001 01 600052 333014 6035 57 \
      600054 600051 01 600055 00 5b 60206000f3",
     // stores its own balance
@@ -78,7 +78,7 @@ pub const PROGRAMS: [&str; 24] = [
      600055 00",
     // creates the suicidal contract (CREATE2), then reverts
     "7b II 600052 600035 601c6004 34 f5 60006000fd",
-    // calls an address that may change nothing
+    // makes a static call of an address
     "6000600060006000 600035 GG fa 600055 00",
 ];
 

@@ -1,4 +1,4 @@
-//! What makes a transaction, and with it the block, invalid.
+//! Ways to make a transaction, and with it the block, invalid.
 
 use super::{CHAIN_ID, RandomBlock, draws::Draws};
 use parallel_evm::{B256, SpecId, TxKind, U256};
@@ -6,8 +6,8 @@ use parallel_evm::{B256, SpecId, TxKind, U256};
 /// How many ways there are.
 pub const WAYS: usize = 14;
 
-/// Makes one transaction of a block invalid and returns its index. What the fork would put up with gives way to a
-/// wrong nonce.
+/// Makes one transaction of a block invalid and returns its index. If the fork would accept the chosen defect, it uses a wrong
+/// nonce instead.
 pub fn spoil(random: &mut RandomBlock, draws: &mut Draws) -> usize {
     let index = draws.below(random.block.transactions.len());
     let (spec, basefee) = (random.block.spec, u128::from(random.block.env.basefee));
@@ -37,7 +37,7 @@ pub fn spoil(random: &mut RandomBlock, draws: &mut Draws) -> usize {
             (tx.tx_type, tx.gas_priority_fee, tx.max_fee_per_blob_gas) = (3, Some(0), 3);
             tx.blob_hashes = if way == 8 { Vec::new() } else { vec![B256::repeat_byte(2); 2] };
         }
-        // Nobody authorises anything.
+        // An empty authorisation list.
         10 => (tx.tx_type, tx.gas_priority_fee, tx.authorization_list) = (4, Some(0), Vec::new()),
         // A type that no fork knows.
         11 => tx.tx_type = 9,

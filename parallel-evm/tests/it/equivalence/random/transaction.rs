@@ -1,4 +1,4 @@
-//! One transaction.
+//! Generates one random transaction.
 
 use super::{
     CHAIN_ID, Kind, World,
@@ -18,7 +18,7 @@ use revm::context_interface::{
 };
 use std::collections::BTreeMap;
 
-/// A versioned hash as EIP-4844 wants it.
+/// A versioned hash that is valid under EIP-4844.
 const BLOB: B256 = {
     let mut hash = [7; 32];
     hash[0] = 1;
@@ -51,7 +51,7 @@ pub fn draw(
     if spec.is_enabled_in(SpecId::AMSTERDAM) && draws.chance(10) {
         tx.gas_limit = (1 << 24) + draws.pick(&[50_000, 2_000_000]);
     }
-    let kind = deed(draws, spec, env, world, &mut tx);
+    let kind = choose_action(draws, spec, env, world, &mut tx);
     let mut kinds = vec![kind];
     if from_coinbase {
         kinds.push(Kind::CoinbaseSends);
@@ -76,18 +76,18 @@ pub fn draw(
     (tx, kinds)
 }
 
-/// Target, input and value.
-fn deed(draws: &mut Draws, spec: SpecId, env: &BlockEnv, world: &World, tx: &mut TxEnv) -> Kind {
+/// Chooses target, input and value.
+fn choose_action(draws: &mut Draws, spec: SpecId, env: &BlockEnv, world: &World, tx: &mut TxEnv) -> Kind {
     let to = draws.pick(&world.targets);
     let amount = U256::from(draws.below(40));
     let program = |index: usize| TxKind::Call(world.programs[index]);
     let word = |address: Address| Bytes::from(address.into_word().to_vec());
     let salt = B256::with_last_byte(draws.below(2) as u8);
     let (kind, target, data, value) = match draws.below(26) {
-        // Plain transfers, of nothing too: a touch.
+        // Plain transfers, including zero ones, which only touch.
         0..=3 => (Kind::Transfer, TxKind::Call(to), Bytes::new(), amount),
         4 => (Kind::Transfer, TxKind::Call(env.beneficiary), Bytes::new(), amount),
-        // By contracts, which ask whether the account is empty, and by some that take it back.
+        // Payouts by contracts, which test the account for emptiness; some revert.
         5 | 6 => {
             let payer = draws.pick(&[at::PASSES_ON, at::PASSES_ON, at::PAYS, at::PAYS_THEN_REVERTS]);
             (Kind::Payout, program(payer), word(draws.pick(&world.empty)), amount)
@@ -109,7 +109,7 @@ fn deed(draws: &mut Draws, spec: SpecId, env: &BlockEnv, world: &World, tx: &mut
             let data = compute::keccak_loop(draws.below(50) as u64, B256::repeat_byte(1));
             (Kind::Other, TxKind::Call(world.computer), data, U256::ZERO)
         }
-        // Of a suicidal contract or of one that fails.
+        // Creation of a suicidal contract or of one that fails.
         11 => {
             let init = if draws.chance(80) { INIT_OF_SUICIDAL } else { "fe" };
             (Kind::Creation, TxKind::Create, bytes(init), amount)
@@ -122,7 +122,7 @@ fn deed(draws: &mut Draws, spec: SpecId, env: &BlockEnv, world: &World, tx: &mut
             tx.gas_limit = draws.pick(&[400_000, 4_000_000]);
             (Kind::Creation2, program(factory), [salt.0, to.into_word().0].concat().into(), amount)
         }
-        // Of the suicidal program, or of what the factories have made.
+        // Destruction of the suicidal program, or of a contract that the factories made.
         15 => {
             let made =
                 |factory: usize| world.programs[factory].create2_from_code(salt, bytes(INIT_OF_SUICIDAL));
@@ -135,7 +135,7 @@ fn deed(draws: &mut Draws, spec: SpecId, env: &BlockEnv, world: &World, tx: &mut
         }
         16 => (Kind::Revert, program(at::REVERTS), Bytes::new(), amount),
         17 => {
-            // In more gas than a transaction may use since Osaka's cap there would be no point.
+            // More gas than Osaka's cap per transaction would be pointless.
             tx.gas_limit = if draws.chance(25) { 3_000_000 } else { 400_000 };
             (Kind::DeepCall, program(at::DEEP), Bytes::new(), U256::ZERO)
         }
@@ -169,7 +169,7 @@ fn deed(draws: &mut Draws, spec: SpecId, env: &BlockEnv, world: &World, tx: &mut
             (Kind::Other, TxKind::Call(target), data.into(), value)
         }
     };
-    // CREATE2 is not known yet: what a contract so created does is not either.
+    // CREATE2 does not exist yet, so neither do the contracts that it would create.
     if !spec.is_enabled_in(SpecId::PETERSBURG) && kind == Kind::Creation2 {
         (tx.kind, tx.data, tx.value) = (program(at::CREATES), data, value);
         return Kind::Creation;
@@ -178,7 +178,7 @@ fn deed(draws: &mut Draws, spec: SpecId, env: &BlockEnv, world: &World, tx: &mut
     kind
 }
 
-/// Adds authorisations by users: they change those users' nonces and codes. Some are no good, and skipped.
+/// Adds authorisations by users, which change their nonces and codes. Some are invalid and are skipped.
 fn delegate(draws: &mut Draws, world: &World, nonces: &mut Nonces, tx: &mut TxEnv) {
     (tx.tx_type, tx.gas_priority_fee) = (4, Some(0));
     for _ in 0..1 + draws.below(2) {
@@ -199,9 +199,9 @@ fn delegate(draws: &mut Draws, world: &World, nonces: &mut Nonces, tx: &mut TxEn
                 inner.nonce = u64::MAX;
                 recovered(inner, authority)
             }
-            // By nobody: s is out of range.
+            // No signer: s is out of range.
             3 => Either::Left(SignedAuthorization::new_unchecked(inner, 0, U256::ONE, U256::MAX)),
-            // By somebody, whoever it is: a signature nobody made may yet be one.
+            // An unknown signer: a made-up signature may still be valid.
             4 => {
                 inner.nonce = 0;
                 let (parity, r) = (draws.below(4) as u8, U256::from(1 + draws.below(4)));
