@@ -1,4 +1,4 @@
-//! People and their addresses.
+//! Accounts and their addresses.
 //!
 //! **Captures** accounts numbered from 0, each with an address that looks like a real one: 20 bytes, spread
 //! evenly, hardly ever containing zero bytes, so that encoded sizes are those of real transactions.
@@ -9,10 +9,10 @@
 
 use alloy_primitives::{Address, keccak256};
 
-/// What an address belongs to. Kinds keep their numbers apart.
+/// The kind of account that an address belongs to. Each kind is numbered separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum AccountKind {
-    /// Someone who sends transactions.
+    /// A user who sends transactions.
     Person,
     /// The beneficiary of the fees of a node's blocks.
     Proposer,
@@ -31,7 +31,7 @@ impl AccountKind {
 }
 
 /// The address of account number `index` of a kind: the last 20 bytes of
-/// `keccak256(tag || index as 8 bytes, big-endian)`. The same on every chain, as people's addresses are.
+/// `keccak256(tag || index as 8 bytes, big-endian)`. The same on every chain, as users' addresses are.
 pub fn address(kind: AccountKind, index: u64) -> Address {
     let tag = kind.tag();
     let mut bytes = Vec::with_capacity(tag.len() + 8);
@@ -47,12 +47,12 @@ mod tests {
 
     #[test]
     fn addresses_never_change() {
-        let of = |kind, index| address(kind, index).to_string();
-        let found = [
-            of(AccountKind::Person, 0),
-            of(AccountKind::Person, 1),
-            of(AccountKind::Proposer, 0),
-            of(AccountKind::Contract, 7),
+        let hex_address = |kind, index| address(kind, index).to_string();
+        let addresses = [
+            hex_address(AccountKind::Person, 0),
+            hex_address(AccountKind::Person, 1),
+            hex_address(AccountKind::Proposer, 0),
+            hex_address(AccountKind::Contract, 7),
         ];
         let golden = [
             "0xf574aB8bD3619c4Bfb74550698AEa65F16d83165",
@@ -60,7 +60,7 @@ mod tests {
             "0xE89A34f6c0603bFdA9E44D482728e98fB1e94C9f",
             "0x6586e0e7fAb697b9AE8777c693330D589006FeF3",
         ];
-        assert_eq!(found, golden);
+        assert_eq!(addresses, golden);
     }
 
     #[test]

@@ -1,7 +1,7 @@
-//! Blobs as bytes: what fits into one, and what those of a block weigh on the network.
+//! Blob sizes: the capacity of a blob, and the network traffic of a block's blobs.
 //!
 //! **Captures** the size of blobs on the gossip network, each whole ([`Sampling::Full`], as before Fusaka) or as columns
-//! ([`Sampling::Columns`], EIP-7594), who has custody of which ([`Custody`]), and their size on their way to a proposer.
+//! ([`Sampling::Columns`], EIP-7594), who has custody of which ([`Custody`]), and their size when sent to a proposer.
 //! Their price is [`super::fee_market::blob`]'s. **Leaves out** commitments and proofs as data: they only have a length.
 //! **Parameters** [`BlobPlan`]. **Source** EIP-4844, EIP-7594. **Checked against** sizes computed by hand below.
 
@@ -31,12 +31,12 @@ pub struct BlobPlan {
     pub market: BlobMarket,
     /// Excess blob gas of the genesis block.
     pub initial_excess: u64,
-    /// How blobs spread.
+    /// How blobs propagate.
     pub sampling: Sampling,
-    /// Blobs in every block of parties that are not simulated.
+    /// Blobs per block from parties that are not simulated.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub others: u32,
-    /// Who keeps what of them.
+    /// The custody of columns.
     #[serde(default)]
     pub custody: Custody,
 }
@@ -45,7 +45,7 @@ fn is_zero(others: &u32) -> bool {
     *others == 0
 }
 
-/// Who keeps which columns of a block's blobs, and where else they are to be had.
+/// Which nodes have custody of which columns, and the availability of blobs in their pools.
 ///
 /// The defaults are mainnet's: 24.8 % of 3,334 nodes announced in June 2026 that they keep all columns, 60 % the four or
 /// eight that a node has to keep, the rest something between (aubury.org, "PeerDAS has a custody count trap"). A node's
@@ -59,7 +59,7 @@ pub struct Custody {
     pub supernodes_ppm: u64,
     /// Blocks whose blobs every node has in its own transaction pool, parts per million.
     pub pooled_ppm: u64,
-    /// Fetching a blob from there, ns.
+    /// The time to fetch a blob from that pool, ns.
     pub fetch_ns: u64,
 }
 
@@ -69,12 +69,12 @@ impl Default for Custody {
     }
 }
 
-/// What of the blobs a node downloads and passes on.
+/// The part of the blobs that a node downloads and forwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Sampling {
     /// All of them.
     Full,
-    /// So many of the 128 columns.
+    /// This many of the 128 columns.
     Columns(u32),
 }
 
@@ -98,12 +98,12 @@ impl BlobPlan {
         self.market.next_excess(BlobParent { excess_gas, used_gas, base_fee_wei })
     }
 
-    /// Most blobs in a block.
+    /// Maximum number of blobs in a block.
     pub fn max_blobs(&self) -> u32 {
         u32::try_from(self.market.max_blobs).unwrap_or(u32::MAX)
     }
 
-    /// What the blobs of a block weigh for every node that passes them on, bytes.
+    /// The size of a block's blobs at every node that forwards them, bytes.
     pub fn gossip_bytes(&self, blobs: u32) -> u64 {
         let blobs = u64::from(blobs);
         match self.sampling {
@@ -112,7 +112,7 @@ impl BlobPlan {
         }
     }
 
-    /// Messages in which the blobs of a block spread.
+    /// The number of messages in which the blobs of a block propagate.
     pub fn parts(&self, blobs: u32) -> u32 {
         match self.sampling {
             Sampling::Full => blobs,
@@ -125,7 +125,7 @@ impl BlobPlan {
         self.gossip_bytes(blobs) / u64::from(self.parts(blobs).max(1))
     }
 
-    /// Messages that the blobs of a block take, each in a subnet of its own where they are columns, and the size of one,
+    /// The number of messages for a block's blobs, each in a subnet of its own where they are columns, and the size of one,
     /// bytes.
     pub fn messages(&self, blobs: u32) -> (u32, u64) {
         match self.sampling {
@@ -159,25 +159,24 @@ impl BlobPlan {
         }
     }
 
-    /// Traffic of the transaction pool that keeps so many blobs a block at every node, in each direction, bit/s.
+    /// Traffic of the transaction pool that keeps this many blobs per block at every node, in each direction, bit/s.
     pub fn pool_bps(&self, blobs: u32, slot_ns: u64) -> u64 {
         let bits =
             u128::from(self.sidecar_bytes(blobs)) * 8 * u128::from(self.custody.pooled_ppm) / 1_000_000;
         u64::try_from(bits * 1_000_000_000 / u128::from(slot_ns.max(1))).unwrap_or(u64::MAX)
     }
 
-    /// The size of some columns of so many blobs, with their proofs and commitments, bytes.
+    /// The size of some columns of this many blobs, with their proofs and commitments, bytes.
     pub(crate) fn cell_bytes(blobs: u32, columns: u64) -> u64 {
         u64::from(blobs) * columns * (CELL_BYTES + 2 * CELL_PROOF_BYTES)
     }
 
-    /// What a sampler fetches of a transaction: all proofs, and the cells of some columns (EIP-8070), bytes.
+    /// The size of a sampler's fetch of a transaction: all proofs, and the cells of some columns (EIP-8070), bytes.
     pub(crate) fn sample_bytes(&self, blobs: u32, columns: u64) -> u64 {
         self.sidecar_bytes(blobs) - u64::from(blobs) * BLOB_BYTES.saturating_sub(columns * CELL_BYTES)
     }
 
-    /// What a transaction's blobs weigh on their way to a proposer, bytes: whole, with a proof a cell where
-    /// blobs are sampled.
+    /// The size of a transaction's blobs when sent to a proposer, bytes: whole, with a proof per cell where blobs are sampled.
     pub fn sidecar_bytes(&self, blobs: u32) -> u64 {
         let proofs = match self.sampling {
             Sampling::Full => PROOF_BYTES,
@@ -199,7 +198,7 @@ mod tests {
         assert_eq!(plan.sidecar_bytes(2), 2 * (131_072 + 129 * 48));
         assert_eq!((plan.messages(3), plan.subnets_a_node()), ((16, 8 * 3 * 2_144), 1));
         assert_eq!(plan.messages_a_node(3), 0.25 * 16.0 + 0.75);
-        // Two blobs with their proofs in twelve seconds.
+        // Two blobs with their proofs in 12 s.
         assert_eq!(plan.pool_bps(2, 12_000_000_000), 2 * (131_072 + 129 * 48) * 8 / 12);
         let single = Custody { subnets: 128, ..plan.custody };
         let single = BlobPlan { custody: single, ..plan.clone() };

@@ -33,7 +33,7 @@ impl BlockId {
     }
 }
 
-/// What a block says about itself.
+/// The header of a block.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BlockHeader {
     /// Identity.
@@ -44,7 +44,7 @@ pub struct BlockHeader {
     pub height: u32,
     /// Start of its slot, ns of simulated time.
     pub slot_start_ns: u64,
-    /// Where fees go.
+    /// The recipient of the fees.
     pub beneficiary: Address,
     /// Gas limit.
     pub gas_limit: u64,
@@ -63,7 +63,7 @@ impl BlockHeader {
         EPOCH_S + self.slot_start_ns / 1_000_000_000
     }
 
-    /// What the EVM needs to know of it. `prevrandao` is derived from the block's identity.
+    /// The EVM's block environment. `prevrandao` is derived from the block's identity.
     pub fn to_env(&self) -> BlockEnv {
         let mut seed = [0_u8; 12];
         seed[..4].copy_from_slice(&self.id.chain.to_be_bytes());
@@ -108,7 +108,7 @@ impl BlockHeader {
 /// Length of a header's free text, bytes (at most 32 on mainnet; builders' names are about this long).
 pub const EXTRA_DATA_BYTES: usize = 16;
 
-/// What a block contains.
+/// The body of a block.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Body {
     /// User transactions in order: handles into the chain's transaction log.
@@ -130,9 +130,9 @@ impl Body {
 /// A block. Immutable once proposed; shared by all nodes that have it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Block {
-    /// What it says about itself.
+    /// Its header.
     pub header: BlockHeader,
-    /// What it contains.
+    /// Its body.
     pub body: Body,
     /// Size on the wire, bytes: [`wire_size_bytes`], or the recorded size.
     pub size_bytes: u64,

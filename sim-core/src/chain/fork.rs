@@ -58,7 +58,7 @@ impl Fork {
         self.pick([10, 40], [64, 64])
     }
 
-    /// Gas of a transaction that only carries data to another account: so many bytes, of which some are zeros.
+    /// Gas of a transaction that only carries data to another account: `bytes` bytes, of which `zeros` are zero.
     pub(crate) fn data_gas(self, bytes: u64, zeros: u64) -> u64 {
         let [zero_gas, other_gas] = self.floor_gas();
         self.call_gas() + zero_gas * zeros + other_gas * (bytes - zeros)

@@ -44,13 +44,13 @@ impl GasCounted {
         }
     }
 
-    /// What a transaction adds to the block's gas.
+    /// The gas that a transaction adds to the block's.
     pub(crate) fn block_gas(self, used: BlockGas, gas_limit: u64) -> BlockGas {
         self.pick(used, BlockGas { execution: gas_limit, state: 0 })
     }
 }
 
-/// What a valid block may hold, apart from its gas limit.
+/// The limits of a valid block, apart from its gas limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct BlockLimits {
@@ -108,7 +108,7 @@ impl LimitKind {
     }
 }
 
-/// What is left of a block's limits. Transactions are given by their EIP-2718 length.
+/// The remaining room in a block. Transactions are given by their EIP-2718 length.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Room {
     pub bytes: u64,
@@ -133,7 +133,7 @@ impl Room {
         (in_block_bytes(len_bytes) > self.bytes).then_some(LimitKind::Size)
     }
 
-    /// What `count` transactions of this length leave.
+    /// The room that remains after `count` transactions of this length.
     pub fn after(self, count: u64, len_bytes: u64) -> Self {
         Self {
             bytes: self.bytes.saturating_sub(count * in_block_bytes(len_bytes)),
@@ -167,7 +167,7 @@ impl PlainBytes {
         self.block + self.access_list
     }
 
-    /// The length of the largest message, if that exceeds [`MESSAGE_BYTES_MAX`]. `is_apart`: the access list has its own.
+    /// The length of the largest message, if that exceeds [`MESSAGE_BYTES_MAX`]. `is_apart`: the access list is sent separately.
     pub fn oversized_message(self, is_apart: bool, slices: u32) -> Option<u64> {
         Some(if is_apart { self.access_list } else { self.sum() / u64::from(slices.max(1)) })
             .filter(|bytes| *bytes > MESSAGE_BYTES_MAX)

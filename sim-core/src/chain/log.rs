@@ -7,18 +7,18 @@ use std::sync::Arc;
 /// Entries in a piece that clones share.
 const PIECE: usize = 2_048;
 /// A piece is freed once this many of its entries are forgotten. The others are then kept singly.
-const MOSTLY: usize = PIECE / 4 * 3;
+const FREE_THRESHOLD: usize = PIECE / 4 * 3;
 
 /// The list.
 #[derive(Clone, Debug)]
 pub(crate) struct Log<T> {
-    /// Goes on beyond `len` while the log follows another. A piece that was freed is empty.
+    /// Extends beyond `len` while the log follows another. A piece that was freed is empty.
     full: Vec<Arc<Vec<T>>>,
     newest: Vec<T>,
     len: usize,
     /// By piece that is not freed yet: the places of its forgotten entries.
     forgotten: SortedMap<usize, SortedSet<u16>>,
-    /// What is left of the freed pieces.
+    /// The remaining entries of the freed pieces.
     strays: SortedMap<usize, T>,
 }
 
@@ -73,11 +73,13 @@ impl<T: Clone> Log<T> {
     pub fn has(&self, index: usize) -> bool {
         match self.is_freed(index / PIECE) {
             true => self.strays.contains_key(&index),
-            false => self.forgotten.get(&(index / PIECE)).is_none_or(|own| !own.contains(&place(index))),
+            false => {
+                self.forgotten.get(&(index / PIECE)).is_none_or(|places| !places.contains(&place(index)))
+            }
         }
     }
 
-    /// Nobody will ask for an entry again.
+    /// Marks an entry as no longer needed.
     pub fn forget(&mut self, index: usize) {
         let piece = index / PIECE;
         if self.is_freed(piece) {
@@ -86,11 +88,12 @@ impl<T: Clone> Log<T> {
         }
         let forgotten = self.forgotten.entry(piece).or_default();
         forgotten.insert(place(index));
-        if forgotten.len() >= MOSTLY && (piece + 1) * PIECE <= self.len {
+        if forgotten.len() >= FREE_THRESHOLD && (piece + 1) * PIECE <= self.len {
             let entries = std::mem::take(&mut self.full[piece]);
-            let left =
-                (piece * PIECE..).zip(entries.iter()).filter(|(own, _)| !forgotten.contains(&place(*own)));
-            self.strays.extend(left.map(|(own, entry)| (own, entry.clone())));
+            let left = (piece * PIECE..)
+                .zip(entries.iter())
+                .filter(|(position, _)| !forgotten.contains(&place(*position)));
+            self.strays.extend(left.map(|(position, entry)| (position, entry.clone())));
             self.forgotten.remove(&piece);
         }
     }

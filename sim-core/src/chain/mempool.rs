@@ -17,7 +17,7 @@ use thiserror::Error;
 /// A replacement must raise both the max fee and the max priority fee by this many percent.
 pub const PRICE_BUMP_PERCENT: u64 = 10;
 
-/// The least gas any transaction needs; selection stops when less is left.
+/// The minimum gas any transaction needs; selection stops when less is left.
 pub const MIN_TRANSACTION_GAS: u64 = 21_000;
 
 /// Selection stops after this many transactions that did not fit into the gas left.
@@ -109,7 +109,7 @@ pub enum Rejection {
     TipAboveFee,
 }
 
-/// What an accepted transaction pushed out.
+/// The transactions that an accepted one displaced.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Inserted {
     /// The transaction with the same sender and nonce that it replaced.
@@ -118,23 +118,23 @@ pub struct Inserted {
     pub evicted: Vec<TxIx>,
 }
 
-/// What the pool knows of a pending transaction without looking at its body.
+/// The pool's summary of a pending transaction, which avoids reading its body.
 #[derive(Clone, Copy, Debug)]
 pub struct Pending {
-    /// Which one.
+    /// Its handle.
     pub ix: TxIx,
-    /// Most it pays per gas, wei.
+    /// Its max fee per gas, wei.
     pub max_fee: u64,
-    /// Most of that which is a tip, wei.
+    /// Its max priority fee per gas, wei.
     pub max_priority_fee: u64,
-    /// Most gas it may use.
+    /// Its gas limit.
     pub gas_limit: u64,
     nonce: u64,
     id: TxId,
 }
 
 impl Pending {
-    /// What it leaves the proposer at a base fee, wei per gas; `None` if it cannot pay that.
+    /// Its effective tip at a base fee, wei per gas; `None` if it cannot pay that.
     pub(crate) fn tip(&self, base_fee: u64) -> Option<u64> {
         effective_tip(self.max_fee, self.max_priority_fee, base_fee)
     }
@@ -144,7 +144,7 @@ impl Pending {
     }
 }
 
-/// Least max fee first; then the latest nonce, then the latest identity.
+/// Lowest max fee first; then the latest nonce, then the latest identity.
 type FeeKey = (u64, Reverse<u64>, Reverse<TxId>, u32);
 
 /// Pending transactions in the order of eviction. Most pools never fill, so until one does they are only counted.
@@ -214,7 +214,7 @@ impl Mempool {
     /// Adds a transaction of the log.
     ///
     /// One with the same sender and nonce is replaced if both fees rise by [`PRICE_BUMP_PERCENT`]. Over
-    /// capacity, the transaction with the lowest max fee goes (ties: latest nonce, latest identity), together
+    /// capacity, the transaction with the lowest max fee is evicted (ties: latest nonce, latest identity), together
     /// with its sender's later nonces, which could no longer be included.
     pub fn insert(&mut self, log: &TransactionLog, ix: TxIx) -> Result<Inserted, Rejection> {
         let transaction = log.get(ix);
@@ -262,8 +262,8 @@ impl Mempool {
         Ok(inserted)
     }
 
-    /// Removes what can never be included again: nonces below the sender's next one in a final state.
-    /// Returns how many went.
+    /// Removes transactions that can never be included again: nonces below the sender's next one in a final state.
+    /// Returns their number.
     pub fn prune(&mut self, mut next_nonce: impl FnMut(u32) -> u64) -> usize {
         let before = self.by_fee.len();
         for (sender, queue) in self.queues.iter_mut().enumerate() {
@@ -296,7 +296,7 @@ impl Mempool {
     }
 
     /// A proposer's choice under one base fee: [`Mempool::select_with`] by the effective tip at `base_fee` wei per
-    /// gas, with nothing but the gas limit to keep anybody out.
+    /// gas, constrained only by the gas limit.
     pub fn select(
         &self,
         base_fee: u64,
@@ -310,15 +310,15 @@ impl Mempool {
     /// A proposer's choice: transactions by tip, best first, as many as fit.
     ///
     /// - `gas_limit`: the sum of the chosen transactions' gas limits stays within it.
-    /// - `tip`: what a transaction leaves the proposer, wei per gas; who cannot pay what it is charged has none and
+    /// - `tip`: a transaction's effective tip, wei per gas; one that cannot pay its charges has none and
     ///   is left out.
-    /// - `admit`: whether a transaction that would be chosen now may; who may not is passed over.
+    /// - `admit`: whether a transaction may be chosen now; if not, it is skipped.
     /// - `visible`: whether the proposer has the transaction.
-    /// - `next_nonce`: the next nonce of a sender in the state built on; asked at most once a sender, and only
-    ///   of senders that may be chosen.
+    /// - `next_nonce`: the next nonce of a sender in the state built on; called at most once per sender, and only
+    ///   for senders that may be chosen.
     ///
     /// A sender's transactions come in the order of nonces without gaps; where the next one is missing,
-    /// invisible, too poor, not admitted or too large, its sender is skipped. Equal tips are decided by [`TxId`].
+    /// invisible, underpriced, not admitted or too large, its sender is skipped. Equal tips are decided by [`TxId`].
     /// The choice ends when less than [`MIN_TRANSACTION_GAS`] is left, or after [`MAX_MISFITS`] transactions that
     /// did not fit.
     pub fn select_with(
@@ -337,10 +337,10 @@ impl Mempool {
         self.queues.iter().flatten().map(|pending| pending.ix)
     }
 
-    /// Those who have a visible transaction that offers at least so much, wei per gas.
+    /// The senders with a visible transaction that offers at least `least_wei` per gas.
     pub(crate) fn senders(&self, least_wei: u64, visible: impl Fn(TxIx) -> bool) -> Vec<u32> {
         let counts = |pending: &Pending| pending.max_fee >= least_wei && visible(pending.ix);
-        // From the back: what came last is most likely to be visible.
+        // Search backwards: the latest transaction is most likely to be visible.
         (0..)
             .zip(&self.queues)
             .filter(|(_, queue)| queue.iter().rev().any(counts))
@@ -372,7 +372,7 @@ impl Mempool {
         // A sender enters with the best tip of anything it has: an upper bound, so that its state is only
         // looked up when its turn may have come.
         let bounds = senders.filter_map(|sender| {
-            // Who is visible costs more to tell than a tip, and matters only for the best one.
+            // Visibility costs more to check than a tip, and matters only for the best one.
             let better = |best: Option<u64>, pending: &Pending| {
                 let tip = tip(pending).filter(|tip| best.is_none_or(|best| *tip > best));
                 tip.filter(|_| visible(pending.ix)).or(best)

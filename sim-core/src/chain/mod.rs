@@ -1,4 +1,4 @@
-//! What a blockchain is made of, before anyone agrees on anything: accounts, transactions, blocks, the tree
+//! The data structures of a blockchain, independent of consensus: accounts, transactions, blocks, the tree
 //! they form, the pool of pending transactions and the market that prices them.
 //!
 //! Everything is a value that belongs to *a* chain; nothing here says "the" chain. Stores are shared between

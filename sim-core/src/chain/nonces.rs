@@ -1,4 +1,4 @@
-//! The next nonce of every sender after a block: what the state says too, found without looking for an address.
+//! The next nonce of every sender after a block. It duplicates the state's, to avoid a lookup by address.
 
 use std::sync::Arc;
 
@@ -10,12 +10,12 @@ const PIECE: usize = 256;
 pub(crate) struct Nonces(Vec<Arc<[u32; PIECE]>>);
 
 impl Nonces {
-    /// The next nonce of a sender; 0 for those who never sent.
+    /// The next nonce of a sender; 0 for one that has sent nothing.
     pub(crate) fn get(&self, sender: u32) -> u64 {
         self.0.get(sender as usize / PIECE).map_or(0, |piece| piece[sender as usize % PIECE].into())
     }
 
-    /// A transaction of a sender with this nonce is included.
+    /// Records that a sender's transaction with this nonce is included.
     pub(crate) fn include(&mut self, sender: u32, nonce: u64) {
         let piece = sender as usize / PIECE;
         if self.0.len() <= piece {

@@ -1,4 +1,4 @@
-//! Transactions that others than users want on a chain: batches of rollups, proofs of their state.
+//! Transactions from parties other than users: rollups' batches and proofs of their state.
 //!
 //! **Captures** what a proposer needs to know of one: blobs, gas, size, what it pays. **Leaves out** its content:
 //! it calls an address without code or a verifier, and changes nothing that users of the chain see; its gas is
@@ -15,10 +15,10 @@ pub type OfferId = (u32, u64, u32);
 /// Marks an account whose count is a nonce: a chain includes its transactions in order and without gaps.
 pub(crate) const IN_NONCE_ORDER: u64 = 1 << 48;
 
-/// A transaction on its way to a proposer.
+/// A transaction that is offered to a proposer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Offer {
-    /// Who sends it, and which of theirs it is.
+    /// Its sender and sequence number.
     pub id: OfferId,
     /// The sender's own handle of it.
     pub number: u32,
@@ -30,9 +30,9 @@ pub struct Offer {
     pub gas: u64,
     /// Its size without blobs, bytes.
     pub bytes: u64,
-    /// Most it pays per gas, wei.
+    /// Its max fee per gas, wei.
     pub max_fee_wei: u64,
-    /// Most of that which goes to the proposer, wei.
+    /// Its max priority fee per gas, wei.
     pub tip_wei: u64,
     /// Most it pays per blob gas, wei.
     pub max_blob_fee_wei: u128,
@@ -45,7 +45,7 @@ impl Offer {
         (account & IN_NONCE_ORDER != 0).then_some(((chain, account), count))
     }
 
-    /// What the proposer gets per gas at these prices, wei; `None` if the offer does not cover them.
+    /// The effective tip per gas at these prices, wei; `None` if the offer does not cover them.
     pub fn tip_at(&self, base_fee_wei: u64, blob_fee_wei: u128) -> Option<u64> {
         if self.blobs > 0 && self.max_blob_fee_wei < blob_fee_wei {
             return None;
@@ -53,7 +53,7 @@ impl Offer {
         effective_tip(self.max_fee_wei, self.tip_wei, base_fee_wei)
     }
 
-    /// What is paid for it at these prices, wei.
+    /// Its total fee at these prices, wei.
     pub fn cost_wei(&self, base_fee_wei: u64, blob_fee_wei: u128) -> u128 {
         let tip = effective_tip(self.max_fee_wei, self.tip_wei, base_fee_wei).unwrap_or(0);
         let gas = u128::from(self.gas) * (u128::from(base_fee_wei) + u128::from(tip));
@@ -61,8 +61,8 @@ impl Offer {
     }
 }
 
-/// Gas of a transaction under Osaka by what it carries: 21,000, and for calldata the floor price of EIP-7623 (10 gas a
-/// token; a zero byte is one token, any other four).
+/// Gas of a transaction under Osaka by what it carries: 21,000, and for calldata the floor price of EIP-7623 (10 gas per token; a
+/// zero byte is one token, any other four).
 pub fn calldata_gas(data: &[u8]) -> u64 {
     super::fork::Fork::Osaka
         .data_gas(data.len() as u64, data.iter().filter(|byte| **byte == 0).count() as u64)

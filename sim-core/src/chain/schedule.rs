@@ -1,11 +1,11 @@
-//! Who proposes, who votes where, who aggregates: pure functions of the seed and the slot.
+//! Proposers, committees and aggregators: pure functions of the seed and the slot.
 
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::{Purpose, STRATA, draw, stratified_ppm, uniform_below};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// What is drawn once per slot.
+/// The quantities that are drawn once per slot.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Varying {
     Publication,
@@ -16,12 +16,12 @@ pub(crate) enum Varying {
     Demand,
 }
 
-/// What a table says of a slot, in place of those draws.
+/// A slot's row in a replayed table, which replaces those draws.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct ReplayedSlot {
     /// Its number on the chain where it was measured.
     pub slot: Option<u64>,
-    /// After the slot's start; `None` if the slot is missed.
+    /// The time of publication after the slot's start, ns; `None` if the slot is missed.
     pub published_ns: Option<u64>,
     pub blobs: Option<u32>,
     pub is_relayed: Option<bool>,
@@ -40,7 +40,7 @@ pub struct Schedule {
     first_measured_slot: u32,
     /// Consecutive slots per proposer.
     window: u32,
-    /// The proposers, if they take turns.
+    /// The proposers, if they rotate.
     rotation: Vec<NodeId>,
     replayed: Arc<[ReplayedSlot]>,
 }
@@ -168,17 +168,17 @@ impl Schedule {
         self.nth_aggregator(slot, committee, 0)
     }
 
-    /// The node that does so if `rank` others cannot.
+    /// The fallback aggregator if `rank` others are unavailable.
     pub(crate) fn nth_aggregator(&self, slot: u32, committee: u32, rank: u32) -> NodeId {
         self.by_stake(Purpose::COMMITTEE, u64::from(rank) << 32 | u64::from(slot), u64::from(committee) + 2)
     }
 
-    /// The node that holds a seat in the committee on a slot's payload, drawn by stake: one may hold several.
+    /// The node that holds a seat in a slot's payload timeliness committee, drawn by stake: one may hold several.
     pub fn seat(&self, slot: u32, number: u32) -> NodeId {
         self.by_stake(Purpose::COMMITTEE, u64::from(slot) << 32 | u64::from(number), 1 << 20)
     }
 
-    /// A number below a million for what is left to chance in a slot.
+    /// A random number below a million for a slot's chance events.
     pub fn lot(&self, slot: u32) -> u64 {
         uniform_below(draw(self.seed, Purpose::MARKET, self.entity(1 << 20), u64::from(slot)), 1_000_000)
     }

@@ -23,13 +23,13 @@ pub struct TxId {
 /// A user transaction of type 2.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transaction {
-    /// Who took it from the user, and when in that node's own order.
+    /// The node that accepted it from the user, and that node's sequence number.
     pub id: TxId,
     /// Number of the sending account ([`AccountKind::Person`](super::account::AccountKind)).
     pub sender: u32,
     /// Address of the sending account.
     pub from: Address,
-    /// The sender's own count of transactions.
+    /// The sender's nonce.
     pub nonce: u64,
     /// Callee, or creation.
     pub to: TxKind,
@@ -37,11 +37,11 @@ pub struct Transaction {
     pub value: U256,
     /// Call data.
     pub input: Bytes,
-    /// Most gas it may use.
+    /// Its gas limit.
     pub gas_limit: u64,
-    /// Most it pays per gas, wei.
+    /// Its max fee per gas, wei.
     pub max_fee_per_gas: u64,
-    /// Most of that which goes to the proposer, wei.
+    /// Its max priority fee per gas, wei.
     pub max_priority_fee_per_gas: u64,
     /// EIP-155 id of its chain.
     pub chain_id: u64,
@@ -50,7 +50,7 @@ pub struct Transaction {
 }
 
 impl Transaction {
-    /// What reaches the proposer per gas at a base fee, wei: `min(max priority, max fee - base fee)`.
+    /// The effective tip per gas at a base fee, wei: `min(max priority, max fee - base fee)`.
     /// `None` if it cannot pay the base fee.
     pub fn effective_tip(&self, base_fee: u64) -> Option<u64> {
         effective_tip(self.max_fee_per_gas, self.max_priority_fee_per_gas, base_fee)
@@ -80,7 +80,7 @@ impl Transaction {
         AccessList(items.map(|a| AccessListItem { address: *a, storage_keys: Vec::new() }).collect())
     }
 
-    /// What the EVM needs to know of it.
+    /// The EVM's transaction environment.
     pub fn to_env(&self) -> TxEnv {
         TxEnv {
             tx_type: 2,
@@ -149,7 +149,7 @@ impl Transaction {
     }
 }
 
-/// What reaches the proposer per gas, wei; `None` if `max_fee` does not cover the base fee.
+/// The effective tip per gas, wei; `None` if `max_fee` does not cover the base fee.
 pub fn effective_tip(max_fee: u64, max_priority_fee: u64, base_fee: u64) -> Option<u64> {
     Some(max_priority_fee.min(max_fee.checked_sub(base_fee)?))
 }
@@ -266,7 +266,7 @@ mod tests {
         }
     }
 
-    /// Encodes for real, with the longest signature.
+    /// Produces the actual encoding, with the longest signature.
     fn encode(tx: &Transaction, out: &mut Vec<u8>) {
         let word = U256::MAX;
         let TxKind::Call(to) = tx.to else { panic!("calls only") };

@@ -1,4 +1,4 @@
-//! The blocks of one chain and how they hang together.
+//! The block tree of one chain.
 //!
 //! **Captures** a tree of blocks shared by all nodes of a chain, and LMD-GHOST fork choice over the part of it
 //! that a node knows. **Leaves out** justification filters, proposer boost and equivocation (one block per
@@ -155,7 +155,7 @@ impl BlockTree {
         self.nodes.len()
     }
 
-    /// Never: the genesis is always there.
+    /// Always false: the genesis is always present.
     pub fn is_empty(&self) -> bool {
         self.nodes.is_empty()
     }
@@ -176,7 +176,7 @@ impl BlockTree {
         self.ancestors(ix).find(|ix| self.height(*ix) <= height) == Some(ancestor)
     }
 
-    /// The ancestor of `ix` (or itself) with the greatest slot not after `slot`.
+    /// The ancestor of `ix` (or itself) with the highest slot not after `slot`.
     pub fn ancestor_at_slot(&self, ix: BlockIx, slot: u32) -> BlockIx {
         self.ancestors(ix).find(|ix| self.id(*ix).slot <= slot).unwrap_or(BlockIx::GENESIS)
     }
@@ -231,7 +231,7 @@ impl BlockTree {
         }
     }
 
-    /// Weight of a known block and all known blocks that hang below it. Saturates.
+    /// Weight of a known block and all its known descendants. Saturates.
     pub fn subtree_weight(
         &self,
         top: BlockIx,
@@ -241,7 +241,7 @@ impl BlockTree {
         let mut total = 0_u64;
         let mut at = top;
         loop {
-            // Down into a known block, sideways past an unknown one, up when a family is done.
+            // Descend into a known block, skip an unknown one, and ascend after the last sibling.
             let known = is_known(at);
             if known {
                 total = total.saturating_add(direct_weight(at));

@@ -1,21 +1,21 @@
-//! What crosses the network: transactions as they were signed, after snappy.
+//! Sizes on the wire: signed transactions after snappy compression.
 //!
 //! **Captures** the size of transactions and blocks as gossip and devp2p send them: really compressed, with the format's
-//! own algorithm. Signatures, which do not compress, are drawn from what the transaction says. **Leaves out** framing; of
-//! recorded transactions the encoding: what is not known of them counts as random. **Source** consensus specification
-//! (gossip: `ssz_snappy`, one block of snappy's raw format a message), devp2p 5. **Checked against** the recorded blocks'
-//! range, 0.38 to 0.93 of the plain size (`tests/it/execution_blocks.rs`).
+//! own algorithm. Signatures, which do not compress, are drawn from the transaction's fields. **Leaves out** framing; the encoding
+//! of recorded transactions, whose unknown bytes count as random. **Source** consensus specification (gossip: `ssz_snappy`, one
+//! block of snappy's raw format per message), devp2p 5. **Checked against** the recorded blocks' range, 0.38 to 0.93 of the plain
+//! size (`tests/it/execution_blocks.rs`).
 
 use super::transaction::{Signature, Transaction};
 use crate::kernel::random::{Purpose, draw, draw_pair};
 use parallel_evm::{TxEnv, TxKind};
 
-/// About what a signed call takes.
+/// The approximate size of a signed call, bytes.
 const USUAL_BYTES: usize = 224;
 
 /// Size of some bytes after snappy, bytes.
 pub fn compressed_len(bytes: &[u8]) -> u64 {
-    // Only longer input than 4 GB is refused: there is none.
+    // Only input longer than 4 GB is refused, and none occurs.
     snap::raw::Encoder::new().compress_vec(bytes).map_or(bytes.len() as u64, |packed| packed.len() as u64)
 }
 
@@ -42,7 +42,7 @@ pub fn sign(transaction: &Transaction, out: &mut Vec<u8>) {
     transaction.encode_signed(&Signature { odd: r[31] & 1 == 1, r, s }, out);
 }
 
-/// Appends a recorded transaction of `len` bytes: what is known of it, and random bytes for the rest.
+/// Appends a recorded transaction of `len` bytes: its known fields, and random bytes for the rest.
 pub fn recorded(transaction: &TxEnv, len: u32, out: &mut Vec<u8>) {
     let end = out.len() + len as usize;
     let mut push = |bytes: &[u8]| out.extend_from_slice(&bytes[..bytes.len().min(end - out.len())]);

@@ -5,7 +5,7 @@
 //! arithmetic is the crate `alloy-eips`, as Rust clients use it. **Leaves out** a schedule that changes in the
 //! middle of a run. **Parameters** [`BlobMarket`], by the name of a schedule or given. **Source** EIP-4844,
 //! EIP-7691, EIP-7840, EIP-7892, EIP-7918. **Checked against** the vectors of go-ethereum's `eip4844` package
-//! and a second rendition of the EIPs' formulas in wide integers.
+//! and a second implementation of the EIPs' formulas in wide integers.
 
 use super::{Ask, BlockUse, FeeMarket, MarketState, Quote};
 use alloy_eips::eip7840::BlobParams;
@@ -17,12 +17,12 @@ use thiserror::Error;
 pub const GAS_PER_BLOB: u64 = 1 << 17;
 /// Size of a blob, bytes: 4,096 field elements of 32 bytes.
 pub const BLOB_BYTES: u64 = 1 << 17;
-/// What a blob can carry when each field element holds 31 free bytes.
+/// The capacity of a blob when each field element holds 31 free bytes.
 pub const USABLE_BLOB_BYTES: u64 = 4_096 * 31;
 /// More excess than any chain can reach; the price at it is beyond 128 bits under every schedule.
 const EXCESS_MAX: u64 = 1 << 62;
 
-/// The schedules by name: Ethereum's forks with what each made of blob space, in order. `bpo2` holds since
+/// The schedules by name: Ethereum's forks with their blob parameters, in order. `bpo2` applies since
 /// 2026-01-07.
 pub const SCHEDULES: [(&str, BlobMarket); 5] = [
     ("cancun", BlobMarket::of(BlobParams::cancun())),
@@ -35,11 +35,11 @@ pub const SCHEDULES: [(&str, BlobMarket); 5] = [
 /// Rules of a chain for blob space and its price.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BlobMarket {
-    /// Blobs a block at which the price stays.
+    /// Blobs per block at which the price is constant.
     pub target_blobs: u64,
-    /// Most blobs in a block.
+    /// Maximum number of blobs in a block.
     pub max_blobs: u64,
-    /// Most blobs in a transaction.
+    /// Maximum number of blobs in a transaction.
     pub max_blobs_per_tx: u64,
     /// Excess blob gas that multiplies the price by e.
     pub update_fraction: u64,
@@ -50,7 +50,7 @@ pub struct BlobMarket {
     pub reserve_gas: u64,
 }
 
-/// What the price of the next block follows from.
+/// The parent's values that determine the price in the next block.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct BlobParent {
     /// Excess blob gas of the block.
@@ -69,7 +69,7 @@ pub enum BlobRulesError {
     TargetAboveMax {
         /// Target, blobs.
         target: u64,
-        /// Most, blobs.
+        /// Maximum, blobs.
         max: u64,
     },
     /// No blob fits, or the price cannot be computed.
@@ -94,7 +94,7 @@ impl BlobMarket {
         SCHEDULES.iter().find(|(known, _)| *known == name).map(|(_, rules)| *rules)
     }
 
-    /// Rules of one's own, with the reserve price of Osaka.
+    /// Custom rules, with the reserve price of Osaka.
     ///
     /// # Errors
     /// [`BlobRulesError`] when no block could follow them.
@@ -130,7 +130,7 @@ impl BlobMarket {
         self.params().next_block_excess_blob_gas_osaka(excess, used, parent.base_fee_wei)
     }
 
-    /// Price in a block with this excess, wei per blob gas: the EIP's integer rendition of
+    /// Price in a block with this excess, wei per blob gas: the EIP's integer approximation of
     /// `min_fee * exp(excess / update_fraction)`, rounded down; saturates at `u128::MAX`.
     pub fn fee_wei(&self, excess_gas: u64) -> u128 {
         self.params().calc_blob_fee(excess_gas.min(EXCESS_MAX))
@@ -141,7 +141,7 @@ impl BlobMarket {
     pub fn reserve_excess(&self, base_fee_wei: u64) -> u64 {
         let reserve_wei = u128::from(self.reserve_gas) * u128::from(base_fee_wei);
         let is_below = |excess| self.fee_wei(excess).saturating_mul(GAS_PER_BLOB.into()) < reserve_wei;
-        // The solver of an economy asks at every step, and the logarithm is almost always exact.
+        // The solver of an economy calls this at every step, and the logarithm is almost always exact.
         let ratio = reserve_wei.div_ceil(GAS_PER_BLOB.into()) as f64 / self.min_fee_wei as f64;
         let guess = (self.update_fraction as f64 * crate::kernel::math::ln(ratio.max(1.0))).ceil() as u64;
         if !is_below(guess) && (guess == 0 || is_below(guess - 1)) {
@@ -156,7 +156,7 @@ impl BlobMarket {
         low
     }
 
-    /// Blob bytes a second that fit at the target and at most, with a block every `slot_ns`; rounded down.
+    /// Blob bytes per second that fit at the target and at the maximum, with a block every `slot_ns`; rounded down.
     pub fn bytes_per_s(&self, slot_ns: u64) -> [u64; 2] {
         [self.target_blobs, self.max_blobs].map(|blobs| {
             let bytes = u128::from(blobs) * u128::from(BLOB_BYTES) * 1_000_000_000;
@@ -230,7 +230,7 @@ mod tests {
 
     #[test]
     fn the_schedules_are_those_of_the_forks() {
-        let found = SCHEDULES.map(|(_, r)| (r.target_blobs, r.max_blobs, r.update_fraction));
+        let parameters = SCHEDULES.map(|(_, r)| (r.target_blobs, r.max_blobs, r.update_fraction));
         let expected = [
             (3, 6, 3_338_477),
             (6, 9, 5_007_716),
@@ -238,14 +238,14 @@ mod tests {
             (10, 15, 8_346_193),
             (14, 21, 11_684_671),
         ];
-        assert_eq!(found, expected);
+        assert_eq!(parameters, expected);
         assert_eq!(SCHEDULES.map(|(_, r)| r.reserve_gas), [0, 0, 8_192, 8_192, 8_192]);
         assert_eq!(SCHEDULES.map(|(_, r)| r.max_blobs_per_tx), [6, 9, 6, 6, 6]);
     }
 
     #[test]
     fn below_the_reserve_price_full_and_empty_blocks_no_longer_lower_the_excess() {
-        // A blob's gas is 16 times its reserve of 2^13: at a price of 1 wei the reserve binds from 17 wei on.
+        // A blob's gas is 16 times its reserve of 2^13: at a price of 1 wei the reserve applies from 17 wei on.
         let osaka = rules("osaka");
         assert_eq!(osaka.next_excess(parent(0, 7, 16)), GAS_PER_BLOB);
         assert_eq!(osaka.next_excess(parent(0, 7, 17)), 7 * GAS_PER_BLOB / 3);

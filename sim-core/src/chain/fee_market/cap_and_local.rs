@@ -14,14 +14,14 @@ use serde::{Deserialize, Serialize};
 /// Parameters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CapAndLocal {
-    /// Most gas that may touch a key, as a share of the block's gas limit, parts per million.
+    /// Maximum gas that may touch a key, as a share of the block's gas limit, parts per million.
     pub cap_ppm: u64,
-    /// The prices, and how keys are known.
+    /// The prices, and how keys are determined.
     pub local: LocalPrice,
 }
 
 impl CapAndLocal {
-    /// Most gas that may touch a key in such a block.
+    /// Maximum gas that may touch a key in such a block.
     pub fn cap(&self, gas_limit: u64) -> u64 {
         share(gas_limit, self.cap_ppm)
     }

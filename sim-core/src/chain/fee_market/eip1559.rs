@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 pub struct Eip1559 {
     /// Gas limit over gas target. At least 1.
     pub elasticity: u64,
-    /// A block `x` times the target above it raises the fee by `x` over this. At least 1.
+    /// A block that exceeds the target by `x` times the target raises the fee by `x` divided by this. At least 1.
     pub change_denominator: u64,
 }
 

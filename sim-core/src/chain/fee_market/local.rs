@@ -1,15 +1,15 @@
-//! A price for every key: those who want what everybody wants pay for it, others do not.
+//! A price for every key: transactions that touch contended keys pay more, and others do not.
 //!
-//! **Captures** a base fee for each key beside the one for all: it follows the gas that touched the key by the rule
+//! **Captures** a base fee for each key in addition to the common one: it follows the gas that touched the key by the rule
 //! of EIP-1559 with a target of its own, and is never below the common base fee. A transaction pays the common base
 //! fee and, for every key it touches, what the key costs beyond that. **Leaves out** prices for single slots;
 //! averages over many blocks (SIMD-0110 follows a mean over 150 slots, in steps of 1 %). **Parameters** the target
-//! as a share of the block's gas limit, the change denominator, how keys are known. **Source** the shape of
+//! as a share of the block's gas limit, the change denominator, how keys are determined. **Source** the shape of
 //! SIMD-0110 (a rate for each write-locked account, summed over them, burnt) with the step of EIP-1559.
 //! **Checked against** EIP-1559 on a chain with one key.
 //!
 //! Rounding: the target is rounded down; a step is EIP-1559's, rounded down, upward by at least 1 wei. Use beyond
-//! twice the target counts as twice: a price rises by at most one part in `change_denominator` a block.
+//! twice the target counts as twice: a price rises by at most one part in `change_denominator` per block.
 
 use super::{BlockUse, Eip1559, FeeMarket, KeyedBy, MarketState, Quote, share};
 use parallel_evm::Address;
@@ -19,11 +19,11 @@ use std::collections::BTreeMap;
 /// Parameters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LocalPrice {
-    /// How keys are known.
+    /// How keys are determined.
     pub keyed_by: KeyedBy,
-    /// Gas a block that touches a key at which its price stays, as a share of the gas limit, parts per million.
+    /// A key's gas per block at which its price is constant, as a share of the gas limit, parts per million.
     pub target_ppm: u64,
-    /// A key used at twice its target or more becomes dearer by one part in this many. At least 1.
+    /// The price of a key used at twice its target or more rises by one part in this many. At least 1.
     pub change_denominator: u64,
     /// The common base fee.
     pub base: Eip1559,
@@ -44,7 +44,7 @@ impl LocalPrice {
     }
 }
 
-/// What some keys cost together beyond the base fee, wei per gas.
+/// The total surcharge of some keys above the base fee, wei per gas.
 pub(crate) fn surcharge_wei(base_fee_wei: u64, prices_wei: &BTreeMap<Address, u64>, keys: &[Address]) -> u64 {
     keys.iter().filter_map(|key| prices_wei.get(key)?.checked_sub(base_fee_wei)).fold(0, u64::saturating_add)
 }

@@ -1,7 +1,7 @@
 //! A block is as full as its scarcest resource.
 //!
 //! **Captures** the metering of EIP-8011: a transaction's gas is split over the resources it uses, a block's gas
-//! limit holds for each of them apart, and the one base fee follows the fullest. A transaction pays for all its gas,
+//! limit holds for each separately, and the one base fee follows the fullest. A transaction pays for all its gas,
 //! as before. So a burst of one kind of work leaves room for other kinds. **Leaves out** a price for each resource
 //! (EIP-7706, EIP-7999); memory as a resource. **Parameters** those of EIP-1559. **Source** EIP-8011; the split is
 //! ours, from the executor's work vector at the gas schedule's prices ([`split`]). **Checked against** conservation:

@@ -1,11 +1,11 @@
-//! One base fee from several targets, each over a time of its own.
+//! One base fee from several targets, each with its own adjustment window.
 //!
-//! **Captures** the rule of Arbitrum since ArbOS 51: every target `i` allows `T_i` gas a second and keeps a
+//! **Captures** the rule of Arbitrum since ArbOS 51: every target `i` allows `T_i` gas per second and keeps a
 //! backlog of what was used beyond it, `B_i = max(0, B_i + gas - T_i dt)`; the base fee is
 //! `floor * P(sum_i B_i / (T_i A_i))` with the target's adjustment window `A_i`. `P` is the Taylor polynomial of degree four of
-//! `exp`, which is 5 % below it at 2 and a quarter of it at 6. A short window answers bursts, a
-//! long one lasting load. **Leaves out** weights by kind of resource. **Parameters** the lowest base fee and the
-//! targets ([`Windows`]). **Source** nitro, `arbos/l2pricing/model.go`; the chain parameters of Arbitrum One.
+//! `exp`, which is 5 % below it at 2 and a quarter of it at 6. A short window responds to bursts, a long one to sustained load.
+//! **Leaves out** weights by kind of resource. **Parameters** the lowest base fee and the targets ([`Windows`]). **Source** nitro,
+//! `arbos/l2pricing/model.go`; the chain parameters of Arbitrum One.
 //! **Checked against** the formula in floating point.
 //!
 //! Rounding: gas allowed in a time is rounded down; each `B_i / (T_i A_i)` is rounded down to a billionth; so is
@@ -26,7 +26,7 @@ pub struct Windows {
 /// A rate of use, and how long a backlog of it takes to multiply the base fee by about e.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Target {
-    /// Gas a second, at least 1.
+    /// Gas per second, at least 1.
     pub gas_per_s: u64,
     /// Adjustment window, s, at least 1.
     pub window_s: u64,
@@ -43,7 +43,7 @@ impl Target {
     }
 }
 
-/// The polynomial, from and to billionths.
+/// The polynomial; its argument and result are in billionths.
 fn growth(exponent: u128) -> u128 {
     let one = u128::from(BILLION);
     (1..=4).rev().fold(one, |sum, degree| one + sum.saturating_mul(exponent) / (degree * one))
@@ -141,12 +141,12 @@ mod tests {
                 for (backlog, (rate, window)) in backlogs.iter_mut().zip(&targets) {
                     *backlog = (*backlog + gas as f64 - *rate as f64 * elapsed_ms as f64 / 1e3).max(0.0);
                     exponent += *backlog / (*rate as f64 * *window as f64);
-                    // A billionth of rounding, and less than a gas of backlog a block.
+                    // A billionth of rounding, and less than 1 gas of backlog per block.
                     blur += 1e-9 + f64::from(number) / (*rate as f64 * *window as f64);
                 }
                 let x = exponent;
                 let expected = (1e9 * (1.0 + x + x * x / 2.0 + x * x * x / 6.0 + x * x * x * x / 24.0)).min(u64::MAX as f64);
-                // What the exponent is blurred by (small: the price by as much, and its square), a wei at the end.
+                // The exponent's error (if small, the price's is as large, plus its square), and 1 wei at the end.
                 // Each step of the polynomial rounds by a further billionth.
                 let tolerance = expected * (blur * 1.01 + 4e-9) + 2.0;
                 prop_assert!((state.base_fee_wei as f64 - expected).abs() < tolerance,
