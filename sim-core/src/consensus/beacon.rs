@@ -6,7 +6,7 @@ use crate::kernel::random::Empirical;
 use crate::net::params::{MachinesPlan, Scope};
 use serde::{Deserialize, Serialize};
 
-/// What a chain of slots has beyond [`SlotsPlan`]. Start from the default and assign to the fields.
+/// The mechanisms that a chain of slots has beyond [`SlotsPlan`]. Start from the default and assign to the fields.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -31,16 +31,20 @@ pub struct BeaconPlan {
 impl BeaconPlan {
     /// The table of slots that it replays.
     pub(crate) fn replayed(&self) -> Option<&ReplayedSlots> {
-        if let PublicationTime::Replayed(own) = &self.publication.as_ref()?.time { Some(own) } else { None }
+        if let PublicationTime::Replayed(table) = &self.publication.as_ref()?.time {
+            Some(table)
+        } else {
+            None
+        }
     }
 
     /// The number and the machines of its builders, relays and provers.
     pub(crate) fn services(&self) -> [(u32, MachinesPlan); 3] {
         let (relays, proofs) = (self.relays.as_ref(), self.proofs.as_ref());
         [
-            relays.map(|own| (own.builders, own.builder.clone())),
-            relays.map(|own| (own.count, own.relay.clone())),
-            proofs.map(|own| (own.provers, own.prover.clone())),
+            relays.map(|relays| (relays.builders, relays.builder.clone())),
+            relays.map(|relays| (relays.count, relays.relay.clone())),
+            proofs.map(|proofs| (proofs.provers, proofs.prover.clone())),
         ]
         .map(Option::unwrap_or_default)
     }
@@ -50,7 +54,7 @@ impl BeaconPlan {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PublicationPlan {
-    /// The rule of those that wait.
+    /// The rule of the proposers that wait.
     pub time: PublicationTime,
     /// Share of the slots whose proposer follows it, parts per million. The others publish at once.
     pub share_ppm: u64,
@@ -100,9 +104,9 @@ impl PublicationTime {
             Self::Measured { relayed, local } => {
                 (*relayed, *local) = (relayed.map(&scale), local.map(&scale))
             }
-            Self::Drawn(own) => own.scale(scale),
-            Self::Replayed(own) => {
-                own.rows.iter_mut().flat_map(|row| &mut row.published_ns).for_each(|ns| *ns = scale(*ns))
+            Self::Drawn(drawn) => drawn.scale(scale),
+            Self::Replayed(table) => {
+                table.rows.iter_mut().flat_map(|row| &mut row.published_ns).for_each(|ns| *ns = scale(*ns))
             }
             Self::Latest { .. } => {}
         }
@@ -132,7 +136,7 @@ pub struct RelaysPlan {
 }
 
 impl RelaysPlan {
-    /// The share of the users that local blocks lack, parts per million. Nobody sends to builders that never supply a block.
+    /// The share of the users whose transactions local blocks lack, parts per million. Nobody sends to builders that never supply a block.
     pub(crate) fn hidden_ppm(&self) -> u64 {
         if self.share_ppm == 0 { 0 } else { self.private_ppm }
     }
@@ -184,7 +188,7 @@ pub(crate) fn is_inactivity_quotient(quotient: &u64) -> bool {
 }
 
 impl EpochsPlan {
-    /// The most slots from a block until it is final, while every epoch is justified in time.
+    /// The maximum number of slots from a block until it is final, while every epoch is justified in time.
     pub fn finality_slots(&self) -> u32 {
         3 * self.slots
     }
@@ -303,7 +307,7 @@ impl Layout {
 pub struct BlobPoolPlan {
     /// Blobs per block, in millionths; `None`: those of `BlobPlan::others`.
     pub blobs: Option<Empirical>,
-    /// The most blobs in a transaction.
+    /// The maximum number of blobs in a transaction.
     pub per_transaction: u32,
     /// Share of the transactions that only the block's builder gets, parts per million.
     pub private_ppm: u64,
@@ -311,7 +315,7 @@ pub struct BlobPoolPlan {
     pub providers_ppm: u64,
     /// Whether nodes exchange only the cells that their blobpools lack (EIP-8136).
     pub cells: bool,
-    /// The least and the greatest age of a transaction when its block is due, ns. A shorter slot limits both.
+    /// The minimum and maximum age of a transaction when its block is due, ns. A shorter slot limits both.
     #[serde(default = "blob_ages_ns", skip_serializing_if = "is_blob_ages_ns")]
     pub ages_ns: [u64; 2],
 }
@@ -324,7 +328,7 @@ fn is_blob_ages_ns(ages: &[u64; 2]) -> bool {
     *ages == blob_ages_ns()
 }
 
-/// Who keeps the columns of blobs, and the work on them. Times are those of the reference core.
+/// The custody of data columns, and the work on them. Times are those of the reference core.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DataColumnsPlan {

@@ -13,7 +13,7 @@ pub struct Behaviour {
     pub(crate) skips_forwarding: bool,
     pub(crate) publication_delay_ns: u64,
     pub(crate) vote_delay_ns: u64,
-    /// Only the intervention `Behave` passes this on to the network.
+    /// Only the intervention `Behave` applies this to the network.
     pub(crate) dropped_ppm: u64,
     pub(crate) censored_ppm: u64,
     #[serde(skip_serializing_if = "crate::kernel::extensible::is_default")]
@@ -31,7 +31,7 @@ impl Behaviour {
         Self { withheld_ppm, ..self }
     }
 
-    /// The node votes neither for blocks nor on payloads. It still aggregates, and gives up views. This has no effect under a
+    /// The node votes neither for blocks nor on payloads. It still aggregates, and sends view timeouts. This has no effect under a
     /// protocol from outside the crate, whose votes the engine cannot tell from other messages.
     pub fn without_votes(self) -> Self {
         Self { skips_votes: true, ..self }

@@ -1,4 +1,4 @@
-//! `Broadcast`: a payload of fixed size is published at intervals and spreads. No agreement.
+//! `Broadcast`: a payload of fixed size is published at intervals and propagates. There is no consensus.
 //!
 //! **Captures.** Dissemination alone: propagation times, duplicates, hops, queueing of payloads behind each
 //! other, and (with exponential gaps) how often a payload is published by a node that does not yet have the
@@ -24,9 +24,9 @@ use std::sync::Arc;
 /// One published payload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Payload {
-    /// Who published it.
+    /// The node that published it.
     pub producer: NodeId,
-    /// When, ns.
+    /// The time of publication, ns.
     pub published_ns: u64,
     /// Its item, while it is open.
     pub item: Option<Slot>,
@@ -41,9 +41,9 @@ pub struct Broadcast {
     pub chain: u32,
     /// Parameters.
     pub plan: BroadcastPlan,
-    /// Who publishes when, in order.
+    /// The times and producers of the publications, in order.
     times: Vec<(u64, NodeId)>,
-    /// What was published, in order.
+    /// The published payloads, in order.
     pub payloads: Vec<Payload>,
     /// Payloads at the start that are not measured.
     pub warm_up: u32,
@@ -109,7 +109,7 @@ impl Broadcast {
         (self.warm_up + 1..=self.last_measured).contains(&slot)
     }
 
-    /// A measured payload is still to be published, or has not reached every node while payloads are in flight.
+    /// Whether a measured payload is still to be published, or has not reached every node while payloads are in flight.
     pub(crate) fn is_unfinished(&self, fabric: &Fabric, now_ns: u64) -> bool {
         let open = || self.payloads.iter().zip(1..).filter_map(|(payload, slot)| Some((payload.item?, slot)));
         let is_awaited = |item| {
@@ -144,12 +144,12 @@ impl Broadcast {
         }
     }
 
-    /// The last publication, ns.
+    /// The time of the last publication, ns.
     pub fn last_ns(&self) -> u64 {
         self.times.last().map_or(0, |(at, _)| *at)
     }
 
-    /// A payload goes out.
+    /// Publishes a payload.
     pub fn on_propose<D: Dissemination>(
         &mut self,
         host: &mut Host<'_, D>,

@@ -1,4 +1,4 @@
-//! A chain of blocks at its nodes: what every protocol that agrees on blocks shares.
+//! A chain of blocks at its nodes: the logic that all consensus protocols share.
 //!
 //! [`Chain`] owns the parts and routes timers, messages and items to them. A part has private state, acts through a `Context`,
 //! and returns what concerns the others. The order of these calls is part of the result, because it is the order of a node's
@@ -6,9 +6,9 @@
 //!
 //! **Captures.** Proposers take transactions, build and publish; nodes receive blocks, wait for what must come before
 //! them, execute them, and remember what they know of each. Which block to build on, when to vote and what is final is
-//! up to the protocol ([`Consensus`]), which is told of every block that a node accepts.
+//! up to the protocol ([`Consensus`]), which is notified of every block that a node accepts.
 //!
-//! **Leaves out** what its parts say: `executing`, `catch_up`, [`payload`], [`offers`].
+//! **Leaves out** what its parts leave out: `executing`, `catch_up`, [`payload`], [`offers`].
 
 pub(crate) mod batches;
 pub(crate) mod blob_pool;
@@ -79,7 +79,7 @@ use voting::Voting;
 /// Up to this many nodes, first arrivals of aggregates are kept for the decomposition of time to finality.
 pub const TRACKED_NODES_MAX: u32 = 5_000;
 
-/// In a direct message of [`publication`] or [`blob_pool`], the bits of what it is about. Its type and its tag are above them.
+/// In a direct message of [`publication`] or [`blob_pool`], the bits that identify its subject. Its type and its tag are above them.
 const ROUTED: u32 = (1 << 25) - 1;
 
 /// One chain and what its nodes know of it.
@@ -87,7 +87,7 @@ const ROUTED: u32 = (1 << 25) - 1;
 pub struct Chain {
     /// Number of the chain.
     pub chain: u32,
-    /// Its clock, and the sizes of votes. Where the clock does not say when blocks come: how soon they can.
+    /// Its clock, and the sizes of votes. Without a slot clock, it gives the minimum block interval.
     pub plan: SlotsPlan,
     /// Last slot with a proposal: the last measured one, unless the run is extended.
     pub last_slot: u32,
@@ -95,7 +95,7 @@ pub struct Chain {
     pub schedule: Schedule,
     /// Blocks and what nodes know of them.
     pub ledger: Ledger,
-    /// Where blocks' contents come from.
+    /// The source of the blocks' contents.
     pub source: Source,
     /// All votes; in a streaming run, the recent ones.
     pub votes: Vec<Vote>,
@@ -113,7 +113,7 @@ pub struct Chain {
     batches: Option<Box<Batches>>,
     pub(crate) opaque: Option<Box<Opaque>>,
     build_time_ns: Option<u64>,
-    /// Whether others step in for a leader, to whom alone users send.
+    /// Whether backups step in for a leader. Users send only to the leader.
     has_backups: bool,
     /// Whether a block may never reach a node although none is down, so that nodes fetch what they lack.
     pub(crate) loses_blocks: bool,
@@ -125,7 +125,7 @@ pub struct Chain {
 }
 
 impl Chain {
-    /// A chain that has not started, whose nodes agree by slots.
+    /// A chain that has not started, with slot-based consensus.
     #[allow(clippy::too_many_arguments, reason = "the parts of a chain, assembled in one place")]
     pub fn new(
         chain: u32,
@@ -190,9 +190,9 @@ impl Chain {
 
     /// The same chain, whose blocks come in two parts. Before the first block.
     pub fn with_payloads(mut self, mut payloads: Option<Payloads>) -> Self {
-        if let Some(own) = &mut payloads {
-            self.publication.builders = Builders::in_turn(std::mem::take(&mut own.builders));
-            self.core.sidecars.kinds.extend(own.plan.access_list_apart.then(Sidecar::access_list));
+        if let Some(payloads) = &mut payloads {
+            self.publication.builders = Builders::in_turn(std::mem::take(&mut payloads.builders));
+            self.core.sidecars.kinds.extend(payloads.plan.access_list_apart.then(Sidecar::access_list));
         }
         let withheld_ppm = payloads.as_ref().map_or(0, |payloads| payloads.plan.withheld_ppm);
         self.core.nodes.set_usual_behaviour(Behaviour::default().withholding(withheld_ppm));
@@ -226,7 +226,7 @@ impl Chain {
         }
     }
 
-    /// Says how blocks are built, with the `builders` of its bids and the workload if that is opaque. Before the first event.
+    /// Sets how blocks are built, with the `builders` of its bids and the workload if that is opaque. Before the first event.
     pub(crate) fn set_building(
         &mut self,
         plan: &BuildingPlan,
@@ -252,17 +252,17 @@ impl Chain {
         self.core.voting.measured().contains(&slot)
     }
 
-    /// What became of messages that carry votes is still asked when they are complete.
+    /// Whether the records of vote messages are still needed after delivery.
     pub fn keeps_messages(&self) -> bool {
         self.protocol.as_ref().is_some_and(|protocol| protocol.keeps_messages(self))
     }
 
-    /// The protocol moves from view to view, and no clock says when its slots start.
+    /// Whether the protocol advances by views instead of a slot clock.
     pub(crate) fn has_views(&self) -> bool {
         self.protocol.as_ref().is_some_and(|protocol| protocol.slot(NodeId(0)).is_some())
     }
 
-    /// A block proves that its parent was agreed on, before that one is final.
+    /// Whether a block certifies its parent before that is final.
     pub fn certifies(&self) -> bool {
         self.protocol.as_ref().is_some_and(Consensus::certifies)
     }
@@ -277,7 +277,7 @@ impl Chain {
         self.core.execution.pipeline()
     }
 
-    /// Nodes may hold blocks final that they have not executed yet.
+    /// Whether nodes may finalise blocks that they have not executed yet.
     pub fn may_lag(&self) -> bool {
         self.core.execution.may_lag()
     }
@@ -317,25 +317,27 @@ impl Chain {
 
     /// The same, but a node that is given no share to withhold keeps the plan's.
     pub(crate) fn behave(&mut self, node: NodeId, behaviour: Behaviour) {
-        let usual_ppm =
-            self.payloads.as_ref().filter(|_| behaviour.withheld_ppm == 0).map(|own| own.plan.withheld_ppm);
+        let usual_ppm = self
+            .payloads
+            .as_ref()
+            .filter(|_| behaviour.withheld_ppm == 0)
+            .map(|payloads| payloads.plan.withheld_ppm);
         self.set_behaviour(node, behaviour.withholding(usual_ppm.unwrap_or(behaviour.withheld_ppm)));
     }
 
-    /// Votes are due so long after the start of a slot, ns: from the slot after the next on, whose timers are not set yet.
+    /// Sets the vote deadline within a slot, ns. It applies from the slot after the next, whose timers are not set yet.
     pub fn set_votes_by(&mut self, now_ns: u64, ns: u64) {
         self.core.voting.set_due(&self.plan, SimTime(now_ns), SimDuration(ns));
     }
 
-    /// Payloads are due so long after the start of a slot, ns: from the slot after the next on.
+    /// Sets the payload deadline within a slot, ns. It applies from the slot after the next.
     pub fn set_payload_due(&mut self, now_ns: u64, ns: u64) {
         if let Some(payloads) = &mut self.payloads {
             payloads.set_due(&self.plan, SimTime(now_ns), SimDuration(ns));
         }
     }
 
-    /// Blocks that nodes take from now on are executed at another time. What waits goes on waiting until a node has next
-    /// executed something.
+    /// Sets the pipeline for blocks that nodes take from now on. Waiting blocks keep waiting until the node's next execution ends.
     pub fn set_pipeline(&mut self, pipeline: Pipeline) {
         if self.payloads.is_none() {
             self.core.execution.set_pipeline(&mut self.ledger, pipeline);
@@ -380,7 +382,7 @@ impl Chain {
         &self.core.writing
     }
 
-    /// An execution had begun when execution changed: it takes this long all the same.
+    /// Fixes the duration of an execution that had begun before execution changed.
     pub fn note_running(&mut self, ix: BlockIx, node: NodeId, duration_ns: u64) {
         self.core.execution.note_running(ix, node, SimDuration(duration_ns));
     }
@@ -395,11 +397,11 @@ impl Chain {
     ) -> u64 {
         let (node, class) = (at.0, fabric.cost_class(at.0));
         let usual_ns =
-            self.core.validators.duration_ns(ix, (node, class), self.ledger.get(ix).durations_ns[class], 0);
+            self.core.validators.duration_ns(ix, node, class, self.ledger.get(ix).durations_ns[class], 0);
         let ns = if is_build {
             usual_ns
         } else {
-            self.core.execution.on_host_ns(fabric, at, self.ledger.id(ix), usual_ns)
+            self.core.execution.on_host_ns(fabric, node, at.1, self.ledger.id(ix), usual_ns)
         };
         self.core.execution.retime(ix, node, SimDuration(ns), ns == usual_ns);
         ns
@@ -416,7 +418,7 @@ impl Chain {
         }
     }
 
-    /// Lends the chain to its protocol. Calls do not nest: whatever follows from a decision takes a timer or a message.
+    /// Calls the protocol with the chain. Calls do not nest: whatever follows from a decision takes a timer or a message.
     fn call_protocol<T>(&mut self, decide: impl FnOnce(&mut Protocol, &mut Self) -> T) -> T {
         let mut protocol = self.protocol.take().expect("the protocol decides one thing after another");
         let answer = decide(&mut protocol, self);
@@ -530,7 +532,7 @@ impl Chain {
         self.advance(host, now, node, next);
     }
 
-    /// A message sent straight to a node is complete there: `content` is the chain's own number of it, `message` the
+    /// Handles a direct message that a node has fully received: `content` is the chain's own number of it, `message` the
     /// network's.
     pub fn on_message<D: Dissemination>(
         &mut self,
@@ -560,7 +562,7 @@ impl Chain {
                     && (kind != MessageKind::Control || content & batches::TAG != 0) =>
             {
                 let from = host.fabric.direct(message).from;
-                self.on_batch_message(host, now, [node, from], (kind, content));
+                self.on_batch_message(host, now, node, from, kind, content);
             }
             MessageKind::Control => self.on_request(host, now, node, content),
             MessageKind::Block => self.on_answer(host, now, node, content, message),
@@ -569,7 +571,7 @@ impl Chain {
         }
     }
 
-    /// An item of this chain is complete at a node.
+    /// Handles an item of this chain that a node has fully received.
     pub fn on_item<D: Dissemination>(
         &mut self,
         host: &mut Host<'_, D>,
@@ -631,7 +633,7 @@ impl Chain {
         if self.behaviour(node).forwards() { pass_on } else { PassOn::Later }
     }
 
-    /// Something may still be asked about an item of this chain that is on the network.
+    /// Whether the record of one of this chain's items is still needed.
     pub fn needs(&self, item: &Item) -> bool {
         match item.kind {
             MessageKind::Block if item.content & SLICE != 0 => self.core.slices.is_open(item.content),
@@ -642,7 +644,7 @@ impl Chain {
             MessageKind::Aggregate if (item.content as usize) < self.aggregates.len() => {
                 self.aggregates[item.content as usize].item.is_some()
             }
-            // A bundle, a sidecar or a part of a block's blobs is forgotten when all who carry it have it.
+            // A bundle, a sidecar or a part of a block's blobs is forgotten when all its subscribers have it.
             _ => item.holders < item.audience,
         }
     }
@@ -683,7 +685,7 @@ impl Chain {
         }
     }
 
-    /// A message about offers is complete at a node.
+    /// Handles a message about offers that a node has fully received.
     pub fn on_letter<D: Dissemination>(
         &mut self,
         host: &mut Host<'_, D>,
@@ -712,7 +714,7 @@ impl Chain {
         self.offers.as_mut().map(|market| market.take_notices()).unwrap_or_default()
     }
 
-    // --- what protocols act through --------------------------------------------------------------------
+    // --- interface for protocols --- --------------------------------------------------------------------
 
     /// The block a node would build on.
     pub fn head(&mut self, node: NodeId) -> BlockIx {
@@ -735,7 +737,7 @@ impl Chain {
         self.core.nodes.root(node)
     }
 
-    /// Begins to spread something of the protocol's own to everybody.
+    /// Broadcasts one of the protocol's own items to all nodes.
     pub fn spread<D: Dissemination>(
         &mut self,
         host: &mut Host<'_, D>,
@@ -809,9 +811,9 @@ impl Chain {
         self.slots.on_failure(node);
     }
 
-    /// A task of a node that went down will not be done. `timer` is its code, one of [`timers`](super::timers).
+    /// Abandons a task of a node that went down. `timer` is its code, one of [`timers`](super::timers).
     pub fn abandon(&mut self, node: NodeId, timer: u8, number: u32) {
-        // Nothing else needs a note: a block that was being built is lost with its slot.
+        // Nothing else needs recording: a block that was being built is lost with its slot.
         if timer == Timer::Chain(ChainTimer::Verified).code() {
             self.catch_up.interrupt(node, BlockIx(number));
         } else if timer == Timer::Slot(SlotTimer::Aggregate).code() {
@@ -833,13 +835,13 @@ impl Chain {
         self.core.nodes.heal(now + SimDuration(self.plan.slot_ns));
     }
 
-    /// A node is back: it executes what it has and listens.
+    /// A node recovers: it executes the blocks that it has, and listens.
     pub fn recover<D: Dissemination>(&mut self, host: &mut Host<'_, D>, now: Moment, node: NodeId) {
         self.core.nodes.recover(node, now.time + SimDuration(self.plan.slot_ns));
         for ix in self.catch_up.recover(node) {
             executing::execute(cx!(self, host, now, node), ix);
         }
-        // Blobs that came while it was down are taken as given.
+        // Blobs that arrived while it was down count as available.
         for ix in self.core.nodes.waiting(node).to_vec() {
             self.on_blobs(host, now, node, ix);
         }
@@ -848,7 +850,7 @@ impl Chain {
         }
     }
 
-    /// Whether a node has returned and still listens, or has blocks that it cannot place.
+    /// Whether a node is still listening after an outage, or has blocks whose ancestors it lacks.
     pub(super) fn is_behind(&self, node: NodeId, now: Moment) -> bool {
         self.core.nodes.is_behind(&self.ledger, node, now.time, self.slot_at(now))
     }
@@ -864,7 +866,7 @@ impl Chain {
             self.miss_votes(event.destination(), first..=first + turns as u32 - 1);
         }
         event.time.0 += turns * period_ns;
-        // Where slots follow no clock, the node's own slot tells when its users stop.
+        // Where slots follow no clock, the node's own slot determines when its users stop.
         let own_slot = self.protocol.as_ref().and_then(|protocol| protocol.slot(event.destination()));
         (own_slot.map_or(event.time.0 / self.plan.slot_ns, u64::from) <= u64::from(self.last_slot))
             .then_some(event)
@@ -883,7 +885,7 @@ impl Chain {
     }
 }
 
-/// The least stake that is at least two thirds of `total`.
+/// The minimum stake that is at least two thirds of `total`.
 pub fn two_thirds(total: u64) -> u64 {
     (u128::from(total) * 2).div_ceil(3) as u64
 }

@@ -26,7 +26,7 @@ pub(crate) type Facts = [u64; FACTS.len()];
 /// A checked expression.
 #[derive(Clone, Debug)]
 pub(crate) struct Formula {
-    /// As the scenario has it.
+    /// Its text in the scenario.
     pub text: String,
     pub expression: Expression,
     /// By column of the expression: its position in [`FACTS`].
@@ -57,7 +57,7 @@ impl Formula {
         Self { expression: Expression::Column(0), columns: vec![0], ..Self::default() }
     }
 
-    /// Its value in bytes or ns, rounded down, or what is wrong with it.
+    /// Its value in bytes or ns, rounded down, or an error message.
     pub fn value(&self, facts: &Facts) -> Result<u64, String> {
         let problem = match (self, facts).evaluate(&self.expression) {
             Ok(Datum::Number(value)) if value < 0.0 => "is negative".to_owned(),
@@ -73,7 +73,7 @@ impl Formula {
 
     pub(super) fn of(&self, block: &LedgerBlock) -> Result<u64, RunError> {
         let (header, state) =
-            (&block.block.header, block.execution.stages.and_then(|own| own.state).unwrap_or_default());
+            (&block.block.header, block.execution.stages.and_then(|stages| stages.state).unwrap_or_default());
         let facts = [
             block.access_list_bytes,
             block.block.size_bytes,

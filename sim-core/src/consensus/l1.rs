@@ -1,4 +1,4 @@
-//! What rollups see of the chain they post to, whatever its protocol.
+//! Rollups' view of the chain that they post to, whatever its protocol.
 
 use super::Host;
 use super::chain::offers::Offers;
@@ -13,10 +13,10 @@ use crate::net::fabric::Fabric;
 
 /// A chain that takes the transactions of rollups.
 pub trait L1View {
-    /// Its blocks, and when each node had them executed and final.
+    /// Its blocks, and when each node executed and finalised them.
     fn ledger(&self) -> &Ledger;
 
-    /// What its blocks hold of others' transactions, and at what price of blob gas; `None` where it takes none.
+    /// Other parties' transactions in its blocks, and the price of blob gas; `None` where it takes none.
     fn market(&self) -> Option<&Offers>;
 
     /// The block that a node would build on.
@@ -25,8 +25,8 @@ pub trait L1View {
     /// The slot a moment lies in.
     fn slot_at(&self, now: Moment) -> u32;
 
-    /// The first slot whose proposer can still fetch so many bytes from a node, if that takes `margin_percent` of the expected time.
-    /// `None` if slots follow the clock.
+    /// The first slot whose proposer can still fetch this many bytes from a node, if that takes `margin_percent` of the expected
+    /// time. `None` if slots follow the clock.
     fn reachable_slot(
         &self,
         fabric: &Fabric,
@@ -39,7 +39,7 @@ pub trait L1View {
         None
     }
 
-    /// Where slots follow no clock: in how long a node expects the contents of one to be chosen, ns. `None` if it is past.
+    /// Where slots follow no clock: a node's expected time until a slot's contents are chosen, ns. `None` if it is past.
     fn time_until_ns(&self, fabric: &Fabric, now: Moment, node: NodeId, slot: u32) -> Option<u64> {
         let _ = (fabric, now, node, slot);
         None

@@ -19,13 +19,13 @@ use std::sync::Arc;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(C, align(32))]
 pub struct View {
-    /// The node has executed the block.
+    /// When the node finished executing the block.
     pub verified_ns: u64,
     /// Stake of the votes for the block that the node has seen.
     pub votes: u64,
-    /// The block is final for the node.
+    /// When the block became final for the node.
     pub final_ns: u64,
-    /// Aggregate that made it final: its number plus one; 0: the votes were there before the node accepted it.
+    /// Aggregate that made it final: its number plus one; 0: the votes had arrived before the node accepted it.
     pub closing_aggregate: u32,
     /// The block whose quorum made it final: itself or a descendant.
     pub closing_block: u32,
@@ -47,45 +47,45 @@ pub struct LedgerBlock {
     pub recorded: Option<(String, bool)>,
     /// Execution by hardware class, ns.
     pub durations_ns: Durations,
-    /// What the durations were before they changed, each until that moment, ns.
+    /// Its durations before each change, with the time of that change, ns.
     pub earlier_ns: Vec<(u64, Durations)>,
-    /// What its transactions did, to price it again; while it is open.
+    /// The execution trace, for recomputing its costs; kept while it is open.
     pub trace: Option<Arc<BlockTrace>>,
     /// Execution on the reference machine.
     pub execution: ExecutionRecord,
-    /// Who paid what to whom.
+    /// The fees that were paid and received.
     pub fees: FeeRecord,
-    /// The proposer began to build, ns.
+    /// When the proposer began to build, ns.
     pub build_start_ns: u64,
-    /// Handed to the network, ns; 0: not yet.
+    /// When it was published, ns; 0: not yet.
     pub published_ns: u64,
-    /// Who hands it to the network: its proposer, or a relay.
+    /// The node that publishes it: its proposer, or a relay.
     pub publisher: NodeId,
     /// Its item on the network, while it is open.
     pub item: Option<Slot>,
     /// The block from whose state it starts: its parent, unless that one's payload was missing.
     pub built_on: BlockIx,
-    /// What follows the consensus block, where blocks come in parts.
+    /// Its payload, if that follows the consensus block.
     pub payload: Option<Payload>,
     /// By node, while it is open.
     pub views: Vec<View>,
-    /// By node, while it is open: it may vote for the block, ns; 0: not yet. Empty where that is when it has executed it.
+    /// By node, while it is open: when it may vote for the block, ns; 0: not yet. Empty if that is the end of its execution.
     pub accepted_ns: Vec<u64>,
     /// Nodes for which it is final.
     pub final_nodes: u32,
     /// Stake of the published votes.
     pub votes_stake: u64,
-    /// Its numbers have been taken; the views are gone.
+    /// Whether its measurements have been archived and its views freed.
     pub closed: bool,
 }
 
 impl LedgerBlock {
-    /// What brings its transactions: itself, or its payload.
+    /// The item that carries its transactions: the block, or its payload.
     pub fn contents(&self) -> Option<Slot> {
         self.payload.and_then(|payload| payload.item).or(self.item)
     }
 
-    /// Who made it, or the payload that brings its transactions.
+    /// The node that published its transactions, in the block or in its payload.
     pub fn source(&self) -> NodeId {
         let revealed = self.payload.filter(|payload| payload.published_ns > 0);
         revealed.map_or(self.publisher, |payload| payload.builder)
@@ -104,7 +104,7 @@ pub struct Ledger {
     /// Closed blocks that a node has not executed (it was down, it executes after voting, or the payload never came), and
     /// when it accepted them, ns; 0: not yet.
     lacking: SortedMap<(BlockIx, NodeId), u64>,
-    /// Nodes may accept a block before they have executed it.
+    /// Whether nodes may accept a block before they have executed it.
     accepts_apart: bool,
 }
 
@@ -112,7 +112,7 @@ pub struct Ledger {
 pub const GENESIS: BlockIx = BlockIx(0);
 
 impl Ledger {
-    /// A chain that consists of its genesis block, which every node has and holds final.
+    /// A chain that consists of its genesis block, which every node has and has finalised.
     pub fn new(genesis: Block, nodes: u32) -> Self {
         let tree = BlockTree::new(genesis.header.id);
         let known = View { verified_ns: 1, final_ns: 1, ..View::default() };
@@ -154,7 +154,7 @@ impl Ledger {
         Self { accepts_apart, ..self }
     }
 
-    /// From now on nodes may accept a block before they have executed it. What they have executed they have accepted.
+    /// From now on nodes may accept a block before they have executed it. Executed blocks count as accepted.
     pub fn accept_apart(&mut self) {
         if !std::mem::replace(&mut self.accepts_apart, true) {
             for block in self.blocks.iter_mut().filter(|block| !block.views.is_empty()) {
@@ -222,7 +222,7 @@ impl Ledger {
         self.lacking.insert((ix, node), accepted_ns);
     }
 
-    /// The block is closed and the node has not executed it.
+    /// Whether the block is closed and the node has not executed it.
     pub fn lacks(&self, ix: BlockIx, node: NodeId) -> bool {
         self.lacking.contains_key(&(ix, node))
     }
@@ -238,7 +238,7 @@ impl Ledger {
         self.blocks[ix.index()].views.get_mut(node.index())
     }
 
-    /// The node has executed the block.
+    /// Whether the node has executed the block.
     #[inline]
     pub fn is_verified(&self, ix: BlockIx, node: NodeId) -> bool {
         self.view(ix, node).verified_ns > 0
@@ -252,7 +252,7 @@ impl Ledger {
         apart.copied().unwrap_or_else(|| self.view(ix, node).verified_ns)
     }
 
-    /// The node may vote for the block and build on it.
+    /// Whether the node may vote for the block and build on it.
     #[inline]
     pub fn is_accepted(&self, ix: BlockIx, node: NodeId) -> bool {
         self.accepted_ns(ix, node) > 0
@@ -266,7 +266,7 @@ impl Ledger {
         }
     }
 
-    /// What is in `block` has happened in the state that `head` leads to, if what is in `head` counts.
+    /// Whether the state after `head`, including its payload, contains the transactions of `block`.
     pub fn leads_to(&self, block: BlockIx, head: BlockIx) -> bool {
         if self.get(head).payload.is_none() {
             return self.tree.is_ancestor(block, head);
@@ -288,7 +288,7 @@ impl Ledger {
         BlockIx(self.blocks.len() as u32 - 1)
     }
 
-    /// Never: there is always the genesis.
+    /// Always false: the genesis is always present.
     pub fn is_empty(&self) -> bool {
         self.blocks.is_empty()
     }

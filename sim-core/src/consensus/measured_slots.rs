@@ -14,10 +14,10 @@ use crate::chain::schedule::ReplayedSlot;
 use crate::kernel::random::Empirical;
 use serde::{Deserialize, Serialize};
 
-/// The times of publication on one route, ns after the slot's start.
+/// The publication times on one route, ns after the slot's start.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct RouteTimes {
-    /// From a number of blobs on, in ascending order: the times of blocks with that many.
+    /// Classes by their minimum number of blobs, in ascending order, each with the times of its blocks.
     pub by_blobs: Vec<(u32, Empirical)>,
     /// Those of an epoch's first slot, and of the others.
     pub first_and_others: [Empirical; 2],
@@ -48,8 +48,10 @@ impl DrawnSlots {
         let class =
             route.by_blobs.iter().rfind(|(from, _)| u64::from(*from) <= blobs).or(route.by_blobs.first());
         let (from, ns) = class.map_or((0, 0), |(from, times)| (u64::from(*from), times.quantile(time_ppm)));
-        let [first_ns, others_ns] =
-            route.first_and_others.each_ref().map(|own| if is_first { own.quantile(time_ppm) } else { 0 });
+        let [first_ns, others_ns] = route
+            .first_and_others
+            .each_ref()
+            .map(|times| if is_first { times.quantile(time_ppm) } else { 0 });
         let ns =
             (ns + first_ns + blobs * self.per_blob_ns).saturating_sub(others_ns + from * self.per_blob_ns);
         (ns, blobs as u32)

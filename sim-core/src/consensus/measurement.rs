@@ -59,7 +59,7 @@ pub struct OversizedBlocks {
 pub struct LimitedBlocks {
     /// Their number.
     pub blocks: u64,
-    /// The most gas that one of them used.
+    /// The maximum gas that one of them used.
     pub gas_max: u64,
 }
 

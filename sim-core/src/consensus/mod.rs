@@ -1,14 +1,13 @@
-//! Agreement: who makes blocks, when nodes vote, when a block is final.
+//! Consensus: block production, voting and finality.
 //!
 //! What all protocols share is the [`Chain`](chain::Chain): blocks, what each node knows of them, who proposes, what is in
-//! them, and how they are executed. A protocol implements [`Consensus`]: it is told about the node's own timers, items and
-//! messages, acts through the chain and [`Host`], and may look at a block for a node only if that node has received it.
+//! them, and how they are executed. A protocol implements [`Consensus`]: it is notified of the node's own timers, items and
+//! messages, acts through the chain and [`Host`], and may read a block for a node only if that node has received it.
 //! [`protocols`] is the list of them.
 //!
-//! Chains are plural: each chain of a simulation has its own instance, over the same nodes, links and CPUs.
+//! A simulation may have several chains. Each has its own instance, over the same nodes, links and CPUs.
 //!
-//! May import the kernel, net, gossip, chain, execution and workload. Must never be true: that a handler
-//! reads another node's views, votes or queues.
+//! May import the kernel, net, gossip, chain, execution and workload. A handler must never read another node's views, votes or queues.
 //!
 //! # Protocols
 //!
@@ -134,7 +133,7 @@ pub trait Consensus: Clone + Send + 'static {
         block: BlockIx,
     );
 
-    /// The node knows the state after a block. Where blocks are executed before the vote, it accepts them then.
+    /// The node knows the state after a block. Where blocks are executed before the vote, it accepts them at this point.
     fn executed<D: Dissemination>(
         &mut self,
         chain: &mut Chain,
@@ -146,7 +145,7 @@ pub trait Consensus: Clone + Send + 'static {
         let _ = (chain, host, now, node, block);
     }
 
-    /// A message of the protocol is complete at the node it was sent to ([`MessageKind::Vote`]).
+    /// The node has received a direct message of the protocol ([`MessageKind::Vote`]).
     ///
     /// [`MessageKind::Vote`]: crate::net::message::MessageKind::Vote
     fn message<D: Dissemination>(
@@ -160,7 +159,7 @@ pub trait Consensus: Clone + Send + 'static {
         let _ = (chain, host, now, node, number);
     }
 
-    /// Something that the protocol spreads to everybody is complete at the node ([`MessageKind::Aggregate`]).
+    /// The node has received an item that the protocol broadcasts ([`MessageKind::Aggregate`]).
     ///
     /// [`MessageKind::Aggregate`]: crate::net::message::MessageKind::Aggregate
     fn item<D: Dissemination>(
@@ -174,7 +173,7 @@ pub trait Consensus: Clone + Send + 'static {
         let _ = (chain, host, now, node, number);
     }
 
-    /// The slot it is for a node, where the clock does not say so.
+    /// A node's current slot, if the clock does not determine it.
     fn slot(&self, node: NodeId) -> Option<u32> {
         let _ = node;
         None
@@ -202,23 +201,23 @@ pub trait Consensus: Clone + Send + 'static {
         chain.core.nodes.majority_head(&chain.ledger, &chain.schedule)
     }
 
-    /// A block proves that its parent was agreed on, before that one is final.
+    /// Whether a block certifies its parent before that is final.
     fn certifies(&self) -> bool {
         false
     }
 
-    /// Blocks that must come on top of one before it can be final: its numbers are kept until then.
+    /// The number of descendants that a block needs before it can be final. It stays open until then.
     fn blocks_to_final(&self) -> u32 {
         0
     }
 
-    /// Lost blocks that blocks of the winning chain name.
-    fn uncles(&self, winning: &[BlockIx]) -> Vec<BlockIx> {
-        let _ = winning;
+    /// The stale blocks that blocks of the canonical chain name.
+    fn uncles(&self, canonical: &[BlockIx]) -> Vec<BlockIx> {
+        let _ = canonical;
         Vec::new()
     }
 
-    /// What became of messages is still asked when they are complete.
+    /// Whether the records of messages are still needed after delivery.
     fn keeps_messages(&self, chain: &Chain) -> bool {
         let _ = chain;
         false

@@ -10,9 +10,9 @@ use crate::kernel::random::{Purpose, draw};
 ///
 /// Handlers must be deterministic: no clock, no hash map iteration, and randomness only from [`NodeContext::random`].
 pub trait ConsensusProtocol: Send + Sync + 'static {
-    /// What its timers carry.
+    /// The data that its timers carry.
     type Timer: Clone + Send + Sync;
-    /// What nodes send each other.
+    /// The messages that nodes send each other.
     type Message: Clone + Send + Sync;
 
     /// The longest that a node waits in a view, ns. Votes after that are late, and it bounds the length of a run.
@@ -66,13 +66,13 @@ impl Block {
         self.view
     }
 
-    /// Who proposed it.
+    /// Its proposer.
     pub fn proposer(self) -> NodeId {
         self.proposer
     }
 }
 
-/// What a handler asks for. It takes effect when the handler returns.
+/// An action that a handler requests. It takes effect when the handler returns.
 pub(super) enum Effect<T, M> {
     Timer {
         delay_ns: u64,
@@ -87,7 +87,7 @@ pub(super) enum Effect<T, M> {
     Chain(Decision),
 }
 
-/// What a node decides about blocks.
+/// A node's decision about blocks.
 pub(super) enum Decision {
     Propose { view: u32, parent: Block },
     Vote(Block),

@@ -1,4 +1,4 @@
-//! What travels beside a block, and how nodes validate it: plain data, as a model carries it.
+//! The sidecars of a block, and how nodes validate it: plain data, as a model carries it.
 
 use crate::net::params::Scope;
 use schemars::JsonSchema;
@@ -17,11 +17,11 @@ pub struct PathModel {
 
 impl PathModel {
     pub(crate) fn has_sidecar(&self, holds: SidecarContents) -> bool {
-        self.sidecars.iter().any(|own| own.rule.holds == holds)
+        self.sidecars.iter().any(|sidecar| sidecar.rule.holds == holds)
     }
 
     pub(crate) fn has_class(&self, by: Validation) -> bool {
-        self.validation.iter().any(|own| own.1 == by)
+        self.validation.iter().any(|class| class.1 == by)
     }
 }
 
@@ -35,14 +35,14 @@ pub(crate) struct SidecarModel {
     pub due: Option<String>,
 }
 
-/// What does not depend on the block.
+/// The properties of a sidecar that do not depend on the block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct SidecarRule {
     pub holds: SidecarContents,
     pub from: SidecarSender,
     pub after: Trigger,
     pub topic: SidecarTopic,
-    /// A node has the sidecar with the messages of so many senders.
+    /// A node has the sidecar with the messages of this many senders.
     pub needed: u32,
     pub awaited_by: AwaitedBy,
 }
@@ -62,7 +62,7 @@ impl SidecarRule {
         }
     }
 
-    /// What waits for it at a node.
+    /// The step that waits for it at a node.
     pub fn gate(&self, by: Validation) -> AwaitedBy {
         match (self.holds, by) {
             (SidecarContents::AccessList, Validation::Execution | Validation::Witness)
@@ -73,7 +73,7 @@ impl SidecarRule {
     }
 }
 
-/// What a sender needs before its delay begins.
+/// The event that starts a sender's delay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Trigger {
     Block,

@@ -1,4 +1,4 @@
-//! The protocols there are: a new one is a module here, a variant of [`Protocol`], a line in `of!` and one in
+//! The consensus protocols. A new one needs a module here, a variant of [`Protocol`], a line in `dispatch!` and one in
 //! [`Protocol::new`].
 
 mod backups;
@@ -42,14 +42,14 @@ impl Default for Protocol {
     }
 }
 
-macro_rules! of {
-    ($self:expr, $own:ident => $answer:expr) => {
+macro_rules! dispatch {
+    ($self:expr, $protocol:ident => $answer:expr) => {
         match $self {
-            Protocol::Slots($own) => $answer,
-            Protocol::Bft($own) => $answer,
-            Protocol::Nakamoto($own) => $answer,
-            Protocol::External($own) => $answer,
-            Protocol::Backups($own) => $answer,
+            Protocol::Slots($protocol) => $answer,
+            Protocol::Bft($protocol) => $answer,
+            Protocol::Nakamoto($protocol) => $answer,
+            Protocol::External($protocol) => $answer,
+            Protocol::Backups($protocol) => $answer,
         }
     };
 }
@@ -62,11 +62,11 @@ impl Protocol {
         }
     }
 
-    /// The protocol of a plan; `None` where nothing is agreed on, or the protocol is an extension.
+    /// The protocol of a plan; `None` if there is no consensus, or the protocol is an extension.
     pub fn new(plan: &ConsensusPlan) -> Option<Self> {
         match plan {
-            ConsensusPlan::Bft(own) => Some(Self::Bft(Box::new(Bft::new(own.clone())))),
-            ConsensusPlan::Nakamoto(own) => Some(Self::Nakamoto(Nakamoto::new(own.clone()))),
+            ConsensusPlan::Bft(bft) => Some(Self::Bft(Box::new(Bft::new(bft.clone())))),
+            ConsensusPlan::Nakamoto(mining) => Some(Self::Nakamoto(Nakamoto::new(mining.clone()))),
             ConsensusPlan::Slots(_) => Some(Self::Slots(Slotted)),
             ConsensusPlan::Broadcast(_) | ConsensusPlan::External(_) => None,
             // A program can pass the consensus of a stored plan.
@@ -77,7 +77,7 @@ impl Protocol {
 
 impl Consensus for Protocol {
     fn start<D: Dissemination>(&mut self, chain: &mut Chain, host: &mut Host<'_, D>) {
-        of!(self, own => own.start(chain, host));
+        dispatch!(self, protocol => protocol.start(chain, host));
     }
 
     fn timer<D: Dissemination>(
@@ -88,7 +88,7 @@ impl Consensus for Protocol {
         node: NodeId,
         timer: (u8, u32),
     ) -> Result<(), RunError> {
-        of!(self, own => own.timer(chain, host, now, node, timer))
+        dispatch!(self, protocol => protocol.timer(chain, host, now, node, timer))
     }
 
     fn accepted<D: Dissemination>(
@@ -99,7 +99,7 @@ impl Consensus for Protocol {
         node: NodeId,
         block: BlockIx,
     ) {
-        of!(self, own => own.accepted(chain, host, now, node, block));
+        dispatch!(self, protocol => protocol.accepted(chain, host, now, node, block));
     }
 
     fn executed<D: Dissemination>(
@@ -110,7 +110,7 @@ impl Consensus for Protocol {
         node: NodeId,
         block: BlockIx,
     ) {
-        of!(self, own => own.executed(chain, host, now, node, block));
+        dispatch!(self, protocol => protocol.executed(chain, host, now, node, block));
     }
 
     #[inline]
@@ -122,7 +122,7 @@ impl Consensus for Protocol {
         node: NodeId,
         number: u32,
     ) {
-        of!(self, own => own.message(chain, host, now, node, number));
+        dispatch!(self, protocol => protocol.message(chain, host, now, node, number));
     }
 
     fn item<D: Dissemination>(
@@ -133,15 +133,15 @@ impl Consensus for Protocol {
         node: NodeId,
         number: u32,
     ) {
-        of!(self, own => own.item(chain, host, now, node, number));
+        dispatch!(self, protocol => protocol.item(chain, host, now, node, number));
     }
 
     fn slot(&self, node: NodeId) -> Option<u32> {
-        of!(self, own => own.slot(node))
+        dispatch!(self, protocol => protocol.slot(node))
     }
 
     fn slot_start_ns(&self, chain: &Chain, slot: u32) -> Option<u64> {
-        of!(self, own => own.slot_start_ns(chain, slot))
+        dispatch!(self, protocol => protocol.slot_start_ns(chain, slot))
     }
 
     fn extend<D: Dissemination>(
@@ -151,26 +151,26 @@ impl Consensus for Protocol {
         now: Moment,
         end_ns: u64,
     ) {
-        of!(self, own => own.extend(chain, host, now, end_ns));
+        dispatch!(self, protocol => protocol.extend(chain, host, now, end_ns));
     }
 
     fn canonical_head(&self, chain: &Chain) -> BlockIx {
-        of!(self, own => own.canonical_head(chain))
+        dispatch!(self, protocol => protocol.canonical_head(chain))
     }
 
     fn certifies(&self) -> bool {
-        of!(self, own => own.certifies())
+        dispatch!(self, protocol => protocol.certifies())
     }
 
     fn blocks_to_final(&self) -> u32 {
-        of!(self, own => own.blocks_to_final())
+        dispatch!(self, protocol => protocol.blocks_to_final())
     }
 
-    fn uncles(&self, winning: &[BlockIx]) -> Vec<BlockIx> {
-        of!(self, own => own.uncles(winning))
+    fn uncles(&self, canonical: &[BlockIx]) -> Vec<BlockIx> {
+        dispatch!(self, protocol => protocol.uncles(canonical))
     }
 
     fn keeps_messages(&self, chain: &Chain) -> bool {
-        of!(self, own => own.keeps_messages(chain))
+        dispatch!(self, protocol => protocol.keeps_messages(chain))
     }
 }

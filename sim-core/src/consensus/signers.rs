@@ -1,4 +1,4 @@
-//! Who has signed an aggregate, and which signers each node has counted.
+//! The signers of aggregates, and which signers each node has counted.
 //!
 //! A signer is a number: a node, or a group of validators whose attestations travel as one message. Nodes keep no sets of
 //! signers, which would take quadratic memory. Each aggregate instead has one bit per node that has counted it.
@@ -40,7 +40,7 @@ pub(super) struct Signers {
 }
 
 impl Signers {
-    /// Adds a signer, unless it is there. Returns whether it is new.
+    /// Adds a signer, unless it is present. Returns whether it is new.
     pub fn insert(&mut self, signer: u32, weight: u64) -> bool {
         let is_new = self.members.insert(signer);
         self.weight += if is_new { weight } else { 0 };
@@ -203,8 +203,9 @@ mod tests {
         assert_eq!([0, 1, 2].map(|number| pool.count(number, NodeId(0), u64::from)), [10, 7, 9]);
         pool.count(0, NodeId(1), u64::from);
         let latest = |pool: &AggregatePool, node| {
-            [1, 2, 3, 5]
-                .map(|signer| pool.ballots(NodeId(node), signer).max().map(|own| (own.slot, own.block.0)))
+            [1, 2, 3, 5].map(|signer| {
+                pool.ballots(NodeId(node), signer).max().map(|ballot| (ballot.slot, ballot.block.0))
+            })
         };
         assert_eq!(latest(&pool, 0), [Some((1, 1)), Some((2, 1)), Some((3, 2)), None]);
         assert_eq!(latest(&pool, 1), [Some((1, 1)), Some((1, 1)), Some((1, 1)), None]);

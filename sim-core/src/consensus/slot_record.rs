@@ -65,7 +65,11 @@ pub struct Sighting {
 impl SlotRecord {
     /// When observers had seen a share of the columns, and at least one.
     pub(crate) fn seen_ns(&self, permille: u32) -> Option<u64> {
-        percentiles(self.sightings.iter().map(|own| own.seen_ns.map(SimTime)), SimTime(0), [permille])[0]
+        percentiles(
+            self.sightings.iter().map(|sighting| sighting.seen_ns.map(SimTime)),
+            SimTime(0),
+            [permille],
+        )[0]
     }
 }
 

@@ -2,9 +2,9 @@
 //!
 //! **Captures.** Time is divided into slots. The slot's proposer, drawn by stake, executes the block it builds on its head
 //! and publishes it. Every node executes a block once it has the parent executed ([`Slots::pipeline`]: other orders), and
-//! votes as soon as the slot's own block is its head, or at the attestation deadline for whatever is. A vote travels to
+//! votes as soon as the slot's own block is its head, or at the attestation deadline for its current head. A vote travels to
 //! its committee's aggregator; the aggregator publishes an aggregate when two thirds of its committee's stake voted for
-//! one block, and at the aggregation deadline what else came in. A block is final for a node that has accepted it and
+//! one block, and at the aggregation deadline the remaining votes. A block is final for a node that has accepted it and
 //! seen votes of two thirds of all stake for it from one slot (its ancestors with it). The head follows Ethereum's `fork_choice`.
 //! A late block loses votes, and a proposer that has not executed its predecessor in time builds
 //! on an older one: a fork.
@@ -61,7 +61,7 @@ use std::ops::RangeInclusive;
 /// A committee has this many aggregators, of which the first that a voter can reach stands for all (`TARGET_AGGREGATORS_PER_COMMITTEE`).
 const AGGREGATORS: u32 = 16;
 
-/// The protocol. The chain carries what its nodes remember.
+/// The protocol. The chain carries its nodes' state.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Slotted;
 
@@ -199,27 +199,30 @@ impl Consensus for Slotted {
 }
 
 impl Slots {
-    /// Messages that carry votes are kept for the decomposition of time to finality.
+    /// Whether messages that carry votes are kept for the decomposition of time to finality.
     pub fn keeps_vote_messages(&self) -> bool {
         aggregation::is_tracked(self.core.nodes.count())
     }
 
     /// The nodes whose votes are in `aggregates[number]`, in order; `None` once its block is closed.
     pub fn signers(&self, number: u32) -> Option<Vec<NodeId>> {
-        let own = self
+        let aggregate = self
             .slots
             .aggregation
             .pool
             .get(number)
-            .filter(|own| !self.ledger.get(own.ballot.block).closed)?;
-        Some(own.signers.iter().map(NodeId).collect())
+            .filter(|aggregate| !self.ledger.get(aggregate.ballot.block).closed)?;
+        Some(aggregate.signers.iter().map(NodeId).collect())
     }
 
     /// The latest message of `voter` as `node` knows it: the slot and block of its vote in the last of the
     /// [`aggregates`](Self::aggregates) for open blocks that `node` has counted. Epochs and other protocols have no such aggregates.
     pub fn latest_message(&self, node: NodeId, voter: NodeId) -> Option<(u32, BlockIx)> {
         let ballots = self.slots.aggregation.pool.ballots(node, voter.0);
-        ballots.filter(|own| !self.ledger.get(own.block).closed).max().map(|own| (own.slot, own.block))
+        ballots
+            .filter(|ballot| !self.ledger.get(ballot.block).closed)
+            .max()
+            .map(|ballot| (ballot.slot, ballot.block))
     }
 
     /// Sets the timers of proposers and committees. A voter's timers set their successors up to the last slot, so they
@@ -304,7 +307,8 @@ impl Slots {
         let (fork_choice, known) = self.fork_choice(node, Some(now));
         if fork_choice.on_block(&known, ix, in_time) {
             self.slots.epochs.iter_mut().for_each(|epochs| epochs.on_accepted(ix, node));
-            if let Some(verdict) = self.payloads.as_ref().map(|own| own.known_verdict(&self.ledger, node, ix))
+            if let Some(verdict) =
+                self.payloads.as_ref().map(|payloads| payloads.known_verdict(&self.ledger, node, ix))
             {
                 self.log_committee(node, now, self.ledger.parent(ix), verdict);
             }

@@ -41,13 +41,7 @@ impl Verifiers {
     }
 
     /// Queues `count` tasks of `each_ns` on the reference core, and returns when the last is done.
-    pub fn run(
-        &mut self,
-        fabric: &Fabric,
-        node: NodeId,
-        now: SimTime,
-        (count, each_ns): (u64, u64),
-    ) -> SimTime {
+    pub fn run(&mut self, fabric: &Fabric, node: NodeId, now: SimTime, count: u64, each_ns: u64) -> SimTime {
         let (each, cores) = (self.on_one_core(fabric, node, each_ns), self.machines[fabric.class(node)].0);
         // The cores share the queue, but one task does not get done faster than on one of them.
         let (start_ns, end_ns) = self.queues[node.index()].run(now.0, count * each.0 / cores);

@@ -1,4 +1,4 @@
-//! Votes and aggregates of one chain: shared logs of immutable entries, written by their makers.
+//! Votes and aggregates of one chain: shared logs of immutable entries, written by their creators.
 
 use crate::chain::tree::BlockIx;
 use crate::kernel::ids::NodeId;
@@ -8,19 +8,19 @@ use std::collections::BTreeMap;
 /// One node's vote in one slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Vote {
-    /// Who.
+    /// The voter.
     pub voter: NodeId,
-    /// In which slot.
+    /// The slot of the vote.
     pub slot: u32,
-    /// For which block.
+    /// The block that it is for.
     pub block: BlockIx,
-    /// Decided at, ns.
+    /// When it was cast, ns.
     pub cast_ns: u64,
     /// Record of the message to the aggregator; `None` when the voter aggregates itself.
     pub message: Option<u32>,
 }
 
-/// What made an aggregator publish.
+/// The reason why an aggregator published.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trigger {
     /// This vote completed two thirds of the committee.
@@ -38,30 +38,30 @@ pub struct Aggregate {
     pub block: BlockIx,
     /// Stake behind it.
     pub stake: u64,
-    /// Who published it.
+    /// The node that published it.
     pub aggregator: NodeId,
-    /// When, ns.
+    /// When it was published, ns.
     pub published_ns: u64,
-    /// Why then.
+    /// The reason why it was published then.
     pub trigger: Trigger,
     /// Its item, while it is live and its arrivals are kept.
     pub item: Option<Slot>,
 }
 
-/// What an aggregator holds for one (slot, committee), as sums. The engine keeps signers instead: see
+/// An aggregator's votes for one (slot, committee), as sums. The engine keeps signers instead: see
 /// [`Chain::signers`](super::chain::Chain::signers).
 #[derive(Clone, Debug, Default)]
 pub struct Collection {
-    /// By block: stake not yet published, and whether a quorum aggregate went out.
+    /// By block: stake not yet published, and whether a quorum aggregate was published.
     pub tallies: BTreeMap<BlockIx, Tally>,
-    /// The deadline has passed: later votes are lost.
+    /// Whether the deadline has passed, so that later votes are lost.
     pub closed: bool,
 }
 
 /// Votes of one committee for one block at its aggregator.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Tally {
-    /// Stake collected in all.
+    /// The total stake collected.
     pub stake: u64,
     /// Part of it that was published.
     pub published: u64,

@@ -110,7 +110,7 @@ pub(crate) struct Quorums {
     pub certify: u64,
     pub skip: u64,
     pub finalise: u64,
-    /// Of the first round, if that can finalise.
+    /// The threshold of the first round, if that can finalise.
     pub fast: Option<u64>,
     /// With `fast`: the first votes from which a node adds a vote for the other side, if votes can split so that no quorum forms.
     pub fallback: Option<u64>,
@@ -122,7 +122,7 @@ impl VotingRules {
         if self.rounds == 1 { Some(self.finality_ppm) } else { self.fast_ppm }
     }
 
-    /// The Byzantine stake from which conflicting blocks can become final, parts per million: the least overlap of a quorum that
+    /// The Byzantine stake from which conflicting blocks can become final, parts per million: the minimum overlap of a quorum that
     /// finalises a block with one that skips it or certifies another.
     pub fn overlap_ppm(&self) -> u64 {
         let other_ppm =
@@ -160,12 +160,13 @@ impl VotingRules {
     }
 
     pub(crate) fn quorums(&self, total: u64) -> Quorums {
-        let of = |ppm: u64| match ppm {
+        let stake_of = |ppm: u64| match ppm {
             TWO_THIRDS_PPM => two_thirds(total),
             ppm => (u128::from(total) * u128::from(ppm)).div_ceil(WHOLE_PPM.into()).max(1) as u64,
         };
-        let (certify, skip, finalise) = (of(self.quorum_ppm), of(self.skip_ppm), of(self.finality_ppm));
-        let fast = self.first_round_ppm().map(of);
+        let (certify, skip, finalise) =
+            (stake_of(self.quorum_ppm), stake_of(self.skip_ppm), stake_of(self.finality_ppm));
+        let fast = self.first_round_ppm().map(stake_of);
         // Alpenglow's 40 % is both twice what its fast path can spare, and two thirds of its quorum.
         let fallback = fast.filter(|_| finalise + 1 < certify + skip).map(|fast| {
             let spare = total - fast;

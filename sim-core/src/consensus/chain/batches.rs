@@ -30,7 +30,7 @@ const SIGNATURE_BYTES: u64 = 96;
 /// A request is repeated after this time, as in Aptos, and an uncertified batch after twice that, with exponential backoff.
 const RETRY: SimDuration = SimDuration::from_millis(500);
 const PAUSE_MAX: SimDuration = SimDuration::from_millis(8_000);
-/// An author repeats only so many of the batches that have reached the longest pause, so that a halted chain's traffic stays bounded.
+/// An author repeats only this many of the batches that have reached the longest pause, so that a halted chain's traffic stays bounded.
 const OLD_REPEATED: usize = 4;
 /// The kind of [`Schedule::choice`](crate::chain::schedule::Schedule::choice) that draws whom to ask.
 const PEER: u64 = 40;
@@ -45,7 +45,7 @@ struct Batch {
     holders: Bits,
     signers: Signers,
     /// The nodes that have its certificate.
-    assured: Bits,
+    certificate_holders: Bits,
 }
 
 /// The batches of a chain.
@@ -60,7 +60,7 @@ pub(crate) struct Batches {
     uncertified: SortedMap<NodeId, Vec<u32>>,
     /// By open block: the batches without which it cannot be taken.
     needed: SortedMap<BlockIx, Vec<u32>>,
-    /// When nodes that had to wait for those had them.
+    /// When nodes that waited for those batches received them.
     awaited: SortedMap<(BlockIx, NodeId), SimTime>,
 }
 
@@ -79,26 +79,30 @@ impl Batches {
     /// The node has closed a batch, if it has got any transactions. It also repeats its uncertified ones.
     pub(super) fn disseminate(&mut self, cx: &mut Context<'_>, new: impl IntoIterator<Item = (u32, u64)>) {
         let (author, now) = (cx.node, cx.now.time);
-        let pause = |own: &Batch| (own.sent - own.created).clamp(RETRY + RETRY, PAUSE_MAX);
+        let pause = |batch: &Batch| (batch.sent - batch.created).clamp(RETRY + RETRY, PAUSE_MAX);
         let (live, uncertified) = (&self.live, self.uncertified.entry(author).or_default());
-        uncertified.retain(|number| live.get(number).is_some_and(|own| !own.assured.contains(author.0)));
+        uncertified.retain(|number| {
+            live.get(number).is_some_and(|batch| !batch.certificate_holders.contains(author.0))
+        });
         let old = uncertified.partition_point(|number| live[number].created + PAUSE_MAX + PAUSE_MAX <= now);
         let repeated = uncertified[..old.min(OLD_REPEATED)].iter().chain(&uncertified[old..]).copied();
         let mut numbers: Vec<u32> =
             repeated.filter(|number| live[number].sent + pause(&live[number]) <= now).collect();
         for (number, bytes) in new {
-            let (holders, signers, assured) = Default::default();
-            self.live
-                .insert(number, Batch { author, created: now, sent: now, bytes, holders, signers, assured });
+            let (holders, signers, certificate_holders) = Default::default();
+            self.live.insert(
+                number,
+                Batch { author, created: now, sent: now, bytes, holders, signers, certificate_holders },
+            );
             numbers.push(number);
             uncertified.extend(self.order.map(|_| number));
         }
         for number in numbers {
-            let own = self.live.get_mut(&number).expect("it is live");
-            own.sent = now;
-            own.holders.insert(author.0);
-            for to in others(cx).filter(|to| !own.signers.contains(to.0)) {
-                cx.send(to, MessageKind::Transactions, own.bytes, number, own.created.0 >> 10);
+            let batch = self.live.get_mut(&number).expect("it is live");
+            batch.sent = now;
+            batch.holders.insert(author.0);
+            for to in others(cx).filter(|to| !batch.signers.contains(to.0)) {
+                cx.send(to, MessageKind::Transactions, batch.bytes, number, batch.created.0 >> 10);
             }
             self.on_signature(cx, author, number);
         }
@@ -106,16 +110,16 @@ impl Batches {
 
     /// A batch has arrived `from` its author, or from a node that was asked for it.
     pub(super) fn on_data(&mut self, cx: &mut Context<'_>, from: NodeId, number: u32) {
-        let Some(own) = self.live.get_mut(&number) else { return };
-        own.holders.insert(cx.node.0);
+        let Some(batch) = self.live.get_mut(&number) else { return };
+        batch.holders.insert(cx.node.0);
         let signs = cx.schedule.stake(cx.node) > 0 && cx.core.nodes.behaviour(cx.node).votes();
-        if self.order.is_some() && from == own.author && signs {
+        if self.order.is_some() && from == batch.author && signs {
             cx.send(
                 from,
                 MessageKind::Aggregate,
                 REFERENCE_BYTES + SIGNATURE_BYTES,
                 number,
-                own.created.0 >> 10,
+                batch.created.0 >> 10,
             );
         }
     }
@@ -123,15 +127,17 @@ impl Batches {
     /// A signature has reached the author, or the certificate another node.
     pub(super) fn on_signature(&mut self, cx: &mut Context<'_>, from: NodeId, number: u32) {
         let bytes = self.certificate_bytes(cx.core.nodes.count());
-        let Some(own) = self.live.get_mut(&number).filter(|_| self.order.is_some()) else { return };
-        if own.author != cx.node {
-            own.assured.insert(cx.node.0);
+        let Some(batch) = self.live.get_mut(&number).filter(|_| self.order.is_some()) else { return };
+        if batch.author != cx.node {
+            batch.certificate_holders.insert(cx.node.0);
             return;
         }
-        own.signers.insert(from.0, cx.schedule.stake(from));
-        if own.signers.weight() >= two_thirds(cx.schedule.total_stake()) && own.assured.insert(cx.node.0) {
+        batch.signers.insert(from.0, cx.schedule.stake(from));
+        if batch.signers.weight() >= two_thirds(cx.schedule.total_stake())
+            && batch.certificate_holders.insert(cx.node.0)
+        {
             others(cx)
-                .for_each(|to| _ = cx.send(to, MessageKind::Aggregate, bytes, number, own.created.0 >> 10));
+                .for_each(|to| _ = cx.send(to, MessageKind::Aggregate, bytes, number, batch.created.0 >> 10));
         }
     }
 
@@ -141,12 +147,13 @@ impl Batches {
 
     /// The live batches that a leader may not order yet.
     pub(super) fn out_of_reach(&self, leader: NodeId) -> Vec<u32> {
-        let may_order = |own: &Batch| {
-            let (has_data, is_certified) = (own.holders.contains(leader.0), own.assured.contains(leader.0));
+        let may_order = |batch: &Batch| {
+            let (has_data, is_certified) =
+                (batch.holders.contains(leader.0), batch.certificate_holders.contains(leader.0));
             has_data && (is_certified || self.order != Some(BatchOrder::Certified))
                 || is_certified && !self.are_executed
         };
-        self.live.iter().filter(|(_, own)| !may_order(own)).map(|(number, _)| *number).collect()
+        self.live.iter().filter(|(_, batch)| !may_order(batch)).map(|(number, _)| *number).collect()
     }
 
     /// The size of a leader's references to some batches in bytes, and those of them that voters need; `None` if blocks carry the data.
@@ -157,20 +164,21 @@ impl Batches {
         numbers: &[u32],
     ) -> Option<(u64, Vec<u32>)> {
         self.order?;
-        let is_certified =
-            |number: &u32| self.live.get(number).is_none_or(|own| own.assured.contains(leader.0));
+        let is_certified = |number: &u32| {
+            self.live.get(number).is_none_or(|batch| batch.certificate_holders.contains(leader.0))
+        };
         let bytes = numbers
             .iter()
-            .map(|own| if is_certified(own) { self.certificate_bytes(nodes) } else { REFERENCE_BYTES });
+            .map(|number| if is_certified(number) { self.certificate_bytes(nodes) } else { REFERENCE_BYTES });
         Some((
             bytes.sum(),
-            numbers.iter().copied().filter(|own| self.are_executed || !is_certified(own)).collect(),
+            numbers.iter().copied().filter(|number| self.are_executed || !is_certified(number)).collect(),
         ))
     }
 
     pub(super) fn open(&mut self, ix: BlockIx, mut needed: Vec<u32>) {
-        // Numbers depend on the partitions, and the order of requests must not.
-        needed.cold_sort_by_key(|number| self.live.get(number).map(|own| (own.created, own.author)));
+        // Numbers depend on the partitions, but the order of requests must not.
+        needed.cold_sort_by_key(|number| self.live.get(number).map(|batch| (batch.created, batch.author)));
         self.needed.insert(ix, needed);
     }
 
@@ -178,20 +186,20 @@ impl Batches {
         let needed = self.needed.get(&ix).into_iter().flatten();
         needed
             .filter_map(|number| Some((*number, self.live.get(number)?)))
-            .filter(move |(_, own)| !own.holders.contains(node.0))
+            .filter(move |(_, batch)| !batch.holders.contains(node.0))
     }
 
     pub(super) fn has_all(&self, ix: BlockIx, node: NodeId) -> bool {
         self.missing(ix, node).next().is_none()
     }
 
-    /// The node asks for what it lacks of a block: first the leader, and later a node that is drawn by stake.
+    /// The node requests a block's missing batches: first from the leader, and later from a node drawn by stake.
     pub(super) fn request(&self, cx: &mut Context<'_>, ix: BlockIx, is_first: bool) {
         let lot = cx.schedule.choice(PEER, (cx.now.time.0 / RETRY.0) as u32, cx.node.0);
         let drawn = cx.schedule.holder(uniform_below(lot, cx.schedule.total_stake()));
         let peer = if is_first || drawn == cx.node { NodeId(cx.ledger.id(ix).proposer) } else { drawn };
-        for (number, own) in self.missing(ix, cx.node) {
-            cx.send(peer, MessageKind::Control, CONTROL_BYTES, TAG | number, own.created.0 >> 10);
+        for (number, batch) in self.missing(ix, cx.node) {
+            cx.send(peer, MessageKind::Control, CONTROL_BYTES, TAG | number, batch.created.0 >> 10);
         }
         if !self.has_all(ix, cx.node) {
             cx.timer(RETRY, ChainTimer::Batches, ix.0);
@@ -200,8 +208,8 @@ impl Batches {
 
     pub(super) fn on_request(&self, cx: &mut Context<'_>, from: NodeId, content: u32) {
         let number = content & !TAG;
-        if let Some(own) = self.live.get(&number).filter(|own| own.holders.contains(cx.node.0)) {
-            cx.send(from, MessageKind::Transactions, own.bytes, number, own.created.0 >> 10);
+        if let Some(batch) = self.live.get(&number).filter(|batch| batch.holders.contains(cx.node.0)) {
+            cx.send(from, MessageKind::Transactions, batch.bytes, number, batch.created.0 >> 10);
         }
     }
 
@@ -223,7 +231,9 @@ impl Batches {
     /// Forgets the certified batches from before a time, such as those whose transactions pay too little.
     pub(super) fn forget_before(&mut self, time: SimTime) {
         if self.are_executed {
-            self.live.retain(|_, own| own.created >= time || !own.assured.contains(own.author.0));
+            self.live.retain(|_, batch| {
+                batch.created >= time || !batch.certificate_holders.contains(batch.author.0)
+            });
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Blob transactions on their way through the nodes' blobpools.
+//! The propagation of blob transactions through the nodes' blobpools.
 //!
 //! **Captures.** The blobs of a slot's block are submitted in transactions, at random times before it is due, and at nodes
 //! that are up. The block leaves out those that its builder lacks when it is published.
@@ -9,9 +9,10 @@
 //!
 //! With `network.redundant: Counted`, an announcement to a node that has or has requested the transaction takes effect at once.
 //!
-//! **Leaves out.** Fees (the transactions are included whatever they offer, and are lost with their slot, also if its block leaves them out, where they still take room); the transactions of simulated rollups,
-//! which go straight to proposers; verification of a transaction's cell proofs; a separate peer graph and connections for the execution layer; samplers that serve
-//! cells; whether the sender of a block has custody of the cells that it is asked for.
+//! **Leaves out.** Fees (the transactions are included whatever they offer, and are lost with their slot, also if its block leaves
+//! them out, where they still take room); the transactions of simulated rollups, which go straight to proposers; verification of a
+//! transaction's cell proofs; a separate peer graph and connections for the execution layer; samplers that serve cells; whether the
+//! sender of a block has custody of the cells that it is asked for.
 //!
 //! **Parameters.** [`BlobPoolPlan`]. **Source.** EIP-4844 (networking), EIP-8070, EIP-8136; geth's fetch timeout of 5 s.
 //! **Checked against** bytes by hand in `tests/it/blob_pool.rs`.
@@ -32,7 +33,7 @@ use std::sync::Arc;
 
 /// Marks the messages of the blobpool.
 pub(super) const TAG: u32 = 1 << 28;
-/// A request times out after this long, and a node makes this many.
+/// The timeout of a request, and the maximum number of requests per node.
 const TIMEOUT: SimDuration = SimDuration::from_secs(5);
 const REQUESTS_MAX: u8 = 3;
 /// A sampler waits for this many providers.
@@ -85,9 +86,9 @@ struct Cells {
 /// The blobs that parties which are not simulated submit for each block.
 #[derive(Clone, Debug)]
 pub(crate) struct OtherBlobs {
-    /// They are those of the schedule's table.
+    /// Whether the counts come from the schedule's table.
     pub are_replayed: bool,
-    /// In millionths.
+    /// The distribution of the count, in millionths.
     pub drawn: Option<Empirical>,
     pub fixed: u32,
     pub most: u32,
@@ -96,8 +97,8 @@ pub(crate) struct OtherBlobs {
 impl OtherBlobs {
     pub(super) fn in_slot(&self, schedule: &Schedule, slot: u32) -> u32 {
         let replayed = schedule.replayed(slot).and_then(|row| row.blobs).filter(|_| self.are_replayed);
-        let drawn = |own: &Empirical| {
-            (own.quantile(schedule.varying_ppm(Varying::Blobs, slot)) + 500_000) / 1_000_000
+        let drawn = |distribution: &Empirical| {
+            (distribution.quantile(schedule.varying_ppm(Varying::Blobs, slot)) + 500_000) / 1_000_000
         };
         let blobs = replayed.map(u64::from).or_else(|| self.drawn.as_ref().map(drawn));
         blobs.unwrap_or(self.fixed.into()).min(self.most.into()) as u32
@@ -118,7 +119,7 @@ pub(crate) struct BlobPool {
     first_slot: u32,
     /// By slot: the public transactions that its block has left out.
     left_out: SortedMap<u32, Vec<u32>>,
-    /// They fetch all blobs.
+    /// The builders, which fetch all blobs.
     builders: Vec<NodeId>,
     cells: SortedMap<BlockIx, Cells>,
 }
@@ -162,11 +163,11 @@ impl BlobPool {
     fn included<'a>(&'a self, schedule: &'a Schedule, slot: u32) -> impl Iterator<Item = (u32, u32)> + 'a {
         let left_out = self.left_out.get(&slot);
         self.public(schedule, slot)
-            .filter(move |(number, _)| left_out.is_none_or(|own| !own.contains(number)))
+            .filter(move |(number, _)| left_out.is_none_or(|numbers| !numbers.contains(number)))
     }
 
     fn has(&self, node: NodeId, number: u32) -> bool {
-        self.transactions.get(&number).is_some_and(|own| own.nodes[node.index()].has)
+        self.transactions.get(&number).is_some_and(|transaction| transaction.nodes[node.index()].has)
     }
 
     /// The block of a slot is published without the transactions that its builder lacks. Returns the number of their blobs.
@@ -194,7 +195,7 @@ impl BlobPool {
 
     /// Whether a node has the cells that a block's columns omit.
     pub(super) fn has_cells(&self, ix: BlockIx, node: NodeId) -> bool {
-        self.cells.get(&ix).is_none_or(|own| own.holders.contains(&node))
+        self.cells.get(&ix).is_none_or(|cells| cells.holders.contains(&node))
     }
 
     /// The node publishes the blobs of a block. Returns how many of them its columns omit.
@@ -210,10 +211,10 @@ impl BlobPool {
         self.cells.remove(&ix);
     }
 
-    /// Forgets the transactions that are too old in `slot`. What blocks left out is kept, because a block can arrive at any time.
+    /// Forgets the transactions that are too old in `slot`. Those that blocks left out stay on record, because a block can arrive at any time.
     pub(super) fn forget_before(&mut self, slot: u32) {
         self.first_slot = slot.saturating_sub(KEPT_SLOTS);
-        self.transactions.retain(|_, own| own.slot + KEPT_SLOTS >= slot);
+        self.transactions.retain(|_, transaction| transaction.slot + KEPT_SLOTS >= slot);
     }
 
     /// Sets the timers at which the transactions of a slot are submitted. Its block is due `planned` after its start. If the slot
@@ -256,13 +257,16 @@ impl BlobPool {
         self.obtain(cx, number, true);
     }
 
-    /// Whether a node fetches a transaction's whole blobs. Those who may include it always do.
+    /// Whether a node fetches a transaction's whole blobs. Nodes that may include it always do.
     fn is_provider(&self, cx: &Context<'_>, market: &Offers, node: NodeId, number: u32) -> bool {
         let random = draw(cx.fabric.seed(), Purpose::SUBNET, 1 << 62 | u64::from(node.0), number.into());
         uniform_below(random, 1_000_000) < self.plan.providers_ppm
             || market.columns_of(cx.fabric, node) * 2 >= COLUMNS
             || self.builders.contains(&node)
-            || self.transactions.get(&number).is_some_and(|own| cx.schedule.proposer(own.slot) == node)
+            || self
+                .transactions
+                .get(&number)
+                .is_some_and(|transaction| cx.schedule.proposer(transaction.slot) == node)
     }
 
     /// A transaction, unless the node has executed the block that includes it, or a later one is its head.
@@ -272,7 +276,7 @@ impl BlobPool {
         self.transactions.get_mut(&number).filter(|transaction| transaction.slot >= slot)
     }
 
-    /// The node has what it wants of a transaction. If it has the whole blobs, it announces them.
+    /// The node has fetched its part of a transaction. If it has the whole blobs, it announces them.
     fn obtain(&mut self, cx: &mut Context<'_>, number: u32, is_whole: bool) {
         let Some(Transaction { nodes, heard, .. }) = self.pending(cx, number) else { return };
         if std::mem::replace(&mut nodes[cx.node.index()].has, true) || !is_whole {
@@ -312,7 +316,7 @@ impl BlobPool {
         cx.timer(TIMEOUT, ChainTimer::BlobRetry, number);
     }
 
-    /// A message of the blobpool is complete at the node.
+    /// Handles a blobpool message that the node has fully received.
     pub(super) fn on_message(
         &mut self,
         cx: &mut Context<'_>,

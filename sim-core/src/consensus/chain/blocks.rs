@@ -25,7 +25,7 @@ use crate::net::message::MessageKind;
 use crate::workload::{BuildRequest, Source};
 
 impl Chain {
-    /// Does what a part has asked for.
+    /// Performs the step that a part has requested.
     pub(super) fn advance<D: Dissemination>(
         &mut self,
         host: &mut Host<'_, D>,
@@ -101,7 +101,8 @@ impl Chain {
         host: &mut Host<'_, D>,
         now: Moment,
         node: NodeId,
-        (slot, parent): (u32, BlockIx),
+        slot: u32,
+        parent: BlockIx,
     ) -> Option<SimDuration> {
         let has_senders =
             matches!(self.source, Source::Users(_)) || self.opaque.is_some() || self.offers.is_some();
@@ -124,7 +125,8 @@ impl Chain {
         fabric: &Fabric,
         now: Moment,
         node: NodeId,
-        (slot, parent): (u32, BlockIx),
+        slot: u32,
+        parent: BlockIx,
     ) -> Option<[NodeId; 2]> {
         let is_available = |other: NodeId| {
             !fabric.is_down(other)
@@ -148,7 +150,7 @@ impl Chain {
             |is_available: &dyn Fn(NodeId) -> bool| builders.choose(&self.schedule, slot, node, is_available);
         match self.core.validators.has_state(node) {
             true => builders.are_wanted(&self.schedule, slot, node).then(|| among(&is_available))?,
-            // If no builder answers, the block or its payload never comes.
+            // If no builder answers, the block or its payload is never published.
             false => among(&is_available).or_else(|| among(&|_| true)),
         }
     }
@@ -162,7 +164,7 @@ impl Chain {
         (slot, slot_start_ns): (u32, u64),
         [parent, built_on]: [BlockIx; 2],
     ) -> Result<BlockIx, RunError> {
-        let route = self.route(host.fabric, now, node, (slot, parent));
+        let route = self.route(host.fabric, now, node, slot, parent);
         let builder = route.map_or(node, |[builder, _]| builder);
         let out_of_reach = self.restrict(builder);
         let is_backup = self.has_backups && node != self.schedule.proposer(slot);
@@ -182,19 +184,19 @@ impl Chain {
             gas_limit,
         };
         let mut draft = self.source.build(&request, &self.ledger.get(built_on).block.header, host.fabric)?;
-        let ordered = self.order(&mut draft, (node, parent), &out_of_reach);
+        let ordered = self.order(&mut draft, node, parent, &out_of_reach);
         if let Some(contents) = &contents {
             contents.add_to(&mut draft, room.gas_limit);
         }
         if let (Source::Empty(_), Some(market)) = (&self.source, &self.offers) {
             let header = &mut draft.block.header;
             header.base_fee_wei =
-                market.own_base_fee_wei(&self.ledger, built_on).unwrap_or(header.base_fee_wei);
+                market.custom_base_fee_wei(&self.ledger, built_on).unwrap_or(header.base_fee_wei);
         }
         draft.block.size_bytes += draft.access_list_bytes;
         let payload = self.payloads.as_ref().map(|payloads| {
-            let bytes = self.source.limiter().and_then(|own| own.oversized(slot, node.0));
-            payloads.commission(&self.schedule, &self.core, slot, (builder, bytes))
+            let bytes = self.source.limiter().and_then(|limiter| limiter.oversized(slot, node.0));
+            payloads.commission(&self.schedule, &self.core, slot, builder, bytes)
         });
         if let Some((record, [builder, relay])) =
             self.core.record(slot).zip(route.filter(|_| self.publication.builders.are_drawn()))
@@ -281,7 +283,7 @@ impl Chain {
         Ok(ix)
     }
 
-    /// Since when a proposer has been building the block that it proposes now.
+    /// When a proposer began building the block that it proposes now.
     fn building_since(&self, now: Moment, node: NodeId, parent: BlockIx, slot_start: SimTime) -> SimTime {
         if self.plan.build_ahead_ns == 0 && self.publication.stream.is_zero() {
             return now.time;
@@ -307,7 +309,8 @@ impl Chain {
     fn publish<D: Dissemination>(&mut self, host: &mut Host<'_, D>, now: Moment, node: NodeId, ix: BlockIx) {
         let bare_bytes = self.payloads.as_ref().map(|payloads| payloads.plan.block_bytes);
         if let Some((pool, market)) = self.blob_pool.as_mut().zip(self.offers.as_mut()) {
-            let builder = self.ledger.get(ix).payload.map(|own| own.builder).or(self.publication.builder(ix));
+            let builder =
+                self.ledger.get(ix).payload.map(|payload| payload.builder).or(self.publication.builder(ix));
             market.leave_out(
                 ix,
                 pool.leave_out(&self.schedule, self.ledger.id(ix).slot, builder.unwrap_or(node)),
@@ -440,7 +443,7 @@ impl Chain {
         }
     }
 
-    /// A block that was asked for is complete at a node, with its payload if that was revealed, in the direct message
+    /// A node has received a requested block, with its payload if that was revealed, in the direct message
     /// `message`.
     pub fn on_fetched<D: Dissemination>(
         &mut self,
@@ -467,7 +470,7 @@ impl Chain {
         let cx = cx!(self, host, now, node);
         let fetched = self.catch_up.on_answer(cx, self.payloads.as_deref(), content);
         if fetched.payload || fetched.block && self.payloads.is_none() {
-            self.core.slices.on_fetched(host.fabric, ix, node, (now.time, message));
+            self.core.slices.on_fetched(host.fabric, ix, node, now.time, message);
             Sidecars::trigger(cx!(self, host, now, node), ix, Trigger::Payload);
         }
         if fetched.block {
@@ -524,7 +527,7 @@ impl Chain {
     ) {
         let has_waited = self.payloads.is_none() && self.core.nodes.waiting(node).contains(&ix);
         let is_awaited =
-            has_waited || self.payloads.as_ref().is_some_and(|own| own.waiting(node).contains(&ix));
+            has_waited || self.payloads.as_ref().is_some_and(|payloads| payloads.waiting(node).contains(&ix));
         let is_of_interest =
             is_awaited || self.offers.as_ref().is_some_and(|market| market.is_incomplete(ix, node));
         if is_of_interest && self.has_blobs(host.fabric, node, ix) {
@@ -533,7 +536,7 @@ impl Chain {
         self.take_if_complete(host, now, node, ix);
     }
 
-    /// Something that belongs to a block has reached a node, which goes on if only that was missing.
+    /// A part of a block has reached a node, which takes the block if nothing else is missing.
     fn take_if_complete<D: Dissemination>(
         &mut self,
         host: &mut Host<'_, D>,
@@ -554,7 +557,7 @@ impl Chain {
 
     // --- prerequisites ---------------------------------------------------------------------------------
 
-    /// The node can take a block on `parent`, as far as states are concerned.
+    /// Whether a node has the states that it needs to take a block on `parent`.
     pub fn is_ready(&self, parent: BlockIx, node: NodeId) -> bool {
         self.core.execution.is_ready(&self.ledger, parent, node)
     }
@@ -595,7 +598,7 @@ impl Chain {
         self.has_blobs(fabric, node, ix) && self.has_sidecars(fabric, node, ix)
     }
 
-    /// Whether a node has what must come before a block, and what belongs to it.
+    /// Whether a node has a block's prerequisites and all its parts.
     fn may_take(&self, fabric: &Fabric, node: NodeId, ix: BlockIx) -> bool {
         self.has_epoch_of(ix, node)
             && match self.payloads {
@@ -634,7 +637,7 @@ impl Chain {
         }
     }
 
-    /// A node has all of a block, and what must come before it.
+    /// A node has a whole block and its prerequisites.
     fn take<D: Dissemination>(&mut self, host: &mut Host<'_, D>, now: Moment, node: NodeId, ix: BlockIx) {
         if self.pipeline() == Pipeline::BeforeVoting {
             return execute(cx!(self, host, now, node), ix);
@@ -724,7 +727,7 @@ impl Chain {
     }
 
     /// A block is final for a node that has accepted it, and with it its ancestors. `closing_aggregate`: number of the
-    /// aggregate that made it so, plus one; 0: the block itself did, or what it brought.
+    /// aggregate that made it so, plus one; 0: the block itself did, or the votes that it carried.
     pub fn finalise(
         &mut self,
         node: NodeId,

@@ -1,4 +1,4 @@
-//! Who builds a block for its proposer, and who then publishes it. `chain.relays`, `chain.bids` and the builders of payloads are all
+//! The builder and the publisher of a proposer's block. `chain.relays`, `chain.bids` and the builders of payloads are all
 //! described by one [`Builders`]. The messages between these machines are in [`super::publication`].
 
 use crate::chain::schedule::{Schedule, Varying};
@@ -12,13 +12,13 @@ use crate::kernel::time::SimDuration;
 const BUILDER: u64 = 16;
 const RELAY: u64 = 17;
 
-/// Who publishes what a builder has built.
+/// The party that publishes a builder's block.
 #[derive(Clone, Debug, Default)]
 pub(super) enum Publisher {
     /// Under ePBS.
     #[default]
     Builder,
-    /// They refuse signatures after the cutoff.
+    /// Relays, which refuse signatures after the cutoff.
     Relays(Vec<NodeId>, Option<SimDuration>),
     Proposer(BidsPlan),
 }
@@ -29,7 +29,7 @@ pub(crate) struct Builders {
     nodes: Vec<NodeId>,
     /// The share of the slots for which a builder is drawn, parts per million; `None` if they take turns in all.
     drawn_ppm: Option<u64>,
-    /// The share of the users that local blocks lack, parts per million.
+    /// The share of the users whose transactions local blocks lack, parts per million.
     pub(super) private_ppm: u64,
     pub(super) publisher: Publisher,
 }

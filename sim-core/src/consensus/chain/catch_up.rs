@@ -3,16 +3,16 @@
 //! **Captures.** A node that receives a block whose parent it does not have asks the sender for the missing ancestors.
 //! The request lists the blocks that it has since its last final one. The answer is the blocks themselves, oldest first
 //! and at most [`BLOCKS_PER_ANSWER`], each a message over both nodes' links. A later payload comes with its block if the
-//! chain builds on it. A sender that only relayed the block may lack ancestors too: it says so, and the node asks the
+//! chain builds on it. A sender that only relayed the block may lack ancestors too: it reports that, and the node asks the
 //! block's proposer. A node starts at most one such exchange per slot. It executes what it gets in order and then votes
 //! again. A node that returns listens for a slot before it proposes or votes at a deadline, and does neither while it is
 //! behind; its missed votes count as due. It does vote for the slot's own block if it accepts that in time.
 //! A leader of a view also fetches the block on which it must build. Where no outage, packet loss, pause or behaviour
-//! can lose a block, a missing one is still on its way, and none of this happens.
+//! can lose a block, a missing one is still in flight, and none of this happens.
 //!
-//! **Leaves out.** Snapshots, several sources at once, votes of the past (a later block's quorum makes them
-//! final), peers that answer wrongly. What was being executed or built when a node failed is begun anew or
-//! lost; what an aggregator had collected is lost.
+//! **Leaves out.** Snapshots, several sources at once, past votes (a later block's quorum makes them
+//! final), peers that answer wrongly. When a node fails, an execution or a build in progress is restarted or lost; an aggregator's
+//! collected votes are lost.
 //!
 //! **Parameters.** [`BLOCKS_PER_ANSWER`], [`ROOT_BYTES`]. **Source.** Ethereum consensus specification, p2p
 //! interface: `BeaconBlocksByRoot`, `MAX_REQUEST_BLOCKS_DENEB` = 128; 32-byte roots. The list of known blocks is
@@ -27,7 +27,7 @@ use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::message::{CONTROL_BYTES, MessageKind};
 
-/// Most blocks in one answer.
+/// Maximum number of blocks in one answer.
 pub const BLOCKS_PER_ANSWER: usize = 128;
 /// A block named in a request, bytes.
 pub const ROOT_BYTES: u64 = 32;
@@ -43,7 +43,7 @@ pub(super) struct CatchUp {
     asked: SortedMap<NodeId, SimTime>,
     /// Blocks that nodes have fetched and not yet executed, and whether a later payload came with them.
     fetched: SortedMap<(BlockIx, NodeId), bool>,
-    /// Closed blocks that nodes executed all the same, and when, ns.
+    /// Closed blocks that nodes executed nevertheless, and when, ns.
     executed_late: Vec<(BlockIx, NodeId, u64)>,
     /// Executions that an outage cut off.
     interrupted: SortedSet<(NodeId, BlockIx)>,
@@ -54,26 +54,26 @@ pub(super) struct CatchUp {
 struct Request {
     node: NodeId,
     /// The block whose ancestors are wanted.
-    of: BlockIx,
-    /// The ancestors that it lacks, newest first, and whether a later payload must come with each. The peer works them
-    /// out from the listed blocks.
+    descendant: BlockIx,
+    /// The ancestors that it lacks, newest first, and whether a later payload must come with each. The peer derives them from the
+    /// listed blocks.
     wanted: Vec<(BlockIx, bool)>,
 }
 
-/// What an answer has brought that the node did not have.
+/// The parts of an answer that were new to the node.
 pub(super) struct Fetched {
     pub block: bool,
     pub payload: bool,
 }
 
 impl CatchUp {
-    /// The node has `ix` but not its parent. Unless it has asked lately, it asks the sender of `ix`.
+    /// The node has `ix` but not its parent. Unless it has asked recently, it asks the sender of `ix`.
     pub fn on_gap(&mut self, cx: &mut Context<'_>, payloads: Option<&Payloads>, ix: BlockIx) {
         let Some(item) = cx.ledger.get(ix).item else { return };
         let pause = if cx.has_clock() { SimDuration(cx.plan.slot_ns) } else { RETRY };
         let lately = self.asked.get(&cx.node).is_some_and(|at| cx.now.time < *at + pause);
         if let Some(from) = cx.fabric.sender(cx.node, item).filter(|_| !lately)
-            && self.ask(cx, payloads, from, (ix, false))
+            && self.ask(cx, payloads, from, ix, false)
         {
             self.asked.insert(cx.node, cx.now.time);
         }
@@ -82,17 +82,18 @@ impl CatchUp {
     /// Asks `peer` for a block and its ancestors, as far as the node lacks them.
     pub fn fetch(&mut self, cx: &mut Context<'_>, peer: NodeId, ix: BlockIx) {
         if !cx.ledger.is_accepted(ix, cx.node) {
-            self.ask(cx, None, peer, (ix, true));
+            self.ask(cx, None, peer, ix, true);
         }
     }
 
-    /// Asks `peer` for the ancestors of `of` that the node lacks, and for that block if it `is_wanted`; false if it lacks none.
+    /// Asks `peer` for the ancestors of `descendant` that the node lacks, and for that block if it `is_wanted`; false if it lacks none.
     fn ask(
         &mut self,
         cx: &mut Context<'_>,
         payloads: Option<&Payloads>,
         peer: NodeId,
-        (of, is_wanted): (BlockIx, bool),
+        descendant: BlockIx,
+        is_wanted: bool,
     ) -> bool {
         let (ledger, node) = (&*cx.ledger, cx.node);
         // A block may be final before its payload is there.
@@ -104,13 +105,13 @@ impl CatchUp {
             .unwrap_or(root);
         // By slot and not by handle: handles follow the order of creation, which depends on the partitions.
         let is_newer = |ix: &BlockIx| ledger.id(*ix).slot > ledger.id(root).slot;
-        let (mut wanted, mut built_on) = (Vec::new(), ledger.get(of).built_on);
-        for ix in ledger.tree.ancestors(of).skip(usize::from(!is_wanted)).take_while(is_newer) {
+        let (mut wanted, mut built_on) = (Vec::new(), ledger.get(descendant).built_on);
+        for ix in ledger.tree.ancestors(descendant).skip(usize::from(!is_wanted)).take_while(is_newer) {
             let with_payload = ix == built_on && payloads.is_some();
             if ix == built_on {
                 built_on = ledger.get(ix).built_on;
             }
-            if !self.holds(cx, payloads, (ix, with_payload)) {
+            if !self.holds(cx, payloads, ix, with_payload) {
                 wanted.push((ix, with_payload));
             }
         }
@@ -118,8 +119,8 @@ impl CatchUp {
             return false;
         }
         let known = ledger.after(ledger.id(root).slot).filter(|ix| self.has_block(cx, *ix)).count() as u64;
-        let (number, round) = (self.requests.len() as u32, ledger.id(of).slot.into());
-        self.requests.push(Request { node, of, wanted });
+        let (number, round) = (self.requests.len() as u32, ledger.id(descendant).slot.into());
+        self.requests.push(Request { node, descendant, wanted });
         cx.send(peer, MessageKind::Control, CONTROL_BYTES + ROOT_BYTES * known, number, round);
         true
     }
@@ -142,28 +143,25 @@ impl CatchUp {
             || payloads.is_some_and(|payloads| payloads.waiting(cx.node).contains(&ix))
     }
 
-    fn holds(
-        &self,
-        cx: &Context<'_>,
-        payloads: Option<&Payloads>,
-        (ix, with_payload): (BlockIx, bool),
-    ) -> bool {
+    fn holds(&self, cx: &Context<'_>, payloads: Option<&Payloads>, ix: BlockIx, with_payload: bool) -> bool {
         self.has_block(cx, ix) && (!with_payload || self.has_payload(cx, payloads, ix))
     }
 
     /// A request reached a peer, which sends the blocks that it has. If it lacks some, it returns the request, and the node
     /// that asked turns to the proposer.
     pub fn on_request(&mut self, cx: &mut Context<'_>, payloads: Option<&Payloads>, number: u32) {
-        let Request { node: to, of, wanted } = self.requests[number as usize].clone();
-        let proposer = NodeId(cx.ledger.id(of).proposer);
+        let Request { node: to, descendant, wanted } = self.requests[number as usize].clone();
+        let proposer = NodeId(cx.ledger.id(descendant).proposer);
         if cx.node == to {
             if proposer != cx.node {
-                self.ask(cx, payloads, proposer, (of, wanted[0].0 == of));
+                self.ask(cx, payloads, proposer, descendant, wanted[0].0 == descendant);
             }
             return;
         }
-        let (held, lacking): (Vec<_>, Vec<_>) =
-            wanted.into_iter().rev().partition(|wanted| self.holds(cx, payloads, *wanted));
+        let (held, lacking): (Vec<_>, Vec<_>) = wanted
+            .into_iter()
+            .rev()
+            .partition(|&(ix, with_payload)| self.holds(cx, payloads, ix, with_payload));
         for (ix, with_payload) in held.into_iter().take(BLOCKS_PER_ANSWER) {
             let bare = payloads.filter(|_| !with_payload);
             let bytes = bare.map_or(cx.ledger.get(ix).block.size_bytes, |payloads| payloads.plan.block_bytes);
@@ -171,11 +169,11 @@ impl CatchUp {
             cx.send(to, MessageKind::Block, bytes, content, cx.ledger.id(ix).slot.into());
         }
         if !lacking.is_empty() && cx.node != proposer {
-            cx.send(to, MessageKind::Control, CONTROL_BYTES, number, cx.ledger.id(of).slot.into());
+            cx.send(to, MessageKind::Control, CONTROL_BYTES, number, cx.ledger.id(descendant).slot.into());
         }
     }
 
-    /// An answer is complete at the node. `content` is the block, marked with [`PAYLOAD`] if its payload comes with it.
+    /// The node has received an answer. `content` is the block, marked with [`PAYLOAD`] if its payload comes with it.
     pub fn on_answer(&mut self, cx: &Context<'_>, payloads: Option<&Payloads>, content: u32) -> Fetched {
         let ix = block_of(content);
         let block = !self.has_block(cx, ix);
@@ -213,7 +211,7 @@ impl CatchUp {
         self.interrupted.insert((node, ix));
     }
 
-    /// A node is back. Returns the blocks that it must execute again.
+    /// A node recovers. Returns the blocks that it must execute again.
     pub fn recover(&mut self, node: NodeId) -> Vec<BlockIx> {
         self.asked.remove(&node);
         let blocks = (node, BlockIx(0))..=(node, BlockIx(u32::MAX));

@@ -1,4 +1,4 @@
-//! What a block holds beyond its source's choice: as much gas as its builder can execute, what its builder censors, and batches.
+//! Constraints on a block beyond its source's choice: the gas that its builder can execute, censorship, and batches.
 //!
 //! This file has no state of its own.
 
@@ -14,7 +14,7 @@ use crate::net::fabric::Fabric;
 use crate::net::message::MessageKind;
 use crate::workload::{Draft, Source};
 
-/// Under a build time, a block without a measured ancestor holds this much gas, and none may hold less than a hundredth of it.
+/// Under a build time, a block without a measured ancestor holds this much gas, and none may hold less than 1 % of it.
 const FIRST_GAS: u64 = 10_000_000;
 /// The ancestors among which a builder looks for one with transactions.
 const ANCESTORS: usize = 32;
@@ -39,12 +39,16 @@ impl Chain {
         gas - gas % 10_u64.pow(gas.ilog10() - 1)
     }
 
-    /// Tells the users what the builder of the next block lacks or leaves out. Returns the batches that it may not order.
+    /// Passes to the users' source what the next block's builder lacks or censors. Returns the batches that it may not order.
     pub(super) fn restrict(&mut self, builder: NodeId) -> Vec<u32> {
         let out_of_reach = self.batches.as_ref().map(|batches| batches.out_of_reach(builder));
-        let own = self.behaviour(builder);
+        let behaviour = self.behaviour(builder);
         if let Some(users) = self.source.users_mut() {
-            users.restrict((!own.ignores_lists).then_some(builder), own.censored_ppm, out_of_reach.clone());
+            users.restrict(
+                (!behaviour.ignores_lists).then_some(builder),
+                behaviour.censored_ppm,
+                out_of_reach.clone(),
+            );
         }
         out_of_reach.unwrap_or_default()
     }
@@ -53,7 +57,8 @@ impl Chain {
     pub(super) fn order(
         &self,
         draft: &mut Draft,
-        (leader, parent): (NodeId, BlockIx),
+        leader: NodeId,
+        parent: BlockIx,
         out_of_reach: &[u32],
     ) -> Option<Ordered> {
         let (batches, mut contents_bytes) = (self.batches.as_ref()?, 0);
@@ -102,8 +107,10 @@ impl Chain {
         &mut self,
         host: &mut Host<'_, D>,
         now: Moment,
-        [node, from]: [NodeId; 2],
-        (kind, content): (MessageKind, u32),
+        node: NodeId,
+        from: NodeId,
+        kind: MessageKind,
+        content: u32,
     ) {
         let (cx, batches) =
             (cx!(self, host, now, node), self.batches.as_mut().expect("the chain has batches"));

@@ -1,4 +1,4 @@
-//! What a part of a chain acts through while it handles an event at one node.
+//! The interface that a part of a chain uses while it handles an event at one node.
 //!
 //! The context hides the dissemination protocol, so the parts are compiled only once.
 
@@ -28,7 +28,7 @@ use crate::net::items::Slot;
 use crate::net::message::{Channel, MessageKind};
 use crate::workload::Pricing;
 
-/// The [`Context`] of a chain. A macro borrows only the shared fields, so that a part can be borrowed beside it.
+/// The [`Context`] of a chain. A macro borrows only the shared fields, so that a part can be borrowed at the same time.
 macro_rules! cx {
     ($chain:expr, $host:expr, $now:expr, $node:expr) => {
         &mut $crate::consensus::chain::Context::new(
@@ -53,7 +53,7 @@ pub(in crate::consensus) struct Core {
     pub sidecars: Sidecars,
     pub validators: Validators,
     pub writing: Writing,
-    /// The gas limit of the blocks to come.
+    /// The gas limit of future blocks.
     pub gas_limit: u64,
     /// The gas limits of the proposers that have their own.
     pub gas_limits: SortedMap<NodeId, u64>,
@@ -82,7 +82,7 @@ impl Core {
     }
 }
 
-/// What a part asks the chain to do next at the node, because it concerns other parts.
+/// The step that a part requests from the chain at the node, because it concerns other parts.
 pub(in crate::consensus) enum Next {
     /// Publish this block.
     Publish(BlockIx),
@@ -96,7 +96,7 @@ pub(in crate::consensus) enum Next {
     Offers { slot: u32 },
 }
 
-/// A [`Dissemination`] without its type.
+/// A type-erased [`Dissemination`].
 trait Publisher {
     fn publish_item(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, item: Slot);
 }

@@ -1,16 +1,16 @@
 //! When blocks are executed, and for how long: before the vote, after it, or some blocks later.
 //!
 //! **Captures** [`Pipeline`]. A node *accepts* a block when it may vote for it and build on it, and has *executed* it when
-//! it knows the state after it. With `BeforeVoting` the one follows from the other. Else a block is accepted on arrival,
-//! once the state that it depends on is there: that of its parent (`AfterVoting`), or of the block whose state root it
+//! it knows the state after it. With `BeforeVoting` the one follows from the other. Otherwise a block is accepted on arrival,
+//! once the state that it depends on exists: that of its parent (`AfterVoting`), or of the block whose state root it
 //! holds (`Deferred`). It is executed right after that, in the order of the chain. A node that executes too slowly falls
 //! behind: it accepts later, misses votes, and proposes late in its slot or not at all, so that the chain slows down with
-//! it. When a user hears of a transaction it has been executed, whatever the pipeline.
+//! it. When a user is notified of a transaction, it has been executed, whatever the pipeline.
 //!
 //! A block is costed for every hardware class when it is built, and again if an intervention changes execution while it is
 //! open. An execution that has begun keeps its duration.
 //!
-//! **Leaves out.** What proposers that do not execute cannot know: which transactions fail, and how much gas the others
+//! **Leaves out.** That proposers that do not execute cannot know which transactions fail, and how much gas the others
 //! leave unused (Monad charges the gas limit for that reason). Payloads that follow their blocks: [`super::payload`].
 //!
 //! **Parameters.** [`ExecutionPlan`](crate::execution::params::ExecutionPlan). **Source.** Deferred execution: Monad's
@@ -32,7 +32,7 @@ use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::fabric::Fabric;
 
-/// The order of executing, voting and forwarding on a chain, and the executions that an intervention has met.
+/// The order of executing, voting and forwarding on a chain, and the executions that an intervention has affected.
 #[derive(Clone, Debug)]
 pub(in crate::consensus) struct Execution {
     pipeline: Pipeline,
@@ -41,7 +41,7 @@ pub(in crate::consensus) struct Execution {
     has_changed: bool,
     /// The durations of executions that had begun when their costs changed, or that differ from those of their cost class.
     running: SortedMap<(BlockIx, NodeId), SimDuration>,
-    /// Of the open blocks that came before their ancestors were executed.
+    /// The waits of open blocks that arrived before their ancestors were executed.
     waits: SortedMap<(BlockIx, NodeId), Wait>,
     /// By cost class: the cores that an execution keeps busy.
     pub threads: Vec<u32>,
@@ -93,7 +93,7 @@ impl Execution {
         }
     }
 
-    /// Whether nodes may accept blocks, and hold them final, before they have executed them.
+    /// Whether nodes may accept blocks, and finalise them, before they have executed them.
     pub fn may_lag(&self) -> bool {
         self.pipeline != Pipeline::BeforeVoting || self.has_changed
     }
@@ -124,13 +124,7 @@ impl Execution {
     }
 
     /// The time that a node's host takes for `ns` of a block's execution.
-    pub fn on_host_ns(
-        &self,
-        fabric: &mut Fabric,
-        (node, now): (NodeId, SimTime),
-        id: BlockId,
-        ns: u64,
-    ) -> u64 {
+    pub fn on_host_ns(&self, fabric: &mut Fabric, node: NodeId, now: SimTime, id: BlockId, ns: u64) -> u64 {
         let threads = self.threads.get(fabric.cost_class(node)).copied().unwrap_or(1);
         fabric.execution_ns((node, now.0), (id.chain, id.slot.into()), ns, threads)
     }
@@ -152,7 +146,7 @@ impl Execution {
         end: SimTime,
     ) -> SimDuration {
         self.running.get(&(ix, node)).copied().unwrap_or_else(|| {
-            // No change has met it, so all of it lies between two changes.
+            // No change interrupted it, so all of it lies between two changes.
             let block = ledger.get(ix);
             let earlier = block.earlier_ns.iter().find(|(until_ns, _)| end.0 <= *until_ns);
             SimDuration(earlier.map_or(&block.durations_ns, |(_, durations)| durations)[class])
@@ -185,7 +179,7 @@ pub(super) fn begin_wait(cx: &mut Context<'_>, ix: BlockIx) {
     }
 }
 
-/// A block goes on, whether or not it has waited.
+/// Ends a block's wait, if it had one.
 pub(super) fn end_wait(cx: &mut Context<'_>, ix: BlockIx) {
     let idle_ns = idle_ns(cx);
     if let Some(wait) = cx.core.execution.waits.get_mut(&(ix, cx.node)) {
@@ -200,7 +194,7 @@ pub(super) fn execute(cx: &mut Context<'_>, ix: BlockIx) {
     let (block, core) = (cx.ledger.get(ix), &*cx.core);
     let has_state =
         || SimTime(cx.ledger.view(block.built_on, node).verified_ns).max(core.nodes.active_since(node));
-    // The cores have been replaying the slices as they came, from when they had all else.
+    // The cores have been replaying the slices on arrival, from the time when all other prerequisites were met.
     let slices_ns = core.slices.arrived_ns(ix, node);
     let first = slices_ns.first().map_or(now, |first_ns| {
         let has_sidecars =
@@ -211,8 +205,8 @@ pub(super) fn execute(cx: &mut Context<'_>, ix: BlockIx) {
     let listed = core.sidecars.listed_since(ix, node).filter(|_| cx.ledger.is_verified(block.built_on, node));
     let head_start_ns = listed.map_or(0, |at| first.saturating_since(at.max(has_state())).0);
     let duration_ns =
-        core.validators.duration_ns(ix, (node, cx.fabric.cost_class(node)), whole_ns, head_start_ns);
-    let duration_ns = core.execution.on_host_ns(cx.fabric, (node, now), cx.ledger.id(ix), duration_ns);
+        core.validators.duration_ns(ix, node, cx.fabric.cost_class(node), whole_ns, head_start_ns);
+    let duration_ns = core.execution.on_host_ns(cx.fabric, node, now, cx.ledger.id(ix), duration_ns);
     let start_for =
         |(before, ns): (u64, &u64)| SimTime(ns.saturating_sub(duration_ns * before / slices_ns.len() as u64));
     let since = (0..).zip(slices_ns).map(start_for).fold(first, SimTime::max).min(now);

@@ -22,7 +22,7 @@ struct State {
     /// The number of items that it has created.
     items: u32,
     is_down: bool,
-    /// After an outage, it only listens until then.
+    /// After an outage, it only listens until this time.
     quiet_until: Option<SimTime>,
 }
 
@@ -141,11 +141,11 @@ impl Nodes {
         self.states[node.index()].quiet_until.unwrap_or(SimTime::ZERO)
     }
 
-    /// Whether a node has returned and still listens, or has blocks that it cannot place.
+    /// Whether a node is still listening after an outage, or has blocks whose ancestors it lacks.
     pub fn is_behind(&self, ledger: &Ledger, node: NodeId, now: SimTime, slot: u32) -> bool {
         let state = &self.states[node.index()];
         let Some(quiet_until) = state.quiet_until else { return false };
-        // A block that finality has passed lies on a dead fork.
+        // A block at or below the finalised slot is stale.
         let oldest = slot.saturating_sub(BEHIND_SLOTS).max(ledger.id(state.root).slot + 1);
         now < quiet_until || state.waiting.iter().any(|ix| ledger.id(*ix).slot >= oldest)
     }
@@ -157,7 +157,7 @@ impl Nodes {
         self.states.iter().filter_map(|state| state.quiet_until).max().max(self.healed)
     }
 
-    /// Whether two nodes hold blocks final that exclude each other.
+    /// Whether two nodes have finalised conflicting blocks.
     pub fn have_conflicting_finality(&self, ledger: &Ledger) -> bool {
         let (latest, roots) = (self.latest_final(ledger), self.states.iter().map(|state| state.root));
         roots.collect::<SortedSet<_>>().into_iter().any(|root| !ledger.tree.is_ancestor(root, latest))

@@ -1,12 +1,11 @@
 //! Blobs and other parties' transactions on a chain: offered, fetched, included, paid for.
 //!
-//! **Captures.** Whoever wants a transaction in a block tells the proposers of coming slots what it pays and
-//! carries: an announcement of [`OFFER_BYTES`] each over the network. The proposer asks for the bodies of the best
-//! it could include, as EIP-4844 has it: blobs are announced and fetched, never pushed. At the start of its slot
-//! it includes the best payers by tip whose bodies are there, that cover the base fee and the price of blob gas,
-//! that no block on its branch holds, up to the most blobs and half the block's gas; users get the rest. An account
-//! with several transactions in flight has them included in nonce order. How the block's
-//! blobs spread: `blobs`. Excess and price of blob gas follow the chain's own branch, exactly.
+//! **Captures.** The sender of a transaction announces its fees and contents to the proposers of coming slots, in [`OFFER_BYTES`]
+//! per transaction. The proposer asks for the bodies of the best it could include, as in EIP-4844: blobs are announced and fetched,
+//! never pushed. At the start of its slot it includes the offers with the highest tips whose bodies have arrived, that cover the
+//! base fee and the price of blob gas, that no block on its branch holds, up to the blob limit and half the block's gas;
+//! users get the rest. An account with several transactions in flight has them included in nonce order. Module `blobs` propagates the
+//! block's blobs. Excess and price of blob gas follow the chain's own branch, exactly.
 //!
 //! **Leaves out.** Execution of these transactions (their gas counts); proposers that fetch for others.
 //!
@@ -36,7 +35,7 @@ use verification::Verification;
 /// An offer in an announcement or request, bytes: hash, size, type and fees.
 pub const OFFER_BYTES: u64 = 56;
 
-/// What a block holds of others' transactions, and its price of blob gas.
+/// Other parties' transactions in a block, and its price of blob gas.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Contents {
     /// The transactions, in order.
@@ -47,7 +46,7 @@ pub struct Contents {
     pub excess: u64,
     /// Price of blob gas, wei.
     pub blob_fee_wei: u128,
-    /// Offers whose bodies were there and that covered the prices.
+    /// Offers whose bodies had arrived and that covered the prices.
     pub eligible: u32,
     /// Parts of the blobs on the network, with the generations of their slots.
     items: Vec<(Slot, u32)>,
@@ -80,18 +79,18 @@ pub struct Notice {
     pub node: NodeId,
     /// The block.
     pub block: BlockIx,
-    /// It is final.
+    /// Whether it is final.
     pub is_final: bool,
 }
 
 /// An offer as the proposer of a slot knows it.
 #[derive(Clone, Copy, Debug)]
-struct Known {
+struct KnownOffer {
     offer: Offer,
     /// The sender's head when it offered: no block up to it holds the transaction.
     head: BlockIx,
-    asked: bool,
-    here: bool,
+    is_requested: bool,
+    has_body: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -110,11 +109,11 @@ enum Message {
         id: OfferId,
     },
     /// A node lacks columns of a block.
-    Lack {
+    ColumnRequest {
         node: NodeId,
         block: BlockIx,
     },
-    /// Here they are.
+    /// The answer with those columns.
     Columns {
         block: BlockIx,
     },
@@ -134,8 +133,8 @@ pub struct Offers {
     /// The blob rules.
     pub plan: BlobPlan,
     messages: Vec<Message>,
-    /// By slot, what its proposer knows.
-    inboxes: SortedMap<u32, SortedMap<OfferId, Known>>,
+    /// By slot: the offers that its proposer knows.
+    inboxes: SortedMap<u32, SortedMap<OfferId, KnownOffer>>,
     /// The slots whose offers have been chosen.
     chosen: SortedSet<u32>,
     contents: SortedMap<BlockIx, Contents>,
@@ -157,14 +156,14 @@ pub struct Offers {
     gas_market: Eip1559,
     /// The base fees that the workload gives its blocks in turn, wei. If there are any, they replace the market's.
     given_fees_wei: Vec<u64>,
-    /// Without it, columns take no work.
+    /// The work on columns; with `None` they cost no CPU time.
     pub(crate) verification: Option<Verification>,
     /// By node: whether its sightings of columns are recorded. Empty if nobody's are.
     pub(crate) observers: Vec<bool>,
 }
 
 impl Offers {
-    /// Nothing offered yet.
+    /// A market without offers.
     pub fn new(plan: BlobPlan) -> Self {
         let (excess, blob_fee_wei) = (plan.initial_excess, plan.market.fee_wei(plan.initial_excess));
         let genesis = Contents { excess, blob_fee_wei, ..Contents::default() };
@@ -200,11 +199,11 @@ impl Offers {
     }
 
     /// The base fee after a parent, unless it is that of Ethereum's parameters, by which empty blocks are priced.
-    pub(super) fn own_base_fee_wei(&self, ledger: &Ledger, parent: BlockIx) -> Option<u64> {
+    pub(super) fn custom_base_fee_wei(&self, ledger: &Ledger, parent: BlockIx) -> Option<u64> {
         (self.gas_market != Eip1559::MAINNET).then(|| self.next_prices(ledger, parent).0)
     }
 
-    /// What a block holds.
+    /// The offers and blobs in a block.
     pub fn contents(&self, ix: BlockIx) -> &Contents {
         &self.contents[&ix]
     }
@@ -214,7 +213,10 @@ impl Offers {
         let branch =
             std::iter::successors(Some(parent), |ix| (*ix != GENESIS).then(|| ledger.get(*ix).built_on));
         let included = branch.flat_map(|ix| self.contents[&ix].offers.iter().rev());
-        included.filter_map(Offer::nonce).find(|(own, _)| *own == account).map_or(0, |(_, nonce)| nonce + 1)
+        included
+            .filter_map(Offer::nonce)
+            .find(|(sender, _)| *sender == account)
+            .map_or(0, |(_, nonce)| nonce + 1)
     }
 
     /// The best offers that fit into a block on `parent`: by tip, then by identity. `offers` are ordered by identity.
@@ -299,7 +301,9 @@ impl Offers {
         let round = match &message {
             Message::Announcement { slot, .. } | Message::Request { slot, .. } => in_slot(*slot),
             Message::Body { id, .. } => id.1 << 20 ^ u64::from(id.2),
-            Message::Lack { block, .. } | Message::Columns { block } => in_slot(cx.ledger.id(*block).slot),
+            Message::ColumnRequest { block, .. } | Message::Columns { block } => {
+                in_slot(cx.ledger.id(*block).slot)
+            }
         };
         let number = self.messages.len() as u32;
         self.messages.push(message);
@@ -310,7 +314,7 @@ impl Offers {
         None
     }
 
-    /// A message about offers or columns is complete at the node.
+    /// Handles a message about offers or columns that the node has fully received.
     pub(super) fn on_message(&mut self, cx: &mut Context<'_>, number: u32) -> Option<Next> {
         let empty = Message::Body { slot: 0, id: (0, 0, 0) };
         match std::mem::replace(&mut self.messages[number as usize], empty) {
@@ -322,8 +326,13 @@ impl Offers {
             Message::Announcement { slot, head, offers } => {
                 let inbox = self.inboxes.entry(slot).or_default();
                 for offer in offers {
-                    let here = offer.host == cx.node;
-                    let known = inbox.entry(offer.id).or_insert(Known { offer, head, asked: here, here });
+                    let has_body = offer.host == cx.node;
+                    let known = inbox.entry(offer.id).or_insert(KnownOffer {
+                        offer,
+                        head,
+                        is_requested: has_body,
+                        has_body,
+                    });
                     (known.offer, known.head) = (offer, head);
                 }
                 Some(Next::Offers { slot })
@@ -337,10 +346,10 @@ impl Offers {
                 None
             }
             Message::Body { slot, id } => {
-                self.inboxes.get_mut(&slot)?.get_mut(&id)?.here = true;
+                self.inboxes.get_mut(&slot)?.get_mut(&id)?.has_body = true;
                 None
             }
-            Message::Lack { node, block } => self.send_columns(cx, node, block),
+            Message::ColumnRequest { node, block } => self.send_columns(cx, node, block),
             Message::Columns { block } => self.on_columns(cx, block),
         }
     }
@@ -354,7 +363,7 @@ impl Offers {
         let inbox = self.inboxes.get_mut(&slot).expect("just read");
         let mut by_host: SortedMap<NodeId, Vec<Offer>> = SortedMap::new();
         for offer in wanted {
-            if !std::mem::replace(&mut inbox.get_mut(&offer.id).expect("taken from it").asked, true) {
+            if !std::mem::replace(&mut inbox.get_mut(&offer.id).expect("taken from it").is_requested, true) {
                 by_host.entry(offer.host).or_default().push(offer);
             }
         }
@@ -368,13 +377,13 @@ impl Offers {
     pub(super) fn choose(&mut self, ledger: &Ledger, slot: u32, parent: BlockIx, room: Room) -> Contents {
         let inbox = self.inboxes.remove(&slot).unwrap_or_default();
         self.chosen.insert(slot);
-        let is_new = |known: &&Known| {
+        let is_new = |known: &&KnownOffer| {
             let before = std::iter::successors(Some(parent), |ix| Some(ledger.get(*ix).built_on));
             let mut above = before.take_while(|ix| !ledger.leads_to(*ix, known.head));
             !above.any(|ix| self.contents[&ix].offers.iter().any(|offer| offer.id == known.offer.id))
         };
-        let here = inbox.values().filter(|known| known.here).filter(is_new).map(|known| known.offer);
-        let (offers, eligible) = self.best(ledger, parent, room, here);
+        let available = inbox.values().filter(|known| known.has_body).filter(is_new).map(|known| known.offer);
+        let (offers, eligible) = self.best(ledger, parent, room, available);
         let blobs = room.other_blobs + offers.iter().map(|offer| offer.blobs).sum::<u32>();
         let excess = self.next_excess(ledger, parent);
         Contents {
@@ -387,7 +396,7 @@ impl Offers {
         }
     }
 
-    /// The block with these contents was given a handle.
+    /// Stores the contents of a block that has got its handle.
     pub(super) fn keep(&mut self, ix: BlockIx, contents: Contents) {
         self.contents.insert(ix, contents);
     }
@@ -397,7 +406,7 @@ impl Offers {
         self.contents.entry(ix).and_modify(|contents| contents.blobs -= blobs);
     }
 
-    /// Notes what a node has come to know of a block, for those whose transactions it holds.
+    /// Records a node's progress on a block, for the senders of its transactions.
     fn notice(&mut self, node: NodeId, block: BlockIx, is_final: bool) {
         if self.contents.get(&block).is_some_and(|contents| self.notices_all || !contents.offers.is_empty()) {
             self.notices.push(Notice { node, block, is_final });
@@ -425,8 +434,8 @@ impl Offers {
     pub(super) fn on_final(&mut self, ledger: &Ledger, node: NodeId, block: BlockIx, may_lag: bool) {
         let is_whole = ledger.get(block).payload.is_none();
         let counts = if is_whole { block } else { ledger.get(block).built_on };
-        let is_news = is_whole || ledger.tree.parent(block) == Some(counts);
-        if is_news && (!may_lag || ledger.is_verified(counts, node)) {
+        let is_newly_final = is_whole || ledger.tree.parent(block) == Some(counts);
+        if is_newly_final && (!may_lag || ledger.is_verified(counts, node)) {
             self.notice(node, counts, true);
         }
     }

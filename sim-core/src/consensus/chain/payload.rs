@@ -2,11 +2,11 @@
 //!
 //! **Captures.** The proposer publishes a small block at once, with a builder's bid in it. Nodes vote for it without knowing
 //! the payload; for that, they must have executed the payload on which it builds. The builder, who has prepared the
-//! payload while the slot before went on, reveals it later, unless the block came late and is not its head, or it withholds
-//! it. Nodes execute it as soon as they can. A committee tells the next proposer whether the payload was there in time and its
-//! blobs by the time of the vote. The proposer builds on the payload if it has executed it and no majority denies it, and else on the
-//! state before it. Its block carries the committee's votes, and loses the fork choice if it leaves out a payload that a majority
-//! had. The transactions of a missed payload can be included again. The access list travels inside the payload, or as a
+//! payload during the previous slot, reveals it later, unless the block came late and is not its head, or it withholds
+//! it. Nodes execute it as soon as they can. A committee reports to the next proposer whether the payload arrived in time and its
+//! blobs by the time of the vote. The proposer builds on the payload if it has executed it and no majority denies it, and otherwise
+//! on the state before it. Its block carries the committee's votes, and loses the fork choice if it leaves out a payload that a
+//! majority had. The transactions of a missed payload can be included again. The access list travels inside the payload, or as a
 //! sidecar. The time of revealing and the deadline may depend on the payload.
 //!
 //! **Leaves out.** Bids on the wire, their prices, and payments of builders who do not deliver; the gossip of the committee's votes,
@@ -37,12 +37,12 @@ use crate::kernel::time::{SimDuration, SimTime};
 use crate::net::items::Slot;
 use crate::net::message::{MessageKind, Topic};
 
-/// Marks the payload of a block where others name the block.
+/// Marks a content number as a block's payload instead of the block.
 pub const PAYLOAD: u32 = 1 << 31;
-/// Marks its access list, where that travels apart.
+/// Marks its access list, where that is sent separately.
 pub const ACCESS_LIST: u32 = 1 << 30;
 
-/// The block that something names, or a part of it.
+/// The block that a content number refers to, whole or in part.
 pub fn block_of(content: u32) -> BlockIx {
     BlockIx(content & !(PAYLOAD | ACCESS_LIST))
 }
@@ -53,15 +53,15 @@ pub(in crate::consensus) const DUE: u32 = u32::MAX;
 /// A block's payload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Payload {
-    /// Who has built it and reveals it.
+    /// The node that built it and reveals it.
     pub builder: NodeId,
-    /// Revealed, ns; 0: not yet, or never.
+    /// When it was revealed, ns; 0: not yet, or never.
     pub published_ns: u64,
     /// Its item on the network, while the block is open.
     pub item: Option<Slot>,
-    /// The builder keeps it.
+    /// Whether the builder withholds it.
     pub withheld: bool,
-    /// Its access list, where that travels apart: the item and the generation of its slot.
+    /// Its access list, where that is sent separately: the item and the generation of its slot.
     pub access_list: Option<(Slot, u32)>,
 }
 
@@ -81,17 +81,17 @@ pub(in crate::consensus) struct Verdict {
     pub is_available: [u32; 2],
 }
 
-/// What a chain remembers about payloads.
+/// A chain's state of payloads.
 #[derive(Clone, Debug)]
 pub struct Payloads {
     /// Parameters.
     pub plan: PayloadPlan,
-    /// Peers drop a payload that exceeds the size of a gossipsub message.
+    /// Whether peers drop a payload that exceeds the size of a gossipsub message.
     pub(super) is_capped: bool,
     due: DeadlineChanges,
     /// The plan's builders, until the chain takes them over.
     pub(super) builders: Vec<NodeId>,
-    /// By node: payloads that are there and cannot be executed yet.
+    /// By node: payloads that have arrived and cannot be executed yet.
     waiting: SortedMap<NodeId, Vec<BlockIx>>,
     /// By slot: nodes in the committee, and their seats.
     committees: SortedMap<u32, SortedMap<NodeId, u32>>,
@@ -107,7 +107,7 @@ pub struct Payloads {
 }
 
 impl Payloads {
-    /// Nothing built yet.
+    /// The state before any payload is built.
     pub fn new(plan: PayloadPlan, builders: Vec<NodeId>) -> Self {
         Self {
             plan,
@@ -142,9 +142,9 @@ impl Payloads {
 
     /// Whether the next proposer knows that a majority of the committee lacked a payload or its blobs.
     pub(in crate::consensus) fn is_denied(&self, ix: BlockIx) -> bool {
-        self.received
-            .get(&ix)
-            .is_some_and(|own| own.is_present[0].max(own.is_available[0]) > self.plan.committee / 2)
+        self.received.get(&ix).is_some_and(|verdict| {
+            verdict.is_present[0].max(verdict.is_available[0]) > self.plan.committee / 2
+        })
     }
 
     /// The same for a block that may be closed.
@@ -157,10 +157,9 @@ impl Payloads {
         let parent =
             Some(ledger.parent(ix)).filter(|parent| ledger.id(*parent).slot + 1 == ledger.id(ix).slot);
         self.carried.extend(parent.and_then(|parent| Some((ix, *self.received.get(&parent)?))));
-        let [reveal, due] = self
-            .formulas
-            .each_ref()
-            .map(|own| own.as_ref().map(|own| own.of(ledger.get(ix)).map(SimDuration)).transpose());
+        let [reveal, due] = self.formulas.each_ref().map(|formula| {
+            formula.as_ref().map(|formula| formula.of(ledger.get(ix)).map(SimDuration)).transpose()
+        });
         self.times.insert(ix, [reveal?, due?]);
         Ok(())
     }
@@ -175,8 +174,8 @@ impl Payloads {
 
     /// Whether a node with a block knows that a majority of the committee had its parent's payload and blobs.
     pub(in crate::consensus) fn is_confirmed(&self, ledger: &Ledger, node: NodeId, ix: BlockIx) -> bool {
-        let own = self.known_verdict(ledger, node, ix);
-        own.is_present[1].min(own.is_available[1]) > self.plan.committee / 2
+        let verdict = self.known_verdict(ledger, node, ix);
+        verdict.is_present[1].min(verdict.is_available[1]) > self.plan.committee / 2
     }
 
     /// The payload of a new block. One that peers would drop for its `bytes` reaches nobody, like one that is withheld.
@@ -185,7 +184,8 @@ impl Payloads {
         schedule: &Schedule,
         core: &Core,
         slot: u32,
-        (builder, bytes): (NodeId, Option<PlainBytes>),
+        builder: NodeId,
+        bytes: Option<PlainBytes>,
     ) -> Payload {
         let is_dropped = |bytes: PlainBytes| {
             bytes
@@ -208,7 +208,8 @@ impl Payloads {
         }
         cx.cpu().busy_ns += cx.execution_time(ix).0;
         let at = cx.built_at(ix).max(
-            start + self.times.get(&ix).and_then(|own| own[0]).unwrap_or(SimDuration(self.plan.reveal_ns)),
+            start
+                + self.times.get(&ix).and_then(|times| times[0]).unwrap_or(SimDuration(self.plan.reveal_ns)),
         );
         cx.timer_at(cx.node, at, ChainTimer::Reveal, ix.0);
     }
@@ -295,10 +296,10 @@ impl Payloads {
 
     /// Whether the node had all of a payload by its deadline, and the sidecars by theirs. An intervention's deadline holds for all payloads.
     fn was_timely(&self, cx: &Context<'_>, ix: BlockIx) -> bool {
-        let own = self.due.at(cx.ledger.id(ix).slot).or_else(|| self.times.get(&ix)?[1]);
-        let due = cx.ledger.slot_start(ix) + own.unwrap_or(SimDuration(self.plan.due_ns));
+        let deadline = self.due.at(cx.ledger.id(ix).slot).or_else(|| self.times.get(&ix)?[1]);
+        let due = cx.ledger.slot_start(ix) + deadline.unwrap_or(SimDuration(self.plan.due_ns));
         let in_time = |ns: &u64| (1..=due.0).contains(ns);
-        // The payload of a closed block is everywhere.
+        // Every node has the payload of a closed block.
         let has = |item: Slot| in_time(&cx.fabric.items().arrivals(item)[cx.node.index()].delivered_ns);
         cx.ledger
             .get(ix)

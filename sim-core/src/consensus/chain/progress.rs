@@ -23,9 +23,9 @@ use std::borrow::Cow;
 
 /// Slots for which a block stays open at most.
 pub(super) const OPEN_SLOTS_MAX: u32 = 24;
-/// And for each block by which execution is deferred: a chain whose blocks take longer to execute falls so far behind.
+/// Further slots per block by which execution is deferred: a chain whose blocks take longer to execute falls that far behind.
 const OPEN_SLOTS_A_BLOCK: u32 = 4;
-/// And epochs, so that blocks are still open when finality returns.
+/// Further epochs, so that blocks are still open when finality returns.
 const OPEN_EPOCHS: u32 = 16;
 /// Backups extend a chain without finality, as for over 5,000 blocks in bnb-chain/bsc#2590.
 const OPEN_SLOTS_WITH_BACKUPS: u32 = 8_192;
@@ -66,12 +66,12 @@ impl Chain {
         self.core.nodes.latest_final(&self.ledger)
     }
 
-    /// Whether two nodes hold blocks final that exclude each other.
+    /// Whether two nodes have finalised conflicting blocks.
     pub(crate) fn has_conflicting_finality(&self) -> bool {
         self.core.nodes.have_conflicting_finality(&self.ledger)
     }
 
-    /// A node that is up still expects something of an open block: it has not executed the block, which is in flight or
+    /// Whether a node that is up still expects something of an open block: it has not executed the block, which is in flight or
     /// waits for busy cores; or, `with_finality`, finality has not passed the block's slot at the node.
     pub(crate) fn awaits(
         &self,
@@ -87,20 +87,20 @@ impl Chain {
         let is_busy = activity.cpus[node.index()].free_at_ns > activity.now_ns;
         let items = || block.contents().into_iter().chain(self.core.slices.items(ix).iter().copied());
         let is_in_flight = || items().any(|item| activity.fabric.copies_under_way(item) > 0);
-        let has_come = block.payload.map_or(block.published_ns, |own| own.published_ns) > 0;
+        let has_come = block.payload.map_or(block.published_ns, |payload| payload.published_ns) > 0;
         let lacks_sidecars = || {
             self.core.sidecars.holds(ix, node) || has_come && !self.has_sidecars(activity.fabric, node, ix)
         };
-        let with_finality = with_finality && self.epochs().is_none_or(|own| own.awaited_slot.is_some());
+        let with_finality = with_finality && self.epochs().is_none_or(|epochs| epochs.awaited_slot.is_some());
         let is_undecided = self.ledger.id(self.root(node)).slot < self.ledger.id(ix).slot;
-        // A message on the way to its relay may have been dropped, so that it is never published.
+        // A message to its relay may have been dropped, so that the block is never published.
         let is_coming = block.published_ns == 0 && (is_undecided || self.publication.builder(ix).is_none());
         with_finality && is_undecided
             || !self.ledger.is_verified(ix, node)
                 && (is_coming || is_busy || is_in_flight() || lacks_sidecars())
     }
 
-    /// An open block was not published, and its proposer, builder or relay has failed.
+    /// Whether an open block was not published, and its proposer, builder or relay has failed.
     pub(crate) fn was_abandoned(&self, fabric: &Fabric, ix: BlockIx) -> bool {
         self.ledger.get(ix).published_ns == 0
             && (fabric.was_down(NodeId(self.ledger.id(ix).proposer))
@@ -122,14 +122,14 @@ impl Chain {
         self.ledger.tree.children(ix).find(|child| self.ledger.get(*child).final_nodes > 0)
     }
 
-    /// Of a chain of blocks, those whose payloads count: their transactions happened. All, where blocks come whole.
+    /// For each block of a chain, whether its payload is canonical. True for all where blocks contain their payloads.
     pub fn with_contents(&self, canonical: &[BlockIx]) -> Vec<bool> {
         let mut count = vec![self.payloads.is_none(); canonical.len()];
         let Some(mut at) = canonical.last().copied().filter(|_| self.payloads.is_some()) else {
             return count;
         };
         // The last one counts if it was revealed and not denied: nobody has built on it yet.
-        if self.payloads.as_ref().is_some_and(|own| own.was_denied(at))
+        if self.payloads.as_ref().is_some_and(|payloads| payloads.was_denied(at))
             || self.ledger.get(at).payload.is_some_and(|payload| payload.published_ns == 0)
         {
             at = self.ledger.get(at).built_on;
@@ -143,12 +143,12 @@ impl Chain {
         count
     }
 
-    /// Nothing more happens to a block: it is final for every node, and executed by every node.
+    /// Whether a block is finished: every node has finalised and executed it.
     pub fn is_finished(&self, ix: BlockIx) -> bool {
         let (block, nodes) = (self.ledger.get(ix), self.core.nodes.count());
         let is_executed = |views: &[View]| views.iter().all(|view| view.verified_ns > 0);
         let never_is = block.payload.is_some_and(|payload| payload.withheld);
-        // Whether its payload counts is final only with the next block.
+        // Whether its payload is canonical is decided only by the next block.
         let is_decided = self.payloads.is_none() || self.final_child(ix).is_some();
         // With epochs, a stale block would otherwise keep all later ones open for long.
         let slot = self.ledger.id(ix).slot;
@@ -161,14 +161,14 @@ impl Chain {
             && (!self.may_lag() || never_is || is_executed(&block.views))
     }
 
-    /// Slots after which a block is closed although not all nodes are done with it. Who executes later needs longer.
+    /// Slots after which a block is closed although not all nodes are done with it. Deferred execution needs more.
     pub fn open_slots(&self) -> u32 {
         let buried = self.protocol.as_ref().map_or(0, Consensus::blocks_to_final);
         let deferred = match self.pipeline() {
             Pipeline::BeforeVoting | Pipeline::AfterVoting => 0,
             Pipeline::Deferred { blocks } => blocks,
         };
-        let epoch = self.epochs().map_or(0, |own| own.plan.slots);
+        let epoch = self.epochs().map_or(0, |epochs| epochs.plan.slots);
         OPEN_SLOTS_MAX + OPEN_SLOTS_A_BLOCK * deferred + 2 * buried + OPEN_EPOCHS * epoch
     }
 
@@ -181,7 +181,7 @@ impl Chain {
             && !(self.has_backups && slot + OPEN_SLOTS_WITH_BACKUPS > newest && is_undecided())
     }
 
-    /// Nothing more happens to a block: what is needed only for that goes.
+    /// Frees the state that only an open block needs.
     pub fn settle(&mut self, ix: BlockIx) {
         let block = self.ledger.get_mut(ix);
         (block.trace, block.earlier_ns) = (None, Vec::new());
@@ -232,7 +232,7 @@ impl Chain {
         nodes.for_each(|node| self.ledger.note_lacking(ix, node));
     }
 
-    /// Closed blocks that nodes executed all the same, and when, ns.
+    /// Closed blocks that nodes executed nevertheless, and when, ns.
     pub fn executed_late(&self) -> &[(BlockIx, NodeId, u64)] {
         self.catch_up.executed_late()
     }
@@ -252,7 +252,7 @@ impl Chain {
         Some(self.offers.as_ref()?.awaited_until(ix, node)?.0)
     }
 
-    /// When all that must come beside an open block was complete at a node that waited for it, ns.
+    /// When a node that waited for an open block's blobs, batches or sidecars had them all, ns.
     pub fn parts_awaited_until(&self, ix: BlockIx, node: NodeId) -> Option<u64> {
         let batches = self.batches.as_ref().and_then(|batches| batches.awaited_until(ix, node));
         let latest = self.core.sidecars.awaited_until(ix, self.core.validator(node)).max(batches);
@@ -270,12 +270,12 @@ impl Chain {
         self.core.voting.is_timely(&self.plan, &self.ledger, vote)
     }
 
-    /// By block: the stake of all who voted for it, in whichever slots; each counts once.
+    /// By block: the stake of all its voters, in any slot; each counts once.
     pub fn voted_stake(&self) -> Vec<u64> {
         self.core.voting.stake_by_block(&self.ledger, &self.schedule, &self.votes)
     }
 
-    /// At the end, where views and not the clock say when to vote: a vote was due for every block of a measured view.
+    /// Computes the vote duties at the end of a run with views: a vote was due for every block of a measured view.
     pub fn settle_duty(&mut self) {
         self.settle_duty_at(u64::MAX);
     }
@@ -305,7 +305,7 @@ impl Chain {
             oldest[vote.voter.index()] = vote.block.min(oldest[vote.voter.index()]);
         }
         for (number, vote) in (self.core.voting.dropped()..).zip(old) {
-            // A message that was lost has given its record to another.
+            // The record of a lost message has been reused.
             let is_kept = |index: &u32| {
                 let message = fabric.direct(*index);
                 (message.kind, message.chain, message.content) == (MessageKind::Vote, self.chain, number)
@@ -339,7 +339,7 @@ impl Chain {
         self.blob_pool.iter_mut().for_each(|pool| pool.forget_before(slot));
         self.batches
             .iter_mut()
-            .for_each(|own| own.forget_before(SimTime(now_ns.saturating_sub(BATCHES_KEPT_NS))));
+            .for_each(|batches| batches.forget_before(SimTime(now_ns.saturating_sub(BATCHES_KEPT_NS))));
         if let Some((epochs, records)) = self.slots.epochs.as_mut().zip(self.core.records.as_mut()) {
             epochs.attestations.summarise_before(slot, records);
         }
@@ -358,7 +358,7 @@ impl Chain {
         self.slots
             .epochs
             .iter_mut()
-            .for_each(|own| own.attestations.summarise_before(u32::MAX, &mut records));
+            .for_each(|epochs| epochs.attestations.summarise_before(u32::MAX, &mut records));
         self.core.sidecars.summarise(
             &self.ledger,
             SimDuration(self.plan.slot_ns),
@@ -418,7 +418,7 @@ impl Chain {
         })
     }
 
-    /// The last measured slot is not over.
+    /// Whether the last measured slot is not over.
     pub(crate) fn is_measuring(&self, now_ns: u64) -> bool {
         self.slot_start_ns(self.last_measured_slot() + 1).is_none_or(|start_ns| start_ns > now_ns)
     }
@@ -433,7 +433,7 @@ impl Chain {
         self.slot_start_ns(self.last_measured_slot())
     }
 
-    /// Measured slots are still to come, or some node awaits a measured block.
+    /// Whether measured slots are still to come, or some node awaits a measured block.
     pub(crate) fn is_unfinished(&self, activity: Activity<'_>) -> bool {
         self.is_measuring(activity.now_ns) || self.unfinished_slots(activity).next().is_some()
     }
@@ -450,7 +450,7 @@ impl Chain {
         self.core.nodes.last_return().map_or(0, |at| at.0)
     }
 
-    /// Finality [is overdue](Chain::finality_is_overdue), and no node has returned meanwhile.
+    /// Whether finality [is overdue](Chain::finality_is_overdue), and no node has returned meanwhile.
     pub(crate) fn finality_has_stalled(&self, slot: u32, limit: u32) -> bool {
         let since = slot.saturating_sub(self.overdue_limit(slot, limit).1);
         self.finality_is_overdue(slot, limit)
@@ -460,16 +460,16 @@ impl Chain {
     /// The epochs if blocks still come under them, and the slots by which finality may then lag.
     fn overdue_limit(&self, slot: u32, limit: u32) -> (Option<&Epochs>, u32) {
         let epochs = self.epochs().filter(|_| self.latest_proposal().0 + limit >= slot);
-        (epochs, limit + epochs.map_or(0, |own| 4 * own.plan.slots))
+        (epochs, limit + epochs.map_or(0, |epochs| 4 * epochs.plan.slots))
     }
 
-    /// Up to `slot`, finality is more than `limit` slots overdue. Under epochs it is overdue when no block comes, or when no
+    /// Whether finality is more than `limit` slots overdue at `slot`. Under epochs it is overdue when no block comes, or when no
     /// checkpoint of the last four has been justified: late justification only makes finality slow.
     pub(crate) fn finality_is_overdue(&self, slot: u32, limit: u32) -> bool {
         let (epochs, limit) = self.overdue_limit(slot, limit);
-        let is_justifying = |own: &Epochs| {
-            let [lag, _] = own.lag(&self.ledger.tree, self.canonical_head(), slot);
-            lag * u64::from(own.plan.slots) + u64::from(slot % own.plan.slots) <= limit.into()
+        let is_justifying = |epochs: &Epochs| {
+            let [lag, _] = epochs.lag(&self.ledger.tree, self.canonical_head(), slot);
+            lag * u64::from(epochs.plan.slots) + u64::from(slot % epochs.plan.slots) <= limit.into()
         };
         slot > self.ledger.id(self.latest_final()).slot + limit && !epochs.is_some_and(is_justifying)
     }
@@ -479,7 +479,8 @@ impl Chain {
     /// would leave out the last payload. A pause would withhold the votes that keep that payload in the chain.
     pub(crate) fn needs_another_slot(&self, activity: Activity<'_>, slot: u32) -> bool {
         let next = slot.max(self.last_slot + 1);
-        let awaited = self.epochs().and_then(|own| Some((own.awaited_slot?, own.plan.finality_slots())));
+        let awaited =
+            self.epochs().and_then(|epochs| Some((epochs.awaited_slot?, epochs.plan.finality_slots())));
         let last = self.last_measured_slot() + EXTRA_SLOTS + awaited.map_or(0, |(_, slots)| 2 * slots);
         if next > last || self.finality_has_stalled(slot, EXTRA_SLOTS) {
             return false;
@@ -494,7 +495,9 @@ impl Chain {
             }
             final_slot = slot;
         }
-        let is_late = |own: u32| own + DRAIN_INTERVALS as u32 <= slot || own < slot && own > final_slot;
+        let is_late = |block_slot: u32| {
+            block_slot + DRAIN_INTERVALS as u32 <= slot || block_slot < slot && block_slot > final_slot
+        };
         let head = self.canonical_head();
         let head_slot = self.ledger.id(head).slot;
         // A node that is down or cut off does not catch up, and a payload that the committee has denied stays out. Neither is a
@@ -514,9 +517,9 @@ impl Chain {
 
     /// Whether users wait for further blocks after the latest `slot`. They get too few to make a chain count as stalled.
     pub(crate) fn serves_last_users(&self, slot: u32, keeps_time: bool) -> bool {
-        let awaited = self.epochs().filter(|own| own.awaited_slot.is_some());
+        let awaited = self.epochs().filter(|epochs| epochs.awaited_slot.is_some());
         let slots = match keeps_time {
-            true => EXTRA_SLOTS - 1 + awaited.map_or(0, |own| 2 * own.plan.finality_slots()),
+            true => EXTRA_SLOTS - 1 + awaited.map_or(0, |epochs| 2 * epochs.plan.finality_slots()),
             false => self.open_slots() - 1,
         };
         slot < self.last_measured_slot() + slots
@@ -524,7 +527,7 @@ impl Chain {
             && super::Outlook(self).has_waiting_users()
     }
 
-    /// Tells the protocol when the run ends now.
+    /// Notifies the protocol of the run's new end.
     pub(crate) fn extend<D: Dissemination>(&mut self, host: &mut Host<'_, D>, now: Moment, end_ns: u64) {
         self.call_protocol(|protocol, chain| protocol.extend(chain, host, now, end_ns));
     }

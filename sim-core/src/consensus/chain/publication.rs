@@ -1,23 +1,23 @@
 //! When blocks are published, and by whom: timing games, builders and relays.
 //!
-//! **Captures.** A proposer signs its block at a fixed time, at a [measured](crate::consensus::measured_slots) time, or as late as it expects to be safe. For
-//! a share of the slots it asks a builder at the slot's start. The builder has been building since it executed the parent, and sends
-//! the block and its blobs to a relay. The relay publishes when it also has the proposer's signature, and the proposer receives the
-//! block like every other node. Under ePBS there is no relay: the builder reveals the payload. A proposer builds locally if the
-//! builders or the relays are all down at the slot's start, returned less than a slot ago, or are beyond a partition or its fork. Its block then lacks
-//! the private order flow. A relay refuses a signature that arrives after its cutoff, and the block never appears.
-//! All these messages are API calls, whose connections share the links with peer-to-peer traffic, but not its windows or send queues.
-//! Under `Fifo`, an uplink is one queue for all of them.
+//! **Captures.** A proposer signs its block at a fixed time, at a [measured](crate::consensus::measured_slots) time, or as late as it
+//! expects to be safe. For a share of the slots it asks a builder at the slot's start. The builder has been building since it
+//! executed the parent, and sends the block and its blobs to a relay. The relay publishes when it also has the proposer's signature,
+//! and the proposer receives the block like every other node. Under ePBS there is no relay: the builder reveals the payload. A
+//! proposer builds locally if the builders or the relays are all down at the slot's start, returned less than a slot ago, or are
+//! beyond a partition or its fork. Its block then lacks the private order flow. A relay refuses a signature that arrives after its
+//! cutoff, and the block never appears. All these messages are API calls, whose connections share the links with peer-to-peer
+//! traffic, but not its windows or send queues. Under `Fifo`, an uplink is one queue for all of them.
 //!
 //! With a [`BidsPlan`], the proposer takes the relay's place. It executes the builder's block before it signs, or after it has published
 //! it, as in BNB Smart Chain's BEP-675. Builders push their bids, and the proposer appends its own transactions (bsc,
-//! `miner/bid_simulator.go`). So if the builder had the parent in time, the bid is there when the proposer chooses the block's
+//! `miner/bid_simulator.go`). So if the builder had the parent in time, the bid has arrived when the proposer chooses the block's
 //! transactions, and its bytes are sent afterwards; other traffic does not delay it. Otherwise the proposer asks the builder and waits
 //! for its answer. It always does so if it signs without executing, and under congestion control.
 //!
-//! **Leaves out.** Bids and their value; transactions that arrive while the proposer waits; the way of
-//! transactions to builders (they choose from what has reached the proposer); the cutoff for requests, which are all made at the slot's start;
-//! several relays that publish one block; the relay's own execution of it.
+//! **Leaves out.** Bids and their value; transactions that arrive while the proposer waits; the delivery of transactions to builders (they
+//! choose from what has reached the proposer); the cutoff for requests, which are all made at the slot's start; several relays that publish
+//! one block; the relay's own execution of it.
 //!
 //! **Parameters.** [`PublicationPlan`], [`Builders`]. **Source.** The builder specification (MEV-Boost: `getHeader`,
 //! `submitBlindedBlock`). **Checked against** times worked out by hand in `tests/it/publication.rs`.
@@ -62,13 +62,13 @@ enum Step {
 struct Route {
     builder: NodeId,
     relay: NodeId,
-    /// The proposer executes the block before it signs.
+    /// Whether the proposer executes the block before it signs.
     is_executed: bool,
-    /// How many of the block and the signature the relay has.
+    /// How many of its two inputs, the block and the signature, the relay has received.
     received: u8,
-    /// The builder or the relay did not get the parent in time, or the relay refused the signature.
+    /// Whether the builder or the relay did not get the parent in time, or the relay refused the signature.
     is_given_up: bool,
-    /// The bid had arrived when the proposer chose the block's transactions.
+    /// Whether the bid had arrived when the proposer chose the block's transactions.
     is_pushed: bool,
 }
 
@@ -89,7 +89,7 @@ pub(crate) struct Publication {
 impl Publication {
     /// Whether a block's proposer publishes it without having executed it.
     pub(super) fn is_unexecuted(&self, ix: BlockIx) -> bool {
-        self.builders.bids().is_some() && self.routes.get(&ix).is_some_and(|own| !own.is_executed)
+        self.builders.bids().is_some() && self.routes.get(&ix).is_some_and(|route| !route.is_executed)
     }
 
     /// Whether the slot's proposer publishes nothing.
@@ -119,7 +119,7 @@ impl Publication {
 
     /// The builder of a block that goes through a relay.
     pub(super) fn builder(&self, ix: BlockIx) -> Option<NodeId> {
-        self.routes.get(&ix).map(|own| own.builder)
+        self.routes.get(&ix).map(|route| route.builder)
     }
 
     /// Whether something on the route of an unpublished block has failed.
@@ -127,7 +127,9 @@ impl Publication {
         let (proposer, start) = (NodeId(ledger.id(ix).proposer), ledger.slot_start(ix));
         let is_lost =
             |node: NodeId| fabric.was_down(node) || fabric.were_apart_since([proposer, node], start.0);
-        self.routes.get(&ix).is_some_and(|own| own.is_given_up || is_lost(own.builder) || is_lost(own.relay))
+        self.routes
+            .get(&ix)
+            .is_some_and(|route| route.is_given_up || is_lost(route.builder) || is_lost(route.relay))
     }
 
     pub(super) fn forget(&mut self, ix: BlockIx) {
@@ -142,10 +144,10 @@ impl Publication {
     /// When a slot's block is due after the slot's start, as far as that does not depend on the block.
     pub(in crate::consensus) fn planned(&self, schedule: &Schedule, slot: u32) -> SimDuration {
         let others = self.other_blobs.as_ref().filter(|_| self.per_blob_ns() > 0);
-        self.due(schedule, slot, others.map_or(0, |own| own.in_slot(schedule, slot)))
+        self.due(schedule, slot, others.map_or(0, |others| others.in_slot(schedule, slot)))
     }
 
-    /// The same for a block with so many blobs.
+    /// The same for a block with this many blobs.
     fn due(&self, schedule: &Schedule, slot: u32, blobs: u32) -> SimDuration {
         let is_relayed =
             || self.builders.are_drawn() && self.builders.are_wanted(schedule, slot, schedule.proposer(slot));
@@ -155,21 +157,21 @@ impl Publication {
             Some(PublicationTime::Measured { relayed, local }) => {
                 (if is_relayed() { relayed } else { local }.quantile(ppm(Varying::Publication)), 0)
             }
-            Some(PublicationTime::Drawn(own)) => {
+            Some(PublicationTime::Drawn(drawn)) => {
                 let is_first = self.epoch_slots.is_some_and(|slots| slot.is_multiple_of(slots));
-                own.draw([Varying::Publication, Varying::Blobs].map(ppm), is_relayed(), is_first)
+                drawn.draw([Varying::Publication, Varying::Blobs].map(ppm), is_relayed(), is_first)
             }
             Some(PublicationTime::Replayed(_)) => schedule
                 .replayed(slot)
                 .map_or((0, 0), |row| (row.published_ns.unwrap_or(0), row.blobs.unwrap_or(0))),
             Some(PublicationTime::Latest { .. }) | None => return SimDuration::ZERO,
         };
-        let [own_ns, measured_ns] =
+        let [blobs_ns, measured_ns] =
             [blobs, measured_blobs].map(|count| u64::from(count) * self.per_blob_ns());
-        SimDuration((ns + own_ns).saturating_sub(measured_ns))
+        SimDuration((ns + blobs_ns).saturating_sub(measured_ns))
     }
 
-    /// When the proposer signs a block with so many blobs, after its slot's start.
+    /// When the proposer signs a block with this many blobs, after its slot's start.
     fn signing(
         &self,
         cx: &Context<'_>,
@@ -228,7 +230,7 @@ impl Publication {
         let blobs = market.map_or(0, |market| market.contents(ix).blobs);
         let due = start + self.signing(cx, clients, ix, blobs).max(self.stream);
         let delay = due.saturating_since(cx.now.time) + late;
-        // The decomposition of time counts the wait as the leader's, not as building, and so all that fits into a stream.
+        // The decomposition of time counts the wait as the leader's, not as building, and likewise all work that fits into a stream.
         let start_ns = &mut cx.ledger.get_mut(ix).build_start_ns;
         *start_ns = if self.stream.is_zero() { (*start_ns + delay.0).max(start.0) } else { (due + late).0 };
         if delay.is_zero() {
@@ -275,7 +277,7 @@ impl Publication {
         None
     }
 
-    /// A message on a block's route is complete at its builder or relay.
+    /// Handles a message on a block's route that its builder or relay has fully received.
     pub(super) fn on_message(
         &mut self,
         cx: &mut Context<'_>,
@@ -377,16 +379,16 @@ impl Publication {
 }
 
 /// The time that a bid of this size takes from its builder to the proposer on idle links, with the mean delay of packet loss, ns.
-pub(super) fn bid_way_ns(fabric: &Fabric, [builder, proposer]: [NodeId; 2], bytes: u64) -> u64 {
+pub(super) fn bid_latency_ns(fabric: &Fabric, [builder, proposer]: [NodeId; 2], bytes: u64) -> u64 {
     let [up_ns, _] = fabric.rates_of(builder).transfer_ns(bytes);
-    let [_, down_ns] = fabric.rates_of(proposer).transfer_ns(bytes);
+    let [_, dblobs_ns] = fabric.rates_of(proposer).transfer_ns(bytes);
     let round_trip_ns = fabric.round_trip_ns(builder, proposer);
     let lost_ns = fabric.mean_lost_ns([builder, proposer], bytes, round_trip_ns);
-    let sending_ns = up_ns.max(down_ns).max(fabric.window_ns(bytes, round_trip_ns));
+    let sending_ns = up_ns.max(dblobs_ns).max(fabric.window_ns(bytes, round_trip_ns));
     fabric.base_latency_ns(builder, proposer) + sending_ns + lost_ns
 }
 
-/// Whether a proposer can append to a bid, for which it must execute it, and whether [`bid_way_ns`] tells when the bid is there.
+/// Whether a proposer can append to a bid, for which it must execute it, and whether [`bid_latency_ns`] predicts the bid's arrival.
 pub(super) fn are_pushed(bids: BidsPlan, fabric: &Fabric) -> bool {
     bids.is_executed && fabric.transport().is_none()
 }
@@ -395,7 +397,7 @@ pub(super) fn are_pushed(bids: BidsPlan, fabric: &Fabric) -> bool {
 fn has_bid_arrived(cx: &Context<'_>, builder: NodeId, ix: BlockIx) -> bool {
     let block = cx.ledger.get(ix);
     let needed_ns = block.durations_ns[cx.fabric.cost_class(builder)]
-        + bid_way_ns(cx.fabric, [builder, cx.node], block.block.size_bytes);
+        + bid_latency_ns(cx.fabric, [builder, cx.node], block.block.size_bytes);
     cx.ledger.is_verified(block.built_on, builder)
         && cx.ledger.view(block.built_on, builder).verified_ns + needed_ns < cx.now.time.0
 }

@@ -1,6 +1,6 @@
 //! A chain as its users' RPC nodes see it: which leaders a transaction can still reach, and whether users still wait.
 
-use super::publication::{are_pushed, bid_way_ns};
+use super::publication::{are_pushed, bid_latency_ns};
 use super::{Chain, payload};
 use crate::chain::tree::BlockIx;
 use crate::consensus::Consensus;
@@ -14,21 +14,21 @@ use crate::workload::users::{BACKLOG_BLOCKS, Turn};
 /// The number of recent block intervals from which a node estimates the next ones.
 const RECENT_INTERVALS: usize = 4;
 
-/// An RPC node sends to at most so many leaders that may be out of reach, however short the slots are.
+/// An RPC node sends to at most this many leaders that may be out of reach, however short the slots are.
 const DOUBTFUL_MAX: u32 = 16;
 
-/// A batcher takes a block to be overdue this long after the expected start of its slot (our assumption).
+/// A batcher considers a block overdue this long after the expected start of its slot (our assumption).
 const OVERDUE_NS: u64 = 500_000_000;
 
 /// A proposer takes no more bids this long before its block is due (bsc at 3cf904341, `BidBetterBefore`: 15 ms and 20 ms).
 const BID_CUTOFF_NS: u64 = 35_000_000;
 
-/// What RPC nodes and leaders can tell from a chain's state.
+/// What RPC nodes and leaders can infer from a chain's state.
 #[derive(Clone, Copy)]
 pub(crate) struct Outlook<'a>(pub &'a Chain);
 
 impl Outlook<'_> {
-    /// How far a node takes the chain to be; `None` where the clock says so.
+    /// A node's estimate of the chain's progress; `None` where the slot clock determines it.
     pub(super) fn turn(&self, fabric: &Fabric, now_ns: u64, node: NodeId, head: BlockIx) -> Option<Turn> {
         let (protocol, latest) = (self.0.protocol.as_ref()?, self.0.ledger.id(head).slot);
         let view = protocol.slot(node)?;
@@ -52,12 +52,12 @@ impl Outlook<'_> {
             return 0;
         }
         let (latest, slot_ns) = (self.0.ledger.id(head).slot, self.0.plan.slot_ns);
-        let way_ns = |step: u32| fabric.base_latency_ns(node, self.0.schedule.proposer(latest + step));
+        let latency_ns = |step: u32| fabric.base_latency_ns(node, self.0.schedule.proposer(latest + step));
         let (mut count, mut start_ns) = (0, self.chosen_ns(head) + slot_ns);
-        while count < DOUBTFUL_MAX && start_ns < now_ns + way_ns(count + 1) {
+        while count < DOUBTFUL_MAX && start_ns < now_ns + latency_ns(count + 1) {
             count += 1;
             // A leader needs the parent, which the node would have if it had been published earlier.
-            start_ns = (start_ns + slot_ns).max(now_ns.saturating_sub(way_ns(count)));
+            start_ns = (start_ns + slot_ns).max(now_ns.saturating_sub(latency_ns(count)));
         }
         count
     }
@@ -98,13 +98,14 @@ impl Outlook<'_> {
         let since_head_ns =
             now_ns.saturating_sub(self.chosen_ns(head)).min(interval_ns + with_margin(OVERDUE_NS));
         let elapsed_ns = since_head_ns.max(u64::from(first - 1 - latest) * interval_ns);
-        // A builder may begin as soon as the parent is there.
+        // A builder may begin as soon as it has the parent.
         let building_ns = if self.0.publication.builders.bids().is_some() { interval_ns } else { 0 };
         (first..).find(|slot| {
             let proposer = self.0.schedule.proposer(*slot);
             // The announcement and the request come before the body.
-            let way_ns = fabric.round_trip_ns(node, proposer) + bid_way_ns(fabric, [node, proposer], bytes);
-            u64::from(slot - latest) * interval_ns >= elapsed_ns + building_ns + with_margin(way_ns)
+            let latency_ns =
+                fabric.round_trip_ns(node, proposer) + bid_latency_ns(fabric, [node, proposer], bytes);
+            u64::from(slot - latest) * interval_ns >= elapsed_ns + building_ns + with_margin(latency_ns)
         })
     }
 
@@ -135,10 +136,14 @@ impl Outlook<'_> {
             until_ns = until_ns
                 .min(views.deadline_ns(node).saturating_sub(now_ns) + u64::from(between) * interval_ns);
         }
-        // With bids, a leader chooses the contents earlier. It takes its head for a parent that will be as early.
-        let parent = (head, ledger.slot_start(head).0 + interval_ns);
+        // With bids, a leader chooses the contents earlier. It assumes that the parent will arrive as early as its head did.
+        let due_ns = ledger.slot_start(head).0 + interval_ns;
         let is_leader = node == self.0.schedule.proposer(slot) && ledger.is_accepted(head, node);
-        Some(until_ns.saturating_sub(if is_leader { self.lead_ns(fabric, (node, slot), parent) } else { 0 }))
+        Some(until_ns.saturating_sub(if is_leader {
+            self.lead_ns(fabric, node, slot, head, due_ns)
+        } else {
+            0
+        }))
     }
 
     /// The last slot whose block will have been built when a message from `node` reaches its leader. Fast views are ahead of
@@ -187,10 +192,12 @@ impl Outlook<'_> {
         }
     }
 
-    /// The latest block for which a node's users wait no more: it is executed, and final unless the run ends before finality.
+    /// The latest block that a node's users no longer wait for: it is executed, and final unless the run ends before finality.
     fn settled(&self, node: NodeId) -> BlockIx {
-        let (head, awaits_finality) =
-            (self.0.core.nodes.head(node), self.0.epochs().is_none_or(|own| own.awaited_slot.is_some()));
+        let (head, awaits_finality) = (
+            self.0.core.nodes.head(node),
+            self.0.epochs().is_none_or(|epochs| epochs.awaited_slot.is_some()),
+        );
         let mut root = if awaits_finality { self.0.root(node) } else { head };
         if self.0.payloads.is_some() {
             [_, root] = payload::known_states(&self.0.ledger, node, head, root);
@@ -203,8 +210,10 @@ impl Outlook<'_> {
     pub(in crate::consensus) fn lead_ns(
         &self,
         fabric: &Fabric,
-        (leader, slot): (NodeId, u32),
-        (parent, due_ns): (BlockIx, u64),
+        leader: NodeId,
+        slot: u32,
+        parent: BlockIx,
+        due_ns: u64,
     ) -> u64 {
         let Some(bids) = self.0.publication.builders.bids() else { return 0 };
         let has_based = self.0.offers.as_ref().is_some_and(|offers| offers.has_based);
@@ -216,16 +225,17 @@ impl Outlook<'_> {
             |node: NodeId| block.durations_ns.get(fabric.cost_class(node)).copied().unwrap_or(0);
         // A margin for jitter and for a larger block.
         let with_margin = |ns: u64| ns + ns / 4;
-        let own_ns = with_margin(if bids.is_executed { execution_ns(leader) } else { 0 }).max(BID_CUTOFF_NS);
+        let leader_ns =
+            with_margin(if bids.is_executed { execution_ns(leader) } else { 0 }).max(BID_CUTOFF_NS);
         let route =
             self.0.publication.builders.choose(&self.0.schedule, slot, leader, &|node| !fabric.is_down(node));
         let bid_ns = route.map_or(0, |[builder, _]| {
             fabric.base_latency_ns(leader, builder)
                 + execution_ns(builder)
-                + bid_way_ns(fabric, [builder, leader], block.block.size_bytes)
+                + bid_latency_ns(fabric, [builder, leader], block.block.size_bytes)
         });
-        let asked_ns = with_margin(bid_ns) + own_ns;
+        let asked_ns = with_margin(bid_ns) + leader_ns;
         let has_slack = self.0.ledger.accepted_ns(parent, leader) + asked_ns <= due_ns;
-        if has_slack && are_pushed(bids, fabric) { own_ns } else { asked_ns }
+        if has_slack && are_pushed(bids, fabric) { leader_ns } else { asked_ns }
     }
 }

@@ -1,12 +1,12 @@
 //! Sidecars: the messages that a block causes, such as its access list, a witness or proofs.
 //!
-//! **Captures.** A sender begins when it has what its [`SidecarRule`] names, and publishes after a delay. Nodes verify a message before
+//! **Captures.** A sender begins at the trigger of its [`SidecarRule`], and publishes after a delay. Nodes verify a message before
 //! they forward and count it. A node's execution may wait for a sidecar, or the moment at which the block counts as verified, and with
 //! them the vote on the block, or under ePBS the vote on the next one. A publisher that has executed its block waits for none.
 //!
-//! **Leaves out.** Making and verifying take time but no cores, so a sender works on any number of blocks at once. Every node receives
-//! every sidecar. Fetching one costs nothing: a node that was down needs none for the blocks that it missed, and an overdue one comes
-//! with that of a descendant.
+//! **Leaves out.** Producing and verifying take time but no cores, so a sender works on any number of blocks at once. Every node
+//! receives every sidecar. Fetching one costs nothing: a node that was down needs none for the blocks that it missed, and an overdue
+//! one comes with that of a descendant.
 //!
 //! **Source.** EIP-8025 (proofs) and EIP-8146 (access lists). **Checked against** times worked out by hand in `tests/it/sidecars.rs`
 //! and `tests/it/proofs.rs`.
@@ -31,7 +31,7 @@ pub(super) const SIDECAR: u32 = ACCESS_LIST;
 const BLOCK_BITS: u32 = 24;
 /// Sidecars are overdue this many slots after their block's slot began and their delays have passed.
 const OVERDUE_SLOTS: u64 = 2;
-/// Seats that are not those of another committee.
+/// Keeps these seats distinct from those of other committees.
 const SEATS: u32 = 1 << 30;
 
 /// One kind of sidecar.
@@ -65,7 +65,7 @@ impl Sidecar {
 #[derive(Clone, Debug)]
 struct Instance {
     rule: SidecarRule,
-    /// Those that have not begun.
+    /// The senders that have not begun.
     senders: Vec<NodeId>,
     bytes: u64,
     delay: SimDuration,
@@ -100,13 +100,13 @@ pub(in crate::consensus) struct Sidecars {
 }
 
 /// The block and the position that the number of an item or a timer names.
-fn named(number: u32) -> (BlockIx, usize) {
+fn decode(number: u32) -> (BlockIx, usize) {
     (BlockIx(number % (1 << BLOCK_BITS)), ((number & !SIDECAR) >> BLOCK_BITS) as usize)
 }
 
 impl Sidecars {
     pub fn has(&self, holds: SidecarContents) -> bool {
-        self.kinds.iter().any(|own| own.rule.holds == holds)
+        self.kinds.iter().any(|kind| kind.rule.holds == holds)
     }
 
     /// The size of a block's transactions on the wire, with its access list unless that is a sidecar, bytes.
@@ -119,9 +119,9 @@ impl Sidecars {
     pub fn open(cx: &mut Context<'_>, ix: BlockIx) -> Result<(), RunError> {
         let (block, slot, start) = (cx.ledger.get(ix), cx.ledger.id(ix).slot, cx.ledger.slot_start(ix));
         let nodes = cx.core.nodes.count();
-        let instance = |(position, own): (u32, &Sidecar)| {
-            let senders = match own.rule.from {
-                _ if !own.provers.is_empty() => own.provers.clone(),
+        let instance = |(position, kind): (u32, &Sidecar)| {
+            let senders = match kind.rule.from {
+                _ if !kind.provers.is_empty() => kind.provers.clone(),
                 SidecarSender::Publisher => {
                     vec![block.payload.map_or(block.publisher, |payload| payload.builder)]
                 }
@@ -131,12 +131,17 @@ impl Sidecars {
                 }
             };
             Ok(Instance {
-                rule: own.rule,
+                rule: kind.rule,
                 senders,
-                bytes: own.size.of(block)?.max(1),
-                delay: SimDuration(own.delay.of(block)?),
-                verify: SimDuration(own.verify.of(block)?),
-                due: own.due.as_ref().map(|due| due.of(block)).transpose()?.map(|ns| start + SimDuration(ns)),
+                bytes: kind.size.of(block)?.max(1),
+                delay: SimDuration(kind.delay.of(block)?),
+                verify: SimDuration(kind.verify.of(block)?),
+                due: kind
+                    .due
+                    .as_ref()
+                    .map(|due| due.of(block))
+                    .transpose()?
+                    .map(|ns| start + SimDuration(ns)),
                 verified: vec![0; nodes],
                 complete: vec![None; nodes],
             })
@@ -144,9 +149,10 @@ impl Sidecars {
         let instances: Vec<Instance> =
             (0..).zip(&cx.core.sidecars.kinds).map(instance).collect::<Result<_, RunError>>()?;
         if !instances.is_empty() {
-            let overdue =
-                instances.iter().fold(start + SimDuration(cx.plan.slot_ns * OVERDUE_SLOTS), |at, own| {
-                    at + own.delay + own.verify
+            let overdue = instances
+                .iter()
+                .fold(start + SimDuration(cx.plan.slot_ns * OVERDUE_SLOTS), |at, instance| {
+                    at + instance.delay + instance.verify
                 });
             cx.core.sidecars.open.insert(ix, Open { instances, overdue, holds: vec![Hold::Never; nodes] });
         }
@@ -154,23 +160,25 @@ impl Sidecars {
     }
 
     fn instance(&mut self, number: u32) -> Option<&mut Instance> {
-        let (ix, position) = named(number);
+        let (ix, position) = decode(number);
         Some(&mut self.open.get_mut(&ix)?.instances[position])
     }
 
     fn of(&self, ix: BlockIx) -> impl Iterator<Item = &Instance> {
-        self.open.get(&ix).into_iter().flat_map(|own| &own.instances)
+        self.open.get(&ix).into_iter().flat_map(|open| &open.instances)
     }
 
-    /// The node has something of a block, and begins the sidecars that it sends after that.
+    /// A trigger has occurred for a block, so the node begins the sidecars that it sends after it.
     pub fn trigger(cx: &mut Context<'_>, ix: BlockIx, trigger: Trigger) {
         for position in 0..cx.core.sidecars.kinds.len() as u32 {
             let (number, node) = (SIDECAR | position << BLOCK_BITS | ix.0, cx.node);
-            let Some(own) = cx.core.sidecars.instance(number).filter(|own| own.rule.after == trigger) else {
+            let Some(instance) =
+                cx.core.sidecars.instance(number).filter(|instance| instance.rule.after == trigger)
+            else {
                 continue;
             };
-            let (rule, delay) = (own.rule, own.delay);
-            for _ in 0..own.senders.extract_if(.., |sender| *sender == node).count() {
+            let (rule, delay) = (instance.rule, instance.delay);
+            for _ in 0..instance.senders.extract_if(.., |sender| *sender == node).count() {
                 let is_publisher = rule.from == SidecarSender::Publisher;
                 match cx.ledger.get(ix).payload.filter(|_| is_publisher && trigger != Trigger::Payload) {
                     Some(payload) if payload.withheld => {}
@@ -195,15 +203,15 @@ impl Sidecars {
         cx.fabric.file_under(item, rule.topic.on_the_wire());
         cx.publish(item);
         if let (SidecarContents::AccessList, Some(payload)) =
-            (rule.holds, &mut cx.ledger.get_mut(named(number).0).payload)
+            (rule.holds, &mut cx.ledger.get_mut(decode(number).0).payload)
         {
             payload.access_list = Some((item, cx.fabric.item(item).generation));
         }
     }
 
-    /// A message is complete at the node, which verifies it.
+    /// The node has received a message, and verifies it.
     pub fn on_item(cx: &mut Context<'_>, number: u32) -> (PassOn, Option<Next>) {
-        match cx.core.sidecars.instance(number).map(|own| own.verify) {
+        match cx.core.sidecars.instance(number).map(|instance| instance.verify) {
             None | Some(SimDuration::ZERO) => (PassOn::Now, Self::count(cx, number)),
             Some(verify) => {
                 cx.timer(verify, ChainTimer::Proof, number);
@@ -214,12 +222,12 @@ impl Sidecars {
 
     /// The node has made or verified a message.
     pub fn count(cx: &mut Context<'_>, number: u32) -> Option<Next> {
-        let ((ix, position), own) = (named(number), cx.core.sidecars.instance(number)?);
-        own.verified[cx.node.index()] += 1;
-        if own.verified[cx.node.index()] != own.rule.needed {
+        let ((ix, position), instance) = (decode(number), cx.core.sidecars.instance(number)?);
+        instance.verified[cx.node.index()] += 1;
+        if instance.verified[cx.node.index()] != instance.rule.needed {
             return None;
         }
-        let is_awaited = own.rule.gate(cx.core.validators.of(cx.node)) != AwaitedBy::Nothing;
+        let is_awaited = instance.rule.gate(cx.core.validators.of(cx.node)) != AwaitedBy::Nothing;
         let earlier = cx
             .ledger
             .tree
@@ -227,7 +235,7 @@ impl Sidecars {
             .skip(1)
             .take_while(|block| is_awaited && !cx.ledger.get(*block).closed);
         let is_overdue =
-            |block: &BlockIx| cx.core.sidecars.open.get(block).is_some_and(|own| own.overdue < cx.now.time);
+            |block: &BlockIx| cx.core.sidecars.open.get(block).is_some_and(|open| open.overdue < cx.now.time);
         let mut done: Vec<BlockIx> = std::iter::once(ix).chain(earlier.filter(is_overdue)).collect();
         done.reverse();
         done.retain(|block| Self::note(cx, *block, position));
@@ -255,32 +263,34 @@ impl Sidecars {
         (node, by): (NodeId, Validation),
         step: AwaitedBy,
     ) -> Option<SimTime> {
-        let mut awaited = self.of(ix).filter(|own| own.rule.gate(by) == step);
-        awaited.try_fold(SimTime::ZERO, |latest, own| Some(latest.max(own.complete[node.index()]?)))
+        let mut awaited = self.of(ix).filter(|instance| instance.rule.gate(by) == step);
+        awaited.try_fold(SimTime::ZERO, |latest, instance| Some(latest.max(instance.complete[node.index()]?)))
     }
 
     /// Since when a node has a block's access list, if that is a sidecar.
     pub fn listed_since(&self, ix: BlockIx, node: NodeId) -> Option<SimTime> {
-        self.of(ix).find(|own| own.rule.holds == SidecarContents::AccessList)?.complete[node.index()]
+        self.of(ix).find(|instance| instance.rule.holds == SidecarContents::AccessList)?.complete
+            [node.index()]
     }
 
     /// Whether a node had the sidecars that have a deadline in time. That of an access list is the payload's unless it has its own.
     pub fn were_timely(&self, ix: BlockIx, node: NodeId, payload_due: SimTime) -> bool {
-        self.of(ix).all(|own| {
-            let due = own.due.or((own.rule.holds == SidecarContents::AccessList).then_some(payload_due));
-            due.is_none_or(|due| own.complete[node.index()].is_some_and(|at| at <= due))
+        self.of(ix).all(|instance| {
+            let due =
+                instance.due.or((instance.rule.holds == SidecarContents::AccessList).then_some(payload_due));
+            due.is_none_or(|due| instance.complete[node.index()].is_some_and(|at| at <= due))
         })
     }
 
     /// A node has executed a block. Returns whether it must still wait.
     pub fn hold(&mut self, ix: BlockIx, (node, by): (NodeId, Validation)) -> bool {
         let lacks = self.complete_since(ix, (node, by), AwaitedBy::Verification).is_none();
-        self.open.get_mut(&ix).filter(|_| lacks).map(|own| own.holds[node.index()] = Hold::Held).is_some()
+        self.open.get_mut(&ix).filter(|_| lacks).map(|open| open.holds[node.index()] = Hold::Held).is_some()
     }
 
     /// Whether a node has executed a block and waits for its sidecars.
     pub fn holds(&self, ix: BlockIx, node: NodeId) -> bool {
-        self.open.get(&ix).is_some_and(|own| own.holds[node.index()] == Hold::Held)
+        self.open.get(&ix).is_some_and(|open| open.holds[node.index()] == Hold::Held)
     }
 
     /// Ends that wait if the node has them now.
@@ -290,7 +300,7 @@ impl Sidecars {
         self.open
             .get_mut(&ix)
             .filter(|_| is_over)
-            .map(|own| own.holds[node.index()] = Hold::Released)
+            .map(|open| open.holds[node.index()] = Hold::Released)
             .is_some()
     }
 
@@ -313,13 +323,13 @@ impl Sidecars {
         now: SimTime,
         mut records: Option<&mut SortedMap<u32, SlotRecord>>,
     ) {
-        let of_provers = self.kinds.iter().position(|own| !own.provers.is_empty());
-        self.open.retain(|ix, own| {
+        let of_provers = self.kinds.iter().position(|kind| !kind.provers.is_empty());
+        self.open.retain(|ix, open| {
             let is_over = now == SimTime::MAX
-                || ledger.get(*ix).closed && own.overdue + slot * u64::from(OPEN_SLOTS_MAX) < now;
+                || ledger.get(*ix).closed && open.overdue + slot * u64::from(OPEN_SLOTS_MAX) < now;
             if let Some((records, position)) = records.as_mut().zip(of_provers).filter(|_| is_over) {
                 records.entry(ledger.id(*ix).slot).or_default().proofs_ns = percentiles(
-                    own.instances[position].complete.iter().copied(),
+                    open.instances[position].complete.iter().copied(),
                     ledger.slot_start(*ix),
                     [500, 950],
                 );

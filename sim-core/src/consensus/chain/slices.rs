@@ -50,7 +50,7 @@ impl Stream {
 /// The open blocks of a chain that are streamed.
 #[derive(Clone, Default)]
 pub(crate) struct Slices {
-    /// The most slices of a block; 0 if blocks come whole.
+    /// The maximum number of slices of a block; 0 if blocks are not sliced.
     pub(super) most: u32,
     last_number: u32,
     streams: SortedMap<u32, Stream>,
@@ -65,9 +65,9 @@ impl Slices {
         like: BlockIx,
         span_ns: Option<[u64; 2]>,
     ) -> Option<u32> {
-        let (block, own) = (cx.ledger.get(like), &mut cx.core.slices);
-        let count = Some(u64::from(own.most.min(block.transactions))).filter(|count| *count > 1)?;
-        own.last_number = (own.last_number + 1) % (1 << STREAM_BITS);
+        let (block, slices) = (cx.ledger.get(like), &mut cx.core.slices);
+        let count = Some(u64::from(slices.most.min(block.transactions))).filter(|count| *count > 1)?;
+        slices.last_number = (slices.last_number + 1) % (1 << STREAM_BITS);
         let stream = Stream {
             slot,
             proposer: cx.node,
@@ -78,8 +78,8 @@ impl Slices {
             items: Vec::new(),
             arrived_ns: vec![0; cx.core.nodes.count() * count as usize],
         };
-        let (number, late_ns) = (own.last_number, cx.core.nodes.behaviour(cx.node).publication_delay_ns);
-        own.streams.insert(number, stream);
+        let (number, late_ns) = (slices.last_number, cx.core.nodes.behaviour(cx.node).publication_delay_ns);
+        slices.streams.insert(number, stream);
         if let Some([start_ns, end_ns]) = span_ns {
             for at_ns in (1..count).map(|built| start_ns + (end_ns - start_ns) * built / count) {
                 cx.timer_at(cx.node, SimTime(at_ns.max(cx.now.time.0) + late_ns), ChainTimer::Slice, number);
@@ -91,26 +91,27 @@ impl Slices {
     /// The node has chosen the contents of a block, whose stream it may have opened before.
     pub(super) fn begin(cx: &mut Context<'_>, ix: BlockIx, span_ns: Option<[u64; 2]>) {
         let slot = cx.ledger.id(ix).slot;
-        let opened = cx.core.slices.streams.iter().rev().find(|(_, own)| {
-            (own.slot, own.proposer) == (slot, cx.node) && own.opened == cx.ledger.slot_start(ix)
+        let opened = cx.core.slices.streams.iter().rev().find(|(_, stream)| {
+            (stream.slot, stream.proposer) == (slot, cx.node) && stream.opened == cx.ledger.slot_start(ix)
         });
         if let Some(number) = opened.map(|(number, _)| *number).or_else(|| Self::open(cx, slot, ix, span_ns))
         {
             cx.core.slices.numbers.insert(ix, number);
-            cx.core.slices.streams.entry(number).and_modify(|own| own.block = Some(ix));
+            cx.core.slices.streams.entry(number).and_modify(|stream| stream.block = Some(ix));
         }
     }
 
     /// Publishes the next slice before the last, if there is one.
     pub(super) fn publish_next(cx: &mut Context<'_>, number: u32) -> Option<()> {
-        let own = cx.core.slices.streams.get(&number).filter(|own| own.items.len() + 1 < own.count)?;
-        let content = SLICE | (own.items.len() as u32) << STREAM_BITS | number;
-        let item = cx.create_item(MessageKind::Block, content, own.slice_bytes, true);
+        let stream =
+            cx.core.slices.streams.get(&number).filter(|stream| stream.items.len() + 1 < stream.count)?;
+        let content = SLICE | (stream.items.len() as u32) << STREAM_BITS | number;
+        let item = cx.create_item(MessageKind::Block, content, stream.slice_bytes, true);
         if cx.plan.payload.is_some() {
             cx.fabric.file_under(item, Topic::Payload);
         }
         cx.publish(item);
-        cx.core.slices.streams.get_mut(&number).map(|own| own.items.push(item))
+        cx.core.slices.streams.get_mut(&number).map(|stream| stream.items.push(item))
     }
 
     /// Publishes all slices but the last, and returns the size of that one, bytes.
@@ -118,9 +119,9 @@ impl Slices {
         let bytes = cx.core.sidecars.contents_bytes(cx.ledger.get(ix));
         let Some(&number) = cx.core.slices.numbers.get(&ix) else { return bytes };
         while Self::publish_next(cx, number).is_some() {}
-        let own = cx.core.slices.streams.get_mut(&number).expect("it is open");
-        own.at(cx.node).fill(cx.now.time.0);
-        bytes.saturating_sub(own.slice_bytes * own.items.len() as u64).max(1)
+        let stream = cx.core.slices.streams.get_mut(&number).expect("it is open");
+        stream.at(cx.node).fill(cx.now.time.0);
+        bytes.saturating_sub(stream.slice_bytes * stream.items.len() as u64).max(1)
     }
 
     /// An item with transactions has arrived. Returns its block if the node has all of them now.
@@ -132,8 +133,8 @@ impl Slices {
             Some(number) => (*number, None),
             None => return Some(BlockIx(content)),
         };
-        let own = self.streams.get_mut(&number)?;
-        let (block, times_ns) = (own.block, own.at(node));
+        let stream = self.streams.get_mut(&number)?;
+        let (block, times_ns) = (stream.block, stream.at(node));
         let position = position.map_or(times_ns.len() - 1, |position| position as usize);
         *Some(&mut times_ns[position]).filter(|ns| **ns == 0)? = now.0;
         block.filter(|_| !times_ns.contains(&0))
@@ -150,18 +151,19 @@ impl Slices {
         fabric: &mut Fabric,
         ix: BlockIx,
         node: NodeId,
-        (now, message): (SimTime, u32),
+        now: SimTime,
+        message: u32,
     ) {
-        if let Some(own) = self.numbers.get(&ix).and_then(|number| self.streams.get_mut(number)) {
-            own.items.iter().for_each(|item| fabric.obtain(node, *item, message));
-            own.at(node).iter_mut().filter(|ns| **ns == 0).for_each(|ns| *ns = now.0);
+        if let Some(stream) = self.numbers.get(&ix).and_then(|number| self.streams.get_mut(number)) {
+            stream.items.iter().for_each(|item| fabric.obtain(node, *item, message));
+            stream.at(node).iter_mut().filter(|ns| **ns == 0).for_each(|ns| *ns = now.0);
         }
     }
 
-    /// When each slice of an open block arrived at a node, ns; none if the block comes whole.
+    /// When each slice of an open block arrived at a node, ns; none if the block is not sliced.
     pub(super) fn arrived_ns(&self, ix: BlockIx, node: NodeId) -> &[u64] {
-        let own = self.numbers.get(&ix).map(|number| &self.streams[number]);
-        own.map_or(&[], |own| &own.arrived_ns[node.index() * own.count..][..own.count])
+        let stream = self.numbers.get(&ix).map(|number| &self.streams[number]);
+        stream.map_or(&[], |stream| &stream.arrived_ns[node.index() * stream.count..][..stream.count])
     }
 
     /// Whether a node lacks some slice of an open block.
@@ -183,9 +185,9 @@ impl Slices {
     /// Forgets the stream of a block in a slot, and earlier streams that never got a block.
     pub(super) fn close(&mut self, fabric: &mut Fabric, ix: BlockIx, slot: u32) {
         self.numbers.remove(&ix);
-        self.streams.retain(|_, own| {
-            let is_over = own.block.map_or(own.slot < slot, |block| block == ix);
-            for item in own.items.iter().filter(|_| is_over) {
+        self.streams.retain(|_, stream| {
+            let is_over = stream.block.map_or(stream.slot < slot, |block| block == ix);
+            for item in stream.items.iter().filter(|_| is_over) {
                 let arrivals = fabric.take_arrivals(*item);
                 fabric.spare_arrivals(arrivals);
             }

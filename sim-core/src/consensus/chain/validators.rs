@@ -3,7 +3,7 @@
 //! **Captures.** A node with a witness does not wait for its disk. Nor does one that has prefetched the state of an access list, as far
 //! as its head start lasted. Nodes that verify proofs or sample execute nothing.
 //!
-//! **Leaves out.** Computing the state root from an access list before the transactions are there, which EIP-8146 allows.
+//! **Leaves out.** Computing the state root from an access list before the transactions arrive, which EIP-8146 allows.
 //!
 //! **Checked against** times worked out by hand in `tests/it/sidecars.rs`.
 
@@ -34,15 +34,18 @@ impl Validators {
 
     pub fn price(&mut self, ix: BlockIx, trace: &BlockTrace, pricing: &Pricing) {
         let stages = pricing.stages(trace).into_iter();
-        self.reading_ns
-            .insert(ix, stages.map(|own| own.state.map_or(own.reads_ns, |state| state.disk_ns)).collect());
+        self.reading_ns.insert(
+            ix,
+            stages.map(|stages| stages.state.map_or(stages.reads_ns, |state| state.disk_ns)).collect(),
+        );
     }
 
-    /// What is left of a block's `whole_ns` at a node of a cost class that has had the access list for `head_start_ns`.
+    /// The remainder of a block's `whole_ns` at a node of a cost class that has had the access list for `head_start_ns`.
     pub fn duration_ns(
         &self,
         ix: BlockIx,
-        (node, class): (NodeId, usize),
+        node: NodeId,
+        class: usize,
         whole_ns: u64,
         head_start_ns: u64,
     ) -> u64 {

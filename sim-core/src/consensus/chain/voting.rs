@@ -35,7 +35,7 @@ impl DeadlineChanges {
     }
 }
 
-/// The accounts of a chain's votes.
+/// The accounting of a chain's votes.
 #[derive(Clone, Debug)]
 pub(in crate::consensus) struct Voting {
     measured: RangeInclusive<u32>,
@@ -44,7 +44,7 @@ pub(in crate::consensus) struct Voting {
     last_slot: Vec<u32>,
     /// The number of votes that a long run has dropped, which is the number of the first one in the list.
     dropped: u32,
-    /// By node: its dropped votes that were due and timely, where views say when to vote.
+    /// By node: its dropped votes that were due and timely, under a protocol with views.
     dropped_timely: Vec<u64>,
     /// By block: the stake of its dropped voters, apart from those in `repeatable`.
     dropped_stake: Vec<u64>,
@@ -142,11 +142,11 @@ impl Voting {
             .map(|ix| ledger.id(ix).slot)
             .collect::<SortedSet<_>>()
             .len() as u64;
-        let of = |node: usize| Duty {
+        let duty_of = |node: usize| Duty {
             due: if schedule.stake(NodeId(node as u32)) > 0 { due } else { 0 },
             timely: self.dropped_timely.get(node).copied().unwrap_or(0),
         };
-        let mut duty: Vec<Duty> = (0..self.last_slot.len()).map(of).collect();
+        let mut duty: Vec<Duty> = (0..self.last_slot.len()).map(duty_of).collect();
         for vote in votes.iter().filter(|vote| counts(vote.block) && self.is_timely(plan, ledger, vote)) {
             duty[vote.voter.index()].timely += 1;
         }
@@ -196,7 +196,7 @@ impl Voting {
         }
     }
 
-    /// By block: the stake of all who voted for it, in dropped votes or in `votes`. Each voter counts once.
+    /// By block: the stake of all its voters, in dropped votes or in `votes`. Each voter counts once.
     pub fn stake_by_block(&self, ledger: &Ledger, schedule: &Schedule, votes: &[Vote]) -> Vec<u64> {
         let mut stake = self.dropped_stake.clone();
         stake.resize(ledger.len(), 0);

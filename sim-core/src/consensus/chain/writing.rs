@@ -14,22 +14,22 @@ use crate::workload::Pricing;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Writing {
     limit: usize,
-    blocks: SortedMap<BlockIx, Written>,
+    blocks: SortedMap<BlockIx, BlockWrite>,
     nodes: SortedMap<NodeId, Backlog>,
     /// The cost classes that have executed a block.
     classes: SortedSet<usize>,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Written {
+struct BlockWrite {
     /// By cost class, ns.
     durations_ns: Vec<u64>,
-    /// The nodes that have begun to execute it, and for how long they waited in all, ns.
+    /// The nodes that have begun to execute it, and for how long they waited in total, ns.
     executions: u64,
     held_ns: u64,
 }
 
-impl Written {
+impl BlockWrite {
     /// A block that was closed before an intervention has no time for the classes that this added.
     fn duration_ns(&self, class: usize) -> u64 {
         *self.durations_ns.get(class).unwrap_or(&self.durations_ns[0])
@@ -57,7 +57,7 @@ pub(super) struct Span {
 }
 
 impl Writing {
-    /// Notes what it costs to write a block.
+    /// Records the cost of writing a block.
     pub(super) fn price(&mut self, ix: BlockIx, trace: &BlockTrace, pricing: &Pricing) {
         if let Some(limit) = pricing.backlog() {
             self.limit = limit;
@@ -91,13 +91,13 @@ impl Writing {
     pub fn busiest_ns(&self, is_chosen: &dyn Fn(BlockIx) -> bool) -> u64 {
         let blocks = || self.blocks.iter().filter(|(ix, _)| is_chosen(**ix));
         let sum = |class: &usize| {
-            blocks().fold(0, |sum: u64, (_, own)| sum.saturating_add(own.duration_ns(*class)))
+            blocks().fold(0, |sum: u64, (_, block)| sum.saturating_add(block.duration_ns(*class)))
         };
         self.classes.iter().map(sum).max().unwrap_or(0)
     }
 
     /// For each block that can wait for writes: the mean time that it did, over the nodes that executed it, ns.
     pub fn held_ns(&self) -> impl Iterator<Item = (BlockIx, u64)> {
-        self.blocks.iter().map(|(ix, own)| (*ix, own.held_ns / own.executions.max(1)))
+        self.blocks.iter().map(|(ix, block)| (*ix, block.held_ns / block.executions.max(1)))
     }
 }

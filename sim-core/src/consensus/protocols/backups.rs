@@ -34,9 +34,9 @@ const ORDER: u64 = 200;
 /// Votes for blocks this far below a node's head no longer count, even if nothing has become final.
 const SLOTS_KEPT: u32 = 256;
 
-/// A vote with the slot of its source, or else the head of a node that waits.
+/// A vote with the slot of its source, or the announcement of a waiting node's head.
 #[derive(Clone, Copy)]
-struct Letter {
+struct Envelope {
     from: NodeId,
     block: BlockIx,
     source: Option<u32>,
@@ -70,12 +70,12 @@ pub struct Backups {
     weights: Vec<u64>,
     /// For the parent that was last asked about: the nodes that may propose, and their delays, ns.
     delays_ns: Option<(BlockIx, SortedMap<NodeId, u64>)>,
-    letters: Vec<Letter>,
+    envelopes: Vec<Envelope>,
 }
 
 impl Backups {
     pub(crate) fn new(plan: BftPlan, rules: VotingRules, delay_ns: u64) -> Self {
-        let (validators, nodes, letters) = Default::default();
+        let (validators, nodes, envelopes) = Default::default();
         Self {
             plan,
             rules,
@@ -85,7 +85,7 @@ impl Backups {
             nodes,
             weights: vec![0],
             delays_ns: None,
-            letters,
+            envelopes,
         }
     }
 
@@ -112,9 +112,9 @@ impl Backups {
 
     /// When a node chooses the contents of a block on its head, and when that is due, ns; `None` if it cannot propose one.
     fn times_ns<D>(&mut self, at: &mut At<'_, '_, D>) -> Option<[u64; 2]> {
-        let (head, own) = (at.chain.head(at.node), &self.nodes[at.node.index()]);
-        let slot = Some(own.slot + 1)
-            .filter(|slot| !own.signed.contains(slot) && at.chain.is_ready(head, at.node))?;
+        let (head, state) = (at.chain.head(at.node), &self.nodes[at.node.index()]);
+        let slot = Some(state.slot + 1)
+            .filter(|slot| !state.signed.contains(slot) && at.chain.is_ready(head, at.node))?;
         if self.delays_ns.as_ref().is_none_or(|(parent, _)| *parent != head) {
             self.delays_ns = Some((head, self.delays_after(at.chain, head)));
         }
@@ -125,11 +125,11 @@ impl Backups {
         let delay_ns = self.delays_ns.as_ref()?.1.get(&at.node)? + missed_ns;
         let due_ns = at.chain.ledger.slot_start(head).0 + self.plan.pace_ns + delay_ns;
         if is_leader && delay_ns == 0 {
-            let lead_ns = Outlook(at.chain).lead_ns(at.host.fabric, (at.node, slot), (head, due_ns));
+            let lead_ns = Outlook(at.chain).lead_ns(at.host.fabric, at.node, slot, head, due_ns);
             return Some([due_ns.saturating_sub(lead_ns), due_ns]);
         }
-        // A node that catches up does not take every old block for an outage.
-        Some([if own.followed_ns > due_ns { own.followed_ns + delay_ns } else { due_ns }; 2])
+        // A node that catches up does not mistake every old block for an outage.
+        Some([if state.followed_ns > due_ns { state.followed_ns + delay_ns } else { due_ns }; 2])
     }
 
     fn wake<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>) {
@@ -172,15 +172,15 @@ impl Backups {
 
     /// A node makes a block its head, and votes for it.
     fn follow<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, head: BlockIx) {
-        let (node, slot, own) = (at.node, at.chain.ledger.id(head).slot, &mut self.nodes[at.node.index()]);
+        let (node, slot, state) = (at.node, at.chain.ledger.id(head).slot, &mut self.nodes[at.node.index()]);
         at.chain.follow(node, head);
-        (own.slot, own.followed_ns) = (slot, at.now.time.0);
+        (state.slot, state.followed_ns) = (slot, at.now.time.0);
         let oldest = slot.saturating_sub(SLOTS_KEPT).max(at.chain.ledger.id(at.chain.root(node)).slot + 1);
-        while own.votes.first_key_value().is_some_and(|((slot, _), _)| *slot < oldest) {
-            own.votes.pop_first();
+        while state.votes.first_key_value().is_some_and(|((slot, _), _)| *slot < oldest) {
+            state.votes.pop_first();
         }
-        if slot > own.voted && slot.is_multiple_of(self.rules.every) && at.chain.will_vote(node) {
-            own.voted = slot;
+        if slot > state.voted && slot.is_multiple_of(self.rules.every) && at.chain.will_vote(node) {
+            state.voted = slot;
             let late_ns = at.chain.behaviour(node).vote_delay_ns;
             for block in
                 at.chain.ledger.tree.ancestors(head).take(self.rules.every as usize).collect::<Vec<_>>()
@@ -188,14 +188,14 @@ impl Backups {
                 let (slot, cast_ns) = (at.chain.ledger.id(block).slot, at.now.time.0 + late_ns);
                 at.chain.note_vote(Vote { voter: node, slot, block, cast_ns, message: None });
             }
-            let source = at.chain.ledger.id(own.justified).slot.min(slot - self.rules.every);
-            at.timer(late_ns, ViewTimer::Late, self.letters.len() as u32);
-            self.letters.push(Letter { from: node, block: head, source: Some(source) });
+            let source = at.chain.ledger.id(state.justified).slot.min(slot - self.rules.every);
+            at.timer(late_ns, ViewTimer::Late, self.envelopes.len() as u32);
+            self.envelopes.push(Envelope { from: node, block: head, source: Some(source) });
         }
         self.wake(at);
     }
 
-    /// Sends a letter to the nodes that are so far after the sender.
+    /// Sends a message to the nodes at these offsets from the sender.
     fn send<D>(&self, at: &mut At<'_, '_, D>, number: u32, offsets: std::ops::Range<u32>, round: u64) {
         for to in offsets.map(|offset| NodeId((at.node.0 + offset) % self.nodes.len() as u32)) {
             at.host.fabric.send_direct(
@@ -211,8 +211,8 @@ impl Backups {
         }
     }
 
-    fn hear<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, number: u32) {
-        let Letter { from, block, source } = self.letters[number as usize];
+    fn receive<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, number: u32) {
+        let Envelope { from, block, source } = self.envelopes[number as usize];
         let Some(source) = source else { return at.chain.fetch(at.host, at.now, at.node, from, block) };
         let tally =
             self.nodes[at.node.index()].votes.entry((at.chain.ledger.id(block).slot, block)).or_default();
@@ -263,13 +263,13 @@ impl Backups {
         }
     }
 
-    /// A node whose head has not moved tells a peer of it, so that branches that have both stopped meet again.
+    /// A node whose head has not moved announces it to a peer, so that branches that have both stopped can merge.
     fn on_timeout<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, count: u32) {
-        let (others, own) = (self.nodes.len() as u32 - 1, &mut self.nodes[at.node.index()]);
-        if std::mem::replace(&mut own.slot_before, own.slot) == own.slot && others > 0 {
+        let (others, state) = (self.nodes.len() as u32 - 1, &mut self.nodes[at.node.index()]);
+        if std::mem::replace(&mut state.slot_before, state.slot) == state.slot && others > 0 {
             let offset = 1 + count % others;
-            self.send(at, self.letters.len() as u32, offset..offset + 1, 1 << 32 | u64::from(count));
-            self.letters.push(Letter { from: at.node, block: at.chain.head(at.node), source: None });
+            self.send(at, self.envelopes.len() as u32, offset..offset + 1, 1 << 32 | u64::from(count));
+            self.envelopes.push(Envelope { from: at.node, block: at.chain.head(at.node), source: None });
             self.wake(at);
         }
         at.timer(self.plan.timeout_ns, ViewTimer::Timeout, count + 1);
@@ -311,11 +311,11 @@ impl Consensus for Backups {
         match Timer::decode(timer) {
             Timer::View(ViewTimer::Turn) => return self.propose(at, BlockIx(number)),
             Timer::View(ViewTimer::Timeout) => self.on_timeout(at, number),
-            Timer::View(ViewTimer::Verified) => self.hear(at, number),
+            Timer::View(ViewTimer::Verified) => self.receive(at, number),
             Timer::View(ViewTimer::Late) => {
-                let slot = at.chain.ledger.id(self.letters[number as usize].block).slot;
+                let slot = at.chain.ledger.id(self.envelopes[number as usize].block).slot;
                 self.send(at, number, 1..self.nodes.len() as u32, slot.into());
-                self.hear(at, number);
+                self.receive(at, number);
             }
             other => unreachable!("backups do not set {other:?}"),
         }
@@ -363,7 +363,7 @@ impl Consensus for Backups {
     ) {
         let at = &mut At { chain, host, now, node };
         match self.rules.verify_ns {
-            0 => self.hear(at, number),
+            0 => self.receive(at, number),
             _ => self.nodes[node.index()].cores.verify(at, &self.rules, number),
         }
     }
@@ -373,6 +373,6 @@ impl Consensus for Backups {
     }
 
     fn slot(&self, node: NodeId) -> Option<u32> {
-        self.nodes.get(node.index()).map(|own| own.slot + 1)
+        self.nodes.get(node.index()).map(|state| state.slot + 1)
     }
 }

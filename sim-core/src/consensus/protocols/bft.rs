@@ -1,7 +1,7 @@
-//! `Bft` and `Voting`: leaders take turns, and nodes vote on their blocks by [`VotingRules`].
+//! `Bft` and `Voting`: leaders rotate, and nodes vote on their blocks by [`VotingRules`].
 //!
 //! **Captures.** The leader of a view proposes a block on the latest certified one, `chain.slot` after it at the earliest. Nodes that
-//! have accepted it vote, and where nothing comes for as long as the timeout, they vote to skip. `replica` has these rules. This file
+//! have accepted it vote, and if nothing arrives within the timeout, they vote to skip. `replica` has these rules. This file
 //! gives them a network and a clock: who receives a message, the time to verify it, paced votes, and the blocks of a view.
 //!
 //! **Leaves out.** Nodes that lie or propose twice, and DAGs. A proposal carries the certificates that justify it at no extra size.
@@ -38,7 +38,7 @@ const GROWTH_MAX: u64 = 8;
 
 /// A message with its sender. All its copies share it.
 #[derive(Clone, Copy)]
-struct Letter {
+struct Envelope {
     from: NodeId,
     message: Message,
 }
@@ -55,7 +55,7 @@ struct Lead {
     stream_ns: Option<[u64; 2]>,
 }
 
-/// What a node keeps beside its [`Replica`].
+/// A node's state in addition to its [`Replica`].
 #[derive(Clone, Default)]
 struct Node {
     lead: Option<Lead>,
@@ -72,7 +72,7 @@ struct Node {
     held: Option<u32>,
     /// The view in which a block was proposed again that it is still fetching.
     again: Option<u32>,
-    /// The sender of the last message that it has heard.
+    /// The sender of the last message that it has received.
     informant: Option<NodeId>,
 }
 
@@ -87,7 +87,7 @@ pub struct Bft {
     /// By view: its proposal, and the block that gets the votes.
     links: SortedMap<u32, Link>,
     blocks: SortedMap<u32, BlockIx>,
-    letters: Vec<Letter>,
+    envelopes: Vec<Envelope>,
 }
 
 /// One event at one node.
@@ -131,7 +131,7 @@ impl Bft {
             nodes: Vec::new(),
             links: SortedMap::new(),
             blocks: SortedMap::from([(0, GENESIS)]),
-            letters: Vec::new(),
+            envelopes: Vec::new(),
         }
     }
 
@@ -143,8 +143,8 @@ impl Bft {
         chain.schedule.proposer(self.first_slot(view))
     }
 
-    /// Lets a node's replica decide, and returns its steps.
-    fn ask(
+    /// Calls a node's replica, and returns its steps.
+    fn call_replica(
         &mut self,
         chain: &Chain,
         node: NodeId,
@@ -164,9 +164,9 @@ impl Bft {
     }
 
     #[inline]
-    fn hear(&mut self, chain: &Chain, node: NodeId, Letter { from, message }: Letter) -> Vec<Step> {
+    fn receive(&mut self, chain: &Chain, node: NodeId, Envelope { from, message }: Envelope) -> Vec<Step> {
         let sender = (from, chain.schedule.stake(from));
-        self.ask(chain, node, |replica, setting| replica.on_message(setting, sender, message))
+        self.call_replica(chain, node, |replica, setting| replica.on_message(setting, sender, message))
     }
 
     /// Takes a node's steps, and those that follow at once.
@@ -249,10 +249,10 @@ impl Bft {
         if !is_needed {
             return Vec::new();
         }
-        let own = &mut self.nodes[at.node.index()];
-        if self.rules.paces_votes && self.links[&view].parent + 1 == view && now_ns < own.votes_ns {
-            if own.held.replace(view).is_none() {
-                at.timer(own.votes_ns - now_ns, ViewTimer::Paced, 0);
+        let state = &mut self.nodes[at.node.index()];
+        if self.rules.paces_votes && self.links[&view].parent + 1 == view && now_ns < state.votes_ns {
+            if state.held.replace(view).is_none() {
+                at.timer(state.votes_ns - now_ns, ViewTimer::Paced, 0);
             }
             return Vec::new();
         }
@@ -260,20 +260,21 @@ impl Bft {
     }
 
     fn release<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, view: u32) -> Vec<Step> {
-        let own = &mut self.nodes[at.node.index()];
-        (own.held, own.votes_ns) = (None, at.now.time.0 + self.plan.pace_ns * u64::from(self.rules.every));
+        let state = &mut self.nodes[at.node.index()];
+        (state.held, state.votes_ns) =
+            (None, at.now.time.0 + self.plan.pace_ns * u64::from(self.rules.every));
         self.cast(at, Message::Vote { view, round: 1 }, To::Collectors(view))
     }
 
-    /// Sends a vote, as late as the node's behaviour has it.
+    /// Sends a vote, after the delay of the node's behaviour.
     fn cast<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, message: Message, to: To) -> Vec<Step> {
         match at.chain.behaviour(at.node).vote_delay_ns {
             _ if !at.chain.will_vote(at.node) => Vec::new(),
             // A repeated vote is late already.
             late_ns if late_ns == 0 || to == To::All => self.send(at, message, to),
             late_ns => {
-                at.timer(late_ns, ViewTimer::Late, self.letters.len() as u32);
-                self.letters.push(Letter { from: at.node, message });
+                at.timer(late_ns, ViewTimer::Late, self.envelopes.len() as u32);
+                self.envelopes.push(Envelope { from: at.node, message });
                 Vec::new()
             }
         }
@@ -306,8 +307,8 @@ impl Bft {
             (To::Collectors(view), VotesTo::BothLeaders) => vec![leader(view + 1), leader(view)],
         };
         receivers.dedup();
-        let (number, letter) = (self.letters.len() as u32, Letter { from: at.node, message });
-        self.letters.push(letter);
+        let (number, envelope) = (self.envelopes.len() as u32, Envelope { from: at.node, message });
+        self.envelopes.push(envelope);
         let (bytes, round) = (size * self.plan.vote_bytes, u64::from(view) | tag << 32);
         for to in receivers.iter().filter(|to| **to != at.node) {
             at.host.fabric.send_direct(
@@ -321,14 +322,14 @@ impl Bft {
                 round,
             );
         }
-        if receivers.contains(&at.node) { self.hear(at.chain, at.node, letter) } else { Vec::new() }
+        if receivers.contains(&at.node) { self.receive(at.chain, at.node, envelope) } else { Vec::new() }
     }
 
-    fn on_letter<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, number: u32) {
-        let letter = self.letters[number as usize];
-        let steps = self.hear(at.chain, at.node, letter);
+    fn on_envelope<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, number: u32) {
+        let envelope = self.envelopes[number as usize];
+        let steps = self.receive(at.chain, at.node, envelope);
         if !steps.is_empty() {
-            self.nodes[at.node.index()].informant = Some(letter.from);
+            self.nodes[at.node.index()].informant = Some(envelope.from);
             self.act(at, steps);
         }
     }
@@ -337,12 +338,12 @@ impl Bft {
 
     fn lead<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, turn: Turn, is_optimistic: bool) {
         let is_leader = self.leader(at.chain, turn.view) == at.node;
-        let own = &mut self.nodes[at.node.index()];
-        if is_leader && turn.view > own.led && own.lead.is_none_or(|lead| lead.turn.view <= turn.view) {
+        let state = &mut self.nodes[at.node.index()];
+        if is_leader && turn.view > state.led && state.lead.is_none_or(|lead| lead.turn.view <= turn.view) {
             let tip = self.blocks[&turn.parent];
-            let stream_ns = own.lead.filter(|lead| lead.turn == turn).and_then(|lead| lead.stream_ns);
-            own.lead = Some(Lead { turn, is_optimistic, tip, made: 0, stream_ns });
-            if let Some(peer) = own.informant {
+            let stream_ns = state.lead.filter(|lead| lead.turn == turn).and_then(|lead| lead.stream_ns);
+            state.lead = Some(Lead { turn, is_optimistic, tip, made: 0, stream_ns });
+            if let Some(peer) = state.informant {
                 at.chain.fetch(
                     at.host,
                     at.now,
@@ -357,12 +358,13 @@ impl Bft {
 
     /// When the slot of a leader's next block starts, ns; `None` while it lacks the block to build on, or the state that it needs.
     fn due_ns(&self, chain: &Chain, node: NodeId, lead: &Lead) -> Option<u64> {
-        let is_there = match lead.turn.again {
+        let has_prerequisite = match lead.turn.again {
             Some(view) => chain.ledger.is_accepted(self.blocks[&view], node),
             None => chain.is_ready(lead.tip, node),
         };
         let is_paced = !self.rules.paces_votes || lead.tip == GENESIS || lead.made > 0;
-        is_there.then(|| chain.ledger.slot_start(lead.tip).0 + if is_paced { self.plan.pace_ns } else { 0 })
+        has_prerequisite
+            .then(|| chain.ledger.slot_start(lead.tip).0 + if is_paced { self.plan.pace_ns } else { 0 })
     }
 
     fn next_slot(&self, lead: &Lead) -> u32 {
@@ -372,11 +374,8 @@ impl Bft {
     fn wake<D: Dissemination>(&self, at: &mut At<'_, '_, D>) {
         let Some(lead) = &self.nodes[at.node.index()].lead else { return };
         if let Some(due_ns) = self.due_ns(at.chain, at.node, lead) {
-            let lead_ns = Outlook(at.chain).lead_ns(
-                at.host.fabric,
-                (at.node, self.next_slot(lead)),
-                (lead.tip, due_ns),
-            );
+            let lead_ns =
+                Outlook(at.chain).lead_ns(at.host.fabric, at.node, self.next_slot(lead), lead.tip, due_ns);
             let delay_ns = due_ns.saturating_sub(lead_ns).saturating_sub(at.now.time.0);
             at.timer(delay_ns, ViewTimer::Turn, lead.turn.view);
         }
@@ -390,9 +389,9 @@ impl Bft {
         };
         let Some(due_ns) = self.due_ns(at.chain, node, &lead) else { return Ok(()) };
         let lead_ns =
-            Outlook(at.chain).lead_ns(at.host.fabric, (node, self.next_slot(&lead)), (lead.tip, due_ns));
+            Outlook(at.chain).lead_ns(at.host.fabric, node, self.next_slot(&lead), lead.tip, due_ns);
         if due_ns.saturating_sub(lead_ns) > now_ns {
-            // An intervention may have shortened the way of a bid since the timer was set.
+            // An intervention may have shortened a bid's latency since the timer was set.
             if lead_ns > 0 {
                 self.wake(at);
             }
@@ -414,7 +413,7 @@ impl Bft {
         }
         if turn.again.is_none()
             && stream_ns.is_none()
-            && let Some(span) = at.chain.begin_stream(at.host, at.now, node, (self.next_slot(&lead), tip))
+            && let Some(span) = at.chain.begin_stream(at.host, at.now, node, self.next_slot(&lead), tip)
         {
             self.nodes[node.index()].lead = Some(Lead { stream_ns: Some([now_ns, now_ns + span.0]), ..lead });
             at.timer(span.0, ViewTimer::Turn, view);
@@ -446,7 +445,8 @@ impl Bft {
     }
 
     fn consider<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, view: u32) {
-        let steps = self.ask(at.chain, at.node, |replica, setting| replica.on_proposal(setting, view));
+        let steps =
+            self.call_replica(at.chain, at.node, |replica, setting| replica.on_proposal(setting, view));
         self.act(at, steps);
     }
 }
@@ -458,7 +458,7 @@ impl Consensus for Bft {
         (self.replicas, self.nodes) =
             (vec![Replica::new(); count as usize], vec![Node::default(); count as usize]);
         for node in (0..count).map(NodeId) {
-            let steps = self.ask(chain, node, Replica::start);
+            let steps = self.call_replica(chain, node, Replica::start);
             self.act(&mut At { chain, host, now: Moment::default(), node }, steps);
         }
     }
@@ -477,17 +477,17 @@ impl Consensus for Bft {
             ViewTimer::Turn => return self.propose(at, number),
             ViewTimer::Timeout if now.time.0 < self.deadline_ns(node) => Vec::new(),
             ViewTimer::Timeout => {
-                self.ask(at.chain, node, |replica, setting| replica.on_timeout(setting, number))
+                self.call_replica(at.chain, node, |replica, setting| replica.on_timeout(setting, number))
             }
             ViewTimer::Verified => {
-                self.on_letter(at, number);
+                self.on_envelope(at, number);
                 return Ok(());
             }
             ViewTimer::Paced => match self.nodes[node.index()] {
                 Node { held: Some(view), votes_ns, .. } if votes_ns <= now.time.0 => self.release(at, view),
                 _ => Vec::new(),
             },
-            ViewTimer::Late => match self.letters[number as usize].message {
+            ViewTimer::Late => match self.envelopes[number as usize].message {
                 message @ Message::Vote { view, .. } => self.send(at, message, To::Collectors(view)),
                 _ => unreachable!("only votes are late"),
             },
@@ -509,7 +509,7 @@ impl Consensus for Bft {
             chain.follow(node, block);
         }
         let at = &mut At { chain, host, now, node };
-        if self.nodes[node.index()].finalising.extract_if(.., |own| *own == block).count() > 0 {
+        if self.nodes[node.index()].finalising.extract_if(.., |pending| *pending == block).count() > 0 {
             self.finalise(at, block);
         }
         if slot.is_multiple_of(self.rules.every) {
@@ -543,9 +543,9 @@ impl Consensus for Bft {
     ) {
         let at = &mut At { chain, host, now, node };
         if self.rules.verify_ns == 0 {
-            return self.on_letter(at, number);
+            return self.on_envelope(at, number);
         }
-        if self.replicas[node.index()].wants(&self.letters[number as usize].message) {
+        if self.replicas[node.index()].wants(&self.envelopes[number as usize].message) {
             self.nodes[node.index()].cores.verify(at, &self.rules, number);
         }
     }

@@ -17,7 +17,7 @@ use crate::net::message::MessageKind;
 use std::collections::VecDeque;
 use std::panic::AssertUnwindSafe;
 
-/// What happens to a node.
+/// An input to a node's protocol instance.
 #[derive(Clone, Copy)]
 enum Input {
     Start,
@@ -92,7 +92,7 @@ impl<P: ConsensusProtocol + Clone> Replicas for Typed<P> {
     }
 }
 
-/// What a node has asked for and must wait for.
+/// A node's requests that cannot take effect yet.
 #[derive(Clone, Default)]
 struct Pending {
     /// The view and parent of its next block.

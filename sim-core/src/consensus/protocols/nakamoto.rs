@@ -1,19 +1,19 @@
 //! `Nakamoto`: blocks are found at random times, and the longest chain wins.
 //!
-//! **Captures.** Whoever finds a block, drawn by stake (here: share of the work), builds it on the longest chain it has
-//! and publishes it. Nobody votes. Who finds one before having heard of the latest makes a fork; of two chains of the same
-//! length a node keeps the one it had first. A block counts as final for a node under so many others. Uncles: a block
-//! names lost ones that its finder has, the oldest first, if their parent is an ancestor of its own and at most six blocks
+//! **Captures.** A block's miner, drawn by stake (here: share of the work), builds it on the longest chain it has
+//! and publishes it. Nobody votes. A miner that has not received the latest block creates a fork; of two chains of the same
+//! length a node keeps the one it had first. A block counts as final for a node after a number of confirmations. Uncles: a block
+//! names stale ones that its miner has, the oldest first, if their parent is an ancestor of its own and at most six blocks
 //! lie between; each is named once in a chain.
 //!
 //! **Leaves out.** The work itself, its difficulty, and blocks held back on purpose. A block that counts as final is never
-//! given up, however long another chain grows. Rewards, and the bytes that naming an uncle takes. With `delivery: Leaders`, people's transactions reach the next finders as if
-//! those were known; with `Gossip` they spread.
+//! reverted, however long another chain grows. Rewards, and the bytes that naming an uncle takes. With `delivery: Leaders`, users'
+//! transactions reach the next miners as if those were known; with `Gossip` they propagate.
 //!
 //! **Parameters.** [`NakamotoPlan`]. **Source.** S. Nakamoto, "Bitcoin: A Peer-to-Peer Electronic Cash System" (2008). Uncles:
 //! G. Wood, "Ethereum: A Secure Decentralised Generalised Transaction Ledger", section 11.1.
 //!
-//! **Checked against.** The share of lost blocks in closed form: `tests/it/nakamoto.rs`.
+//! **Checked against.** The share of stale blocks in closed form: `tests/it/nakamoto.rs`.
 
 use crate::chain::tree::BlockIx;
 use crate::consensus::chain::Chain;
@@ -28,7 +28,7 @@ use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
 use std::cmp::Reverse;
 
-/// An uncle's parent is among so many blocks before the parent of the block that names it.
+/// An uncle's parent is among this many blocks before the parent of the block that names it.
 const GENERATIONS: usize = 6;
 
 /// One chain's instance of the protocol.
@@ -39,7 +39,7 @@ pub struct Nakamoto {
     times: Vec<SimTime>,
     /// By node: number of the latest block it has.
     latest: Vec<u32>,
-    /// By block: the lost ones it names.
+    /// By block: the stale blocks that it names.
     named: SortedMap<BlockIx, Vec<BlockIx>>,
 }
 
@@ -76,16 +76,17 @@ impl Nakamoto {
         host.set_timer(now, at - now.time, miner, MiningTimer::Mined, (chain.chain, slot));
     }
 
-    /// Lost blocks that a block on `parent` can name, as far as `node` knows.
+    /// Stale blocks that a block on `parent` can name, as far as `node` knows.
     fn nameable(&self, chain: &Chain, node: NodeId, parent: BlockIx) -> Vec<BlockIx> {
         let tree = &chain.ledger.tree;
-        let line: Vec<BlockIx> = tree.ancestors(parent).take(GENERATIONS + 1).collect();
+        let branch: Vec<BlockIx> = tree.ancestors(parent).take(GENERATIONS + 1).collect();
         let is_free = |block: &BlockIx| {
-            let is_named = line.iter().filter_map(|by| self.named.get(by)).any(|named| named.contains(block));
-            !line.contains(block) && !is_named && chain.ledger.is_accepted(*block, node)
+            let is_named =
+                branch.iter().filter_map(|by| self.named.get(by)).any(|named| named.contains(block));
+            !branch.contains(block) && !is_named && chain.ledger.is_accepted(*block, node)
         };
-        let lost = line.iter().skip(1).rev().flat_map(|ancestor| tree.children(*ancestor));
-        lost.filter(is_free).take(self.plan.uncles as usize).collect()
+        let stale = branch.iter().skip(1).rev().flat_map(|ancestor| tree.children(*ancestor));
+        stale.filter(is_free).take(self.plan.uncles as usize).collect()
     }
 }
 
@@ -119,7 +120,7 @@ impl Consensus for Nakamoto {
         (_, slot): (u8, u32),
     ) -> Result<(), RunError> {
         let longest = chain.head(node);
-        // What a node would have found while it was down, somebody else did not find either.
+        // A block that a node would have found while it was down is not found by any other.
         let is_lost = host.fabric.is_down(node) || chain.ledger.id(longest).slot >= slot;
         if is_lost
             || chain.misses(slot)
@@ -129,10 +130,10 @@ impl Consensus for Nakamoto {
         {
             return Ok(());
         }
-        let lost = if self.plan.uncles > 0 { self.nameable(chain, node, longest) } else { Vec::new() };
+        let stale = if self.plan.uncles > 0 { self.nameable(chain, node, longest) } else { Vec::new() };
         let block = chain.propose(host, now, node, (slot, now.time.0), longest)?;
-        if !lost.is_empty() {
-            self.named.insert(block, lost);
+        if !stale.is_empty() {
+            self.named.insert(block, stale);
         }
         Ok(())
     }
@@ -186,7 +187,7 @@ impl Consensus for Nakamoto {
         self.plan.confirmations
     }
 
-    fn uncles(&self, winning: &[BlockIx]) -> Vec<BlockIx> {
-        winning.iter().filter_map(|block| self.named.get(block)).flatten().copied().collect()
+    fn uncles(&self, canonical: &[BlockIx]) -> Vec<BlockIx> {
+        canonical.iter().filter_map(|block| self.named.get(block)).flatten().copied().collect()
     }
 }

@@ -36,7 +36,7 @@ pub(super) struct Draft {
     trigger: Trigger,
 }
 
-/// What aggregators hold.
+/// The state of the aggregators.
 #[derive(Clone, Debug, Default)]
 pub struct Aggregation {
     /// By aggregator and the number of its timer: the slot, and the votes.

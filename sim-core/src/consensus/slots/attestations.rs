@@ -11,7 +11,8 @@
 //! place of the others.
 //!
 //! **Leaves out.** Competition with execution for the cores; aggregators that join a subnet for their duty (they are drawn from its
-//! members); aggregates that are skipped as subsets of known ones; an aggregate here covers all heads that were attested to. The fork choice counts aggregates only. Sync committees.
+//! members); aggregates that are skipped as subsets of known ones; an aggregate here covers all heads that were attested to. The fork
+//! choice counts aggregates only. Sync committees.
 //!
 //! **Parameters.** [`AttestationsPlan`]. **Source.** Consensus specification a08d8a6e2, phase 0: honest validator and p2p interface.
 //! **Checked against** bytes and times by hand in `tests/it/epochs.rs`; the scaled form against individual messages, and both
@@ -204,7 +205,7 @@ impl Attestations {
     }
 
     /// A node has verified a message with attestations.
-    fn collect(&mut self, (slot, message): (u32, u32), node: NodeId, verified: SimTime) {
+    fn collect(&mut self, slot: u32, message: u32, node: NodeId, verified: SimTime) {
         let Some(round) = self.rounds.get_mut(&slot) else { return };
         if let Some(collected) =
             round.collected.get_mut(&((message + round.rotation) % self.layout.subnets, node))
@@ -237,7 +238,7 @@ impl Attestations {
             let item = create(cx, MessageKind::Vote, slot << INDEX_BITS | message, count, cx.plan.vote_bytes);
             cx.fabric.confine(item, self.first_subnet + (message + rotation) % layout.subnets);
             cx.publish(item);
-            self.collect((slot, message), node, cx.now.time);
+            self.collect(slot, message, node, cx.now.time);
         }
     }
 
@@ -263,19 +264,22 @@ impl Attestations {
         for (message, _) in collected.iter().filter(|(_, verified)| *verified <= cx.now.time) {
             if let Some((block, is_full)) = round.data[*message as usize] {
                 let (cohort, signer) = self.validators.signer(turn, *message);
-                let own = signers.entry(Ballot { slot, block, is_full, cohort }).or_default();
-                own.insert(signer, self.validators.in_message(*message));
+                let ballot_signers = signers.entry(Ballot { slot, block, is_full, cohort }).or_default();
+                ballot_signers.insert(signer, self.validators.in_message(*message));
             }
         }
         let count: u64 = signers.values().map(Signers::weight).sum();
         if count > 0 {
             // The aggregators of a subnet mostly agree, and then share an entry.
             let first = position - position % layout.aggregators;
-            let others = round.aggregates.range(first..first + layout.aggregators).flat_map(|(_, own)| own);
+            let others =
+                round.aggregates.range(first..first + layout.aggregators).flat_map(|(_, numbers)| numbers);
             let others: Vec<u32> = others.copied().collect();
             let numbers = signers.into_iter().map(|(ballot, signers)| {
                 let is_same = |other: &u32| {
-                    self.pool.get(*other).is_some_and(|own| (own.ballot, &own.signers) == (ballot, &signers))
+                    self.pool
+                        .get(*other)
+                        .is_some_and(|aggregate| (aggregate.ballot, &aggregate.signers) == (ballot, &signers))
                 };
                 others.iter().copied().find(is_same).unwrap_or_else(|| self.pool.insert(ballot, signers))
             });
@@ -301,7 +305,7 @@ impl Attestations {
         self.count(cx, number, cx.now.time);
     }
 
-    /// Attestations or aggregates are complete at the node, which verifies them.
+    /// The node has received attestations or aggregates, and verifies them.
     pub(in crate::consensus) fn on_item(
         &mut self,
         cx: &mut Context<'_>,
@@ -318,9 +322,9 @@ impl Attestations {
             }
             _ => (self.aggregates_in(index), self.plan.verify_aggregate_ns),
         };
-        let verified = self.verifiers.run(cx.fabric, node, now, (messages, each_ns));
+        let verified = self.verifiers.run(cx.fabric, node, now, messages, each_ns);
         if kind == MessageKind::Vote {
-            self.collect((slot, index), node, verified);
+            self.collect(slot, index, node, verified);
             self.rounds.entry(slot).and_modify(|round| round.attested.push(verified));
         } else if verified < cx.slot_start(slot + 1) {
             // Counting it now saves an event: nobody decides anything before the next slot.
@@ -342,8 +346,9 @@ impl Attestations {
         // Gossip takes the attestations of two epochs.
         let is_recent = self.validators.epoch(slot) + 1 >= self.validators.epoch(cx.slot());
         for number in round.aggregates.get(&position).into_iter().flatten() {
-            let Some(own) = self.pool.get(*number) else { continue };
-            let (data, mut gained) = ((own.ballot.block, own.ballot.is_full), own.signers.weight());
+            let Some(aggregate) = self.pool.get(*number) else { continue };
+            let (data, mut gained) =
+                ((aggregate.ballot.block, aggregate.ballot.is_full), aggregate.signers.weight());
             if is_recent {
                 self.pool.mark(*number, node);
             }
@@ -366,7 +371,8 @@ impl Attestations {
     pub(super) fn counted_in(&self, now: Moment, node: NodeId, number: u32) -> Vec<u32> {
         let (slot, position) = self.decode(now, number);
         let numbers = self.rounds.get(&slot).and_then(|round| round.aggregates.get(&position));
-        let is_counted = |number: &u32| self.pool.get(*number).is_some_and(|own| own.is_counted_by(node));
+        let is_counted =
+            |number: &u32| self.pool.get(*number).is_some_and(|aggregate| aggregate.is_counted_by(node));
         numbers.into_iter().flatten().copied().filter(is_counted).collect()
     }
 }

@@ -28,7 +28,7 @@ const HYSTERESIS_GWEI: u64 = GWEI_PER_ETH / 4;
 /// The effective balances of an epoch.
 #[derive(Clone, Debug)]
 pub(super) struct Balances {
-    /// Of each validator of a group, ETH; `None` while all have their deposit.
+    /// By group: the balance of each validator, ETH; `None` while all have their deposit.
     eth: Option<Arc<[u8]>>,
     pub total_gwei: u64,
 }
@@ -38,7 +38,7 @@ impl Balances {
         u64::from(self.eth.as_ref().map_or(DEPOSIT_ETH, |eth| eth[group as usize])) * GWEI_PER_ETH
     }
 
-    /// Of all validators of a group.
+    /// The total effective balance of a group.
     pub fn of_gwei(&self, validators: &Validators, group: u32) -> u64 {
         self.of_each_gwei(group) * validators.size(group)
     }
@@ -66,19 +66,19 @@ pub(super) struct Checkpoints {
 }
 
 impl Checkpoints {
-    /// Takes each of the others that is of a later epoch.
+    /// Replaces each checkpoint by its counterpart in `others` if that has a later epoch.
     pub fn raise_to(&mut self, others: &Self) {
-        for (own, other) in
+        for (checkpoint, other) in
             [(&mut self.justified, &others.justified), (&mut self.finalised, &others.finalised)]
         {
-            if other.epoch > own.epoch {
-                own.clone_from(other);
+            if other.epoch > checkpoint.epoch {
+                checkpoint.clone_from(other);
             }
         }
     }
 }
 
-/// Each validator of a group.
+/// The account of each validator of a group.
 #[derive(Clone, Copy, Debug)]
 struct Account {
     balance_gwei: u64,
@@ -134,14 +134,15 @@ impl State {
         let (epoch, old) =
             (self.epoch, [self.previous_justified.clone(), self.checkpoints.justified.clone()]);
         (self.previous_justified, self.bits) = (old[1].clone(), self.bits << 1 & 0b1111);
-        for (own, bit, balances) in
+        for (target_epoch, bit, balances) in
             [(epoch - 1, 0b10, &self.previous_balances), (epoch, 0b01, &self.balances)]
         {
-            let groups = self.participants(validators, own);
+            let groups = self.participants(validators, target_epoch);
             let gwei: u64 = groups.map(|group| self.balances.of_gwei(validators, group)).sum();
-            if own < 0 || gwei.max(GWEI_PER_ETH) * 3 >= self.balances.total_gwei * 2 {
-                let block = tree.ancestor_at_slot(block, validators.first_slot(own));
-                self.checkpoints.justified = Checkpoint { epoch: own, block, balances: balances.clone() };
+            if target_epoch < 0 || gwei.max(GWEI_PER_ETH) * 3 >= self.balances.total_gwei * 2 {
+                let block = tree.ancestor_at_slot(block, validators.first_slot(target_epoch));
+                self.checkpoints.justified =
+                    Checkpoint { epoch: target_epoch, block, balances: balances.clone() };
                 self.bits |= bit;
             }
         }
@@ -157,7 +158,7 @@ impl State {
         self.justify(validators, tree, block);
         self.previous_balances = self.balances.clone();
         let is_leaking = self.epoch - 1 - self.checkpoints.finalised.epoch > EPOCHS_TO_LEAK;
-        let has_scores = |all: &Arc<[Account]>| all.iter().any(|own| own.inactivity_score > 0);
+        let has_scores = |all: &Arc<[Account]>| all.iter().any(|account| account.inactivity_score > 0);
         if is_leaking || self.accounts.as_ref().is_some_and(has_scores) {
             self.leak(validators, quotient, is_leaking);
         }
@@ -173,17 +174,17 @@ impl State {
         let mut accounts =
             self.accounts.as_deref().map_or_else(|| vec![fresh; groups as usize], <[_]>::to_vec);
         let mut eth = Vec::with_capacity(accounts.len());
-        for ((group, own), has_attested) in (0..).zip(&mut accounts).zip(has_attested) {
-            let (score, effective_gwei) = (own.inactivity_score, self.balances.of_each_gwei(group));
+        for ((group, account), has_attested) in (0..).zip(&mut accounts).zip(has_attested) {
+            let (score, effective_gwei) = (account.inactivity_score, self.balances.of_each_gwei(group));
             let score = if has_attested { score.saturating_sub(1) } else { score + SCORE_BIAS };
-            own.inactivity_score = if is_leaking { score } else { score.saturating_sub(SCORE_RECOVERY) };
+            account.inactivity_score = if is_leaking { score } else { score.saturating_sub(SCORE_RECOVERY) };
             if !has_attested {
                 let penalty_gwei =
-                    effective_gwei * u64::from(own.inactivity_score) / u64::from(SCORE_BIAS) / quotient;
-                own.balance_gwei = own.balance_gwei.saturating_sub(penalty_gwei);
+                    effective_gwei * u64::from(account.inactivity_score) / u64::from(SCORE_BIAS) / quotient;
+                account.balance_gwei = account.balance_gwei.saturating_sub(penalty_gwei);
             }
-            let has_fallen = own.balance_gwei + HYSTERESIS_GWEI < effective_gwei;
-            eth.push((if has_fallen { own.balance_gwei } else { effective_gwei } / GWEI_PER_ETH) as u8);
+            let has_fallen = account.balance_gwei + HYSTERESIS_GWEI < effective_gwei;
+            eth.push((if has_fallen { account.balance_gwei } else { effective_gwei } / GWEI_PER_ETH) as u8);
         }
         let total_eth: u64 =
             (0..).zip(&eth).map(|(group, eth)| u64::from(*eth) * validators.size(group)).sum();

@@ -47,9 +47,13 @@ impl Clients {
             let scale = |ns: u64, ppm: u64| ns as f64 * (ppm as f64 / 1e6);
             [scale(plan.import_ns, factors_ppm[0]), scale(epochs.first_block_ns, factors_ppm[1])]
         };
-        let weights = Weighted::new(plan.clients.iter().map(|own| own.weight)).ok();
+        let weights = Weighted::new(plan.clients.iter().map(|client| client.weight)).ok();
         let medians_ns = match weights {
-            Some(_) => plan.clients.iter().map(|own| scaled([own.import_ppm, own.first_block_ppm])).collect(),
+            Some(_) => plan
+                .clients
+                .iter()
+                .map(|client| scaled([client.import_ppm, client.first_block_ppm]))
+                .collect(),
             None => vec![scaled([1_000_000; 2])],
         };
         Self {
@@ -69,7 +73,8 @@ impl Clients {
 
     /// The medians of the two parts of an import.
     fn medians_ns(&self, schedule: &Schedule, node: NodeId, slot: u32) -> [f64; 2] {
-        let client = self.weights.as_ref().map_or(0, |own| own.sample(schedule.choice(CLIENT, 0, node.0)));
+        let client =
+            self.weights.as_ref().map_or(0, |weights| weights.sample(schedule.choice(CLIENT, 0, node.0)));
         let [import, first_block] = self.medians_ns[client];
         [import, if slot.is_multiple_of(self.slots) { first_block } else { 0.0 }]
     }

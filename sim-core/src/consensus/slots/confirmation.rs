@@ -26,7 +26,7 @@ use std::ops::Range;
 /// The margin on committees of two epochs, per mille (`COMMITTEE_WEIGHT_ESTIMATION_ADJUSTMENT_FACTOR`).
 const MARGIN_PERMILLE: u64 = 5;
 
-/// What one node remembers (`FastConfirmationStore`).
+/// The state of one node (`FastConfirmationStore`).
 #[derive(Clone, Debug)]
 struct Memory {
     /// `None`: a block from before the run.
@@ -85,9 +85,9 @@ impl Confirmations {
         now: SimTime,
     ) -> Vec<BlockIx> {
         let is_new = |ix: &BlockIx| {
-            let own = self.progress.entry(*ix).or_default();
-            let is_new = own.nodes.insert(node.0, 1);
-            *own.counts.entry(now).or_default() += u64::from(is_new);
+            let progress = self.progress.entry(*ix).or_default();
+            let is_new = progress.nodes.insert(node.0, 1);
+            *progress.counts.entry(now).or_default() += u64::from(is_new);
             is_new
         };
         ledger.tree.ancestors(block).take_while(|ix| !ledger.get(*ix).closed).take_while(is_new).collect()
@@ -148,17 +148,18 @@ impl Rule<'_> {
     /// `estimate_committee_weight_between_slots`.
     fn committees_gwei(&self, total_gwei: u64, Range { start, end }: Range<u32>) -> u64 {
         let slots = self.epochs.plan.slots;
-        let of = |count: u32| total_gwei / u64::from(slots) * u64::from(count);
+        let weight_gwei = |count: u32| total_gwei / u64::from(slots) * u64::from(count);
         if start >= end {
             0
         } else if start.div_ceil(slots) < end / slots {
             total_gwei
         } else if start / slots == (end - 1) / slots {
-            of(end - start)
+            weight_gwei(end - start)
         } else {
             // Validators of the first epoch that attest again in the second count once.
             let (first, second) = (slots - start % slots, (end - 1) % slots + 1);
-            let estimate = of(first) / u64::from(slots) * u64::from(slots - second) + of(second);
+            let estimate =
+                weight_gwei(first) / u64::from(slots) * u64::from(slots - second) + weight_gwei(second);
             estimate.div_ceil(1_000) * (1_000 + MARGIN_PERMILLE)
         }
     }
@@ -180,7 +181,8 @@ impl Rule<'_> {
         let is_first = self.epoch_of(ix) > self.epoch_of(parent);
         let since = if is_first { validators.first_slot(self.epoch_of(ix)) } else { empty.end };
         let turns: Vec<u32> = empty.clone().map(|slot| validators.turn(slot)).collect();
-        let for_parent = latest.iter().filter(|(own, _)| own.block == parent && turns.contains(&own.cohort));
+        let for_parent =
+            latest.iter().filter(|(ballot, _)| ballot.block == parent && turns.contains(&ballot.cohort));
         let discount_gwei = for_parent
             .map(|(_, gwei)| gwei)
             .sum::<u64>()
@@ -208,8 +210,8 @@ impl Rule<'_> {
         }
         let first = match tree.ancestor_at_slot(confirmed, validators.first_slot(self.epoch - 1)) {
             _ if current.epoch + 1 >= self.epoch => current.block,
-            own if self.epoch_of(own) + 1 == self.epoch => tree.parent(own).unwrap_or(GENESIS),
-            own => own,
+            ancestor if self.epoch_of(ancestor) + 1 == self.epoch => tree.parent(ancestor).unwrap_or(GENESIS),
+            ancestor => ancestor,
         };
         let path = self.path(first, confirmed);
         self.safe_part(&path, previous).len() == path.len()
@@ -226,8 +228,9 @@ impl Rule<'_> {
         let (total_gwei, target) =
             (balances.total_gwei, Checkpoint { epoch: self.epoch, block: self.target(), balances });
         let latest = self.fork_choice.latest(self.known, first_slot, Some(&target));
-        let for_target =
-            latest.iter().filter(|(own, _)| self.epochs.target(tree, own.block, own.slot) == target.block);
+        let for_target = latest
+            .iter()
+            .filter(|(ballot, _)| self.epochs.target(tree, ballot.block, ballot.slot) == target.block);
         let (seen_gwei, past) = (for_target.map(|(_, gwei)| gwei).sum::<u64>(), first_slot..self.store.slot);
         let rest_gwei = total_gwei - self.committees_gwei(total_gwei, past.clone());
         let honest_rest_gwei = Self::share(rest_gwei, 1_000_000 - self.epochs.plan.adversary_ppm);
@@ -236,8 +239,11 @@ impl Rule<'_> {
 
     /// `will_no_conflicting_checkpoint_be_justified`.
     fn has_no_rival_target(&mut self) -> bool {
-        let is_justified = |own: &Store| {
-            own.finality.iter().any(|own| own.unrealised.justified.id() == (self.epoch, self.target()))
+        let is_justified = |store: &Store| {
+            store
+                .finality
+                .iter()
+                .any(|finality| finality.unrealised.justified.id() == (self.epoch, self.target()))
         };
         is_justified(&self.store) || {
             let [honest_gwei, total_gwei] = self.honest_support_gwei();
@@ -298,7 +304,7 @@ impl Rule<'_> {
             self.is_epoch_start
                 && self.epoch_of(*ix) + 1 == self.epoch
                 && observed.id() == self.unrealised(self.head).id()
-                && confirmed.is_none_or(|own| self.slot_of(own) < self.slot_of(*ix))
+                && confirmed.is_none_or(|block| self.slot_of(block) < self.slot_of(*ix))
         };
         confirmed = block_of(observed).filter(is_restart).or(confirmed);
         memory.confirmed = confirmed.map(|ix| {

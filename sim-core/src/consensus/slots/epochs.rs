@@ -24,7 +24,7 @@ use crate::kernel::ids::NodeId;
 use crate::kernel::time::SimDuration;
 use std::sync::Arc;
 
-/// What a block holds, and what follows from it.
+/// The consensus contents of a block, and the state after it.
 #[derive(Clone, Debug)]
 pub(super) struct Contents {
     pub state: State,
@@ -97,19 +97,19 @@ impl Epochs {
             (tree.id(ix).slot, tree.parent(ix).unwrap_or(GENESIS), self.validators());
         let mut state = self.state_in(tree, parent, validators.epoch(slot));
         let (slots, mut aggregates) = (validators.first_slot(state.epoch - 1)..slot, Vec::new());
-        for (number, own) in self.attestations.pool.counted_by(proposer, slots) {
-            let ballot = own.ballot;
+        for (number, aggregate) in self.attestations.pool.counted_by(proposer, slots) {
+            let ballot = aggregate.ballot;
             let is_new = |signer: u32| {
                 let (_, message) = validators.message(ballot.cohort, signer);
                 state.included.get(&ballot.slot).is_none_or(|messages| !messages.contains(message))
             };
-            if own.signers.iter().any(is_new)
+            if aggregate.signers.iter().any(is_new)
                 && self.target(tree, ballot.block, ballot.slot) == self.target(tree, parent, ballot.slot)
             {
                 self.include(
                     Arc::make_mut(state.included.entry(ballot.slot).or_default()),
                     ballot,
-                    &own.signers,
+                    &aggregate.signers,
                 );
                 aggregates.push(number);
             }
@@ -137,7 +137,7 @@ impl Epochs {
         [justified, finalised].map(|checkpoint| (epoch.max(state.epoch) - checkpoint.epoch) as u64)
     }
 
-    /// Adds to a slot's record what the canonical chain says about it.
+    /// Adds the canonical chain's data to a slot's record.
     pub fn complete(&self, tree: &BlockTree, canonical: &[BlockIx], record: &mut SlotRecord) {
         let (slot, slots) = (record.slot, self.plan.slots);
         let last_until = |slot: u32| canonical[canonical.partition_point(|ix| tree.id(*ix).slot <= slot) - 1];
@@ -151,13 +151,15 @@ impl Epochs {
         }
     }
 
-    /// The most attestations of `slot` that the next block of the canonical chain could include.
+    /// The maximum number of attestations of `slot` that the next block of the canonical chain could include.
     pub fn includable(&self, tree: &BlockTree, canonical: &[BlockIx], slot: u32) -> u64 {
         let target = self.target(tree, canonical.last().copied().unwrap_or(GENESIS), slot);
         let mut messages = Signers::default();
-        for (_, own) in self.attestations.pool.iter().filter(|(_, own)| own.ballot.slot == slot) {
-            if self.target(tree, own.ballot.block, slot) == target {
-                self.include(&mut messages, own.ballot, &own.signers);
+        for (_, aggregate) in
+            self.attestations.pool.iter().filter(|(_, aggregate)| aggregate.ballot.slot == slot)
+        {
+            if self.target(tree, aggregate.ballot.block, slot) == target {
+                self.include(&mut messages, aggregate.ballot, &aggregate.signers);
             }
         }
         messages.weight()

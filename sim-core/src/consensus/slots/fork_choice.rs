@@ -4,8 +4,8 @@
 //! boost. Under epochs, the search starts at the node's justified checkpoint and leaves out branches with an outdated one, and a
 //! node rejects blocks that conflict with its finalised checkpoint. With single-slot finality it starts at the latest final block.
 //! Under ePBS every block has an empty and a full variant. Votes decide between them; in the next slot, the payload committee does.
-//! A proposer leaves out a late block with few votes. A node passes over a block that lacks transactions of its inclusion lists until
-//! others build on it, and over such a payload in the next slot (EIP-7805).
+//! A proposer leaves out a late block with few votes. A node skips a block that lacks transactions of its inclusion lists until
+//! others build on it, and such a payload in the next slot (EIP-7805).
 //!
 //! **Leaves out.** Equivocation. Of two branches with equal weight the earlier one wins, and not the higher hash. A node gives up a
 //! branch whose last block has been closed, which takes 16 epochs without finality, as soon as it knows a newer branch.
@@ -31,7 +31,7 @@ const REORG_PARENT_PPM: u64 = 1_600_000;
 /// `REORG_MAX_EPOCHS_SINCE_FINALIZATION`.
 const REORG_EPOCHS_MAX: i64 = 2;
 
-/// What the fork choice of a node reads.
+/// The inputs of a node's fork choice.
 pub(super) struct Knowledge<'a> {
     pub node: NodeId,
     pub ledger: &'a Ledger,
@@ -46,7 +46,7 @@ pub(super) struct Knowledge<'a> {
 }
 
 impl Knowledge<'_> {
-    /// A leaf, or its parent if the node holds its inclusion lists against it.
+    /// A leaf, or its parent if it does not satisfy the node's inclusion lists.
     fn satisfying(&self, leaf: BlockIx) -> BlockIx {
         let is_passed_over =
             self.unsatisfied.contains(&(leaf, self.node)) && self.payloads.is_none() && leaf != self.root;
@@ -56,8 +56,8 @@ impl Knowledge<'_> {
     /// A part of the weight of one slot's votes.
     pub fn of_a_slot(&self, weights: Option<&Checkpoint>, ppm: u64) -> u64 {
         let beacon = self.epochs.zip(weights);
-        let slot = beacon.map_or(self.schedule.total_stake(), |(epochs, own)| {
-            own.balances.total_gwei / u64::from(epochs.plan.slots)
+        let slot = beacon.map_or(self.schedule.total_stake(), |(epochs, checkpoint)| {
+            checkpoint.balances.total_gwei / u64::from(epochs.plan.slots)
         });
         (u128::from(slot) * u128::from(ppm) / 1_000_000) as u64
     }
@@ -78,7 +78,7 @@ pub(super) struct Finality {
     pub unrealised: Checkpoints,
 }
 
-/// What one node remembers.
+/// The fork choice state of one node.
 #[derive(Clone, Debug)]
 pub(super) struct Store {
     pub slot: u32,
@@ -86,29 +86,29 @@ pub(super) struct Store {
     pub finality: Option<Box<Finality>>,
     /// Its blocks without a child, apart from those that can no longer become the head.
     leaves: Vec<BlockIx>,
-    /// Whether it has ever had several.
+    /// Whether it has ever had several leaves.
     has_forked: bool,
     boosted: Option<BlockIx>,
 }
 
 impl Store {
     pub fn justified(&self) -> Option<&Checkpoint> {
-        self.finality.as_ref().map(|own| &own.realised.justified)
+        self.finality.as_ref().map(|finality| &finality.realised.justified)
     }
 
     /// The justified checkpoint that a vote for a block would name (`get_voting_source`).
     pub fn source<'a>(&self, epochs: &'a Epochs, ix: BlockIx) -> &'a Checkpoint {
-        let own = epochs.contents(ix);
-        let is_earlier = own.state.epoch < epochs.validators().epoch(self.slot);
-        if is_earlier { &own.unrealised.justified } else { &own.state.checkpoints.justified }
+        let contents = epochs.contents(ix);
+        let is_earlier = contents.state.epoch < epochs.validators().epoch(self.slot);
+        if is_earlier { &contents.unrealised.justified } else { &contents.state.checkpoints.justified }
     }
 
     /// Whether the chain up to a block has the node's finalised checkpoint, or else its latest final block.
     fn keeps_final(&self, known: &Knowledge<'_>, ix: BlockIx) -> bool {
         let tree = &known.ledger.tree;
         match known.epochs.zip(self.finality.as_ref()) {
-            Some((epochs, own)) => {
-                let Checkpoint { epoch, block, .. } = own.realised.finalised;
+            Some((epochs, finality)) => {
+                let Checkpoint { epoch, block, .. } = finality.realised.finalised;
                 tree.ancestor_at_slot(ix, epochs.validators().first_slot(epoch)) == block
             }
             None => tree.is_ancestor(known.root, ix),
@@ -118,7 +118,7 @@ impl Store {
     /// The only leaf, unless it lacks the justified checkpoint, as after a leak has let two branches finalise.
     fn only_leaf(&self, known: &Knowledge<'_>) -> Option<BlockIx> {
         let [leaf] = self.leaves[..] else { return None };
-        let is_justified = |own: &Checkpoint| known.ledger.tree.is_ancestor(own.block, leaf);
+        let is_justified = |checkpoint: &Checkpoint| known.ledger.tree.is_ancestor(checkpoint.block, leaf);
         (!self.has_forked || self.justified().is_none_or(is_justified)).then_some(leaf)
     }
 
@@ -179,10 +179,10 @@ impl ForkChoice {
         if slot <= store.slot {
             return;
         }
-        if let Some((epochs, own)) = known.epochs.zip(store.finality.as_deref_mut())
+        if let Some((epochs, finality)) = known.epochs.zip(store.finality.as_deref_mut())
             && epochs.validators().epoch(slot) > epochs.validators().epoch(store.slot)
         {
-            own.realised.raise_to(&own.unrealised);
+            finality.realised.raise_to(&finality.unrealised);
         }
         (store.slot, store.boosted) = (slot, None);
     }
@@ -199,9 +199,9 @@ impl ForkChoice {
         let (node, tree, parent) = (known.node, &known.ledger.tree, known.ledger.parent(ix));
         let store = &self.stores[node.index()];
         let (is_linear, mut is_boosted) = (store.leaves == [parent], is_timely && store.boosted.is_none());
-        if let Some((epochs, own)) = known.epochs.zip(store.finality.as_ref()) {
+        if let Some((epochs, finality)) = known.epochs.zip(store.finality.as_ref()) {
             let validators = epochs.validators();
-            let is_after_final = tree.id(ix).slot > validators.first_slot(own.realised.finalised.epoch);
+            let is_after_final = tree.id(ix).slot > validators.first_slot(finality.realised.finalised.epoch);
             let keeps_final = is_linear || is_after_final && store.keeps_final(known, parent);
             if !keeps_final || self.rejected.contains(&(node, parent)) {
                 self.rejected.insert((node, ix));
@@ -219,12 +219,12 @@ impl ForkChoice {
         store.leaves.push(ix);
         store.has_forked |= store.leaves.len() > 1;
         store.boosted = store.boosted.or(is_boosted.then_some(ix));
-        if let Some((epochs, own)) = known.epochs.zip(store.finality.as_deref_mut()) {
+        if let Some((epochs, finality)) = known.epochs.zip(store.finality.as_deref_mut()) {
             let contents = epochs.contents(ix);
-            own.realised.raise_to(&contents.state.checkpoints);
-            own.unrealised.raise_to(&contents.unrealised);
+            finality.realised.raise_to(&contents.state.checkpoints);
+            finality.unrealised.raise_to(&contents.unrealised);
             if contents.state.epoch < epochs.validators().epoch(store.slot) {
-                own.realised.raise_to(&contents.unrealised);
+                finality.realised.raise_to(&contents.unrealised);
             }
         }
         true
@@ -252,10 +252,10 @@ impl ForkChoice {
         if let (None, Some(block)) = (known.payloads, store.only_leaf(known)) {
             return Head { block: known.satisfying(block), is_full: true };
         }
-        let root = store.justified().map_or(known.root, |own| own.block);
+        let root = store.justified().map_or(known.root, |checkpoint| checkpoint.block);
         let leaves: Vec<BlockIx> =
             store.viable_leaves(known).into_iter().map(|leaf| known.satisfying(leaf)).collect();
-        // The choices begin where the branches part. Under ePBS, every open block has one of its own.
+        // The choices begin where the branches diverge. Under ePBS, every open block has one of its own.
         let mut block = leaves.iter().copied().reduce(|a, b| tree.common_ancestor(a, b)).unwrap_or(root);
         while known.payloads.is_some() && block > root && !ledger.get(ledger.parent(block)).closed {
             block = ledger.parent(block);
@@ -295,17 +295,18 @@ impl ForkChoice {
             && rival.is_none_or(|next| payloads.is_confirmed(ledger, known.node, next))
     }
 
-    /// What a proposer builds on if its head came late and it proposes on time: the head's parent, if few have voted for the head
-    /// and the new block will outweigh it (`get_proposer_head`).
+    /// The block that a proposer builds on if its head came late and it proposes on time: the head's parent, if few have voted for
+    /// the head and the new block will outweigh it (`get_proposer_head`).
     pub fn after_late_head(&mut self, known: &Knowledge<'_>, head: Head) -> Head {
         let (ledger, store) = (known.ledger, self.store(known.node));
         let Some(parent) = ledger.tree.parent(head.block) else { return head };
         let (head_slot, justified) = (ledger.id(head.block).slot, store.justified().cloned());
-        let is_allowed = known.epochs.zip(store.finality.as_ref()).is_none_or(|(epochs, own)| {
+        let is_allowed = known.epochs.zip(store.finality.as_ref()).is_none_or(|(epochs, finality)| {
             let unrealised = |ix: BlockIx| epochs.contents(ix).unrealised.justified.id();
             !store.slot.is_multiple_of(epochs.plan.slots)
                 && unrealised(head.block) == unrealised(parent)
-                && epochs.validators().epoch(store.slot) - own.realised.finalised.epoch <= REORG_EPOCHS_MAX
+                && epochs.validators().epoch(store.slot) - finality.realised.finalised.epoch
+                    <= REORG_EPOCHS_MAX
         });
         if !is_allowed || head_slot + 1 != store.slot || ledger.id(parent).slot + 1 != head_slot {
             return head;

@@ -1,8 +1,8 @@
-//! Inclusion lists (EIP-7805): what a committee saw, so that the next block does not leave it out.
+//! Inclusion lists (EIP-7805): transactions that a committee has seen, and that the next block must not leave out.
 //!
 //! **Captures.** The lists on the wire: their number, size and time. Seats are drawn by stake, and every list is full.
 //!
-//! **Leaves out.** What is in them, unless somebody censors: `workload/users/censorship.rs`.
+//! **Leaves out.** Their contents, unless a node censors: `workload/users/censorship.rs`.
 //!
 //! **Parameters.** [`InclusionPlan`](crate::consensus::params::InclusionPlan). **Source.** Ethereum's consensus
 //! specification (Heze): 16 lists of at most 8 KiB, due after two thirds of the slot.
@@ -15,7 +15,7 @@ use crate::net::items::Slot;
 use crate::net::message::{MessageKind, Topic};
 use std::ops::RangeInclusive;
 
-/// Seats that are not those of the committee on payloads.
+/// Keeps these seats distinct from those of the payload committee.
 const SEATS: u32 = 1 << 31;
 
 /// Sets the members' timers.
@@ -42,5 +42,5 @@ pub(super) fn publish(cx: &mut Context<'_>, slot: u32) -> Option<Slot> {
 pub(in crate::consensus) fn is_before_freeze(plan: &SlotsPlan, slot: u32, now: SimTime) -> bool {
     plan.inclusion_lists
         .as_ref()
-        .is_some_and(|own| now.0 <= u64::from(slot) * plan.slot_ns + own.due_ns + plan.slot_ns / 12)
+        .is_some_and(|lists| now.0 <= u64::from(slot) * plan.slot_ns + lists.due_ns + plan.slot_ns / 12)
 }

@@ -1,4 +1,4 @@
-//! What one node's fork choice was told and what it decided, so that another implementation can repeat it.
+//! The inputs and decisions of one node's fork choice, so that another implementation can replay them.
 //!
 //! Only chains with epochs have a log. A block is named by its slot, and a validator is a group whose attestations travel as one
 //! message.
@@ -104,9 +104,9 @@ pub(super) type Log = SortedMap<NodeId, Vec<(u64, Logged)>>;
 impl Slots {
     /// Keeps a log for a node from now on, if the chain has epochs.
     pub(crate) fn start_log(&mut self, node: NodeId) {
-        let Some(own) = self.epochs().map(Epochs::validators) else { return };
-        let turns = (0..self.last_slot + self.open_slots()).map(|slot| own.turn(slot)).collect();
-        self.slots.log.insert(node, vec![(0, Logged::Genesis { validators: own.groups(), turns })]);
+        let Some(validators) = self.epochs().map(Epochs::validators) else { return };
+        let turns = (0..self.last_slot + self.open_slots()).map(|slot| validators.turn(slot)).collect();
+        self.slots.log.insert(node, vec![(0, Logged::Genesis { validators: validators.groups(), turns })]);
     }
 
     pub(crate) fn log_of(&self, node: NodeId) -> &[(u64, Logged)] {
@@ -127,14 +127,18 @@ impl Slots {
 
     fn logged_aggregate(&self, number: u32) -> Option<LoggedAggregate> {
         let epochs = self.epochs()?;
-        let own = epochs.attestations.pool.get(number)?;
-        let group = |signer: u32| epochs.validators().group_of(own.ballot.cohort, signer);
+        let aggregate = epochs.attestations.pool.get(number)?;
+        let group = |signer: u32| epochs.validators().group_of(aggregate.ballot.cohort, signer);
         Some(LoggedAggregate {
-            slot: own.ballot.slot,
-            block: self.name(own.ballot.block),
-            target: self.name(epochs.target(&self.ledger.tree, own.ballot.block, own.ballot.slot)),
-            is_full: own.ballot.is_full,
-            validators: own.signers.iter().map(group).collect(),
+            slot: aggregate.ballot.slot,
+            block: self.name(aggregate.ballot.block),
+            target: self.name(epochs.target(
+                &self.ledger.tree,
+                aggregate.ballot.block,
+                aggregate.ballot.slot,
+            )),
+            is_full: aggregate.ballot.is_full,
+            validators: aggregate.signers.iter().map(group).collect(),
         })
     }
 
@@ -153,7 +157,7 @@ impl Slots {
     /// The aggregates in a message that the node has counted.
     pub(in crate::consensus) fn log_aggregates(&mut self, node: NodeId, now: Moment, message: u32) {
         if self.slots.log.contains_key(&node) {
-            let numbers = self.epochs().map(|own| own.attestations.counted_in(now, node, message));
+            let numbers = self.epochs().map(|epochs| epochs.attestations.counted_in(now, node, message));
             for number in numbers.unwrap_or_default() {
                 self.log(node, now, |chain| chain.logged_aggregate(number).map(Logged::Aggregate));
             }
@@ -175,14 +179,14 @@ impl Slots {
 
     pub(super) fn log_head(&mut self, node: NodeId, now: Moment, Head { block, is_full }: Head) {
         self.log(node, now, |chain| {
-            let own = &chain.slots.fork_choice.store(node).finality.as_ref()?.realised;
+            let checkpoints = &chain.slots.fork_choice.store(node).finality.as_ref()?.realised;
             let named = |checkpoint: &Checkpoint| (checkpoint.epoch, chain.name(checkpoint.block));
             Some(Logged::Head {
                 block: chain.name(block),
                 is_full,
-                justified: named(&own.justified),
-                finalised: named(&own.finalised),
-                balance_gwei: own.justified.balances.total_gwei,
+                justified: named(&checkpoints.justified),
+                finalised: named(&checkpoints.finalised),
+                balance_gwei: checkpoints.justified.balances.total_gwei,
             })
         });
     }

@@ -13,13 +13,13 @@ use crate::kernel::sorted::SortedMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// The results that are kept at most.
+/// The maximum number of cached results.
 const KEPT: usize = 32;
 
 /// Ballots with the weight of the signers whose latest message they are. A cohort is reduced to its turn.
 pub(super) type Latest = Arc<[(Ballot, u64)]>;
 
-/// What determines the latest messages: the checkpoint of the balances, and the aggregates that count.
+/// The inputs that determine the latest messages: the checkpoint of the balances, and the aggregates that count.
 type Key = (Option<(i64, BlockIx)>, Vec<u32>);
 
 /// Recent results.
@@ -43,26 +43,28 @@ impl Messages {
             let is_known = || has(block) && (!is_full || known.ledger.is_verified(block, known.node));
             last.get_or_insert_with(|| ((block, is_full), is_known())).1
         };
-        let counted = pool.counted_by(known.node, slots).filter(|(_, own)| counts(own.ballot));
+        let counted = pool.counted_by(known.node, slots).filter(|(_, aggregate)| counts(aggregate.ballot));
         let key = (weights.map(Checkpoint::id), counted.map(|(number, _)| number).collect::<Vec<_>>());
         if let Some((_, latest)) = self.0.iter().rev().find(|(other, _)| *other == key) {
             return Arc::clone(latest);
         }
         let mut aggregates: Vec<_> = key.1.iter().filter_map(|number| pool.get(*number)).collect();
-        aggregates.sort_by_key(|own| std::cmp::Reverse(own.ballot.slot));
-        let beacon = known.epochs.zip(weights).map(|(epochs, own)| (epochs.validators(), &own.balances));
+        aggregates.sort_by_key(|aggregate| std::cmp::Reverse(aggregate.ballot.slot));
+        let beacon =
+            known.epochs.zip(weights).map(|(epochs, checkpoint)| (epochs.validators(), &checkpoint.balances));
         let (mut seen, mut latest) = (SortedMap::<u32, Signers>::new(), SortedMap::<Ballot, u64>::new());
-        for own in aggregates {
-            let (cohort, seen) = (own.ballot.cohort, seen.entry(own.ballot.cohort).or_default());
+        for aggregate in aggregates {
+            let (cohort, seen) = (aggregate.ballot.cohort, seen.entry(aggregate.ballot.cohort).or_default());
             let weight = |signer: u32| match beacon {
                 Some((validators, balances)) => {
                     balances.of_gwei(validators, validators.group_of(cohort, signer))
                 }
                 None => known.schedule.stake(NodeId(signer)),
             };
-            let gained: u64 = own.signers.iter().filter(|signer| seen.insert(*signer, 0)).map(weight).sum();
+            let gained: u64 =
+                aggregate.signers.iter().filter(|signer| seen.insert(*signer, 0)).map(weight).sum();
             let turn = beacon.map_or(0, |(validators, _)| validators.message(cohort, 0).0);
-            *latest.entry(Ballot { cohort: turn, ..own.ballot }).or_default() += gained;
+            *latest.entry(Ballot { cohort: turn, ..aggregate.ballot }).or_default() += gained;
         }
         if self.0.len() == KEPT {
             self.0.remove(0);

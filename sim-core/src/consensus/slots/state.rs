@@ -1,4 +1,4 @@
-//! What the nodes of `Slots` remember, and how a chain asks their fork choice.
+//! The state of the nodes of `Slots`, and the chain's calls to their fork choice.
 
 use super::confirmation::Confirmations;
 use super::epochs::Epochs;
@@ -35,7 +35,7 @@ impl SlotsState {
     pub(super) fn start(&mut self, nodes: usize) {
         self.fork_choice = ForkChoice::new(nodes, self.epochs.as_deref());
         self.confirmations =
-            self.epochs.as_ref().map(|own| Confirmations::new(nodes, own)).unwrap_or_default();
+            self.epochs.as_ref().map(|epochs| Confirmations::new(nodes, epochs)).unwrap_or_default();
     }
 
     pub(super) fn set_late_proposal(&mut self, node: NodeId, slot: Option<u32>) {
@@ -82,7 +82,7 @@ impl Slots {
             node,
             ledger: &self.ledger,
             schedule: &self.schedule,
-            pool: epochs.map_or(&self.slots.aggregation.pool, |own| &own.attestations.pool),
+            pool: epochs.map_or(&self.slots.aggregation.pool, |epochs| &epochs.attestations.pool),
             epochs,
             payloads: self.payloads.as_deref(),
             unsatisfied: &self.slots.unsatisfied,
@@ -147,8 +147,8 @@ impl Slots {
 
     /// Makes a node's finalised checkpoint final there, under epochs. `by` is the block that did it.
     pub(super) fn finalise_checkpoint(&mut self, node: NodeId, now: Moment, by: BlockIx) {
-        if let Some(own) = &self.slots.fork_choice.store(node).finality {
-            let block = own.realised.finalised.block;
+        if let Some(finality) = &self.slots.fork_choice.store(node).finality {
+            let block = finality.realised.finalised.block;
             self.note_confirmed(node, now, block);
             self.finalise(node, block, now, 0, by);
         }

@@ -1,18 +1,16 @@
-//! How a block's blobs get to those who need them.
+//! The propagation of a block's blobs.
 //!
-//! **Captures.** The proposer publishes them beside its block: whole blobs to everybody, or columns, each to its subnet
-//! ([`Custody`](crate::chain::blob::Custody)). A node executes a block only when it has the columns it keeps; one that keeps all is
-//! content with half of them, from which the rest can be worked out. Blobs of transactions that everybody could see are in every node's own
-//! transaction pool before the block comes: a node that receives the block fetches them there and publishes the columns it
-//! keeps, as if it were the proposer.
+//! **Captures.** The proposer publishes them alongside its block: whole blobs to everybody, or columns, each to its subnet
+//! ([`Custody`](crate::chain::blob::Custody)). A node executes a block only when it has the columns it keeps; one that keeps all needs only
+//! half of them, from which the rest can be reconstructed. Blobs of public transactions are in every node's own transaction pool before the
+//! block comes: a node that receives the block fetches them there and publishes the columns it keeps, as if it were the proposer.
 //!
 //! Where nodes are down, a subnet may leave a member without its columns: it asks a peer for them when the next block
 //! comes.
 //!
 //! **Leaves out.** Reconstructed columns are not forwarded; a pool that has some
-//! of a block's blobs but not all counts as one that has none, as `engine_getBlobsV2` has it. A node that was down takes the
-//! blobs it missed as given. In the decomposition of time, waiting for blobs is a protocol wait: which wires it went to is
-//! not told.
+//! of a block's blobs but not all counts as one that has none, as with `engine_getBlobsV2`. A node that was down counts the blobs
+//! it missed as available. In the decomposition of time, waiting for blobs is a protocol wait: it is not attributed to links.
 //!
 //! **Parameters.** [`BlobPlan`](crate::chain::blob::BlobPlan). **Source.** EIP-7594; Ethereum's consensus specification (Fulu, p2p
 //! interface: "Distributed blob publishing").
@@ -35,7 +33,7 @@ use crate::net::items::Slot;
 use crate::net::message::{CONTROL_BYTES, MessageKind};
 
 impl Offers {
-    /// The node publishes the blobs of a block beside it, apart from `omitted` ones.
+    /// The node publishes the blobs of a block alongside it, apart from `omitted` ones.
     pub(in super::super) fn publish_blobs(&mut self, cx: &mut Context<'_>, ix: BlockIx, omitted: u32) {
         let blobs = self.contents(ix).blobs;
         if cx.core.records.is_some() && blobs > 0 {
@@ -45,7 +43,7 @@ impl Offers {
         if blobs == omitted {
             return;
         }
-        self.verification.iter_mut().for_each(|own| own.open(cx, ix, blobs - omitted));
+        self.verification.iter_mut().for_each(|verification| verification.open(cx, ix, blobs - omitted));
         let (count, bytes) = self.plan.messages(blobs - omitted);
         if let Some(record) = cx.core.record(cx.ledger.id(ix).slot).filter(|_| !self.observers.is_empty()) {
             record.sightings = vec![Sighting::default(); count as usize];
@@ -66,7 +64,7 @@ impl Offers {
     pub(in super::super) fn look_into_pool(&self, cx: &mut Context<'_>, ix: BlockIx, omitted: Option<u32>) {
         let (id, contents) = (cx.ledger.id(ix), self.contents(ix));
         let blobs = contents.blobs - omitted.unwrap_or(0);
-        // What the blobpool simulates is not left to chance.
+        // The availability of blobs that the blobpool simulates is not drawn at random.
         let is_certain = omitted.is_some() && contents.offers.iter().all(|offer| offer.blobs == 0);
         let chance = draw(cx.fabric.seed(), Purpose::CONTENT, u64::from(id.slot), u64::from(id.proposer));
         if blobs > 0 && (is_certain || uniform_below(chance, 1_000_000) < self.plan.custody.pooled_ppm) {
@@ -74,9 +72,12 @@ impl Offers {
         }
     }
 
-    /// The time that the node needs to get the cells of so many blobs from its own pool.
+    /// The time that the node needs to get the cells of this many blobs from its own pool.
     pub(in super::super) fn fetching(&self, cx: &Context<'_>, blobs: u32) -> SimDuration {
-        let extending = self.verification.as_ref().map_or(SimDuration::ZERO, |own| own.extending(cx, blobs));
+        let extending = self
+            .verification
+            .as_ref()
+            .map_or(SimDuration::ZERO, |verification| verification.extending(cx, blobs));
         SimDuration(self.plan.custody.fetch_ns) * u64::from(blobs) + extending
     }
 
@@ -85,8 +86,9 @@ impl Offers {
         let received = self.verification.is_some().then(|| self.received(cx.fabric, cx.node, ix));
         let columns = COLUMNS.div_ceil(self.plan.custody.subnets.max(1).into());
         let verification = self.verification.as_mut().zip(received);
-        let delay =
-            verification.map_or(SimDuration::ZERO, |(own, received)| own.verify(cx, ix, columns, received));
+        let delay = verification.map_or(SimDuration::ZERO, |(verification, received)| {
+            verification.verify(cx, ix, columns, received)
+        });
         self.note_sighting(cx, ix, item, |sighting, ns| {
             keep_earlier(&mut sighting.seen_ns, ns);
             keep_earlier(&mut sighting.verified_ns, ns + delay.0);
@@ -107,7 +109,7 @@ impl Offers {
         let ns = (cx.now.time - cx.ledger.slot_start(ix)).0;
         let record = cx.core.record(cx.ledger.id(ix).slot);
         if let Some(sighting) =
-            record.and_then(|own| own.sightings.get_mut((subnet - self.first_subnet) as usize))
+            record.and_then(|record| record.sightings.get_mut((subnet - self.first_subnet) as usize))
         {
             note(sighting, ns);
         }
@@ -115,7 +117,7 @@ impl Offers {
 
     /// A node has verified, reconstructed or computed the columns that it keeps.
     pub(in super::super) fn on_verified(&mut self, ix: BlockIx, node: NodeId) {
-        self.verification.iter_mut().for_each(|own| own.finish(ix, node));
+        self.verification.iter_mut().for_each(|verification| verification.finish(ix, node));
     }
 
     /// The node has fetched a block's blobs from its own pool, and publishes the columns that it keeps and did not have.
@@ -141,7 +143,7 @@ impl Offers {
         peer: NodeId,
         block: BlockIx,
     ) -> Option<Next> {
-        self.send(cx, peer, Message::Lack { node: cx.node, block }, CONTROL_BYTES)
+        self.send(cx, peer, Message::ColumnRequest { node: cx.node, block }, CONTROL_BYTES)
     }
 
     /// A peer lacks columns of a block. If the node is past the wait for them, it sends as many as a node keeps.
@@ -169,26 +171,26 @@ impl Offers {
         self.given.contains(&(ix, node))
     }
 
-    /// Whether a node has the columns of a block that it keeps. Before they are published, the block is not out either.
+    /// Whether a node has the columns of a block that it keeps. Before they are published, the block is not published either.
     pub(in super::super) fn has_columns(&self, fabric: &Fabric, node: NodeId, ix: BlockIx) -> bool {
-        !self.verification.as_ref().is_some_and(|own| own.is_pending(ix, node))
+        !self.verification.as_ref().is_some_and(|verification| verification.is_pending(ix, node))
             && self.received(fabric, node, ix) != Received::TooFew
     }
 
     fn received(&self, fabric: &Fabric, node: NodeId, ix: BlockIx) -> Received {
         let parts = &self.contents(ix).items;
-        let (mut kept, mut there) = (0, 0);
+        let (mut kept, mut present) = (0, 0);
         for (part, (item, generation)) in parts.iter().enumerate() {
             if self.keeps(fabric, node, part) {
                 kept += 1;
-                // An item is forgotten when all who keep it have it.
-                there +=
+                // An item is forgotten when all its subscribers have it.
+                present +=
                     usize::from(!fabric.items().is_current(*item, *generation) || fabric.has(node, *item));
             }
         }
-        if there == kept {
+        if present == kept {
             Received::All
-        } else if self.is_sampled() && there * 2 >= parts.len() {
+        } else if self.is_sampled() && present * 2 >= parts.len() {
             Received::Half
         } else {
             Received::TooFew
@@ -200,7 +202,7 @@ impl Offers {
         self.complete.get(&ix).is_some_and(|all| all[node.index()].is_none())
     }
 
-    /// A node has a block's blobs. `has_waited`: the block was there before.
+    /// A node has a block's blobs. `has_waited`: the block arrived first.
     pub(in super::super) fn on_complete(
         &mut self,
         ix: BlockIx,
@@ -224,7 +226,7 @@ impl Offers {
     pub(in super::super) fn close(&mut self, ix: BlockIx, start: SimTime) -> [Option<u64>; 2] {
         self.awaited.remove_range((ix, NodeId(0))..=(ix, NodeId(u32::MAX)));
         self.given.retain(|(block, _)| *block != ix);
-        self.verification.iter_mut().for_each(|own| own.close(ix));
+        self.verification.iter_mut().for_each(|verification| verification.close(ix));
         percentiles(self.complete.remove(&ix).unwrap_or_default().into_iter(), start, [500, 950])
     }
 
@@ -246,12 +248,12 @@ impl Offers {
     }
 }
 
-/// Partitions handle events out of the order of time, so the first to be noted need not be the earliest.
+/// Partitions handle events out of time order, so the first to be recorded need not be the earliest.
 fn keep_earlier(first_ns: &mut Option<u64>, ns: u64) {
     *first_ns = Some(first_ns.map_or(ns, |other_ns| other_ns.min(ns)));
 }
 
-/// Publishes items from a random one on, so that no subnet always comes first.
+/// Publishes items starting at a random one, so that no subnet always comes first.
 fn publish_in_turn(cx: &mut Context<'_>, mut items: Vec<Slot>) {
     let random = draw(cx.fabric.seed(), Purpose::SUBNET, u64::from(cx.node.0), cx.now.time.0);
     let first = uniform_below(random, items.len().max(1) as u64);

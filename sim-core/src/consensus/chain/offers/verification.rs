@@ -57,7 +57,7 @@ impl Verification {
         Self { plan, verifiers, open: SortedMap::new() }
     }
 
-    /// The node publishes columns with so many blobs.
+    /// The node publishes columns with this many blobs.
     pub(super) fn open(&mut self, cx: &Context<'_>, ix: BlockIx, blobs: u32) {
         let progress = vec![Progress::Waiting; cx.core.nodes.count()];
         self.open.insert(ix, Open { blobs: blobs.into(), progress });
@@ -70,21 +70,21 @@ impl Verification {
 
     /// Whether a node still has work to do on a block's columns.
     pub(super) fn is_pending(&self, ix: BlockIx, node: NodeId) -> bool {
-        self.open.get(&ix).is_some_and(|own| own.progress[node.index()] != Progress::Done)
+        self.open.get(&ix).is_some_and(|columns| columns.progress[node.index()] != Progress::Done)
     }
 
     pub(super) fn finish(&mut self, ix: BlockIx, node: NodeId) {
-        if let Some(own) = self.open.get_mut(&ix) {
-            own.progress[node.index()] = Progress::Done;
+        if let Some(columns) = self.open.get_mut(&ix) {
+            columns.progress[node.index()] = Progress::Done;
         }
     }
 
-    /// The time that the node needs to compute the cells of so many blobs.
+    /// The time that the node needs to compute the cells of this many blobs.
     pub(super) fn extending(&self, cx: &Context<'_>, blobs: u32) -> SimDuration {
         self.verifiers.on_all_cores(cx.fabric, cx.node, blobs.into(), self.plan.extend_ns)
     }
 
-    /// A message with so many columns has reached the node. Returns the time until it is verified.
+    /// A message with this many columns has reached the node. Returns the time until it is verified.
     pub(super) fn verify(
         &mut self,
         cx: &mut Context<'_>,
@@ -94,7 +94,7 @@ impl Verification {
     ) -> SimDuration {
         let Some(Open { blobs, progress }) = self.open.get_mut(&ix) else { return SimDuration::ZERO };
         let each_ns = self.plan.verify_ns + *blobs * self.plan.verify_cell_ns;
-        let verified = self.verifiers.run(cx.fabric, cx.node, cx.now.time, (columns, each_ns));
+        let verified = self.verifiers.run(cx.fabric, cx.node, cx.now.time, columns, each_ns);
         let done = match received {
             Received::TooFew => return verified - cx.now.time,
             Received::Half => {
@@ -102,9 +102,10 @@ impl Verification {
             }
             Received::All => verified,
         };
-        let own = &mut progress[cx.node.index()];
-        if *own == Progress::Waiting || matches!(*own, Progress::DoneAt(at) if done < at) {
-            *own = Progress::DoneAt(done);
+        let node_progress = &mut progress[cx.node.index()];
+        if *node_progress == Progress::Waiting || matches!(*node_progress, Progress::DoneAt(at) if done < at)
+        {
+            *node_progress = Progress::DoneAt(done);
             cx.timer_at(cx.node, done, ChainTimer::Columns, ix.0);
         }
         verified - cx.now.time

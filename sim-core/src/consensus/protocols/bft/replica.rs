@@ -1,4 +1,4 @@
-//! One node under [`VotingRules`]: what it does about what it hears. It has no network, no clock and no contents.
+//! One node under [`VotingRules`]: its state machine. It has no network, no clock and no contents.
 //!
 //! A view has at most one proposal, so a view's number stands for its block. A quorum of votes *certifies* it, and a quorum of skip
 //! votes ends the view without it. Two arguments keep finality safe, and they decide when a node may skip:
@@ -6,7 +6,7 @@
 //! * **Without a fast path**, a node may skip a view after voting in it. A skip vote names the highest certificate that its
 //!   sender knows, and the next leader builds on the highest of these. A vote of the last round is only cast by a node that knows
 //!   the block's certificate and has not skipped since, so every later quorum of skip votes names that block or a later one.
-//! * **With a fast path**, a node that has voted skips only after so many others have that the fast path is out of reach. A final
+//! * **With a fast path**, a node that has voted skips only after this many others have that the fast path is out of reach. A final
 //!   view can then never be skipped, and views end strictly in order.
 
 use crate::consensus::signers::Signers;
@@ -23,7 +23,7 @@ pub(super) struct Turn {
     pub view: u32,
     /// The view to build on; 0 is the genesis.
     pub parent: u32,
-    /// A view whose block is to be proposed again: it may have been certified, and the leader who would know has failed.
+    /// A view whose block is to be proposed again: it may have been certified, and the leader that collected its votes has failed.
     pub again: Option<u32>,
 }
 
@@ -43,7 +43,7 @@ pub(super) enum Message {
     Vote { view: u32, round: u8 },
     /// A vote for a view's block from a node that has skipped the view. It counts towards progress only.
     Fallback { view: u32 },
-    /// With the sender's highest certificate, its latest vote and its turn.
+    /// A skip vote, with the sender's highest certificate, its latest vote and its turn.
     Skip { view: u32, high: u32, voted: u32, turn: Turn },
     /// A quorum in a round before the last one, or the one that certifies.
     Certificate { view: u32, round: u8 },
@@ -56,12 +56,12 @@ pub(super) enum Message {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum To {
     All,
-    /// Those whom the rules name for the votes of this view.
+    /// The nodes that collect the votes of this view under the rules.
     Collectors(u32),
     LeaderOf(u32),
 }
 
-/// What a node does.
+/// An action of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {
     /// Casts its first vote in a view. One that is not needed any more only counts as cast.
@@ -81,11 +81,11 @@ pub(super) enum Step {
     Final(u32),
 }
 
-/// What all nodes share, and where one of them puts its steps.
+/// The state that all nodes share, and the list that receives one node's steps.
 pub(super) struct Setting<'a> {
     pub rules: &'a VotingRules,
     pub quorums: &'a Quorums,
-    /// Whether blocks whose votes a failed leader took along are proposed again.
+    /// Whether blocks whose votes were lost with a failed leader are proposed again.
     pub recovers: bool,
     /// By view. A node reads only those for which it holds the proposal, a vote or a certificate.
     pub links: &'a SortedMap<u32, Link>,
@@ -108,7 +108,7 @@ struct View {
     /// First votes and fallback votes together.
     either: Signers,
     skips: Signers,
-    /// The skipping stake by the view in which it had voted last.
+    /// The stake of the skip votes, by the last view in which their senders had voted.
     tips: SortedMap<u32, u64>,
 }
 
@@ -164,14 +164,14 @@ impl Replica {
             *view >= self.floor && self.views.get(view).is_none_or(is_open)
         };
         match message {
-            Message::Vote { view, .. } | Message::Decided { view } => open(view, &|own| !own.is_decided),
-            Message::Certificate { view, round } => open(view, &|own| own.completed < *round),
+            Message::Vote { view, .. } | Message::Decided { view } => open(view, &|state| !state.is_decided),
+            Message::Certificate { view, round } => open(view, &|state| state.completed < *round),
             Message::Fallback { view } | Message::Skip { view, .. } => *view >= self.turn.view,
             Message::Turn(turn) => turn.view > self.turn.view,
         }
     }
 
-    /// It has accepted a view's block.
+    /// The node has accepted a view's block.
     pub fn on_proposal(&mut self, cx: &mut Setting<'_>, view: u32) {
         if let Some(turn) = cx.links[&view].turn {
             // It carries its parent's certificate.
@@ -190,10 +190,10 @@ impl Replica {
 
     /// Casts the first vote in a view, if the rules allow it now.
     fn vote(&mut self, cx: &mut Setting<'_>, view: u32) {
-        let Some(own) = self.views.get(&view).filter(|own| own.has_proposal && !own.has_voted) else {
+        let Some(state) = self.views.get(&view).filter(|state| state.has_proposal && !state.has_voted) else {
             return;
         };
-        let has_skipped = if cx.quorums.fast.is_some() { own.has_skipped } else { self.skipped >= view };
+        let has_skipped = if cx.quorums.fast.is_some() { state.has_skipped } else { self.skipped >= view };
         if has_skipped {
             return;
         }
@@ -235,18 +235,18 @@ impl Replica {
 
     /// Votes in the round after the last one that has a quorum.
     fn vote_again(&mut self, cx: &mut Setting<'_>, view: u32) {
-        let (skipped, own) = (self.skipped, self.at(view));
+        let (skipped, state) = (self.skipped, self.at(view));
         let may_vote = match cx.quorums.fast {
-            Some(_) => own.has_voted && !own.has_skipped && !own.has_fallen_back,
+            Some(_) => state.has_voted && !state.has_skipped && !state.has_fallen_back,
             None => skipped < view,
         };
-        let round = own.completed + 1;
+        let round = state.completed + 1;
         if may_vote
             && !cx.rules.is_pipelined
             && (2..=cx.rules.rounds).contains(&round.into())
-            && own.later < round
+            && state.later < round
         {
-            own.later = round;
+            state.later = round;
             cx.steps.push(Step::Send(Message::Vote { view, round }, To::Collectors(view)));
         }
     }
@@ -284,31 +284,31 @@ impl Replica {
     }
 
     fn on_vote(&mut self, cx: &mut Setting<'_>, (from, stake): (NodeId, u64), view: u32, round: u8) {
-        let (rules, quorums, own) = (cx.rules, cx.quorums, self.at(view));
-        let tally = &mut own.votes[usize::from(round) - 1];
+        let (rules, quorums, state) = (cx.rules, cx.quorums, self.at(view));
+        let tally = &mut state.votes[usize::from(round) - 1];
         if !tally.insert(from.0, stake) {
             return;
         }
         let weight = tally.weight();
         if round == 1 && quorums.fallback.is_some() {
-            own.either.insert(from.0, stake);
+            state.either.insert(from.0, stake);
         }
         let is_last = rules.is_pipelined || u32::from(round) == rules.rounds;
-        let completes = weight >= quorums.certify && own.completed < round && (round == 1 || !is_last);
+        let completes = weight >= quorums.certify && state.completed < round && (round == 1 || !is_last);
         let is_fast = round == 1 && quorums.fast.is_some_and(|fast| weight >= fast);
-        let decides = (is_fast || is_last && weight >= quorums.finalise) && !own.is_decided;
+        let decides = (is_fast || is_last && weight >= quorums.finalise) && !state.is_decided;
         if completes || decides {
             let is_collector =
                 matches!(rules.votes_to, VotesTo::Leader | VotesTo::BothLeaders) && (cx.leads)(view);
-            let tells = rules.broadcasts_certificates || is_collector;
-            // Under pipelining with one threshold, the certificate says it all.
+            let announces = rules.broadcasts_certificates || is_collector;
+            // Under pipelining with one threshold, the certificate implies the decision.
             let is_implied = rules.is_pipelined && quorums.finalise <= quorums.certify;
             if completes {
-                self.complete(cx, view, round, tells);
+                self.complete(cx, view, round, announces);
             }
             // The next leader's own block makes public what its certificate finalises.
-            if decides && (tells || rules.votes_to != VotesTo::NextLeader) {
-                self.decide(cx, view, tells && !is_implied);
+            if decides && (announces || rules.votes_to != VotesTo::NextLeader) {
+                self.decide(cx, view, announces && !is_implied);
             }
         }
         if quorums.fallback.is_some() {
@@ -316,14 +316,14 @@ impl Replica {
         }
     }
 
-    /// A round of a view has a quorum. The node `tells` all others if that is new to it.
-    fn complete(&mut self, cx: &mut Setting<'_>, view: u32, round: u8, tells: bool) {
+    /// A round of a view has a quorum. If that is new to the node and it `announces`, it broadcasts the certificate.
+    fn complete(&mut self, cx: &mut Setting<'_>, view: u32, round: u8, announces: bool) {
         if view < self.floor || self.at(view).completed >= round {
             return;
         }
         self.at(view).completed = round;
         cx.steps.push(Step::Certified(view));
-        cx.steps.extend(tells.then_some(Step::Send(Message::Certificate { view, round }, To::All)));
+        cx.steps.extend(announces.then_some(Step::Send(Message::Certificate { view, round }, To::All)));
         self.vote_again(cx, view);
         self.certify(cx, view);
     }
@@ -337,16 +337,16 @@ impl Replica {
         }
     }
 
-    fn decide(&mut self, cx: &mut Setting<'_>, view: u32, tells: bool) {
+    fn decide(&mut self, cx: &mut Setting<'_>, view: u32, announces: bool) {
         if view < self.floor || std::mem::replace(&mut self.at(view).is_decided, true) {
             return;
         }
         self.complete(cx, view, 1, false);
-        cx.steps.extend(tells.then_some(Step::Send(Message::Decided { view }, To::All)));
+        cx.steps.extend(announces.then_some(Step::Send(Message::Decided { view }, To::All)));
         let depth = if cx.rules.is_pipelined { cx.rules.rounds - 1 } else { 0 };
         let is_chain = view > depth
             && (view - depth + 1..=view)
-                .all(|own| cx.links.get(&own).is_some_and(|link| link.parent + 1 == own));
+                .all(|child| cx.links.get(&child).is_some_and(|link| link.parent + 1 == child));
         if is_chain {
             cx.steps.push(Step::Final(view - depth));
             self.failures = 0;
@@ -364,24 +364,27 @@ impl Replica {
     /// Under a fast path: adds a vote for the other side if the first votes have split, and ends a view that such votes certify.
     fn fall_back(&mut self, cx: &mut Setting<'_>, view: u32) {
         let Some(threshold) = cx.quorums.fallback.filter(|_| view >= self.turn.view) else { return };
-        let own = self.at(view);
-        let (votes, skips) = (own.votes[0].weight(), own.skips.weight());
+        let state = self.at(view);
+        let (votes, skips) = (state.votes[0].weight(), state.skips.weight());
         let is_safe = votes >= threshold || votes > 0 && votes + skips.min(threshold) >= cx.quorums.certify;
-        if own.either.weight() >= cx.quorums.certify {
+        if state.either.weight() >= cx.quorums.certify {
             return self.end_view(cx, Turn { view: view + 1, parent: view, again: None });
         }
-        if !own.has_voted && own.has_skipped && is_safe && !std::mem::replace(&mut own.has_fallen_back, true)
+        if !state.has_voted
+            && state.has_skipped
+            && is_safe
+            && !std::mem::replace(&mut state.has_fallen_back, true)
         {
             cx.steps.push(Step::Send(Message::Fallback { view }, To::All));
-        } else if own.has_voted && !own.has_skipped && skips >= threshold {
+        } else if state.has_voted && !state.has_skipped && skips >= threshold {
             self.skip(cx, view);
             self.skip_unvoted(cx, view + 1..=cx.rules.window_end(view), false);
         }
     }
 
     fn on_skips(&mut self, cx: &mut Setting<'_>, view: u32) {
-        let own = self.at(view);
-        let (weight, has_skipped) = (own.skips.weight(), own.has_skipped);
+        let state = self.at(view);
+        let (weight, has_skipped) = (state.skips.weight(), state.has_skipped);
         let is_in_order = cx.quorums.fast.is_none() || view == self.turn.view;
         if weight >= cx.quorums.skip && is_in_order {
             let again = self.recoverable(cx, view);
@@ -389,7 +392,7 @@ impl Replica {
         } else if cx.quorums.fast.is_some() {
             self.fall_back(cx, view);
         } else if weight > cx.quorums.total - cx.quorums.skip && !has_skipped {
-            // No quorum can do without one of them, so nobody need wait any longer.
+            // Every quorum includes one of these nodes, so further waiting is useless.
             self.enter(cx, view + 1 - cx.rules.views_per_window());
             self.skip(cx, view);
         }
@@ -398,15 +401,15 @@ impl Replica {
     /// The latest proposal that may have been certified, judging by the skip votes of a view.
     fn recoverable(&self, cx: &Setting<'_>, view: u32) -> Option<u32> {
         let mut support: SortedMap<u32, (u64, u32)> = SortedMap::new();
-        // What rests on less than the highest certificate cannot have got one later.
+        // A proposal that builds below the highest certificate cannot have been certified later.
         for (tip, stake) in self.views[&view].tips.range(self.high + 1..).filter(|_| cx.recovers) {
             if cx.links[tip].parent >= self.high {
                 let entry = support.entry(cx.links[tip].origin).or_default();
                 *entry = (entry.0 + stake, *tip);
             }
         }
-        let least = (cx.quorums.certify + cx.quorums.skip).saturating_sub(cx.quorums.total);
-        support.into_values().filter(|(stake, _)| *stake >= least).map(|(_, tip)| tip).max()
+        let min_overlap = (cx.quorums.certify + cx.quorums.skip).saturating_sub(cx.quorums.total);
+        support.into_values().filter(|(stake, _)| *stake >= min_overlap).map(|(_, tip)| tip).max()
     }
 
     pub fn on_timeout(&mut self, cx: &mut Setting<'_>, view: u32) {
@@ -418,7 +421,7 @@ impl Replica {
         if cx.quorums.fast.is_some() {
             self.skip_unvoted(cx, view..=last, true);
         } else {
-            // Those who have not voted may be stuck a view earlier.
+            // Nodes that have not voted may be stuck a view earlier.
             let earlier = cx.rules.window_end(self.turn.view);
             if is_repeated && earlier < last {
                 self.skip(cx, earlier);
@@ -428,7 +431,7 @@ impl Replica {
         cx.steps.push(Step::Wait(view));
     }
 
-    /// Under a fast path: skips those of some views in which it has not voted. If it `repeats`, it sends all else again.
+    /// Under a fast path: skips those of some views in which it has not voted. If it `repeats`, it also resends its other messages.
     fn skip_unvoted(&mut self, cx: &mut Setting<'_>, views: std::ops::RangeInclusive<u32>, repeats: bool) {
         for view in views {
             let &mut View { has_voted, has_skipped, has_fallen_back, .. } = self.at(view);
@@ -455,7 +458,7 @@ impl Replica {
     fn skip_if_broken(&mut self, cx: &mut Setting<'_>) {
         let Turn { view, parent, .. } = self.turn;
         let last = cx.rules.window_end(view);
-        let is_held = self.views.get(&view).is_some_and(|own| own.has_proposal && !own.has_voted)
+        let is_held = self.views.get(&view).is_some_and(|state| state.has_proposal && !state.has_voted)
             && cx.links[&view].turn.is_none();
         if parent + 1 == view || self.high + 1 >= view || !is_held && cx.rules.window_end(view - 1) != last {
             return;

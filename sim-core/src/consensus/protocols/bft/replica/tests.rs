@@ -1,4 +1,4 @@
-//! A few replicas under the default rules, on a network that delays what it likes, and loses what it likes until it heals.
+//! A few replicas under the default rules, on a network with arbitrary delays, and arbitrary loss until it heals.
 
 use super::*;
 use crate::kernel::random::{Purpose, draw};
@@ -21,7 +21,7 @@ struct Network {
     seed: u64,
     recovers: bool,
     replicas: Vec<Replica>,
-    /// So many nodes, from the first on, are down.
+    /// This many nodes, from the first on, are down.
     silent: usize,
     heals: u64,
     now: u64,
@@ -53,18 +53,21 @@ impl Network {
             finals: vec![0; nodes],
             certified: BTreeSet::new(),
         };
-        (network.silent..nodes).for_each(|node| network.ask(node, Replica::start));
+        (network.silent..nodes).for_each(|node| network.call_replica(node, Replica::start));
         while let Some(((now, _), (node, event))) = network.events.pop_first() {
             if now > 2 * UNTIL || now > UNTIL && network.has_had_three_leaders() {
                 break;
             }
             network.now = now;
             match event {
-                Event::Timeout(view) => network.ask(node, |replica, cx| replica.on_timeout(cx, view)),
+                Event::Timeout(view) => {
+                    network.call_replica(node, |replica, cx| replica.on_timeout(cx, view))
+                }
                 Event::Proposal(view) => network.receive(node, view),
                 Event::Message(from, message) => {
-                    network
-                        .ask(node, |replica, cx| replica.on_message(cx, (NodeId(from as u32), 1), message));
+                    network.call_replica(node, |replica, cx| {
+                        replica.on_message(cx, (NodeId(from as u32), 1), message)
+                    });
                 }
             }
         }
@@ -82,7 +85,7 @@ impl Network {
     /// Finality takes three leaders in a row that are up. With seed 1085, the first 35 views have none.
     fn has_had_three_leaders(&self) -> bool {
         let view = self.replicas[self.silent..].iter().map(Replica::view).min().expect("somebody is up");
-        (3..view).any(|last| (last - 2..=last).all(|own| self.leader(own) >= self.silent))
+        (3..view).any(|last| (last - 2..=last).all(|earlier| self.leader(earlier) >= self.silent))
     }
 
     fn block(&self, view: u32) -> u32 {
@@ -135,7 +138,7 @@ impl Network {
             self.chain(self.block(view)).take_while(|block| !self.known[node].contains(block)).collect();
         self.known[node].extend(&missed);
         for view in missed.into_iter().rev().filter(|block| *block != view).chain([view]) {
-            self.ask(node, |replica, cx| replica.on_proposal(cx, view));
+            self.call_replica(node, |replica, cx| replica.on_proposal(cx, view));
         }
     }
 
@@ -156,7 +159,7 @@ impl Network {
         self.broadcast(node, Event::Proposal(turn.view));
     }
 
-    fn ask(&mut self, node: usize, decide: impl FnOnce(&mut Replica, &mut Setting<'_>)) {
+    fn call_replica(&mut self, node: usize, decide: impl FnOnce(&mut Replica, &mut Setting<'_>)) {
         let (rules, mut steps) = (VotingRules::default(), Vec::new());
         let mut replica = std::mem::replace(&mut self.replicas[node], Replica::new());
         let mut setting = Setting {
