@@ -1,7 +1,8 @@
 //! Interventions: how they are made, what they say in words, and what is in force at a time.
 
+pub use sim_core::Model;
 pub use sim_core::net::params::Scope;
-pub use sim_core::scenario::plan::{Algorithm, Change, Intervention, Pipeline, Plan};
+pub use sim_core::scenario::plan::{Algorithm, Change, Intervention, Pipeline};
 
 use crate::format;
 use crate::session::terms::Terms;
@@ -36,7 +37,7 @@ pub fn replace(simulation: &mut Simulation, list: &[Intervention]) -> Result<(),
 }
 
 /// A change in words.
-pub fn words(change: &Change, plan: &Plan) -> String {
+pub fn words(change: &Change, plan: &Model) -> String {
     let of = |scope: Scope| match scope {
         Scope::All => "everywhere".to_owned(),
         Scope::Region(region) => format!("in {}", region_name(plan, region)),
@@ -74,7 +75,7 @@ pub fn words(change: &Change, plan: &Plan) -> String {
 }
 
 /// A selector in words.
-fn conditions(selector: Selector, plan: &Plan) -> String {
+fn conditions(selector: Selector, plan: &Model) -> String {
     let client = |index: usize| plan.nodes.clients.get(index).map_or("?", |(client, _)| &client.name);
     let conditions = [
         selector.role.map(|role| role.plural().to_owned()),
@@ -90,7 +91,7 @@ fn conditions(selector: Selector, plan: &Plan) -> String {
 }
 
 /// When blocks are executed, in words.
-pub fn when(pipeline: Pipeline, plan: &Plan) -> String {
+pub fn when(pipeline: Pipeline, plan: &Model) -> String {
     match pipeline {
         Pipeline::BeforeVoting => format!("before {}", Terms::of(Some(plan)).act),
         Pipeline::AfterVoting => format!("after {}", Terms::of(Some(plan)).act),
@@ -99,12 +100,12 @@ pub fn when(pipeline: Pipeline, plan: &Plan) -> String {
 }
 
 /// Name of a region.
-pub fn region_name(plan: &Plan, region: usize) -> String {
+pub fn region_name(plan: &Model, region: usize) -> String {
     plan.network.latency.regions.get(region).map_or_else(|| "?".to_owned(), |r| format::name(&r.name))
 }
 
 /// Name of a hardware class.
-pub fn class_name(plan: &Plan, class: usize) -> String {
+pub fn class_name(plan: &Model, class: usize) -> String {
     plan.nodes.hardware.get(class).map_or_else(|| "?".to_owned(), |(class, _)| format::name(&class.name))
 }
 
@@ -141,7 +142,7 @@ pub struct Levels {
 
 impl Levels {
     /// What a plan starts with.
-    pub fn of(plan: &Plan) -> Self {
+    pub fn of(plan: &Model) -> Self {
         let chain = plan.chains.first();
         let users = chain
             .and_then(|c| c.workload.users())
@@ -168,14 +169,14 @@ impl Levels {
     }
 
     /// What is in force after the interventions up to `now_ns`.
-    pub fn at(plan: &Plan, list: &[Intervention], now_ns: u64) -> Self {
+    pub fn at(plan: &Model, list: &[Intervention], now_ns: u64) -> Self {
         let mut levels = Self::of(plan);
         list.iter().filter(|i| i.at_ns <= now_ns).for_each(|i| levels.make(&i.change));
         levels
     }
 
     /// What is in force for the nodes of a scope, as far as changes for all nodes or for this very scope have set it.
-    pub fn within(plan: &Plan, list: &[Intervention], now_ns: u64, of: Scope) -> Self {
+    pub fn within(plan: &Model, list: &[Intervention], now_ns: u64, of: Scope) -> Self {
         let mut levels = Self::of(plan);
         let changes = list.iter().filter(|i| i.at_ns <= now_ns).map(|i| &i.change);
         for change in changes.filter(|change| change.scope().is_none_or(|own| own == of || own == Scope::All))

@@ -8,7 +8,7 @@ use crate::session::health::{Clock, Rate};
 use crate::worker::{Act, Cause, Diverged};
 use sim_core::observe::plot::table::{self as plot, DataTable};
 use sim_core::scenario::describe::differences;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::Placement;
 use sim_core::simulation::snapshot::{BlockSummary, Histogram, Snapshot};
 use std::collections::BTreeMap;
@@ -22,7 +22,7 @@ pub struct Lane {
     /// Its name: `base`, or the arm's.
     pub name: String,
     /// What runs.
-    pub plan: Arc<Plan>,
+    pub plan: Arc<Model>,
     /// Where its nodes are; once it is set up.
     pub placement: Option<Arc<Placement>>,
     /// It repeats the base's blocks; never the base.
@@ -45,8 +45,8 @@ pub struct Comparison {
 
 impl Comparison {
     /// Of plans, the base first; nothing is set up yet.
-    pub fn new(plans: &[Plan], alone: u64) -> Self {
-        let lane = |plan: &Plan| Lane {
+    pub fn new(plans: &[Model], alone: u64) -> Self {
+        let lane = |plan: &Model| Lane {
             name: format::name(&plan.name),
             plan: Arc::new(plan.clone()),
             placement: None,
@@ -113,7 +113,7 @@ fn happened(cause: &Cause, node: u32, arm: &str, at_ns: u64) -> String {
 }
 
 /// Time between a plan's blocks, ns.
-pub fn slot_ns(plan: &Plan) -> u64 {
+pub fn slot_ns(plan: &Model) -> u64 {
     plan.chains.first().map_or(1_000_000_000, |c| c.consensus.interval_ns())
 }
 
@@ -121,15 +121,15 @@ pub fn slot_ns(plan: &Plan) -> u64 {
 #[derive(Clone)]
 pub struct Candidate {
     /// The run.
-    pub plan: Plan,
+    pub plan: Model,
     /// What is different in it.
     pub differences: Vec<String>,
 }
 
 impl Candidate {
     /// A plan, with its differences from the base.
-    pub fn new(base: &Plan, plan: Plan) -> Self {
-        let unnamed = Plan { name: base.name.clone(), ..plan.clone() };
+    pub fn new(base: &Model, plan: Model) -> Self {
+        let unnamed = Model { name: base.name.clone(), ..plan.clone() };
         Self { differences: differences(base, &unnamed), plan }
     }
 }
@@ -145,7 +145,7 @@ pub fn candidates(session: &Session) -> Vec<Candidate> {
     let made = &session.frame.interventions;
     if session.comparison.is_none() && **made != base.interventions {
         let name = CURRENT.to_owned();
-        plans.push(Plan { name, interventions: made.to_vec(), ..base.clone() });
+        plans.push(Model { name, interventions: made.to_vec(), ..base.clone() });
     }
     plans.into_iter().map(|plan| Candidate::new(base, plan)).collect()
 }
@@ -240,14 +240,14 @@ pub fn data(names: &[String], rows: &[Row]) -> DataTable {
 }
 
 /// The numbers of runs at one time, with their plans.
-pub fn rows(snapshots: &[&Snapshot], plans: &[&Plan]) -> Vec<Row> {
+pub fn rows(snapshots: &[&Snapshot], plans: &[&Model]) -> Vec<Row> {
     let blocks = common(snapshots);
     let median = |f: &dyn Fn(&BlockSummary) -> Option<u64>| -> Vec<Option<f64>> {
         blocks.iter().map(|of_run| middle(of_run.iter().filter_map(|b| f(b)))).collect()
     };
     // As the report has it: the chain's blocks over all slots after the warm-up that are over.
     let rate = |f: &dyn Fn(&Rate) -> f64| -> Vec<Option<f64>> {
-        let carried = |(snapshot, plan): (&&Snapshot, &&Plan)| {
+        let carried = |(snapshot, plan): (&&Snapshot, &&Model)| {
             Clock::of(snapshot, plan)?.measured_rate().as_ref().map(f)
         };
         snapshots.iter().zip(plans).map(carried).collect()

@@ -34,7 +34,8 @@ use crate::session::Session;
 use crate::settings::Settings;
 use crate::theme::{Tokens, size};
 use eframe::egui::{RichText, Ui};
-use sim_core::scenario::plan::{Plan, WorkloadPlan};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::WorkloadPlan;
 
 /// What a panel may see and change.
 pub struct Cx<'a> {
@@ -79,7 +80,7 @@ pub enum Subject {
 
 impl Subject {
     /// Whether a run of this plan has anything to show of it.
-    pub fn is_in(self, plan: &Plan) -> bool {
+    pub fn is_in(self, plan: &Model) -> bool {
         let mut chains = plan.chains.iter().take(1);
         match self {
             Self::Any | Self::Blocks => true,

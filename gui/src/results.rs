@@ -30,9 +30,9 @@ use sim_core::observe::record::RunRecord;
 use sim_core::observe::report::warnings;
 use sim_core::observe::{Analysis, Earlier, ReportMeta, analyse, check_place, place_results, read_results};
 use sim_core::scenario::Scenario;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::warnings::is_note;
-use sim_core::simulation::experiment::{Hosting, run_paired};
+use sim_core::simulation::experiment::{Hosting, run_models};
 use sim_core::sweep::replicated::{self, Probing};
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -71,7 +71,7 @@ pub struct Answering(Source);
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Reproducing {
     #[serde(with = "crate::wire::as_json")]
-    plans: Vec<Plan>,
+    plans: Vec<Model>,
     pub digests: Vec<String>,
 }
 
@@ -240,8 +240,10 @@ impl Runs for Reproducing {
     type Outcome = Vec<bool>;
 
     fn run(self, watch: &Watch) -> Result<Vec<bool>, String> {
-        let (base, arms) = self.plans.split_first().ok_or("the folder contains no run")?;
-        let records = run_paired(base, arms, all_cores(), watch.monitor(self.plans.len())?);
+        if self.plans.is_empty() {
+            return Err("the folder contains no run".to_owned());
+        }
+        let records = run_models(&self.plans, all_cores(), watch.monitor(self.plans.len())?);
         let records = records.map_err(|error| error.to_string())?;
         Ok(records.iter().zip(&self.digests).map(|(record, digest)| record.digest == *digest).collect())
     }
@@ -300,7 +302,8 @@ impl Folder {
     fn new(path: PathBuf, meta: ReportMeta, records: &[RunRecord], analysis: &Analysis) -> Self {
         let all = figures::about(records, &analysis.table);
         let [warnings, _] = warnings::with_remarks(analysis);
-        let (plans, digests) = records.iter().map(|own| (Plan::clone(&own.plan), own.digest.clone())).unzip();
+        let (plans, digests) =
+            records.iter().map(|own| (Model::clone(&own.model), own.digest.clone())).unzip();
         Self {
             name: path.file_name().unwrap_or_default().to_string_lossy().into_owned(),
             path,
@@ -322,7 +325,7 @@ impl Folder {
         if let Some(stored) = read_bottleneck(path) {
             [analysis.answer.bottleneck, analysis.answer.evidence] = stored;
         }
-        let stored = read.records.first().and_then(|base| read_table(path, &base.plan));
+        let stored = read.records.first().and_then(|base| read_table(path, &base.model));
         let lacks_table = stored.is_none();
         analysis.table = stored.unwrap_or(analysis.table);
         let Manifest { question, command: command_line, version, warnings, partial, .. } = read.manifest;

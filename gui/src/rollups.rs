@@ -176,7 +176,7 @@ impl Lane {
             // Every venue shows the bridges and the travellers of its economy, which stand under the L1.
             let is_venue = run.rollups.venues.iter().any(|venue| venue.chain == chain);
             let (chain, owner) =
-                if is_venue { (0, &run.plan.chains[0].name) } else { (chain, &summary.fleet.name) };
+                if is_venue { (0, &run.model.chains[0].name) } else { (chain, &summary.fleet.name) };
             let own = people.iter().filter(|found| found.fleet == *owner);
             for (number, found) in (0..).zip(own) {
                 let of =
@@ -224,7 +224,7 @@ fn label_in_words(label: &str) -> &str {
 
 fn blobs(run: &RunRecord) -> Option<Blobs> {
     let found = data(run)?;
-    let warm_up = run.plan.run.warm_up;
+    let warm_up = run.model.run.warm_up;
     let blocks = || run.rollups.blob_blocks.iter().filter(|b| b.canonical && b.slot > warm_up);
     Some(Blobs {
         blocks: found.blocks,

@@ -27,7 +27,6 @@ use sim_core::observe::metrics::Metric;
 use sim_core::observe::outcome::metric_of;
 use sim_core::scenario::Scenario;
 use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::Plan;
 use sim_core::simulation::snapshot::{
     BlockKey, BlockSummary, FleetRequest, Followed, NodeState, Request, Snapshot,
 };
@@ -41,9 +40,7 @@ use verdict::{Verdict, verdict_since_change};
 pub struct Opened {
     /// The scenario, arms included.
     pub scenario: Scenario,
-    /// The plan that runs.
-    pub plan: Arc<Plan>,
-    /// The same as a model.
+    /// The model that runs.
     pub model: Arc<Model>,
     /// The metric that the scenario is about.
     pub metric: &'static Metric,
@@ -274,12 +271,11 @@ impl Session {
         });
         let is_probed = self.is_probing && Probes::are_cheap(&scenario);
         self.probes = is_probed.then(|| Probes::start(&scenario, Arc::clone(&self.wake)));
-        let model = Arc::new(Model::from(&*plan));
         // The fleet whose setting was just changed stays chosen.
         let is_same = self.opened.as_ref().is_some_and(|own| own.scenario.path == scenario.path);
         let fleet =
             Some(self.selection.fleet).filter(|fleet| is_same && (*fleet as usize) < plan.rollups.len());
-        self.opened = Some(Opened { scenario, plan, model, metric, placement: None, slot_ns });
+        self.opened = Some(Opened { scenario, model: plan, metric, placement: None, slot_ns });
         self.selection = Selection { fleet: fleet.unwrap_or(0), ..Selection::default() };
         (self.effects, self.zoomed, self.looped) = Default::default();
         self.clock = DisplayClock::default();
@@ -305,9 +301,9 @@ impl Session {
     }
 
     /// Runs the scenario's base and `arms` side by side, up to the present; what runs now is put aside.
-    pub fn compare(&mut self, arms: Vec<Plan>) {
+    pub fn compare(&mut self, arms: Vec<Model>) {
         let Some(opened) = &self.opened else { return };
-        let plans: Vec<Plan> = std::iter::once(opened.scenario.base.clone()).chain(arms).collect();
+        let plans: Vec<Model> = std::iter::once(opened.scenario.base.clone()).chain(arms).collect();
         let (until_ns, before) = (self.frame.now_ns, self.generation);
         let alone = self.comparison.as_ref().map_or(before, |c| c.alone);
         self.generation = self.next_generation();
@@ -393,7 +389,7 @@ impl Session {
         if let Some(opened) =
             self.opened.as_ref().filter(|_| self.is_probing && self.comparison.is_none() && self.is_ready())
         {
-            self.effects.update((&opened.plan, opened.metric), &frame.interventions, &self.wake);
+            self.effects.update((&opened.model, opened.metric), &frame.interventions, &self.wake);
         }
         self.repeat();
         let request = Request {
@@ -629,10 +625,10 @@ impl Session {
     }
 
     /// The plan that runs.
-    pub fn plan(&self) -> Option<&Arc<Plan>> {
+    pub fn plan(&self) -> Option<&Arc<Model>> {
         match self.shown_lane() {
             Some(lane) => Some(&lane.plan),
-            None => self.opened.as_ref().map(|o| &o.plan),
+            None => self.opened.as_ref().map(|o| &o.model),
         }
     }
 

@@ -152,7 +152,7 @@ impl Run {
             leader: arm.verdict.leader().map(|(resource, _)| resource),
             saturated,
             key_figures: metrics::key_figures(among).map(|metric| metric.name.to_owned()).collect(),
-            readings: metrics::of_model(&record.plan).into_iter().map(reading).collect(),
+            readings: metrics::of_model(&record.model).into_iter().map(reading).collect(),
         }
     }
 

@@ -104,7 +104,7 @@ pub struct Venues {
 impl Venues {
     /// From the record of a run and the machines of its fleets.
     pub fn of(run: &RunRecord, machines: &[FleetMachines]) -> Self {
-        let fleets = &run.plan.rollups;
+        let fleets = &run.model.rollups;
         let has_pools =
             run.model().rollups.iter().any(|fleet| fleet.venue.is_some() && fleet.market.is_some());
         let positions = shown(run);
@@ -193,7 +193,7 @@ impl Venues {
 
 /// The positions of the rollups that are shown, by chain and rollup.
 fn shown(run: &RunRecord) -> BTreeMap<(u32, u32), usize> {
-    let fleets = (run.plan.chains.len() as u32..).zip(&run.plan.rollups);
+    let fleets = (run.model.chains.len() as u32..).zip(&run.model.rollups);
     let firsts = fleets.flat_map(|(chain, fleet)| {
         (0..fleet.count.min(SHOWN_MAX as u32)).map(move |rollup| ((chain, rollup), 0_u64))
     });
@@ -212,13 +212,13 @@ pub const L1_SUFFIX: &str = " (L1)";
 
 /// A rollup as its plan has it.
 fn venue(run: &RunRecord, machines: &[FleetMachines], (chain, rollup): (u32, u32)) -> Venue {
-    let Some(fleet) = chain.checked_sub(run.plan.chains.len() as u32) else {
+    let Some(fleet) = chain.checked_sub(run.model.chains.len() as u32) else {
         return Venue {
-            name: format!("{}{L1_SUFFIX}", format::name(&run.plan.chains[0].name)),
+            name: format!("{}{L1_SUFFIX}", format::name(&run.model.chains[0].name)),
             ..Venue::default()
         };
     };
-    let (plan, machines) = (&run.plan.rollups[fleet as usize], &machines[fleet as usize]);
+    let (plan, machines) = (&run.model.rollups[fleet as usize], &machines[fleet as usize]);
     // The shares of very many rollups take too long to lay out.
     let liquidity = plan
         .liquidity

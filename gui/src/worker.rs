@@ -36,7 +36,7 @@ use crate::change::{Change, Intervention};
 use crate::session::causes::Imports;
 use serde::{Deserialize, Serialize};
 use sim_core::net::message::MessageKind;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::snapshot::{BlockKey, Request, Snapshot};
 use sim_core::simulation::{Iteration, Placement};
 use std::path::PathBuf;
@@ -52,9 +52,9 @@ pub(crate) fn spool_folder() -> Option<PathBuf> {
 #[derive(Serialize, Deserialize)]
 pub enum Order {
     /// Begin anew with this plan; `generation` marks all frames and reports that belong to it.
-    Open { plan: Box<Plan>, metric: String, generation: u64, play: bool, first_ns: Option<u64> },
+    Open { plan: Box<Model>, metric: String, generation: u64, play: bool, first_ns: Option<u64> },
     /// Put the present simulation aside and run these side by side, the base first, up to a time, ns.
-    Compare { plans: Vec<Plan>, generation: u64, until_ns: u64 },
+    Compare { plans: Vec<Model>, generation: u64, until_ns: u64 },
     /// Take the simulation again that was put aside.
     EndComparison { generation: u64 },
     /// Go to the first moment at which an arm (1 is the first) parts from the base.

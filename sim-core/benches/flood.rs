@@ -21,6 +21,7 @@ mod flood_yardstick;
 use flood_yardstick::{DEGREE, Flood, YardstickResult};
 use sim_core::kernel::{InverseCdf, Purpose, draw};
 use sim_core::net::topology::Topology;
+use sim_core::scenario::model::{ChainModel, Model, NetworkModel, NodesModel};
 use sim_core::scenario::plan::*;
 use sim_core::simulation::{Resources, Simulation};
 
@@ -83,7 +84,7 @@ fn median(values: &mut [f64]) -> f64 {
 }
 
 /// The network as a plan.
-fn plan(network: &Network, blocks: u32) -> Plan {
+fn plan(network: &Network, blocks: u32) -> Model {
     let regions = REGIONS as usize;
     let region =
         |i: usize| Region { name: format!("r{i}"), latitude_mdeg: 0, longitude_mdeg: i as i32 * 1_000 };
@@ -98,11 +99,11 @@ fn plan(network: &Network, blocks: u32) -> Plan {
         source: bench.into(),
     };
     let profile = sim_core::execution::profile::named("revm43-memory-2026").expect("a built-in profile");
-    Plan {
+    Model {
         name: "base".into(),
         seed: SEED,
         run: RunPlan { blocks, warm_up: 0, partitions: 1 },
-        nodes: NodesPlan {
+        nodes: NodesModel {
             count: network.n_nodes,
             region_weights: (0..regions).map(|r| (r, 1)).collect(),
             hardware: vec![(hardware, 1)],
@@ -112,7 +113,7 @@ fn plan(network: &Network, blocks: u32) -> Plan {
             clients: Vec::new(),
             client_of: Vec::new(),
         },
-        network: NetworkPlan {
+        network: NetworkModel {
             latency: LatencyTable {
                 name: bench.into(),
                 source: bench.into(),
@@ -128,10 +129,13 @@ fn plan(network: &Network, blocks: u32) -> Plan {
             gossip: GossipPlan::Flood,
             protocols: Vec::new(),
             forward: ForwardRule::AfterHeaderCheck { check_ns: 0 },
+            transport: None,
+            counts_redundant: false,
+            sharing_tolerance_ppm: 0,
         },
         interventions: Vec::new(),
         rollups: Vec::new(),
-        chains: vec![ChainPlan {
+        chains: vec![ChainModel {
             name: "main".into(),
             consensus: ConsensusPlan::Broadcast(BroadcastPlan {
                 interval_ns: 3_000_000_000,
@@ -155,12 +159,24 @@ fn plan(network: &Network, blocks: u32) -> Plan {
                 root_batch: None,
             },
             workload: WorkloadPlan::Empty,
+            limits: Default::default(),
+            beacon: None,
+            application: None,
+            voting: None,
+            building: Default::default(),
+            state: Default::default(),
+            frontier: None,
+            path: Default::default(),
         }],
+        metrics: Vec::new(),
+        economy: None,
+        origin: None,
+        host: Default::default(),
     }
 }
 
 /// Seconds and events of a run through the facade, setting up not counted.
-fn full(plan: &Plan, causes: bool) -> (f64, u64) {
+fn full(plan: &Model, causes: bool) -> (f64, u64) {
     let resources = Resources { causes, ..Resources::default() };
     let mut simulation = Simulation::with_resources(plan.clone(), &resources).expect("a sound plan");
     let start = clock::Clock::start();

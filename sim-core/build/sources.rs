@@ -17,6 +17,8 @@ pub const LEFT_OUT: &[&str] = &[
     "src/compare",
     "src/execution/fit",
     "src/execution/fit.rs",
+    "src/migrate",
+    "src/migrate.rs",
     "src/observe/analysis.rs",
     "src/observe/answer",
     "src/observe/bottleneck",

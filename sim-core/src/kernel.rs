@@ -27,7 +27,6 @@ pub mod digest;
 pub(crate) mod encode;
 pub mod event;
 pub(crate) mod expression;
-pub(crate) mod extensible;
 mod extension;
 pub mod ids;
 pub mod jitter;

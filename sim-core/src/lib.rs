@@ -32,6 +32,7 @@
 //! | `build/sources.rs` | the sources and dependencies whose hash names the engine of stored runs; reports and the GUI's dependencies are not among them |
 
 pub mod kernel;
+mod migrate;
 pub mod net;
 pub mod gossip;
 pub mod chain;
@@ -52,10 +53,10 @@ pub use observe::analysis::Analysis;
 pub use observe::measure::{ArmSummary, ChainSummary, summarise};
 pub use observe::record::RunRecord;
 pub use observe::{ReportMeta, WriteOptions, analyse, metrics, read_results, write_results};
-pub use scenario::model::{AsModel, Model};
-pub use scenario::plan::{Change, Intervention, Plan};
+pub use scenario::model::Model;
+pub use scenario::plan::{Change, Intervention};
 pub use scenario::{Changes, Library, Scenario, ScenarioError};
-pub use simulation::experiment::{ExperimentError, Monitor, run_models, run_paired};
+pub use simulation::experiment::{ExperimentError, Monitor, run_models};
 pub use simulation::snapshot::Snapshot;
 pub use simulation::{Checkpoint, Observer, Resources, SetupError, Simulation};
 

@@ -109,7 +109,7 @@ use crate::rollup::economy::observed::Observed;
 use crate::scenario::intervention::{ChangeError, with_deadlines};
 use crate::scenario::limits::INTERVENTIONS_MAX;
 use crate::scenario::model::Model;
-use crate::scenario::plan::{Change, Intervention, Plan};
+use crate::scenario::plan::{Change, Intervention};
 use crate::scenario::registry;
 use crate::workload::economy::Economies;
 use crate::workload::recorded::{RecordedBlocks, RecordedError};
@@ -249,15 +249,13 @@ trait Run: Send {
     fn journals(&self) -> Vec<export::Journals>;
     fn observed_economy(&self) -> Option<Observed>;
     fn clone_box(&self) -> Box<dyn Run>;
-    fn finish(self: Box<Self>, plan: Plan, is_early: bool) -> RunRecord;
+    fn finish(self: Box<Self>, plan: Model, is_early: bool) -> RunRecord;
 }
 
 /// A simulation that can be run, stepped, saved and restored.
 pub struct Simulation {
     world: Box<dyn Run>,
     model: Model,
-    /// The model in its stored form.
-    plan: Plan,
     iteration: Option<Arc<Iteration>>,
 }
 
@@ -287,88 +285,77 @@ impl Simulation {
     /// # Errors
     /// [`SetupError`] if the model is inconsistent or names unusable blocks.
     pub fn of(model: Model) -> Result<Self, SetupError> {
-        Self::new(model.into())
-    }
-
-    /// Like [`Simulation::of`], which supersedes it, for a stored plan.
-    ///
-    /// # Errors
-    /// [`SetupError`] if the plan is inconsistent or names unusable blocks.
-    pub fn new(plan: Plan) -> Result<Self, SetupError> {
-        Self::with_resources(plan, &Resources::default())
+        Self::with_resources(model, &Resources::default())
     }
 
     /// Creates a simulation that shares executions with others.
     ///
     /// # Errors
-    /// As [`Simulation::new`].
-    pub fn with_resources(plan: Plan, resources: &Resources) -> Result<Self, SetupError> {
-        Self::watched(plan, resources, &mut |_| true)
+    /// As [`Simulation::of`].
+    pub fn with_resources(model: Model, resources: &Resources) -> Result<Self, SetupError> {
+        Self::watched(model, resources, &mut |_| true)
     }
 
     /// Like [`Simulation::with_resources`]. While the equilibrium of an economy is solved, `go_on` is shown the iteration so far.
     ///
     /// # Errors
-    /// As [`Simulation::new`], or `go_on` has returned false.
+    /// As [`Simulation::of`], or `go_on` has returned false.
     pub fn watched(
-        plan: Plan,
+        model: Model,
         resources: &Resources,
         go_on: &mut dyn FnMut(&Iteration) -> bool,
     ) -> Result<Self, SetupError> {
-        let network = Model::from(&plan).network;
-        let (main, own) = (network.gossip, network.protocols);
+        let (main, by_topic) = (model.network.gossip.clone(), model.network.protocols.clone());
         match main {
-            // Compiled into a loop of their own: most runs use them.
-            GossipPlan::Flood if own.is_empty() => Self::assembled(plan, resources, go_on, Flood::new),
-            GossipPlan::Gossipsub(gossipsub) if own.is_empty() => {
-                Self::assembled(plan, resources, go_on, |fabric| Gossipsub::new(gossipsub, fabric))
+            // Compiled into a loop of their by_topic: most runs use them.
+            GossipPlan::Flood if by_topic.is_empty() => Self::assembled(model, resources, go_on, Flood::new),
+            GossipPlan::Gossipsub(gossipsub) if by_topic.is_empty() => {
+                Self::assembled(model, resources, go_on, |fabric| Gossipsub::new(gossipsub, fabric))
             }
             main => {
                 let mut externals = Vec::new();
-                for gossip in std::iter::once(&main).chain(own.iter().map(|(_, gossip)| gossip)) {
+                for gossip in std::iter::once(&main).chain(by_topic.iter().map(|(_, gossip)| gossip)) {
                     if let GossipPlan::External(named) = gossip.carrier() {
                         externals.push((
                             named.clone(),
-                            registry::dissemination(named, plan.nodes.count).map_err(SetupError::Plan)?,
+                            registry::dissemination(named, model.nodes.count).map_err(SetupError::Plan)?,
                         ));
                     }
                 }
-                Self::assembled(plan, resources, go_on, |fabric| {
-                    ByTopic::with_extensions(&main, &own, fabric, &externals)
+                Self::assembled(model, resources, go_on, |fabric| {
+                    ByTopic::with_extensions(&main, &by_topic, fabric, &externals)
                 })
             }
         }
     }
 
-    /// Creates a simulation with the caller's dissemination protocol instead of the plan's.
+    /// Creates a simulation with the caller's dissemination protocol instead of the model's.
     ///
     /// # Errors
-    /// As [`Simulation::new`].
+    /// As [`Simulation::of`].
     pub fn with_dissemination<D: Dissemination>(
-        plan: Plan,
+        model: Model,
         resources: &Resources,
         protocol: impl FnOnce(&Fabric) -> D,
     ) -> Result<Self, SetupError> {
-        Self::assembled(plan, resources, &mut |_| true, protocol)
+        Self::assembled(model, resources, &mut |_| true, protocol)
     }
 
     fn assembled<D: Dissemination>(
-        plan: Plan,
+        model: Model,
         resources: &Resources,
         go_on: equilibrium::GoOn<'_>,
         protocol: impl FnOnce(&Fabric) -> D,
     ) -> Result<Self, SetupError> {
-        let model = Model::from(&plan);
         let (solved, iteration) = equilibrium::solved(&model, resources, go_on)?.unzip();
         let world: World<D> = assemble::assemble(solved.as_ref().unwrap_or(&model), resources, protocol)?;
-        let mut simulation = Self { world: Box::new(world), model, plan, iteration: iteration.map(Arc::new) };
+        let mut simulation = Self { world: Box::new(world), model, iteration: iteration.map(Arc::new) };
         simulation.copy_interventions();
         Ok(simulation)
     }
 
     fn copy_interventions(&mut self) {
         self.model.interventions = self.world.timeline().list().to_vec();
-        self.plan.interventions.clone_from(&self.model.interventions);
     }
 
     /// Keeps memory flat from now on: old votes are summed up, and included transactions move to a temporary file in `folder`.
@@ -414,11 +401,6 @@ impl Simulation {
     /// The model, including the interventions applied so far.
     pub fn model(&self) -> &Model {
         &self.model
-    }
-
-    /// The model in its stored form.
-    pub fn plan(&self) -> &Plan {
-        &self.plan
     }
 
     /// The current simulated time; all earlier events have been handled.
@@ -494,7 +476,7 @@ impl Simulation {
         if self.is_finished() {
             return Err(ApplyError::Over);
         }
-        if self.plan.interventions.len() >= INTERVENTIONS_MAX {
+        if self.model.interventions.len() >= INTERVENTIONS_MAX {
             return Err(ApplyError::TooMany);
         }
         let intervention = Intervention { at_ns: self.world.next_free_moment().0, change };
@@ -505,7 +487,7 @@ impl Simulation {
 
     /// All interventions, applied and pending.
     pub fn interventions(&self) -> &[Intervention] {
-        &self.plan.interventions
+        &self.model.interventions
     }
 
     /// Replaces the pending interventions. `list` must also contain those already applied. To change one of those, first
@@ -606,17 +588,17 @@ impl Simulation {
 
     /// The digest that [`Simulation::finish`] would give now. This builds a whole record, but leaves the simulation unchanged.
     pub fn outcome_digest(&self) -> String {
-        self.world.clone_box().finish(self.plan.clone(), false).digest
+        self.world.clone_box().finish(self.model.clone(), false).digest
     }
 
     /// Ends the run and returns its record.
     pub fn finish(self) -> RunRecord {
-        self.world.finish(self.plan, false)
+        self.world.finish(self.model, false)
     }
 
     /// The same for a run that may not have reached its end. Only the blocks that have had time to finish are measured.
     pub fn finish_early(self) -> RunRecord {
         let is_early = !self.is_finished();
-        self.world.finish(self.plan, is_early)
+        self.world.finish(self.model, is_early)
     }
 }

@@ -3,7 +3,7 @@
 //! `cargo bench -p validation --bench transport`
 
 use anyhow::Result;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
 use std::path::Path;
 use std::time::Instant;
@@ -20,7 +20,7 @@ fn seconds<T>(work: impl FnOnce() -> Result<T>) -> Result<f64> {
 }
 
 /// The shortest of three runs of each plan, taken in turns, s.
-fn shortest<const N: usize>(plans: &[Plan; N]) -> Result<[f64; N]> {
+fn shortest<const N: usize>(plans: &[Model; N]) -> Result<[f64; N]> {
     let mut least = [f64::INFINITY; N];
     for _ in 0..3 {
         for (least, plan) in least.iter_mut().zip(plans) {

@@ -16,7 +16,7 @@ use sim_core::net::fabric::Fabric;
 use sim_core::net::items::{Item, Slot};
 use sim_core::net::message::{MessageKind, timer};
 use sim_core::net::subnets::Subnets;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::{Resources, Simulation};
 use std::path::Path;
@@ -164,7 +164,7 @@ fn main() -> anyhow::Result<()> {
         "| votes of others | verified after, median / 95 % | final after, median / 95 % | sent by a node |"
     );
     println!("|---|---|---|---|");
-    let load = |background: &str| -> anyhow::Result<Plan> {
+    let load = |background: &str| -> anyhow::Result<Model> {
         let set = vec![format!("network.connections.background={background}")];
         let changes = Changes { set, ..Changes::default() };
         Ok(Scenario::parse(SCENARIO, Path::new("example"), &Library::default(), &changes)?.base)
@@ -174,7 +174,7 @@ fn main() -> anyhow::Result<()> {
     report("one by one, in waves", &load("0 bit/s")?, true)
 }
 
-fn report(name: &str, plan: &Plan, is_crowded: bool) -> anyhow::Result<()> {
+fn report(name: &str, plan: &Model, is_crowded: bool) -> anyhow::Result<()> {
     let sim_core::scenario::plan::GossipPlan::Gossipsub(gossip) = plan.network.gossip.clone() else {
         anyhow::bail!("the preset uses gossipsub");
     };

@@ -1,7 +1,7 @@
 //! The floods of the table, and those with a closed form.
 
 use anyhow::{Context, Result};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use std::fmt::Write;
 use std::path::Path;
 use validation::reference::packets::{Load, Network};
@@ -68,7 +68,7 @@ impl Flood {
     }
 
     /// Lightcone's input, with `network.connections` changed by `set`.
-    pub fn plan(&self, seed: u64, set: &[&str]) -> Result<Plan> {
+    pub fn plan(&self, seed: u64, set: &[&str]) -> Result<Model> {
         let mut plan = Case { seed, ..self.case }.plan(set)?;
         if let Some([up_bps, down_bps]) = self.uniform_bps {
             plan.network.latency.one_way_ns.iter_mut().for_each(|row| row.fill(UNIFORM_LATENCY_NS));

@@ -99,7 +99,7 @@ fn main() -> Result<()> {
     for seed in first..first + runs {
         let text = scenario(seed);
         let parsed = Scenario::parse(&text, Path::new("drawn.ron"), &Library::default(), &Changes::default());
-        let mut simulation = Simulation::new(parsed.with_context(|| text.clone())?.base)?;
+        let mut simulation = Simulation::of(parsed.with_context(|| text.clone())?.base)?;
         let node = (seed % FEWEST_NODES) as u32;
         simulation.log_fork_choice(node);
         simulation.run().with_context(|| text.clone())?;

@@ -6,6 +6,7 @@ use sim_core::kernel::random::{Purpose, draw};
 use sim_core::net::data;
 use sim_core::net::topology::Topology;
 use sim_core::observe::record::RunRecord;
+use sim_core::scenario::model::{ChainModel, Model, NetworkModel, NodesModel};
 use sim_core::scenario::plan::*;
 use sim_core::simulation::Simulation;
 
@@ -82,7 +83,7 @@ impl Study {
     ///
     /// # Errors
     /// A data file of the simulator is missing.
-    pub fn plan(&self) -> Result<Plan> {
+    pub fn plan(&self) -> Result<Model> {
         let latency = data::latency_table(self.latency)?;
         let region_weights = if latency.regions.len() == 1 {
             vec![(0, 1)]
@@ -91,11 +92,11 @@ impl Study {
         };
         let name = profile::names().first().copied().context("the simulator ships a cost profile")?;
         let profile = profile::named(name).context("the first profile exists")?;
-        Ok(Plan {
+        Ok(Model {
             name: "study".to_owned(),
             seed: self.seed,
             run: RunPlan { blocks: self.payloads, warm_up: 0, partitions: 1 },
-            nodes: NodesPlan {
+            nodes: NodesModel {
                 count: self.nodes,
                 region_weights,
                 hardware: self.hardware.clone(),
@@ -105,7 +106,7 @@ impl Study {
                 clients: Vec::new(),
                 client_of: Vec::new(),
             },
-            network: NetworkPlan {
+            network: NetworkModel {
                 latency,
                 latency_scale_ppm: self.latency_scale_ppm,
                 jitter: self.jitter.clone(),
@@ -116,10 +117,13 @@ impl Study {
                 gossip: self.gossip.clone(),
                 protocols: Vec::new(),
                 forward: ForwardRule::AfterHeaderCheck { check_ns: 0 },
+                transport: None,
+                counts_redundant: false,
+                sharing_tolerance_ppm: 0,
             },
             interventions: Vec::new(),
             rollups: Vec::new(),
-            chains: vec![ChainPlan {
+            chains: vec![ChainModel {
                 name: "payloads".to_owned(),
                 consensus: ConsensusPlan::Broadcast(BroadcastPlan {
                     interval_ns: self.interval_ns,
@@ -143,7 +147,19 @@ impl Study {
                     root_batch: None,
                 },
                 workload: WorkloadPlan::Empty,
+                limits: Default::default(),
+                beacon: None,
+                application: None,
+                voting: None,
+                building: Default::default(),
+                state: Default::default(),
+                frontier: None,
+                path: Default::default(),
             }],
+            metrics: Vec::new(),
+            economy: None,
+            origin: None,
+            host: Default::default(),
         })
     }
 
@@ -160,8 +176,8 @@ impl Study {
 ///
 /// # Errors
 /// The plan cannot be run.
-pub fn run(plan: Plan) -> Result<RunRecord> {
-    let mut simulation = Simulation::new(plan)?;
+pub fn run(plan: Model) -> Result<RunRecord> {
+    let mut simulation = Simulation::of(plan)?;
     simulation.run()?;
     let record = simulation.finish();
     anyhow::ensure!(record.observed_every == 1, "the study observes only some of its nodes");
@@ -188,14 +204,14 @@ pub fn gossipsub() -> GossipsubPlan {
 ///
 /// # Errors
 /// No such graph.
-pub fn graph(plan: &Plan) -> Result<Topology> {
+pub fn graph(plan: &Model) -> Result<Topology> {
     let draws = |k| draw(plan.seed, Purpose::TOPOLOGY, 0, k);
     Ok(Topology::build(&plan.network.topology, plan.nodes.count, draws)?)
 }
 
 /// The least latency a message between two regions can have, from the plan's numbers alone: base x scale x
 /// floor of the jitter, rounded down to a nanosecond.
-pub fn latency_floor_ns(plan: &Plan, from: u32, to: u32) -> u64 {
+pub fn latency_floor_ns(plan: &Model, from: u32, to: u32) -> u64 {
     let network = &plan.network;
     let base = u128::from(network.latency.one_way_ns[from as usize][to as usize]);
     let scaled = base * u128::from(network.latency_scale_ppm) * u128::from(network.jitter.floor_ppm);
@@ -204,7 +220,7 @@ pub fn latency_floor_ns(plan: &Plan, from: u32, to: u32) -> u64 {
 
 /// (up, down) line rates of every node of a run, bit/s.
 pub fn rates(record: &RunRecord) -> Vec<(u64, u64)> {
-    let class = |n: &sim_core::observe::record::NodeRecord| &record.plan.nodes.hardware[n.class as usize].0;
+    let class = |n: &sim_core::observe::record::NodeRecord| &record.model.nodes.hardware[n.class as usize].0;
     record.nodes.iter().map(|n| (class(n).up_bps, class(n).down_bps)).collect()
 }
 

@@ -3,7 +3,7 @@
 //! `cargo test -p validation --profile checked --features formats`: what is built for these few comparisons takes minutes,
 //! so that only `.ci/full` makes them.
 
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario, de, presets, reader, spec, tree};
 use std::path::Path;
 
@@ -38,5 +38,5 @@ fn a_plan_survives_being_written_into_a_manifest() {
     let (library, changes) = (Library::default(), Changes::default());
     let plan = Scenario::parse(SHIPPED[0], Path::new("quickstart.ron"), &library, &changes).unwrap().base;
     let json = serde_json::to_string(&plan).unwrap();
-    assert_eq!(serde_json::from_str::<Plan>(&json).unwrap(), plan);
+    assert_eq!(serde_json::from_str::<Model>(&json).unwrap(), plan);
 }

@@ -296,7 +296,7 @@ fn a_run_with_interventions_replays_without_the_window_to_the_same_digest() {
     let frame = Arc::clone(&window.state().session.frame);
     let mut plan = (**window.state().session.plan().expect("a scenario is open")).clone();
     plan.interventions = frame.interventions.to_vec();
-    let mut alone = Simulation::new(plan).expect("the plan is sound");
+    let mut alone = Simulation::of(plan).expect("the plan is sound");
     alone.run_until(SimTime(frame.snapshot.now_ns), u64::MAX).expect("it runs");
     assert_eq!(alone.digest(), frame.snapshot.digest);
 }

@@ -6,9 +6,9 @@ use crate::session::effects::Pair;
 use crate::session::probes::Probed;
 use crate::{wire, worker};
 use serde::Serialize;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::simulation::experiment::{Monitor, run_models};
 use std::num::NonZeroUsize;
 use std::path::Path;
 use std::time::Duration;
@@ -66,7 +66,7 @@ pub fn receive(kind: &str, json: &str) {
 pub fn digests(text: &str, set: Vec<String>) -> Result<Vec<String>, JsError> {
     let changes = Changes { set, ..Changes::default() };
     let scenario = Scenario::parse(text, Path::new("scenario"), &Library::default(), &changes)?;
-    let plans: Vec<Plan> = wire::read_request(&wire::request(&scenario.plans().collect::<Vec<_>>()));
-    let records = run_paired(&plans[0], &plans[1..], NonZeroUsize::MIN, &Monitor::new(plans.len()))?;
+    let plans: Vec<Model> = wire::read_request(&wire::request(&scenario.plans().collect::<Vec<_>>()));
+    let records = run_models(&plans, NonZeroUsize::MIN, &Monitor::new(plans.len()))?;
     Ok(records.into_iter().map(|record| record.digest).collect())
 }

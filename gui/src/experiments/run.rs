@@ -149,7 +149,7 @@ impl Call<'_> {
             warnings.extend(scenario.warnings.iter().map(|own| format!("{}: {}", own.path, own.message)));
             answer = answer.or(scenario.answer);
             let base = first.get_or_insert_with(|| scenario.model());
-            scenario.base.edit(|model| model.continue_from(base));
+            scenario.base.continue_from(base);
             let side = Side::of(&format!("{key} = {name}"), vec![(scenario.base, None)], None)?;
             estimate(side.plan()).check(&side.label, available_bytes())?;
             Ok(Side { input_files, ..side })

@@ -82,13 +82,13 @@ impl Cell {
 mod tests {
     use super::*;
     use crate::files::check::check;
-    use sim_core::{Model, Plan};
+    use sim_core::Model;
 
     #[test]
     fn every_cell_is_read_and_scales_todays_scenario() {
         assert_eq!(cells().len(), 3 * 5 * 5);
-        let rates = |plan: &Plan, factor: u32| -> Vec<u64> {
-            let economy = Model::from(plan).economy.expect("an economy");
+        let rates = |plan: &Model, factor: u32| -> Vec<u64> {
+            let economy = plan.economy.as_ref().expect("an economy");
             let all =
                 economy.classes.iter().map(|class| class.rate_milli_tps).chain([economy.rate_milli_tps]);
             all.map(|rate| rate * u64::from(factor)).collect()

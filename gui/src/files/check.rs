@@ -5,7 +5,7 @@ use crate::worker::available_bytes;
 use sim_core::scenario::error::Place;
 use sim_core::scenario::estimate::{MEMORY_VARIABLE, TooLarge, cpu_s, estimate};
 use sim_core::scenario::link::needed_file;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario, ScenarioError};
 use sim_core::sweep::replicated::estimated_cpu_s;
 use std::path::Path;
@@ -70,7 +70,7 @@ fn name(path: &Path) -> String {
 ///
 /// # Errors
 /// It is too large, in words.
-pub fn fits(plan: &Plan, path: &Path) -> Result<(), String> {
+pub fn fits(plan: &Model, path: &Path) -> Result<(), String> {
     estimate(plan).check(&plan.name, available_bytes()).map_err(|error| match error {
         TooLarge::Memory { .. } if browser().is_some() => {
             format!("This run is too large for a browser: {error}. {}", instead(&name(path)))

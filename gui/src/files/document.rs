@@ -4,7 +4,8 @@
 //! the text, and taken back it is gone from it. So saving is writing the text, and a crash loses what the text
 //! would have lost.
 
-use crate::change::{Intervention, Plan};
+use crate::change::Intervention;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::save;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,7 +15,7 @@ struct Run {
     /// Number of the opened simulation.
     generation: u64,
     /// As it was started, its own interventions included.
-    plan: Arc<Plan>,
+    plan: Arc<Model>,
     /// The text it was started from.
     original: String,
     /// The same with the interventions as they are now.
@@ -130,7 +131,7 @@ impl Document {
     }
 
     /// `text`, a text of this document, was started as simulation `generation`.
-    pub fn runs(&mut self, generation: u64, plan: Arc<Plan>, text: String) {
+    pub fn runs(&mut self, generation: u64, plan: Arc<Model>, text: String) {
         let list = Arc::new(plan.interventions.clone());
         let written = written(&text);
         self.run = Some(Run { generation, plan, original: text.clone(), text, list, written });
@@ -176,7 +177,7 @@ impl Document {
             return;
         }
         let (same, own) = (run.text == self.text, run.plan.interventions == **list);
-        let plan = Plan { interventions: list.to_vec(), ..(*run.plan).clone() };
+        let plan = Model { interventions: list.to_vec(), ..(*run.plan).clone() };
         let text =
             if own { Some(run.original.clone()) } else { save::with_interventions(&run.original, &plan) };
         let Some(text) = text else {
@@ -212,7 +213,7 @@ mod tests {
 
     const TEXT: &str = "// Mine.\n(version: 1, nodes: (count: 40), seed: 5)\n";
 
-    fn plan(text: &str) -> Arc<Plan> {
+    fn plan(text: &str) -> Arc<Model> {
         let read = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
         Arc::new(read.expect("a scenario").base)
     }

@@ -16,7 +16,6 @@ use crate::results::outcome::COMPARISON;
 use crate::theme::Tokens;
 use eframe::egui::{Context, ViewportCommand};
 use sim_core::scenario::link::{self, Link};
-use sim_core::scenario::model::Model;
 use sim_core::scenario::{Scenario, shipped};
 use sim_core::sweep::find::kept;
 use std::path::{Path, PathBuf};
@@ -201,7 +200,7 @@ impl App {
         let (text, reference) = (self.files.document.text(), self.files.document.reference());
         let model = |text: &str| {
             let checked = super::check::check(text, &reference);
-            checked.scenario.map(|own| Model::from(&own.base)).ok_or(checked.refusal.unwrap_or_default())
+            checked.scenario.map(|own| own.base.clone()).ok_or(checked.refusal.unwrap_or_default())
         };
         let so_far = self.files.variation().cloned();
         let so_far = so_far.unwrap_or_else(|| {

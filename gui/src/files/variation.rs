@@ -4,7 +4,7 @@ use crate::form::arms::Arm;
 use crate::form::text;
 use crate::format;
 use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::{Intervention, Plan};
+use sim_core::scenario::plan::Intervention;
 use sim_core::scenario::save;
 use sim_core::scenario::units::{Duration, Real, TxRate};
 use std::collections::BTreeMap;
@@ -125,8 +125,8 @@ impl Variation {
     }
 
     /// The run's interventions have been written into `text`. They stay when the changes are taken back.
-    pub fn follow(&mut self, text: &str, plan: &Plan, interventions: &[Intervention]) {
-        let plan = || Plan { interventions: interventions.to_vec(), ..plan.clone() };
+    pub fn follow(&mut self, text: &str, plan: &Model, interventions: &[Intervention]) {
+        let plan = || Model { interventions: interventions.to_vec(), ..plan.clone() };
         if self.after != text
             && let Some(before) = save::with_interventions(&self.before, &plan())
         {
@@ -158,8 +158,7 @@ mod tests {
     #[test]
     fn a_doubled_flashblock_still_divides_its_block() {
         let text = r#"(version: 1, rollups: [Fleet(block: "1 s", flashblock: "200 ms")])"#;
-        let model =
-            |text: &str| Model::from(&check(text, "a.ron".as_ref()).scenario.expect("it is sound").base);
+        let model = |text: &str| check(text, "a.ron".as_ref()).scenario.expect("it is sound").base;
         let varied = Variation::of(text).with(&model(text), 0, (Setting::BlockTime, true));
         assert_eq!(model(&varied.expect("it is changed").after).rollups[0].rules.soft_ns, 500_000_000);
     }
@@ -169,11 +168,11 @@ mod tests {
         let text = "(version: 1, rollups: [Fleet()])";
         let scenario = |text: &str| check(text, "a.ron".as_ref()).scenario.expect("it is sound");
         let base = scenario(text).base;
-        let varied = Variation::of(text).with(&Model::from(&base), 0, (Setting::Speed, true));
+        let varied = Variation::of(text).with(&base.clone(), 0, (Setting::Speed, true));
         let mut varied = varied.expect("it is changed");
         let change = sim_core::scenario::plan::Change::Latency { factor_ppm: 2_000_000 };
         let plan =
-            Plan { interventions: vec![Intervention { at_ns: 7, change }], ..scenario(&varied.after).base };
+            Model { interventions: vec![Intervention { at_ns: 7, change }], ..scenario(&varied.after).base };
         let text = save::with_interventions(&varied.after, &plan).expect("it takes them");
         varied.follow(&text, &plan, &plan.interventions);
         let with_arm = scenario(&varied.as_arm().expect("it takes an arm"));

@@ -3,7 +3,7 @@
 
 use super::Projection;
 use eframe::egui::{Pos2, Vec2, vec2};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::Placement;
 
 /// Positions of all nodes.
@@ -25,7 +25,7 @@ const GOLDEN: f32 = 2.399_963_2;
 
 impl Places {
     /// Places every node; dots are `scale` times as large as usual.
-    pub fn new(plan: &Plan, placement: &Placement, projection: &Projection, scale: f32) -> Self {
+    pub fn new(plan: &Model, placement: &Placement, projection: &Projection, scale: f32) -> Self {
         let regions = &plan.network.latency.regions;
         let mut members: Vec<Vec<u32>> = vec![Vec::new(); regions.len()];
         for (node, region) in placement.regions.iter().enumerate() {

@@ -96,7 +96,7 @@ impl Compare {
         }
     }
 
-    fn add(&mut self, base: &sim_core::scenario::plan::Plan, cx: &mut Cx<'_>) {
+    fn add(&mut self, base: &sim_core::scenario::model::Model, cx: &mut Cx<'_>) {
         let path = self.path.trim().to_owned();
         match Scenario::load(&path) {
             Ok(other) => {

@@ -18,7 +18,7 @@ use eframe::egui::{
     WidgetInfo, vec2,
 };
 use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::scenario::plan::{ChainPlan, Plan};
+use sim_core::scenario::model::{ChainModel, Model};
 use std::sync::Arc;
 
 /// The controls.
@@ -112,7 +112,7 @@ fn effects(session: &Session) -> Vec<(Change, [String; 2])> {
 }
 
 /// The slowest and the fastest uplink with a factor on the scenario's bandwidth.
-fn uplinks(plan: &Plan, factor: f64) -> String {
+fn uplinks(plan: &Model, factor: f64) -> String {
     let factor = factor * ppm(plan.network.bandwidth_scale_ppm);
     let classes = plan.nodes.hardware.iter().filter(|(_, share)| *share > 0).map(|(class, _)| class.up_bps);
     let ends = [classes.clone().min(), classes.max()];
@@ -128,7 +128,7 @@ impl Controls {
         &mut self,
         ui: &mut Ui,
         tokens: &Tokens,
-        plan: &Plan,
+        plan: &Model,
         levels: &Levels,
         made: &mut Vec<Change>,
     ) {
@@ -162,7 +162,7 @@ impl Controls {
         &mut self,
         ui: &mut Ui,
         tokens: &Tokens,
-        plan: &Plan,
+        plan: &Model,
         levels: &Levels,
         made: &mut Vec<Change>,
     ) {
@@ -197,13 +197,13 @@ impl Controls {
             choose(&mut columns[0], "Serial", Algorithm::Serial);
             choose(&mut columns[1], "Block-STM", Algorithm::BlockStm);
         });
-        if plan.chains.iter().all(ChainPlan::has_access_lists) {
+        if plan.chains.iter().all(ChainModel::has_access_lists) {
             choose(ui, "By access lists", Algorithm::AccessList);
         }
     }
 
     /// When what happens in a slot: execution, and the deadlines of votes and payloads.
-    fn slot(&mut self, ui: &mut Ui, tokens: &Tokens, plan: &Plan, levels: &Levels, made: &mut Vec<Change>) {
+    fn slot(&mut self, ui: &mut Ui, tokens: &Tokens, plan: &Model, levels: &Levels, made: &mut Vec<Change>) {
         let Some(pipeline) = levels.pipeline else { return };
         let whose = if plan.rollups.is_empty() { "Blocks" } else { "L1 blocks" };
         title(ui, tokens, &format!("{whose} executed before or after {}", Terms::of(Some(plan)).act));
@@ -246,7 +246,14 @@ impl Controls {
         ui.add_space(size::GAP);
     }
 
-    fn demand(&mut self, ui: &mut Ui, tokens: &Tokens, plan: &Plan, levels: &Levels, made: &mut Vec<Change>) {
+    fn demand(
+        &mut self,
+        ui: &mut Ui,
+        tokens: &Tokens,
+        plan: &Model,
+        levels: &Levels,
+        made: &mut Vec<Change>,
+    ) {
         let users = plan.chains.first().is_some_and(|chain| chain.workload.users().is_some());
         if plan.chains.is_empty() {
             return;
@@ -285,7 +292,7 @@ impl Controls {
         &mut self,
         ui: &mut Ui,
         tokens: &Tokens,
-        plan: &Plan,
+        plan: &Model,
         levels: &Levels,
         made: &mut Vec<Change>,
     ) {

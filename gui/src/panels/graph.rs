@@ -10,7 +10,7 @@ use crate::paint::{Dots, Strokes};
 use crate::session::late::Deadline;
 use crate::theme::size;
 use eframe::egui::{Align2, Color32, FontId, Pos2, Rect, Role, Sense, Stroke, Ui, Vec2, WidgetInfo, vec2};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::Placement;
 use sim_core::simulation::snapshot::{BlockSummary, NO_SENDER};
 use std::f32::consts::TAU;
@@ -168,7 +168,7 @@ impl Panel for Graph {
 }
 
 impl Directions {
-    fn new(plan: &Plan, placement: &Placement, key: usize) -> Self {
+    fn new(plan: &Model, placement: &Placement, key: usize) -> Self {
         let regions = &plan.network.latency.regions;
         let mut members: Vec<Vec<usize>> = vec![Vec::new(); regions.len()];
         for (node, region) in placement.regions.iter().enumerate() {

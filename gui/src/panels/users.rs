@@ -13,7 +13,7 @@ use sim_core::observe::plot::scale::Scale;
 use sim_core::observe::plot::table::{Cell, DataTable};
 use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Series};
 use sim_core::observe::record::Resource;
-use sim_core::scenario::plan::ChainPlan;
+use sim_core::scenario::model::ChainModel;
 use sim_core::simulation::snapshot::Histogram;
 use std::collections::BTreeSet;
 
@@ -99,7 +99,7 @@ pub fn figure(ui: &mut Ui, tokens: &Tokens, label: &str, value: &str) {
 fn waits(ui: &mut Ui, tokens: &Tokens, session: &Session) {
     let curves = curves(session);
     let Some(all) = curves.first() else {
-        let has_users = |chain: &ChainPlan| chain.workload.users().is_some();
+        let has_users = |chain: &ChainModel| chain.workload.users().is_some();
         let text = if session.plan().is_none_or(|plan| plan.chains.iter().any(has_users)) {
             "Appears with the first block that has transactions"
         } else {

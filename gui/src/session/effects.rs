@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use sim_core::observe::measure::summarise;
 use sim_core::observe::metrics::Metric;
 use sim_core::observe::outcome::{Estimate, metric_of, values_of};
-use sim_core::scenario::plan::Plan;
-use sim_core::simulation::experiment::run_paired;
+use sim_core::scenario::model::Model;
+use sim_core::simulation::experiment::run_models;
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 
@@ -45,8 +45,8 @@ struct Measurement {
 /// The runs without and with a change, and the name of the metric.
 #[derive(Serialize, Deserialize)]
 pub struct Pair {
-    without: Plan,
-    with: Plan,
+    without: Model,
+    with: Model,
     metric: String,
 }
 
@@ -61,7 +61,7 @@ impl Effects {
     /// Follows the interventions of a run of `plan`. Those of the plan itself are not measured.
     pub fn update(
         &mut self,
-        (plan, metric): (&Plan, &'static Metric),
+        (plan, metric): (&Model, &'static Metric),
         list: &Arc<Vec<Intervention>>,
         wake: &Arc<dyn Fn() + Send + Sync>,
     ) {
@@ -107,8 +107,8 @@ impl Effects {
 }
 
 impl Measurement {
-    fn start(&mut self, plan: &Plan, metric: &'static Metric, wake: Arc<dyn Fn() + Send + Sync>) {
-        let mut without = Plan { interventions: self.others.clone(), ..plan.clone() };
+    fn start(&mut self, plan: &Model, metric: &'static Metric, wake: Arc<dyn Fn() + Send + Sync>) {
+        let mut without = Model { interventions: self.others.clone(), ..plan.clone() };
         let slot = u32::try_from(self.made.at_ns / crate::compare::slot_ns(plan)).unwrap_or(u32::MAX);
         without.run.warm_up = plan.run.warm_up.max(slot);
         without.run.blocks = (plan.run.warm_up + plan.run.blocks)
@@ -129,7 +129,8 @@ impl Runs for Pair {
     fn run(self, watch: &Watch) -> Result<Effect, String> {
         let Self { without, with, metric } = self;
         let metric = metric_of(Some(&metric), &without);
-        let records = run_paired(&without, &[with], NonZeroUsize::MIN, watch.monitor(2)?)
+        let blocks = without.run.blocks;
+        let records = run_models(&[without, with], NonZeroUsize::MIN, watch.monitor(2)?)
             .map_err(|error| error.to_string())?;
         let [before, after] = [0, 1].map(|run| [values_of(&summarise(&records[run]))]);
         let (before, after) =
@@ -143,7 +144,7 @@ impl Runs for Pair {
             after.text(metric),
             before.text(metric),
             change.unwrap_or_default(),
-            format::plural(without.run.blocks.into(), "block")
+            format::plural(blocks.into(), "block")
         );
         let brief = format!("from {} to {}", before.text(metric), after.text(metric));
         Ok(Effect { values: [before.mean, after.mean], brief, text })

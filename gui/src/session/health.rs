@@ -2,7 +2,7 @@
 //! stands still. Slot by slot, and over the latest slots in words.
 
 use crate::format::{self, plural};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::snapshot::{Snapshot, Standing};
 use std::ops::RangeInclusive;
 
@@ -53,7 +53,7 @@ pub struct Clock<'a> {
 
 impl<'a> Clock<'a> {
     /// `None` if the plan has no such chain.
-    pub fn of(snapshot: &'a Snapshot, plan: &Plan) -> Option<Self> {
+    pub fn of(snapshot: &'a Snapshot, plan: &Model) -> Option<Self> {
         let chain = plan.chains.get(snapshot.chain as usize).or(plan.chains.first())?;
         let (warm_up, blocks) = plan.slots_of(chain);
         let starts_ns = (!chain.consensus.keeps_time()).then(|| {
@@ -132,11 +132,10 @@ impl<'a> Clock<'a> {
 }
 
 /// Every slot that is over, oldest first; none on a chain without slots.
-pub fn slots(snapshot: &Snapshot, plan: &Plan) -> Vec<SlotState> {
+pub fn slots(snapshot: &Snapshot, plan: &Model) -> Vec<SlotState> {
     let has_slots = plan.chains.get(snapshot.chain as usize).is_some_and(|c| c.consensus.slot_ns().is_some());
     let Some(clock) = Clock::of(snapshot, plan).filter(|_| has_slots) else { return Vec::new() };
-    let model = sim_core::Model::from(plan);
-    let epochs = model.chains[snapshot.chain as usize].epochs();
+    let epochs = plan.chains[snapshot.chain as usize].epochs();
     // Finality by epochs comes in the slots after the measured ones.
     let latest = snapshot.blocks.last().filter(|_| epochs.is_some()).map_or(0, |block| block.key.slot);
     let over = clock.last_over_until(latest).max(clock.last_over()) as usize;
@@ -269,7 +268,7 @@ mod tests {
 
     const SLOT_NS: u64 = 2_000_000_000;
 
-    fn plan() -> Plan {
+    fn plan() -> Model {
         let text = "(version: 1, base: \"ethereum-2026\", nodes: (count: 40), run: (blocks: 30, warm_up: 0), \
                     chain: (slot: \"2 s\", attest_by: \"1 s\"))";
         let read = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());

@@ -56,7 +56,7 @@ impl<'a> Deadline<'a> {
     /// What kept the block from a node until `done_ns`, if an intervention did.
     fn fault(&self, node: u32, done_ns: u64) -> Option<&'static str> {
         let (list, start_ns) = (&self.session.frame.interventions, self.block.slot_start_ns);
-        let population = LazyCell::new(|| self.session.plan().map(|plan| Population::of(&**plan)));
+        let population = LazyCell::new(|| self.session.plan().map(|plan| Population::of(plan)));
         let was_down = |ns: u64| population.as_ref().is_some_and(|own| at_node(own, list, ns, node).1);
         let mut meanwhile = list.iter().filter(|made| (start_ns..=done_ns).contains(&made.at_ns));
         if meanwhile.any(|made| {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::observe::outcome::metric_of;
 use sim_core::observe::record::Resource;
 use sim_core::scenario::Scenario;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::experiment::Hosting;
 use sim_core::sweep::replicated::{self, Probing};
 use std::num::NonZeroUsize;
@@ -28,7 +28,7 @@ pub struct Bottleneck {
 /// A base to be probed.
 #[derive(Serialize, Deserialize)]
 pub struct Probed {
-    base: Plan,
+    base: Model,
     metric: String,
     replications: u32,
 }

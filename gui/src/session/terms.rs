@@ -1,6 +1,7 @@
 //! The words that fit a chain's consensus protocol: mined chains have no stake, slots or votes.
 
-use sim_core::scenario::plan::{ConsensusPlan, Plan};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::ConsensusPlan;
 
 /// The terms of the first chain.
 #[derive(Clone, Copy, Debug)]
@@ -21,7 +22,7 @@ pub struct Terms {
 
 impl Terms {
     /// The terms of a plan; without one, those of a chain with slots.
-    pub fn of(plan: Option<&Plan>) -> Self {
+    pub fn of(plan: Option<&Model>) -> Self {
         let slots = Self {
             is_mined: false,
             has_votes: true,

@@ -95,7 +95,7 @@ fn act(run: &Simulation, node: u32, at_ns: u64, before: &[u64; MessageKind::COUN
 /// not decided yet.
 fn awaited(mut run: Simulation, node: u32, act: Act) -> Option<u64> {
     let (Act::Published(key) | Act::Received(key) | Act::Executed(key)) = act else { return None };
-    let slot_ns = run.plan().chains.first().map(|chain| chain.consensus.interval_ns())?;
+    let slot_ns = run.model().chains.first().map(|chain| chain.consensus.interval_ns())?;
     let until_ns = slot_ns * (u64::from(key.slot) + 1);
     while run.now().0 < until_ns && !run.is_finished() {
         let next = SimTime((run.now().0 + STRIDE_NS).min(until_ns));

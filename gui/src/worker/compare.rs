@@ -4,7 +4,7 @@ use super::cause::Before;
 use super::run::{Live, Runner, stopped};
 use super::{Act, Busy, Diverged, Report};
 use sim_core::kernel::time::SimTime;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::Observer;
 use sim_core::simulation::snapshot::{BlockKey, NodeState, Request, Snapshot};
 use std::sync::atomic::Ordering;
@@ -20,7 +20,7 @@ impl Runner {
     /// Puts the present simulation aside and runs others up to `until_ns`. If they are refused, it is taken again.
     pub(super) async fn compare(
         &mut self,
-        plans: Vec<Plan>,
+        plans: Vec<Model>,
         generation: u64,
         until_ns: u64,
     ) -> Result<(), String> {

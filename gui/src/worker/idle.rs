@@ -1,7 +1,7 @@
 //! Recognises the minutes between mined blocks, in which there is nothing to see. Skipping them changes the pace, never the run.
 
 use super::run::Live;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::snapshot::{BlockSummary, Request, Snapshot};
 
 /// The block interval from which idle time is skipped, ns.
@@ -12,7 +12,7 @@ const LINGER_NS: u64 = 2_000_000_000;
 pub const STEP_NS: u64 = 20_000_000;
 
 /// Whether a plan has long times in which nothing happens: one chain without votes or rollups, and with rare blocks.
-pub fn skips_idle_time(plan: &Plan) -> bool {
+pub fn skips_idle_time(plan: &Model) -> bool {
     let [chain] = &plan.chains[..] else { return false };
     plan.rollups.is_empty()
         && chain.consensus.slot_ns().is_none()
@@ -22,7 +22,7 @@ pub fn skips_idle_time(plan: &Plan) -> bool {
 /// Whether all runs wait for their next block.
 pub fn is_idle(live: &mut Live) -> bool {
     live.runs.runs().iter().zip(&mut live.observers).all(|(run, observer)| {
-        if !skips_idle_time(run.plan()) {
+        if !skips_idle_time(run.model()) {
             return false;
         }
         let mut snapshot = Snapshot::default();

@@ -15,7 +15,7 @@ use sim_core::kernel::time::SimTime;
 use sim_core::observe::metrics::Metric;
 use sim_core::observe::outcome::metric_of;
 use sim_core::scenario::estimate::estimate;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::lockstep::Lockstep;
 use sim_core::simulation::snapshot::Request;
 use sim_core::simulation::{Iteration, Observer, Resources, SetupError, Simulation, is_long};
@@ -258,7 +258,7 @@ impl Runner {
 
     async fn open(
         &mut self,
-        plan: Plan,
+        plan: Model,
         generation: u64,
         play: bool,
         first_ns: Option<u64>,
@@ -276,7 +276,7 @@ impl Runner {
     }
 
     /// Sets simulations up, in place of the present ones; false if they are refused, and nothing runs then.
-    pub(super) fn set_up(&mut self, plans: Vec<Plan>, generation: u64) -> bool {
+    pub(super) fn set_up(&mut self, plans: Vec<Model>, generation: u64) -> bool {
         (self.live, self.solving) = (None, None);
         (self.generation, self.playing) = (generation, false);
         self.publish(Some(Busy { what: "Setting up the run".to_owned(), share: None }));
@@ -296,7 +296,7 @@ impl Runner {
         }
     }
 
-    fn made(&mut self, plans: Vec<Plan>) -> Result<Live, String> {
+    fn made(&mut self, plans: Vec<Model>) -> Result<Live, String> {
         let mut left = self.limits.available_bytes;
         for plan in &plans {
             let cost = estimate(plan);
@@ -318,7 +318,7 @@ impl Runner {
             u64::MAX
         });
         // A panic here is that of a plan, not of a run.
-        let made = catch_unwind(AssertUnwindSafe(|| match <[Plan; 1]>::try_from(plans) {
+        let made = catch_unwind(AssertUnwindSafe(|| match <[Model; 1]>::try_from(plans) {
             Ok([plan]) => {
                 let run = Simulation::watched(plan, &resources, &mut |iteration| self.solves(iteration));
                 let run = streamed(run.map_err(|error| refused((0, error)))?, spool.as_deref())?;
@@ -643,7 +643,7 @@ mod tests {
     fn a_run_that_cannot_keep_its_past_on_disk_is_refused() {
         let text = r#"(version: 1, base: "broadcast", nodes: (count: 20))"#;
         let scenario = Scenario::parse(text, "test.ron".as_ref(), &Library::default(), &Changes::default());
-        let run = Simulation::new(scenario.expect("a scenario").base).expect("a run");
+        let run = Simulation::of(scenario.expect("a scenario").base).expect("a run");
         let refusal = streamed(run, Some(Path::new("no such folder"))).err().expect("a refusal");
         assert!(refusal.contains("in no such folder, but no file can be created"), "{refusal}");
     }

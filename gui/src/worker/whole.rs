@@ -170,7 +170,7 @@ fn added_up(mut whole: Whole, runs: Vec<Simulation>, metric: Option<&'static Met
     let mut analysis = analyse(&records);
     if let Some(metric) = metric {
         let (base, arms) =
-            (&records[0].plan, analysis.arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])));
+            (&records[0].model, analysis.arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])));
         let table = Outcome::about(metric, &[base.seed], &arms.collect::<Vec<_>>());
         analysis.conclude(table, Bottleneck::estimated(metric, base, &analysis.arms[0]));
     }
@@ -186,7 +186,7 @@ fn added_up(mut whole: Whole, runs: Vec<Simulation>, metric: Option<&'static Met
 
 /// The waits of the first chain's users by region. A snapshot has only those of final blocks.
 fn confirmation(record: &RunRecord) -> Confirmation {
-    let regions = vec![Histogram::default(); record.plan.network.latency.regions.len()];
+    let regions = vec![Histogram::default(); record.model.network.latency.regions.len()];
     let mut waits = Confirmation { included: regions.clone(), finalised: regions };
     for tx in record.all_transactions().filter(|tx| tx.chain == 0) {
         for (regions, at_ns) in [(&mut waits.included, tx.included_ns), (&mut waits.finalised, tx.final_ns)] {

@@ -7,8 +7,9 @@ use crate::task::CheckTask;
 use sim_core::observe::bottleneck::first_probes;
 use sim_core::scenario::describe::{describe, differences, write_plan};
 use sim_core::scenario::estimate::{Estimate, estimate};
+use sim_core::scenario::model::Model;
 use sim_core::scenario::notes::Notes;
-use sim_core::scenario::plan::{Plan, WorkloadPlan};
+use sim_core::scenario::plan::WorkloadPlan;
 use sim_core::scenario::resolve::thousands;
 use sim_core::scenario::tree::Sources;
 use sim_core::scenario::units::Duration;
@@ -95,7 +96,7 @@ fn report(scenario: &Scenario, dormant: &[Warning], out: &mut dyn Write) -> Resu
 }
 
 /// What the base consists of.
-fn size(plan: &Plan) -> String {
+fn size(plan: &Model) -> String {
     let Estimate { nodes, edges, transactions, simulated_ns, .. } = estimate(plan);
     format!(
         "{} nodes, {} connections, {} transactions, {} simulated",

@@ -11,7 +11,7 @@ use sim_core::observe::slots::{self, SlotFigure};
 use sim_core::observe::{
     Analysis, Earlier, OutputError, Placed, Report, ReportMeta, check_place, place_results, rollups,
 };
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::warnings::is_note;
 use sim_core::scenario::{Library, Scenario};
 use sim_core::simulation::experiment::{ExperimentError, Hosting, Monitor};
@@ -352,7 +352,7 @@ impl Watched<'_> {
         let width = self.scenario.plans().map(|p| p.name.chars().count()).max().unwrap_or(4);
         let style = ProgressStyle::with_template(&format!("{{prefix:{width}}} {{bar:28}} {{wide_msg}}"))
             .unwrap_or_else(|_| ProgressStyle::default_bar());
-        let bar = |plan: &Plan| {
+        let bar = |plan: &Model| {
             let bar = group.add(ProgressBar::new(STEPS).with_style(style.clone()));
             bar.set_prefix(terminal::shown(&plan.name).into_owned());
             bar.set_message(if has_recorded(plan) { "reading and executing blocks" } else { "waiting" });
@@ -388,7 +388,7 @@ impl Watched<'_> {
     }
 }
 
-fn has_recorded(plan: &Plan) -> bool {
+fn has_recorded(plan: &Model) -> bool {
     plan.chains.iter().any(|c| c.workload.recorded().is_some())
 }
 

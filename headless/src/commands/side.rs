@@ -33,9 +33,9 @@ pub fn load_with_metric(task: &SideTask, out: &mut dyn Write) -> Result<(Side, &
         if !task.set.is_empty() {
             writeln!(out, "note: --set does not apply to finished results: {source} is used unchanged")?;
         }
-        let table = manifest.arms.first().and_then(|base| read_table(&task.path, &base.plan));
+        let table = manifest.arms.first().and_then(|base| read_table(&task.path, &base.model));
         answer = table.and_then(|table| table.metrics.first().copied());
-        manifest.arms.into_iter().map(|arm| (arm.plan, Some(arm.digest))).collect()
+        manifest.arms.into_iter().map(|arm| (arm.model, Some(arm.digest))).collect()
     } else {
         let changes = Changes { set: task.set.clone(), ..Changes::default() };
         let scenario;

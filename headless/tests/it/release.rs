@@ -103,7 +103,7 @@ fn shipped_scenarios_of_releases_are_sound_and_run_in_small() {
         let changes = Changes { set: set.into_iter().map(str::to_owned).collect(), ..Changes::default() };
         let scenario = Scenario::load_with(&file, &changes).unwrap_or_else(|e| panic!("{e}"));
         let mut simulation =
-            Simulation::new(scenario.base).unwrap_or_else(|e| panic!("{}: {e}", file.display()));
+            Simulation::of(scenario.base).unwrap_or_else(|e| panic!("{}: {e}", file.display()));
         simulation.run().unwrap_or_else(|e| panic!("{}: {e}", file.display()));
         assert!(!simulation.finish().blocks.is_empty(), "{}", file.display());
     }

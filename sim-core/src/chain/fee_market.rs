@@ -26,7 +26,6 @@ pub mod local;
 pub mod resources;
 pub mod windows;
 
-use super::limits::BlockLimits;
 use super::transaction::{Transaction, effective_tip};
 use parallel_evm::{Address, Location, TxReport};
 use resources::RESOURCES;
@@ -69,7 +68,7 @@ pub trait FeeMarket {
     fn update(&self, state: &MarketState, used: &BlockUse) -> MarketState;
 }
 
-/// A fee market of a chain, as a plan carries it. A line here makes a market known.
+/// The fee market of a chain.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FeeMarketPlan {
     /// One base fee.
@@ -84,13 +83,6 @@ pub enum FeeMarketPlan {
     CapAndLocal(cap_and_local::CapAndLocal),
     /// A block is as full as its scarcest resource.
     Resources(resources::Resources),
-    /// One of the others, selling blocks with other limits than [`BlockLimits::ETHEREUM`].
-    Limited {
-        /// How the space is priced.
-        pricing: Box<FeeMarketPlan>,
-        /// How much space there is, apart from gas.
-        limits: BlockLimits,
-    },
 }
 
 impl Default for FeeMarketPlan {
@@ -109,36 +101,6 @@ impl FeeMarketPlan {
             Self::Local(market) => market,
             Self::CapAndLocal(market) => market,
             Self::Resources(market) => market,
-            Self::Limited { pricing, .. } => pricing.market(),
-        }
-    }
-
-    /// The rule for prices alone: never [`FeeMarketPlan::Limited`].
-    pub fn pricing(&self) -> &Self {
-        match self {
-            Self::Limited { pricing, .. } => pricing.pricing(),
-            plain => plain,
-        }
-    }
-
-    /// The limits of the blocks that it sells.
-    #[deprecated(note = "read the field `limits` of a `ChainModel`")]
-    pub fn limits(&self) -> BlockLimits {
-        match self {
-            Self::Limited { limits, .. } => *limits,
-            _ => BlockLimits::ETHEREUM,
-        }
-    }
-
-    /// The same prices for blocks with these limits.
-    #[must_use]
-    #[deprecated(note = "assign the field `limits` of a `ChainModel`")]
-    pub fn with_limits(&self, limits: BlockLimits) -> Self {
-        let pricing = self.pricing().clone();
-        if limits == BlockLimits::ETHEREUM {
-            pricing
-        } else {
-            Self::Limited { pricing: Box::new(pricing), limits }
         }
     }
 }

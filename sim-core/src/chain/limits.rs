@@ -8,7 +8,7 @@
 
 use super::fork::Fork;
 use super::transaction::string_len;
-use crate::kernel::extensible::is_default;
+use crate::kernel::encode::is_default;
 use crate::kernel::sorted::SortedMap;
 use parallel_evm::BlockGas;
 use schemars::JsonSchema;

@@ -83,7 +83,7 @@ pub fn difference(a: &Side, b: &Side) -> Result<Difference, SideError> {
         let node = *p.nodes.first()?;
         let simulation = &pair.runs()[0];
         // Followers come after the nodes.
-        let plan = simulation.plan();
+        let plan = simulation.model();
         let (region, class) = Population::of(plan).site(node)?;
         let (region, class) = (plan.network.latency.regions.get(region)?, plan.nodes.hardware.get(class)?);
         Some(FirstNode { node, region: region.name.clone(), class: class.0.name.clone() })

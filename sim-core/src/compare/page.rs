@@ -67,7 +67,7 @@ struct Manifest<'a> {
     pinned: bool,
     seeds: Vec<u64>,
     digests: Vec<[&'a str; 2]>,
-    plans: [&'a crate::scenario::plan::Plan; 2],
+    plans: [&'a crate::scenario::model::Model; 2],
 }
 
 /// Says before the work whether a folder may be written: it does not exist, is empty, or holds a comparison.

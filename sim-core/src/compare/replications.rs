@@ -11,9 +11,8 @@ use crate::observe::precision::{Bounds, Observation, Pairs, has_t_interval, leas
 use crate::observe::report::warnings::of_runs;
 use crate::observe::warnings::{RunWarning, RunWarningKind};
 use crate::scenario::model::Model;
-use crate::scenario::plan::Plan;
 use crate::simulation::SetupError;
-use crate::simulation::experiment::{ExperimentError, Monitor, run_paired, same_contents};
+use crate::simulation::experiment::{ExperimentError, Monitor, run_models, same_contents};
 use crate::sweep::load::replication_seed;
 use crate::sweep::runner::{Call, Request};
 use crate::sweep::stats::{Difference, Interval, Intervals, mean};
@@ -189,11 +188,7 @@ impl Replicated {
         });
         let mut all = of_runs(&stored.collect::<Vec<_>>());
         all.extend((0..2).filter_map(|side| self.missing_values(side)));
-        if sides
-            .map(|side| Model::from(side.plan()))
-            .iter()
-            .all(|model| model.fits_appeal() && !model.inherits_appeal())
-        {
+        if sides.map(Side::plan).iter().all(|model| model.fits_appeal() && !model.inherits_appeal()) {
             let message = "Each side fits its appeals to its own settings, so the venues' shares cannot respond to the difference. An arm keeps those of its base.";
             all.push(RunWarning::new(RunWarningKind::Equilibria, message));
         }
@@ -226,8 +221,8 @@ impl Replicated {
 }
 
 /// A side's plan under its label, which errors name.
-fn plan_of(side: &Side, seed: u64) -> Plan {
-    Plan { name: side.label.clone(), seed, ..side.plan().clone() }
+fn plan_of(side: &Side, seed: u64) -> Model {
+    Model { name: side.label.clone(), seed, ..side.plan().clone() }
 }
 
 /// Runs `count` pairs on up to `threads` threads in a temporary folder; `done` counts the finished ones.
@@ -299,7 +294,7 @@ pub fn replicate_in(
             return Ok(Pair { seed, runs: [a, b] });
         }
         // A stored failure is only text. Repeating the pair tells what kind it is.
-        let repeated = run_paired(&plan(0, seed), &[plan(1, seed)], NonZeroUsize::MIN, &Monitor::new(2));
+        let repeated = run_models(&[plan(0, seed), plan(1, seed)], NonZeroUsize::MIN, &Monitor::new(2));
         let problem = "an earlier call failed where this one does not; choose another folder".to_owned();
         Err(repeated.err().unwrap_or(ExperimentError::Setup {
             arm: sides[0].label.clone(),

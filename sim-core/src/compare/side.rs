@@ -1,7 +1,7 @@
 //! One of the two things that are compared.
 
 use crate::scenario::library::InputFiles;
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 use crate::scenario::shipped::{self, Kind};
 use crate::scenario::{Changes, Library, Scenario, ScenarioError};
 use crate::simulation::experiment::same_contents;
@@ -16,9 +16,9 @@ pub struct Side {
     /// What it is called in messages: where it came from, and which arm.
     pub label: String,
     /// The base run it was made beside.
-    pub base: Plan,
+    pub base: Model,
     /// The arm, if it is not the base itself.
-    pub arm: Option<Plan>,
+    pub arm: Option<Model>,
     /// Digest that was recorded when it was run before.
     pub recorded: Option<String>,
     /// The scenario and the files that it reads, which a comparison copies into its folder.
@@ -73,7 +73,7 @@ impl Side {
     ///
     /// # Errors
     /// [`NoArm`]: none of the plans has that name.
-    pub fn of(source: &str, runs: Vec<(Plan, Option<String>)>, arm: Option<&str>) -> Result<Self, NoArm> {
+    pub fn of(source: &str, runs: Vec<(Model, Option<String>)>, arm: Option<&str>) -> Result<Self, NoArm> {
         let known: Vec<String> = runs.iter().map(|(plan, _)| plan.name.clone()).collect();
         let at = match arm {
             None => Some(0).filter(|_| !runs.is_empty()),
@@ -91,7 +91,7 @@ impl Side {
     }
 
     /// The plan that is run.
-    pub fn plan(&self) -> &Plan {
+    pub fn plan(&self) -> &Model {
         self.arm.as_ref().unwrap_or(&self.base)
     }
 
@@ -102,7 +102,7 @@ impl Side {
     /// [`SideError`]: it cannot be set up, or its base cannot be run.
     pub fn simulation(&self, resources: &Resources) -> Result<Simulation, SideError> {
         let users = self.base.chains.iter().any(|c| c.workload.users().is_some());
-        let make = |plan: &Plan, resources: &Resources| {
+        let make = |plan: &Model, resources: &Resources| {
             Simulation::with_resources(plan.clone(), resources)
                 .map_err(|e| SideError::Setup { label: self.label.clone(), source: Box::new(e) })
         };

@@ -16,7 +16,7 @@ pub struct Behaviour {
     /// Only the intervention `Behave` applies this to the network.
     pub(crate) dropped_ppm: u64,
     pub(crate) censored_ppm: u64,
-    #[serde(skip_serializing_if = "crate::kernel::extensible::is_default")]
+    #[serde(skip_serializing_if = "crate::kernel::encode::is_default")]
     pub(crate) ignores_lists: bool,
 }
 

@@ -39,7 +39,7 @@ pub struct Measurement {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub oversized: Option<OversizedBlocks>,
     /// The transactions of the whole run that RPC nodes refused because no block could hold them.
-    #[serde(default, skip_serializing_if = "crate::kernel::extensible::is_default")]
+    #[serde(default, skip_serializing_if = "crate::kernel::encode::is_default")]
     pub refused_transactions: u64,
 }
 

@@ -1,6 +1,5 @@
 //! Parameters of consensus: plain data, as a resolved plan carries them.
 
-use super::beacon::{BeaconPlan, EpochsPlan};
 use crate::kernel::ExtensionPlan;
 use crate::net::message::Topic;
 use serde::{Deserialize, Serialize};
@@ -18,8 +17,6 @@ pub enum ConsensusPlan {
     Nakamoto(NakamotoPlan),
     /// A view-based protocol from outside the crate.
     External(ExternalPlan),
-    /// `Slots` with mechanisms of Ethereum's beacon chain, such as relays and epochs. Only a plan has this variant.
-    Beacon(SlotsPlan, Box<BeaconPlan>),
 }
 
 /// Parameters of a protocol from outside the crate.
@@ -43,27 +40,14 @@ pub const EXTRA_SLOTS: u32 = 8;
 
 /// Properties common to all protocols.
 impl ConsensusPlan {
-    /// The parameters of `Slots`, with or without a [`BeaconPlan`].
+    /// The parameters of `Slots`.
     pub fn slots(&self) -> Option<&SlotsPlan> {
-        if let Self::Slots(slots) | Self::Beacon(slots, _) = self { Some(slots) } else { None }
+        if let Self::Slots(slots) = self { Some(slots) } else { None }
     }
 
     /// The same, to change them.
     pub fn slots_mut(&mut self) -> Option<&mut SlotsPlan> {
-        if let Self::Slots(slots) | Self::Beacon(slots, _) = self { Some(slots) } else { None }
-    }
-
-    /// The mechanisms of the beacon chain, if it has any.
-    #[deprecated(note = "read the field `beacon` of a `ChainModel`")]
-    pub fn beacon(&self) -> Option<&BeaconPlan> {
-        if let Self::Beacon(_, beacon) = self { Some(beacon) } else { None }
-    }
-
-    /// The epochs, if finality takes them.
-    #[deprecated(note = "use `ChainModel::epochs`")]
-    #[allow(deprecated)]
-    pub fn epochs(&self) -> Option<&EpochsPlan> {
-        self.beacon()?.epochs.as_ref()
+        if let Self::Slots(slots) = self { Some(slots) } else { None }
     }
 
     /// The topic that carries the contents of blocks.
@@ -74,7 +58,7 @@ impl ConsensusPlan {
     /// Time between slots or (mean) between payloads, ns.
     pub fn interval_ns(&self) -> u64 {
         match self {
-            Self::Slots(slots) | Self::Beacon(slots, _) => slots.slot_ns,
+            Self::Slots(slots) => slots.slot_ns,
             Self::Broadcast(broadcast) => broadcast.interval_ns,
             Self::Bft(BftPlan { pace_ns, .. }) | Self::External(ExternalPlan { pace_ns, .. }) => *pace_ns,
             Self::Nakamoto(nakamoto) => nakamoto.interval_ns,
@@ -96,12 +80,6 @@ impl ConsensusPlan {
 
     /// The latest end of a run of this many blocks, ns: twice their duration if every view times out, plus twice the wait for
     /// finality by epochs, plus nine times the planned drain time.
-    #[deprecated(note = "use `Model::latest_end_ns`")]
-    #[allow(deprecated)]
-    pub fn latest_end_ns(&self, blocks: u32) -> u64 {
-        self.end_at_slowest_ns(blocks, self.epochs().map_or(0, EpochsPlan::slots_until_final))
-    }
-
     pub(crate) fn end_at_slowest_ns(&self, blocks: u32, slots_until_final: u32) -> u64 {
         let slowest_ns = self.interval_ns().max(self.votes_by_ns().unwrap_or(0));
         let slots = 2 * (u64::from(blocks) + u64::from(slots_until_final));
@@ -111,7 +89,7 @@ impl ConsensusPlan {
     /// The drain time: how long a run continues after the last block, ns.
     pub fn drain_ns(&self) -> u64 {
         match self {
-            Self::Slots(slots) | Self::Beacon(slots, _) => slots.slot_ns * DRAIN_INTERVALS,
+            Self::Slots(slots) => slots.slot_ns * DRAIN_INTERVALS,
             Self::Broadcast(broadcast) => broadcast.drain_ns(),
             Self::Bft(BftPlan { pace_ns, timeout_ns, .. })
             | Self::External(ExternalPlan { pace_ns, timeout_ns, .. }) => {
@@ -129,7 +107,7 @@ impl ConsensusPlan {
     /// Applies `scale` to the block interval and to the deadlines within a slot.
     pub(crate) fn scale_times(&mut self, scale: impl Fn(u64) -> u64) {
         let times = match self {
-            Self::Slots(own) | Self::Beacon(own, _) => {
+            Self::Slots(own) => {
                 let mut times = vec![&mut own.slot_ns, &mut own.attest_by_ns, &mut own.aggregate_by_ns];
                 times.extend(
                     own.payload
@@ -160,13 +138,13 @@ impl ConsensusPlan {
 
     /// Whether blocks follow a clock. Otherwise the interval is a minimum or a mean.
     pub fn keeps_time(&self) -> bool {
-        matches!(self, Self::Slots(_) | Self::Beacon(..) | Self::Broadcast(_))
+        matches!(self, Self::Slots(_) | Self::Broadcast(_))
     }
 
     /// The vote deadline after a slot's start, ns; `None` if there are no votes.
     pub fn votes_by_ns(&self) -> Option<u64> {
         match self {
-            Self::Slots(slots) | Self::Beacon(slots, _) => Some(slots.attest_by_ns),
+            Self::Slots(slots) => Some(slots.attest_by_ns),
             Self::Bft(BftPlan { timeout_ns, .. }) | Self::External(ExternalPlan { timeout_ns, .. }) => {
                 Some(*timeout_ns)
             }
@@ -196,7 +174,7 @@ impl ConsensusPlan {
     /// The clock of a chain with this protocol.
     pub fn clock(&self) -> SlotsPlan {
         match self {
-            Self::Slots(slots) | Self::Beacon(slots, _) => slots.clone(),
+            Self::Slots(slots) => slots.clone(),
             _ => SlotsPlan {
                 slot_ns: self.interval_ns(),
                 attest_by_ns: self.votes_by_ns().unwrap_or(self.interval_ns()),
@@ -217,7 +195,7 @@ impl ConsensusPlan {
     pub fn paced(&self, interval_ns: u64, committees: u32) -> Self {
         let mut paced = self.clone();
         match &mut paced {
-            Self::Slots(slots) | Self::Beacon(slots, _) => {
+            Self::Slots(slots) => {
                 slots.committees = slots.committees.min(committees);
                 slots.slot_ns = interval_ns;
             }

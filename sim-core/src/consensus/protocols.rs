@@ -69,8 +69,6 @@ impl Protocol {
             ConsensusPlan::Nakamoto(mining) => Some(Self::Nakamoto(Nakamoto::new(mining.clone()))),
             ConsensusPlan::Slots(_) => Some(Self::Slots(Slotted)),
             ConsensusPlan::Broadcast(_) | ConsensusPlan::External(_) => None,
-            // A program can pass the consensus of a stored plan.
-            _ => Self::new(&ConsensusPlan::Slots(plan.slots()?.clone())),
         }
     }
 }

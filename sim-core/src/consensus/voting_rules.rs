@@ -1,7 +1,7 @@
 //! The rules by which the nodes of `Bft` and `Voting` agree: plain data, and the quorums that follow from it.
 
 use super::chain::two_thirds;
-use crate::kernel::extensible::is_default;
+use crate::kernel::encode::is_default;
 use serde::{Deserialize, Serialize};
 
 /// The share that stands for exactly two thirds, parts per million.

@@ -5,7 +5,7 @@
 
 use crate::kernel::time::SimTime;
 use crate::observe::record::{Ending, MessageKind, RunRecord};
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 use crate::scenario::{Changes, Library, Scenario};
 use crate::simulation::Simulation;
 use std::error::Error;
@@ -138,18 +138,18 @@ fn check(sections: &str, own: impl Fn(&RunRecord) -> Checked) -> Result<(), Stri
 }
 
 /// Runs a plan in one go, from a checkpoint, and in partitions. The last exposes state that nodes share.
-fn repeatable_run(mut plan: Plan) -> Checked<RunRecord> {
+fn repeatable_run(mut plan: Model) -> Checked<RunRecord> {
     let finish = |mut simulation: Simulation| simulation.run().map(|()| simulation.finish());
-    let record = finish(Simulation::new(plan.clone())?)?;
-    let mut simulation = Simulation::new(plan.clone())?;
+    let record = finish(Simulation::of(plan.clone())?)?;
+    let mut simulation = Simulation::of(plan.clone())?;
     simulation.run_until(SimTime::MAX, record.events / 8)?;
     let saved = simulation.checkpoint();
     simulation.run()?;
     simulation.restore(&saved);
     ensure(finish(simulation)?.digest == record.digest, "a run from a checkpoint has another digest")?;
-    for partitions in (2..=3).filter(|_| !record.plan.network.links.shares_both_ends()) {
+    for partitions in (2..=3).filter(|_| !record.model.network.links.shares_both_ends()) {
         plan.run.partitions = partitions;
-        let split = finish(Simulation::new(plan.clone())?)?;
+        let split = finish(Simulation::of(plan.clone())?)?;
         let is_same = (&split.digest, &split.nodes, &split.node_blocks)
             == (&record.digest, &record.nodes, &record.node_blocks);
         ensure(is_same, "partitions change the result: do nodes share state?")?;

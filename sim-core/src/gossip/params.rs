@@ -26,18 +26,7 @@ pub enum GossipPlan {
     Segments(ChunksPlan, Pushing),
 }
 
-/// The name under which a plan keeps its hosts among its protocols. No extension can have it, because it has no capital letter.
-pub(crate) const HOSTS: &str = "hosts";
-
 impl GossipPlan {
-    /// The hosts of a plan, if this entry holds them instead of a protocol.
-    pub(crate) fn stored_hosts(&self) -> Option<&serde_json::Value> {
-        match self {
-            Self::External(own) if own.name == HOSTS => Some(&own.parameters),
-            _ => None,
-        }
-    }
-
     /// The protocol that carries the items, or their parts.
     pub fn carrier(&self) -> &Self {
         match self {
@@ -73,10 +62,7 @@ impl GossipPlan {
 
     /// The protocol of a topic, where this one is the default.
     pub(crate) fn or_of<'a>(&'a self, topic: Topic, others: &'a [(Topic, Self)]) -> &'a Self {
-        others
-            .iter()
-            .find(|(own, plan)| *own == topic && plan.stored_hosts().is_none())
-            .map_or(self, |(_, plan)| plan)
+        others.iter().find(|(other, _)| *other == topic).map_or(self, |(_, plan)| plan)
     }
 
     /// The parameters of the first protocol that uses columns, beginning with this one.

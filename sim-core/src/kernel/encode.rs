@@ -25,3 +25,8 @@ pub(crate) fn ron(value: &dyn Serialize) -> ron::Result<String> {
 pub(crate) fn pretty_ron(value: &dyn Serialize, style: PrettyConfig) -> ron::Result<String> {
     ron::ser::to_string_pretty(value, style)
 }
+
+/// For `skip_serializing_if`.
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}

@@ -349,12 +349,6 @@ impl Fabric {
         &self.stakes
     }
 
-    /// The same network with the link model of a plan, and with connection overheads. Call it before anything is sent.
-    #[allow(deprecated, reason = "programs pass the link model of a plan")]
-    pub fn with_links(self, links: LinkDiscipline, connections: ConnectionsPlan) -> Self {
-        self.with_sharing(links, links.transport(), connections).counting_redundant(links.counts_redundant())
-    }
-
     /// Under `MaxMin`, a link is shared anew only when its load is this far from its rate.
     pub(crate) fn with_sharing_tolerance(mut self, ppm: u64) -> Self {
         if let Some(Sharing::Ends(links)) = &mut self.sharing {
@@ -370,7 +364,7 @@ impl Fabric {
     }
 
     /// Sets the link model, congestion control and connection overheads, before anything is sent.
-    pub(crate) fn with_sharing(
+    pub fn with_sharing(
         mut self,
         links: LinkDiscipline,
         transport: Option<TransportPlan>,

@@ -90,29 +90,12 @@ pub enum LinkDiscipline {
     FairShare,
     /// Streams share the lines at both ends, as equal connections do.
     MaxMin,
-    /// The same with a congestion window per connection, which caps a stream's rate and weights its share.
-    Controlled(TransportPlan),
-    /// [`Self::MaxMin`], with redundant messages counted instead of delivered.
-    MaxMinCounted,
 }
 
 impl LinkDiscipline {
     /// Whether streams share the links at both ends, which needs a single partition.
     pub fn shares_both_ends(self) -> bool {
-        matches!(self, Self::MaxMin | Self::Controlled(_) | Self::MaxMinCounted)
-    }
-
-    /// Whether messages that their receivers do not need are counted instead of delivered.
-    #[deprecated(note = "read the field `counts_redundant` of a `NetworkModel`")]
-    #[allow(deprecated)]
-    pub fn counts_redundant(self) -> bool {
-        self == Self::MaxMinCounted || self.transport().is_some_and(|own| own.counts_redundant)
-    }
-
-    /// Congestion control, if there is any.
-    #[deprecated(note = "read the field `transport` of a `NetworkModel`")]
-    pub fn transport(self) -> Option<TransportPlan> {
-        if let Self::Controlled(transport) = self { Some(transport) } else { None }
+        self == Self::MaxMin
     }
 }
 
@@ -136,11 +119,8 @@ pub struct TransportPlan {
     /// The time for validating a megabyte of a block before forwarding it, ns.
     #[serde(default)]
     pub validation_ns_per_mb: u64,
-    /// Whether redundant messages are only counted. A model has this setting in `network.counts_redundant` instead.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub counts_redundant: bool,
     /// The share of the connections that use TCP instead of `stack`, parts per million.
-    #[serde(default, skip_serializing_if = "crate::kernel::extensible::is_default")]
+    #[serde(default, skip_serializing_if = "crate::kernel::encode::is_default")]
     pub tcp_ppm: u64,
     /// Whether all connections start with their initial window instead of warm.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -161,7 +141,6 @@ impl TransportPlan {
             class_loss,
             clients,
             validation_ns_per_mb: 0,
-            counts_redundant: false,
             tcp_ppm: 0,
             is_cold: false,
         }

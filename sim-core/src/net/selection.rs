@@ -27,7 +27,7 @@ pub struct Selector {
     /// from the seed, so a larger share contains a smaller one.
     pub share: Option<(ShareOf, u64)>,
     /// The share that is passed over before that one is taken, parts per million. The two have no node in common.
-    #[serde(skip_serializing_if = "crate::kernel::extensible::is_default")]
+    #[serde(skip_serializing_if = "crate::kernel::encode::is_default")]
     pub after_ppm: u64,
 }
 

@@ -154,7 +154,7 @@ impl ActionCost {
             bridge: mean(|all| all.bridge_wei, |fleet, own| tokens_wei(fleet, own.bridge_fees)),
             waiting: mean(
                 |all| all.waiting_wei,
-                |fleet, own| Ok(own.waited_s * fleet.model().options.waiting_wei_per_s as f64),
+                |fleet, own| Ok(own.waited_s * fleet.plan.options.waiting_wei_per_s as f64),
             ),
             actions: succeeded + failed + censored,
             unserved_share: over(failed, succeeded + failed + censored),

@@ -94,12 +94,12 @@ pub fn analyse(records: &[RunRecord]) -> Analysis {
     let (answer, found) = answer::answer(records, &arms);
     let (table, bottleneck) = Default::default();
     let mut analysis = Analysis { answer, table, bottleneck, arms, comparisons, found };
-    if let Some(RunRecord { plan, .. }) = records.first() {
-        let metric = metric_of(None, plan);
+    if let Some(RunRecord { model, .. }) = records.first() {
+        let metric = metric_of(None, model);
         let arms: Vec<Arm> =
             analysis.arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])).collect();
-        let estimated = Bottleneck::estimated(metric, plan, &analysis.arms[0]);
-        analysis.conclude(Outcome::about(metric, &[plan.seed], &arms), estimated);
+        let estimated = Bottleneck::estimated(metric, model, &analysis.arms[0]);
+        analysis.conclude(Outcome::about(metric, &[model.seed], &arms), estimated);
     }
     analysis
 }

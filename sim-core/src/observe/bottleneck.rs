@@ -23,9 +23,8 @@ use crate::net::hosts::HostRule;
 use crate::records::record::Part;
 use crate::records::stages;
 use crate::scenario::metrics::MetricDefinition;
-use crate::scenario::model::{AsModel, Model};
+use crate::scenario::model::Model;
 use crate::scenario::plan::Change;
-use crate::scenario::plan::Plan;
 use probe::{GAS_SATURATED, Lever};
 use serde::Serialize;
 use std::ops::Range;
@@ -47,23 +46,23 @@ pub struct Probe {
     levers: Vec<Lever>,
     factor: u64,
     /// Its plan, with the base's seed.
-    pub plan: Plan,
+    pub plan: Model,
     /// Its runs, with the seeds of the base's, or only with the first if that has ruled it out.
     pub runs: Vec<Values>,
 }
 
 impl Probe {
-    fn new(base: &Plan, levers: Vec<Lever>, factor: u64) -> Self {
+    fn new(base: &Model, levers: Vec<Lever>, factor: u64) -> Self {
         let mut plan = base.clone();
         levers.iter().for_each(|lever| lever.improve(&mut plan, factor));
-        plan.edit(|model| model.continue_from(&base.into()));
+        plan.continue_from(base);
         plan.name = levers.iter().map(|lever| lever.change(factor)).collect::<Vec<_>>().join(" and ");
         Self { levers, factor, plan, runs: Vec::new() }
     }
 }
 
 /// The plans that every [`probe`] of a base runs, whatever its results are.
-pub fn first_probes(base: &Plan) -> Vec<Plan> {
+pub fn first_probes(base: &Model) -> Vec<Model> {
     Lever::physical(base).into_iter().map(|lever| Probe::new(base, vec![lever], NEAR.0).plan).collect()
 }
 
@@ -90,10 +89,10 @@ fn is_lowered(plan: &Model, gas_per_second: Option<f64>) -> bool {
 /// # Errors
 /// The first error of `run`.
 pub fn probe<E>(
-    base: &Plan,
+    base: &Model,
     metric: &Metric,
     runs: &[Values],
-    mut run: impl FnMut(&[Plan]) -> Result<Vec<Vec<Values>>, E>,
+    mut run: impl FnMut(&[Model]) -> Result<Vec<Vec<Values>>, E>,
 ) -> Result<Vec<Probe>, E> {
     in_stages(base, metric, runs, |probes| {
         let results = run(&probes.iter().map(|probe| probe.plan.clone()).collect::<Vec<_>>())?;
@@ -108,10 +107,10 @@ pub fn probe<E>(
 /// # Errors
 /// The first error of `run`.
 pub fn probe_screened<E>(
-    base: &Plan,
+    base: &Model,
     metric: &Metric,
     runs: &[Values],
-    mut run: impl FnMut(&[Plan], Range<usize>) -> Result<Vec<Vec<Values>>, E>,
+    mut run: impl FnMut(&[Model], Range<usize>) -> Result<Vec<Vec<Values>>, E>,
 ) -> Result<Vec<Probe>, E> {
     let mut extend = |probes: &mut [Probe], chosen: Vec<usize>, seeds: Range<usize>| {
         if chosen.is_empty() || seeds.is_empty() {
@@ -130,7 +129,7 @@ pub fn probe_screened<E>(
 
 /// Chooses the probes of each stage, to which `run` adds their runs.
 fn in_stages<E>(
-    base: &Plan,
+    base: &Model,
     metric: &Metric,
     runs: &[Values],
     mut run: impl FnMut(&mut [Probe]) -> Result<(), E>,
@@ -138,7 +137,7 @@ fn in_stages<E>(
     let mut base = base.clone();
     if !depends_on_capacity(metric) {
         // Larger blocks would use up the time that a probe gains.
-        base.edit(|model| model.chains.iter_mut().for_each(|chain| chain.frontier = None));
+        base.chains.iter_mut().for_each(|chain| chain.frontier = None);
     }
     let base = &base;
     let caps = if depends_on_capacity(metric) { Lever::saturated(base, runs) } else { Vec::new() };
@@ -454,8 +453,7 @@ impl Bottleneck {
     }
 
     /// The estimate without probes: the saturated resource of rollups, or else the largest part of the blocks' delay.
-    pub fn estimated(metric: &Metric, plan: &impl AsModel, base: &ArmSummary) -> Self {
-        let plan = &*plan.model();
+    pub fn estimated(metric: &Metric, plan: &Model, base: &ArmSummary) -> Self {
         let of_resource = |resource: Resource| match resource {
             Resource::Uplink | Resource::Downlink => Some(Lever::Bandwidth),
             Resource::Latency => Some(Lever::Latency),

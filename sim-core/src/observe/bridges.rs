@@ -70,13 +70,13 @@ pub struct BridgeSummary<'a> {
 pub fn travellers(run: &RunRecord) -> Vec<TravellersSummary> {
     let mut found = Vec::new();
     let names = run
-        .plan
+        .model
         .chains
         .iter()
         .map(|chain| &chain.name)
-        .chain(run.plan.rollups.iter().map(|fleet| &fleet.name));
+        .chain(run.model.rollups.iter().map(|fleet| &fleet.name));
     for (chain, name) in (0..).zip(names) {
-        let (bridges, travellers) = run.plan.bridging_of(chain);
+        let (bridges, travellers) = run.model.bridging_of(chain);
         for (number, plan) in (0..).zip(travellers) {
             let of = |trip: &&TripRecord| trip.chain == chain && trip.travellers == number && trip.measured;
             let trips = || run.rollups.trips.iter().filter(of);
@@ -155,7 +155,7 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
         let mut line = format!(
             "{}: {}, {}: {} journeys: {}, {} in flight; p50 {p50}, p95 {p95}, p99 {p99}; failed {}; lost {} of the value, \
              bridges kept {}; {} bridge transfers each",
-            run.plan.name,
+            run.model.name,
             found.fleet,
             found.name,
             count(found.started),

@@ -77,7 +77,7 @@ impl BurstSummary {
 
 /// The burst of the first chain's plan, its slot time and last slot.
 pub(super) fn burst_of(record: &RunRecord) -> Option<(&BurstPlan, u64, u64)> {
-    let chain = record.plan.chains.first()?;
+    let chain = record.model.chains.first()?;
     let users = chain.workload.users()?;
     let last_slot = u64::from(record.measurement(0).last_slot);
     Some((users.burst.as_ref()?, chain.consensus.slot_ns()?, last_slot))

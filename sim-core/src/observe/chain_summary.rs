@@ -48,14 +48,14 @@ impl ChainSummary {
         let per_second = |sum: u64| if time_ns > 0 { sum as f64 / (time_ns as f64 / 1e9) } else { 0.0 };
         let latencies = Latencies { record, chain: Some(index as u32) };
         Self {
-            finality_recovery_ms: (index == 0 && record.plan.chains[0].consensus.executes())
+            finality_recovery_ms: (index == 0 && record.model.chains[0].consensus.executes())
                 .then(|| recovery_ms(record, |block| block.final_quantiles_ns[0])),
             turns: record
                 .measurement(index)
                 .slots()
-                .div_ceil(record.model().chains[index].slots_per_turn())
+                .div_ceil(record.model.chains[index].slots_per_turn())
                 .into(),
-            name: record.plan.chains[index].name.clone(),
+            name: record.model.chains[index].name.clone(),
             measurement: record.measurement(index),
             blocks_canonical: canonical,
             block_interval_ns: (canonical > 0).then(|| time_ns as f64 / canonical as f64),

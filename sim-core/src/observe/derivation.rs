@@ -36,7 +36,7 @@ pub struct DerivationSummary {
 
 /// What nodes derived of a fleet; `None` if there are none that do.
 pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<DerivationSummary> {
-    let plan = run.plan.rollups.get((fleet.chain as usize).checked_sub(run.plan.chains.len())?)?;
+    let plan = run.model.rollups.get((fleet.chain as usize).checked_sub(run.model.chains.len())?)?;
     let derivers = plan.derivers;
     if derivers == 0 {
         return None;

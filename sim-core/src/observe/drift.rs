@@ -237,15 +237,15 @@ fn blocked_senders(record: &RunRecord) -> Option<String> {
 
 /// A warning about the quantities that drift, and one if rollups post to an L1 whose base fee has left its stated value.
 pub(super) fn warnings(record: &RunRecord) -> Vec<RunWarning> {
-    let model = record.model();
+    let model = &record.model;
     let is_changed = model.interventions.iter().enumerate().any(|(index, made)| {
         let earlier = model.interventions[..index].iter().map(|earlier| &earlier.change);
         made.at_ns > record.measurement(0).from_ns
             && made.at_ns < record.end_ns
             && !made.change.is_void_after(earlier)
     }) || model.has_burst();
-    let chains = (0..model.chains.len()).flat_map(|index| of_chain(record, &model, index));
-    let rollups = std::iter::once_with(|| of_rollups(record, &model))
+    let chains = (0..model.chains.len()).flat_map(|index| of_chain(record, model, index));
+    let rollups = std::iter::once_with(|| of_rollups(record, model))
         .take_while(|_| !model.rollups.is_empty())
         .flatten();
     let quantities = chains.chain(rollups).take_while(|_| !is_changed);
@@ -260,7 +260,7 @@ pub(super) fn warnings(record: &RunRecord) -> Vec<RunWarning> {
         );
         RunWarning::new(RunWarningKind::Drift, message)
     });
-    drift.into_iter().chain(of_l1_fee(record, &model)).collect()
+    drift.into_iter().chain(of_l1_fee(record, model)).collect()
 }
 
 fn of_l1_fee(record: &RunRecord, model: &Model) -> Option<RunWarning> {

@@ -23,7 +23,7 @@ pub fn actions(run: &RunRecord, keep: impl Fn(&DemandRecord) -> bool) -> ActionT
 
 /// Whether nodes fail or are cut off during a run.
 pub(super) fn has_outage(run: &RunRecord) -> bool {
-    run.plan.interventions.iter().any(|own| {
+    run.model.interventions.iter().any(|own| {
         own.at_ns < run.end_ns
             && matches!(own.change, Change::Kill { .. } | Change::Partition { .. } | Change::Churn { .. })
     })
@@ -50,7 +50,7 @@ impl<'a> VenueView<'a> {
 
     /// The position of its fleet; `None` for the L1.
     fn fleet(self) -> Option<usize> {
-        (self.record.chain as usize).checked_sub(self.run.plan.chains.len())
+        (self.record.chain as usize).checked_sub(self.run.model.chains.len())
     }
 
     /// The name of its fleet, with the number of the rollup if the fleet has several.
@@ -69,7 +69,7 @@ impl<'a> VenueView<'a> {
     }
 
     fn has_queue(self) -> bool {
-        let plan = &self.run.plan;
+        let plan = &self.run.model;
         let block_ns = self
             .fleet()
             .map_or_else(|| plan.chains[0].consensus.interval_ns(), |at| plan.rollups[at].rules.block_ns);
@@ -78,7 +78,7 @@ impl<'a> VenueView<'a> {
 
     /// Whether demand keeps the L1's base fee from falling, at a level that matters beside the tip.
     fn is_dear_l1(self) -> bool {
-        let (model, fee_wei) = (self.run.model(), self.record.base_fee_wei + self.record.surcharge_wei);
+        let (model, fee_wei) = (&self.run.model, self.record.base_fee_wei + self.record.surcharge_wei);
         let is_held =
             !self.run.rollups.equilibria.is_empty() || fee_wei >= model.chains[0].initial_base_fee_wei as f64;
         is_held
@@ -94,7 +94,7 @@ impl<'a> VenueView<'a> {
             let is_full = self.is_dear_l1() || has_queue && !has_outage(self.run);
             return if is_full { RollupBottleneck::L1Blocks } else { RollupBottleneck::Nothing };
         };
-        let (rules, fleet) = (&self.run.plan.rollups[at].rules, &self.run.rollups.fleets[at]);
+        let (rules, fleet) = (&self.run.model.rollups[at].rules, &self.run.rollups.fleets[at]);
         let is_dear = self.record.base_fee_wei + self.record.surcharge_wei
             > RAISED * rules.base_fee_min_wei.max(1) as f64;
         if !has_queue && !is_dear {
@@ -115,7 +115,7 @@ impl<'a> VenueView<'a> {
             // What an outage leaves behind says nothing about the limits.
             _ if !is_dear && has_outage(self.run) => RollupBottleneck::Nothing,
             // The batches of a based rollup were late, or found no room.
-            _ if !is_dear && fleet.full_blocks == 0 && self.run.plan.rollups[at].is_based() => {
+            _ if !is_dear && fleet.full_blocks == 0 && self.run.model.rollups[at].is_based() => {
                 RollupBottleneck::Posting
             }
             _ if has_queue && fleet.size_limited_blocks > fleet.full_blocks => RollupBottleneck::SizeLimit,
@@ -126,14 +126,20 @@ impl<'a> VenueView<'a> {
 
 /// The name of a rollup or of the L1 as a venue.
 pub(super) fn name(run: &RunRecord, chain: u32, rollup: u32) -> String {
-    match (chain as usize).checked_sub(run.plan.chains.len()).map(|at| &run.plan.rollups[at]) {
+    match (chain as usize).checked_sub(run.model.chains.len()).map(|at| &run.model.rollups[at]) {
         Some(plan) => venue_name(&plan.name, plan.count, rollup),
-        None => run.plan.chains[chain as usize].name.clone(),
+        None => run.model.chains[chain as usize].name.clone(),
     }
 }
 
 pub(super) fn class_names(run: &RunRecord) -> Vec<String> {
-    run.plan.economy().into_iter().flat_map(|economy| economy.class_names()).map(str::to_owned).collect()
+    run.model
+        .economy
+        .as_ref()
+        .into_iter()
+        .flat_map(|economy| economy.class_names())
+        .map(str::to_owned)
+        .collect()
 }
 
 /// The share of the users' costs that is gas fees and queueing on venues with one of these bottlenecks.
@@ -173,7 +179,7 @@ impl EconomySummary {
     /// `None` without an economy.
     pub fn of(run: &RunRecord) -> Option<Self> {
         let (venues, all) = (VenueView::all(run), actions(run, |_| true));
-        let has_pools = run.plan.rollups[venues.clone().next()?.fleet()?].market.is_some();
+        let has_pools = run.model.rollups[venues.clone().next()?.fleet()?].market.is_some();
         let considered = (all.begun + run.rollups.demand.iter().map(|own| own.abstained).sum::<u64>()) as f64;
         let allowed = UNFINISHED_MAX * all.begun as f64;
         // A mean over the actions that were served must not make an overloaded venue look cheap.

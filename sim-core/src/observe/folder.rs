@@ -122,7 +122,7 @@ fn staged(
     fill(staging.path(), records, analysis, report, limit_bytes)
         .map_err(|e| e.moved(staging.path(), staging.dir()))?;
     // Only the manifest has the plans and the version, and it differs between hosts.
-    let plans: Vec<_> = records.iter().map(|record| &record.plan).collect();
+    let plans: Vec<_> = records.iter().map(|record| &record.model).collect();
     let plans = encode::json(&plans).map_err(|source| OutputError::Json { path: dir.to_owned(), source })?;
     staging.seal([checksums::of_bytes(plans.as_bytes()), report.meta.version.clone()].into())?;
     Ok(staging)

@@ -8,12 +8,12 @@ use super::record::{Measurement, MeshRecord, MessageKind, RunRecord, TopologySta
 use super::report::warnings;
 use super::verdict;
 use crate::kernel::encode;
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
 /// Marks a folder as ours; stored in `manifest.json` under `format`.
-pub const FORMAT: &str = "lightcone-result/1";
+pub const FORMAT: &str = "lightcone-result/2";
 
 #[derive(Serialize)]
 struct Summary<'a> {
@@ -80,7 +80,7 @@ struct ManifestArm<'a> {
     warnings: &'a [String],
     #[serde(skip_serializing_if = "Option::is_none")]
     wall_seconds: Option<f64>,
-    plan: &'a Plan,
+    model: &'a Model,
 }
 
 /// `summary.json`: the answer, the numbers of every arm, differences with the base.
@@ -131,21 +131,21 @@ pub(super) fn marked_manifest(
     partial: Option<&str>,
 ) -> serde_json::Result<String> {
     let arms = records.iter().enumerate().map(|(n, record)| ManifestArm {
-        name: &record.plan.name,
-        seed: record.plan.seed,
+        name: &record.model.name,
+        seed: record.model.seed,
         digest: &record.digest,
         events: record.events,
         end_ns: record.end_ns,
         measurements: &record.measurements,
         applications: &record.applications,
-        cost_profiles: record.plan.chains.iter().map(|c| c.execution.profile.name.as_str()).collect(),
+        cost_profiles: record.model.chains.iter().map(|c| c.execution.profile.name.as_str()).collect(),
         topology: &record.topology,
         mesh: record.mesh,
         lost_bytes: record.lost_bytes,
         observed_every: record.observed_every,
         warnings: &record.warnings,
         wall_seconds: meta.wall_seconds.get(n).copied().filter(|s| s.is_finite()),
-        plan: &record.plan,
+        model: &record.model,
     });
     pretty(&Manifest {
         format: FORMAT,

@@ -9,7 +9,7 @@ use super::record::{Fate, FleetRecord, Party, RollupTxRecord, RunRecord};
 use super::stats::{Sample, ratio};
 use crate::rollup::liquidity::agents::Path;
 use crate::rollup::liquidity::trades::Trade;
-use crate::scenario::plan::FleetPlan;
+use crate::scenario::model::FleetModel;
 use std::borrow::Cow;
 
 /// How often in the measured part of a run prices are looked at.
@@ -101,9 +101,9 @@ pub(super) fn pools(run: &RunRecord, fleet: &FleetRecord) -> Option<usize> {
 }
 
 /// The plan of a fleet with reference prices.
-pub(super) fn plan<'a>(run: &'a RunRecord, fleet: &FleetRecord) -> Option<&'a FleetPlan> {
-    let index = (fleet.chain as usize).checked_sub(run.plan.chains.len())?;
-    run.plan.rollups.get(index).filter(|plan| plan.market.is_some())
+pub(super) fn plan<'a>(run: &'a RunRecord, fleet: &FleetRecord) -> Option<&'a FleetModel> {
+    let index = (fleet.chain as usize).checked_sub(run.model.chains.len())?;
+    run.model.rollups.get(index).filter(|plan| plan.market.is_some())
 }
 
 /// Looks at the logarithms of prices, of pools by rollup and pool and outside by pool, at a time in ns.
@@ -121,8 +121,8 @@ pub(super) fn replay(run: &RunRecord, fleet: &FleetRecord, times: u64, look: &mu
     swaps.sort_unstable_by_key(|(executed_ns, rollup, trade)| (*executed_ns, *rollup, trade.order));
     let measured = || run.rollup_transactions().filter(|tx| tx.measured).map(|tx| tx.submitted_ns);
     let (from_ns, until_ns) = (measured().min().unwrap_or(0), measured().max().unwrap_or(0));
-    let drawn_as = run.model().rollups[fleet.chain as usize - run.plan.chains.len()].draws_as(fleet.chain);
-    let mut path = Path::new(market.price, market.step_ns, run.plan.seed, drawn_as, pools);
+    let drawn_as = run.model.rollups[fleet.chain as usize - run.model.chains.len()].draws_as(fleet.chain);
+    let mut path = Path::new(market.price, market.step_ns, run.model.seed, drawn_as, pools);
     let mut logs = vec![0.0; plan.count as usize * pools];
     let mut next = swaps.iter().peekable();
     for time in 1..=times {

@@ -164,7 +164,7 @@ pub fn measured_node_blocks(record: &RunRecord) -> impl Iterator<Item = (&NodeBl
 /// without a slot clock, they assumed the mean interval for each measured block.
 pub fn measured_time_ns(record: &RunRecord, chain: usize) -> u64 {
     if record.measurements.is_empty()
-        && record.plan.chains.get(chain).is_some_and(|c| !c.consensus.keeps_time())
+        && record.model.chains.get(chain).is_some_and(|c| !c.consensus.keeps_time())
     {
         let own = record.blocks.iter().filter(|b| b.measured && b.canonical && b.chain as usize == chain);
         let starts: Vec<u64> = own.map(|b| b.slot_start_ns).collect();
@@ -201,7 +201,7 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
     let latencies = Latencies { record, chain: None };
     let to_verified = latencies.until(Milestone::Verified);
     let chains: Vec<ChainSummary> =
-        (0..record.plan.chains.len()).map(|chain| ChainSummary::of(record, chain)).collect();
+        (0..record.model.chains.len()).map(|chain| ChainSummary::of(record, chain)).collect();
 
     let is_tallied = !record.streamed.tallies.is_empty();
     let observed = if is_tallied { record.nodes.len() as u64 } else { observed_nodes(record) };
@@ -212,7 +212,7 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         };
         let canonical = at_nodes(record).filter(|(block, _)| counts(block));
         let bytes: u64 = canonical.map(|(block, nodes)| block.size_bytes * holders(nodes)).sum();
-        let time_ns = (0..record.plan.chains.len()).map(|c| measured_time_ns(record, c)).max().unwrap_or(0);
+        let time_ns = (0..record.model.chains.len()).map(|c| measured_time_ns(record, c)).max().unwrap_or(0);
         per_second_bits(bytes, time_ns, observed)
     };
     let sum = |f: fn(&super::record::NodeRecord) -> u64| record.nodes.iter().map(f).sum::<u64>();
@@ -232,9 +232,9 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         mean_breakdown(reached_breakdowns(record))
     };
     let mut summary = ArmSummary {
-        name: record.plan.name.clone(),
+        name: record.model.name.clone(),
         digest: record.digest.clone(),
-        seed: record.plan.seed,
+        seed: record.model.seed,
         nodes,
         observed_nodes: observed,
         end_ns: record.end_ns,

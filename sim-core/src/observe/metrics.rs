@@ -30,7 +30,7 @@ use crate::execution::stages::Stage;
 use crate::kernel::math::nearest_rank;
 use crate::scenario::metric_table::metric_table;
 use crate::scenario::metrics::MetricDefinition;
-use crate::scenario::model::AsModel;
+use crate::scenario::model::Model;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -294,8 +294,8 @@ pub fn find(name: &str) -> Option<&'static Metric> {
 }
 
 /// The built-in metrics, and then those that a model or plan defines.
-pub fn of_model(model: &impl AsModel) -> Vec<&'static Metric> {
-    REGISTRY.iter().chain(model.model().metrics.iter().map(defined)).collect()
+pub fn of_model(model: &Model) -> Vec<&'static Metric> {
+    REGISTRY.iter().chain(model.metrics.iter().map(defined)).collect()
 }
 
 /// The values of all metrics of a run, by position.

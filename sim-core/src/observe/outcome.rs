@@ -8,8 +8,7 @@ use super::precision::{Bounds, Observation, Pairs};
 use super::saturation::{self, RollupBottleneck};
 use crate::kernel::cold_sort::ColdSort;
 use crate::scenario::metrics::MetricDefinition;
-use crate::scenario::model::AsModel;
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 use serde::{Deserialize, Serialize};
 
 /// The level of all confidence intervals of an answer.
@@ -61,9 +60,9 @@ pub fn values_of(summary: &ArmSummary) -> Values {
 }
 
 /// The metric that a scenario is about: the one it names, or else the usual one for its base.
-pub fn metric_of(answer: Option<&str>, base: &Plan) -> &'static Metric {
+pub fn metric_of(answer: Option<&str>, base: &Model) -> &'static Metric {
     let usual = match base.chains.first() {
-        _ if base.model().economy.is_some() => "economy_cost_gwei",
+        _ if base.economy.is_some() => "economy_cost_gwei",
         _ if !base.rollups.is_empty() => ROLLUP_HEADLINE,
         Some(chain) if !chain.consensus.executes() => "arrived_p95_ms",
         _ => HEADLINE,
@@ -343,7 +342,7 @@ impl Outcome {
     }
 
     /// The table that `summary.json` stores for runs of this base; `None` if it is not one.
-    pub(super) fn stored(table: serde_json::Value, base: &Plan) -> Option<Self> {
+    pub(super) fn stored(table: serde_json::Value, base: &Model) -> Option<Self> {
         #[derive(Deserialize)]
         struct Stored {
             metrics: Vec<String>,

@@ -9,7 +9,6 @@
 
 use super::checksums::Checksums;
 use super::error::OutputError;
-use super::json;
 use crate::kernel::cold_sort::ColdSort;
 use std::collections::BTreeSet;
 use std::fs;
@@ -159,7 +158,7 @@ fn occupant(dir: &Path, contents: Contents<'_>) -> Result<Occupant, OutputError>
         });
     }
     let manifest = fs::read_to_string(dir.join("manifest.json")).unwrap_or_default();
-    if manifest.contains(json::FORMAT) {
+    if manifest.contains("lightcone-result/") {
         return Ok(Occupant::Results);
     }
     let name = names.iter().find(|name| !name.starts_with('.')).unwrap_or(&names[0]);

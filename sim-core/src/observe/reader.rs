@@ -13,7 +13,8 @@ use super::outcome::Outcome;
 use super::record::{MeshRecord, MessageKind, RollupsRecord, RunRecord, TopologyStats};
 use super::tables::reader::{TableError, read_into};
 use super::tables::scan::Table;
-use crate::scenario::plan::Plan;
+use crate::migrate;
+use crate::scenario::model::Model;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::fs;
@@ -37,7 +38,7 @@ pub enum ReadError {
         path: PathBuf,
     },
     /// The format is not supported.
-    #[error("{}: found format {found}; this program reads \"{FORMAT}\"", path.display())]
+    #[error("{}: found format {found}; this program reads \"{FORMAT}\" and earlier formats", path.display())]
     Format {
         /// The manifest.
         path: PathBuf,
@@ -127,8 +128,8 @@ pub struct ManifestArm {
     /// Wall time, s.
     #[serde(default)]
     pub wall_seconds: Option<f64>,
-    /// The plan, which suffices to repeat the run.
-    pub plan: Plan,
+    /// The model, which suffices to repeat the run.
+    pub model: Model,
 }
 
 /// A finished result folder.
@@ -155,14 +156,16 @@ pub fn read_manifest(dir: &Path) -> Result<Manifest, ReadError> {
         _ => ReadError::Io { path: path.clone(), source },
     })?;
     let broken = |source| ReadError::Manifest { path: path.clone(), source };
-    let value: serde_json::Value = serde_json::from_str(&text).map_err(broken)?;
-    let format = value.get("format");
-    if format.and_then(|f| f.as_str()) != Some(FORMAT) {
-        let found = format.map_or("nothing".to_owned(), ToString::to_string);
-        return Err(ReadError::Format { path, found });
+    let mut manifest: serde_json::Value = serde_json::from_str(&text).map_err(broken)?;
+    if manifest["format"] == FORMAT {
+        // From the text, so that an error has its line.
+        return serde_json::from_str(&text).map_err(broken);
     }
-    // From the text, so that an error has its line.
-    serde_json::from_str(&text).map_err(broken)
+    migrate::manifest(&mut manifest);
+    if manifest["format"] != FORMAT {
+        return Err(ReadError::Format { path, found: manifest["format"].to_string() });
+    }
+    serde_json::from_value(manifest).map_err(broken)
 }
 
 /// Reads the bottleneck's verdict and evidence from a folder's summary. They cannot be derived from the records, because the
@@ -175,7 +178,7 @@ pub fn read_bottleneck(dir: &Path) -> Option<[String; 2]> {
 
 /// The answer's table as it was printed, with the scenario's metric and all seeds. `None` if the folder has none, as those of the
 /// first release.
-pub fn read_table(dir: &Path, base: &Plan) -> Option<Outcome> {
+pub fn read_table(dir: &Path, base: &Model) -> Option<Outcome> {
     Outcome::stored(read_summary(dir)?.get_mut("table")?.take(), base)
 }
 
@@ -195,7 +198,7 @@ fn read_summary(dir: &Path) -> Option<serde_json::Value> {
 pub fn read_results(dir: &Path) -> Result<ResultFolder, ReadError> {
     let manifest = read_manifest(dir)?;
     let empty = |arm: &ManifestArm| RunRecord {
-        plan: arm.plan.clone(),
+        model: arm.model.clone(),
         digest: arm.digest.clone(),
         end_ns: arm.end_ns,
         measurements: arm.measurements.clone(),
@@ -220,10 +223,10 @@ pub fn read_results(dir: &Path) -> Result<ResultFolder, ReadError> {
         read_into(&path, table, records).map_err(|source| ReadError::Table { path, source })
     };
     // Earlier releases wrote no slots.
-    let has_slots = records.iter().flat_map(|run| run.model().chains).any(|chain| chain.beacon.is_some());
-    let has_economy = records.iter().any(|run| run.model().economy.is_some());
+    let has_slots = records.iter().flat_map(|run| &run.model.chains).any(|chain| chain.beacon.is_some());
+    let has_economy = records.iter().any(|run| run.model.economy.is_some());
     let has_observers =
-        records.iter().any(|run| run.model().chains.iter().any(|chain| chain.observers().is_some()));
+        records.iter().any(|run| run.model.chains.iter().any(|chain| chain.observers().is_some()));
     for name in Table::all().iter().map(Table::name) {
         let is_written = match name {
             "slots" => has_slots,

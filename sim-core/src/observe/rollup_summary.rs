@@ -11,7 +11,7 @@ use super::record::{Fate, FleetRecord, Outcome, Party, RollupTxRecord, RunRecord
 use super::stats::{Distribution, Sample};
 use crate::records::warnings::rollup_limits::data_layer_load;
 use crate::scenario::model::FleetModel;
-use crate::scenario::plan::{FleetPlan, PolicyPlan, SequencingPlan};
+use crate::scenario::plan::{PolicyPlan, SequencingPlan};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
@@ -20,23 +20,19 @@ use std::collections::BTreeMap;
 pub(super) struct Fleet<'a> {
     pub run: &'a RunRecord,
     pub record: &'a FleetRecord,
-    pub plan: &'a FleetPlan,
+    pub plan: &'a FleetModel,
 }
 
 impl<'a> Fleet<'a> {
     pub fn all(run: &'a RunRecord) -> Vec<Self> {
         let plan = |record: &FleetRecord| {
-            run.plan.rollups.get((record.chain as usize).checked_sub(run.plan.chains.len())?)
+            run.model.rollups.get((record.chain as usize).checked_sub(run.model.chains.len())?)
         };
         run.rollups
             .fleets
             .iter()
             .filter_map(|record| Some(Self { run, record, plan: plan(record)? }))
             .collect()
-    }
-
-    pub fn model(self) -> FleetModel {
-        self.run.model().rollups.swap_remove(self.record.chain as usize - self.run.plan.chains.len())
     }
 
     fn transactions(self) -> impl Iterator<Item = Cow<'a, RollupTxRecord>> {
@@ -58,7 +54,7 @@ impl<'a> Fleet<'a> {
     /// Without those of `Bridge()` travellers whose target was their home, which use no bridge.
     fn timed_journeys(self) -> impl Iterator<Item = &'a TripRecord> {
         self.journeys().filter(move |trip| {
-            let policy = self.run.plan.bridging_of(trip.chain).1[trip.travellers as usize].policy;
+            let policy = self.run.model.bridging_of(trip.chain).1[trip.travellers as usize].policy;
             trip.home != trip.target || !matches!(policy, PolicyPlan::Bridge { .. })
         })
     }
@@ -195,7 +191,7 @@ impl RollupSummary {
     pub(super) fn of(fleets: &[Fleet<'_>]) -> Option<Self> {
         let first = fleets.first()?;
         let since_submission =
-            |applies: fn(&FleetPlan) -> bool, at_ns: fn(&Fleet<'_>, &RollupTxRecord) -> Option<u64>| {
+            |applies: fn(&FleetModel) -> bool, at_ns: fn(&Fleet<'_>, &RollupTxRecord) -> Option<u64>| {
                 distribution(fleets.iter().filter(|fleet| applies(fleet.plan)).flat_map(|fleet| {
                     let since =
                         move |tx: &RollupTxRecord| Some(at_ns(fleet, tx)?.saturating_sub(tx.submitted_ns));
@@ -223,7 +219,7 @@ impl RollupSummary {
         let ended = || journeys().filter_map(|trip| trip.outcome);
         let gas_limit_per_second =
             |fleet: &Fleet<'_>| Some(fleet.record.gas_limit? as f64 * 1e9 / fleet.plan.rules.block_ns as f64);
-        let is_early = stops_early(&first.run.model(), first.plan.l1);
+        let is_early = stops_early(&first.run.model, first.plan.l1);
         let of_finality = |times: Distribution| match is_early {
             true => without_percentiles_if_censored(times),
             false => times,
@@ -289,7 +285,7 @@ fn follower_lag_p95_ms(fleets: &[Fleet<'_>]) -> Value {
 /// The fleets' blobs in measured L1 blocks, over the most that the measured slots could hold.
 fn blob_utilisation(fleets: &[Fleet<'_>]) -> Option<f64> {
     let (run, l1) = fleets.first().map(|fleet| (fleet.run, fleet.plan.l1 as usize))?;
-    let (period, most) = (run.measurement(l1), run.plan.chains.get(l1)?.blobs.as_ref()?.max_blobs());
+    let (period, most) = (run.measurement(l1), run.model.chains.get(l1)?.blobs.as_ref()?.max_blobs());
     let own = run
         .rollups
         .batches

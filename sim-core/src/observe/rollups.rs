@@ -116,9 +116,9 @@ fn fleet_chain(fleet: &FleetRecord) -> u32 {
 
 /// The data layer: the first chain with blobs; `None` if there is none, or no block of it was measured.
 pub fn data(run: &RunRecord) -> Option<DataSummary> {
-    let (chain, plan) = run.plan.chains.iter().enumerate().find(|(_, chain)| chain.blobs.is_some())?;
+    let (chain, plan) = run.model.chains.iter().enumerate().find(|(_, chain)| chain.blobs.is_some())?;
     let slot_ns =
-        if run.plan.rollups.is_empty() { plan.consensus.slot_ns()? } else { plan.consensus.interval_ns() };
+        if run.model.rollups.is_empty() { plan.consensus.slot_ns()? } else { plan.consensus.interval_ns() };
     let market = plan.blobs.as_ref()?.market;
     let period = run.measurement(chain);
     let inside = |slot: Option<u32>| slot.is_some_and(|slot| period.contains(slot));
@@ -148,7 +148,7 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
     lines.push(format!(
         "{}: data availability: {} of blobs, {} of it batches; capacity {} at the target, {} at the maximum; {} blobs in {} \
          blocks; blob gas {} -> {} wei (highest {})",
-        run.plan.name,
+        run.model.name,
         rate(data.blob_bytes_per_s),
         rate(data.payload_bytes_per_s),
         rate(data.bound_bytes_per_s[0] as f64),

@@ -72,7 +72,7 @@ fn head_votes<'a>(blocks: impl Iterator<Item = &'a BlockRecord>) -> Option<f64> 
 /// The time of the last `Restore` or `Heal` that had something to end, ns; `None` if a partition lasts until the end.
 fn last_repair_ns(run: &RunRecord) -> Option<u64> {
     let (outages, mut is_split) = (Outages::of(run), false);
-    let made = run.plan.interventions.iter().filter(|own| own.at_ns < run.end_ns);
+    let made = run.model.interventions.iter().filter(|own| own.at_ns < run.end_ns);
     let repairs = made.filter(|own| match own.change {
         Change::Partition { .. } => {
             is_split = true;
@@ -101,12 +101,12 @@ pub(super) fn recovery_ms(run: &RunRecord, after_start_ns: impl Fn(&BlockRecord)
 
 impl<'a> Measured<'a> {
     fn of(run: &'a RunRecord) -> Option<Self> {
-        let consensus = &run.plan.chains.first()?.consensus;
+        let consensus = &run.model.chains.first()?.consensus;
         Some(Self { run, clock: consensus.slots()? })
     }
 
     fn beacon(self) -> Option<BeaconPlan> {
-        self.run.model().chains.swap_remove(0).beacon
+        self.run.model.chains[0].beacon.clone()
     }
 
     fn blocks(self) -> impl Iterator<Item = &'a BlockRecord> {
@@ -314,7 +314,7 @@ pub fn figures(run: &RunRecord, summary: &ArmSummary) -> Vec<SlotFigure> {
         .then(|| [100, 500, 900].map(|permille| slots.published.percentile(permille)));
     let blobs = blobs.map(|(mean, none)| format!("{mean:.1}; none in {}", percent(none)));
     // Simulated batchers decide how many blobs they post.
-    let has_batchers = run.plan.rollups.iter().any(|fleet| fleet.l1 == 0);
+    let has_batchers = run.model.rollups.iter().any(|fleet| fleet.l1 == 0);
     let inputs = [
         ("publication, p10 / p50 / p90", published.and_then(|own| times(&own))),
         ("blocks from builders", slots.relayed_share.map(percent)),

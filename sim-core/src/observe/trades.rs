@@ -44,7 +44,7 @@ pub fn bins(run: &RunRecord) -> Vec<Vec<Swap>> {
 
 /// What the reserve that one pool with all liquidity holds of a token is worth, ether, where a plan says so.
 pub fn worth_eth(run: &RunRecord) -> Option<f64> {
-    let mut worth = run.plan.rollups.iter().filter_map(|fleet| fleet.market.as_ref()?.worth_milli_eth);
+    let mut worth = run.model.rollups.iter().filter_map(|fleet| fleet.market.as_ref()?.worth_milli_eth);
     worth.next().map(|milli| milli as f64 / 1e3)
 }
 

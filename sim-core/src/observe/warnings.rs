@@ -66,20 +66,20 @@ fn of_summary(record: &RunRecord, summary: &ArmSummary) -> Vec<RunWarning> {
             format!("The parts of {broken} node-blocks do not add up to their total."),
         ));
     }
-    let has_users = record.plan.chains.iter().any(|c| c.workload.has_users() && c.consensus.executes());
+    let has_users = record.model.chains.iter().any(|c| c.workload.has_users() && c.consensus.executes());
     // The users of an economy may well avoid the L1.
-    let is_venue = record.plan.economy().is_some_and(|economy| economy.l1.is_some());
+    let is_venue = record.model.economy.as_ref().is_some_and(|economy| economy.l1.is_some());
     if has_users && !is_venue && summary.user_included.samples == 0 {
         warnings.push(RunWarning::new(
             Kind::NothingMeasured,
             "The plan has users, but no user transaction was measured.",
         ));
     }
-    if record.plan.chains.len() > 1 {
+    if record.model.chains.len() > 1 {
         warnings.push(RunWarning::new(Kind::Scope, format!(
             "Metrics pool the blocks of {} chains, and figures over slots show the first chain. `chains` in summary.json \
              reports each chain separately.",
-            record.plan.chains.len()
+            record.model.chains.len()
         )));
     }
     // The figures of an economy rest on its actions, not on the L1's blocks.
@@ -101,7 +101,7 @@ const VALIDATED_BYTES: u64 = 250_000;
 
 /// A warning if gossipsub carries blocks that are larger than those validated against mainnet.
 fn of_large_messages(record: &RunRecord) -> Option<RunWarning> {
-    let model = record.model();
+    let model = &record.model;
     model.network.transport?;
     let is_gossiped = |chain: u32| {
         model.chains.get(chain as usize).is_some_and(|own| {
@@ -123,7 +123,7 @@ fn of_large_messages(record: &RunRecord) -> Option<RunWarning> {
 /// Warnings about stalls, censored values, and chains that are slower than planned.
 fn of_chains(record: &RunRecord, chains: &[ChainSummary]) -> Vec<RunWarning> {
     let mut warnings = Vec::new();
-    for (chain, plan) in chains.iter().zip(&record.plan.chains) {
+    for (chain, plan) in chains.iter().zip(&record.model.chains) {
         let name =
             if chains.len() > 1 { format!("The chain `{}`", chain.name) } else { "The chain".to_owned() };
         match chain.measurement.ending {
@@ -151,7 +151,7 @@ fn of_chains(record: &RunRecord, chains: &[ChainSummary]) -> Vec<RunWarning> {
             ));
         }
         if let WorkloadPlan::Opaque(own) = &plan.workload
-            && !changes_load(&record.plan.interventions, chain.measurement.from_ns)
+            && !changes_load(&record.model.interventions, chain.measurement.from_ns)
             && chain.transactions_per_second * 1e3 < 0.9 * own.rate_milli_tps as f64
         {
             let message = format!(

@@ -163,7 +163,7 @@ impl<'a> Latencies<'a> {
     }
 
     fn of_rows(self, milestone: Milestone, outages: Option<&Outages>) -> Distribution {
-        let (record, model) = (self.record, &self.record.model());
+        let (record, model) = (self.record, &self.record.model);
         let mut rows: Vec<&[NodeBlockRecord]> = vec![&[]; record.blocks.len()];
         for group in groups(record).filter(|group| (group[0].block as usize) < record.blocks.len()) {
             rows[group[0].block as usize] = group;
@@ -234,10 +234,10 @@ impl<'a> Latencies<'a> {
 
     /// `has_samples` tells the chains that the times can come from.
     fn of_finality(self, times: Distribution, has_samples: fn(&ChainModel) -> bool) -> Distribution {
-        let mut chains = (0..self.record.plan.chains.len() as u32)
+        let mut chains = (0..self.record.model.chains.len() as u32)
             .filter(|own| self.chain.is_none_or(|chain| chain == *own));
-        let model = self.record.model();
-        if chains.any(|chain| has_samples(&model.chains[chain as usize]) && stops_early(&model, chain)) {
+        let model = &self.record.model;
+        if chains.any(|chain| has_samples(&model.chains[chain as usize]) && stops_early(model, chain)) {
             without_percentiles_if_censored(times)
         } else {
             times
@@ -248,12 +248,12 @@ impl<'a> Latencies<'a> {
     /// has stalled.
     pub fn users(self, at_ns: fn(&TransactionRecord) -> Option<u64>) -> Distribution {
         let is_own = |tx: &TransactionRecord| tx.measured && self.chain.is_none_or(|chain| chain == tx.chain);
-        let model = self.record.model();
+        let model = &self.record.model;
         distribution(self.record.all_transactions().filter(is_own).map(|tx| {
             let is_pending =
                 tx.block.and_then(|block| self.record.blocks.get(block as usize)).is_none_or(|b| !b.measured);
             let is_censored = match self.record.measurement(tx.chain as usize).ending {
-                Ending::Complete => is_pending || tx.included_ns.is_some() && stops_early(&model, tx.chain),
+                Ending::Complete => is_pending || tx.included_ns.is_some() && stops_early(model, tx.chain),
                 ending => ending == Ending::CutOff,
             };
             (at_ns(&tx).map(|ns| ns.saturating_sub(tx.submitted_ns)), is_censored)

@@ -23,7 +23,7 @@ impl Outages {
                 _ => {}
             }
         };
-        let (plan, mut downtime) = (&record.plan, Downtime::default());
+        let (plan, mut downtime) = (&record.model, Downtime::default());
         let changes = plan.interventions.iter().filter(|made| Downtime::concerns(&made.change));
         let mut changes: Vec<_> = changes.filter(|made| made.at_ns < record.end_ns).collect();
         changes.cold_sort_by_key(|made| made.at_ns);
@@ -72,17 +72,17 @@ impl Outages {
 /// By node: whether a change selects it.
 fn selected(record: &RunRecord, change: &Change) -> Vec<bool> {
     let nodes = record.nodes.iter().map(|node| (node.region as usize, node.class as usize, node.stake));
-    record.plan.select(change.scope().unwrap_or(Scope::All), nodes)
+    record.model.select(change.scope().unwrap_or(Scope::All), nodes)
 }
 
 /// The stake that still votes at the end of a run, apart from churn, and since when it does, ns. `None` without interventions on it.
 pub(crate) fn voting_stake(record: &RunRecord) -> Option<(u64, u64)> {
     let (mut downtime, mut is_silent, mut found) =
         (Downtime::default(), vec![false; record.nodes.len()], None);
-    for made in record.plan.interventions.iter().filter(|made| made.at_ns < record.end_ns) {
+    for made in record.model.interventions.iter().filter(|made| made.at_ns < record.end_ns) {
         match made.change {
             Change::Kill { .. } | Change::Restore { .. } => {
-                downtime.change(record.plan.seed, made.at_ns, &made.change, &selected(record, &made.change));
+                downtime.change(record.model.seed, made.at_ns, &made.change, &selected(record, &made.change));
             }
             Change::Behave { behaviour, .. } => {
                 let nodes = is_silent.iter_mut().zip(selected(record, &made.change));

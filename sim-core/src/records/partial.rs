@@ -12,7 +12,7 @@ impl RunRecord {
         let last_slots: Vec<u32> = self.measurements.iter().map(|measured| measured.last_slot).collect();
         // Until when users' transactions count, by chain and then by fleet.
         let of_chains = (0..last_slots.len()).map(|chain| self.submission_window_ns(chain));
-        let of_fleets = self.plan.rollups.iter().map(|fleet| self.planned_window_ns(fleet.l1 as usize));
+        let of_fleets = self.model.rollups.iter().map(|fleet| self.planned_window_ns(fleet.l1 as usize));
         let until_ns: Vec<u64> = of_chains.chain(of_fleets).map(|[_, until_ns]| until_ns).collect();
         let counts = |chain: u32, ns: u64| ns < until_ns[chain as usize];
         self.blocks.iter_mut().for_each(|b| b.measured &= b.slot <= last_slots[b.chain as usize]);
@@ -52,7 +52,7 @@ impl RunRecord {
 
     /// A chain's measured slots that started at least as long before the end as a run goes on after its last block.
     fn finished_part(&self, chain: usize) -> Measurement {
-        let (mut part, consensus) = (self.measurements[chain], &self.plan.chains[chain].consensus);
+        let (mut part, consensus) = (self.measurements[chain], &self.model.chains[chain].consensus);
         if part.ending == Ending::Complete || part.ending == Ending::Stalled && !consensus.keeps_time() {
             return part;
         }

@@ -69,7 +69,7 @@ pub(crate) struct Bound {
 /// Compares a run with its bound; `None` where there is none, or no block.
 pub fn physics(record: &RunRecord) -> Option<Physics> {
     let sites = record.nodes.iter().map(|node| (node.region as usize, node.class as usize, node.stake));
-    let network = Network::new(record.model(), sites);
+    let network = Network::new(record.model.clone(), sites);
     let mut sum = Physics::default();
     let (mut finals, mut votes) = ([0.0; 2], 0_u64);
     for (block, nodes) in at_nodes(record).filter(|(block, _)| counts(block)) {

@@ -25,7 +25,6 @@ pub use crate::rollup::record::{
     Party, RollupTxRecord, RollupsRecord,
 };
 use crate::scenario::model::Model;
-use crate::scenario::plan::Plan;
 pub use crate::workload::application::{ApplicationRecord, CallRecord, ConflictRecord, ScheduledRecord};
 pub use crate::workload::users::Group;
 use serde::{Deserialize, Serialize};
@@ -34,8 +33,8 @@ use std::borrow::Cow;
 /// The complete output of one run.
 #[derive(Clone, Debug)]
 pub struct RunRecord {
-    /// The run's plan.
-    pub plan: Plan,
+    /// The run's model.
+    pub model: Model,
     /// Hex digest of all node histories and outputs.
     pub digest: String,
     /// Simulated end, ns.
@@ -74,14 +73,14 @@ pub struct RunRecord {
 }
 
 impl RunRecord {
-    /// The run's model. It is converted from the plan, so keep it outside loops.
-    pub fn model(&self) -> Model {
-        Model::from(&self.plan)
+    /// The run's model.
+    pub fn model(&self) -> &Model {
+        &self.model
     }
 
     /// All user transactions: those that were streamed, in the order of their blocks, and then the others.
     pub fn all_transactions(&self) -> impl Iterator<Item = TransactionRecord> {
-        let chains = if self.streamed.is_empty() { 0 } else { self.plan.chains.len() };
+        let chains = if self.streamed.is_empty() { 0 } else { self.model.chains.len() };
         let windows_ns: Vec<[u64; 2]> = (0..chains).map(|chain| self.submission_window_ns(chain)).collect();
         let streamed = self.streamed.rows().map(move |row| {
             let [from_ns, until_ns] = windows_ns[row.chain as usize];
@@ -105,7 +104,7 @@ impl RunRecord {
     pub fn measurement(&self, chain: usize) -> Measurement {
         self.measurements.get(chain).copied().unwrap_or_else(|| {
             let (run, slot_ns) =
-                (&self.plan.run, self.plan.chains.get(chain).map_or(0, |c| c.consensus.interval_ns()));
+                (&self.model.run, self.model.chains.get(chain).map_or(0, |c| c.consensus.interval_ns()));
             Measurement::on_clock(
                 run.warm_up + 1,
                 run.warm_up + run.blocks,
@@ -119,7 +118,7 @@ impl RunRecord {
     /// The interval in which submitted transactions are measured on a chain, ns. Users stop in the last measured slot.
     pub fn submission_window_ns(&self, chain: usize) -> [u64; 2] {
         let measured = self.measurement(chain);
-        if self.plan.chains[chain].consensus.keeps_time() {
+        if self.model.chains[chain].consensus.keeps_time() {
             return self.planned_window_ns(chain);
         }
         let last = self.blocks.iter().find(|b| b.chain as usize == chain && b.slot == measured.last_slot);
@@ -129,7 +128,7 @@ impl RunRecord {
     /// The same at the planned pace. The users of the chain's rollups are measured in it.
     pub(crate) fn planned_window_ns(&self, chain: usize) -> [u64; 2] {
         let (measured, interval_ns) =
-            (self.measurement(chain), self.plan.chains[chain].consensus.interval_ns());
+            (self.measurement(chain), self.model.chains[chain].consensus.interval_ns());
         [measured.first_slot, measured.last_slot].map(|slot| (interval_ns * u64::from(slot)).min(self.end_ns))
     }
 }

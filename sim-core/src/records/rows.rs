@@ -5,7 +5,7 @@ use crate::consensus::chain::two_thirds;
 
 /// Whether the chain has no consensus and no execution, so that a block counts as verified on arrival.
 pub fn is_broadcast(record: &RunRecord, chain: u32) -> bool {
-    record.plan.chains.get(chain as usize).is_some_and(|c| !c.consensus.executes())
+    record.model.chains.get(chain as usize).is_some_and(|c| !c.consensus.executes())
 }
 
 /// Whether the block enters the statistics, that is, is measured and canonical.

@@ -70,7 +70,7 @@ pub(crate) fn of_record(record: &RunRecord) -> Vec<RunWarning> {
             format!("measured blocks that had not reached every node when the run ended: {unfinished}"),
         ));
     }
-    let plan = &record.model();
+    let plan = &record.model;
     let is_skipped = |at_ns: u64| at_ns >= record.end_ns && at_ns < plan.latest_end_ns();
     let skipped = plan.interventions.iter().filter(|i| is_skipped(i.at_ns)).count();
     if skipped > 0 && plan.chains.iter().any(|chain| !chain.consensus.keeps_time()) {

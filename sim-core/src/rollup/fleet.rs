@@ -12,7 +12,7 @@
 //! **Leaves out.** Empty blocks (a rollup makes none), forced inclusion, sequencers that fail over. A batch in flight is not
 //! changed; one in an orphaned L1 block is offered again.
 //!
-//! **Parameters.** [`FleetPlan`]. **Checked against** conservation of transactions, the order of labels, Little's law
+//! **Parameters.** [`FleetModel`]. **Checked against** conservation of transactions, the order of labels, Little's law
 //! and the bound of the L1 in `tests/it/rollup_fleet.rs`.
 
 mod report;
@@ -26,7 +26,6 @@ use super::directory::{Directory, Site, Venues, View};
 use super::liquidity::markets::Markets;
 use super::look::{FleetMachines, FleetView, Followed};
 use super::model::FleetModel;
-use super::params::FleetPlan;
 use super::record::Party;
 use super::samples::Samples;
 use super::settled::Settled;
@@ -63,8 +62,6 @@ use std::sync::Arc;
 pub struct FleetSetup {
     /// Number among the simulation's chains; the plan's own chains come first.
     pub chain: u32,
-    /// Parameters.
-    pub plan: FleetPlan,
     /// Root seed.
     pub seed: u64,
     /// Accounts and contracts.
@@ -112,7 +109,6 @@ pub struct Fleet {
     pub chain: u32,
     /// Chain number of its L1.
     pub l1: u32,
-    released: Arc<FleetPlan>,
     pub(crate) site: Site,
     /// `None` for the venues of an economy, which takes their `events`.
     demand: Option<Demand>,
@@ -135,7 +131,7 @@ impl Fleet {
         snapshot::fleet_view(self, l1, follow)
     }
 
-    /// A fleet that has not started, with these nodes as its followers. `setup.plan` is only kept for [`Fleet::plan`].
+    /// A fleet that has not started, with these nodes as its followers.
     pub(crate) fn of(
         plan: FleetModel,
         setup: FleetSetup,
@@ -206,7 +202,6 @@ impl Fleet {
         Ok(Self {
             chain,
             l1,
-            released: Arc::new(setup.plan),
             demand: is_closed.then(|| Demand::closed(&site)),
             site,
             events: Vec::new(),
@@ -215,11 +210,6 @@ impl Fleet {
             samples: Samples::default(),
             taken: streaming::Taken::default(),
         })
-    }
-
-    /// Its parameters in their stored form. [`Fleet::model`] supersedes this.
-    pub fn plan(&self) -> &FleetPlan {
-        &self.released
     }
 
     /// Its parameters.

@@ -4,8 +4,7 @@ use super::bridge::params::{BridgeKind, BridgePlan, TravellersPlan};
 use super::economy::params::VenueModel;
 use super::options::{FOLLOWER_MACHINES_MAX, FleetOptions};
 use super::params::{
-    BatcherPlan, DataPlan, FeesPlan, FleetPlan, MarketPlan, OrderPlan, ProofPlan, RulesPlan, SequencingPlan,
-    SharesPlan,
+    BatcherPlan, DataPlan, FeesPlan, MarketPlan, OrderPlan, ProofPlan, RulesPlan, SequencingPlan, SharesPlan,
 };
 use super::presets::{self, Limits};
 use super::venue::data_layer::DataLayerModel;
@@ -20,86 +19,103 @@ use crate::chain::fee_market::windows::Windows;
 use crate::chain::fork::Fork;
 use crate::execution::params::ExecutionPlan;
 use crate::execution::state_model::StateModel;
-use crate::kernel::extensible::extensible;
 use crate::kernel::sorted::SortedSet;
 use crate::workload::application::{Site, Stack};
 use crate::workload::params::UsersPlan;
 use parallel_evm::contracts::amm::Fee;
+use serde::{Deserialize, Serialize};
 
-extensible! {
-    /// Rollups of one kind on one L1.
-    pub struct FleetModel: FleetPlan + FleetAdditions {
-        released {
-            /// Name shown in reports.
-            pub name: String,
-            /// Name of the preset it started from.
-            pub preset: String,
-            /// The chain it posts to, as a position in the model's chains.
-            pub l1: u32,
-            /// Number of rollups.
-            pub count: u32,
-            /// The distribution of demand over the rollups.
-            pub shares: SharesPlan,
-            /// The distribution of each pool's liquidity over the rollups; with `None`, each has as much as a standalone chain.
-            pub liquidity: Option<SharesPlan>,
-            /// Reference prices and arbitrageurs, if there are any.
-            pub market: Option<MarketPlan>,
-            /// Bridges between its rollups.
-            pub bridges: Vec<BridgePlan>,
-            /// Cross-rollup users, and users who perform the same operations locally.
-            pub travellers: Vec<TravellersPlan>,
-            /// The users' demand, in total over all rollups.
-            pub demand: UsersPlan,
-            /// Nodes that run sequencers and batchers; each serves an equal number of rollups.
-            pub sequencers: u32,
-            /// Machines that follow each rollup: they receive every block from its sequencer and execute it.
-            pub followers: u32,
-            /// Nodes that derive each rollup from the L1: they receive no blocks, and execute the posted batches.
-            pub derivers: u32,
-            /// Block production and fees.
-            pub rules: RulesPlan,
-            /// Batch posting.
-            pub batcher: BatcherPlan,
-            /// Proofs or assertions.
-            pub proof: Option<ProofPlan>,
-            /// How blocks are executed.
-            pub execution: ExecutionPlan,
-        }
-        added {
-            /// Its machines, its contracts and its users' costs.
-            pub options: FleetOptions,
-            /// The fork by whose rules gas is charged and counted.
-            pub fork: Fork,
-            /// The DA footprint's gas per estimated compressed byte; 0 means no such limit, and `None` the preset's.
-            pub da_footprint: Option<u64>,
-            /// The most bytes of signed transactions in a block; 0 means no such limit, and `None` the preset's.
-            pub block_size_bytes: Option<u64>,
-            /// The users' median tip, wei per gas; `None` means the minimum base fee.
-            pub tip_wei: Option<u64>,
-            /// Whether every batch is compressed, instead of a sample of them.
-            pub compresses_all: bool,
-            /// Its part in the economy; `None` if it has a demand of its own.
-            pub venue: Option<VenueModel>,
-            /// Whether its batchers start at a random point of their cycle, and complete it after the users have stopped.
-            pub is_steady: bool,
-            /// The external layer that it posts to instead of the L1.
-            pub data_layer: Option<DataLayerModel>,
-            /// Whether followers apply state diffs instead of executing blocks.
-            pub applies_diffs: bool,
-            /// The followers to which the sequencer and each follower send a block; `None` means that the sequencer sends to all.
-            pub fanout: Option<u32>,
-            /// The state of each rollup, the disk of each machine, and the rule for conflicts.
-            pub state: StateModel,
-            /// How blocks are throttled; `None` means `Quadratic` if the throttle has op-batcher's values, and else `Step`.
-            pub controller: Option<Controller>,
-            /// The fee of its pools in basis points; `None` means 30.
-            pub pool_fee_bp: Option<u16>,
-            /// The regions that its arbitrageurs take in turn; they are drawn if there are none.
-            pub arbitrageur_regions: Vec<u16>,
-            /// How its fee market limits gas, other than in total.
-            pub metering: Option<Metering>,
-        }
-    }
+/// Rollups of one kind on one L1.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct FleetModel {
+    /// Name shown in reports.
+    pub name: String,
+    /// Name of the preset it started from.
+    pub preset: String,
+    /// The chain it posts to, as a position in the model's chains.
+    pub l1: u32,
+    /// Number of rollups.
+    pub count: u32,
+    /// The distribution of demand over the rollups.
+    pub shares: SharesPlan,
+    /// The distribution of each pool's liquidity over the rollups; with `None`, each has as much as a standalone chain.
+    #[serde(default)]
+    pub liquidity: Option<SharesPlan>,
+    /// Reference prices and arbitrageurs, if there are any.
+    #[serde(default)]
+    pub market: Option<MarketPlan>,
+    /// Bridges between its rollups.
+    #[serde(default)]
+    pub bridges: Vec<BridgePlan>,
+    /// Cross-rollup users, and users who perform the same operations locally.
+    #[serde(default)]
+    pub travellers: Vec<TravellersPlan>,
+    /// The users' demand, in total over all rollups.
+    pub demand: UsersPlan,
+    /// Nodes that run sequencers and batchers; each serves an equal number of rollups.
+    pub sequencers: u32,
+    /// Machines that follow each rollup: they receive every block from its sequencer and execute it.
+    pub followers: u32,
+    /// Nodes that derive each rollup from the L1: they receive no blocks, and execute the posted batches.
+    #[serde(default)]
+    pub derivers: u32,
+    /// Block production and fees.
+    pub rules: RulesPlan,
+    /// Batch posting.
+    pub batcher: BatcherPlan,
+    /// Proofs or assertions.
+    pub proof: Option<ProofPlan>,
+    /// How blocks are executed.
+    pub execution: ExecutionPlan,
+    /// Its machines, its contracts and its users' costs.
+    #[serde(default)]
+    pub options: FleetOptions,
+    /// The fork by whose rules gas is charged and counted.
+    #[serde(default)]
+    pub fork: Fork,
+    /// The DA footprint's gas per estimated compressed byte; 0 means no such limit, and `None` the preset's.
+    #[serde(default)]
+    pub da_footprint: Option<u64>,
+    /// The most bytes of signed transactions in a block; 0 means no such limit, and `None` the preset's.
+    #[serde(default)]
+    pub block_size_bytes: Option<u64>,
+    /// The users' median tip, wei per gas; `None` means the minimum base fee.
+    #[serde(default)]
+    pub tip_wei: Option<u64>,
+    /// Whether every batch is compressed, instead of a sample of them.
+    #[serde(default)]
+    pub compresses_all: bool,
+    /// Its part in the economy; `None` if it has a demand of its own.
+    #[serde(default)]
+    pub venue: Option<VenueModel>,
+    /// Whether its batchers start at a random point of their cycle, and complete it after the users have stopped.
+    #[serde(default)]
+    pub is_steady: bool,
+    /// The external layer that it posts to instead of the L1.
+    #[serde(default)]
+    pub data_layer: Option<DataLayerModel>,
+    /// Whether followers apply state diffs instead of executing blocks.
+    #[serde(default)]
+    pub applies_diffs: bool,
+    /// The followers to which the sequencer and each follower send a block; `None` means that the sequencer sends to all.
+    #[serde(default)]
+    pub fanout: Option<u32>,
+    /// The state of each rollup, the disk of each machine, and the rule for conflicts.
+    #[serde(default)]
+    pub state: StateModel,
+    /// How blocks are throttled; `None` means `Quadratic` if the throttle has op-batcher's values, and else `Step`.
+    #[serde(default)]
+    pub controller: Option<Controller>,
+    /// The fee of its pools in basis points; `None` means 30.
+    #[serde(default)]
+    pub pool_fee_bp: Option<u16>,
+    /// The regions that its arbitrageurs take in turn; they are drawn if there are none.
+    #[serde(default)]
+    pub arbitrageur_regions: Vec<u16>,
+    /// How its fee market limits gas, other than in total.
+    #[serde(default)]
+    pub metering: Option<Metering>,
 }
 
 /// The default median tip of a rollup without a minimum base fee, wei per gas. Users need different tips to be ordered by.
@@ -213,7 +229,7 @@ impl FleetModel {
 
     /// Its fee market as that of a chain.
     pub(crate) fn fee_market(&self) -> FeeMarketPlan {
-        match (self.rules.fees.pricing().clone(), self.metering) {
+        match (self.rules.fees.clone(), self.metering) {
             (FeesPlan::Eip1559(base), None) => FeeMarketPlan::Eip1559(base),
             (FeesPlan::Eip1559(base), Some(Metering::Resources)) => {
                 FeeMarketPlan::Resources(Resources { base })
@@ -228,7 +244,6 @@ impl FleetModel {
             (FeesPlan::Windows(targets), _) => {
                 FeeMarketPlan::Windows(Windows { floor_wei: self.rules.base_fee_min_wei, targets })
             }
-            _ => unreachable!("`pricing` is one of the above"),
         }
     }
 

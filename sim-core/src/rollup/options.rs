@@ -1,4 +1,4 @@
-//! Settings of a fleet that [`FleetPlan`](super::params::FleetPlan) has no fields for.
+//! Settings of a fleet that [`FleetModel`](super::params::FleetModel) has no fields for.
 
 pub use crate::net::params::MachinesPlan;
 use crate::workload::application::ApplicationPlan;

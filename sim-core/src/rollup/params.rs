@@ -1,63 +1,14 @@
-//! Parameters of rollups: plain data, as a resolved plan carries them.
+//! Parameters of rollups: plain data.
 
 pub use super::venue::throttle::Controller;
 
-use super::bridge::params::{BridgePlan, TravellersPlan};
 use super::liquidity::price::PricePlan;
-use super::options::{FOLLOWER_MACHINES_MAX, FleetOptions};
 use crate::chain::fee_market::Eip1559;
 use crate::chain::fee_market::local::LocalPrice;
 use crate::chain::fee_market::windows::Target;
-use crate::execution::params::ExecutionPlan;
 use crate::workload::economy::RESERVE;
-use crate::workload::params::UsersPlan;
 use parallel_evm::U256;
 use serde::{Deserialize, Serialize};
-use std::sync::LazyLock;
-
-/// Rollups of one kind on one L1.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct FleetPlan {
-    /// Name shown in reports.
-    pub name: String,
-    /// Name of the preset it started from.
-    pub preset: String,
-    /// The chain it posts to, as a position in the plan's chains.
-    pub l1: u32,
-    /// Number of rollups.
-    pub count: u32,
-    /// The distribution of demand over the rollups.
-    pub shares: SharesPlan,
-    /// The distribution of each pool's liquidity over the rollups; with `None`, each has as much as a standalone chain.
-    #[serde(default)]
-    pub liquidity: Option<SharesPlan>,
-    /// Reference prices and arbitrageurs, if there are any.
-    #[serde(default)]
-    pub market: Option<MarketPlan>,
-    /// Bridges between its rollups.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub bridges: Vec<BridgePlan>,
-    /// Cross-rollup users, and users who perform the same operations locally.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub travellers: Vec<TravellersPlan>,
-    /// The users' demand, in total over all rollups.
-    pub demand: UsersPlan,
-    /// Nodes that run sequencers and batchers; each serves an equal number of rollups.
-    pub sequencers: u32,
-    /// Machines that follow each rollup: they receive every block from its sequencer and execute it.
-    pub followers: u32,
-    /// Nodes that derive each rollup from the L1: they receive no blocks, and execute the posted batches.
-    #[serde(default)]
-    pub derivers: u32,
-    /// Block production and fees.
-    pub rules: RulesPlan,
-    /// Batch posting.
-    pub batcher: BatcherPlan,
-    /// Proofs or assertions.
-    pub proof: Option<ProofPlan>,
-    /// How blocks are executed.
-    pub execution: ExecutionPlan,
-}
 
 /// Reference prices and arbitrageurs, whose number the demand's [`TradePlan`](crate::workload::params::TradePlan) sets.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -169,54 +120,6 @@ pub enum FeesPlan {
     Windows(Vec<Target>),
     /// A global base fee, plus a surcharge for each callee in high demand. The sequencer keeps the surcharge.
     Local(LocalPrice),
-    /// Another variant with the fleet's options, which are stored here because released plans get no new fields. Use
-    /// [`FleetPlan::options`] and [`FleetPlan::set_options`].
-    WithOptions {
-        /// The base fee mechanism.
-        pricing: Box<FeesPlan>,
-        /// The options, which always differ from the defaults.
-        options: Box<FleetOptions>,
-    },
-}
-
-impl FeesPlan {
-    /// The base fee mechanism, which is never [`FeesPlan::WithOptions`].
-    pub fn pricing(&self) -> &Self {
-        if let Self::WithOptions { pricing, .. } = self { pricing.pricing() } else { self }
-    }
-}
-
-impl FleetPlan {
-    /// The fleet's options. The field [`FleetModel::options`](crate::scenario::model::FleetModel::options) supersedes this.
-    pub fn options(&self) -> &FleetOptions {
-        static DEFAULT: LazyLock<FleetOptions> = LazyLock::new(FleetOptions::default);
-        if let FeesPlan::WithOptions { options, .. } = &self.rules.fees { options } else { &DEFAULT }
-    }
-
-    /// Replaces the fleet's options, until `rules.fees` is assigned. Those of a model are independent of its fees.
-    pub fn set_options(&mut self, options: FleetOptions) {
-        let pricing = self.rules.fees.pricing().clone();
-        self.rules.fees = if options == FleetOptions::default() {
-            pricing
-        } else {
-            FeesPlan::WithOptions { pricing: Box::new(pricing), options: Box::new(options) }
-        };
-    }
-
-    /// The value of one token's reserve in a pool that holds all liquidity, thousandths of an ether, if the plan sets it.
-    pub fn worth_milli_eth(&self) -> Option<u64> {
-        self.options().worth_milli_eth.or_else(|| self.market.as_ref()?.worth_milli_eth)
-    }
-
-    /// Whether the L1's proposers sequence it.
-    pub fn is_based(&self) -> bool {
-        matches!(self.rules.sequencing, SequencingPlan::Based { .. })
-    }
-
-    /// The number of machines that follow its rollups. Beyond [`FOLLOWER_MACHINES_MAX`], each follows several.
-    pub fn follower_machines(&self) -> u32 {
-        self.count.saturating_mul(self.followers).min(FOLLOWER_MACHINES_MAX)
-    }
 }
 
 /// The transaction ordering policy.

@@ -6,7 +6,7 @@ use super::metrics::MetricDefinition;
 use super::plan::Algorithm;
 use super::tree::{Node, Sources, Value};
 use crate::kernel::cold_sort::ColdSort;
-use crate::scenario::model::{AsModel, ChainModel, FleetModel, Model};
+use crate::scenario::model::{ChainModel, FleetModel, Model};
 use std::collections::BTreeSet;
 use std::sync::{LazyLock, Mutex, PoisonError};
 
@@ -59,8 +59,11 @@ pub(crate) fn needs_finality(name: &str, defined: &[MetricDefinition]) -> bool {
 }
 
 /// Refuses a metric that none of these plans can give, with the reason.
-pub(crate) fn check_applies(name: &str, plans: impl IntoIterator<Item: AsModel>) -> Result<(), String> {
-    let plans: Vec<Model> = plans.into_iter().map(|plan| plan.model().into_owned()).collect();
+pub(crate) fn check_applies<'m>(
+    name: &str,
+    models: impl IntoIterator<Item = &'m Model>,
+) -> Result<(), String> {
+    let plans: Vec<Model> = models.into_iter().cloned().collect();
     let defined = plans.first().map_or(&[][..], |plan| &plan.metrics);
     // A table has rows where a built-in metric that is computed from it has a value.
     let lacking = match defined.iter().find(|definition| definition.name == name) {

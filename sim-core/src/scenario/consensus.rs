@@ -14,7 +14,7 @@ use super::units::{Duration, Real, Size};
 use super::warnings::if_written;
 use super::written::group::{Group, choice, flag, quantity, real, text, whole};
 use super::{extensions, limits, registry};
-use crate::scenario::model::{ChainModel, NodesModel, PathModel, carrier};
+use crate::scenario::model::{ChainModel, NodesModel, PathModel};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -195,7 +195,6 @@ pub(super) fn resolve(
 /// What a protocol says in the section `chain`.
 pub(super) fn written_rules(plan: &ConsensusPlan) -> Group {
     match plan {
-        carrier!(ConsensusPlan) => unreachable!("a model has no carrier"),
         ConsensusPlan::Slots(own) => Group::default()
             .with("slot", quantity(Duration(own.slot_ns)))
             .with("attest_by", quantity(Duration(own.attest_by_ns)))
@@ -213,7 +212,6 @@ pub(super) fn written(chain: &ChainModel) -> Node {
         return voting::written(rules, own);
     }
     match &chain.consensus {
-        carrier!(ConsensusPlan) => unreachable!("a model has no carrier"),
         ConsensusPlan::Slots(own) => Group::default()
             .with("aggregate_by", quantity(Duration(own.aggregate_by_ns)))
             .with("committees", whole(own.committees))
@@ -265,7 +263,6 @@ fn written_payload(plan: &PayloadPlan, path: &PathModel) -> Node {
 /// The protocol in words.
 pub(super) fn described(plan: &ConsensusPlan) -> String {
     match plan {
-        carrier!(ConsensusPlan) => unreachable!("a model has no carrier"),
         ConsensusPlan::Slots(own) => format!(
             "slots of {}, votes by {}, aggregates at {}, {} committees{}",
             Duration(own.slot_ns),

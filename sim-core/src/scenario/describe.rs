@@ -1,17 +1,16 @@
 //! A plan in words, for `check`; and what tells two plans apart.
 
 use super::inputs::Changed;
-use super::plan::{Plan, TxKind};
+use super::plan::TxKind;
 use super::resolve::thousands;
 use super::sections::{chain, economy, execution, fees, host, network, nodes, rollups, workload};
 use super::settings::different_settings;
 use super::units::Duration;
 use crate::kernel::encode;
-use crate::scenario::model::{AsModel, Model};
+use crate::scenario::model::Model;
 
 /// A plan section by section: a label and what was understood.
-pub fn describe(plan: &impl AsModel) -> Vec<(String, String)> {
-    let plan = &*plan.model();
+pub fn describe(plan: &Model) -> Vec<(String, String)> {
     let mut lines = vec![
         ("run".to_owned(), run(plan)),
         ("nodes".to_owned(), nodes::described(plan)),
@@ -61,7 +60,7 @@ pub fn kind_name(kind: TxKind) -> &'static str {
 }
 
 /// What `other` has different from `base`, one line a value, as scenario files have it: `execution.speed: 1x -> 10x`.
-pub fn differences(base: &Plan, other: &Plan) -> Vec<String> {
+pub fn differences(base: &Model, other: &Model) -> Vec<String> {
     let line = |change: Changed| format!("{}: {} -> {}", change.path, change.a, change.b);
     different_settings(base, other).into_iter().map(line).collect()
 }
@@ -79,7 +78,7 @@ pub enum Notation {
 ///
 /// # Errors
 /// Never for a plan that was resolved; the error of the writer otherwise.
-pub fn write_plan(plan: &Plan, notation: Notation) -> Result<String, String> {
+pub fn write_plan(plan: &Model, notation: Notation) -> Result<String, String> {
     match notation {
         Notation::Ron => {
             let pretty = ron::ser::PrettyConfig::new().indentor("  ").compact_arrays(true);

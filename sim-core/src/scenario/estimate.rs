@@ -16,7 +16,7 @@ pub(crate) mod trials;
 pub(crate) mod views;
 
 use super::limits;
-use super::model::{AsModel, ChainModel, Model};
+use super::model::{ChainModel, Model};
 use super::plan::{Change, Role, TopologyPlan, UsersPlan};
 use super::population::Population;
 use super::resolve::thousands;
@@ -130,8 +130,7 @@ fn gib(bytes: u64) -> String {
 }
 
 /// Estimates what a run will cost.
-pub fn estimate(plan: &impl AsModel) -> Estimate {
-    let plan = &*plan.model();
+pub fn estimate(plan: &Model) -> Estimate {
     let totals = run::guessed(plan, false);
     let accounts = |users: &UsersPlan| {
         u64::from(users.accounts) + users.burst.as_ref().map_or(0, |burst| u64::from(burst.accounts))
@@ -154,8 +153,7 @@ pub fn estimate(plan: &impl AsModel) -> Estimate {
 
 /// Estimates the CPU time of a run on one core of the reference machine, s. A run that `repeats_blocks` finds its accounts made
 /// and its blocks executed.
-pub fn cpu_s(plan: &impl AsModel, repeats_blocks: bool) -> f64 {
-    let plan = &*plan.model();
+pub fn cpu_s(plan: &Model, repeats_blocks: bool) -> f64 {
     let genesis_ns = memory::people_of(plan).filter(|_| !repeats_blocks).map(people::genesis_ns).sum::<f64>();
     (run::guessed(plan, repeats_blocks).reference_ns + genesis_ns) / 1e9
 }
@@ -177,25 +175,6 @@ impl Estimate {
             }),
             _ => Ok(()),
         }
-    }
-
-    /// Rough time of a run on one core, s, from these counts alone.
-    #[deprecated(note = "use `cpu_s`, which knows the protocols")]
-    #[allow(deprecated)]
-    pub fn run_s(&self) -> f64 {
-        self.repeated_s() + self.gas as f64 * run::GAS_NS / 1e9
-    }
-
-    /// As [`Estimate::run_s`], of a run whose blocks have been executed before.
-    #[deprecated(note = "use `cpu_s`, which knows the protocols")]
-    pub fn repeated_s(&self) -> f64 {
-        let counts_and_ns = [
-            (self.events, 250.0),
-            (self.nodes, 20_000.0),
-            (self.accounts, 60_000.0),
-            (self.transactions, 3_000.0),
-        ];
-        counts_and_ns.iter().map(|(count, ns)| *count as f64 * ns).sum::<f64>() / 1e9
     }
 }
 

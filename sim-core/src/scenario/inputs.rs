@@ -1,8 +1,8 @@
 //! Which values of two plans differ, by path. Plans are compared as the data they are, so that whatever can change
 //! a result is compared.
 
-use super::plan::Plan;
 use crate::kernel::encode;
+use crate::scenario::model::Model;
 use serde_json::Value;
 
 /// Numbers in a list of which single entries are told; longer lists (tables of latencies) are counted.
@@ -22,8 +22,8 @@ pub struct Changed {
 }
 
 /// What differs between two plans, in the order of their fields. The name of an arm decides nothing and is left out.
-pub fn changed(a: &Plan, b: &Plan) -> Vec<Changed> {
-    let data = |plan: &Plan| {
+pub fn changed(a: &Model, b: &Model) -> Vec<Changed> {
+    let data = |plan: &Model| {
         let mut value = encode::json_value(plan).unwrap_or_default();
         if let Some(fields) = value.as_object_mut() {
             fields.remove("name");

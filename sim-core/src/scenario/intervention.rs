@@ -5,13 +5,13 @@
 
 use super::churn::Churn;
 use super::limits;
-use super::plan::{Algorithm, BeaconPlan, Pipeline, Plan, SlotsPlan, WorkloadPlan};
+use super::plan::{Algorithm, BeaconPlan, Pipeline, SlotsPlan, WorkloadPlan};
 use super::population::Population;
 use super::units::{BitRate, Duration, Factor, GasAmount, Share, TxRate};
 use crate::consensus::Behaviour;
 use crate::execution::profile::has_fixed_cost;
 use crate::net::params::{Scope, Selector};
-use crate::scenario::model::{AsModel, Model};
+use crate::scenario::model::Model;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use thiserror::Error;
@@ -181,8 +181,8 @@ fn slots(plan: &Model) -> impl Iterator<Item = &SlotsPlan> {
 }
 
 /// The plan with the deadlines that apply after the `earlier` interventions.
-pub fn in_force(plan: &Plan, earlier: &[Intervention]) -> Plan {
-    with_deadlines(plan.into(), earlier).into()
+pub fn in_force(plan: &Model, earlier: &[Intervention]) -> Model {
+    with_deadlines(plan.clone(), earlier)
 }
 
 /// The model with the deadlines that apply after the `earlier` interventions.
@@ -283,8 +283,7 @@ impl Change {
     ///
     /// # Errors
     /// [`ChangeError`] if a region or node does not exist, a value is out of bounds, or the change takes no selector.
-    pub fn check(&self, plan: &impl AsModel) -> Result<(), ChangeError> {
-        let plan = &*plan.model();
+    pub fn check(&self, plan: &Model) -> Result<(), ChangeError> {
         if let Some(of) = self.scope() {
             check_scope(of, plan)?;
         }
@@ -410,8 +409,7 @@ impl Change {
     }
 
     /// The reason why the change has no effect in a run of `plan`, regardless of earlier changes; `None` if it may have one.
-    pub fn without_effect(&self, plan: &impl AsModel) -> Option<&'static str> {
-        let plan = &*plan.model();
+    pub fn without_effect(&self, plan: &Model) -> Option<&'static str> {
         let chains = || plan.chains.iter();
         let blocks = || chains().filter(|c| c.consensus.executes());
         let users = || blocks().any(|c| c.workload.has_users());
@@ -449,8 +447,8 @@ impl Change {
     }
 
     /// The change in scenario syntax.
-    pub fn to_ron(&self, plan: &impl AsModel) -> String {
-        super::sections::interventions::written_change(self, &plan.model()).to_ron()
+    pub fn to_ron(&self, plan: &Model) -> String {
+        super::sections::interventions::written_change(self, plan).to_ron()
     }
 }
 
@@ -471,13 +469,6 @@ fn check_scope(of: Scope, plan: &Model) -> Result<(), ChangeError> {
             between(ppm.saturating_add(after_ppm), (0, 1_000_000), |ppm| Share(ppm).to_string())
         }
         _ => Ok(()),
-    }
-}
-
-impl Plan {
-    /// See [`Model::select`].
-    pub fn select(&self, of: Scope, nodes: impl Iterator<Item = (usize, usize, u64)>) -> Vec<bool> {
-        self.model().select(of, nodes)
     }
 }
 
@@ -524,14 +515,13 @@ impl Model {
 
 impl Intervention {
     /// The intervention in scenario syntax.
-    pub fn to_ron(&self, plan: &impl AsModel) -> String {
+    pub fn to_ron(&self, plan: &Model) -> String {
         format!("(at: \"{}\", change: {})", Duration(self.at_ns), self.change.to_ron(plan))
     }
 }
 
 /// A plan's interventions as the value of `interventions` in a scenario file, which then reproduces the run.
-pub fn to_ron(plan: &impl AsModel) -> String {
-    let plan = &*plan.model();
+pub fn to_ron(plan: &Model) -> String {
     struct Entries<'a>(&'a Model);
     impl fmt::Display for Entries<'_> {
         fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

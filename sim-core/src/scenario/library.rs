@@ -44,7 +44,7 @@ use crate::execution::profile;
 use crate::net::data;
 use crate::net::separated::ParseError;
 use crate::scenario::model::Model;
-use crate::scenario::plan::{CostProfile, HardwareClass, JitterPlan, LatencyTable, Plan, TopologyPlan};
+use crate::scenario::plan::{CostProfile, HardwareClass, JitterPlan, LatencyTable, TopologyPlan};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -147,11 +147,10 @@ impl Library {
 
     /// Which columns of the plans' node tables, topology files and distributions are read as what, and which are ignored: a
     /// line for each file. Plans do not record this, so the files are read again.
-    pub fn columns<'p>(&self, plans: impl IntoIterator<Item = &'p Plan>) -> Result<Vec<String>, Missing> {
+    pub fn columns<'p>(&self, plans: impl IntoIterator<Item = &'p Model>) -> Result<Vec<String>, Missing> {
         let (mut lines, mut seen) = (Vec::new(), BTreeSet::new());
         let mut distributions = BTreeSet::new();
-        let models: Vec<Model> = plans.into_iter().map(Model::from).collect();
-        for plan in &models {
+        for plan in plans {
             let table = plan.nodes.placed.as_ref().map(|placed| placed.file.as_str());
             if let Some(file) = table.filter(|_| seen.insert((table, None))) {
                 let latencies =

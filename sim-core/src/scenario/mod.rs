@@ -4,7 +4,7 @@
 //! text --reader--> tree --merge (preset < file < --set < arm)--> tree --de--> Spec --resolve--> Model
 //! ```
 //!
-//! * [`model`]: the complete description of one run. [`plan`]: its stored form, which a simulation is handed.
+//! * [`model`]: the complete description of one run. [`plan`]: the parameters of which it consists.
 //! * [`spec`]: the file format. Each section is defined in one file of `sections`, or in [`consensus`].
 //! * [`units`]: quantities with units, parsed exactly into integers.
 //! * [`reader`], [`tree`], [`de`]: text to tree to types; every value keeps its line number.
@@ -23,7 +23,6 @@
 //! |---|---|
 //! | `sections.rs` | lists what each section's file holds: keys, defaults, bounds, description and warnings |
 //! | `sections/beacon.rs` | the keys of mainnet's mechanisms |
-//! | `model/released.rs` | converts between model and plan; no other code uses the enum variants in which plans carry later settings |
 //! | `model/origin.rs` | the plan of the base from whose equilibrium an arm continues, kept inside the arm's plan so that it is self-contained |
 //! | `model/frontier.rs` | limits a chain, while it is resolved, to what its validators sustain |
 //! | `placement.rs` | the regions, hardware and roles of nodes, including the machines of rollups; followers are nodes outside the overlay |
@@ -90,7 +89,6 @@ pub use template::Template;
 pub use warnings::WarningKind;
 
 use model::Model;
-use plan::Plan;
 use std::path::{Path, PathBuf};
 use tree::Sources;
 use warnings::arms::Run;
@@ -108,9 +106,9 @@ pub struct Scenario {
     /// Name of the preset it starts from.
     pub preset: String,
     /// The base run, named `base`.
-    pub base: Plan,
+    pub base: Model,
     /// The other arms, in the order of `compare`, then of `--vs`.
-    pub arms: Vec<Plan>,
+    pub arms: Vec<Model>,
     /// Warnings to check before trusting a result.
     pub warnings: Vec<Warning>,
     /// Name of its main metric, if it sets one.
@@ -199,8 +197,8 @@ impl Scenario {
             path: path.to_path_buf(),
             comment,
             preset,
-            base: base.into(),
-            arms: plans.into_iter().map(Plan::from).collect(),
+            base,
+            arms: plans,
             warnings,
             answer,
             replications,
@@ -209,16 +207,16 @@ impl Scenario {
 
     /// The model of the base run.
     pub fn model(&self) -> Model {
-        Model::from(&self.base)
+        self.base.clone()
     }
 
     /// The models of the base and the arms.
     pub fn models(&self) -> Vec<Model> {
-        self.plans().map(Model::from).collect()
+        self.plans().cloned().collect()
     }
 
-    /// The base and the arms in their stored form.
-    pub fn plans(&self) -> impl Iterator<Item = &Plan> {
+    /// The same, without copying them.
+    pub fn plans(&self) -> impl Iterator<Item = &Model> {
         std::iter::once(&self.base).chain(&self.arms)
     }
 

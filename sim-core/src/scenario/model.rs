@@ -1,10 +1,7 @@
-//! A resolved scenario, with all defaults, presets and data files filled in. A simulation works on the model of its plan, and reads nothing else.
+//! A resolved scenario, with all defaults, presets and data files filled in. A simulation reads its model and nothing else.
 //!
 //! A model is plain data. Nothing in it refers to a file, an environment variable or a default, so the same model always
-//! describes the same run. Every setting is an ordinary field, and assigning one leaves all others as they are.
-//!
-//! A model is stored as a [`Plan`], to and from which it converts without loss. **A new setting is one field in a group
-//! `added`**; the conversion carries it.
+//! describes the same run. It is written into the run's manifest as it is, and its hash names a sweep's run files.
 
 mod chain;
 pub(crate) mod frontier;
@@ -12,7 +9,6 @@ pub(crate) mod venues;
 mod network;
 mod nodes;
 mod origin;
-mod released;
 
 pub use crate::consensus::path::PathModel;
 pub use crate::net::hosts::{HostModel, HostRule};
@@ -26,50 +22,60 @@ pub use chain::ChainModel;
 pub use frontier::{FrontierModel, FrontierRule};
 pub use network::NetworkModel;
 pub use nodes::NodesModel;
-pub(crate) use released::carrier;
-pub use released::{Additions, AsModel};
 
 use super::metrics::MetricDefinition;
-use super::plan::{ApplicationPlan, Intervention, Plan, RunPlan};
-use crate::kernel::extensible::extensible;
+use super::plan::{ApplicationPlan, Intervention, RunPlan, TravellersPlan};
+use serde::{Deserialize, Serialize};
 
-extensible! {
-    /// One run, fully described.
-    pub struct Model: Plan + ModelAdditions {
-        released {
-            /// The arm's name: `base`, or the name given under `compare`.
-            pub name: String,
-            /// Root seed of every random draw.
-            pub seed: u64,
-            /// The run's length and warm-up.
-            pub run: RunPlan,
-            /// Changes during the run, sorted by time; simultaneous ones apply in list order.
-            pub interventions: Vec<Intervention>,
-        }
-        nested {
-            /// The machines.
-            pub nodes: NodesModel,
-            /// The network between them.
-            pub network: NetworkModel,
-            /// The chains, in the order of their ids. Never empty.
-            pub chains: Vec<ChainModel>,
-            /// Rollups on them; fleet i has chain number `chains.len() + i`.
-            pub rollups: Vec<FleetModel>,
-        }
-        added {
-            /// The metrics that the scenario defines. They change what is reported, and not what happens.
-            pub metrics: Vec<MetricDefinition>,
-            /// What the fleets that are venues have in common.
-            pub economy: Option<EconomyModel>,
-            /// The base whose equilibrium this one continues from or is compared with. It is solved with this model's seed.
-            pub origin: Option<Box<Plan>>,
-            /// How the machines depart from ideal ones.
-            pub host: HostModel,
-        }
-    }
+/// One run, fully described.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Model {
+    /// The arm's name: `base`, or the name given under `compare`.
+    pub name: String,
+    /// Root seed of every random draw.
+    pub seed: u64,
+    /// The run's length and warm-up.
+    pub run: RunPlan,
+    /// Changes during the run, sorted by time; simultaneous ones apply in list order.
+    #[serde(default)]
+    pub interventions: Vec<Intervention>,
+    /// The machines.
+    pub nodes: NodesModel,
+    /// The network between them.
+    pub network: NetworkModel,
+    /// The chains, in the order of their ids. Never empty.
+    pub chains: Vec<ChainModel>,
+    /// Rollups on them; fleet i has chain number `chains.len() + i`.
+    #[serde(default)]
+    pub rollups: Vec<FleetModel>,
+    /// The metrics that the scenario defines. They change what is reported, and not what happens.
+    #[serde(default)]
+    pub metrics: Vec<MetricDefinition>,
+    /// What the fleets that are venues have in common.
+    #[serde(default)]
+    pub economy: Option<EconomyModel>,
+    /// The base whose equilibrium this one continues from or is compared with. It is solved with this model's seed.
+    #[serde(default)]
+    pub origin: Option<Box<Model>>,
+    /// How the machines depart from ideal ones.
+    #[serde(default)]
+    pub host: HostModel,
 }
 
 impl Model {
+    /// The bridges and the travellers that are recorded under a chain number: a fleet's, or the economy's under that of the L1.
+    pub(crate) fn bridging_of(&self, chain: u32) -> (Vec<String>, &[TravellersPlan]) {
+        let fleet = (chain as usize).checked_sub(self.chains.len()).and_then(|at| self.rollups.get(at));
+        match (fleet, &self.economy) {
+            (Some(fleet), _) => {
+                (fleet.bridges.iter().map(|bridge| bridge.name.clone()).collect(), &fleet.travellers)
+            }
+            (None, Some(economy)) if chain == 0 => (economy.bridge_names().collect(), &economy.travellers),
+            _ => Default::default(),
+        }
+    }
+
     /// The applications of all chains and fleets.
     pub fn applications(&self) -> impl Iterator<Item = &ApplicationPlan> {
         let of_chains = self.chains.iter().filter_map(|chain| chain.application.as_ref());

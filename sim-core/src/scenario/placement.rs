@@ -3,7 +3,7 @@
 //! Sequencers take over nodes of the L1, because their batchers need its blocks. Followers are further nodes outside the
 //! overlay, which receive nothing but their rollup's blocks. Builders, relays and provers take over nodes too.
 
-use super::model::{FleetModel, Model, carrier};
+use super::model::{FleetModel, Model};
 use super::plan::{BeaconPlan, MachinesPlan, Role, StakePlan, UsersPlan};
 use crate::kernel::ids::NodeId;
 use crate::kernel::math;
@@ -323,7 +323,6 @@ pub(crate) fn place(plan: &Model) -> Result<Vec<Place>, PlacementError> {
 fn stakes(plan: &Model, placement: &[(u16, u16)]) -> Vec<u64> {
     let count = plan.nodes.count as usize;
     match &plan.nodes.stake {
-        carrier!(StakePlan) => unreachable!("a model has no carrier"),
         StakePlan::Equal => vec![1; count],
         StakePlan::Given(list) => list.iter().copied().cycle().take(count).collect(),
         StakePlan::ByHardware(shares) => by_hardware(plan, shares, placement),

@@ -1,6 +1,6 @@
 //! The nodes of a plan as selectors see them, which is known before a run.
 
-use super::model::{AsModel, ChainModel, Model, NodesModel};
+use super::model::{ChainModel, Model, NodesModel};
 use super::placement::{Machines, place};
 use super::plan::{Change, Role, Scope, Selector, ShareOf};
 use super::sections::interventions::written_scope;
@@ -35,8 +35,7 @@ pub(crate) fn validation_classes(plan: &Model, chain: &ChainModel) -> Vec<Valida
 
 impl Population {
     /// Draws the nodes as a run of `plan` does. There are none if they cannot be placed, which such a run reports.
-    pub fn of(plan: &impl AsModel) -> Self {
-        let plan = &*plan.model();
+    pub fn of(plan: &Model) -> Self {
         let machines = place(plan).ok().and_then(|population| Machines::place(plan, population).ok());
         let nodes = machines.map_or_else(Vec::new, |machines| {
             let stakes = machines.stakes(plan).into_iter().chain(std::iter::repeat(0));

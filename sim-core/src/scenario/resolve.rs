@@ -9,7 +9,7 @@ use super::extensions;
 use super::library::{Library, Missing};
 use super::limits;
 use super::merge;
-use super::plan::{Plan, RunPlan};
+use super::plan::RunPlan;
 use super::sections::workload::WorkloadSpec;
 use super::sections::{
     blobs, building, chain, economy, execution, gossip, host, interventions, metrics, network, nodes, rollups,
@@ -23,17 +23,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fmt::Display;
 
-/// Resolves a merged tree (preset, file and overrides, without `compare`) into the plan called `name`.
-pub fn resolve(
-    name: &str,
-    tree: &Node,
-    sources: &Sources,
-    library: &Library,
-) -> Result<(Plan, Vec<Warning>), ScenarioError> {
-    model(name, tree, sources, library).map(|(model, warnings)| (model.into(), warnings))
-}
-
-/// Like [`resolve`], but returns the model.
+/// Resolves a merged tree (preset, file and overrides, without `compare`) into the model called `name`.
 pub(super) fn model(
     name: &str,
     tree: &Node,
@@ -174,7 +164,6 @@ pub(super) fn audited(
     warnings.borrow_mut().extend(of_chains);
     metrics::warnings(&context, &plan);
     super::warnings::look_over(&context, &plan);
-    debug_assert!(Model::from(Plan::from(plan.clone())) == plan, "the model does not survive being stored");
     Ok((plan, warnings.take()))
 }
 

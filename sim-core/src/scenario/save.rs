@@ -2,14 +2,13 @@
 
 use super::intervention;
 use super::tokens::{is_blank, token};
-use crate::scenario::model::{AsModel, Model};
+use crate::scenario::model::Model;
 use std::ops::Range;
 
 /// The text of a scenario file with `plan`'s interventions in place of its own. A run of the result repeats
 /// the live run that `plan` was taken from. Entries that say the same stay as they are written, comments
 /// included. `None` if the text is not a scenario in RON, `(...)`.
-pub fn with_interventions(text: &str, plan: &impl AsModel) -> Option<String> {
-    let plan = &*plan.model();
+pub fn with_interventions(text: &str, plan: &Model) -> Option<String> {
     let layout = Layout::of(text)?;
     let (range, new) = match layout.value {
         Some(range) => {

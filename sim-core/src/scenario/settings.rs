@@ -4,12 +4,13 @@
 //! costs of execution, connections), then the plans themselves.
 
 use super::inputs::{Changed, changed};
-use super::plan::{CostProfile, Plan, TopologyPlan};
+use super::plan::{CostProfile, TopologyPlan};
 use super::resolve::thousands;
 use super::tree::{Node, Value, shorten};
 use super::units::Duration;
 use super::written::written;
 use crate::kernel::encode;
+use crate::scenario::model::Model;
 use serde_json::Value as Json;
 
 /// Numbers in a list that is told in full; longer ones are counted.
@@ -21,7 +22,7 @@ const ABSENT: &str = "not given";
 
 /// What differs between two plans: keys that `--set` takes, in the format's order, with the values as one writes them
 /// there (`not given` for one that is not there). The name of an arm decides nothing and is left out.
-pub fn different_settings(a: &Plan, b: &Plan) -> Vec<Changed> {
+pub fn different_settings(a: &Model, b: &Model) -> Vec<Changed> {
     let mut found = Vec::new();
     walk("", Some(&written(a)), Some(&written(b)), &mut found);
     inherited(&mut found);
@@ -31,11 +32,11 @@ pub fn different_settings(a: &Plan, b: &Plan) -> Vec<Changed> {
         // Without appeals, an origin changes nothing that happens.
         let [a, b] = [a, b].map(|plan| {
             let mut plan = plan.clone();
-            plan.edit(|model| model.origin = model.origin.take().filter(|_| model.has_appeal()));
+            plan.origin = plan.origin.take().filter(|_| plan.has_appeal());
             plan
         });
         // No scenario file makes a pair that differs now; a program or an arm may.
-        if a != (Plan { name: a.name.clone(), ..b.clone() }) {
+        if a != (Model { name: a.name.clone(), ..b.clone() }) {
             found = changed(&a, &b);
         }
     }
@@ -43,8 +44,7 @@ pub fn different_settings(a: &Plan, b: &Plan) -> Vec<Changed> {
 }
 
 /// A fleet's `execution` is written only where it differs from the L1's, but a change is told by its values.
-fn fleet_executions(a: &Plan, b: &Plan, found: &mut Vec<Changed>) {
-    let [a, b] = [a, b].map(super::model::Model::from);
+fn fleet_executions(a: &Model, b: &Model, found: &mut Vec<Changed>) {
     for (index, (a, b)) in a.rollups.iter().zip(&b.rollups).enumerate() {
         let path = format!("rollups.{index}.execution");
         if found.extract_if(.., |change| change.path.starts_with(&path)).count() > 0 {
@@ -139,7 +139,7 @@ fn told(value: Option<&Node>) -> String {
 }
 
 /// Tables of the same name whose contents differ.
-fn tables(a: &Plan, b: &Plan, found: &mut Vec<Changed>) {
+fn tables(a: &Model, b: &Model, found: &mut Vec<Changed>) {
     let mut differ = |path: String, name: &str, [x, y]: [String; 2]| {
         let said = |what: String| format!("`{}` with {what}", shorten(name));
         found.push(Changed { path, a: said(x), b: said(y) });
@@ -170,7 +170,7 @@ fn tables(a: &Plan, b: &Plan, found: &mut Vec<Changed>) {
 }
 
 /// The first pair of regions between which two tables differ.
-fn latencies(a: &Plan, b: &Plan) -> [String; 2] {
+fn latencies(a: &Model, b: &Model) -> [String; 2] {
     let (x, y) = (&a.network.latency, &b.network.latency);
     for (n, from) in x.regions.iter().enumerate() {
         for (m, to) in x.regions.iter().enumerate() {

@@ -4,10 +4,10 @@ use super::error::{Place, ScenarioError, Warning};
 use super::library::Library;
 use super::metrics::MetricDefinition;
 use super::overrides::{self, Arm, Override};
-use super::plan::Plan;
 use super::text_file::{self, TextFileError};
 use super::tree::{Node, SourceKind, Sources, Value, shorten};
 use super::{Changes, answer, merge, presets, reader, resolve, sections, shipped};
+use crate::scenario::model::Model;
 use std::path::Path;
 
 /// A scenario as a tree, every preset filled in. Cheap to resolve again and again with other values.
@@ -136,7 +136,7 @@ impl Template {
     ///
     /// # Errors
     /// Anything wrong with the values or with what they name, with its place.
-    pub fn resolve(&self, name: &str, changes: &[Override]) -> Result<(Plan, Vec<Warning>), ScenarioError> {
+    pub fn resolve(&self, name: &str, changes: &[Override]) -> Result<(Model, Vec<Warning>), ScenarioError> {
         let mut tree = self.tree.clone();
         for change in changes {
             sections::metrics::check_unchanged(change, &self.sources)?;
@@ -150,7 +150,7 @@ impl Template {
         {
             model.continue_from(&base);
         }
-        Ok((model.into(), warnings))
+        Ok((model, warnings))
     }
 
     /// The keys of the preset from which this scenario takes the effect, each with the reason. They draw no warning, because nobody

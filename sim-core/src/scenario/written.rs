@@ -15,7 +15,7 @@ pub(crate) use file::file_without;
 use super::plan::{FillPlan, WorkloadPlan};
 use super::sections::{chain, economy, host, interventions, metrics, network, nodes, rollups, workload};
 use super::tree::Node;
-use crate::scenario::model::{AsModel, FleetModel};
+use crate::scenario::model::{FleetModel, Model};
 use group::{Group, text, whole};
 
 /// A `Fill` workload as a file has it.
@@ -24,8 +24,7 @@ pub(crate) fn fill(kind: FillPlan) -> String {
 }
 
 /// Every value of a plan by its key, in the order of [`super::spec`]. The name of an arm is not among them.
-pub fn written(plan: &impl AsModel) -> Node {
-    let plan = &*plan.model();
+pub fn written(plan: &Model) -> Node {
     let run = Group::default()
         .with("blocks", whole(plan.run.blocks))
         .with("warm_up", whole(plan.run.warm_up))

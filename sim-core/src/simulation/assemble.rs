@@ -30,7 +30,7 @@ use crate::net::links::LatencyModel;
 use crate::net::params::HardwareClass;
 use crate::rollup::economy::state::Start;
 use crate::rollup::economy::terms::Venue;
-use crate::scenario::model::{ChainModel, Model, NetworkModel, carrier};
+use crate::scenario::model::{ChainModel, Model, NetworkModel};
 use crate::scenario::placement::{Machines, place};
 use crate::scenario::plan::{ApplicationPlan, FeeMarketPlan};
 use crate::scenario::population::class_labels;
@@ -281,7 +281,6 @@ impl Builder<'_> {
         let executor = BlockExecutor::new(engine, Arc::clone(&self.resources.executions));
         let executor = executor.with_access_lists(chain.has_access_lists()).with_fork(chain.limits.fork);
         match &chain.workload {
-            carrier!(WorkloadPlan) => unreachable!("a model has no carrier"),
             WorkloadPlan::Empty | WorkloadPlan::Opaque(_) => Ok(Source::Empty(Box::new(pricing))),
             WorkloadPlan::External(own) => {
                 let workload = registry::workload(own).map_err(SetupError::Plan)?;

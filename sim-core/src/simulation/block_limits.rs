@@ -10,7 +10,7 @@ use crate::workload::Source;
 
 /// Enters the counts into the record's measurements.
 pub(super) fn count(chains: &[ChainState], record: &mut RunRecord) {
-    let plan = &record.model();
+    let plan = &record.model;
     for (index, state) in chains.iter().enumerate() {
         let ChainState::Blocks(chain) = state else { continue };
         let Some(limiter) = chain.source.limiter() else { continue };

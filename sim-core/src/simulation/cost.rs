@@ -1,6 +1,6 @@
 //! What an experiment will cost, known before it is run: events, memory, time.
 //!
-//! **Captures** what [`run_paired`](super::experiment::run_paired) does: the base on all threads, then the arms side by
+//! **Captures** what [`run_models`](super::experiment::run_models) does: the base on all threads, then the arms side by
 //! side, with all records kept until the report is written. Each run is estimated by the cost model of
 //! [`scenario::estimate`](crate::scenario::estimate). What that only guesses is measured here in short trials with at most a hundred
 //! nodes, so that it follows the protocols as they change.
@@ -18,7 +18,7 @@ mod piece;
 use crate::scenario::estimate::run::{self, Totals, whole};
 use crate::scenario::estimate::{memory, people, round, size};
 use crate::scenario::model::Model;
-use crate::scenario::plan::{Plan, UsersPlan, WorkloadPlan};
+use crate::scenario::plan::{UsersPlan, WorkloadPlan};
 use crate::scenario::resolve::thousands;
 use crate::simulation::experiment::{ExperimentError, same_contents};
 use piece::Pieces;
@@ -123,14 +123,13 @@ fn time(ns: u64) -> String {
 /// nanoseconds from any start: with it the speed of this machine is measured.
 ///
 /// # Errors
-/// As [`run_paired`](super::experiment::run_paired), where a plan cannot be turned into a simulation.
+/// As [`run_models`](super::experiment::run_models), where a plan cannot be turned into a simulation.
 pub fn estimate(
-    base: &Plan,
-    arms: &[Plan],
+    base: &Model,
+    arms: &[Model],
     threads: NonZeroUsize,
     clock: &dyn Fn() -> u64,
 ) -> Result<ExperimentCost, ExperimentError> {
-    let (base, arms) = (&Model::from(base), &arms.iter().map(Model::from).collect::<Vec<_>>());
     let mut pieces = Pieces::new(1 + arms.len(), clock);
     let mut runs: Vec<RunCost> = Vec::with_capacity(1 + arms.len());
     // Accounts are made, and recorded blocks read, once for all runs.

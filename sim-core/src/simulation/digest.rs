@@ -41,9 +41,9 @@ pub(super) fn of_outcome<D: Dissemination>(world: &World<D>, record: &RunRecord)
 
 fn chains(fold: &mut DigestFold, record: &RunRecord) {
     // A run that ends early has no events that would show what it was to measure.
-    let model = record.model();
-    for chain in 0..record.plan.chains.len() {
-        let (measured, stops_early) = (record.measurement(chain), stops_early(&model, chain as u32));
+    let model = &record.model;
+    for chain in 0..record.model.chains.len() {
+        let (measured, stops_early) = (record.measurement(chain), stops_early(model, chain as u32));
         let is_open =
             |block: &BlockRecord| block.chain as usize == chain && block.final_quantiles_ns[3].is_none();
         if measured.ending != Ending::Complete || stops_early && record.blocks.iter().any(is_open) {

@@ -193,7 +193,7 @@ impl<'a> Search<'a> {
             .for_each(|burst| burst.until_ns = 0);
         let l1 = &model.chains[0];
         let end = SimTime(l1.consensus.interval_ns() * u64::from(model.last_slot_of(l1)) + DRAIN_NS);
-        let mut simulation = Simulation::with_resources(model.into(), &self.resources)?;
+        let mut simulation = Simulation::with_resources(model, &self.resources)?;
         let failed = |error| SetupError::Plan(format!("a run towards the equilibrium failed: {error}"));
         while !simulation.run_until(end, EVENTS_PER_LOOK).map_err(failed)? {
             if !(self.go_on)(&self.iteration) {

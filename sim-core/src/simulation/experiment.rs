@@ -8,8 +8,8 @@ use super::{Resources, RunError, SetupError, Simulation, is_long};
 use crate::kernel::threads::in_parallel;
 use crate::kernel::time::SimTime;
 use crate::records::record::RunRecord;
-use crate::scenario::model::{AsModel, ChainModel, FleetModel, Model, NodesModel};
-use crate::scenario::plan::{Change, ConsensusPlan, Intervention, Plan, Scope, StakePlan};
+use crate::scenario::model::{ChainModel, FleetModel, Model, NodesModel};
+use crate::scenario::plan::{Change, ConsensusPlan, Intervention, Scope, StakePlan};
 use crate::scenario::population::Population;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -94,8 +94,8 @@ impl From<NonZeroUsize> for Hosting {
 const SLICE_NS: u64 = 200_000_000;
 
 /// Whether two plans produce the same transactions, so that the contents of blocks can be shared.
-pub fn same_contents(a: &impl AsModel, b: &impl AsModel) -> bool {
-    let (a, b) = (&*a.model(), &*b.model());
+pub fn same_contents(a: &Model, b: &Model) -> bool {
+    let (a, b) = (a, b);
     let chains = a.chains.len() == b.chains.len()
         && a.chains.iter().zip(&b.chains).all(|(x, y)| {
             x.workload == y.workload
@@ -200,27 +200,14 @@ pub fn run_models(
     threads: NonZeroUsize,
     monitor: &Monitor,
 ) -> Result<Vec<RunRecord>, ExperimentError> {
-    let plans: Vec<Plan> = models.iter().cloned().map(Plan::from).collect();
-    plans.split_first().map_or(Ok(Vec::new()), |(base, arms)| run_paired(base, arms, threads, monitor))
-}
-
-/// Like [`run_models`], which supersedes it, for stored plans.
-///
-/// # Errors
-/// The first failure, in the order of the plans.
-pub fn run_paired(
-    base: &Plan,
-    arms: &[Plan],
-    threads: NonZeroUsize,
-    monitor: &Monitor,
-) -> Result<Vec<RunRecord>, ExperimentError> {
+    let Some((base, arms)) = models.split_first() else { return Ok(Vec::new()) };
     let (record, base) = Base::run(base, threads, monitor)?;
     Ok([record].into_iter().chain(base.arms(arms, threads, monitor)?).collect())
 }
 
 /// A finished base run, with which further runs are paired.
 pub struct Base {
-    plan: Plan,
+    plan: Model,
     /// The contents of its blocks, if it has users.
     contents: Option<Arc<Vec<Arc<crate::workload::users::Pinned>>>>,
     resources: Resources,
@@ -234,7 +221,7 @@ impl Base {
     /// # Errors
     /// The run failed or was cancelled.
     pub fn run(
-        plan: &Plan,
+        plan: &Model,
         threads: NonZeroUsize,
         monitor: &Monitor,
     ) -> Result<(RunRecord, Self), ExperimentError> {
@@ -246,7 +233,7 @@ impl Base {
     /// # Errors
     /// As [`Base::run`].
     pub fn run_unwatched(
-        plan: &Plan,
+        plan: &Model,
         threads: NonZeroUsize,
         cancel: &AtomicBool,
     ) -> Result<(RunRecord, Self), ExperimentError> {
@@ -257,7 +244,7 @@ impl Base {
     /// which leaves [`Progress::done`] unset. It takes from `shared` what does not depend on the seed: genesis states and
     /// recorded blocks.
     pub(crate) fn hosted(
-        plan: &Plan,
+        plan: &Model,
         (hosting, shared): (&Hosting, &Resources),
         is_repeated: bool,
         progress: &Progress,
@@ -268,7 +255,7 @@ impl Base {
 
     /// The same. `preview` is given the records of a few [beginnings](Previews) of the run.
     pub(crate) fn previewed(
-        plan: &Plan,
+        plan: &Model,
         (hosting, shared): (&Hosting, &Resources),
         is_repeated: bool,
         (progress, cancel): (&Progress, &AtomicBool),
@@ -308,7 +295,7 @@ impl Base {
     /// The first failure, in the order of the plans.
     pub fn arms(
         &self,
-        arms: &[Plan],
+        arms: &[Model],
         threads: NonZeroUsize,
         monitor: &Monitor,
     ) -> Result<Vec<RunRecord>, ExperimentError> {
@@ -318,7 +305,7 @@ impl Base {
     /// Like [`Base::arms`], with the outcome of every arm.
     pub(crate) fn each_arm(
         &self,
-        arms: &[Plan],
+        arms: &[Model],
         threads: NonZeroUsize,
         monitor: &Monitor,
     ) -> Vec<Result<RunRecord, ExperimentError>> {
@@ -333,7 +320,7 @@ impl Base {
     /// As [`Base::arms`].
     pub fn map<T: Send>(
         &self,
-        arms: &[Plan],
+        arms: &[Model],
         threads: NonZeroUsize,
         cancel: &AtomicBool,
         keep: impl Fn(RunRecord) -> T + Sync,
@@ -344,7 +331,7 @@ impl Base {
 
     fn arm(
         &self,
-        arm: &Plan,
+        arm: &Model,
         progress: &Progress,
         cancel: &AtomicBool,
     ) -> Result<RunRecord, ExperimentError> {
@@ -367,7 +354,7 @@ impl Base {
     }
 }
 
-fn set_up(plan: &Plan, resources: &Resources) -> Result<Simulation, ExperimentError> {
+fn set_up(plan: &Model, resources: &Resources) -> Result<Simulation, ExperimentError> {
     let failed = |error| ExperimentError::Setup { arm: plan.name.clone(), error: Box::new(error) };
     Simulation::with_resources(plan.clone(), resources).map_err(failed)
 }
@@ -385,7 +372,7 @@ fn advance(
         }
         let until = SimTime(simulation.now().0 + SLICE_NS);
         if let Err(error) = simulation.run_until(until, u64::MAX) {
-            return Err(ExperimentError::Run { arm: simulation.plan().name.clone(), error });
+            return Err(ExperimentError::Run { arm: simulation.model().name.clone(), error });
         }
         progress.end_ns.store(simulation.end().0, Ordering::Relaxed);
         progress.now_ns.store(simulation.now().0, Ordering::Relaxed);

@@ -24,7 +24,7 @@ use crate::rollup::economy::observed::Observed;
 use crate::rollup::record::RollupsRecord;
 use crate::rollup::venue::labels;
 use crate::scenario::model::Model;
-use crate::scenario::plan::{Algorithm, FillPlan, Plan, WorkloadPlan};
+use crate::scenario::plan::{Algorithm, FillPlan, WorkloadPlan};
 use crate::scenario::written::fill;
 use crate::workload::Source;
 use crate::workload::users::Pinned;
@@ -218,7 +218,7 @@ impl<D: Dissemination> Run for World<D> {
         Box::new(self.clone())
     }
 
-    fn finish(mut self: Box<Self>, plan: Plan, is_early: bool) -> RunRecord {
+    fn finish(mut self: Box<Self>, plan: Model, is_early: bool) -> RunRecord {
         // Before blocks are closed: closed ones count as executed everywhere.
         let canonical: Vec<Vec<BlockIx>> = self.chains.iter().map(canonical_chain).collect();
         let measurements = self.measurements();
@@ -241,7 +241,7 @@ impl<D: Dissemination> Run for World<D> {
             lost_bytes: self.fabric.lost_bytes(),
             observed_every: self.archive.observed_every,
             warnings: Vec::new(),
-            plan,
+            model: plan,
         };
         blocks(&mut self, &canonical, &mut record);
         if is_early {
@@ -274,12 +274,12 @@ impl<D: Dissemination> Run for World<D> {
         let is_split =
             |chain: &ChainState| matches!(chain, ChainState::Blocks(own) if own.has_conflicting_finality());
         further.extend(self.chains.iter().any(is_split).then(|| warnings::CONFLICTING_FINALITY.to_owned()));
-        further.extend(self.chains.iter().filter_map(|chain| worst_block(chain, &record.plan)));
+        further.extend(self.chains.iter().filter_map(|chain| worst_block(chain, &record.model)));
         let hides_slots = self.chains.iter().any(|chain| defeats_prefetching(chain, &record));
         further.extend(hides_slots.then(|| warnings::HIDDEN_SLOTS.to_owned()));
         further.extend(falls_behind(&self, &record).then(|| warnings::UNWRITTEN.to_owned()));
         let interval_ns =
-            record.plan.chains.iter().map(|own| own.consensus.interval_ns()).fold(1_000_000_000, u64::max);
+            record.model.chains.iter().map(|own| own.consensus.interval_ns()).fold(1_000_000_000, u64::max);
         further.extend(
             (self.fabric.longest_wait_for_cores_ns() > interval_ns)
                 .then(|| warnings::OVERLOADED_HOSTS.to_owned()),
@@ -465,7 +465,7 @@ fn votes<D: Dissemination>(world: &World<D>, record: &mut RunRecord) {
 /// Under views, votes are due for blocks. The views that a stalled chain never reached count as missed, or a halt would miss nothing.
 fn votes_of_halted_views<D: Dissemination>(world: &World<D>, record: &mut RunRecord) {
     for (state, (plan, measured)) in
-        world.chains.iter().zip(record.plan.chains.iter().zip(&record.measurements))
+        world.chains.iter().zip(record.model.chains.iter().zip(&record.measurements))
     {
         let ChainState::Blocks(chain) = state else { continue };
         let has_views = !plan.consensus.keeps_time() && plan.consensus.votes_by_ns().is_some();
@@ -572,7 +572,7 @@ fn applications<D: Dissemination>(
             )?;
             Some(ApplicationRecord {
                 chain: slots.chain,
-                name: record.plan.chains[slots.chain as usize].name.clone(),
+                name: record.model.chains[slots.chain as usize].name.clone(),
                 ..own
             })
         }
@@ -586,7 +586,7 @@ fn applications<D: Dissemination>(
 fn defeats_prefetching(chain: &ChainState, record: &RunRecord) -> bool {
     let ChainState::Blocks(slots) = chain else { return false };
     let Source::Fill(source) = &slots.source else { return false };
-    let execution = &record.plan.chains[slots.chain as usize].execution;
+    let execution = &record.model.chains[slots.chain as usize].execution;
     let blocks = record.blocks.iter().filter(|block| block.chain == slots.chain);
     matches!(source.plan().work(), FillPlan::Storage | FillPlan::Writes | FillPlan::Overwrites)
         && execution.algorithm != Algorithm::AccessList
@@ -595,7 +595,7 @@ fn defeats_prefetching(chain: &ChainState, record: &RunRecord) -> bool {
 }
 
 /// What `Fill(Worst)` chose.
-fn worst_block(chain: &ChainState, plan: &Plan) -> Option<String> {
+fn worst_block(chain: &ChainState, plan: &Model) -> Option<String> {
     let ChainState::Blocks(slots) = chain else { return None };
     let Source::Fill(source) = &slots.source else { return None };
     let own = Some(&plan.chains[slots.chain as usize])
@@ -650,7 +650,7 @@ fn rollups<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx>], r
         let is_streamed = spool.has(fleet.chain);
         let mut append = |rpc_node, tx| spool.append_rest(fleet.chain, rpc_node, &tx);
         let rest = is_streamed.then_some(&mut append as _);
-        let position = fleet.chain as usize - record.plan.chains.len();
+        let position = fleet.chain as usize - record.model.chains.len();
         let awaited_at = |rpc_node| {
             world
                 .economy

@@ -8,8 +8,8 @@ use super::SetupError;
 use super::experiment::ExperimentError;
 use crate::kernel::random::{Purpose, draw};
 use crate::net::topology::{Topology, TopologyError};
-use crate::scenario::model::AsModel;
-use crate::scenario::plan::{Plan, TopologyPlan};
+use crate::scenario::model::Model;
+use crate::scenario::plan::TopologyPlan;
 
 /// A random regular graph of at least so many nodes and three neighbours each is connected but for one in a million
 /// (the likeliest separate part is four nodes that know only each other), and is then drawn again.
@@ -19,19 +19,18 @@ const SAFE_NODES: u32 = 1_000;
 ///
 /// # Errors
 /// [`TopologyError`]: there is none, or not everybody can reach everybody.
-pub fn build(plan: &impl AsModel) -> Result<Topology, TopologyError> {
-    let plan = plan.model();
+pub fn build(plan: &Model) -> Result<Topology, TopologyError> {
     Topology::build(&plan.network.topology, plan.nodes.count, |k| draw(plan.seed, Purpose::TOPOLOGY, 0, k))
 }
 
 /// Refuses the plans of an experiment whose graphs would be refused when it is run.
 ///
 /// # Errors
-/// That of [`run_paired`](super::experiment::run_paired), in the order of the plans.
-pub fn check<'a>(plans: impl IntoIterator<Item = &'a Plan>) -> Result<(), ExperimentError> {
-    let mut sound: Vec<&Plan> = Vec::new();
+/// That of [`run_models`](super::experiment::run_models), in the order of the plans.
+pub fn check<'a>(plans: impl IntoIterator<Item = &'a Model>) -> Result<(), ExperimentError> {
+    let mut sound: Vec<&Model> = Vec::new();
     for plan in plans {
-        let same = |other: &&Plan| {
+        let same = |other: &&Model| {
             (plan.nodes.count, plan.seed) == (other.nodes.count, other.seed)
                 && plan.network.topology == other.network.topology
         };
@@ -49,7 +48,7 @@ pub fn check<'a>(plans: impl IntoIterator<Item = &'a Plan>) -> Result<(), Experi
 }
 
 /// Whether the graph need not be built to know that it is connected.
-fn holds_together(plan: &Plan) -> bool {
+fn holds_together(plan: &Model) -> bool {
     match plan.network.topology {
         TopologyPlan::FullMesh => true,
         TopologyPlan::RandomRegular { degree } => degree >= 3 && plan.nodes.count >= SAFE_NODES,

@@ -3,7 +3,7 @@
 //!
 //! **Pairing.** As in [`super::experiment`], an arm with the base's workload repeats the base's block contents. These are
 //! decided at the slot's start, so the base runs first and passes them to the arms before they reach that slot. An arm
-//! therefore has the digest that [`super::experiment::run_paired`] gives it, although the base has not finished (tested).
+//! therefore has the digest that [`super::experiment::run_models`] gives it, although the base has not finished (tested).
 //!
 //! Invariant: no arm is ever ahead of its base.
 
@@ -12,7 +12,7 @@ use super::{Checkpoint, Resources, SetupError, Simulation};
 use crate::consensus::RunError;
 use crate::kernel::digest::{Digest, DigestFold, Divergence, first_divergence};
 use crate::kernel::time::SimTime;
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 use crate::workload::users::Pinned;
 use std::sync::Arc;
 
@@ -48,11 +48,11 @@ impl Lockstep {
     /// Creates all runs at time 0; the first plan is the base.
     ///
     /// # Errors
-    /// As [`Simulation::new`], with the index of the plan.
+    /// As [`Simulation::of`], with the index of the plan.
     ///
     /// # Panics
     /// If `plans` is empty.
-    pub fn new(plans: Vec<Plan>, resources: &Resources) -> Result<Self, (usize, SetupError)> {
+    pub fn new(plans: Vec<Model>, resources: &Resources) -> Result<Self, (usize, SetupError)> {
         let base = plans.first().expect("a base");
         let users = base.chains.iter().any(|c| c.workload.users().is_some());
         let slots_ns = slots_ns(base);
@@ -73,7 +73,7 @@ impl Lockstep {
     /// # Panics
     /// If `runs` is empty.
     pub fn apart(runs: Vec<Simulation>) -> Self {
-        let base = runs.first().expect("a base").plan();
+        let base = runs.first().expect("a base").model();
         let contents: Arc<Vec<Arc<Pinned>>> = Arc::new(vec![Arc::default(); base.chains.len()]);
         let slots_ns = slots_ns(base);
         Self { paired: vec![false; runs.len()], runs, contents, begun: 0, slots_ns }
@@ -95,7 +95,6 @@ impl Lockstep {
         let copy = |run: &Simulation| Simulation {
             world: run.world.clone_box(),
             model: run.model.clone(),
-            plan: run.plan.clone(),
             iteration: run.iteration.clone(),
         };
         self.runs.iter().map(copy).collect()
@@ -245,7 +244,7 @@ impl Lockstep {
         let both = a.seconds().len().min(b.seconds().len());
         let last = both.checked_sub(1).map(|at| a.seconds()[at].min(b.seconds()[at]));
         // A second that only one of them has got to yet is no difference; other nodes are.
-        let comparable = self.runs[0].plan().nodes.count == self.runs[run].plan().nodes.count;
+        let comparable = self.runs[0].model().nodes.count == self.runs[run].model().nodes.count;
         first_divergence(a, b).filter(|d| !comparable || last.is_some_and(|last| d.second <= last))
     }
 
@@ -307,7 +306,7 @@ impl Lockstep {
 }
 
 /// Slot duration of every chain, ns.
-fn slots_ns(plan: &Plan) -> Vec<u64> {
+fn slots_ns(plan: &Model) -> Vec<u64> {
     plan.chains.iter().map(|c| c.consensus.slot_ns().unwrap_or(u64::MAX)).collect()
 }
 

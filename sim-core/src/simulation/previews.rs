@@ -2,7 +2,7 @@
 
 use super::Simulation;
 use crate::records::record::RunRecord;
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 
 /// The first preview has this many measured slots, and each further one this many times as many.
 const FIRST_SLOTS: u64 = 2;
@@ -24,7 +24,7 @@ pub(super) struct Previews<'a> {
 }
 
 impl<'a> Previews<'a> {
-    pub fn new(plan: &Plan, show: &'a dyn Fn(&RunRecord)) -> Self {
+    pub fn new(plan: &Model, show: &'a dyn Fn(&RunRecord)) -> Self {
         let chain = &plan.chains[0];
         let ((warm_up, measured), slot_ns) = (plan.slots_of(chain), chain.consensus.interval_ns());
         let warm_ns = (u64::from(warm_up) * slot_ns).saturating_add(chain.consensus.drain_ns());
@@ -43,7 +43,7 @@ impl<'a> Previews<'a> {
         }
         self.slots *= GROWTH;
         if !simulation.is_finished() && simulation.checkpoint_bytes() <= COPY_MAX_BYTES {
-            (self.show)(&simulation.world.clone_box().finish(simulation.plan.clone(), true));
+            (self.show)(&simulation.world.clone_box().finish(simulation.model.clone(), true));
         }
     }
 }

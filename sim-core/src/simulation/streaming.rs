@@ -14,7 +14,7 @@ use crate::records::record::TransactionRecord;
 use crate::records::spool::Spool;
 use crate::records::spool::rollups::RollupSpool;
 use crate::rollup::fleet::Fleet;
-use crate::scenario::model::AsModel;
+use crate::scenario::model::Model;
 use crate::workload::Source;
 use crate::workload::users::Inclusion;
 use std::path::Path;
@@ -23,8 +23,8 @@ use std::path::Path;
 const BATCH_BLOCKS: u32 = 8;
 
 /// Whether a run is so long that memory matters more than sharing its executions with other runs.
-pub fn is_long(plan: &impl AsModel) -> bool {
-    plan.model().is_long()
+pub fn is_long(plan: &Model) -> bool {
+    plan.is_long()
 }
 
 /// The state of streaming.

@@ -90,7 +90,7 @@ fn trial(plan: &Model, chain: &ChainModel, kind: FillPlan, resources: &Resources
         ..plan.clone()
     };
     let resources = Resources { pinned: None, causes: true, ..resources.clone() };
-    let mut simulation = Simulation::with_resources(trial.into(), &resources)?;
+    let mut simulation = Simulation::with_resources(trial, &resources)?;
     let failed =
         |error| SetupError::Plan(format!("the trial of blocks full of {} failed: {error}", kind.contents()));
     simulation.run().map_err(failed)?;

@@ -11,8 +11,8 @@ use super::store::{ENGINE, Store, StoreError, io_error, sealed, unsealed, write_
 use super::workers::{self, lock};
 use crate::chain::transaction::TxId;
 use crate::scenario::ScenarioError;
+use crate::scenario::model::Model;
 use crate::scenario::overrides::Override;
-use crate::scenario::plan::Plan;
 use crate::simulation::Resources;
 use crate::simulation::experiment::same_contents;
 use crate::workload::users::Pinned;
@@ -42,7 +42,7 @@ impl<'a> Contents<'a> {
 
     /// The contents of a source run: from memory, from the folder, or made now; another call that makes them is waited
     /// for.
-    pub(super) fn get(&self, source: &Plan) -> Result<Result<Shared, String>, StoreError> {
+    pub(super) fn get(&self, source: &Model) -> Result<Result<Shared, String>, StoreError> {
         let key = run_key(source, None);
         let slot = Arc::clone(lock(&self.made).entry(key.clone()).or_default());
         // Held throughout, so that the other threads of this call wait here.
@@ -109,9 +109,9 @@ pub(super) fn is_made(store: &Store, claim: &str) -> bool {
 /// What a point's runs are made from: replications differ in their seeds alone.
 pub(super) struct Recipe {
     point: usize,
-    plan: Plan,
+    plan: Model,
     /// The run whose contents they repeat.
-    source: Option<Plan>,
+    source: Option<Model>,
 }
 
 impl Recipe {
@@ -122,9 +122,9 @@ impl Recipe {
     }
 
     /// A replication's plan, and the plan of the run whose contents it repeats.
-    pub(super) fn at(&self, sweep: &Sweep, replication: u32) -> (Plan, Option<Plan>) {
+    pub(super) fn at(&self, sweep: &Sweep, replication: u32) -> (Model, Option<Model>) {
         let seed = sweep.seed_of(&sweep.points[self.point], replication);
-        let with_seed = |plan: &Plan| Plan { seed, ..plan.clone() };
+        let with_seed = |plan: &Model| Model { seed, ..plan.clone() };
         (with_seed(&self.plan), self.source.as_ref().map(with_seed))
     }
 
@@ -152,7 +152,7 @@ pub fn repeated(sweep: &Sweep) -> Result<Vec<Option<usize>>, ScenarioError> {
 }
 
 /// The run whose contents a run of a sweep repeats; `None` if it makes its own.
-fn source_of(sweep: &Sweep, point: usize, plan: &Plan) -> Result<Option<Plan>, ScenarioError> {
+fn source_of(sweep: &Sweep, point: usize, plan: &Model) -> Result<Option<Model>, ScenarioError> {
     let users = plan.chains.iter().any(|c| c.workload.users().is_some());
     if !sweep.pin_contents || !users {
         return Ok(None);

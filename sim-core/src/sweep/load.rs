@@ -14,8 +14,8 @@ use crate::scenario::answer::check_applies;
 use crate::scenario::error::{Place, ScenarioError};
 use crate::scenario::estimate::{Estimate, estimate};
 use crate::scenario::library::InputFiles;
+use crate::scenario::model::Model;
 use crate::scenario::overrides::Override;
-use crate::scenario::plan::Plan;
 use crate::scenario::shipped::{self, Found, Kind};
 use crate::scenario::tree::{Node, SourceKind, Sources, Value};
 use crate::scenario::{Library, Template, Warning, de, reader};
@@ -444,13 +444,13 @@ impl Sweep {
     ///
     /// # Errors
     /// As [`Sweep::check_resolved`].
-    pub fn plan(&self, point: usize, replication: u32) -> Result<Plan, ScenarioError> {
+    pub fn plan(&self, point: usize, replication: u32) -> Result<Model, ScenarioError> {
         let point = &self.points[point];
         self.plan_with(&point.changes(), self.seed_of(point, replication))
     }
 
     /// The scenario's plan with a subset of a point's overrides.
-    pub(super) fn plan_with(&self, changes: &[Override], seed: u64) -> Result<Plan, ScenarioError> {
+    pub(super) fn plan_with(&self, changes: &[Override], seed: u64) -> Result<Model, ScenarioError> {
         self.check_resolved()?;
         let mut plan = self.template.resolve("base", changes)?.0;
         plan.seed = seed;

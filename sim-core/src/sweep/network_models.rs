@@ -13,7 +13,7 @@ use crate::observe::warnings::{RunWarning, RunWarningKind};
 use crate::scenario::Scenario;
 use crate::scenario::metrics::Statistic;
 use crate::scenario::model::{HostModel, Model};
-use crate::scenario::plan::{Plan, Stack, TransportPlan};
+use crate::scenario::plan::{Stack, TransportPlan};
 use crate::simulation::experiment::{ExperimentError, Hosting, Monitor};
 use std::sync::atomic::AtomicBool;
 
@@ -60,13 +60,10 @@ const OF_HOSTS: [Assumption; 4] = [
 ];
 
 /// The assumptions that change one of these plans, and keep the differences between them.
-fn assumptions(plans: &[Plan]) -> Vec<Assumption> {
-    let varied = |plan: &Plan| {
-        let model = Model::from(plan);
-        (model.host, model.network.transport)
-    };
+fn assumptions(plans: &[Model]) -> Vec<Assumption> {
+    let varied = |model: &Model| (model.host.clone(), model.network.transport);
     // One plan for each combination of the values that an assumption can change.
-    let mut kinds: Vec<(&Plan, _)> = Vec::new();
+    let mut kinds: Vec<(&Model, _)> = Vec::new();
     for (plan, values) in plans.iter().map(|plan| (plan, varied(plan))) {
         if kinds.iter().all(|(_, known)| *known != values) {
             kinds.push((plan, values));
@@ -90,29 +87,18 @@ const OWN: &str = "the scenario's own";
 
 impl Assumption {
     /// A plan under this assumption. A variant of congestion control leaves a plan without that as it is.
-    pub fn applied(&self, mut plan: Plan) -> Plan {
-        plan.edit(|model| {
-            match self.change {
-                Change::Transport(change) => model.network.transport.iter_mut().for_each(change),
-                Change::Hosts(change) => change(&mut model.host),
-                Change::Validation(ns) => {
-                    let further_ns = ns.saturating_sub(model.host.all.per_mb_ns);
-                    model.network.transport.iter_mut().for_each(|own| own.validation_ns_per_mb = further_ns);
-                }
+    pub fn applied(&self, mut plan: Model) -> Model {
+        match self.change {
+            Change::Transport(change) => plan.network.transport.iter_mut().for_each(change),
+            Change::Hosts(change) => change(&mut plan.host),
+            Change::Validation(ns) => {
+                let further_ns = ns.saturating_sub(plan.host.all.per_mb_ns);
+                plan.network.transport.iter_mut().for_each(|own| own.validation_ns_per_mb = further_ns);
             }
-            model.origin = model.origin.take().map(|base| Box::new(self.applied(*base)));
-        });
+        }
+        plan.origin = plan.origin.take().map(|base| Box::new(self.applied(*base)));
         plan
     }
-}
-
-/// Refused a scenario without congestion control.
-///
-/// # Errors
-/// None any more.
-#[deprecated(note = "every scenario has hosts to vary")]
-pub fn check(_: &Scenario) -> Result<(), String> {
-    Ok(())
 }
 
 /// An answer under one model.

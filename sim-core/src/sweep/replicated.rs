@@ -11,7 +11,7 @@ use crate::observe::record::RunRecord;
 use crate::observe::warnings::{RunWarning, RunWarningKind};
 use crate::scenario::Scenario;
 use crate::scenario::estimate::cpu_s;
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 use crate::scenario::units::Duration;
 use crate::simulation::Resources;
 use crate::simulation::experiment::{Base, ExperimentError, Hosting, Monitor, Progress};
@@ -34,15 +34,15 @@ pub enum Probing {
 }
 
 /// Whether the probes of a base are cheap over this many seeds. It depends on the plan alone, not on the machine.
-pub fn is_cheap(base: &Plan, seeds: u32) -> bool {
+pub fn is_cheap(base: &Model, seeds: u32) -> bool {
     probes_cpu_s(base) * f64::from(seeds) <= CHEAP_S
 }
 
-fn shares_blocks(plan: &Plan) -> bool {
+fn shares_blocks(plan: &Model) -> bool {
     plan.rollups.is_empty() && plan.chains.iter().all(|chain| chain.workload.users().is_some())
 }
 
-fn probes_cpu_s(base: &Plan) -> f64 {
+fn probes_cpu_s(base: &Model) -> f64 {
     cpu_s(base, shares_blocks(base)) * bottleneck::first_probes(base).len() as f64
 }
 
@@ -145,7 +145,7 @@ fn run_watched(
         || probing == Probing::IfCheap && is_cheap(&scenario.base, scenario.replications);
     let (threads, is_repeated) = (hosting.threads, is_probed || !scenario.arms.is_empty());
     let shared = Resources::default();
-    let of_base = |record: &RunRecord| table(&[(record.plan.name.clone(), vec![measured(record).0])]);
+    let of_base = |record: &RunRecord| table(&[(record.model.name.clone(), vec![measured(record).0])]);
     let show = |record: &RunRecord| {
         // A chain that has made no block for a while counts all its slots, although the run may still change them.
         let part = measured_slots(record).filter(|[slots, planned]| slots < planned);
@@ -179,10 +179,11 @@ fn run_watched(
     let mut runs = records.len();
 
     // An arm that is the same run as a probe is not made twice.
-    let mut values = |base: &Base, plans: &[Plan], known: &[(&Plan, &Values)]| {
-        let made =
-            |plan: &Plan| known.iter().find(|(arm, _)| is_same_run(arm, plan)).map(|(_, own)| (*own).clone());
-        let new: Vec<Plan> = plans.iter().filter(|plan| made(plan).is_none()).cloned().collect();
+    let mut values = |base: &Base, plans: &[Model], known: &[(&Model, &Values)]| {
+        let made = |plan: &Model| {
+            known.iter().find(|(arm, _)| is_same_run(arm, plan)).map(|(_, own)| (*own).clone())
+        };
+        let new: Vec<Model> = plans.iter().filter(|plan| made(plan).is_none()).cloned().collect();
         runs += new.len();
         let mut new = base.map(&new, threads, &monitor.cancel, |record| measured(&record))?.into_iter();
         Ok::<Vec<Measured>, ExperimentError>(
@@ -221,7 +222,7 @@ fn run_watched(
     );
     let further = if missing.is_empty() { 1..scenario.replications } else { 0..0 };
     for replication in further {
-        let plans: Vec<Plan> = scenario.plans().map(|plan| seeded(plan, replication)).collect();
+        let plans: Vec<Model> = scenario.plans().map(|plan| seeded(plan, replication)).collect();
         let made = base_of(replication).and_then(|(record, base)| {
             let mut own = vec![measured(&record)];
             drop(record);
@@ -292,9 +293,9 @@ fn add_seed(
     mut probes: Vec<Probe>,
     chosen: &[usize],
     replication: u32,
-    run: impl FnOnce(&[Plan]) -> Result<Vec<Measured>, ExperimentError>,
+    run: impl FnOnce(&[Model]) -> Result<Vec<Measured>, ExperimentError>,
 ) -> Result<Vec<Probe>, ExperimentError> {
-    let plans: Vec<Plan> = chosen.iter().map(|at| seeded(&probes[*at].plan, replication)).collect();
+    let plans: Vec<Model> = chosen.iter().map(|at| seeded(&probes[*at].plan, replication)).collect();
     chosen.iter().zip(run(&plans)?).for_each(|(at, (values, _))| probes[*at].runs.push(values));
     Ok(probes)
 }
@@ -325,17 +326,17 @@ fn measured_part(record: &RunRecord) -> Option<String> {
 fn measured_slots(record: &RunRecord) -> Option<[u32; 2]> {
     record.blocks.iter().find(|block| block.measured)?;
     let measured = record.measurement(0);
-    Some([measured.last_slot + 1 - measured.first_slot, record.plan.slots_of(&record.plan.chains[0]).1])
+    Some([measured.last_slot + 1 - measured.first_slot, record.model.slots_of(&record.model.chains[0]).1])
 }
 
-fn seed_of(plan: &Plan, replication: u32) -> u64 {
+fn seed_of(plan: &Model, replication: u32) -> u64 {
     if replication == 0 { plan.seed } else { replication_seed(plan.seed, 0, replication) }
 }
 
-fn seeded(plan: &Plan, replication: u32) -> Plan {
-    Plan { seed: seed_of(plan, replication), ..plan.clone() }
+fn seeded(plan: &Model, replication: u32) -> Model {
+    Model { seed: seed_of(plan, replication), ..plan.clone() }
 }
 
-fn is_same_run(a: &Plan, b: &Plan) -> bool {
-    Plan { name: b.name.clone(), ..a.clone() } == *b
+fn is_same_run(a: &Model, b: &Model) -> bool {
+    Model { name: b.name.clone(), ..a.clone() } == *b
 }

@@ -21,7 +21,8 @@ use crate::observe::metrics::Missing;
 use crate::observe::record::RunRecord;
 use crate::observe::warnings::RunWarning;
 use crate::observe::{ReportMeta, WriteOptions, analyse, write_results};
-use crate::scenario::plan::{Plan, WorkloadPlan};
+use crate::scenario::model::Model;
+use crate::scenario::plan::WorkloadPlan;
 use crate::simulation::{Resources, Simulation, is_long};
 use std::borrow::Cow;
 use std::cell::Cell;
@@ -50,9 +51,9 @@ pub(crate) struct Call<'a> {
 
 /// A run that is wanted.
 pub(crate) struct Request {
-    pub plan: Plan,
+    pub plan: Model,
     /// The run whose block contents it repeats.
-    pub source: Option<Plan>,
+    pub source: Option<Model>,
     /// See [`StoredRun::asked`].
     pub asked: Option<String>,
 }
@@ -106,7 +107,7 @@ impl Runner<'_> {
     }
 
     /// The runs of `plans`, in their order.
-    pub(super) fn run_plans(&self, plans: Vec<Plan>) -> Result<Vec<StoredRun>, StoreError> {
+    pub(super) fn run_plans(&self, plans: Vec<Model>) -> Result<Vec<StoredRun>, StoreError> {
         let requests = plans.into_iter().map(|plan| Request { plan, source: None, asked: None });
         workers::map(requests, self.call.options.jobs, |request, postponed| {
             Ok(self.attempt(request, postponed, &|| false)?.flatten().map(|(stored, _)| stored))
@@ -204,7 +205,7 @@ impl Runner<'_> {
         Ok(StoredRun { run, asked: asked.clone(), missing, verified_ms })
     }
 
-    fn measure(&self, plan: &Plan, resources: &Resources, key: &str) -> Result<Measured, String> {
+    fn measure(&self, plan: &Model, resources: &Resources, key: &str) -> Result<Measured, String> {
         let record = simulate(plan, resources, Some(&self.call.store.dir), |simulation| {
             if self.call.pair_steps.is_some() && resources.pinned.is_none() {
                 self.contents.offer(key, simulation.contents());
@@ -272,7 +273,7 @@ impl Drop for Slot<'_> {
 
 /// Runs a plan to its end and `read`s the simulation. A long run streams to the folder `spool`.
 pub(super) fn simulate<T>(
-    plan: &Plan,
+    plan: &Model,
     resources: &Resources,
     spool: Option<&Path>,
     read: impl FnOnce(Simulation) -> T,
@@ -299,7 +300,7 @@ fn guarded<T>(f: impl FnOnce() -> Result<T, String>) -> Result<T, String> {
 }
 
 /// Name of a run: a hash of what decides its result, the engine apart.
-pub fn run_key(plan: &Plan, source: Option<&Plan>) -> String {
+pub fn run_key(plan: &Model, source: Option<&Model>) -> String {
     let mut plan = Cow::Borrowed(plan);
     // Recorded blocks count by their contents, so that a folder finds its runs wherever the files lie.
     if plan.chains.iter().any(|chain| chain.workload.recorded().is_some()) {

@@ -7,7 +7,7 @@ use super::store::{Found, Outcome, RunFile, Store, StoreError, write_whole};
 use crate::kernel::encode;
 use crate::observe::report::warnings::{Warned, of_runs};
 use crate::observe::warnings::RunWarning;
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 use std::path::Path;
 
 /// The file that lists the warnings of a sweep, a search, a sensitivity analysis or a comparison, each with `kind` and `message`.
@@ -35,7 +35,7 @@ pub fn of_sweep(sweep: &Sweep, merged: &Merged) -> Vec<RunWarning> {
 }
 
 /// The warnings of a plan's stored run, under a name; `None` if the folder lacks the run.
-pub(crate) fn stored(store: &Store, name: &str, plan: &Plan, source: Option<&Plan>) -> Option<Warned> {
+pub(crate) fn stored(store: &Store, name: &str, plan: &Model, source: Option<&Model>) -> Option<Warned> {
     let Ok(Found::Run(run)) = store.find(&run_key(plan, source)) else { return None };
     Some((name.to_owned(), run.warnings()))
 }

@@ -1,6 +1,5 @@
 //! Parameters of workloads: plain data, as a resolved plan carries them.
 
-use super::application::ApplicationPlan;
 use crate::chain::limits::BlockLimits;
 use crate::kernel::math;
 use parallel_evm::Precompile;
@@ -21,8 +20,6 @@ pub enum WorkloadPlan {
     Fused(BlocksPlan),
     /// A workload from outside the crate.
     External(crate::kernel::ExtensionPlan),
-    /// `Users` whose mix includes calls of the scenario's own contracts.
-    Application(UsersPlan, Box<ApplicationPlan>),
     /// Transactions that are only bytes, in batches from every validator.
     Opaque(OpaquePlan),
 }
@@ -42,18 +39,12 @@ pub struct OpaquePlan {
 impl WorkloadPlan {
     /// Its users, if it has any.
     pub fn users(&self) -> Option<&UsersPlan> {
-        if let Self::Users(users) | Self::Application(users, _) = self { Some(users) } else { None }
+        if let Self::Users(users) = self { Some(users) } else { None }
     }
 
     /// Whether somebody sends its transactions and waits for them.
     pub fn has_users(&self) -> bool {
         self.users().is_some() || matches!(self, Self::Opaque(_))
-    }
-
-    /// The scenario's own contracts, if its users call any.
-    #[deprecated(note = "read the field `application` of a `ChainModel`")]
-    pub fn application(&self) -> Option<&ApplicationPlan> {
-        if let Self::Application(_, application) = self { Some(application) } else { None }
     }
 
     /// The recorded blocks that it uses, if any.

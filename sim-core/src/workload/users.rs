@@ -33,7 +33,7 @@ use super::economy::Economy;
 use super::params::{Delivery, UsersPlan};
 use super::{Pricing, Standpoint};
 use crate::chain::fee_market::{Ask, BlockUse, FeeMarketPlan, KeyedBy, MarketState, Quote};
-use crate::chain::limits::{Limiter, Room};
+use crate::chain::limits::{BlockLimits, Limiter, Room};
 use crate::chain::log::Log;
 use crate::chain::mempool::{Mempool, TransactionLog, TxIx};
 use crate::chain::nonces::Nonces;
@@ -277,11 +277,8 @@ impl Users {
             is_streaming: false,
             settled: 0,
             gas_limit: setup.gas_limit,
-            #[allow(
-                deprecated,
-                reason = "programs pass the market of a plan; a simulation sets the room afterwards"
-            )]
-            limiter: Limiter::new(setup.market.limits()),
+            // A simulation sets the room afterwards.
+            limiter: Limiter::new(BlockLimits::ETHEREUM),
             demand: None,
             private_ppm: 0,
             is_local: false,

@@ -50,7 +50,7 @@ fn who_shares_executions_with_a_run_that_has_lists_has_none() {
     let scenario = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
     let [plain, listed] =
         scenario.unwrap_or_else(|e| panic!("{e}")).plans().cloned().collect::<Vec<_>>().try_into().unwrap();
-    let run = |plan: &sim_core::scenario::plan::Plan, resources: &Resources| {
+    let run = |plan: &sim_core::scenario::model::Model, resources: &Resources| {
         let mut simulation = Simulation::with_resources(plan.clone(), resources).expect("a sound plan");
         simulation.run().expect("it runs");
         let record = simulation.finish();

@@ -16,7 +16,7 @@ fn run(gossip: &str, more: &str) -> RunRecord {
     );
     let scenario = Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &Changes::default());
     let mut simulation =
-        Simulation::new(scenario.unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+        Simulation::of(scenario.unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -78,7 +78,7 @@ fn with_compact_blocks_nodes_choose_the_neighbour_that_brought_the_last_block() 
     let text = r#"(version: 1, base: "broadcast", run: (blocks: 3, warm_up: 0), nodes: (count: 11, regions: "even", stake: Given([1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0])),
         network: (latency: "uniform-100ms", jitter: Off, topology: FullMesh, gossip: Announce(push: Chosen(2), lacking: 0)),
         consensus: Broadcast(payload: "10 kB", interval: "20 s"))"#;
-    let mut simulation = Simulation::new(crate::net_transport::resolved(text, &[]).unwrap().base).unwrap();
+    let mut simulation = Simulation::of(crate::net_transport::resolved(text, &[]).unwrap().base).unwrap();
     simulation.run().unwrap();
     let record = simulation.finish();
     // Whoever had to ask the only publisher, which takes three ways of 100 ms, is sent its next block at once.
@@ -116,7 +116,7 @@ fn a_node_that_completes_a_compact_block_long_after_the_others_passes_on_that_bl
         network: (topology: RandomRegular(degree: 8), gossip: Announce(push: Chosen(3), compact: true), bandwidth: 0.03),
         chain: (slot: "10 s", gas_limit: "60 Mgas"), consensus: Nakamoto(confirmations: 6), workload: Fill(Calldata))"#;
     let scenario = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
-    let mut simulation = Simulation::new(scenario.unwrap().base).unwrap();
+    let mut simulation = Simulation::of(scenario.unwrap().base).unwrap();
     simulation.run().unwrap();
     let rows = simulation.finish().node_blocks;
     let received: Vec<_> = rows.iter().filter_map(|row| Some((row, row.sender?))).collect();

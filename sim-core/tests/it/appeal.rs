@@ -8,7 +8,6 @@ use sim_core::observe::record::RunRecord;
 use sim_core::scenario::Template;
 use sim_core::scenario::model::Model;
 use sim_core::scenario::overrides::Override;
-use sim_core::scenario::plan::Plan;
 
 /// Transfers that cost only their gas, which is twice as dear on `a`.
 const BASE: &str = r#"(version: 1, seed: 5, run: (blocks: 3, warm_up: 0), network: (topology: FullMesh), workload: Empty,
@@ -24,8 +23,8 @@ const DEPTH: [&str; 3] = [
     r#"rollups.1.base_fee="0.001 gwei""#,
 ];
 
-fn try_run(plan: &Plan) -> Result<RunRecord, String> {
-    let mut simulation = Simulation::new(plan.clone()).map_err(|error| error.to_string())?;
+fn try_run(plan: &Model) -> Result<RunRecord, String> {
+    let mut simulation = Simulation::of(plan.clone()).map_err(|error| error.to_string())?;
     simulation.run().unwrap();
     Ok(simulation.finish())
 }
@@ -88,7 +87,7 @@ fn an_arm_continues_from_its_base_and_a_jump_is_reported() {
     for (appeal, of_a) in [(&["rollups.0.venue.appeal=1"][..], [1.0, 1.0, 0.0]), (&[], [1.0, 0.0, 0.0])] {
         for (record, share) in runs(&[&set, appeal].concat()).iter().zip(of_a) {
             assert_funds(record, &[share]);
-            assert_eq!(warns(record, "jumped"), share == 0.0, "{}", record.plan.name);
+            assert_eq!(warns(record, "jumped"), share == 0.0, "{}", record.model.name);
         }
     }
 }
@@ -137,7 +136,7 @@ fn the_values_of_sweeps_and_searches_and_all_probes_keep_the_appeals() {
     let change = Override::argument("--set", "rollups.0.base_fee=4 gwei", &mut Default::default()).unwrap();
     assert_funds(&try_run(&template.resolve("base", &[change]).unwrap().0).unwrap(), &[0.5]);
     let probes = sim_core::observe::bottleneck::first_probes(&template.resolve("base", &[]).unwrap().0);
-    assert!(!probes.is_empty() && probes.iter().all(|plan| Model::from(plan).origin.is_some()));
+    assert!(!probes.is_empty() && probes.iter().all(|plan| plan.origin.is_some()));
 }
 
 #[test]
@@ -145,7 +144,7 @@ fn the_shares_of_todays_rollups_are_a_steady_state() {
     let text = r#"(version: 1, base: "rollups-2026", seed: 8, run: (blocks: 2, warm_up: 0), workload: Empty,
         economy: (equilibrium: Solve(two_starts: false, blocks: 2)))"#;
     let record = crate::common::uniform::run_text(text, &[]);
-    for (venue, fleet) in VenueView::all(&record).zip(Model::from(&record.plan).rollups) {
+    for (venue, fleet) in VenueView::all(&record).zip(record.model.clone().rollups) {
         let given = fleet.venue.unwrap().users_ppm as f64 / 1e6;
         let shares = [venue.share().unwrap(), venue.record.funds_share];
         assert!(shares.iter().all(|share| (share - given).abs() < 0.02), "{}: {shares:?}", fleet.name);

@@ -82,7 +82,7 @@ fn text(place: &str, application: &str) -> String {
 }
 
 fn run(place: &str, application: &str) -> RunRecord {
-    let mut simulation = Simulation::new(parse(&folder(), &text(place, application)).unwrap().base).unwrap();
+    let mut simulation = Simulation::of(parse(&folder(), &text(place, application)).unwrap().base).unwrap();
     simulation.run().unwrap();
     simulation.finish()
 }
@@ -168,12 +168,12 @@ fn state_dumps_programs_and_libraries_can_be_called() {
             own(&record)
         );
         assert_eq!(
-            parse(&folder(), &written::file(&record.plan)).unwrap().base,
-            record.plan,
+            parse(&folder(), &written::file(&record.model)).unwrap().base,
+            record.model,
             "it can be written back"
         );
-        let stored = serde_json::to_string(&record.plan).unwrap();
-        assert_eq!(serde_json::from_str::<sim_core::scenario::plan::Plan>(&stored).unwrap(), record.plan);
+        let stored = serde_json::to_string(&record.model).unwrap();
+        assert_eq!(serde_json::from_str::<sim_core::scenario::model::Model>(&stored).unwrap(), record.model);
     }
 }
 
@@ -234,7 +234,7 @@ fn calls_that_begin_to_revert_during_the_run_are_warned_about() {
     );
     let plan =
         parse(&folder(), &text("L1", &application).replace("accounts: 400", "accounts: 30")).unwrap().base;
-    let mut simulation = Simulation::new(plan).unwrap();
+    let mut simulation = Simulation::of(plan).unwrap();
     simulation.run().unwrap();
     let warnings = simulation.finish().warnings;
     assert!(
@@ -249,7 +249,7 @@ fn rpc_nodes_that_share_an_account_use_its_nonces_in_turn() {
         format!(r#"contracts: [{TOKEN}], calls: [(to: "token", call: "approve", args: ["user", 1])]"#);
     let plan =
         parse(&folder(), &text("L1", &application).replace("accounts: 400", "accounts: 2")).unwrap().base;
-    let mut simulation = Simulation::new(plan).unwrap();
+    let mut simulation = Simulation::of(plan).unwrap();
     simulation.run().unwrap();
     assert!(own(&simulation.finish()).calls[0].count > 50);
 }

@@ -6,7 +6,7 @@ use sim_core::observe::record::RunRecord;
 use sim_core::scenario::plan::{BlockLimits, FeeMarketPlan};
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::Simulation;
-use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::simulation::experiment::{Monitor, run_models};
 use std::num::NonZeroUsize;
 use std::path::Path;
 
@@ -80,9 +80,7 @@ fn ethereum_presets_have_the_limit_of_eip_7934_and_a_plain_fee_market() {
         let chain = &scenario(preset, &[], "").base.chains[0];
         let BlockLimits { size_bytes, transactions, .. } = chain.block_limits();
         assert_eq!((size_bytes, transactions), (10_485_760 - 2_097_152, None));
-        // Only a fork other than Osaka needs the variant with limits.
-        let market = if preset == "glamsterdam" { chain.fee_market.pricing() } else { &chain.fee_market };
-        assert!(matches!(market, FeeMarketPlan::Eip1559(_)));
+        assert!(matches!(chain.fee_market, FeeMarketPlan::Eip1559(_)));
     }
 }
 
@@ -125,10 +123,10 @@ fn users_keep_to_the_limits_in_every_arm_and_market() {
     let arms = r#"("same blocks", { "execution.speed": 2 }), ("local", { "chain.fee_market": Local() }),
         ("size", { "chain.transaction_limit": None, "chain.size_limit": "10 kB" }),
         ("lifted", { "chain.transaction_limit": None })"#;
-    let Scenario { base, arms, .. } = scenario("ethereum-2026", &[USERS, "chain.transaction_limit=50"], arms);
-    let records = run_paired(&base, &arms, NonZeroUsize::MIN, &Monitor::new(5)).expect("it runs");
+    let models = scenario("ethereum-2026", &[USERS, "chain.transaction_limit=50"], arms).models();
+    let records = run_models(&models, NonZeroUsize::MIN, &Monitor::new(5)).expect("it runs");
     for record in &records[..3] {
-        assert_eq!(largest(record).0, 50, "{}", record.plan.name);
+        assert_eq!(largest(record).0, 50, "{}", record.model.name);
         assert_names(record, "chain.transaction_limit");
     }
     // 9,300 bytes for transfers of 110 to 125 bytes.
@@ -163,7 +161,7 @@ fn recorded_blocks_beyond_a_limit_are_refused_and_fused_ones_are_packed_within_i
     for (key, value) in [("chain.transaction_limit", "1"), ("chain.size_limit", "10 kB")] {
         let limit = format!("{key}={value}");
         let plan = scenario("ethereum-2026", &[&format!("workload=Blocks({file})"), &limit], "").base;
-        let refusal = Simulation::new(plan).err().expect("a refusal").to_string();
+        let refusal = Simulation::of(plan).err().expect("a refusal").to_string();
         assert!(refusal.contains("block two has") && refusal.contains(key), "{refusal}");
         let fused = run("ethereum-2026", &[&format!("workload=Fused({file})"), &limit]);
         assert_eq!(largest(&fused).0, 1);
@@ -224,10 +222,10 @@ fn repeated_blocks_and_every_market_count_gas_limits() {
     let arms = r#"("same blocks", { "execution.speed": 2 }), ("local", { "chain.fee_market": Local() }),
         ("resources", { "chain.fee_market": Resources() })"#;
     let set = [&users, "chain.gas_counted=Limit", "chain.gas_limit=10500 kgas"];
-    let Scenario { base, arms, .. } = scenario("ethereum-2026", &set, arms);
-    let records = run_paired(&base, &arms, NonZeroUsize::MIN, &Monitor::new(4)).expect("it runs");
+    let models = scenario("ethereum-2026", &set, arms).models();
+    let records = run_models(&models, NonZeroUsize::MIN, &Monitor::new(4)).expect("it runs");
     for record in &records {
-        assert!((1..=10).contains(&largest(record).0), "{}: {:?}", record.plan.name, largest(record));
+        assert!((1..=10).contains(&largest(record).0), "{}: {:?}", record.model.name, largest(record));
     }
     let fees = |record: &RunRecord| record.blocks.iter().map(|block| block.fees.base_wei).collect::<Vec<_>>();
     assert_eq!(fees(&records[0]), fees(&records[1]));
@@ -307,8 +305,8 @@ fn full_blocks_of_a_mix_differ_by_slot_and_seed_and_not_by_arm() {
         |record: &RunRecord| record.blocks.iter().map(|b| (b.transactions, b.gas_used)).collect::<Vec<_>>();
     let set = ["workload=Fill(Mainnet)", "chain.gas_limit=5 Mgas"];
     let arms = r#"("faster", { "execution.speed": 2 })"#;
-    let Scenario { base, arms, .. } = scenario("ethereum-2026", &set, arms);
-    let records = run_paired(&base, &arms, NonZeroUsize::MIN, &Monitor::new(2)).expect("it runs");
+    let models = scenario("ethereum-2026", &set, arms).models();
+    let records = run_models(&models, NonZeroUsize::MIN, &Monitor::new(2)).expect("it runs");
     let blocks = counts(&records[0]);
     assert!(blocks.windows(2).all(|pair| pair[0] != pair[1]), "{blocks:?}");
     assert_eq!(blocks, counts(&records[1]));

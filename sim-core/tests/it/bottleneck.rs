@@ -4,9 +4,9 @@ use crate::common::draw;
 use sim_core::observe::bottleneck::{Bottleneck, probe, probe_screened};
 use sim_core::observe::metrics::{self, Missing, REGISTRY, Value};
 use sim_core::observe::outcome::Estimate;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::simulation::experiment::{Monitor, run_models};
 use sim_core::sweep::replicated::{self, Probing, Replicated, is_cheap};
 use std::convert::Infallible;
 use std::num::NonZeroUsize;
@@ -111,7 +111,7 @@ fn the_estimate_for_a_median_follows_the_many_fast_blocks_and_that_for_a_p95_the
 fn probes_and_replications_change_no_record_and_reuse_arms() {
     let arms = r#"compare=[("faster", { "network.latency": "0.5x" })]"#;
     let once = with(&["network.latency_scale=1", arms]);
-    let plain = run_paired(&once.base, &once.arms, NonZeroUsize::MIN, &Monitor::new(2)).expect("it runs");
+    let plain = run_models(&once.models(), NonZeroUsize::MIN, &Monitor::new(2)).expect("it runs");
     let found = run(&with(&["network.latency_scale=1", arms, "run.replications=3"]), Probing::Always);
     assert!(found.records.iter().map(|own| &own.digest).eq(plain.iter().map(|own| &own.digest)));
     // The base and the arm for each seed. The first seed rules out the probes of bandwidth and execution.
@@ -159,7 +159,7 @@ fn of(time_ms: impl Fn([f64; 3]) -> Option<f64>) -> Bottleneck {
     let text = "(version: 1, host: None, workload: Empty, network: (connections: None))";
     let base =
         Scenario::parse(text, "a.ron".as_ref(), &Library::default(), &Changes::default()).unwrap().base;
-    let runs = |plan: &Plan| {
+    let runs = |plan: &Model| {
         let network = &plan.network;
         let ppm =
             [network.bandwidth_scale_ppm, network.latency_scale_ppm, plan.chains[0].execution.speed_ppm];
@@ -168,7 +168,7 @@ fn of(time_ms: impl Fn([f64; 3]) -> Option<f64>) -> Bottleneck {
         vec![vec![value.map_or(Value::Missing(Missing::Censored), Value::Number); REGISTRY.len()]]
     };
     let metric = metrics::find(metrics::HEADLINE).unwrap();
-    let run = |plans: &[Plan]| Ok::<_, Infallible>(plans.iter().map(runs).collect());
+    let run = |plans: &[Model]| Ok::<_, Infallible>(plans.iter().map(runs).collect());
     Bottleneck::measured(metric, &runs(&base), &probe(&base, metric, &runs(&base), run).unwrap())
 }
 
@@ -211,7 +211,7 @@ fn screened(bandwidth: [f64; 3], latency: [f64; 3]) -> (Bottleneck, usize) {
         };
         times.map(run).to_vec()
     };
-    let of = |plan: &Plan| match plan.name.as_str() {
+    let of = |plan: &Model| match plan.name.as_str() {
         "2x bandwidth" => runs(bandwidth),
         "1/2 latency" => runs(latency),
         _ => runs([100.0; 3]),

@@ -6,7 +6,8 @@ use crate::common::assert_partition_invariant;
 use common::{chain, plan};
 use sim_core::net::message::MessageKind;
 use sim_core::observe::record::RunRecord;
-use sim_core::scenario::plan::{BlobPlan, LinkDiscipline, Plan, StakePlan};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::{BlobPlan, LinkDiscipline, StakePlan};
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::Simulation;
 use std::path::Path;
@@ -14,7 +15,7 @@ use std::path::Path;
 const BLOBS: u32 = 6;
 const BLOCKS: u64 = 7;
 
-fn with_blobs(nodes: u32, pooled_ppm: u64) -> Plan {
+fn with_blobs(nodes: u32, pooled_ppm: u64) -> Model {
     let mut plan = plan(nodes);
     let mut blobs = BlobPlan::named("bpo2").unwrap();
     (blobs.others, blobs.custody.pooled_ppm) = (BLOBS, pooled_ppm);
@@ -23,8 +24,8 @@ fn with_blobs(nodes: u32, pooled_ppm: u64) -> Plan {
     plan
 }
 
-fn run(plan: Plan) -> RunRecord {
-    let mut simulation = Simulation::new(plan).unwrap();
+fn run(plan: Model) -> RunRecord {
+    let mut simulation = Simulation::of(plan).unwrap();
     simulation.run().unwrap();
     simulation.finish()
 }

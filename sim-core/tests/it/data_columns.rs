@@ -16,7 +16,7 @@ fn supernodes(columns: &str, more: &[&str]) -> RunRecord {
 
 #[test]
 fn a_supernode_verifies_all_columns_or_reconstructs_from_half_of_them() {
-    let cores = f64::from(supernodes("verify=0 s", &[]).plan.nodes.hardware[0].0.cores / 2);
+    let cores = f64::from(supernodes("verify=0 s", &[]).model.nodes.hardware[0].0.cores / 2);
     let all_ms = 128.0 * 6.0 * 20.0 / cores;
     // The first message is also verified at the nodes before.
     assert_within(columns_ms(&supernodes("verify_cell=20 ms", &[])), all_ms, all_ms * 1.25);
@@ -63,7 +63,7 @@ fn observers_see_the_columns_as_they_leave_the_publisher() {
     let (watched, plain) = (supernodes("observers=All", &pair), supernodes("verify=0 s", &pair));
     assert_eq!((&watched.blocks, &watched.node_blocks), (&plain.blocks, &plain.node_blocks));
     assert!(plain.slots.iter().all(|slot| slot.sightings.is_empty()));
-    let (subnets, bytes) = watched.plan.chains[0].blobs.as_ref().unwrap().messages(6);
+    let (subnets, bytes) = watched.model.chains[0].blobs.as_ref().unwrap().messages(6);
     for (_, slot) in measured(&watched) {
         let mut times: Vec<u64> = slot.sightings.iter().filter_map(|own| own.seen_ns).collect();
         times.sort_unstable();

@@ -28,7 +28,7 @@ fn parse(slots: u32, economy: &str, fleets: &[&str], rest: &str) -> Result<Scena
 
 fn run(slots: u32, economy: &str, fleets: &[&str], rest: &str) -> RunRecord {
     let scenario = parse(slots, economy, fleets, rest).unwrap_or_else(|error| panic!("{error}"));
-    let mut simulation = Simulation::new(scenario.base).unwrap();
+    let mut simulation = Simulation::of(scenario.base).unwrap();
     simulation.run().unwrap();
     simulation.finish()
 }
@@ -292,7 +292,7 @@ fn what_cannot_be_an_economy_or_an_equilibrium_is_refused_with_its_cause() {
         assert!(error.contains(cause), "{error}");
     }
     let failure = |economy: String, fleet: &str| {
-        Simulation::new(parse(2, &economy, &[fleet], "").unwrap().base)
+        Simulation::of(parse(2, &economy, &[fleet], "").unwrap().base)
             .err()
             .expect("no equilibrium")
             .to_string()
@@ -323,7 +323,7 @@ fn liquidity_that_chases_the_fees_of_congested_venues_settles() {
     ];
     let changes = Changes { set: set.map(str::to_owned).into(), ..Changes::default() };
     let mut simulation =
-        Simulation::new(Scenario::load_with("fragmentation", &changes).unwrap().base).unwrap();
+        Simulation::of(Scenario::load_with("fragmentation", &changes).unwrap().base).unwrap();
     simulation.run().unwrap();
     // The demand needs five rollups at their gas target, and the network effect is too weak to keep users in a queue.
     assert!((5.0..6.0).contains(&metric(&simulation.finish(), "effective_venues")));

@@ -1,26 +1,26 @@
 //! Estimates of time and memory, and the refusal of runs that cannot fit.
 
 use sim_core::scenario::estimate::estimate;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::Simulation;
 use sim_core::simulation::cost::{self, RunCost};
 use std::num::NonZeroUsize;
 use std::path::Path;
 
-fn plan(preset: &str, set: &[&str]) -> Plan {
+fn plan(preset: &str, set: &[&str]) -> Model {
     let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
     let text = format!("(version: 1, base: \"{preset}\")");
     Scenario::parse(&text, Path::new(""), &Library::default(), &changes).expect("a sound scenario").base
 }
 
-fn cost(plan: &Plan) -> RunCost {
+fn cost(plan: &Model) -> RunCost {
     cost::estimate(plan, &[], NonZeroUsize::MIN, &|| 0).expect("a sound plan").runs.remove(0)
 }
 
 /// The events, transactions and simulated ns of a run.
-fn run(plan: &Plan) -> (u64, u64, u64) {
-    let mut simulation = Simulation::new(plan.clone()).expect("a sound plan");
+fn run(plan: &Model) -> (u64, u64, u64) {
+    let mut simulation = Simulation::of(plan.clone()).expect("a sound plan");
     simulation.run().expect("it runs");
     let record = simulation.finish();
     (record.events, record.transactions.len() as u64, record.end_ns)
@@ -85,7 +85,7 @@ fn attestations_that_nodes_cannot_verify_are_not_forwarded() {
 
 /// Both estimates, of which sweeps use the first, are at least `bytes`.
 #[track_caller]
-fn assert_needs(plan: &Plan, bytes: u64) {
+fn assert_needs(plan: &Model, bytes: u64) {
     let estimated = [estimate(plan).memory_bytes, cost(plan).memory_bytes];
     assert!(estimated.iter().all(|own| *own >= bytes), "{estimated:?}");
 }

@@ -185,7 +185,7 @@ fn parse_in(folder: &Path, sections: &str, set: &[&str]) -> Result<Scenario, Str
 }
 
 fn finished(scenario: Scenario) -> RunRecord {
-    let mut simulation = Simulation::new(scenario.base).unwrap();
+    let mut simulation = Simulation::of(scenario.base).unwrap();
     simulation.run().unwrap();
     simulation.finish()
 }

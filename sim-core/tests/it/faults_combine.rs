@@ -132,7 +132,7 @@ fn fetching_a_parent_is_not_execution() {
     let total_ns = |part: Part| record.node_blocks.iter().map(|row| row.to_verified.get(part)).sum::<u64>();
     assert!(total_ns(Part::MissingParent) > 1_000_000_000 && total_ns(Part::CpuWait) == 0);
     let named = |name: &str| {
-        Bottleneck::estimated(metrics::find(name).expect("a metric"), &record.model(), &summarise(&record))
+        Bottleneck::estimated(metrics::find(name).expect("a metric"), record.model(), &summarise(&record))
             .resource
     };
     assert_ne!(named("verified_p95_ms"), "execution");
@@ -141,7 +141,7 @@ fn fetching_a_parent_is_not_execution() {
 
 fn estimated(text: &str, set: &[&str], metric: &str) -> String {
     let record = run_text(text, set);
-    Bottleneck::estimated(metrics::find(metric).expect("a metric"), &record.model(), &summarise(&record))
+    Bottleneck::estimated(metrics::find(metric).expect("a metric"), record.model(), &summarise(&record))
         .resource
 }
 

@@ -4,7 +4,7 @@ use sim_core::observe::measure::summarise;
 use sim_core::observe::record::Resource;
 use sim_core::observe::verdict::verdict;
 use sim_core::scenario::Changes;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::Simulation;
 use sim_core::sweep::find::figures::binding;
 use sim_core::sweep::find::{
@@ -235,7 +235,7 @@ fn what_binds_at_a_limit_also_binds_the_blocks_of_a_run_there() {
     let both = found.iter().map(|answer| {
         let limit = answer.limit.as_ref().expect("a limit");
         let mut simulation =
-            Simulation::new(question.at(&answer.cell, limit).expect("a plan")).expect("sound");
+            Simulation::of(question.at(&answer.cell, limit).expect("a plan")).expect("sound");
         simulation.run().expect("it runs");
         let (leader, _) = verdict(&simulation.finish()).leader().expect("blocks");
         (kept::resource(limit), leader)
@@ -380,8 +380,8 @@ fn too_few_blocks_for_a_share_are_reported_before_any_run() {
 }
 
 /// The condition's metric in a run that is made outside the search.
-fn metric_of(question: &Question, plan: Plan) -> Option<f64> {
-    let mut simulation = Simulation::new(plan).expect("sound");
+fn metric_of(question: &Question, plan: Model) -> Option<f64> {
+    let mut simulation = Simulation::of(plan).expect("sound");
     simulation.run().expect("it runs");
     metrics::of(&summarise(&simulation.finish()))[question.until[0].metric]
 }

@@ -24,7 +24,7 @@ const SUSTAINED: [&str; 6] = [
     "rollups.0.follower.down=100 Mbit/s",
 ];
 
-fn arm(set: &[&str], keys: &str) -> sim_core::Plan {
+fn arm(set: &[&str], keys: &str) -> sim_core::Model {
     parse(BASE, &[set, &[&format!(r#"compare=[("arm", {{ {keys} }})]"#)]].concat()).unwrap().arms.remove(0)
 }
 
@@ -32,8 +32,8 @@ fn forecast(set: &[&str], keys: &str) -> Forecast {
     Forecaster::default().forecast(&arm(set, keys)).unwrap()
 }
 
-fn run(plan: sim_core::Plan) -> RunRecord {
-    let mut simulation = Simulation::new(plan).unwrap();
+fn run(plan: sim_core::Model) -> RunRecord {
+    let mut simulation = Simulation::of(plan).unwrap();
     simulation.run().unwrap();
     simulation.finish()
 }

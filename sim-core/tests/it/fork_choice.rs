@@ -2,7 +2,6 @@
 //! `validation/specification` compares the single decisions with the specification.
 
 use crate::beacon_support::{SLOT_NS, assert_within, mainnet, measured, metric, run};
-use sim_core::Model;
 use sim_core::observe::record::{BlockRecord, RunRecord};
 use sim_core::observe::{measure, metrics};
 use sim_core::scenario::plan::Algorithm;
@@ -104,9 +103,7 @@ fn the_gains_of_glamsterdam_yield_to_a_scenario_that_removes_what_they_need() {
     let gains = |set: &[&str]| {
         let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
         let chain =
-            Model::from(Scenario::load_with("mainnet-glamsterdam", &changes).expect("it is sound").base)
-                .chains
-                .remove(0);
+            Scenario::load_with("mainnet-glamsterdam", &changes).expect("it is sound").base.chains.remove(0);
         let pool = chain.beacon.and_then(|own| own.blob_pool).expect("a blobpool");
         (chain.execution.algorithm, pool.providers_ppm, pool.cells)
     };
@@ -201,7 +198,7 @@ fn a_log_of_the_fork_choice_changes_nothing() {
         "chain.blob_pool=None",
     ];
     let digest = |is_logged: bool| {
-        let mut simulation = Simulation::new(mainnet(&set).expect("it is sound").base).expect("a sound plan");
+        let mut simulation = Simulation::of(mainnet(&set).expect("it is sound").base).expect("a sound plan");
         is_logged.then(|| simulation.log_fork_choice(3));
         simulation.run().expect("it runs");
         assert_eq!(simulation.fork_choice_log(3).len() > 10, is_logged);
@@ -259,7 +256,7 @@ fn the_attestations_of_online_validators_survive_an_outage_of_most_of_their_peer
         // These are 71 nodes.
         r#"interventions=[(at: "1 s", change: Kill(Stake(share: "40 %")))]"#,
     ]);
-    let mut simulation = Simulation::new(scenario.expect("valid").base).expect("a sound plan");
+    let mut simulation = Simulation::of(scenario.expect("valid").base).expect("a sound plan");
     simulation.run().expect("it runs");
     assert_within(metric(&simulation.finish(), "participation_share"), 0.55, 0.62);
 }

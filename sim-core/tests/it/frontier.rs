@@ -6,7 +6,7 @@ use sim_core::observe::metrics::{self, Value};
 use sim_core::scenario::{Changes, Library, Scenario, written};
 use sim_core::sweep::find::{self, Asked, Extras, Progress, Question, page};
 use sim_core::sweep::sensitivity::variations::LEVERS;
-use sim_core::{ArmSummary, Plan, Simulation, summarise};
+use sim_core::{ArmSummary, Model, Simulation, summarise};
 use std::num::NonZeroUsize;
 
 const BASE: &str = r#"(version: 1, host: None, seed: 3, run: (blocks: 3, warm_up: 1), network: (topology: FullMesh, jitter: Off), workload: Empty,
@@ -40,18 +40,18 @@ fn parse(text: &str, table: &str, set: &[&str]) -> Result<Scenario, String> {
     Scenario::parse(text, &path, &Library::of(&path), &changes(set)).map_err(|error| error.to_string())
 }
 
-fn plan(set: &[&str]) -> Plan {
+fn plan(set: &[&str]) -> Model {
     parse(BASE, &table(), set).expect("a scenario").base
 }
 
 /// The gas limit in Mgas, and the target and the maximum of the blobs.
-fn limits(plan: &Plan) -> [u64; 3] {
+fn limits(plan: &Model) -> [u64; 3] {
     let market = plan.chains[0].blobs.as_ref().expect("it has blobs").market;
     [plan.chains[0].gas_limit / 1_000_000, market.target_blobs, market.max_blobs]
 }
 
-fn run(plan: Plan) -> ArmSummary {
-    let mut simulation = Simulation::new(plan).expect("a sound plan");
+fn run(plan: Model) -> ArmSummary {
+    let mut simulation = Simulation::of(plan).expect("a sound plan");
     simulation.run().expect("it runs");
     summarise(&simulation.finish())
 }

@@ -47,7 +47,7 @@ fn calling(place: &str, calls: &str) -> String {
 }
 
 fn run_in(folder: &TempDir, text: &str) -> Result<RunRecord, String> {
-    let mut simulation = Simulation::new(parse(folder, text)?.base).unwrap();
+    let mut simulation = Simulation::of(parse(folder, text)?.base).unwrap();
     simulation.run().map_err(|error| error.to_string())?;
     Ok(simulation.finish())
 }
@@ -96,7 +96,7 @@ fn a_generator_finds_returned_ids_and_sets_its_own_gas_limit() {
     let record = run_in(&folder, &text).unwrap();
     let amended = &record.applications[0].calls[1];
     assert!(amended.count > 10 && amended.reverted == 0 && amended.gas_limit == 77_777, "{amended:?}");
-    assert_eq!(parse(&folder, &written::file(&record.plan)).unwrap().base, record.plan);
+    assert_eq!(parse(&folder, &written::file(&record.model)).unwrap().base, record.model);
     assert_eq!(run(&text.replace("warm_up: 1", "warm_up: 1, partitions: 3")).digest, record.digest);
 }
 
@@ -252,10 +252,10 @@ fn a_broadcast_keeps_its_addresses_its_chain_and_its_time() {
         calls: [(to: "handler", call: "byState", generator: true)]"#;
     let record = run_in(&folder, &text("op-like", application)).unwrap();
     assert_eq!(record.applications[0].revert_share(), Some(0.0));
-    let lines = contracts::described(&record.model());
+    let lines = contracts::described(record.model());
     assert!(lines[0].ends_with("chain id 8453, set-up in block 16 at UNIX time 1800000000"), "{lines:?}");
     assert_eq!(lines[2..], [format!("{} Orders", addresses[0]), format!("{} Orders-2", addresses[1])]);
-    assert_eq!(parse(&folder, &written::file(&record.plan)).unwrap().base, record.plan);
+    assert_eq!(parse(&folder, &written::file(&record.model)).unwrap().base, record.model);
     let error = parse(&folder, &text("L1", &format!("{application}, chain_id: 1"))).unwrap_err();
     assert!(error.contains("was broadcast to chain 8453, and the application is on chain 1"), "{error}");
 }

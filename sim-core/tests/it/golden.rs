@@ -14,7 +14,7 @@ use sim_core::observe::record::RunRecord;
 use sim_core::scenario::plan::ConsensusPlan;
 use sim_core::scenario::{Changes, Library, Scenario, presets};
 use sim_core::simulation::cost;
-use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::simulation::experiment::{Monitor, run_models};
 use sim_core::summarise;
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -199,7 +199,7 @@ fn reduced(further: &[&str]) -> Changes {
 /// legible.
 fn run_and_compare(run: &str, scenario: &Scenario, is_whole: bool) -> (Vec<RunRecord>, Vec<String>) {
     let monitor = Monitor::new(1 + scenario.arms.len());
-    let records = run_paired(&scenario.base, &scenario.arms, THREADS, &monitor).expect("it runs");
+    let records = run_models(&scenario.models(), THREADS, &monitor).expect("it runs");
     let arms: Vec<_> = records.iter().map(summarise).collect();
     let metric = metric_of(scenario.answer, &scenario.base);
     let moves = key_metrics::differences(run, metric, &arms, is_whole);
@@ -235,7 +235,7 @@ fn check(name: &str, further: &[&str]) {
         let mut blocks = records.iter().flat_map(|record| &record.blocks);
         assert!(blocks.all(|block| block.verified_header == Some(true)), "a header does not match");
     }
-    let line = |record: &RunRecord| format!("{name} | {} | {}", record.plan.name, record.digest);
+    let line = |record: &RunRecord| format!("{name} | {} | {}", record.model.name, record.digest);
     let lines: Vec<String> = records.iter().map(line).collect();
     let stored = stored_lines("golden.txt", name, &lines);
     assert!(moves.is_empty(), "key metrics have moved:\n{}", moves.join("\n"));
@@ -254,14 +254,14 @@ fn check(name: &str, further: &[&str]) {
 /// The events of a run, scaled to its planned time if it was extended: no estimate knows whether a chain will stall, or how
 /// long mining will take. Views are estimated by their number, whatever time they take.
 fn events_as_planned(record: &RunRecord) -> u64 {
-    let has_views = matches!(record.plan.chains[0].consensus, ConsensusPlan::Bft(_));
+    let has_views = matches!(record.model.chains[0].consensus, ConsensusPlan::Bft(_));
     // The estimate includes the slots that epochs add.
     let has_epochs = record.model().chains[0].epochs().is_some();
     // A based venue always adds slots without users, so its estimate is compared with all events.
     let has_based_venue =
-        record.model().economy.is_some() && record.plan.rollups.iter().any(|fleet| fleet.is_based());
+        record.model().economy.is_some() && record.model.rollups.iter().any(|fleet| fleet.is_based());
     let planned_ns = record
-        .plan
+        .model
         .end_ns()
         .filter(|_| !has_views && !has_epochs && !has_based_venue)
         .unwrap_or(record.end_ns);

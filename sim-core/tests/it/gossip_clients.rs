@@ -13,7 +13,7 @@ fn run(set: &[&str]) -> RunRecord {
         nodes: (count: 60, regions: "ethereum-2026", hardware: { "own": (up: "20 Mbit/s", down: "100 Mbit/s", cores: 1) }),
         network: (links: MaxMin, connections: (transport: Quic), topology: RandomRegular(degree: 30), gossip: Gossipsub()),
         consensus: Broadcast(payload: "1 MB", interval: "5 min"))"#;
-    let mut simulation = Simulation::new(resolved(text, set).unwrap().base).unwrap();
+    let mut simulation = Simulation::of(resolved(text, set).unwrap().base).unwrap();
     simulation.run().unwrap();
     let record = simulation.finish();
     assert!(record.node_blocks.iter().all(|own| own.arrived_ns.is_some()), "{set:?}");
@@ -110,7 +110,7 @@ fn a_node_fetches_the_block_whose_chunks_expired_while_it_paused() {
     let text = r#"(version: 1, base: "ethereum-2026", seed: 1, run: (blocks: 6, warm_up: 0), nodes: (count: 40, stake: Equal),
         chain: (gas_limit: "1 Mgas"), workload: Fill(Calldata), host: (pause: "300 ms", pause_every: "2 s"),
         network: (protocols: { "Block": Chunks(push: 0) }))"#;
-    let mut simulation = Simulation::new(resolved(text, &[]).unwrap().base).unwrap();
+    let mut simulation = Simulation::of(resolved(text, &[]).unwrap().base).unwrap();
     simulation.run().unwrap();
     let record = simulation.finish();
     // No later block names a stale one, so a node that missed it never asks for it.

@@ -232,7 +232,7 @@ fn overloaded_hosts_draw_a_warning_and_are_the_bottleneck() {
     let plan = parse(MESH, &set).unwrap().base;
     assert_eq!(Bottleneck::estimated(metric, &plan, &summary_of(MESH, &set)).resource, "host");
     let probe = first_probes(&plan).into_iter().find(|probe| probe.name.contains("host")).unwrap();
-    assert_eq!(sim_core::Model::from(probe).host.all.per_mb_ns, 50 * MS);
+    assert_eq!(probe.host.all.per_mb_ns, 50 * MS);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! A setting without effect draws a warning, and no warning denies an effect that exists.
 
 use sim_core::observe::record::RunRecord;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::warnings::is_note;
 use sim_core::scenario::{Changes, Library, Scenario, Warning, WarningKind};
 use sim_core::simulation::Simulation;
@@ -22,8 +22,8 @@ fn parse(text: &str, set: &[&str]) -> Scenario {
     with(text, &Changes { set: set.iter().map(|own| (*own).to_owned()).collect(), ..Changes::default() })
 }
 
-fn run(plan: &Plan) -> RunRecord {
-    let mut simulation = Simulation::new(plan.clone()).expect("a sound plan");
+fn run(plan: &Model) -> RunRecord {
+    let mut simulation = Simulation::of(plan.clone()).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }

@@ -4,6 +4,7 @@
 use crate::common;
 
 use common::{broadcast, gossipsub, plan};
+use sim_core::Model;
 use sim_core::kernel::time::SimTime;
 use sim_core::net::message::MessageKind;
 use sim_core::observe::record::{Part, RunRecord};
@@ -20,17 +21,17 @@ fn finish(mut simulation: Simulation) -> RunRecord {
     simulation.finish()
 }
 
-fn run(plan: Plan) -> RunRecord {
-    finish(Simulation::new(plan).expect("the plan is sound"))
+fn run(plan: Model) -> RunRecord {
+    finish(Simulation::of(plan).expect("the plan is sound"))
 }
 
-fn region(plan: &Plan, name: &str) -> Scope {
+fn region(plan: &Model, name: &str) -> Scope {
     let found = plan.network.latency.regions.iter().position(|r| r.name == name);
     Scope::Region(found.expect("a region of the table"))
 }
 
 /// Plans that take different ways through the code, with full blocks on links that have to work for them.
-fn varied() -> Vec<Plan> {
+fn varied() -> Vec<Model> {
     let mut flood = plan(40);
     flood.network.gossip = GossipPlan::Flood;
     let mut cautious = plan(40);
@@ -57,7 +58,7 @@ fn varied() -> Vec<Plan> {
 }
 
 /// One of everything, most of them while messages and executions are under way.
-fn everything(plan: &Plan) -> Vec<(u64, Change)> {
+fn everything(plan: &Model) -> Vec<(u64, Change)> {
     let (west, east) = (region(plan, "eu-west-1"), region(plan, "us-east-1"));
     let mut some = Selector::from(west);
     some.share = Some((ShareOf::Stake, 600_000));
@@ -96,8 +97,8 @@ fn everything(plan: &Plan) -> Vec<(u64, Change)> {
 }
 
 /// Makes the changes one by one in a live run, stopping in the middle of instants.
-fn live(plan: &Plan) -> Simulation {
-    let mut simulation = Simulation::new(plan.clone()).unwrap();
+fn live(plan: &Model) -> Simulation {
+    let mut simulation = Simulation::of(plan.clone()).unwrap();
     for (at_ms, change) in everything(plan) {
         simulation.run_until(SimTime::from_millis(at_ms), u64::MAX).unwrap();
         simulation.run_until(SimTime::MAX, 3).unwrap();
@@ -116,7 +117,7 @@ fn a_live_run_is_replayed_from_its_list_whatever_the_partitions() {
         let mut simulation = live(&plan);
         let saved = simulation.checkpoint();
         simulation.run().unwrap();
-        let mut listed = simulation.plan().clone();
+        let mut listed = simulation.model().clone();
         assert_eq!(listed.interventions.len(), everything(&plan).len());
         let digest = simulation.digest();
         simulation.restore(&saved);
@@ -143,8 +144,8 @@ fn a_list_is_saved_into_a_scenario_file_and_read_back() {
             .unwrap_or_else(|e| panic!("{e}"))
     };
     let simulation = live(&load(text, Vec::new()).base);
-    let list = intervention::to_ron(simulation.plan());
-    let made = simulation.plan().clone();
+    let list = intervention::to_ron(simulation.model());
+    let made = simulation.model().clone();
     let digest = finish(simulation).digest;
     let by_option = load(text, vec![format!("interventions={list}")]);
     assert_eq!(by_option.base, made);
@@ -162,7 +163,7 @@ fn a_list_is_saved_into_a_scenario_file_and_read_back() {
         let plan = load(&once, Vec::new()).base;
         assert_eq!(plan.interventions, made.interventions, "{once}");
         assert_eq!(save::with_interventions(&once, &made).as_ref(), Some(&once));
-        let none = Plan { interventions: Vec::new(), ..made.clone() };
+        let none = Model { interventions: Vec::new(), ..made.clone() };
         let cleared = save::with_interventions(&once, &none).expect("a scenario in RON");
         assert_eq!(load(&cleared, Vec::new()).base.interventions, []);
     }
@@ -376,7 +377,7 @@ fn each_change_does_what_it_says() {
         if block.slot < 4 {
             continue;
         }
-        let line = |node: u32| &thin.plan.nodes.hardware[thin.nodes[node as usize].class as usize].0;
+        let line = |node: u32| &thin.model.nodes.hardware[thin.nodes[node as usize].class as usize].0;
         let exact = |bps: u64| (block.size_bytes * 8 * 1_000_000_000).div_ceil(bps / 4);
         assert_eq!(at.to_verified.get(Part::SerialisationUp), exact(line(block.proposer).up_bps));
         // The downlink is the faster one: it adds nothing.
@@ -431,7 +432,7 @@ fn undoing_all_rate_and_latency_changes_leaves_the_later_blocks_as_they_were_in_
 #[test]
 fn lists_and_changes_that_make_no_sense_are_refused() {
     let sound = plan(40);
-    let mut simulation = Simulation::new(sound.clone()).unwrap();
+    let mut simulation = Simulation::of(sound.clone()).unwrap();
     let refused = |simulation: &mut Simulation, change: Change| match simulation.apply(change.clone()) {
         Err(ApplyError::Change(error)) => error.to_string(),
         other => panic!("{change:?}: {other:?}"),
@@ -444,14 +445,14 @@ fn lists_and_changes_that_make_no_sense_are_refused() {
     let thin = Change::Bandwidth { of: Scope::All, factor_ppm: 1_000 };
     let mut narrow = sound.clone();
     narrow.network.bandwidth_scale_ppm = 1_000;
-    let mut narrow = Simulation::new(narrow).unwrap();
+    let mut narrow = Simulation::of(narrow).unwrap();
     assert!(refused(&mut narrow, thin).contains("allowed: 1 kbit/s"));
     assert!(refused(&mut simulation, Change::Cores { cores: 0 }).contains("1 cores to 1024 cores"));
     assert!(refused(&mut simulation, Change::GasLimit { gas: 1 }).contains("1 gas is too little"));
     assert!(refused(&mut simulation, Change::Load { factor_ppm: u64::MAX }).contains("too much"));
     let mut listed = sound.clone();
     listed.interventions = vec![Intervention { at_ns: 1, change: Change::Kill { of: nowhere } }];
-    assert!(Simulation::new(listed).err().unwrap().to_string().contains("no region 99"));
+    assert!(Simulation::of(listed).err().unwrap().to_string().contains("no region 99"));
 
     // The past stays as it was; the future can be rewritten.
     let start = simulation.checkpoint();

@@ -3,22 +3,23 @@
 use crate::common;
 
 use common::plan;
+use sim_core::Model;
 use sim_core::chain::fee_market::{Eip1559, FeeMarketPlan, KeyedBy, cap::AccountCap};
 use sim_core::kernel::time::SimTime;
 use sim_core::scenario::plan::*;
-use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::simulation::experiment::{Monitor, run_models};
 use sim_core::simulation::lockstep::Lockstep;
 use sim_core::simulation::{Resources, Simulation};
 use std::num::NonZeroUsize;
 
 /// A base and arms that share its contents, one with an outage, and one that does not.
-fn plans() -> Vec<Plan> {
+fn plans() -> Vec<Model> {
     let mut base = plan(40);
     base.interventions = vec![
         Intervention { at_ns: 3_700_000_000, change: Change::Kill { of: Scope::Region(0) } },
         Intervention { at_ns: 7_100_000_000, change: Change::Restore { of: Scope::Region(0) } },
     ];
-    let named = |name: &str| Plan { name: name.into(), ..base.clone() };
+    let named = |name: &str| Model { name: name.into(), ..base.clone() };
     let mut faster = named("faster");
     faster.chains[0].execution.speed_ppm *= 10;
     let mut narrower = named("narrower");
@@ -32,7 +33,7 @@ fn plans() -> Vec<Plan> {
 fn a_run_side_by_side_has_the_digest_it_has_in_an_experiment() {
     let plans = plans();
     let monitor = Monitor::new(plans.len());
-    let records = run_paired(&plans[0], &plans[1..], NonZeroUsize::MIN, &monitor).unwrap();
+    let records = run_models(&plans, NonZeroUsize::MIN, &monitor).unwrap();
     let mut together = Lockstep::new(plans, &Resources::default()).unwrap();
     assert_eq!([1, 2, 3].map(|run| together.is_paired(run)), [true, true, false]);
     // By budgets that cut everywhere, with a way back in the middle.
@@ -55,7 +56,7 @@ fn the_first_difference_is_found_to_the_nanosecond_and_the_node() {
     let mut plans = plans();
     plans.truncate(2);
     // Something that changes nothing, then something that does.
-    plans[1] = Plan { name: "later".into(), ..plans[0].clone() };
+    plans[1] = Model { name: "later".into(), ..plans[0].clone() };
     let at_ns = 5_123_456_789;
     let change = Change::Latency { factor_ppm: 1_500_000 };
     plans[1].interventions.insert(1, Intervention { at_ns, change });
@@ -86,7 +87,7 @@ fn the_first_difference_is_found_to_the_nanosecond_and_the_node() {
 #[test]
 fn equal_runs_do_not_part() {
     let base = plan(30);
-    let twin = Plan { name: "twin".into(), ..base.clone() };
+    let twin = Model { name: "twin".into(), ..base.clone() };
     let mut together = Lockstep::new(vec![base, twin], &Resources::default()).unwrap();
     let end = together.end();
     assert_eq!(together.parting(1, end, |_| true).unwrap(), None);
@@ -99,7 +100,7 @@ fn a_run_that_takes_transactions_from_an_earlier_one_is_the_run_it_would_be_alon
     let WorkloadPlan::Users(users) = &mut base.chains[0].workload else { panic!("a plan with users") };
     // Bodies are shared by the two thousand.
     (users.rate_milli_tps, users.compute_iterations) = (600_000, 5);
-    let run = |plan: &Plan, resources: &Resources| {
+    let run = |plan: &Model, resources: &Resources| {
         let mut simulation = Simulation::with_resources(plan.clone(), resources).unwrap();
         simulation.run_until(simulation.end(), u64::MAX).unwrap();
         let record = simulation.finish();
@@ -108,7 +109,7 @@ fn a_run_that_takes_transactions_from_an_earlier_one_is_the_run_it_would_be_alon
     let shared = Resources::default();
     assert!(run(&base, &shared).1.len() > 3 * 2_048);
     let with =
-        |change| Plan { interventions: vec![Intervention { at_ns: 5_100_000_000, change }], ..base.clone() };
+        |change| Model { interventions: vec![Intervention { at_ns: 5_100_000_000, change }], ..base.clone() };
     let mut declaring = base.clone();
     let cap = AccountCap { keyed_by: KeyedBy::AccessList, cap_ppm: 500_000, base: Eip1559::MAINNET };
     declaring.chains[0].fee_market = FeeMarketPlan::Cap(cap);
@@ -117,7 +118,7 @@ fn a_run_that_takes_transactions_from_an_earlier_one_is_the_run_it_would_be_alon
         ("more load", with(Change::Load { factor_ppm: 1_500_000 })),
         ("an outage", with(Change::Kill { of: Scope::Region(0) })),
         ("wallets that declare", declaring),
-        ("another seed", Plan { seed: base.seed + 1, ..base.clone() }),
+        ("another seed", Model { seed: base.seed + 1, ..base.clone() }),
     ] {
         assert!(run(&later, &shared) == run(&later, &Resources::default()), "{name}");
     }

@@ -175,7 +175,7 @@ fn a_table_is_compared_with_the_epochs_and_replaces_the_missed_slots_of_the_pres
     assert!(warnings(text, &["run.blocks=2"]).contains("a warm-up of 31 slots aligns them"));
     assert!(!warnings(text, &["run.blocks=2", "run.warm_up=31"]).contains("first slots"));
     let scenario = with_table(text, |key| mainnet(&[&key.replace("=(slots: ", ".slots=").replace(')', "")]));
-    let beacon = sim_core::Model::from(scenario.unwrap().base).chains.remove(0).beacon;
+    let beacon = scenario.unwrap().base.chains.remove(0).beacon;
     assert_eq!(beacon.unwrap().publication.unwrap().missed_ppm, 0);
 }
 
@@ -214,7 +214,7 @@ fn the_preset_mainnet_publishes_later_with_more_blobs() {
     let published = |set: &[&str]| {
         let small =
             ["nodes.count=22", "run.blocks=4", "workload=Empty", "chain.epochs=None", "chain.relays.share=1"];
-        let mut simulation = Simulation::new(mainnet(&[&small[..], set].concat()).unwrap().base).unwrap();
+        let mut simulation = Simulation::of(mainnet(&[&small[..], set].concat()).unwrap().base).unwrap();
         simulation.run().unwrap();
         published_ms(&simulation.finish()).iter().map(|(_, ms)| ms / 4.0).sum::<f64>()
     };
@@ -260,5 +260,5 @@ fn the_head_votes_of_late_blocks_are_not_blamed_on_the_gas_limit() {
     let record = with_table("published_ms\n4500\n1000\n", |key| run(&[&set, &EPOCHS[..], &[key]].concat()));
     let (metric, summary) = (metrics::find("head_votes_share").unwrap(), sim_core::summarise(&record));
     assert!(metric.read(&summary).number() < Some(0.9));
-    assert_ne!(Bottleneck::estimated(metric, &record.plan, &summary).resource, "chain.gas_limit");
+    assert_ne!(Bottleneck::estimated(metric, &record.model, &summary).resource, "chain.gas_limit");
 }

@@ -11,7 +11,7 @@ const MB: u64 = 1_000_000;
 pub fn run(text: &str) -> RunRecord {
     let scenario = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
     let mut simulation =
-        Simulation::new(scenario.unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+        Simulation::of(scenario.unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }

@@ -11,6 +11,7 @@ use sim_core::net::message::{MessageKind, class};
 use sim_core::net::params::{JitterPlan, LinkDiscipline, Scope};
 use sim_core::net::topology::Topology;
 use sim_core::scenario::plan::TopologyPlan;
+use sim_core::scenario::plan::TransportPlan;
 use std::sync::Arc;
 
 pub const MS: u64 = 1_000_000;
@@ -19,12 +20,26 @@ pub const ALL: [LinkDiscipline; 3] =
 
 /// Nodes 10 ms apart with these lines, Mbit/s: 1 kB takes 8 ms at 1 Mbit/s.
 pub fn fabric(links: LinkDiscipline, connections: ConnectionsPlan, lines: &[[u64; 2]]) -> Fabric {
+    fabric_with(links, None, connections, lines)
+}
+
+/// The same, with congestion control if a transport is given.
+pub fn fabric_with(
+    links: LinkDiscipline,
+    transport: Option<TransportPlan>,
+    connections: ConnectionsPlan,
+    lines: &[[u64; 2]],
+) -> Fabric {
     let none = JitterPlan { p90_ppm: 1_000_000, floor_ppm: 1_000_000, cap_ppm: 1_000_000 };
     let latency = LatencyModel::new(&uniform_table("u", 10 * MS), 1_000_000, &none).unwrap();
     let topology = Topology::build(&TopologyPlan::FullMesh, lines.len() as u32, |k| k).unwrap();
     let rates = lines.iter().map(|[up, down]| LinkRates { up_bps: up * MS, down_bps: down * MS }).collect();
     let placement: Vec<(u16, u16)> = (0..lines.len() as u16).map(|class| (0, class)).collect();
-    Fabric::new(1, Arc::new(topology), Arc::new(latency), rates, &placement, 1).with_links(links, connections)
+    Fabric::new(1, Arc::new(topology), Arc::new(latency), rates, &placement, 1).with_sharing(
+        links,
+        transport,
+        connections,
+    )
 }
 
 pub fn plain(links: LinkDiscipline, lines: &[[u64; 2]]) -> Fabric {

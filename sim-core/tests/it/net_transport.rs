@@ -1,17 +1,17 @@
 //! Congestion control: closed forms on two or three nodes with a round trip of 20 ms, and whole runs.
 
-use crate::net_streams::{MS, fabric, run, send};
+use crate::net_streams::{MS, fabric_with, run, send};
 use sim_core::net::connections::ConnectionsPlan;
 use sim_core::net::fabric::Fabric;
 use sim_core::observe::record::Part;
-use sim_core::scenario::plan::{LinkDiscipline, Plan, Stack, TopologyPlan, TransportPlan};
+use sim_core::scenario::plan::{LinkDiscipline, Stack, TopologyPlan, TransportPlan};
 use sim_core::scenario::{Changes, Library, Scenario, ScenarioError};
-use sim_core::{SimTime, Simulation};
+use sim_core::{Model, SimTime, Simulation};
 use std::path::Path;
 
 fn controlled(stack: Stack, loss_ppm: u64, links: &[[u64; 2]]) -> Fabric {
     let connections = ConnectionsPlan { loss_ppm, ..ConnectionsPlan::default() };
-    fabric(LinkDiscipline::Controlled(TransportPlan::new(stack, 100 * MS)), connections, links)
+    fabric_with(LinkDiscipline::MaxMin, Some(TransportPlan::new(stack, 100 * MS)), connections, links)
 }
 
 /// The time from first to last bit of messages that node 0 sends to node 1, one every 100 s, ms.
@@ -46,7 +46,7 @@ fn a_cold_window_comes_to_hold_a_message_that_is_sent_again_and_again() {
     let mut plan = TransportPlan::new(Stack::Quic, 100 * MS);
     plan.is_cold = true;
     let times = sending_ms(
-        fabric(LinkDiscipline::Controlled(plan), ConnectionsPlan::default(), &FAST),
+        fabric_with(LinkDiscipline::MaxMin, Some(plan), ConnectionsPlan::default(), &FAST),
         &[100_000; 8],
     );
     // On this path, quinn needs a whole round trip for the first six of these messages, and 14 ms for the later ones.
@@ -59,7 +59,7 @@ fn short_messages_in_a_row_take_as_long_as_one_of_their_size() {
     let last_ms = |count: u64| {
         let mut plan = TransportPlan::new(Stack::Quic, 100 * MS);
         plan.is_cold = true;
-        let mut net = fabric(LinkDiscipline::Controlled(plan), ConnectionsPlan::default(), &FAST);
+        let mut net = fabric_with(LinkDiscipline::MaxMin, Some(plan), ConnectionsPlan::default(), &FAST);
         (0..count).for_each(|_| send(&mut net, 0, 0, 1, 2_000_000 / count));
         run(&mut net, 10_000).last().unwrap().up_finish_ns as f64 / MS as f64
     };
@@ -81,7 +81,7 @@ fn cold_connections_begin_with_slow_start_and_those_over_tcp_repeat_it() {
     let times = |change: fn(&mut TransportPlan)| {
         let mut plan = TransportPlan::new(Stack::Quic, 100 * MS);
         change(&mut plan);
-        let net = fabric(LinkDiscipline::Controlled(plan), ConnectionsPlan::default(), &FAST);
+        let net = fabric_with(LinkDiscipline::MaxMin, Some(plan), ConnectionsPlan::default(), &FAST);
         sending_ms(net, &[150 * 1_448; 2])
             .iter()
             .map(|ms| (ms - SLOW_START_MS).abs() < 0.01)
@@ -119,7 +119,7 @@ fn a_small_message_waits_in_the_buffer_that_a_stream_fills() {
     assert!((70..=110).contains(&busy) && idle == 10, "{busy}, {idle}");
 }
 
-fn plan(set: &[&str]) -> Result<Plan, ScenarioError> {
+fn plan(set: &[&str]) -> Result<Model, ScenarioError> {
     let text = r#"(version: 1, base: "ethereum-2026", run: (blocks: 3, warm_up: 1), nodes: (count: 40),
         network: (connections: (transport: Quic, loss: 0.001)), chain: (gas_limit: "20 Mgas"), workload: Fill(Calldata))"#;
     Ok(resolved(text, set)?.base)
@@ -187,7 +187,7 @@ fn the_loss_of_a_class_slows_only_its_own_connections_and_counts_as_congestion_c
         network: (links: MaxMin, latency: "aws-2026", jitter: Off, topology: FullMesh, gossip: Direct,
             connections: (transport: Quic, class_loss: { "lossy": 0.005 })),
         consensus: Broadcast(payload: "5 MB", interval: "5 min"))"#;
-    let mut simulation = Simulation::new(resolved(text, &[]).unwrap().base).unwrap();
+    let mut simulation = Simulation::of(resolved(text, &[]).unwrap().base).unwrap();
     simulation.run().unwrap();
     let record = simulation.finish();
     for own in record.node_blocks.iter().filter(|own| own.hops > 0) {
@@ -205,7 +205,7 @@ fn erasure_coded_chunks_are_lost_at_the_rate_of_packets() {
         network: (connections: (loss: 0.1), gossip: Coded(redundancy: 2)), consensus: Broadcast(payload: "200 kB", interval: "20 s"))"#;
     let run = |set: &[&str]| {
         let scenario = resolved(text, set).unwrap();
-        let mut simulation = Simulation::new(scenario.base).unwrap();
+        let mut simulation = Simulation::of(scenario.base).unwrap();
         simulation.run().unwrap();
         let record = simulation.finish();
         let arrived = record.node_blocks.iter().filter(|own| own.arrived_ns.is_some()).count();
@@ -246,10 +246,10 @@ fn runs_end_with_exact_parts_and_repeat_from_a_checkpoint() {
     let interventions = r#"interventions=[(at: "24100 ms", change: Bandwidth(factor: 0.3)), (at: "24300 ms", change: Kill(Node(3))),
         (at: "24400 ms", change: Latency(2)), (at: "26 s", change: Restore(Node(3)))]"#;
     for set in [interventions, "network.connections.loss=0.2"] {
-        let mut simulation = Simulation::new(plan(&[set]).unwrap()).unwrap();
+        let mut simulation = Simulation::of(plan(&[set]).unwrap()).unwrap();
         simulation.run_until(SimTime(24_200 * MS), u64::MAX).unwrap();
         let checkpoint = simulation.checkpoint();
-        let mut again = Simulation::new(plan(&[set]).unwrap()).unwrap();
+        let mut again = Simulation::of(plan(&[set]).unwrap()).unwrap();
         again.restore(&checkpoint);
         let [record, again] = [simulation, again].map(|mut own| {
             own.run().unwrap();

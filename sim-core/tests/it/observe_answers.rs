@@ -4,7 +4,7 @@ use sim_core::observe::answer::health;
 use sim_core::observe::record::RunRecord;
 use sim_core::observe::{Analysis, analyse, figures};
 use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::simulation::experiment::{Monitor, run_models};
 use std::num::NonZeroUsize;
 use std::path::Path;
 
@@ -13,8 +13,8 @@ fn run(folder: &Path, body: &str) -> Vec<RunRecord> {
     let text = format!("(version: 1, base: \"ethereum-2026\", seed: 5,\n{body})");
     let path = folder.join("mine.ron");
     let scenario = Scenario::parse(&text, &path, &Library::of(&path), &Changes::default());
-    let Scenario { base, arms, .. } = scenario.unwrap_or_else(|error| panic!("{body}: {error}"));
-    run_paired(&base, &arms, NonZeroUsize::MIN, &Monitor::new(1 + arms.len())).expect("it runs")
+    let models = scenario.unwrap_or_else(|error| panic!("{body}: {error}")).models();
+    run_models(&models, NonZeroUsize::MIN, &Monitor::new(models.len())).expect("it runs")
 }
 
 fn answer(body: &str) -> (Vec<RunRecord>, Analysis) {
@@ -178,10 +178,10 @@ fn every_figure_shows_every_run() {
     for figure in &figures {
         for record in &records {
             assert!(
-                figure.svg.contains(&record.plan.name),
+                figure.svg.contains(&record.model.name),
                 "{} does not show `{}`",
                 figure.name,
-                record.plan.name
+                record.model.name
             );
         }
     }

@@ -51,8 +51,8 @@ fn named<'a>(figures: &'a [Figure], name: &str) -> &'a Figure {
 
 fn awkward() -> Vec<RunRecord> {
     let mut records = arms();
-    records[0].plan.name = "a <b> & \"c\"".to_owned();
-    records[0].plan.network.latency.regions[0].name = "<us> & 'co'".to_owned();
+    records[0].model.name = "a <b> & \"c\"".to_owned();
+    records[0].model.network.latency.regions[0].name = "<us> & 'co'".to_owned();
     records
 }
 

@@ -5,13 +5,14 @@ use crate::fleet_support;
 use crate::observe_support;
 
 use observe_support::{Shape, arms, meta, run};
+use sim_core::Model;
 use sim_core::observe::record::{FeeRecord, RunRecord, TopologyStats};
 use sim_core::observe::tables::scan::{Cell, CellType, Table};
 use sim_core::observe::tables::{self, Column, Get, blocks, writer};
 use sim_core::observe::{ReadError, WriteOptions, analyse, figures, read_results, reader, write_results};
 use sim_core::scenario::plan::*;
 use sim_core::simulation::Simulation;
-use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::simulation::experiment::{Monitor, run_models};
 use std::fs;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -41,7 +42,7 @@ fn kept(record: &RunRecord) -> RunRecord {
 
 fn assert_same(written: &RunRecord, read: &RunRecord) {
     // Field by field: a record as a whole has no equality, and this says what differs.
-    assert_eq!(written.plan, read.plan);
+    assert_eq!(written.model, read.model);
     assert_eq!(
         (&written.digest, written.end_ns, written.events, written.observed_every),
         (&read.digest, read.end_ns, read.events, read.observed_every)
@@ -89,11 +90,11 @@ fn records_of_real_runs_come_back_as_they_were() {
         Intervention { at_ns: 3_700_000_000, change: Change::Kill { of: Scope::Region(0) } },
         Intervention { at_ns: 7_100_000_000, change: Change::Restore { of: Scope::Region(0) } },
     ];
-    let mut arm = Plan { name: "half latency".into(), ..base.clone() };
+    let mut arm = Model { name: "half latency".into(), ..base.clone() };
     arm.network.latency_scale_ppm /= 2;
-    round_trip(&run_paired(&base, &[arm], NonZeroUsize::MIN, &Monitor::new(2)).unwrap());
+    round_trip(&run_models(&[base.clone(), arm], NonZeroUsize::MIN, &Monitor::new(2)).unwrap());
     let payloads = common::broadcast(50, 8, 50_000);
-    round_trip(&run_paired(&payloads, &[], NonZeroUsize::MIN, &Monitor::new(1)).unwrap());
+    round_trip(&run_models(&[payloads], NonZeroUsize::MIN, &Monitor::new(1)).unwrap());
 }
 
 /// A fleet with all that tables have: a market, searchers, bridges, nodes that derive.
@@ -171,11 +172,11 @@ fn a_folder_of_another_version_is_refused_with_both_versions() {
     let folder = written(dir.path(), &arms());
     let manifest = folder.join("manifest.json");
     let text = fs::read_to_string(&manifest).unwrap();
-    fs::write(&manifest, text.replace("lightcone-result/1", "lightcone-result/9")).unwrap();
+    fs::write(&manifest, text.replace("lightcone-result/2", "lightcone-result/9")).unwrap();
     let error = read_results(&folder).unwrap_err();
     assert!(matches!(error, ReadError::Format { .. }));
     let error = error.to_string();
-    assert!(error.contains("lightcone-result/9") && error.contains("lightcone-result/1"), "{error}");
+    assert!(error.contains("lightcone-result/9") && error.contains("lightcone-result/2"), "{error}");
     // A field that is missing is named, with its line.
     fs::write(&manifest, text.replacen("\"observed_every\"", "\"observed_seldom\"", 1)).unwrap();
     let error = read_results(&folder).unwrap_err().to_string();
@@ -235,7 +236,7 @@ fn only_columns_that_a_release_lacks_have_defaults_and_a_bad_cell_is_named() {
 #[test]
 fn a_scan_visits_the_cells_of_the_file_and_streamed_transactions_too() {
     let dir = tempfile::tempdir().unwrap();
-    let mut simulation = Simulation::new(crate::streaming::small(&["run.blocks=100"])).unwrap();
+    let mut simulation = Simulation::of(crate::streaming::small(&["run.blocks=100"])).unwrap();
     simulation.stream_to(dir.path(), true);
     simulation.run().unwrap();
     let records = [simulation.finish()];

@@ -91,8 +91,8 @@ fn plots_for_a_paper_have_no_titles_and_the_others_do() {
 #[test]
 fn names_are_shown_and_never_obeyed() {
     let mut records = vec![run(&Shape::default()), run(&Shape { name: "=1+1", ..Shape::default() })];
-    records[0].plan.network.latency.regions[0].name = "\u{1b}[31mred".to_owned();
-    records[0].plan.nodes.hardware[0].0.name = "\u{1b}]0;title\u{7}".to_owned();
+    records[0].model.network.latency.regions[0].name = "\u{1b}[31mred".to_owned();
+    records[0].model.nodes.hardware[0].0.name = "\u{1b}]0;title\u{7}".to_owned();
     let page = whole(&records, &meta().into());
     assert!(!page.contains('\u{1b}') && page.contains("\\u{1b}[31mred"));
     for figure in figures::all(&records) {

@@ -175,7 +175,7 @@ fn an_answer_without_arms_blocks_or_time_says_so() {
     assert!(headline.contains("arm: p95 0 ns -> "), "{headline}");
 
     let mut lost = zero.clone();
-    lost.plan.name = "lost".to_owned();
+    lost.model.name = "lost".to_owned();
     for nb in &mut lost.node_blocks {
         nb.verified_ns = None;
     }
@@ -289,7 +289,7 @@ fn json_carries_digest_answer_and_plans() {
     let manifest = json("manifest.json");
     assert_eq!(manifest["digest"], records[0].digest.as_str());
     assert_eq!(manifest["arms"][2]["digest"], records[2].digest.as_str());
-    assert_eq!(manifest["arms"][1]["plan"]["seed"], 7);
+    assert_eq!(manifest["arms"][1]["model"]["seed"], 7);
     assert_eq!(manifest["arms"][0]["cost_profiles"][0], "made-up");
     assert_eq!(manifest["host"]["cores"], "2");
     let summary = json("summary.json");
@@ -404,7 +404,7 @@ fn every_second_node_observed_is_stated() {
 fn other(seed: u64) -> Vec<RunRecord> {
     let mut records = arms();
     for record in &mut records {
-        record.plan.seed = seed;
+        record.model.seed = seed;
         record.digest = format!("{seed:032x}");
     }
     records
@@ -418,7 +418,7 @@ fn place(dir: &Path, records: &[RunRecord], earlier: Earlier) -> Placed {
 fn seeds(dir: &Path) -> Vec<(String, u64)> {
     let seed = |name: String| {
         let manifest = read_results(&dir.join(&name)).unwrap().manifest;
-        (name, manifest.arms[0].plan.seed)
+        (name, manifest.arms[0].model.seed)
     };
     names(dir).into_iter().map(seed).collect()
 }

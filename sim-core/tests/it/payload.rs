@@ -18,7 +18,7 @@ fn run(execution: &str, payload: &str, workload: &str) -> RunRecord {
          payload: Later({payload})), workload: {workload})"
     );
     let mut simulation =
-        Simulation::new(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+        Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -108,7 +108,7 @@ fn who_was_down_when_a_payload_came_fetches_it() {
                 chain: (gas_limit: \"30 Mgas\"), workload: Fill(Transfers), interventions: [(at: \"50 s\", change: \
                 Kill(Region(\"eu-central-1\"))), (at: \"53 s\", change: Restore(Region(\"eu-central-1\")))])";
     let mut simulation =
-        Simulation::new(scenario(text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+        Simulation::of(scenario(text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
     simulation.run().expect("it runs");
     let record = simulation.finish();
     let last = record.blocks.len() as u32 - 1;
@@ -125,7 +125,7 @@ fn an_access_list_that_travels_apart_is_waited_for() {
              Slots(aggregate_by: \"6 s\", payload: Later({list})), workload: Fill(Transfers))"
         );
         let mut simulation =
-            Simulation::new(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+            Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
         simulation.run().expect("it runs");
         let record = simulation.finish();
         for of in record.node_blocks.iter().filter(|of| of.verified_ns.is_some()) {
@@ -153,7 +153,7 @@ fn inclusion_lists_cost_their_bytes() {
              Flood, topology: RandomRegular(degree: 4)), workload: Empty, consensus: Slots(aggregate_by: \"6 s\"{lists}))"
         );
         let mut simulation =
-            Simulation::new(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+            Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
         simulation.run().expect("it runs");
         let kind = sim_core::observe::record::MessageKind::Transactions as usize;
         simulation.finish().nodes.iter().map(|n| n.sent_bytes[kind]).sum::<u64>()
@@ -174,7 +174,7 @@ fn rollups_post_to_a_chain_whose_payloads_may_be_missing() {
              \"op-like\", count: 3, demand: (rate: \"4 tx/s\"), batch: (max_delay: \"24 s\"))])"
         );
         let mut simulation =
-            Simulation::new(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+            Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
         simulation.run().expect("everything is accounted for");
         simulation.finish()
     };

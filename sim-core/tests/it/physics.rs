@@ -11,7 +11,7 @@ fn run(text: &str) -> RunRecord {
     let text = format!("(version: 1, seed: 3, {text})");
     let scenario = Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &Changes::default());
     let plan = scenario.unwrap_or_else(|error| panic!("{text}: {error}")).base;
-    let mut simulation = Simulation::new(plan).expect("a sound plan");
+    let mut simulation = Simulation::of(plan).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -42,7 +42,7 @@ fn a_copy_over_one_line_takes_as_long_as_physics_allows() {
 fn a_byte_over_an_ocean_takes_longer_than_light() {
     let record = run(&two("\"eu-central-1\": 1, \"us-east-1\": 1", "1 B"));
     let found = physics(&record).expect("a bound");
-    let regions = &record.plan.network.latency.regions;
+    let regions = &record.model.network.latency.regions;
     let at = |node: usize| &regions[record.nodes[node].region as usize];
     let light_ns = great_circle_m(at(0), at(1)) * FIBRE_NS_PER_M;
     assert!(light_ns > 25_000_000, "{light_ns}");
@@ -110,7 +110,7 @@ fn two_thirds_of_the_stake_may_be_few_nodes() {
                 File(\"edges.txt\"), gossip: Flood, links: Fifo, jitter: Off, connections: ()), workload: Fill(Calldata))";
     std::fs::write(&file, text).expect("written");
     let plan = Scenario::load(&file).unwrap_or_else(|error| panic!("{error}")).base;
-    let mut simulation = Simulation::new(plan).expect("a sound plan");
+    let mut simulation = Simulation::of(plan).expect("a sound plan");
     simulation.run().expect("it runs");
     let found = physics(&simulation.finish()).expect("a bound");
     let ratio = found.ratio().expect("lines take time");

@@ -4,7 +4,8 @@ use crate::common;
 
 use common::plan;
 use sim_core::observe::record::{BlockRecord, MessageKind, NodeBlockRecord, RunRecord};
-use sim_core::scenario::plan::{Pipeline, Plan};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::Pipeline;
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::Simulation;
 use std::path::Path;
@@ -12,14 +13,14 @@ use std::path::Path;
 const SLOT_NS: u64 = 2_000_000_000;
 const DEFERRED: Pipeline = Pipeline::Deferred { blocks: 3 };
 
-fn run(plan: Plan) -> RunRecord {
-    let mut simulation = Simulation::new(plan).expect("a sound plan");
+fn run(plan: Model) -> RunRecord {
+    let mut simulation = Simulation::of(plan).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
 
 /// A chain whose blocks take nodes about so much of a slot to execute.
-fn busy(share_of_slot: f64, pipeline: Pipeline) -> Plan {
+fn busy(share_of_slot: f64, pipeline: Pipeline) -> Model {
     let mut plan = plan(40);
     plan.run.blocks = 12;
     let chain = &mut plan.chains[0];
@@ -102,7 +103,7 @@ fn a_vote_waits_for_the_state_it_depends_on_and_for_nothing_else() {
 }
 
 /// What a scenario file means.
-fn scenario(text: &str) -> Plan {
+fn scenario(text: &str) -> Model {
     let scenario = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
     scenario.unwrap_or_else(|error| panic!("{error}")).base
 }

@@ -50,7 +50,7 @@ fn assert_near(value: f64, expected: f64, tolerance: f64) {
 }
 
 fn stopped_at(text: &str, set: &[&str], ns: u64) -> Simulation {
-    let mut simulation = Simulation::new(parse(text, set).unwrap().base).unwrap();
+    let mut simulation = Simulation::of(parse(text, set).unwrap().base).unwrap();
     simulation.run_until(SimTime(ns), u64::MAX).unwrap();
     simulation
 }

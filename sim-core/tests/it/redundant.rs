@@ -15,7 +15,7 @@ fn scenario(set: &[&str]) -> Scenario {
 }
 
 fn run(set: &[&str]) -> RunRecord {
-    let mut simulation = Simulation::new(scenario(set).base).expect("a sound plan");
+    let mut simulation = Simulation::of(scenario(set).base).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }

@@ -6,10 +6,10 @@ use crate::fleet_support;
 use fleet_support::run;
 use sim_core::observe::markets::{self, MarketSummary};
 use sim_core::observe::record::{Fate, Party, RunRecord};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::Simulation;
 
-fn parse(fleet: &str) -> Result<Plan, String> {
+fn parse(fleet: &str) -> Result<Model, String> {
     fleet_support::parse(10, fleet)
 }
 
@@ -73,7 +73,7 @@ fn equal_plans_give_equal_digests_in_one_two_or_three_partitions() {
 fn a_run_continued_from_a_checkpoint_ends_as_one_that_was_not_interrupted() {
     let plan = parse(&fleet(3, MOVING)).unwrap();
     let whole = run(plan.clone()).digest;
-    let mut simulation = Simulation::new(plan).unwrap();
+    let mut simulation = Simulation::of(plan).unwrap();
     simulation.run_until(sim_core::kernel::time::SimTime(50_000_000_000), u64::MAX).unwrap();
     let checkpoint = simulation.checkpoint();
     simulation.run().unwrap();

@@ -1,13 +1,14 @@
 //! Rollups sequenced by the proposers of the L1: nothing is lost, nothing counts twice, the L1 decides.
 
 use sim_core::observe::record::{Fate, RunRecord};
-use sim_core::scenario::plan::{Change, Intervention, Plan, Scope};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::{Change, Intervention, Scope};
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::Simulation;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-fn scenario(fleet: &str, set: &[&str]) -> Result<Plan, String> {
+fn scenario(fleet: &str, set: &[&str]) -> Result<Model, String> {
     let text = format!(
         "(version: 1, seed: 11, run: (blocks: 16, warm_up: 1), nodes: (count: 24, hardware: \"attester\"), \
          network: (topology: RandomRegular(degree: 8)), chain: (slot: \"12 s\"), workload: Empty, \
@@ -21,7 +22,7 @@ fn scenario(fleet: &str, set: &[&str]) -> Result<Plan, String> {
 
 fn run(fleet: &str, set: &[&str]) -> RunRecord {
     let mut simulation =
-        Simulation::new(scenario(fleet, set).unwrap_or_else(|e| panic!("{e}"))).expect("sound");
+        Simulation::of(scenario(fleet, set).unwrap_or_else(|e| panic!("{e}"))).expect("sound");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -104,7 +105,7 @@ fn after_an_outage_of_all_nodes_proposers_build_again() {
     // Longer than the lead, over the beginning of a slot.
     let interventions =
         vec![at(46_000, Change::Kill { of: Scope::All }), at(49_000, Change::Restore { of: Scope::All })];
-    let mut simulation = Simulation::new(Plan { interventions, ..plan }).expect("sound");
+    let mut simulation = Simulation::of(Model { interventions, ..plan }).expect("sound");
     simulation.run().expect("it runs");
     let record = simulation.finish();
     check(&record);

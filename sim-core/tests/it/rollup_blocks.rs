@@ -31,7 +31,7 @@ fn finish(mut simulation: Simulation) -> RunRecord {
 }
 
 pub fn run(slots: u32, fleet: &str) -> RunRecord {
-    finish(Simulation::new(scenario(slots, fleet).base).unwrap())
+    finish(Simulation::of(scenario(slots, fleet).base).unwrap())
 }
 
 /// Demand for calls of the contract, each of which is given by its keys.
@@ -211,7 +211,7 @@ fn threads_and_streaming_change_no_record() {
     // The second is overloaded, so that transactions are sent again, dropped, or still waiting at the end.
     for more in ["", r#"gas_limit: "2 Mgas", timeout: "12 s""#] {
         let plan = scenario(6, &format!("{fleet}, {more}")).base;
-        let kept = finish(Simulation::new(plan.clone()).unwrap());
+        let kept = finish(Simulation::of(plan.clone()).unwrap());
         let resources =
             Resources { execution_threads: NonZeroUsize::new(2).unwrap(), ..Resources::default() };
         let (mut simulation, folder) =
@@ -236,7 +236,7 @@ fn the_throughput_of_full_blocks_does_not_exceed_their_capacity() {
     // A block of 2 s holds 100 transfers by their DA footprint. High tips overtake the backlog, so its transactions are young.
     let mut plan = scenario(6, &format!(r#"gas_limit: "4 Mgas", {}"#, transfers(400))).base;
     plan.run.warm_up = 1;
-    let summary = summarise(&finish(Simulation::new(plan).unwrap()));
+    let summary = summarise(&finish(Simulation::of(plan).unwrap()));
     let rate = summary.metrics.metrics["rollup_tx_per_second"].unwrap();
     assert!((49.0..=50.05).contains(&rate), "{rate}");
 }

@@ -5,14 +5,14 @@ use crate::common::assert_partition_invariant;
 use proptest::prelude::*;
 use sim_core::kernel::time::SimTime;
 use sim_core::observe::record::{CrossingRecord, Outcome, RunRecord, Stage, TripRecord};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::Simulation;
 use std::path::Path;
 
 const SECOND: u64 = 1_000_000_000;
 
-fn parse(run: &str, fleet: &str) -> Result<Plan, String> {
+fn parse(run: &str, fleet: &str) -> Result<Model, String> {
     let text = format!(
         "(version: 1, seed: 17, run: ({run}), nodes: (count: 24, hardware: \"attester\"), \
          network: (topology: RandomRegular(degree: 8)), chain: (slot: \"12 s\"), workload: Empty,\n\
@@ -23,8 +23,8 @@ fn parse(run: &str, fleet: &str) -> Result<Plan, String> {
 }
 
 /// Runs a plan; in these tests every block that counts is followed by a full account of all tokens.
-fn run(plan: Plan) -> RunRecord {
-    let mut simulation = Simulation::new(plan).expect("a sound plan");
+fn run(plan: Model) -> RunRecord {
+    let mut simulation = Simulation::of(plan).expect("a sound plan");
     simulation.run().expect("everything is accounted for");
     simulation.finish()
 }
@@ -209,7 +209,7 @@ fn a_relayer_whose_advances_are_refused_at_once_tries_them_once_per_round() {
             batch: (max_delay: "15 s", compression: 1), bridges: [Intents(inventory: 0.5, relayers: 1, repay: "10 s")],
             travellers: [(policy: Move(), rate: "4 tx/s", value: 0.0001, value_p90: 1, deadline: "30 s", target: 2)])])"#;
     let scenario = Scenario::parse(text, Path::new("mine.ron"), &Library::default(), &Changes::default());
-    let mut simulation = Simulation::new(scenario.unwrap().base).unwrap();
+    let mut simulation = Simulation::of(scenario.unwrap().base).unwrap();
     // Other seeds take 18,000 to 30,000 events.
     simulation.run_until(SimTime::MAX, 60_000).unwrap();
     assert!(simulation.is_finished());
@@ -318,7 +318,7 @@ proptest! {
             travellers.join(", ")
         );
         let plan = parse("blocks: 12, warm_up: 0", &text).map_err(TestCaseError::fail)?;
-        let mut simulation = Simulation::new(plan).unwrap();
+        let mut simulation = Simulation::of(plan).unwrap();
         simulation.run().map_err(|error| TestCaseError::fail(format!("{error} ({text})")))?;
         let record = simulation.finish();
         all_accounted_for(&record);

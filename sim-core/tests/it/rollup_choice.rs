@@ -84,7 +84,7 @@ fn in_a_local_fee_market_only_those_who_call_the_hot_contracts_pay_more() {
     ];
     let prices = |fees: &str| {
         let (record, _) = run(&format!(r#"tip: "0 wei", {fees}"#), &mix);
-        let mix = &record.plan.rollups[0].demand.mix;
+        let mix = &record.model.rollups[0].demand.mix;
         let price = |name: &str| {
             let is_kind = |tx: &RollupTxRecord| format!("{:?}", mix[tx.kind as usize].0) == name;
             mean(&record, |tx| {

@@ -17,7 +17,7 @@ fn simulation(fleet: &str) -> Result<Simulation, String> {
          rollups: [Fleet({fleet})])"
     );
     let scenario = Scenario::parse(&text, Path::new("mine.ron"), &Library::default(), &Changes::default());
-    Simulation::new(scenario.map_err(|e| e.to_string())?.base).map_err(|e| e.to_string())
+    Simulation::of(scenario.map_err(|e| e.to_string())?.base).map_err(|e| e.to_string())
 }
 
 fn run(fleet: &str) -> Result<RunRecord, String> {

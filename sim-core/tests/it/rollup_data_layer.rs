@@ -16,7 +16,7 @@ fn parse(text: &str) -> Scenario {
 }
 
 fn run_text(text: &str) -> RunRecord {
-    let mut simulation = Simulation::new(parse(text).base).unwrap();
+    let mut simulation = Simulation::of(parse(text).base).unwrap();
     simulation.run().unwrap();
     simulation.finish()
 }

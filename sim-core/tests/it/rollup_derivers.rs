@@ -5,7 +5,8 @@ use crate::common::assert_partition_invariant;
 use sim_core::net::links::LinkRates;
 use sim_core::observe::derivation;
 use sim_core::observe::record::{DerivationRecord, RunRecord};
-use sim_core::scenario::plan::{Change, Intervention, Plan, Scope};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::{Change, Intervention, Scope};
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::Simulation;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +14,7 @@ use std::path::Path;
 
 const SECOND: u64 = 1_000_000_000;
 
-fn parse(fleet: &str, set: &[&str]) -> Result<Plan, String> {
+fn parse(fleet: &str, set: &[&str]) -> Result<Model, String> {
     let text = format!(
         "(version: 1, host: None, seed: 13, run: (blocks: 16, warm_up: 1), nodes: (count: 24, hardware: \"attester\"), \
          network: (topology: RandomRegular(degree: 8)), chain: (slot: \"12 s\"), workload: Empty,\n\
@@ -24,8 +25,8 @@ fn parse(fleet: &str, set: &[&str]) -> Result<Plan, String> {
     scenario.map(|s| s.base).map_err(|e| e.to_string())
 }
 
-fn simulate(plan: Plan) -> RunRecord {
-    let mut simulation = Simulation::new(plan).expect("a sound plan");
+fn simulate(plan: Model) -> RunRecord {
+    let mut simulation = Simulation::of(plan).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -190,7 +191,7 @@ fn whoever_gets_no_answer_asks_somebody_else() {
         let at_ns = u64::from(slot) * 12 * SECOND;
         let changes = [(at_ns, Change::Kill { of }), (at_ns + 30 * SECOND, Change::Restore { of })];
         let interventions = changes.map(|(at_ns, change)| Intervention { at_ns, change }).to_vec();
-        let changed = Plan { interventions, ..plan.clone() };
+        let changed = Model { interventions, ..plan.clone() };
         let record = simulate(changed);
         let there = record.rollups.derivations.iter().any(|work| work.slot == slot && work.canonical);
         // Ten seconds, then as long as it takes from the proposer.

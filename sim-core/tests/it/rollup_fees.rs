@@ -1,12 +1,13 @@
 //! The base fee of rollups: block by block what the formula says, and what may be written.
 
-use sim_core::scenario::plan::{FeesPlan, Plan};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::FeesPlan;
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::Simulation;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-fn parse(fleet: &str) -> Result<Plan, String> {
+fn parse(fleet: &str) -> Result<Model, String> {
     let text = format!(
         "(version: 1, host: None, seed: 5, run: (blocks: 4, warm_up: 0), nodes: (count: 16, hardware: \"attester\"), \
          network: (topology: RandomRegular(degree: 6)), chain: (slot: \"12 s\"), workload: Empty,\n\
@@ -23,7 +24,7 @@ fn fees(fleet: &str) -> FeesPlan {
 /// Gas and base fee of the blocks of the only rollup, in order; the fleet has prices outside, so that payments are kept.
 fn blocks(fleet: &str) -> Vec<(u64, u64)> {
     let mut simulation =
-        Simulation::new(parse(fleet).unwrap_or_else(|e| panic!("{e}"))).expect("a sound plan");
+        Simulation::of(parse(fleet).unwrap_or_else(|e| panic!("{e}"))).expect("a sound plan");
     simulation.run().expect("it runs");
     let record = simulation.finish();
     let mut blocks: BTreeMap<u64, (u64, u64)> = BTreeMap::new();

@@ -3,14 +3,15 @@
 use crate::common::assert_partition_invariant;
 use sim_core::chain::fee_market::blob::GAS_PER_BLOB;
 use sim_core::observe::record::{Fate, RunRecord};
-use sim_core::scenario::plan::{Change, Plan};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::Change;
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::Simulation;
 use std::collections::BTreeMap;
 use std::path::Path;
 
 /// A small network with a fleet; `rollups` is the fleet's text, `set` changes the scenario.
-fn plan(rollups: &str, set: &[&str]) -> Plan {
+fn plan(rollups: &str, set: &[&str]) -> Model {
     let text = format!(
         "(version: 1, seed: 11, run: (blocks: 12, warm_up: 1), nodes: (count: 24, hardware: \"attester\"), \
          network: (topology: RandomRegular(degree: 8)), chain: (slot: \"12 s\"), workload: Empty, \
@@ -22,8 +23,8 @@ fn plan(rollups: &str, set: &[&str]) -> Plan {
     scenario.unwrap_or_else(|e| panic!("{e}")).base
 }
 
-fn run(plan: Plan) -> RunRecord {
-    let mut simulation = Simulation::new(plan).expect("a sound plan");
+fn run(plan: Model) -> RunRecord {
+    let mut simulation = Simulation::of(plan).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -81,7 +82,7 @@ fn blocks_never_hold_more_than_the_most_blobs_and_prices_follow_the_rule() {
     assert!(blobs.iter().all(|b| b.blobs <= 3 && b.max == 3));
     assert!(blobs.iter().filter(|b| b.blobs == 3).count() > 5, "{blobs:?}");
     assert!(record.rollups.fleets[0].waiting_to_post > 0);
-    let rules = record.plan.chains[0].blobs.clone().expect("blobs");
+    let rules = record.model.chains[0].blobs.clone().expect("blobs");
     let headers: BTreeMap<u32, u64> =
         record.blocks.iter().filter(|b| b.canonical).map(|b| (b.slot, b.base_fee_wei)).collect();
     let chain: Vec<_> = blobs.iter().filter(|b| b.canonical).collect();
@@ -120,7 +121,7 @@ fn little_s_law_holds_at_the_sequencers() {
 #[test]
 fn equal_plans_give_equal_digests_in_one_two_or_three_partitions_and_after_a_restore() {
     let whole = assert_partition_invariant(plan(QUICK, &[]));
-    let mut simulation = Simulation::new(whole.plan.clone()).expect("a sound plan");
+    let mut simulation = Simulation::of(whole.model.clone()).expect("a sound plan");
     simulation.run_until(sim_core::kernel::time::SimTime(60_000_000_000), u64::MAX).expect("it runs");
     let saved = simulation.checkpoint();
     simulation.run().expect("it runs");
@@ -131,7 +132,7 @@ fn equal_plans_give_equal_digests_in_one_two_or_three_partitions_and_after_a_res
 
 #[test]
 fn a_change_of_load_takes_hold_and_an_outage_loses_no_count() {
-    let mut simulation = Simulation::new(plan(QUICK, &[])).expect("a sound plan");
+    let mut simulation = Simulation::of(plan(QUICK, &[])).expect("a sound plan");
     simulation.run_until(sim_core::kernel::time::SimTime(50_000_000_000), u64::MAX).expect("it runs");
     simulation.apply(Change::Load { factor_ppm: 3_000_000 }).expect("a sound change");
     simulation.run().expect("it runs");
@@ -145,7 +146,7 @@ fn a_change_of_load_takes_hold_and_an_outage_loses_no_count() {
     let ratio = sent(&record, 50, 150) / sent(&base, 50, 150);
     // About 1,200 and 3,600 Poisson arrivals: three standard errors of the ratio are 0.3.
     assert!((2.7..3.3).contains(&ratio), "{ratio}");
-    let replayed = run(Plan { interventions: record.plan.interventions.clone(), ..plan(QUICK, &[]) });
+    let replayed = run(Model { interventions: record.model.interventions.clone(), ..plan(QUICK, &[]) });
     assert_eq!(replayed.digest, record.digest);
 }
 

@@ -7,13 +7,13 @@ use sim_core::execution::state::WorldState;
 use sim_core::observe::record::{Fate, RunRecord};
 use sim_core::rollup::params::SharesPlan;
 use sim_core::rollup::shares::Shares;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::Simulation;
 use sim_core::workload::economy::{Economy, RESERVE};
 use std::path::Path;
 
-fn parse(fleet: &str) -> Result<Plan, String> {
+fn parse(fleet: &str) -> Result<Model, String> {
     let text = format!(
         "(version: 1, seed: 11, run: (blocks: 8, warm_up: 1), nodes: (count: 24, hardware: \"attester\"), \
          network: (topology: RandomRegular(degree: 8)), chain: (slot: \"12 s\"), workload: Empty,\n\
@@ -23,8 +23,8 @@ fn parse(fleet: &str) -> Result<Plan, String> {
     scenario.map(|scenario| scenario.base).map_err(|error| error.to_string())
 }
 
-fn run(plan: Plan) -> RunRecord {
-    let mut simulation = Simulation::new(plan).expect("a sound plan");
+fn run(plan: Model) -> RunRecord {
+    let mut simulation = Simulation::of(plan).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -69,7 +69,7 @@ fn a_swap_costs_what_the_closed_form_says_for_the_part_of_the_liquidity_its_chai
 #[test]
 fn plain_transfers_have_no_trade_and_neither_has_a_fleet_whose_sizes_are_not_given() {
     let record = run(parse(&fleet(2, "Equal")).unwrap());
-    let plan = &record.plan.rollups[0].demand.mix;
+    let plan = &record.model.rollups[0].demand.mix;
     for tx in record.rollups.transactions.iter().filter(|tx| tx.fate == Fate::Included) {
         let swap = plan[tx.kind as usize].0 == sim_core::scenario::plan::TxKind::Swap;
         assert_eq!(tx.trade.is_some(), swap);
@@ -83,7 +83,7 @@ fn plain_transfers_have_no_trade_and_neither_has_a_fleet_whose_sizes_are_not_giv
 fn equal_plans_give_equal_digests_in_one_two_or_three_partitions_and_other_shares_give_others() {
     let zipf = assert_partition_invariant(parse(&fleet(7, "Zipf(1.0)")).unwrap());
     let rollups = parse(&fleet(7, "Equal")).unwrap().rollups;
-    assert_ne!(run(Plan { rollups, ..zipf.plan }).digest, zipf.digest);
+    assert_ne!(run(Model { rollups, ..zipf.model }).digest, zipf.digest);
 }
 
 /// Units of a token that the people and pools of a state hold, and its supply.

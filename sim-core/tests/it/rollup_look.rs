@@ -4,13 +4,13 @@ use sim_core::kernel::time::SimTime;
 use sim_core::observe::record::{Fate, Part};
 use sim_core::rollup::look::{Step, TxView};
 use sim_core::rollup::samples::Sample;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::snapshot::{FleetDetail, FleetRequest, Followed, Request, Snapshot};
 use sim_core::simulation::{Observer, Simulation};
 use std::path::Path;
 
-fn plan() -> Plan {
+fn plan() -> Model {
     let text = r#"(
       version: 1, seed: 5, run: (blocks: 14, warm_up: 1), nodes: (count: 24, hardware: "attester"),
       network: (topology: RandomRegular(degree: 8)), chain: (slot: "12 s"), workload: Empty,
@@ -40,7 +40,7 @@ fn time(tx: &TxView, is: impl Fn(&Step) -> bool) -> Option<u64> {
 
 #[test]
 fn every_transaction_is_followed_as_it_is_recorded() {
-    let mut simulation = Simulation::new(plan()).expect("a sound plan");
+    let mut simulation = Simulation::of(plan()).expect("a sound plan");
     simulation.run().expect("it runs");
     let detail = look(&simulation, None);
     let view = &detail.view;
@@ -91,7 +91,7 @@ fn every_transaction_is_followed_as_it_is_recorded() {
 #[test]
 fn samples_are_the_same_however_the_run_is_cut_and_dispersion_begins_with_the_first_swaps() {
     let samples = |step_ns: u64| -> Vec<Sample> {
-        let mut simulation = Simulation::new(plan()).expect("a sound plan");
+        let mut simulation = Simulation::of(plan()).expect("a sound plan");
         while !simulation.is_finished() {
             simulation.run_until(SimTime(simulation.now().0 + step_ns), u64::MAX).expect("it runs");
             look(&simulation, Some(3));
@@ -111,7 +111,7 @@ fn samples_are_the_same_however_the_run_is_cut_and_dispersion_begins_with_the_fi
 
 #[test]
 fn a_fleet_or_transaction_that_is_not_there_is_not_described() {
-    let simulation = Simulation::new(plan()).expect("a sound plan");
+    let simulation = Simulation::of(plan()).expect("a sound plan");
     assert_eq!(look(&simulation, Some(0)).view.followed, None);
     let (mut observer, mut snapshot) = (Observer::default(), Snapshot::default());
     let request = Request { fleet: Some(FleetRequest { index: 7, follow: None }), ..Request::default() };
@@ -121,7 +121,7 @@ fn a_fleet_or_transaction_that_is_not_there_is_not_described() {
 
 #[test]
 fn the_way_of_a_block_with_blobs_adds_up_at_every_node_while_it_is_under_way_and_after() {
-    let mut simulation = Simulation::new(plan()).expect("a sound plan");
+    let mut simulation = Simulation::of(plan()).expect("a sound plan");
     let (mut observer, mut snapshot) = (Observer::default(), Snapshot::default());
     let (mut whole, mut waited) = (0, 0);
     while !simulation.is_finished() {

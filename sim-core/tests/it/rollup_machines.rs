@@ -46,7 +46,7 @@ fn a_sequencer_gains_nothing_from_the_access_lists_of_the_l1() {
 fn a_distant_sequencer_adds_the_round_trip() {
     let set = [r#"nodes.regions={ "eu-central-1": 1 }"#, "network.latency_scale=1", "network.jitter=Off"];
     let (record, far) = run(r#"sequencer: (regions: ["us-east-1"], hardware: "datacenter")"#, &set);
-    let table = &record.plan.network.latency;
+    let table = &record.model.network.latency;
     let [here, there] = ["eu-central-1", "us-east-1"]
         .map(|name| table.regions.iter().position(|own| own.name == name).unwrap());
     let round_trip_ms = (table.one_way_ns[here][there] + table.one_way_ns[there][here]) as f64 / 1e6;
@@ -61,7 +61,7 @@ fn a_distant_sequencer_adds_the_round_trip() {
     );
     assert_near(&far, "soft_p50_ms", 500.0 + round_trip_ms, 0.08);
     let sequencer = record.nodes.iter().find(|node| node.stake == 0).expect("a sequencer");
-    assert_eq!(record.plan.nodes.hardware[sequencer.class as usize].0.name, "datacenter");
+    assert_eq!(record.model.nodes.hardware[sequencer.class as usize].0.name, "datacenter");
 }
 
 #[test]
@@ -298,7 +298,7 @@ fn a_fleet_with_every_option_is_the_same_in_partitions_and_from_its_folder() {
     let folder = home.path().join("results");
     write_results(&folder, &records, &analysis, &ReportMeta::default(), &WriteOptions::default()).unwrap();
     let read = read_results(&folder).unwrap().records;
-    assert_eq!((&read[0].plan, &read[0].nodes), (&records[0].plan, &records[0].nodes));
+    assert_eq!((&read[0].model, &read[0].nodes), (&records[0].model, &records[0].nodes));
     for name in ["follower_link_utilisation", "sequencer_contention_share", "rollup_gas_limit_per_second"] {
         assert_near(&analyse(&read).arms[0], name, number(&analysis.arms[0], name), 1e-6);
     }

@@ -35,7 +35,7 @@ pub fn parse(fleet: &str, set: &[&str]) -> Result<Scenario, String> {
 
 pub fn run(fleet: &str, set: &[&str]) -> (RunRecord, ArmSummary) {
     let mut simulation =
-        Simulation::new(parse(fleet, set).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+        Simulation::of(parse(fleet, set).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
     simulation.run().expect("it runs");
     let record = simulation.finish();
     let summary = summarise(&record);
@@ -140,7 +140,7 @@ fn utilisation_is_the_rate_times_the_execution_time() {
     let rate = value(&summary, "rollup_tx_per_second").number().expect("a rate");
     assert_near(&summary, "sequencer_utilisation", rate * seconds_per_transaction(&record), 0.03);
     assert_near(&summary, "follower_utilisation", rate * seconds_per_transaction(&record), 0.05);
-    assert_eq!(record.plan.chains[0].execution.speed_ppm, 1_000_000, "the L1 keeps its speed");
+    assert_eq!(record.model.chains[0].execution.speed_ppm, 1_000_000, "the L1 keeps its speed");
 }
 
 #[test]

@@ -7,12 +7,13 @@ use fleet_support::run;
 use outage_support::{sequencer, with_outage};
 use sim_core::observe::bridges::travellers;
 use sim_core::observe::record::{Fate, Outcome, RollupTxRecord, RunRecord};
-use sim_core::scenario::plan::{Change, Intervention, Plan, Scope};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::{Change, Intervention, Scope};
 use std::collections::BTreeMap;
 
 const SECOND: u64 = 1_000_000_000;
 
-fn plan() -> Plan {
+fn plan() -> Model {
     let fleet = "preset: \"op-like\", count: 2, sequencers: 1, followers: 0, proof: Off, \
                  demand: (rate: \"20 tx/s\", accounts: 400), batch: (max_delay: \"20 s\", compression: 1)";
     fleet_support::parse(16, fleet).unwrap_or_else(|error| panic!("{error}"))
@@ -74,7 +75,7 @@ fn a_journey_that_can_never_end_is_overdue_and_counts_as_failed() {
     let plan = fleet_support::parse(16, fleet).unwrap_or_else(|error| panic!("{error}"));
     let of = Scope::Node(sequencer(&plan));
     let kill = Intervention { at_ns: 40 * SECOND, change: Change::Kill { of } };
-    let record = run(Plan { interventions: vec![kill], ..plan });
+    let record = run(Model { interventions: vec![kill], ..plan });
     let after = || record.rollups.trips.iter().filter(|trip| trip.started_ns > 41 * SECOND);
     assert!(after().count() > 20);
     assert!(after().all(|trip| trip.outcome == Some(Outcome::Overdue)), "nobody is left under way");

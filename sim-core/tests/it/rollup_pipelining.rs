@@ -3,12 +3,11 @@
 use crate::common::assert_partition_invariant;
 use sim_core::chain::blob::BLOB_PAYLOAD_BYTES;
 use sim_core::observe::record::RunRecord;
-use sim_core::scenario::plan::Plan;
 use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::{Simulation, summarise};
+use sim_core::{Model, Simulation, summarise};
 use std::path::Path;
 
-fn parse(rate: u32, batch: &str, set: &[&str]) -> Result<Plan, String> {
+fn parse(rate: u32, batch: &str, set: &[&str]) -> Result<Model, String> {
     let text = format!(
         r#"(version: 1, seed: 3, run: (blocks: 8, warm_up: 2), nodes: (count: 12, hardware: "attester"), workload: Empty,
         network: (topology: RandomRegular(degree: 4)),
@@ -21,8 +20,8 @@ fn parse(rate: u32, batch: &str, set: &[&str]) -> Result<Plan, String> {
     scenario.map(|scenario| scenario.base).map_err(|error| error.to_string())
 }
 
-fn run(plan: Result<Plan, String>) -> RunRecord {
-    let mut simulation = Simulation::new(plan.unwrap_or_else(|e| panic!("{e}"))).expect("a sound plan");
+fn run(plan: Result<Model, String>) -> RunRecord {
+    let mut simulation = Simulation::of(plan.unwrap_or_else(|e| panic!("{e}"))).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }

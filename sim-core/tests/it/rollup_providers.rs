@@ -6,10 +6,10 @@ use crate::fleet_support;
 use fleet_support::run;
 use sim_core::observe::record::{Fate, Party, RollupTxRecord, RunRecord};
 use sim_core::observe::{provision, rollups, welfare};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::workload::economy::RESERVE;
 
-fn parse(fleet: &str) -> Result<Plan, String> {
+fn parse(fleet: &str) -> Result<Model, String> {
     fleet_support::parse(40, fleet)
 }
 
@@ -92,7 +92,7 @@ fn assert_books_balance(record: RunRecord) {
     let moves = executed().filter(|tx| tx.moved.is_some()).count() as i128;
     // Every valuation is rounded down to a unit. A swap's and a pool's token's is a difference of two: off by less than one
     // either way. A move's is a sum of two: too small by less than two.
-    let pools = record.plan.rollups[0].demand.instances;
+    let pools = record.model.rollups[0].demand.instances;
     let most = count + 2 * moves + 2 * i128::from(pools) * i128::from(fleet.blocks);
     let off = gained + moved + books.pools_units;
     assert!(off.abs() <= most, "{off} {most}");

@@ -12,11 +12,12 @@ use sim_core::kernel::math;
 use sim_core::observe::markets;
 use sim_core::observe::record::{Fate, Party, RollupTxRecord, RunRecord};
 use sim_core::rollup::liquidity::trades::Trade;
-use sim_core::scenario::plan::{Plan, PoolsPlan};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::PoolsPlan;
 use sim_core::workload::economy::{Economy, RESERVE};
 use std::collections::BTreeMap;
 
-fn parse(fleet: &str) -> Result<Plan, String> {
+fn parse(fleet: &str) -> Result<Model, String> {
     fleet_support::parse(10, fleet)
 }
 
@@ -209,7 +210,7 @@ fn equal_plans_give_equal_digests_in_one_two_or_three_partitions() {
     let market = "market: (volatility: 0.4, arbitrageurs: 2, cost_ppb: 1),";
     let plan = |pools: &str| parse(&fleet(pools, market, "0.002", "4")).unwrap();
     let ranged = assert_partition_invariant(plan("Concentrated(range: 0.05)"));
-    assert_ne!(run(Plan { rollups: plan("Constant").rollups, ..ranged.plan }).digest, ranged.digest);
+    assert_ne!(run(Model { rollups: plan("Constant").rollups, ..ranged.model }).digest, ranged.digest);
 }
 
 #[test]

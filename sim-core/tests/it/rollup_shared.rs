@@ -7,7 +7,7 @@ use crate::outage_support;
 use fleet_support::{parse, run};
 use outage_support::{sequencer, with_outage};
 use sim_core::observe::record::{Fate, Outcome, RollupTxRecord, RunRecord};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::Simulation;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +26,7 @@ fn fleet(sequencing: &str, more: &str) -> String {
     )
 }
 
-fn plan(sequencing: &str, more: &str) -> Plan {
+fn plan(sequencing: &str, more: &str) -> Model {
     parse(15, &fleet(sequencing, more)).unwrap_or_else(|error| panic!("{error}"))
 }
 
@@ -169,7 +169,7 @@ fn all_rollups_have_their_blocks_at_the_same_time() {
 #[test]
 fn partitions_change_nothing_and_neither_does_a_checkpoint() {
     let whole = assert_partition_invariant(plan(EXECUTION, ""));
-    let mut simulation = Simulation::new(whole.plan.clone()).expect("a sound plan");
+    let mut simulation = Simulation::of(whole.model.clone()).expect("a sound plan");
     simulation.run_until(sim_core::kernel::time::SimTime(61_000_000_000), u64::MAX).expect("it runs");
     let saved = simulation.checkpoint();
     simulation.run().expect("it runs");

@@ -7,7 +7,7 @@ use sim_core::observe::metrics::{self, Missing, Value};
 use sim_core::observe::record::{Ending, MessageKind, RunRecord};
 use sim_core::scenario::{Changes, Scenario};
 use sim_core::simulation::Simulation;
-use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::simulation::experiment::{Monitor, run_models};
 use sim_core::sweep::find::{self, Answer, Progress};
 use sim_core::sweep::sensitivity;
 use std::fs;
@@ -56,8 +56,8 @@ impl File {
     }
 
     fn runs(&self, set: &[&str]) -> Vec<RunRecord> {
-        let Scenario { base, arms, .. } = self.scenario(set);
-        run_paired(&base, &arms, NonZeroUsize::MIN, &Monitor::new(1 + arms.len())).expect("it runs")
+        let models = self.scenario(set).models();
+        run_models(&models, NonZeroUsize::MIN, &Monitor::new(models.len())).expect("it runs")
     }
 
     fn summary(&self, set: &[&str]) -> ArmSummary {
@@ -199,7 +199,7 @@ fn half_of_the_stake_cannot_finalise_by_voting_twice() {
 #[test]
 fn what_the_end_of_a_run_cuts_off_is_censored_and_not_stale() {
     let file = File::new(&format!("run: (blocks: 10, warm_up: 0), {FOUR_NODES}"));
-    let mut simulation = Simulation::new(file.scenario(&[]).base).expect("a plan");
+    let mut simulation = Simulation::of(file.scenario(&[]).base).expect("a plan");
     // The block of view 4 is in flight.
     simulation.run_until(SimTime(4_020_000_000), u64::MAX).expect("it runs");
     let record = simulation.finish();
@@ -222,7 +222,7 @@ fn a_slow_payload_gets_time_up_to_the_bound_and_find_says_what_was_censored() {
     let summary = file.summary(&[r#"consensus.payload="100 MB""#, "run.blocks=1"]);
     assert_near(&summary, "arrived_p95_ms", 100_050.0, 0.001);
     let record = file.runs(&[r#"consensus.payload="1000 MB""#, "run.blocks=1"]).remove(0);
-    assert_eq!(record.end_ns, record.plan.latest_end_ns());
+    assert_eq!(record.end_ns, record.model.latest_end_ns());
     assert_eq!(value(&summarise(&record), "arrived_p95_ms"), Value::Missing(Missing::Censored));
     let (question, answer, _) = file.find("consensus.payload=10 MB..1000 MB", "arrived_p95 <= 1 h");
     assert!(answer.limit.expect("a limit").beyond(&question.until).contains("censored"));
@@ -338,7 +338,7 @@ fn the_scenario_at_a_limit_is_saved_with_the_users_own_tables_and_without_warnin
     let (_, _, saved) = file.find("consensus.payload", "arrived_p95 <= 1050 ms");
     let scenario = Scenario::load(&saved).unwrap_or_else(|error| panic!("{error}"));
     assert!(scenario.warnings.is_empty(), "{:?}", scenario.warnings);
-    let records = run_paired(&scenario.base, &[], NonZeroUsize::MIN, &Monitor::new(1)).expect("it runs");
+    let records = run_models(&[scenario.base], NonZeroUsize::MIN, &Monitor::new(1)).expect("it runs");
     let arrived_ns = summarise(&records[0]).to_arrived.p95_ns.expect("it arrives");
     assert!((1_000_000_000..=1_050_000_000).contains(&arrived_ns), "{arrived_ns}");
 }

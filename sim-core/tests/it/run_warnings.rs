@@ -48,7 +48,7 @@ fn assert_warns_of_reverts(report: &Path) {
 #[test]
 fn a_stored_result_has_the_kinds_of_the_fresh_one() {
     let (folder, file) = scenario();
-    let mut simulation = Simulation::new(Scenario::load(&file).expect("a scenario").base).expect("a plan");
+    let mut simulation = Simulation::of(Scenario::load(&file).expect("a scenario").base).expect("a plan");
     simulation.run().expect("it runs");
     let (records, out) = ([simulation.finish()], folder.path().join("out"));
     let analysis = analyse(&records);

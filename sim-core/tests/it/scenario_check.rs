@@ -1,9 +1,9 @@
 //! What is said of a scenario before it is run is true of the run.
 
 use sim_core::observe::record::RunRecord;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::simulation::experiment::{Monitor, run_models};
 use sim_core::simulation::{Simulation, cost, graph};
 use std::num::NonZeroUsize;
 use std::path::Path;
@@ -24,8 +24,8 @@ fn parse(text: &str, set: &[&str]) -> Scenario {
         .unwrap_or_else(|e| panic!("{set:?}: {e}"))
 }
 
-fn run(plan: &Plan) -> RunRecord {
-    let mut simulation = Simulation::new(plan.clone()).expect("a sound plan");
+fn run(plan: &Model) -> RunRecord {
+    let mut simulation = Simulation::of(plan.clone()).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -278,7 +278,7 @@ fn a_graph_that_falls_apart_is_refused_as_a_run_refuses_it() {
     let scenario =
         Scenario::parse(&text, Path::new("test.ron"), &library, &Changes::default()).expect("sound");
     let said = graph::check(scenario.plans()).expect_err("two pairs").to_string();
-    let run = run_paired(&scenario.base, &scenario.arms, NonZeroUsize::MIN, &Monitor::new(2));
+    let run = run_models(&scenario.models(), NonZeroUsize::MIN, &Monitor::new(2));
     assert_eq!(said, run.expect_err("two pairs").to_string());
     for part in ["arm `parts`", "`parts.csv`", "2 separate components", "cut off from node 0: nodes 2, 3;"] {
         assert!(said.contains(part), "{part}: {said}");

@@ -1,6 +1,7 @@
 //! What a scenario means: units, overrides, arms, further chains, JSON, explanations, estimates.
 
 use proptest::prelude::*;
+use sim_core::Model;
 use sim_core::scenario::estimate::{TooLarge, estimate};
 use sim_core::scenario::explain::{explain, keys, schema};
 use sim_core::scenario::plan::*;
@@ -14,7 +15,7 @@ fn load(text: &str, set: &[&str]) -> Scenario {
         .unwrap_or_else(|e| panic!("{e}"))
 }
 
-fn base(set: &[&str]) -> Plan {
+fn base(set: &[&str]) -> Model {
     load("(version: 1)", set).base
 }
 
@@ -110,7 +111,7 @@ fn set_changes_what_it_names() {
     assert_eq!(base(&["nodes.regions=even"]).nodes.region_weights.len(), 16);
     assert_eq!(base(&["workload.rate=5 tx/s"]), base(&["workload=Users(rate: \"5 tx/s\")"]));
     assert_eq!(base(&["workload.hot_spot=Uniform"]), base(&["workload.hot_spot=Zipf(0)"]));
-    let slots = |plan: Plan| match plan.chains[0].consensus.clone() {
+    let slots = |plan: Model| match plan.chains[0].consensus.clone() {
         ConsensusPlan::Slots(slots) => slots,
         _ => panic!(),
     };

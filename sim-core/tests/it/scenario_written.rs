@@ -2,7 +2,7 @@
 
 use sim_core::scenario::describe::differences;
 use sim_core::scenario::explain::{self, number_kind};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::reader::read;
 use sim_core::scenario::settings::different_settings;
 use sim_core::scenario::tree::{Node, Value};
@@ -15,18 +15,18 @@ fn load(text: &str, set: &[String]) -> Result<Scenario, ScenarioError> {
     Scenario::parse(text, Path::new("test.ron"), &Library::default(), &changes)
 }
 
-fn base(text: &str) -> Plan {
+fn base(text: &str) -> Model {
     load(text, &[]).unwrap_or_else(|error| panic!("{error}\n{text}")).base
 }
 
 /// Asserts that a plan, written out and read again, is the same.
-fn assert_repeats(plan: &Plan, whose: &str) {
+fn assert_repeats(plan: &Model, whose: &str) {
     let text = file(plan);
     let again =
         load(&text, &[]).unwrap_or_else(|error| panic!("{whose}, arm {}: {error}\n{text}", plan.name)).base;
-    let mut same = Plan { name: plan.name.clone(), ..again };
+    let mut same = Model { name: plan.name.clone(), ..again };
     // A file has no base to compare its equilibrium with.
-    same.edit(|model| model.origin = sim_core::scenario::model::Model::from(plan).origin);
+    same.origin = plan.origin.clone();
     assert!(same == *plan, "{whose}, arm {}: {:#?}\n{text}", plan.name, differences(plan, &same));
 }
 
@@ -383,7 +383,7 @@ fn assert_plain(lines: &[String]) {
 #[test]
 fn every_key_is_told_by_its_name_with_its_value_as_written() {
     let texts = scenarios();
-    let plans: Vec<Plan> = texts.iter().map(|text| base(text)).collect();
+    let plans: Vec<Model> = texts.iter().map(|text| base(text)).collect();
     plans.iter().zip(&texts).for_each(|(plan, text)| assert_repeats(plan, text));
     let fixed = |key: &str| {
         let key = key.strip_prefix("chains.").unwrap_or(key);

@@ -3,7 +3,8 @@
 use crate::net_faults::run;
 use sim_core::kernel::time::SimTime;
 use sim_core::observe::record::{Part, RunRecord};
-use sim_core::scenario::plan::{Plan, Scope};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::Scope;
 use sim_core::scenario::population::Population;
 use sim_core::scenario::{Changes, Library, Scenario, explain};
 use sim_core::simulation::Simulation;
@@ -32,7 +33,7 @@ fn missed(record: &RunRecord, block: usize) -> BTreeSet<usize> {
 fn killed(seed: u64, of: &str) -> (BTreeSet<usize>, RunRecord) {
     let record = run(&scenario(seed, &format!("Kill({of})"), &format!("Restore({of})")));
     assert!(missed(&record, record.blocks.len() - 1).is_empty(), "{of}");
-    assert_eq!(record.plan.interventions[0].change.to_ron(&record.plan), format!("Kill({of})"));
+    assert_eq!(record.model.interventions[0].change.to_ron(&record.model), format!("Kill({of})"));
     (missed(&record, 0), record)
 }
 
@@ -68,7 +69,7 @@ fn clients_and_hardware_classes_cut_across_each_other() {
     let (besu, record) = killed(1, r#"Client("besu")"#);
     let (home, _) = killed(1, r#"Hardware("home-staker")"#);
     assert_eq!([besu.len(), home.len(), besu.intersection(&home).count()], [50, 100, 25]);
-    let (plan, class) = (&record.plan.nodes, |node: &usize| record.nodes[*node].class as usize);
+    let (plan, class) = (&record.model.nodes, |node: &usize| record.nodes[*node].class as usize);
     assert!(besu.iter().all(|node| plan.client(class(node)) == Some("besu")));
     assert!(home.iter().all(|node| plan.hardware[class(node)].0.name == "home-staker"));
 }
@@ -93,7 +94,7 @@ fn bandwidth_changes_for_the_nodes_that_an_outage_would_hit() {
         let (selected, _) = killed(1, of);
         for (index, node) in record.nodes.iter().enumerate().filter(|(_, node)| node.uplink_busy_ns > 0) {
             let bps = node.sent_bytes.iter().sum::<u64>() * 8_000_000_000 / node.uplink_busy_ns;
-            let factor = record.plan.nodes.hardware[node.class as usize].0.up_bps / bps;
+            let factor = record.model.nodes.hardware[node.class as usize].0.up_bps / bps;
             assert_eq!(factor, if selected.contains(&index) { 10 } else { 1 }, "{of}: node {index}");
         }
     }
@@ -134,7 +135,7 @@ fn with_change(keys: &str, change: &str) -> Result<Scenario, String> {
     parse(&format!(r#"(version: 1, {keys}, interventions: [(at: "1 ms", change: {change})])"#), &[])
 }
 
-fn selected(plan: &Plan) -> BTreeSet<u32> {
+fn selected(plan: &Model) -> BTreeSet<u32> {
     let all = Population::of(plan).select(plan.interventions[0].change.scope().expect("a scope"));
     (0..).zip(all).filter_map(|(node, is_selected)| is_selected.then_some(node)).collect()
 }
@@ -146,7 +147,7 @@ const MAINNET: &str = r#"base: "mainnet", run: (blocks: 1, warm_up: 0), nodes: (
 fn a_share_of_the_stake_spares_services_unless_it_names_them() {
     let plan = |of: &str| with_change(MAINNET, &format!("Kill({of})")).unwrap().base;
     let nodes = |of: &str| selected(&plan(of));
-    let placement = Simulation::new(plan("All")).unwrap().placement();
+    let placement = Simulation::of(plan("All")).unwrap().placement();
     let (builders, relays) = (nodes("Where(role: Builder)"), nodes("Where(role: Relay)"));
     assert_eq!(builders, placement.builders.iter().copied().collect());
     assert_eq!(relays, placement.relays.iter().copied().collect());
@@ -167,17 +168,17 @@ fn a_share_of_the_stake_spares_services_unless_it_names_them() {
 fn a_run_takes_down_the_nodes_known_before_it_and_names_their_roles() {
     let run_for = |ms: u64, of: &str| {
         let mut simulation =
-            Simulation::new(with_change(MAINNET, &format!("Kill({of})")).unwrap().base).unwrap();
+            Simulation::of(with_change(MAINNET, &format!("Kill({of})")).unwrap().base).unwrap();
         simulation.run_until(SimTime::from_millis(ms), u64::MAX).unwrap();
         simulation.finish()
     };
     let record = run_for(8_000, "Stake(share: 0.3)");
     let silent =
         (0..).zip(&record.nodes).filter(|(_, node)| node.received_bytes.iter().all(|bytes| *bytes == 0));
-    assert_eq!(silent.map(|(number, _)| number).collect::<BTreeSet<u32>>(), selected(&record.plan));
+    assert_eq!(silent.map(|(number, _)| number).collect::<BTreeSet<u32>>(), selected(&record.model));
     let spared = run_for(2, "Stake(share: 1)").warnings.join("\n");
     assert!(spared.contains("because it spares services") && !spared.contains("builders"), "{spared}");
-    let relay = Simulation::new(record.plan).unwrap().placement().relays[0];
+    let relay = Simulation::of(record.model).unwrap().placement().relays[0];
     let hit = run_for(2, &format!("Node({relay})")).warnings.join("\n");
     assert!(hit.contains(&format!("the outage of Node({relay}) includes 1 of 4 relays")), "{hit}");
 }
@@ -187,7 +188,7 @@ fn for_none_some_and_all(keys: &str, of: &str, change: &str) -> ([RunRecord; 3],
     let records = ["Restore(All)", &format!("Only(of: {of}, change: {change})"), change].map(|change| {
         run(&format!(r#"(version: 1, host: None, {keys}, interventions: [(at: "1 ms", change: {change})])"#))
     });
-    let nodes = selected(&records[1].plan);
+    let nodes = selected(&records[1].model);
     (records, nodes)
 }
 

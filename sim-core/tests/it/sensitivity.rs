@@ -96,11 +96,7 @@ fn hosts_are_in_doubt_unless_they_are_ideal() {
         let asked = Asked { metric: None, changes: Changes::default(), replications: 2 };
         let variations = Question::read(&file, &asked).expect("a sound question").variations;
         let hosts = variations.iter().filter(|own| own.subject == "hosts");
-        Vec::from_iter(
-            hosts
-                .map(|own| sim_core::Model::from(&own.plan).host.all)
-                .map(|own| [own.pause_ns, own.execution_p90_ppm]),
-        )
+        Vec::from_iter(hosts.map(|own| own.plan.host.all).map(|own| [own.pause_ns, own.execution_p90_ppm]))
     };
     assert_eq!(of_hosts(""), [[5_000_000, 1_414_214], [10_000_000, 3_000_000]]);
     assert!(of_hosts("host: None,").is_empty());

@@ -183,7 +183,7 @@ fn what_cannot_work_is_refused_with_its_place() {
         assert!(error.contains(cause), "{error}");
     }
     let plan = scenario(&[r#"chain.sidecars=[(size: "2 B - 1 B * slot")]"#]).unwrap().base;
-    let error = sim_core::Simulation::new(plan).unwrap().run().map(drop).unwrap_err().to_string();
+    let error = sim_core::Simulation::of(plan).unwrap().run().map(drop).unwrap_err().to_string();
     assert!(error.contains("slot 3: `2 B - 1 B * slot` is negative"), "{error}");
 }
 
@@ -214,7 +214,7 @@ fn publication_relays_and_proofs_work_without_a_clock() {
     );
     assert_near(validation_ms(&full(&[&[r#"chain.proofs=(provers: 1, needed: 1, delay: "1 s")"#]])), 1_107);
     let further = r#"chains=[(name: "own", chain: (relays: (share: 1))), (name: "heir")]"#;
-    let chains = sim_core::Model::from(scenario(&[relays, further]).unwrap().base).chains;
+    let chains = scenario(&[relays, further]).unwrap().base.chains;
     assert_eq!(chains.iter().map(|chain| chain.beacon.is_some()).collect::<Vec<_>>(), [true, true, false]);
 }
 

@@ -3,31 +3,32 @@
 use crate::common;
 
 use common::{broadcast, chain, gossipsub, plan};
+use sim_core::Model;
 use sim_core::chain::transaction::TxId;
 use sim_core::kernel::time::SimTime;
 use sim_core::net::data;
 use sim_core::net::message::MessageKind;
 use sim_core::observe::record::{BlockRecord, NodeBlockRecord, Part, RunRecord};
 use sim_core::scenario::plan::*;
-use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::simulation::experiment::{Monitor, run_models};
 use sim_core::simulation::{Resources, Simulation};
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 
-fn run_with(plan: Plan, resources: &Resources) -> RunRecord {
+fn run_with(plan: Model, resources: &Resources) -> RunRecord {
     let mut simulation = Simulation::with_resources(plan, resources).expect("the plan is sound");
     simulation.run().expect("the run ends");
     simulation.finish()
 }
 
-fn run(plan: Plan) -> RunRecord {
+fn run(plan: Model) -> RunRecord {
     run_with(plan, &Resources::default())
 }
 
 /// Most nodes have fast lines. A block of a node with a slow one comes after the deadline, and a descendant
 /// makes it final; one of a node with a hopeless line comes after the next slot has begun, and one of the two
 /// is lost: mostly the late one, sometimes the one that everybody had executed in time.
-fn forking() -> Plan {
+fn forking() -> Model {
     let mut plan = plan(40);
     plan.seed = 5;
     plan.run.blocks = 18;
@@ -59,7 +60,7 @@ fn a_block_that_everybody_votes_for_in_time_has_all_stake() {
 }
 
 /// Plans that take different ways through the code.
-fn varied() -> Vec<Plan> {
+fn varied() -> Vec<Model> {
     let mut flood = plan(40);
     flood.network.gossip = GossipPlan::Flood;
     let mut cautious = plan(40);
@@ -159,7 +160,7 @@ fn repeating_threads_and_observation_do_not_change_a_result() {
 fn a_restored_checkpoint_goes_on_as_if_nothing_had_happened() {
     for plan in varied().into_iter().take(crate::common::sample(1, usize::MAX)) {
         let undisturbed = run(plan.clone()).digest;
-        let mut simulation = Simulation::new(plan).unwrap();
+        let mut simulation = Simulation::of(plan).unwrap();
         simulation.run_until(SimTime::from_millis(4_321), u64::MAX).unwrap();
         let checkpoint = simulation.checkpoint();
         let here = simulation.digest();
@@ -268,7 +269,7 @@ fn late_blocks_lose_votes() {
 
 #[test]
 fn finality_passes_over_a_fork() {
-    let mut simulation = Simulation::new(forking()).unwrap();
+    let mut simulation = Simulation::of(forking()).unwrap();
     simulation.run().unwrap();
     let contents = simulation.contents();
     let record = simulation.finish();
@@ -360,8 +361,9 @@ fn arms_run_paired_and_apart_from_each_other() {
     wider.name = "wider".into();
     wider.network.bandwidth_scale_ppm *= 2;
     let threads = NonZeroUsize::new(2).unwrap();
-    let all = run_paired(&base, &[faster.clone(), wider.clone()], threads, &Monitor::new(3)).unwrap();
-    let swapped = run_paired(&base, &[wider, faster.clone()], NonZeroUsize::MIN, &Monitor::new(3)).unwrap();
+    let all = run_models(&[base.clone(), faster.clone(), wider.clone()], threads, &Monitor::new(3)).unwrap();
+    let swapped =
+        run_models(&[base.clone(), wider, faster.clone()], NonZeroUsize::MIN, &Monitor::new(3)).unwrap();
     let digests = |records: &[RunRecord]| records.iter().map(|r| r.digest.clone()).collect::<Vec<_>>();
     assert_eq!(digests(&all), [&swapped[0], &swapped[2], &swapped[1]].map(|r| r.digest.clone()));
     // The arms propose what the base proposed.

@@ -3,6 +3,7 @@
 use crate::common;
 
 use common::{broadcast, plan};
+use sim_core::Model;
 use sim_core::kernel::time::SimTime;
 use sim_core::net::params::Scope;
 use sim_core::scenario::plan::*;
@@ -10,7 +11,7 @@ use sim_core::simulation::snapshot::{BlockKey, Leg, MESSAGES_MAX, NO_SENDER, Req
 use sim_core::simulation::{Observer, Simulation};
 
 /// Plans that take different ways through the code.
-fn varied() -> Vec<Plan> {
+fn varied() -> Vec<Model> {
     let mut cautious = plan(40);
     cautious.network.forward = ForwardRule::AfterExecution;
     let mut slow = plan(50);
@@ -29,9 +30,9 @@ fn taken(simulation: &Simulation, observer: &mut Observer, request: &Request) ->
 #[test]
 fn being_watched_changes_nothing() {
     for plan in varied() {
-        let mut unwatched = Simulation::new(plan.clone()).unwrap();
+        let mut unwatched = Simulation::of(plan.clone()).unwrap();
         unwatched.run().unwrap();
-        let mut watched = Simulation::new(plan).unwrap();
+        let mut watched = Simulation::of(plan).unwrap();
         let (mut observer, mut snapshot) = (Observer::default(), Snapshot::default());
         let mut turn = 0;
         while !watched.is_finished() {
@@ -50,7 +51,7 @@ fn being_watched_changes_nothing() {
 fn a_snapshot_agrees_with_the_record_of_the_run() {
     for plan in varied() {
         let executes = matches!(plan.chains[0].consensus, ConsensusPlan::Slots(_));
-        let mut simulation = Simulation::new(plan).unwrap();
+        let mut simulation = Simulation::of(plan).unwrap();
         let mut observer = Observer::default();
         let checkpoint_at = SimTime(simulation.end().0 / 2);
         simulation.run_until(checkpoint_at, u64::MAX).unwrap();
@@ -90,7 +91,7 @@ fn a_snapshot_agrees_with_the_record_of_the_run() {
 fn the_way_of_a_block_has_no_gaps_and_ends_when_the_node_has_executed_it() {
     for plan in varied() {
         let executes = matches!(plan.chains[0].consensus, ConsensusPlan::Slots(_));
-        let mut simulation = Simulation::new(plan).unwrap();
+        let mut simulation = Simulation::of(plan).unwrap();
         let mut observer = Observer::default();
         let (mut open, mut closed) = (0, 0);
         while !simulation.is_finished() {
@@ -130,7 +131,7 @@ fn the_way_of_a_block_has_no_gaps_and_ends_when_the_node_has_executed_it() {
 
 #[test]
 fn many_nodes_are_listed_in_part() {
-    let mut simulation = Simulation::new(plan(60)).unwrap();
+    let mut simulation = Simulation::of(plan(60)).unwrap();
     simulation.run_until(SimTime::from_millis(5_000), u64::MAX).unwrap();
     let request = Request { states_max: 25, ..Request::default() };
     let snapshot = taken(&simulation, &mut Observer::default(), &request);
@@ -146,7 +147,7 @@ fn many_nodes_are_listed_in_part() {
 fn crowded() -> Simulation {
     let mut slow = plan(50);
     slow.network.bandwidth_scale_ppm = 100_000;
-    let mut simulation = Simulation::new(slow).unwrap();
+    let mut simulation = Simulation::of(slow).unwrap();
     simulation.run_until(SimTime::from_millis(6_100), u64::MAX).unwrap();
     simulation.apply(Change::Bandwidth { of: Scope::All, factor_ppm: 700_000 }).unwrap();
     simulation
@@ -155,9 +156,9 @@ fn crowded() -> Simulation {
 #[test]
 fn looking_at_links_and_groups_changes_nothing() {
     for plan in varied() {
-        let mut unwatched = Simulation::new(plan.clone()).unwrap();
+        let mut unwatched = Simulation::of(plan.clone()).unwrap();
         unwatched.run().unwrap();
-        let mut watched = Simulation::new(plan).unwrap();
+        let mut watched = Simulation::of(plan).unwrap();
         let (mut observer, mut snapshot) = (Observer::default(), Snapshot::default());
         let mut turn = 0;
         while !watched.is_finished() {
@@ -226,7 +227,7 @@ fn a_mesh_is_among_the_neighbours() {
 fn a_group_and_the_rest_are_all_nodes() {
     for plan in varied() {
         let executes = matches!(plan.chains[0].consensus, ConsensusPlan::Slots(_));
-        let mut simulation = Simulation::new(plan).unwrap();
+        let mut simulation = Simulation::of(plan).unwrap();
         let mut observer = Observer::default();
         let mut compared = 0;
         while !simulation.is_finished() {
@@ -272,7 +273,7 @@ fn blocks_look_the_same_after_playing_and_after_seeking_and_have_the_votes_of_th
         (views, &[]),
     ];
     for (text, set) in cases {
-        let mut simulation = Simulation::new(common::uniform::parse(text, set).unwrap().base).unwrap();
+        let mut simulation = Simulation::of(common::uniform::parse(text, set).unwrap().base).unwrap();
         let (mut playing, request) = (Observer::default(), Request::default());
         while !simulation.is_finished() {
             simulation.run_until(SimTime(simulation.now().0 + 250_000_000), u64::MAX).unwrap();

@@ -4,7 +4,7 @@ use super::beacon_support::{mainnet, parse};
 use sim_core::kernel::time::SimTime;
 use sim_core::observe::measure::summarise;
 use sim_core::observe::record::RunRecord;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::snapshot::{Request, Snapshot};
 use sim_core::simulation::{Observer, Resources, Simulation};
 use std::path::Path;
@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 const BLOCKS: usize = 240;
 
-pub fn small(more: &[&str]) -> Plan {
+pub fn small(more: &[&str]) -> Model {
     let blocks = format!("run.blocks={BLOCKS}");
     let set = [
         blocks.as_str(),
@@ -26,7 +26,7 @@ pub fn small(more: &[&str]) -> Plan {
     mainnet(&[&set, more].concat()).unwrap_or_else(|error| panic!("{error}")).base
 }
 
-fn run(plan: &Plan, resources: &Resources, folder: Option<&Path>) -> Simulation {
+fn run(plan: &Model, resources: &Resources, folder: Option<&Path>) -> Simulation {
     let mut simulation = Simulation::with_resources(plan.clone(), resources).expect("a sound plan");
     folder.into_iter().for_each(|folder| simulation.stream_to(folder, true));
     simulation.run().expect("it runs");
@@ -72,7 +72,7 @@ fn a_base_and_an_arm_with_its_blocks_give_the_same_records_when_they_stream() {
 #[test]
 fn a_folder_that_takes_no_file_fails_the_run_with_its_name() {
     let folder = tempfile::tempdir().expect("a folder");
-    let mut simulation = Simulation::new(small(&[])).expect("a sound plan");
+    let mut simulation = Simulation::of(small(&[])).expect("a sound plan");
     simulation.stream_to(&folder.path().join("gone"), false);
     let message = simulation.run().expect_err("nothing can be written").to_string();
     assert!(message.contains("cannot write a temporary file in") && message.contains("gone"), "{message}");
@@ -113,7 +113,7 @@ fn a_watched_run_shows_the_same_when_it_streams_and_after_going_back() {
     for (plan, every) in plans {
         let folder = tempfile::tempdir().expect("a folder");
         let mut runs = [true, false].map(|streams| {
-            let mut run = Simulation::new(plan.clone()).expect("a sound plan");
+            let mut run = Simulation::of(plan.clone()).expect("a sound plan");
             run.observe_every(every);
             if streams {
                 run.stream_watched_to(folder.path()).expect("a temporary file");
@@ -149,7 +149,7 @@ fn a_watched_run_shows_the_same_when_it_streams_and_after_going_back() {
 #[test]
 fn a_run_that_cannot_be_watched_on_disk_stays_in_memory() {
     let folder = tempfile::tempdir().expect("a folder");
-    let mut simulation = Simulation::new(small(&["run.blocks=30"])).expect("a sound plan");
+    let mut simulation = Simulation::of(small(&["run.blocks=30"])).expect("a sound plan");
     simulation.stream_watched_to(&folder.path().join("gone")).expect_err("nothing can be written");
     simulation.run().expect("it runs");
     assert!(simulation.finish().streamed.is_empty());

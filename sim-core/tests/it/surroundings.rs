@@ -41,7 +41,7 @@ fn parse(place: &str, application: &str, broadcast: &Value) -> Result<Scenario, 
 }
 
 fn finished(scenario: Scenario) -> RunRecord {
-    let mut simulation = Simulation::new(scenario.base).unwrap();
+    let mut simulation = Simulation::of(scenario.base).unwrap();
     simulation.run().unwrap();
     simulation.finish()
 }
@@ -238,7 +238,7 @@ fn cheatcodes_prepare_the_state_and_the_clock() {
     let prepared = |steps: &[&str]| format!("setup: [{}], {}", steps.join(", "), calling("prepared", ""));
     let record = run("L1", &prepared(&steps));
     sound(&record);
-    assert!(contracts::described(&record.model())[0].ends_with("block 5000 at UNIX time 1767312000"));
+    assert!(contracts::described(record.model())[0].ends_with("block 5000 at UNIX time 1767312000"));
     sound(&run("op-like", &prepared(&steps)));
     for left_out in 0..steps.len() {
         let error = refusal(&prepared(&[&steps[..left_out], &steps[left_out + 1..]].concat()));

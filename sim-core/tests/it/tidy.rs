@@ -8,8 +8,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Modules of `sim-core`, lowest first. A module may import itself and what stands before it.
-const ORDER: [&str; 15] = [
+const ORDER: [&str; 16] = [
     "kernel",
+    "migrate",
     "net",
     "gossip",
     "chain",
@@ -262,31 +263,6 @@ fn imports_inside_sim_core_point_down() {
     assert_eq!(declared, ORDER, "lib.rs declares the modules in their order, lowest first");
     let sources = files("sim-core/src", "rs");
     tidy(sources.iter().flat_map(|p| upward_imports(&p["sim-core/src/".len()..], &read(p))).collect());
-}
-
-/// The variants in which plans store later settings, each with the file that declares it.
-const CARRIERS: [(&str, &str); 7] = [
-    ("ConsensusPlan::Beacon", "consensus/params.rs"),
-    ("FeeMarketPlan::Limited", "chain/fee_market.rs"),
-    ("FeesPlan::WithOptions", "rollup/params.rs"),
-    ("LinkDiscipline::Controlled", "net/params.rs"),
-    ("LinkDiscipline::MaxMinCounted", "net/params.rs"),
-    ("StakePlan::WithAdditions", "scenario/plan.rs"),
-    ("WorkloadPlan::Application", "workload/params.rs"),
-];
-
-#[test]
-fn only_the_conversion_names_a_carrier() {
-    let sources = rust_files().into_iter().filter(|path| path.contains("/src/"));
-    let mut findings = Vec::new();
-    for path in sources.filter(|path| !path.ends_with("scenario/model/released.rs")) {
-        let code = code_only(&read(&path));
-        for (carrier, _) in CARRIERS.iter().filter(|(_, home)| !path.ends_with(home)) {
-            let named = words(&code, carrier).map(|at| format!("{path}:{}: {carrier}", line_of(&code, at)));
-            findings.extend(named);
-        }
-    }
-    tidy(findings);
 }
 
 /// The imports of a part of `rollup` that name one of the parts `above` it.
@@ -640,7 +616,7 @@ fn unfinished_or_unrepeatable_code_is_found() {
         found("sim-core/src/net/data.rs", "use std::collections::HashMap;\nlet t = Instant::now();"),
         2
     );
-    let whole_run = "let s = Simulation::new(p);\n#[cfg(test)]\nmod tests { fn f() { Simulation::new(p); } }";
+    let whole_run = "let s = Simulation::of(p);\n#[cfg(test)]\nmod tests { fn f() { Simulation::of(p); } }";
     assert_eq!(found("sim-core/src/simulation/world.rs", whole_run), 1);
     assert_eq!(length_findings("gui/src/main.rs", LINES_MAX + 1).len(), 1);
     assert_eq!(length_findings("gui/src/main.rs", LINES_MAX).len(), 0);

@@ -15,7 +15,7 @@ fn parse(text: &str) -> Result<Scenario, String> {
 
 fn run(text: &str) -> RunRecord {
     let mut simulation =
-        Simulation::new(parse(text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+        Simulation::of(parse(text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -59,7 +59,7 @@ fn a_topic_can_spread_in_another_way_than_the_rest() {
     let votes = |record: &RunRecord| record.blocks.iter().map(|b| b.votes_stake).collect::<Vec<_>>();
     assert_eq!(votes(&plain), votes(&coded));
     assert!(coded.mesh.is_some() && coded.digest != plain.digest);
-    assert_partition_invariant(coded.plan);
+    assert_partition_invariant(coded.model);
 }
 
 #[test]

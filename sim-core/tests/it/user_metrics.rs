@@ -22,7 +22,7 @@ fn load(keys: &str, metrics: &[(&str, &str)]) -> Result<Scenario, ScenarioError>
 
 fn record(keys: &str, metrics: &[(&str, &str)], observed_every: u32) -> RunRecord {
     let mut simulation =
-        Simulation::new(load(keys, metrics).unwrap_or_else(|error| panic!("{error}")).base).unwrap();
+        Simulation::of(load(keys, metrics).unwrap_or_else(|error| panic!("{error}")).base).unwrap();
     simulation.observe_every(observed_every);
     simulation.run().unwrap();
     simulation.finish()
@@ -183,7 +183,7 @@ fn two_scenarios_may_define_one_name_differently_and_a_share_has_its_own_sample_
         let keys = format!(r#"table: "blocks", statistic: Share, value: "slot > 100", filter: "{filter}""#);
         record("workload: Empty", &[("late", &keys)], 1)
     });
-    let entries = runs.each_ref().map(|run| *metrics::of_model(&run.plan).last().unwrap());
+    let entries = runs.each_ref().map(|run| *metrics::of_model(&run.model).last().unwrap());
     let summaries = runs.each_ref().map(summarise);
     assert_eq!(entries[0].read(&summaries[1]).missing(), Some(Missing::NotApplicable));
     // Two seeds without an event: the upper end is 1 - 0.025^(1/n) for n = 10 and n = 20 blocks.

@@ -472,7 +472,7 @@ fn relayers_pay_out_no_more_than_they_hold() {
         &[&set[..], &[SOLVE, "economy.equilibrium.funds=false", &format!("economy.bridges=[({bridge})]")]]
             .concat(),
     );
-    let error = sim_core::Simulation::new(solved.unwrap().base).err().expect("no equilibrium").to_string();
+    let error = sim_core::Simulation::of(solved.unwrap().base).err().expect("no equilibrium").to_string();
     assert!(error.contains("relayers would run out"), "{error}");
 }
 
@@ -503,7 +503,7 @@ fn classes_have_their_own_rates_regions_and_policies() {
         .demand
         .iter()
         .filter(|row| row.class == 1)
-        .map(|row| &record.plan.network.latency.regions[row.region as usize].name);
+        .map(|row| &record.model.network.latency.regions[row.region as usize].name);
     assert_eq!(regions.collect::<Vec<_>>(), ["ap-southeast-2"; 2]);
     // A transfer costs one scale more on `b`.
     assert_near(
@@ -588,7 +588,7 @@ fn arbitrageurs_are_where_the_scenario_puts_them() {
             !trades.is_empty()
                 && trades
                     .iter()
-                    .all(|tx| record.plan.network.latency.regions[tx.region as usize].name == region)
+                    .all(|tx| record.model.network.latency.regions[tx.region as usize].name == region)
         );
     }
 }
@@ -736,7 +736,7 @@ fn a_backlog_that_the_solver_does_not_expect_is_a_result_with_a_warning() {
         let record = run(&[BASED, SOLVE, &format!("rollups.1.execution.speed={speed}")]);
         assert_eq!(record.rollups.equilibria[0].backlog_s > Some(2.0), has_backlog);
         assert_eq!(summarise(&record).warnings.concat().contains("this is no steady state"), has_backlog);
-        let simulation = sim_core::Simulation::new(record.plan).expect("it has run");
+        let simulation = sim_core::Simulation::of(record.model).expect("it has run");
         assert_eq!(simulation.iteration().map(|iteration| iteration.has_backlog), Some(has_backlog));
     }
 }

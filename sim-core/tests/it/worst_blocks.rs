@@ -12,7 +12,7 @@ fn load(sections: &str) -> Scenario {
 }
 
 fn run(sections: &str) -> RunRecord {
-    let mut simulation = Simulation::new(load(sections).base).unwrap();
+    let mut simulation = Simulation::of(load(sections).base).unwrap();
     simulation.run().unwrap();
     simulation.finish()
 }

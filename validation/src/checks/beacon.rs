@@ -123,7 +123,7 @@ fn after_deadline_ms(record: &RunRecord, percentile: usize) -> f64 {
 /// What a node receives of some kinds of message per measured slot, MB.
 pub(super) fn received_per_slot_mb(record: &RunRecord, node: &NodeRecord, kinds: &[MessageKind]) -> f64 {
     let usage = node.measured.unwrap_or_default();
-    let slots = usage.duration_ns as f64 / record.plan.chains[0].consensus.interval_ns() as f64;
+    let slots = usage.duration_ns as f64 / record.model.chains[0].consensus.interval_ns() as f64;
     kinds.iter().map(|kind| usage.received_bytes[*kind as usize] as f64).sum::<f64>() / 1e6 / slots
 }
 

@@ -9,9 +9,10 @@ use crate::nets::{Study, arrivals, machine, run};
 use anyhow::{Context, Result, ensure};
 use sim_core::kernel::random::{Purpose, draw};
 use sim_core::observe::record::{BlockRecord, RunRecord};
+use sim_core::scenario::model::Model;
 use sim_core::scenario::plan::{
     AnnouncePlan, CompactPlan, ConsensusPlan, FillPlan, GossipPlan, HardwareClass, NakamotoPlan, PlacedPlan,
-    Plan, StakePlan, TopologyPlan, Unasked, WorkloadPlan,
+    StakePlan, TopologyPlan, Unasked, WorkloadPlan,
 };
 use sim_core::simulation::Simulation;
 
@@ -165,7 +166,7 @@ enum Pools {
 }
 
 /// Bitcoin as the authors had it.
-fn network(nodes: u32, bytes: u64, interval_s: u64, seed: u64, pools: Pools) -> Result<Plan> {
+fn network(nodes: u32, bytes: u64, interval_s: u64, seed: u64, pools: Pools) -> Result<Model> {
     let mut edges = connections(nodes);
     if pools == Pools::AtOnce {
         let one = |node: u32| if node < POOLS { 0 } else { node };
@@ -256,7 +257,7 @@ fn mine(nodes: u32, bytes: u64, interval_s: u64, seed: u64) -> Result<RunRecord>
     chain.workload = WorkloadPlan::Fill(FillPlan::Calldata);
     chain.gas_limit = bytes * BYTE_GAS;
     chain.execution.speed_ppm = 1_000_000_000;
-    let mut simulation = Simulation::new(plan)?;
+    let mut simulation = Simulation::of(plan)?;
     simulation.run()?;
     let record = simulation.finish();
     let is_sized = |block: &BlockRecord| block.size_bytes.abs_diff(bytes) <= bytes / 100;

@@ -89,10 +89,10 @@ struct Margins {
 }
 
 fn margins(record: &RunRecord) -> Result<Margins> {
-    let graph = nets::graph(&record.plan)?;
+    let graph = nets::graph(&record.model)?;
     let rates = nets::rates(record);
     let floor = |a: usize, b: usize| {
-        nets::latency_floor_ns(&record.plan, record.nodes[a].region, record.nodes[b].region)
+        nets::latency_floor_ns(&record.model, record.nodes[a].region, record.nodes[b].region)
     };
     let arrivals = nets::arrivals(record);
     let receivers = record.nodes.len() as f64 - 1.0;

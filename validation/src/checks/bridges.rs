@@ -69,7 +69,7 @@ fn run(name: &str, blocks: u64, fleet: &str) -> Result<RunRecord> {
     );
     let path = format!("{name}.ron");
     let scenario = Scenario::parse(&text, Path::new(&path), &Library::default(), &Changes::default())?;
-    let mut simulation = Simulation::new(scenario.base)?;
+    let mut simulation = Simulation::of(scenario.base)?;
     simulation.run()?;
     Ok(simulation.finish())
 }

@@ -10,7 +10,8 @@ use anyhow::{Context, Result};
 use sim_core::gossip::gossipsub::Gossipsub;
 use sim_core::kernel::random::{Purpose, draw};
 use sim_core::net::message::MessageKind;
-use sim_core::scenario::plan::{BlobPlan, ConsensusPlan, Plan, SlotsPlan, TopologyPlan};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::{BlobPlan, ConsensusPlan, SlotsPlan, TopologyPlan};
 use sim_core::simulation::{Resources, Simulation};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -92,7 +93,7 @@ pub fn spread(blobs: u32, blocks: u32, change: impl Fn(&mut BlobPlan)) -> Result
     })
 }
 
-fn plan(blobs: u32, blocks: u32, change: impl Fn(&mut BlobPlan)) -> Result<Plan> {
+fn plan(blobs: u32, blocks: u32, change: impl Fn(&mut BlobPlan)) -> Result<Model> {
     let mut study = Study::new(NODES, TopologyPlan::RandomRegular { degree: PEERS });
     study.payloads = blocks;
     study.gossip = mainnet_gossip();

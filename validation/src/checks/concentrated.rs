@@ -34,7 +34,7 @@ fn simulate(pools: &str, trades: &str, market: &str, blocks: u64) -> Result<RunR
     );
     let path = Path::new("concentrated.ron");
     let scenario = Scenario::parse(&text, path, &Library::default(), &Changes::default())?;
-    let mut simulation = Simulation::new(scenario.base)?;
+    let mut simulation = Simulation::of(scenario.base)?;
     simulation.run()?;
     Ok(simulation.finish())
 }

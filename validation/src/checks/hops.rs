@@ -56,7 +56,7 @@ fn flood(effort: Effort) -> Result<Finding> {
         let mut study = Study::new(nodes, TopologyPlan::RandomRegular { degree: 8 });
         study.payloads = effort.pick(5, 20);
         let record = study.run()?;
-        let graph = nets::graph(&record.plan)?;
+        let graph = nets::graph(&record.model)?;
         let (mut wrong, mut late, mut farthest) = (0_u32, 0_u32, Vec::new());
         let (mut counts, mut expected) = (vec![0_u64; 12], vec![0_u64; 12]);
         let distance: Vec<Vec<u32>> = record.blocks.iter().map(|b| distances(&graph, b.proposer)).collect();

@@ -35,7 +35,7 @@ const CLIENTS: [(&str, [f64; 2]); 5] = [
 fn executions(record: &RunRecord, client: &str) -> Vec<[f64; 2]> {
     let rows = record.node_blocks.iter().filter(|row| row.sender.is_some() && row.verified_ns.is_some());
     rows.filter(|row| {
-        record.plan.nodes.client(record.nodes[row.node as usize].class as usize) == Some(client)
+        record.model.nodes.client(record.nodes[row.node as usize].class as usize) == Some(client)
     })
     .map(|row| (&record.blocks[row.block as usize], row.executing_ns))
     .filter(|(block, _)| block.measured)

@@ -8,7 +8,8 @@ use crate::nets::machine;
 use crate::reference::packets::{self, Load, Network};
 use crate::reference::simulated_ms;
 use anyhow::Result;
-use sim_core::scenario::plan::{ChunksPlan, GossipPlan, Plan, Pushing, TopologyPlan};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::{ChunksPlan, GossipPlan, Pushing, TopologyPlan};
 
 /// One stream over a long, fast path.
 pub const STREAM: Check = Check {
@@ -160,7 +161,7 @@ pub(super) fn shadow_network(
     messages: u32,
     gossip: GossipPlan,
     interval_ns: u64,
-) -> Result<Plan> {
+) -> Result<Model> {
     let links = [(1_024_000_000, 20), (50_000_000, 80)].map(|(bps, share)| (machine(bps, bps), share));
     let mut study = study(1_000, 35, bytes, messages, links.into());
     (study.gossip, study.interval_ns) = (gossip, interval_ns);

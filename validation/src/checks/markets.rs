@@ -11,7 +11,7 @@ use sim_core::kernel::random::{Purpose, draw, uniform_below};
 use sim_core::observe::burst;
 use sim_core::observe::record::Group;
 use sim_core::scenario::{Changes, Scenario};
-use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::simulation::experiment::{Monitor, run_models};
 use std::num::NonZeroUsize;
 use std::path::Path;
 
@@ -166,12 +166,13 @@ fn isolation(effort: Effort) -> Result<Finding> {
     let arms: Vec<_> =
         scenario.arms.iter().filter(|plan| named.contains(&plan.name.as_str())).cloned().collect();
     let threads = NonZeroUsize::new(1).context("one is not zero")?;
-    let records = run_paired(&scenario.base, &arms, threads, &Monitor::new(1 + arms.len()))?;
+    let records =
+        run_models(&[&[scenario.model()], &arms[..]].concat(), threads, &Monitor::new(1 + arms.len()))?;
     let mut spill = Vec::new();
     for record in &records {
         let summary = burst::summarise(record).context("the scenario has a burst")?;
         let unrelated = summary.of(Group::Unrelated).and_then(|group| group.spill_over);
-        spill.push(unrelated.with_context(|| format!("{}: nobody paid", record.plan.name))?);
+        spill.push(unrelated.with_context(|| format!("{}: nobody paid", record.model.name))?);
     }
     let [plain, cap, local, both] = spill[..] else { anyhow::bail!("arms are missing") };
     let row = |case: &str, most: f64| {

@@ -8,7 +8,8 @@ use sim_core::execution::block_time::BlockTimer;
 use sim_core::execution::builder::{BlockExecutor, ExecutionCache};
 use sim_core::execution::state::WorldState;
 use sim_core::kernel::random::{Purpose, draw, uniform_below};
-use sim_core::scenario::plan::{BlocksPlan, ChainPlan, FillPlan, TxKind, WorkloadPlan};
+use sim_core::scenario::model::ChainModel;
+use sim_core::scenario::plan::{BlocksPlan, FillPlan, TxKind, WorkloadPlan};
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::{Resources, Simulation};
 use sim_core::workload::economy::{Economy, RULES};
@@ -40,7 +41,7 @@ const PROFILES: [&str; 2] = ["revm43-memory-2026", "disk-2026"];
 const PARALLEL: [(&str, u32); 4] = [("BlockStm", 4), ("BlockStm", 16), ("AccessList", 4), ("AccessList", 16)];
 
 /// The first chain of `ethereum-2026` with the mix and these `path=value` changes.
-pub(super) fn chain(set: &[String]) -> Result<ChainPlan> {
+pub(super) fn chain(set: &[String]) -> Result<ChainModel> {
     let text =
         r#"(version: 1, base: "ethereum-2026", workload: Users(mix: { "mainnet": 1 }, accounts: 20000))"#;
     let changes = Changes { set: set.to_vec(), ..Changes::default() };

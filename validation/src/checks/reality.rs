@@ -9,10 +9,10 @@ use crate::nets::{Study, arrivals, gossipsub, machine, run};
 use anyhow::{Context, Result};
 use sim_core::kernel::random::{Purpose, draw};
 use sim_core::observe::record::RunRecord;
-use sim_core::scenario::model::{HostRule, Model};
+use sim_core::scenario::model::{HostRule, Model, NetworkModel};
 use sim_core::scenario::plan::{
     ConnectionsPlan, GossipPlan, GossipsubPlan, HardwareClass, LatencyTable, LinkDiscipline, PlacedPlan,
-    Plan, Region, StakePlan, TopologyPlan,
+    Region, StakePlan, TopologyPlan, TransportPlan,
 };
 use sim_core::scenario::{Changes, Library, Scenario};
 use std::path::Path;
@@ -99,12 +99,12 @@ pub(crate) const CRAWLED: World = World {
 };
 
 /// A study whose nodes live there.
-pub(super) fn there(world: &World, study: &Study) -> Result<Plan> {
+pub(super) fn there(world: &World, study: &Study) -> Result<Model> {
     Ok(moved(world, study.plan()?))
 }
 
 /// A plan with the places and latencies of a world.
-pub(crate) fn moved(world: &World, mut plan: Plan) -> Plan {
+pub(crate) fn moved(world: &World, mut plan: Model) -> Model {
     let place = |n: usize| Region { name: format!("place {n}"), latitude_mdeg: 0, longitude_mdeg: 0 };
     plan.network.latency = LatencyTable {
         name: world.name.to_owned(),
@@ -121,7 +121,7 @@ pub(crate) fn moved(world: &World, mut plan: Plan) -> Plan {
 }
 
 /// A study whose nodes live where crawlers of mainnet found them.
-pub(super) fn crawled(study: &Study) -> Result<Plan> {
+pub(super) fn crawled(study: &Study) -> Result<Model> {
     there(&CRAWLED, study)
 }
 
@@ -131,13 +131,13 @@ pub(super) fn mainnet_lines() -> Vec<(HardwareClass, u64)> {
 }
 
 /// A study on mainnet's lines and places in which only nodes with fast lines publish, as relays do.
-pub(super) fn published_by_relays(study: &mut Study) -> Result<Plan> {
+pub(super) fn published_by_relays(study: &mut Study) -> Result<Model> {
     study.hardware = mainnet_lines();
     published_from_fast_links(study, 2)
 }
 
 /// A study on mainnet's places in which this many fifths of the nodes have the first class of hardware, and only these publish.
-pub(super) fn published_from_fast_links(study: &mut Study, fifths: u32) -> Result<Plan> {
+pub(super) fn published_from_fast_links(study: &mut Study, fifths: u32) -> Result<Model> {
     let is_fast = |node: u32| node % 5 < fifths;
     study.stake = StakePlan::Given((0..study.nodes).map(|node| u64::from(is_fast(node))).collect());
     let mut plan = crawled(study)?;
@@ -180,6 +180,8 @@ pub(super) fn within(value: f64, share: f64) -> Expected {
 pub struct Wires {
     /// How messages share the access links.
     pub links: LinkDiscipline,
+    /// Congestion control, if there is any.
+    pub transport: Option<TransportPlan>,
     /// What connections add.
     pub connections: ConnectionsPlan,
     /// The host of every node.
@@ -198,8 +200,8 @@ impl Wires {
         let (text, changes) =
             (r#"(version: 1, base: "ethereum-2026")"#, Changes { set, ..Changes::default() });
         let plan = Scenario::parse(text, Path::new("mainnet.ron"), &Library::default(), &changes)?.base;
-        let (links, connections) = (plan.network.links, plan.network.connections);
-        Ok(Self { links, connections, host: Model::from(plan).host.all })
+        let NetworkModel { links, transport, connections, .. } = plan.network;
+        Ok(Self { links, transport, connections, host: plan.host.all })
     }
 
     /// The same mechanisms in an emulator: one stack and one library, and no loss, CPU time, other traffic or history.
@@ -223,14 +225,15 @@ impl Wires {
         Self::emulated_with(stack, "cold=true")
     }
 
-    pub(super) fn applied(&self, mut plan: Plan) -> Plan {
-        (plan.network.links, plan.network.connections) = (self.links, self.connections);
-        let mut model = Model::from(plan);
+    pub(super) fn applied(&self, mut model: Model) -> Model {
+        let network = &mut model.network;
+        (network.links, network.transport, network.connections) =
+            (self.links, self.transport, self.connections);
         model.host.all = self.host;
-        model.into()
+        model
     }
 
-    pub(crate) fn run(&self, plan: Plan) -> Result<RunRecord> {
+    pub(crate) fn run(&self, plan: Model) -> Result<RunRecord> {
         run(self.applied(plan))
     }
 }
@@ -247,7 +250,7 @@ pub(super) fn mainnet_gossip() -> GossipPlan {
 }
 
 /// The network of nim-libp2p in Shadow, where messages are 10 s apart.
-pub(crate) fn vac_network(nodes: u32, kilobytes: u64, messages: u32) -> Result<Plan> {
+pub(crate) fn vac_network(nodes: u32, kilobytes: u64, messages: u32) -> Result<Model> {
     let lines = (1..=5).map(|n| (machine(n * 40_000_000, n * 40_000_000), 1)).collect();
     let mut study = study(nodes, 16, kilobytes * 1_000, messages, lines);
     let mut plan = gossipsub();

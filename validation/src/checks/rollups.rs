@@ -111,7 +111,7 @@ fn run(rate: u64, blocks: u64) -> Result<RunRecord> {
     );
     let path = Path::new("sequencer-littles-law.ron");
     let scenario = Scenario::parse(&text, path, &Library::default(), &Changes::default())?;
-    let mut simulation = Simulation::new(scenario.base)?;
+    let mut simulation = Simulation::of(scenario.base)?;
     simulation.run()?;
     Ok(simulation.finish())
 }

@@ -51,7 +51,7 @@ fn by_stake(effort: Effort) -> Result<Finding> {
         let mut relayed: Vec<u64> =
             arrived.iter().map(|at| at.map_or(u64::MAX, |at| at - block.published_ns)).collect();
         let mut straight: Vec<u64> =
-            record.nodes.iter().map(|node| latency_floor_ns(&record.plan, leader, node.region)).collect();
+            record.nodes.iter().map(|node| latency_floor_ns(&record.model, leader, node.region)).collect();
         relayed.sort_unstable();
         straight.sort_unstable();
         for (index, (share, ..)) in PUBLISHED.iter().enumerate() {

@@ -78,7 +78,7 @@ fn simulate(base_fee: &str, blocks: u64) -> Result<RunRecord> {
     );
     let path = Path::new("searchers.ron");
     let scenario = Scenario::parse(&text, path, &Library::default(), &Changes::default())?;
-    let mut simulation = Simulation::new(scenario.base)?;
+    let mut simulation = Simulation::of(scenario.base)?;
     simulation.run()?;
     Ok(simulation.finish())
 }

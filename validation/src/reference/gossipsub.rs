@@ -7,7 +7,8 @@ use sim_core::RunRecord;
 use sim_core::gossip::Dissemination;
 use sim_core::gossip::gossipsub::Gossipsub;
 use sim_core::kernel::NodeId;
-use sim_core::scenario::plan::{GossipsubPlan, Plan};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::GossipsubPlan;
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::{Resources, Simulation};
 use std::fs::{self, File};
@@ -104,7 +105,7 @@ impl Case {
     ///
     /// # Errors
     /// The case is no valid scenario.
-    pub fn plan(&self, set: &[&str]) -> Result<Plan> {
+    pub fn plan(&self, set: &[&str]) -> Result<Model> {
         let changes =
             Changes { set: set.iter().map(|own| (*own).to_owned()).collect(), ..Changes::default() };
         Ok(Scenario::parse(&self.text(), Path::new("case.ron"), &Library::default(), &changes)?.base)
@@ -115,7 +116,7 @@ impl Case {
     /// # Errors
     /// The graph cannot be built.
     pub fn job(&self, record: &RunRecord) -> Result<Job> {
-        let own = record.plan.network.gossip.mesh().context("a case has a mesh")?;
+        let own = record.model.network.gossip.mesh().context("a case has a mesh")?;
         let mut messages = Vec::new();
         for block in &record.blocks {
             let kilobytes = self.beside_kilobytes.filter(|_| block.chain == 1).unwrap_or(self.kilobytes);
@@ -124,7 +125,7 @@ impl Case {
             messages.extend(std::iter::repeat_n(message, self.burst));
         }
         messages.sort_by_key(|own| own.at_ns);
-        let (network, meshes) = (network(record, BUFFER_MS, self.loss)?, meshes(&record.plan, own)?);
+        let (network, meshes) = (network(record, BUFFER_MS, self.loss)?, meshes(&record.model, own)?);
         let is_meshed = |([a, b], _): &([usize; 2], _)| meshes[*a].contains(&(*b as u32));
         Ok(Job {
             first_mesh: Some(network.edges.iter().map(is_meshed).collect()),
@@ -177,7 +178,7 @@ impl Case {
 }
 
 /// By node: the mesh with which a run of a plan starts.
-fn meshes(plan: &Plan, gossip: &GossipsubPlan) -> Result<Vec<Vec<u32>>> {
+fn meshes(plan: &Model, gossip: &GossipsubPlan) -> Result<Vec<Vec<u32>>> {
     let mut meshes = vec![Vec::new(); plan.nodes.count as usize];
     Simulation::with_dissemination(plan.clone(), &Resources::default(), |fabric| {
         let mut started = Gossipsub::new(gossip.clone(), fabric);

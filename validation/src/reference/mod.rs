@@ -8,9 +8,9 @@ pub mod quic;
 use anyhow::{Context, Result};
 use packets::{Load, Network};
 use sim_core::RunRecord;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::simulation::experiment::{Monitor, run_models};
 use std::num::NonZeroUsize;
 use std::path::Path;
 
@@ -98,7 +98,7 @@ impl Case {
     ///
     /// # Errors
     /// The case is no valid scenario.
-    pub fn plan(&self, set: &[&str]) -> Result<Plan> {
+    pub fn plan(&self, set: &[&str]) -> Result<Model> {
         let Self {
             graph: (nodes, degree),
             kilobytes,
@@ -152,7 +152,7 @@ impl Case {
 
 /// The graph and the links of a run.
 fn network(record: &RunRecord, buffer_ms: u64, loss: f64) -> Result<Network> {
-    let (plan, nodes) = (&record.plan, &record.nodes);
+    let (plan, nodes) = (&record.model, &record.nodes);
     let graph = sim_core::simulation::graph::build(plan)?;
     let latency = |from: usize, to: usize| {
         plan.network.latency.one_way_ns[nodes[from].region as usize][nodes[to].region as usize]
@@ -175,8 +175,8 @@ fn network(record: &RunRecord, buffer_ms: u64, loss: f64) -> Result<Network> {
 ///
 /// # Errors
 /// The run failed.
-pub fn simulate(plan: &Plan) -> Result<RunRecord> {
-    Ok(run_paired(plan, &[], NonZeroUsize::MIN, &Monitor::new(1))?.remove(0))
+pub fn simulate(plan: &Model) -> Result<RunRecord> {
+    Ok(run_models(std::slice::from_ref(plan), NonZeroUsize::MIN, &Monitor::new(1))?.remove(0))
 }
 
 /// The median and the p95 of the arrival times of a run's measured messages, ms.

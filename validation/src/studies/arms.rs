@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::observe::figures;
 use sim_core::observe::metrics::{self, Metric, Missing, Value};
 use sim_core::observe::outcome::{Outcome, Values};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::tree::Sources;
 use sim_core::scenario::{Changes, Scenario, Template};
 use sim_core::simulation::experiment::Monitor;
@@ -61,7 +61,7 @@ pub(super) struct Stored {
 
 impl Stored {
     pub fn of(lab: &Lab, scenario: &Scenario, probing: Probing) -> Result<Self> {
-        let plans: Vec<&Plan> = scenario.plans().collect();
+        let plans: Vec<&Model> = scenario.plans().collect();
         let key = (&plans, scenario.replications, scenario.answer, probing == Probing::Always);
         lab.stored(&key, || Self::run(lab, scenario, probing))
     }
@@ -148,7 +148,7 @@ impl Arms {
         Ok(scenario)
     }
 
-    pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Plan>> {
+    pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Model>> {
         Ok(self.chosen(lab, shorter)?.plans().cloned().collect())
     }
 
@@ -193,15 +193,15 @@ impl Arms {
             varied.push(("no connection window".to_owned(), "network.connections.window=None".to_owned()));
         }
         let changed = |(name, change): &(String, String)| {
-            Ok(Plan { name: name.clone(), ..self.load(lab, &[alone.clone(), change.clone()])?.base })
+            Ok(Model { name: name.clone(), ..self.load(lab, &[alone.clone(), change.clone()])?.base })
         };
-        let mut arms: Vec<Plan> = varied.iter().chain(&self.vary).map(changed).collect::<Result<_>>()?;
+        let mut arms: Vec<Model> = varied.iter().chain(&self.vary).map(changed).collect::<Result<_>>()?;
         let mut template = Template::load(&lab.scenario(&self.scenario), Sources::default())?;
         template.change_from_outside(&Changes { set: self.set.clone(), ..Changes::default() })?;
         let uncertain = Variations::of(&template, base).all.into_iter();
         let uncertain =
             uncertain.filter(|own| own.kind == Kind::Doubt && own.plan.nodes.count == base.nodes.count);
-        arms.extend(uncertain.map(|own| Plan { name: own.name, ..own.plan }));
+        arms.extend(uncertain.map(|own| Model { name: own.name, ..own.plan }));
         scenario.arms = arms;
 
         let headline = named(&scenario, self.metrics.get(..1).context("assumptions need a metric")?)?;

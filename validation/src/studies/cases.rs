@@ -8,7 +8,7 @@ use sim_core::observe::metrics;
 use sim_core::observe::outcome::Estimate;
 use sim_core::observe::report::warnings::of_runs;
 use sim_core::observe::warnings::RunWarning;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
 
 /// In place of a figure.
@@ -33,7 +33,7 @@ pub(super) fn scenario(lab: &Lab, name: &str, seeds: u32, cases: &[Vec<String>])
     let (first, others) = cases.split_first().context("a table needs a case")?;
     let mut scenario = load(first)?;
     for set in others {
-        scenario.arms.push(Plan { name: set.join(", "), ..load(set)?.base });
+        scenario.arms.push(Model { name: set.join(", "), ..load(set)?.base });
     }
     Ok(scenario)
 }
@@ -70,7 +70,7 @@ impl Cases {
     }
 
     /// The first case.
-    pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Plan>> {
+    pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Model>> {
         let row = self.rows.first().context("a table needs a row")?;
         Ok(vec![scenario(lab, &self.source(row), 1, &self.row(row, shorter))?.base])
     }

@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use serde::Deserialize;
 use sim_core::observe::metrics;
 use sim_core::observe::outcome::Estimate;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Scenario};
 
 #[derive(Deserialize)]
@@ -61,7 +61,7 @@ impl Episodes {
         Ok(Scenario::load_with(lab.scenario(&self.scenario), &Changes { set, ..Changes::default() })?)
     }
 
-    pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Plan>> {
+    pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Model>> {
         Ok(vec![self.load(lab, shorter)?.base])
     }
 

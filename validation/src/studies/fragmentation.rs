@@ -13,7 +13,7 @@ use super::{Files, Lab};
 use anyhow::Result;
 use cells::{Case, Point};
 use serde::Deserialize;
-use sim_core::Plan;
+use sim_core::scenario::model::Model;
 
 /// A generated part.
 #[derive(Deserialize)]
@@ -33,7 +33,7 @@ pub(super) enum Fragmentation {
 }
 
 impl Fragmentation {
-    pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Plan>> {
+    pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Model>> {
         let case = Case { today: shorter.to_vec(), ..Case::default() };
         matches!(self, Self::Maps).then(|| case.plan(lab, Point::new(1.0, 3.0, 3.0), 1)).into_iter().collect()
     }

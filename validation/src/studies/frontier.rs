@@ -8,7 +8,7 @@ use super::{Lab, Results, Study, markdown, with_interval};
 use anyhow::{Context, Result};
 use sim_core::kernel::math;
 use sim_core::observe::inference::mean;
-use sim_core::{Plan, Resources, Simulation, metrics, summarise};
+use sim_core::{Model, Resources, Simulation, metrics, summarise};
 use std::fs;
 
 pub(super) const SEEDS: [u64; 3] = [1, 2, 3];
@@ -110,7 +110,7 @@ fn crossing(guess: f64, delay_ms: impl Fn(f64) -> Result<f64>) -> Result<Option<
 }
 
 impl Row {
-    fn plan(&self, lab: &Lab, (speed, seed): (f64, u64), factor: f64) -> Result<Plan> {
+    fn plan(&self, lab: &Lab, (speed, seed): (f64, u64), factor: f64) -> Result<Model> {
         let [gas, blobs] = self.ray.load(factor);
         let set = [
             format!("seed={seed}"),
@@ -158,7 +158,7 @@ pub(super) fn table_of(lab: &Lab, variant: &str, seed: u64) -> Result<String> {
 }
 
 /// A delay without a value counts as an hour.
-fn delay_ms(lab: &Lab, resources: &Resources, plan: &Plan) -> Result<f64> {
+fn delay_ms(lab: &Lab, resources: &Resources, plan: &Model) -> Result<f64> {
     lab.stored(&("accepted_p95_ms", plan), || {
         let mut simulation = Simulation::with_resources(plan.clone(), resources)?;
         simulation.run()?;
@@ -178,7 +178,7 @@ impl Study for MainnetFrontier {
         vec!["both", "variants", "steady"]
     }
 
-    fn samples(&self, lab: &Lab) -> Result<Vec<Plan>> {
+    fn samples(&self, lab: &Lab) -> Result<Vec<Model>> {
         Ok(vec![rows()[0].plan(lab, (1.0, SEEDS[0]), 0.2)?])
     }
 

@@ -8,7 +8,7 @@ use crate::reference::gossipsub::{Case, Figures, run};
 use crate::reference::job::Job;
 use crate::reference::{Links, simulate};
 use anyhow::{Result, ensure};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use std::sync::Mutex;
 
 /// The largest errors of the median, the p95 and the duplicates that count as agreement.
@@ -135,7 +135,7 @@ impl Study for Gossipsub {
         "gossipsub"
     }
 
-    fn samples(&self, _: &Lab) -> Result<Vec<Plan>> {
+    fn samples(&self, _: &Lab) -> Result<Vec<Model>> {
         grid().iter().map(|case| case.plan(&[])).collect()
     }
 

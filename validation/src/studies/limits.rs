@@ -5,7 +5,7 @@ use anyhow::{Result, ensure};
 use serde::Deserialize;
 use sim_core::observe::report::warnings::of_runs;
 use sim_core::observe::warnings::RunWarning;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Scenario};
 use sim_core::sweep::find::{self, Answer, Asked, Extras, Open, Progress, Question, figures, page};
 use sim_core::sweep::{RunOptions, network_models};
@@ -40,7 +40,7 @@ impl Limits {
         self.only.as_ref().is_none_or(|only| only.iter().any(|name| name == arm))
     }
 
-    pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Plan>> {
+    pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Model>> {
         let changes = Changes { set: [&self.set, shorter].concat(), ..Changes::default() };
         let scenario = Scenario::load_with(lab.scenario(&self.scenario), &changes)?;
         Ok(scenario.plans().filter(|plan| self.is_chosen(&plan.name)).cloned().collect())

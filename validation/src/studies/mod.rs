@@ -29,8 +29,8 @@ pub use hashes::edits;
 
 use anyhow::{Context, Result, anyhow};
 use sim_core::observe::inference::{Interval, Intervals};
-use sim_core::scenario::plan::Plan;
-use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::scenario::model::Model;
+use sim_core::simulation::experiment::{Monitor, run_models};
 use std::fs;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -83,7 +83,7 @@ pub trait Study {
     ///
     /// # Errors
     /// A scenario is not valid.
-    fn samples(&self, lab: &Lab) -> Result<Vec<Plan>>;
+    fn samples(&self, lab: &Lab) -> Result<Vec<Model>>;
 
     /// Runs it.
     ///
@@ -152,9 +152,9 @@ pub fn is_current(study: &dyn Study, lab: &Lab) -> Result<bool> {
 /// A hash of the digests and the metrics of a study's samples. The metrics reveal a change to their definitions.
 fn fingerprint(study: &dyn Study, lab: &Lab) -> Result<String> {
     let plans = study.samples(lab)?;
-    let (base, arms) = plans.split_first().context("a study needs a sample")?;
+    anyhow::ensure!(!plans.is_empty(), "a study needs a sample");
     let mut text = String::new();
-    for record in run_paired(base, arms, lab.jobs, &Monitor::new(plans.len()))? {
+    for record in run_models(&plans, lab.jobs, &Monitor::new(plans.len()))? {
         let metrics = sim_core::summarise(&record).metrics.metrics;
         // A new metric at the end of the registry must not make every page stale.
         let numbers: Vec<_> =

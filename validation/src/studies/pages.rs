@@ -10,7 +10,7 @@ use super::{Lab, Results, Study};
 use anyhow::{Context, Result};
 use ron::extensions::Extensions;
 use serde::Deserialize;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use std::fs;
 
 /// A page and its generated parts, each with the name of its marker.
@@ -59,7 +59,7 @@ impl Study for Page {
         self.parts.iter().map(|(marker, _)| marker.as_str()).collect()
     }
 
-    fn samples(&self, lab: &Lab) -> Result<Vec<Plan>> {
+    fn samples(&self, lab: &Lab) -> Result<Vec<Model>> {
         let mut plans = Vec::new();
         for (_, part) in &self.parts {
             plans.extend(match part {

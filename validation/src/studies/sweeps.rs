@@ -3,7 +3,7 @@
 use super::{Files, Lab, markdown, serious};
 use anyhow::{Context, Result, anyhow, ensure};
 use serde::Deserialize;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::sweep::load::{Sweep, SweepChanges};
 use sim_core::sweep::merge::{PointRuns, merge};
 use sim_core::sweep::run::{RunOptions, SweepProgress, run};
@@ -33,7 +33,7 @@ impl Swept {
     }
 
     /// The first and the last point.
-    pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Plan>> {
+    pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Model>> {
         let sweep = self.load(lab, shorter)?;
         Ok(vec![sweep.plan(0, 0)?, sweep.plan(sweep.points.len() - 1, 0)?])
     }

@@ -4,7 +4,7 @@ use super::{Lab, Results, Study, table};
 use crate::reference::packets::{Load, Network};
 use crate::reference::{Case, Links, reference_ms, simulate, simulated_ms};
 use anyhow::Result;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use std::fs;
 
 /// The largest errors of the median and the p95 that count as agreement.
@@ -118,7 +118,7 @@ impl Study for Transport {
         "transport"
     }
 
-    fn samples(&self, _: &Lab) -> Result<Vec<Plan>> {
+    fn samples(&self, _: &Lab) -> Result<Vec<Model>> {
         grid().iter().map(|case| case.plan(&[])).collect()
     }
 

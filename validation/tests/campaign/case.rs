@@ -3,7 +3,7 @@
 use super::features::{self, DIMENSIONS, OUTAGES, PRESETS};
 use super::regressions::Stored;
 use super::text;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario, WarningKind};
 use std::path::Path;
 
@@ -167,7 +167,7 @@ impl Case {
             .map_err(|error| error.to_string())
     }
 
-    pub fn plan(&self, folder: &Path) -> Result<Plan, String> {
+    pub fn plan(&self, folder: &Path) -> Result<Model, String> {
         self.scenario(folder).map(|scenario| scenario.base)
     }
 }

@@ -106,13 +106,16 @@ fn check_all<Name: Ord + Send>(
 }
 
 #[test]
-fn plans_and_models_convert_without_loss() {
+fn models_are_stored_without_loss() {
     let folder = folder();
     for case in numbers().map(|number| numbered(number, folder.path())).chain(regressions::cases()) {
-        let plan = case.plan(folder.path()).expect("a valid scenario");
-        let model = sim_core::Model::from(&plan);
-        let again = sim_core::Plan::from(model.clone());
-        assert!(again == plan && sim_core::Model::from(again) == model, "case {}", case.number);
+        let model = case.plan(folder.path()).expect("a valid scenario");
+        let stored = serde_json::to_string(&model).expect("plain data");
+        assert!(
+            serde_json::from_str::<sim_core::Model>(&stored).is_ok_and(|read| read == model),
+            "case {}",
+            case.number
+        );
     }
 }
 

@@ -1,8 +1,8 @@
 //! Writing a value that is already in effect changes nothing, and a file equals the same `--set`.
 
 use super::{check_all, folder, is_thorough, numbered, numbers};
-use sim_core::Plan;
 use sim_core::scenario::explain::number_kind;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::settings::different_settings;
 use sim_core::scenario::tree::{Node, Span, Value};
 use sim_core::scenario::{Changes, Library, Scenario, presets, reader, written};
@@ -84,14 +84,14 @@ impl Setting {
 }
 
 /// The base of a scenario, unless it is refused.
-fn resolved(text: &str, set: Option<String>, folder: &Path) -> Option<Plan> {
+fn resolved(text: &str, set: Option<String>, folder: &Path) -> Option<Model> {
     let changes = Changes { set: set.into_iter().collect(), ..Changes::default() };
     let library = Library { folder: folder.to_owned(), ..Library::default() };
     Scenario::parse(text, Path::new("case.ron"), &library, &changes).ok().map(|scenario| scenario.base)
 }
 
 /// How two resolved scenarios differ, if they do.
-fn difference(what: &str, expected: Option<&Plan>, actual: Option<&Plan>) -> Option<String> {
+fn difference(what: &str, expected: Option<&Model>, actual: Option<&Model>) -> Option<String> {
     match (expected, actual) {
         _ if expected == actual => None,
         (Some(expected), Some(actual)) => Some(format!("{what}: {:?}", different_settings(expected, actual))),
@@ -100,7 +100,7 @@ fn difference(what: &str, expected: Option<&Plan>, actual: Option<&Plan>) -> Opt
 }
 
 /// The values of a resolved scenario that hold for all that they can apply to.
-fn in_effect(plan: &Plan) -> Vec<Setting> {
+fn in_effect(plan: &Model) -> Vec<Setting> {
     // On mainnet, stake gives 40 % of the nodes all 128 columns. Writing 8 columns or 25 % of supernodes therefore asks for another custody.
     const CUSTODY: [&str; 2] = ["chain.blobs.columns", "chain.blobs.supernodes"];
     // A further chain inherits these if they are written, and may have other values in effect.

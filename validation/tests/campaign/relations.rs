@@ -28,7 +28,7 @@ use sim_core::Model;
 use sim_core::observe::measure::{ArmSummary, summarise};
 use sim_core::observe::record::{BlockRecord, RunRecord};
 use sim_core::observe::warnings::RunWarningKind;
-use sim_core::scenario::plan::{ConsensusPlan, Plan};
+use sim_core::scenario::plan::ConsensusPlan;
 use sim_core::simulation::snapshot::{Request, Snapshot};
 use sim_core::simulation::{Observer, Resources, Simulation};
 use std::path::Path;
@@ -74,7 +74,7 @@ pub fn check(case: &Case, folder: &Path, resources: &Resources) -> Result<Vec<&'
     if problems.is_empty() { Ok(applied) } else { Err(problems.join("\n")) }
 }
 
-fn simulate(plan: Plan, resources: &Resources) -> Result<Simulation, String> {
+fn simulate(plan: Model, resources: &Resources) -> Result<Simulation, String> {
     let mut simulation = Simulation::with_resources(plan, resources).map_err(|error| error.to_string())?;
     simulation.run().map_err(|error| error.to_string())?;
     Ok(simulation)
@@ -95,7 +95,7 @@ impl<'a> Trial<'a> {
             case,
             folder,
             resources,
-            model: record.model(),
+            model: record.model.clone(),
             summary: summarise(&record),
             record,
             snapshot,

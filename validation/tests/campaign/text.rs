@@ -48,7 +48,7 @@ static RESOLVED: LazyLock<BTreeMap<&str, (Template, Model)>> = LazyLock::new(|| 
         let text = format!(r#"(version: 1, base: "{}")"#, &feature["on ".len()..]);
         let template = Template::parse(&text, Path::new("a.ron"), &Library::default(), Sources::default());
         let template = template.expect("a preset");
-        let model = Model::from(&template.resolve("base", &[]).expect("a preset").0);
+        let model = template.resolve("base", &[]).expect("a preset").0;
         (*feature, (template, model))
     };
     PRESETS.iter().map(resolve).collect()

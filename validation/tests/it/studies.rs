@@ -1,7 +1,7 @@
 //! The generated studies: their pages, and how these are written.
 
 use anyhow::Result;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
 use std::fs;
 use std::num::NonZeroUsize;
@@ -21,7 +21,7 @@ impl Study for Small {
         "small"
     }
 
-    fn samples(&self, _: &Lab) -> Result<Vec<Plan>> {
+    fn samples(&self, _: &Lab) -> Result<Vec<Model>> {
         let text = "(version: 1, run: (blocks: 2, warm_up: 0), nodes: (count: 24), workload: Empty)";
         let changes = Changes { seed: Some(self.0), ..Changes::default() };
         Ok(vec![Scenario::parse(text, Path::new("small.ron"), &Library::default(), &changes)?.base])

@@ -169,7 +169,7 @@ fn every_shipped_scenario_has_the_headline_and_the_table_that_the_command_prints
         let manifest = sim_core::observe::reader::read_manifest(&folder).expect("the command's results");
         let scenario =
             crate::files::check::check(own.text, Path::new(own.name)).scenario.expect("it is sound");
-        assert!(scenario.plans().eq(manifest.arms.iter().map(|arm| &arm.plan)), "{}: other plans", own.name);
+        assert!(scenario.plans().eq(manifest.arms.iter().map(|arm| &arm.model)), "{}: other plans", own.name);
         if seconds(&printed) <= REPEATED_S {
             crate::command::Command::AnswerShipped(position).run(window.state_mut(), &context);
         } else {

@@ -2,7 +2,7 @@
 
 use super::*;
 use sim_core::scenario::Scenario;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::Resources;
 
 /// The small chain with two arms that repeat its blocks and one that cannot.
@@ -49,7 +49,7 @@ fn go(window: &mut Harness<'_, App>, at_ns: u64) {
 fn compared_arms_stand_on_one_clock_and_have_the_digests_they_have_without_the_window() {
     let mut window = compared("compare.ron");
     let scenario = window.state().session.opened.as_ref().expect("it is open").scenario.clone();
-    let ends: Vec<u64> = scenario.plans().filter_map(Plan::end_ns).collect();
+    let ends: Vec<u64> = scenario.plans().filter_map(Model::end_ns).collect();
     let at = 9_123_456_789;
     assert!(ends.iter().all(|end| *end > at));
     // There and back, so that checkpoints and replay take part.
@@ -60,10 +60,10 @@ fn compared_arms_stand_on_one_clock_and_have_the_digests_they_have_without_the_w
     }
     assert_eq!(window.state().session.frame.verified.map(|(_, equal)| equal), Some(true));
     // As an experiment does it: the base to its end, then the arms with its contents.
-    let mut base = Simulation::new(scenario.base.clone()).expect("the plan is sound");
+    let mut base = Simulation::of(scenario.base.clone()).expect("the plan is sound");
     base.run().expect("it runs");
     let contents = Arc::new(base.contents());
-    let alone = |plan: &Plan, pinned: bool| {
+    let alone = |plan: &Model, pinned: bool| {
         let resources = Resources { pinned: pinned.then(|| Arc::clone(&contents)), ..Resources::default() };
         let mut run = Simulation::with_resources(plan.clone(), &resources).expect("the plan is sound");
         run.run_until(SimTime(at), u64::MAX).expect("it runs");

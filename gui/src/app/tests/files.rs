@@ -95,7 +95,7 @@ fn a_run_that_was_changed_is_saved_and_replays_from_the_file_to_the_same_digest(
     assert!(saved.starts_with("// Question: does the window work?\n(\n  version: 1"), "{saved}");
     let scenario = Scenario::load(&path).expect("what is saved can be read");
     assert_eq!(scenario.base.interventions, window.state().session.frame.interventions.to_vec());
-    let mut alone = Simulation::new(scenario.base).expect("the plan is sound");
+    let mut alone = Simulation::of(scenario.base).expect("the plan is sound");
     alone.run().expect("it runs");
     assert_eq!(alone.digest(), digest);
     // What `lightcone run` prints and writes into the manifest.

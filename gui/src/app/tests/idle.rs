@@ -48,7 +48,7 @@ fn a_mined_chain_skips_its_idle_hours_and_has_neither_stake_nor_votes() {
     }
     let session = &window.state().session;
     let mut alone =
-        Simulation::new((**session.plan().expect("it is open")).clone()).expect("the plan is sound");
+        Simulation::of((**session.plan().expect("it is open")).clone()).expect("the plan is sound");
     alone.run().expect("it runs");
     assert_eq!(alone.finish().digest, session.digests()[0]);
 }

@@ -15,7 +15,7 @@ fn url(text: &str) -> String {
 #[test]
 fn a_link_runs_to_the_digest_of_its_scenario_and_a_damaged_one_changes_nothing() {
     let scenario = Scenario::load(file("linked.ron", SMALL)).expect("it is sound");
-    let mut alone = Simulation::new(scenario.base).expect("the plan is sound");
+    let mut alone = Simulation::of(scenario.base).expect("the plan is sound");
     alone.run().expect("it runs");
     let (mut window, _home) = start_page();
     let (context, url) = (window.ctx.clone(), url(SMALL));
@@ -61,8 +61,8 @@ fn frames_summaries_and_answers_survive_their_encoding() {
     assert_survives(&*session.frame);
     assert_survives(session.whole().expect("it is added up"));
     assert_survives(session.placement().expect("it is set up"));
-    let plan: &crate::change::Plan = session.plan().expect("it is open");
-    assert_eq!(wire::read_request::<crate::change::Plan>(&wire::request(plan)), *plan);
+    let plan: &crate::change::Model = session.plan().expect("it is open");
+    assert_eq!(wire::read_request::<crate::change::Model>(&wire::request(plan)), *plan);
 
     let context = window.ctx.clone();
     window.state_mut().answer(&context);

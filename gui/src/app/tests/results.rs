@@ -3,7 +3,7 @@
 use super::*;
 use sim_core::observe::{ReportMeta, WriteOptions, analyse, write_results};
 use sim_core::scenario::Scenario;
-use sim_core::simulation::experiment::{Monitor, run_paired};
+use sim_core::simulation::experiment::{Monitor, run_models};
 use std::num::NonZeroUsize;
 
 /// Runs the small chain with an arm and writes a folder, as `lightcone run --out` does.
@@ -12,7 +12,7 @@ fn results(name: &str) -> PathBuf {
     let path = file(&format!("{name}.ron"), &SMALL.replace("workload:", arm));
     let scenario = Scenario::load(&path).expect("it is sound");
     let threads = NonZeroUsize::MIN;
-    let records = run_paired(&scenario.base, &scenario.arms, threads, &Monitor::new(2)).expect("it runs");
+    let records = run_models(&scenario.models(), threads, &Monitor::new(2)).expect("it runs");
     let folder = path.with_extension("results");
     let meta = ReportMeta { scenario_name: name.to_owned(), ..ReportMeta::default() };
     let options = WriteOptions { overwrite: true, ..WriteOptions::default() };
@@ -98,7 +98,7 @@ fn a_folder_that_is_broken_or_of_another_version_is_a_message_and_the_app_goes_o
         until(&mut window, "it is refused", |app| app.notices.list().iter().any(|n| n.text.contains(what)));
         assert!(window.state().results.folders.is_empty());
     };
-    std::fs::write(&manifest, sound.replace("lightcone-result/1", "lightcone-result/7")).expect("written");
+    std::fs::write(&manifest, sound.replace("lightcone-result/2", "lightcone-result/7")).expect("written");
     refused("lightcone-result/7");
     std::fs::write(&manifest, &sound).expect("written");
     std::fs::write(folder.join("blocks.parquet"), "no table").expect("written");

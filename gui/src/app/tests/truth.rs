@@ -38,7 +38,7 @@ fn throughput_and_verdict_of_a_broken_chain_are_those_of_the_report() {
     let mut window = window("broken-chain.ron", BROKEN);
     finished(&mut window);
     let scenario = Scenario::load(file("broken-chain.ron", BROKEN)).expect("it is sound");
-    let mut alone = Simulation::new(scenario.base).expect("the plan is sound");
+    let mut alone = Simulation::of(scenario.base).expect("the plan is sound");
     alone.run().expect("it runs");
     let record = alone.finish();
     let analysis = analyse(std::slice::from_ref(&record));
@@ -99,7 +99,7 @@ fn the_whole_run_so_far_is_that_of_a_shorter_plan() {
     until(&mut window, "it is added up", |app| app.session.whole().is_some_and(|whole| whole.at_ns == now));
     let shorter = text.replace("blocks: 8", "blocks: 5");
     let scenario = Scenario::load(file("shorter.ron", &shorter)).expect("it is sound");
-    let mut alone = Simulation::new(scenario.base).expect("the plan is sound");
+    let mut alone = Simulation::of(scenario.base).expect("the plan is sound");
     alone.run().expect("it runs");
     let expected = analyse(&[alone.finish()]);
     let whole = window.state().session.whole().expect("it is added up");

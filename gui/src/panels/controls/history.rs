@@ -8,11 +8,11 @@ use crate::panels::Cx;
 use crate::session::effects::State;
 use crate::theme::size;
 use eframe::egui::{Align, Button, Label, Layout, ProgressBar, RichText, Ui};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use std::time::Duration;
 
 /// What was changed, newest first, and the ways back.
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Plan) {
+pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model) {
     let (tokens, frame) = (cx.tokens, &cx.session.frame);
     let small = |ui: &mut Ui, text: String, colour| {
         ui.add(Label::new(RichText::new(text).size(size::SMALL).color(colour)).wrap())

@@ -5,10 +5,10 @@ use crate::format;
 use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Area, Button, Frame, Label, Margin, Order, Pos2, RichText, Stroke, Ui, vec2};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 
 /// Draws the offer, if there is one. It floats beside the controls, whose top right `corner` is given, so that they stay in place.
-pub fn show(ui: &mut Ui, session: &mut Session, tokens: &Tokens, plan: &Plan, corner: Pos2) {
+pub fn show(ui: &mut Ui, session: &mut Session, tokens: &Tokens, plan: &Model, corner: Pos2) {
     let (Some(change), Some(opened)) = (session.too_late.clone(), &session.opened) else { return };
     let slot = |slots: u32| opened.slot_ns * u64::from(slots);
     let first = slot(plan.run.warm_up + 1);

@@ -1,12 +1,13 @@
 //! The controls for the nodes of a selector.
 
 use super::{Controls, FACTOR, Knob, ppm, times, to_ppm};
-use crate::change::{Algorithm, Change, Levels, Plan, Scope, class_name, region_name};
+use crate::change::{Algorithm, Change, Levels, Scope, class_name, region_name};
 use crate::format;
 use crate::theme::{Tokens, size};
 use crate::worker::Frame;
 use eframe::egui::{self, Button, CollapsingHeader, ComboBox, DragValue, Label, RichText, Ui, WidgetInfo};
-use sim_core::scenario::plan::{ChainPlan, Role, Selector, ShareOf};
+use sim_core::scenario::model::{ChainModel, Model};
+use sim_core::scenario::plan::{Role, Selector, ShareOf};
 use sim_core::scenario::population::Population;
 use std::sync::Arc;
 
@@ -14,13 +15,13 @@ use std::sync::Arc;
 #[derive(Default)]
 pub(super) struct Selection {
     selector: Selector,
-    population: Option<(Arc<Plan>, Population)>,
+    population: Option<(Arc<Model>, Population)>,
     selected: Option<(Selector, Vec<bool>)>,
 }
 
 impl Selection {
     /// The nodes of a plan. A selector holds positions in one plan, so another plan resets it.
-    pub(super) fn population(&mut self, plan: &Arc<Plan>) -> &Population {
+    pub(super) fn population(&mut self, plan: &Arc<Model>) -> &Population {
         if !self.population.as_ref().is_some_and(|(own, _)| Arc::ptr_eq(own, plan)) {
             *self = Self::default();
         }
@@ -28,7 +29,7 @@ impl Selection {
     }
 
     /// Shows the conditions and the share, and returns the number of selected nodes with a sentence about them.
-    fn edit(&mut self, ui: &mut Ui, plan: &Arc<Plan>) -> (usize, String) {
+    fn edit(&mut self, ui: &mut Ui, plan: &Arc<Model>) -> (usize, String) {
         self.population(plan);
         let Self { selector, population: Some((_, population)), selected } = self else {
             return Default::default();
@@ -92,7 +93,7 @@ fn choose<T: PartialEq>(
 }
 
 /// Shows a control, disabled with the reason if the plan refuses its change.
-fn if_allowed(ui: &mut Ui, plan: &Plan, change: &Change, show: impl FnOnce(&mut Ui)) {
+fn if_allowed(ui: &mut Ui, plan: &Model, change: &Change, show: impl FnOnce(&mut Ui)) {
     let refusal = change.check(plan).err().map(|error| error.to_string());
     let refusal = refusal.or_else(|| change.without_effect(plan).map(str::to_owned));
     let response = ui.add_enabled_ui(refusal.is_none(), show).response;
@@ -106,7 +107,7 @@ impl Controls {
         &mut self,
         ui: &mut Ui,
         tokens: &Tokens,
-        (plan, frame): (&Arc<Plan>, &Frame),
+        (plan, frame): (&Arc<Model>, &Frame),
         made: &mut Vec<Change>,
     ) {
         let header = RichText::new("A group of nodes").size(size::SMALL).color(tokens.faint).strong();
@@ -140,7 +141,7 @@ impl Controls {
         &mut self,
         ui: &mut Ui,
         tokens: &Tokens,
-        (plan, levels, of): (&Plan, &Levels, Scope),
+        (plan, levels, of): (&Model, &Levels, Scope),
         made: &mut Vec<Change>,
     ) {
         type Make = fn(f64) -> Change;
@@ -193,7 +194,7 @@ impl Controls {
             ("Group: Block-STM", Algorithm::BlockStm),
             ("Group: by access lists", Algorithm::AccessList),
         ];
-        let has_lists = plan.chains.iter().all(ChainPlan::has_access_lists);
+        let has_lists = plan.chains.iter().all(ChainModel::has_access_lists);
         for (name, algorithm) in
             algorithms.into_iter().filter(|(_, own)| has_lists || *own != Algorithm::AccessList)
         {

@@ -8,11 +8,11 @@ use crate::session::causes::{Kind, Spent};
 use crate::theme::{Tokens, size};
 use eframe::egui::{Grid, Rect, RichText, Role, Sense, Ui, WidgetInfo, vec2};
 use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::snapshot::GroupDetail;
 use std::collections::BTreeMap;
 
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Plan) {
+pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model) {
     let tokens = cx.tokens;
     let Some(placement) = cx.session.placement().cloned() else { return };
     let nodes = cx.session.selection.nodes.clone();

@@ -7,13 +7,13 @@ use crate::session::Ends;
 use crate::theme::Tokens;
 use eframe::egui::{Grid, RichText, Ui};
 use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::snapshot::{Leg, LinkDetail, Message};
 
 /// Messages listed in the panel; the table beside it has all.
 const LISTED: usize = 14;
 
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Plan, ends: Ends) {
+pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model, ends: Ends) {
     let tokens = cx.tokens;
     let [a, b] = ends;
     title(ui, tokens, &format!("Link {a} - {b}"), "");

@@ -7,10 +7,10 @@ use crate::session::late::Deadline;
 use crate::theme::Tokens;
 use eframe::egui::{Align, Grid, Label, Rect, RichText, Role, Sense, Ui, WidgetInfo, vec2};
 use sim_core::net::message::MessageKind;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::snapshot::{BlockSummary, NO_SENDER, NodeDetail, PartsWith};
 
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Plan, detail: &NodeDetail) {
+pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model, detail: &NodeDetail) {
     let tokens = cx.tokens;
     let region = region_name(plan, detail.region as usize);
     let class = class_name(plan, detail.class as usize);
@@ -190,7 +190,7 @@ fn served(ui: &mut Ui, cx: &mut Cx<'_>, detail: &NodeDetail) {
 }
 
 /// The links of a node: to whom, how far, whether the block came or went over it first, what waits for it.
-fn neighbours(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Plan, detail: &NodeDetail) {
+fn neighbours(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model, detail: &NodeDetail) {
     let tokens = cx.tokens;
     let Some(placement) = cx.session.placement().cloned() else { return };
     let list = placement.topology.neighbours(detail.node);

@@ -12,7 +12,7 @@ use sim_core::observe::plot::canvas::Canvas;
 use sim_core::observe::plot::svg::{Anchor, TextStyle};
 use sim_core::observe::plot::table::{Cell, DataTable};
 use sim_core::observe::plot::theme as paper;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::Placement;
 use std::collections::BTreeMap;
 use std::f32::consts::TAU;
@@ -36,7 +36,7 @@ pub struct Whole {
 }
 
 impl Whole {
-    pub fn new(plan: &Plan, placement: &Arc<Placement>) -> Self {
+    pub fn new(plan: &Model, placement: &Arc<Placement>) -> Self {
         let table = &plan.network.latency.regions;
         let mut members: Vec<Vec<u32>> = vec![Vec::new(); table.len()];
         for (node, region) in placement.regions.iter().enumerate() {
@@ -237,7 +237,7 @@ impl Whole {
         Some(table)
     }
 
-    pub fn drawing(&self, plan: &Plan) -> Option<String> {
+    pub fn drawing(&self, plan: &Model) -> Option<String> {
         let mut canvas = Canvas::column("Network topology", &self.title());
         let (middle, reach) = ((paper::COLUMN_WIDTH / 2.0, canvas.top + 165.0), 105.0);
         let at = |v: Vec2| (middle.0 + f64::from(v.x) * reach, middle.1 + f64::from(v.y) * reach);

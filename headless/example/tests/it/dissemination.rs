@@ -97,7 +97,7 @@ fn run(gossip: &str, set: &[&str]) -> Result<RunRecord, String> {
     let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
     let scenario = Scenario::parse(&text, Path::new("own.ron"), &Library::default(), &changes)
         .map_err(|e| e.to_string())?;
-    let mut simulation = Simulation::new(scenario.base).map_err(|error| error.to_string())?;
+    let mut simulation = Simulation::of(scenario.base).map_err(|error| error.to_string())?;
     simulation.run().map_err(|error| error.to_string())?;
     Ok(simulation.finish())
 }

@@ -5,7 +5,7 @@ mod dissemination;
 use sim_core::extension::{RegisterError, conformance, register_workload};
 use sim_core::observe::record::Ending;
 use sim_core::scenario::written;
-use sim_core::{ArmSummary, Changes, Library, Plan, Scenario, Simulation, summarise};
+use sim_core::{ArmSummary, Changes, Library, Model, Scenario, Simulation, summarise};
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -25,7 +25,7 @@ fn register() {
     ONCE.call_once(|| example_extensions::register().expect("the names are free"));
 }
 
-fn plan(text: &str, set: &[&str]) -> Result<Plan, String> {
+fn plan(text: &str, set: &[&str]) -> Result<Model, String> {
     register();
     let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
     let scenario = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &changes);
@@ -34,7 +34,7 @@ fn plan(text: &str, set: &[&str]) -> Result<Plan, String> {
 
 fn run(text: &str, set: &[&str]) -> ArmSummary {
     let mut simulation =
-        Simulation::new(plan(text, set).unwrap_or_else(|error| panic!("{error}"))).expect("a plan");
+        Simulation::of(plan(text, set).unwrap_or_else(|error| panic!("{error}"))).expect("a plan");
     simulation.run().expect("it runs");
     summarise(&simulation.finish())
 }
@@ -220,7 +220,7 @@ fn the_program_runs_arms_a_sweep_and_find_over_a_parameter_of_its_own() {
         .expect("written");
     let record = sim_core::read_results(&dir.join("run")).expect("it opens").records.remove(0);
     assert_eq!(summarise(&record).blocks_canonical, 20);
-    let refused = Simulation::new(record.plan).err().expect("refused").to_string();
+    let refused = Simulation::of(record.model).err().expect("refused").to_string();
     assert!(refused.contains("does not have the extension Absent (version 1)"), "{refused}");
 }
 

@@ -4,12 +4,15 @@ use super::{copy, fine, kept, own};
 use parquet::file::reader::SerializedFileReader;
 use serde_json::Value;
 use sim_core::execution::profile;
+use sim_core::observe::reader::read_manifest;
 use sim_core::observe::record::{MessageKind, Resource};
 use sim_core::observe::{ReportMeta, WriteOptions, analyse, read_results, write_results};
 use sim_core::scenario::Scenario;
 use sim_core::sweep::find;
+use sim_core::{Monitor, run_models};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
+use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
 /// Values by the name of their column or JSON field.
@@ -78,6 +81,41 @@ fn changes(source: &Path, stored: &Values, now: &Values, exempt: &[&str]) -> Str
         .collect()
 }
 
+/// The values of a stored plan that its model lacks. They have moved, so only the name of their field and their number count.
+fn lost_settings(plan: &Value, model: &Value) -> Vec<String> {
+    let by_name = |tree: &Value| {
+        let mut counts = BTreeMap::<String, usize>::new();
+        for (path, values) in leaves(tree) {
+            for value in values {
+                *counts.entry(format!("{} {value}", path.rsplit('.').next().unwrap())).or_default() += 1;
+            }
+        }
+        counts
+    };
+    // These only said where a plan kept its hosts and its `counts_redundant`.
+    const MARKS: [&str; 4] =
+        [r#"protocols "Proof""#, r#"name "hosts""#, "version 1", r#"links "MaxMinCounted""#];
+    let kept = by_name(model);
+    let is_lost = |(setting, count): &(String, usize)| {
+        kept.get(setting) < Some(count) && !MARKS.contains(&setting.as_str())
+    };
+    by_name(plan).into_iter().filter(is_lost).map(|(setting, _)| setting).collect()
+}
+
+#[test]
+fn a_result_of_the_last_release_runs_again_with_its_digests() {
+    for folder in folders(&[], &["000d4c03/results/economy", "000d4c03/results/hosts"]) {
+        let arms = read_manifest(&folder).unwrap().arms;
+        let models: Vec<_> = arms.iter().map(|arm| arm.model.clone()).collect();
+        let records = run_models(&models, NonZeroUsize::MIN, &Monitor::new(models.len())).unwrap();
+        assert!(
+            records.iter().map(|record| &record.digest).eq(arms.iter().map(|arm| &arm.digest)),
+            "{}",
+            folder.display()
+        );
+    }
+}
+
 #[test]
 fn merging_a_stored_sweep_reproduces_its_tables() {
     let mut found = String::new();
@@ -134,9 +172,13 @@ fn a_result_folder_that_is_read_and_written_again_keeps_its_values() {
             }
         }
         found += &changes(&stored, &then, &now, &[]);
-        for (file, exempt) in [("manifest.json", &[".wall_seconds"][..]), ("summary.json", &[])] {
+        for (file, exempt) in [("manifest.json", &[".wall_seconds", ".plan"][..]), ("summary.json", &[])] {
             let [then, now] = [&stored, &again].map(|folder| leaves(&json(&folder.join(file))["arms"]));
             found += &changes(&stored.join(file), &then, &now, exempt);
+        }
+        let [then, now] = [&stored, &again].map(|folder| json(&folder.join("manifest.json"))["arms"].take());
+        for (plan, model) in then.as_array().unwrap().iter().zip(now.as_array().unwrap()) {
+            assert_eq!(lost_settings(&plan["plan"], &model["model"]), [""; 0], "{}", stored.display());
         }
     }
     assert!(found.is_empty(), "{found}");

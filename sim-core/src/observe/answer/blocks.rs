@@ -8,7 +8,8 @@ use crate::observe::measure::{ArmSummary, counts};
 use crate::observe::record::{BlockRecord, Resource};
 use crate::observe::stats::relative_change;
 use crate::observe::tally::at_nodes;
-use crate::scenario::plan::{Plan, WorkloadPlan};
+use crate::scenario::model::Model;
+use crate::scenario::plan::WorkloadPlan;
 
 /// Blocks on a chain's own network.
 pub struct Blocks;
@@ -42,7 +43,7 @@ pub fn no_verdict(blocks: u64, gas_share: Option<f64>) -> Option<String> {
 
 /// Gas used over gas limit where people send transactions.
 fn gas_share(run: &Run<'_>) -> Option<f64> {
-    let users = run.record.plan.chains.iter().any(|chain| chain.workload.users().is_some());
+    let users = run.record.model.chains.iter().any(|chain| chain.workload.users().is_some());
     (users && run.summary.executes).then_some(run.summary.gas_utilisation)
 }
 
@@ -102,7 +103,7 @@ fn reaches_most(run: &Run<'_>) -> bool {
 
 /// Why the delay is not split by cause, if no block reached the two thirds of the stake that this needs.
 fn below_two_thirds(run: &Run<'_>) -> String {
-    let rules = run.record.model().chains.first().and_then(|chain| chain.voting.clone());
+    let rules = run.record.model.chains.first().and_then(|chain| chain.voting.clone());
     let quorum_ppm =
         rules.map(|own| own.finality_ppm.max(own.quorum_ppm)).filter(|ppm| *ppm < TWO_THIRDS_PPM);
     let Some(quorum) = quorum_ppm.map(|ppm| format::percent(ppm as f64 / 1e6)) else {
@@ -125,8 +126,8 @@ impl Subject for Blocks {
     }
 
     /// Where there are rollups, the blocks of an L1 without users of its own are no question.
-    fn asked(&self, plan: &Plan) -> bool {
-        let carries = |chain: &crate::scenario::plan::ChainPlan| {
+    fn asked(&self, plan: &Model) -> bool {
+        let carries = |chain: &crate::scenario::model::ChainModel| {
             !matches!(chain.workload, WorkloadPlan::Empty) || !chain.consensus.executes()
         };
         plan.rollups.is_empty() || plan.chains.iter().any(carries)

@@ -5,7 +5,7 @@ use super::{Run, Subject};
 use crate::observe::burst::{GroupFaring, INCLUSION_SLOTS};
 use crate::observe::format::three_digits;
 use crate::observe::record::Group;
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 
 /// A burst of demand.
 pub struct Burst;
@@ -27,7 +27,7 @@ impl Subject for Burst {
         "burst"
     }
 
-    fn asked(&self, plan: &Plan) -> bool {
+    fn asked(&self, plan: &Model) -> bool {
         let first = plan.chains.first().and_then(|chain| chain.workload.users());
         first.is_some_and(|users| users.burst.is_some())
     }

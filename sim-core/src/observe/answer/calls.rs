@@ -6,14 +6,14 @@ use crate::execution::stages::Stage;
 use crate::observe::format::{count, percent, three_digits};
 use crate::observe::record::{ApplicationRecord, RunRecord};
 use crate::records::stages::{of_chains, of_fleets};
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 
 /// The calls of an application.
 pub(super) struct Calls;
 
 /// The stage that takes longer than the transactions, if there is one, as the end of a sentence.
 fn larger_stage(record: &RunRecord, name: &str) -> Option<String> {
-    let is_own = |chain: u32| record.plan.chains.get(chain as usize).is_some_and(|own| own.name == name);
+    let is_own = |chain: u32| record.model.chains.get(chain as usize).is_some_and(|own| own.name == name);
     let of_fleet = || of_fleets(record).find(|role| role.fleet == name).map(|role| role.stages);
     let own = of_chains(record, &is_own).or_else(of_fleet)?;
     let (stage, time_ns) = Stage::ALL.into_iter().zip(own.times_ns()).max_by_key(|(_, ns)| *ns)?;
@@ -23,7 +23,7 @@ fn larger_stage(record: &RunRecord, name: &str) -> Option<String> {
 }
 
 fn sentence(record: &RunRecord, application: &ApplicationRecord) -> Option<String> {
-    let is_alone = record.plan.chains.len() + record.plan.rollups.len() == 1;
+    let is_alone = record.model.chains.len() + record.model.rollups.len() == 1;
     let place = if is_alone { String::new() } else { format!(" on `{}`", application.name) };
     let (gas, reverted) =
         (count(application.gas_per_call()?.round() as u64), percent(application.revert_share()?));
@@ -69,7 +69,7 @@ impl Subject for Calls {
         "calls"
     }
 
-    fn asked(&self, _: &Plan) -> bool {
+    fn asked(&self, _: &Model) -> bool {
         true
     }
 

@@ -5,13 +5,13 @@ use super::{Run, Subject};
 use crate::observe::format::{change, count, duration};
 use crate::observe::measure::{ChainSummary, overrun_ns};
 use crate::observe::stats::{Distribution, relative_change};
-use crate::scenario::plan::{ChainPlan, Plan};
+use crate::scenario::model::{ChainModel, Model};
 
 /// The chains of a plan, one by one.
 pub(super) struct Chains;
 
 /// The percentiles that describe a chain, with their names.
-fn latencies<'a>(chain: &'a ChainSummary, plan: &ChainPlan) -> Vec<(&'static str, &'a Distribution)> {
+fn latencies<'a>(chain: &'a ChainSummary, plan: &ChainModel) -> Vec<(&'static str, &'a Distribution)> {
     match plan.consensus.executes() {
         true => vec![("verified", &chain.to_verified), ("final", &chain.to_final)],
         false => vec![("arrived", &chain.to_verified)],
@@ -28,7 +28,7 @@ impl Subject for Chains {
         "chains"
     }
 
-    fn asked(&self, _: &Plan) -> bool {
+    fn asked(&self, _: &Model) -> bool {
         true
     }
 
@@ -37,7 +37,7 @@ impl Subject for Chains {
     }
 
     fn sentences(&self, run: &Run<'_>, _: &[Statement]) -> Vec<String> {
-        let sentence = |(chain, plan): (&ChainSummary, &ChainPlan)| {
+        let sentence = |(chain, plan): (&ChainSummary, &ChainModel)| {
             let interval_ns = chain.block_interval_ns?;
             if run.summary.chains.len() == 1 {
                 let (achieved, planned) =
@@ -59,7 +59,7 @@ impl Subject for Chains {
                 times.join(", ")
             ))
         };
-        run.summary.chains.iter().zip(&run.record.plan.chains).filter_map(sentence).collect()
+        run.summary.chains.iter().zip(&run.record.model.chains).filter_map(sentence).collect()
     }
 
     fn changes(
@@ -67,7 +67,7 @@ impl Subject for Chains {
         (base, _): (&Run<'_>, &[Statement]),
         (arm, _): (&Run<'_>, &[Statement]),
     ) -> Vec<String> {
-        let compared = |(chain, plan): (&ChainSummary, &ChainPlan)| {
+        let compared = |(chain, plan): (&ChainSummary, &ChainModel)| {
             let before = base.summary.chains.iter().find(|own| own.name == chain.name)?;
             if base.summary.chains.len() == 1 {
                 let (before_ns, after_ns) = (before.block_interval_ns?, chain.block_interval_ns?);
@@ -83,7 +83,7 @@ impl Subject for Chains {
                 latencies(before, plan).into_iter().zip(latencies(chain, plan)).map(relative).collect();
             Some(format!("`{}` {}", chain.name, times.join(" and ")))
         };
-        arm.summary.chains.iter().zip(&arm.record.plan.chains).filter_map(compared).collect()
+        arm.summary.chains.iter().zip(&arm.record.model.chains).filter_map(compared).collect()
     }
 
     fn how(&self, _: &Run<'_>) -> Option<String> {

@@ -10,7 +10,7 @@ use crate::observe::record::{RunRecord, SecondStart};
 use crate::observe::rollup_summary::over;
 use crate::observe::saturation::{self, RollupBottleneck};
 use crate::rollup::economy::record::DISTINCT;
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 
 /// A sentence names at most this many venues.
 const NAMED: usize = 4;
@@ -98,13 +98,13 @@ fn classes(run: &RunRecord) -> Option<String> {
 /// The L1's base fee, if it is a venue: demand may have taken it far from the stated one.
 fn l1_fee(run: &RunRecord) -> Option<String> {
     let mean_wei = run.rollups.venues.iter().find(|venue| venue.chain == 0)?.base_fee_wei;
-    let [mean, stated] = [mean_wei, run.plan.chains[0].initial_base_fee_wei as f64].map(price);
+    let [mean, stated] = [mean_wei, run.model.chains[0].initial_base_fee_wei as f64].map(price);
     Some(format!("The L1's base fee averages {mean}, whereas `chain.base_fee` is {stated}."))
 }
 
 /// The venues' appeals, if they decide where funds are.
 fn appeals(run: &RunRecord) -> Option<String> {
-    let (model, solved) = (run.model(), run.plan.economy()?.equilibrium?);
+    let (model, solved) = (&run.model, run.model.economy.as_ref()?.equilibrium?);
     let how = match solved.fits_appeal {
         true if model.inherits_appeal() => "are fitted to the shares of the base",
         true => "are fitted, so the shares of the actions are inputs. The fitted appeals are",
@@ -123,7 +123,7 @@ fn congestion(run: &Run<'_>) -> String {
         }
         None => "Congestion costs users little or nothing.".to_owned(),
         Some((limit @ (RollupBottleneck::GasLimit | RollupBottleneck::L1Blocks), shown))
-            if run.record.model().fleets_with_l1().iter().any(|fleet| fleet.key_cap_ppm().is_some()) =>
+            if run.record.model.fleets_with_l1().iter().any(|fleet| fleet.key_cap_ppm().is_some()) =>
         {
             format!(
                 "Congestion comes mainly from {}, or from the cap on one account's part of it ({shown}).",
@@ -147,7 +147,7 @@ impl Subject for Economy {
         "economy"
     }
 
-    fn asked(&self, _: &Plan) -> bool {
+    fn asked(&self, _: &Model) -> bool {
         true
     }
 
@@ -165,7 +165,7 @@ impl Subject for Economy {
             .map(|own| format!("`{}`", own.name()))
             .collect();
         let state = match &summary.equilibrium {
-            None if run.plan.economy().is_some_and(|economy| economy.l1.is_some()) => {
+            None if run.model.economy.as_ref().is_some_and(|economy| economy.l1.is_some()) => {
                 "This is no equilibrium: funds, liquidity and the L1's first base fee are inputs, and the rollups' fees start at their minimum.".to_owned()
             }
             None => {
@@ -177,7 +177,7 @@ impl Subject for Economy {
             }
             Some(own) => format!(
                 "This is an equilibrium{}, with a residual of {:.3} after {} runs and a blob fee of {} gwei{}.",
-                if run.plan.interventions.is_empty() { "" } else { " only until the first intervention" },
+                if run.model.interventions.is_empty() { "" } else { " only until the first intervention" },
                 own.residual,
                 own.runs,
                 three_digits(own.blob_fee_wei / 1e9),

@@ -33,7 +33,7 @@ pub struct Health {
 /// The health of a run's chains outside the warm-up.
 pub fn of(run: &RunRecord) -> Health {
     let mut sum = Health::default();
-    let model = run.model();
+    let model = &run.model;
     for (index, chain) in model.chains.iter().enumerate() {
         if !chain.consensus.executes() {
             continue;
@@ -45,7 +45,7 @@ pub fn of(run: &RunRecord) -> Health {
         let is_early = match run.measurement(index).ending {
             Ending::Stalled => false,
             Ending::CutOff => chain.epochs().is_some(),
-            Ending::Complete => stops_early(&model, index as u32),
+            Ending::Complete => stops_early(model, index as u32),
         };
         let settled = || canonical().filter(|block| is_early || block.final_quantiles_ns[0].is_some());
         let last = |slot: Option<u32>| slot.map_or(0, u64::from);

@@ -5,7 +5,7 @@ use super::{Run, Subject};
 use crate::observe::bridges::{self, TravellersSummary};
 use crate::observe::format::count;
 use crate::observe::record::{OUTCOMES, Outcome};
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 
 /// Journeys over rollups.
 pub struct Journeys;
@@ -57,7 +57,7 @@ impl Subject for Journeys {
         "journeys"
     }
 
-    fn asked(&self, plan: &Plan) -> bool {
+    fn asked(&self, plan: &Model) -> bool {
         plan.rollups.iter().any(|fleet| !fleet.travellers.is_empty()) || !plan.bridging_of(0).1.is_empty()
     }
 

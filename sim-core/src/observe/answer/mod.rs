@@ -31,7 +31,7 @@ use super::measure::ArmSummary;
 use super::record::RunRecord;
 use super::rollups::{self, FleetSummary};
 use crate::consensus::Ending;
-use crate::scenario::plan::{FleetPlan, Plan};
+use crate::scenario::model::{FleetModel, Model};
 use facts::{Statement, differences};
 use limits::Binding;
 use serde::Serialize;
@@ -55,11 +55,11 @@ impl<'a> Run<'a> {
     /// Fleets of a kind, with their plans.
     fn fleets_of(
         &self,
-        is: fn(&FleetPlan) -> bool,
-    ) -> impl Iterator<Item = (&FleetSummary<'a>, &'a FleetPlan)> {
-        let chains = self.record.plan.chains.len();
+        is: fn(&FleetModel) -> bool,
+    ) -> impl Iterator<Item = (&FleetSummary<'a>, &'a FleetModel)> {
+        let chains = self.record.model.chains.len();
         let plan = move |fleet: &FleetSummary<'a>| {
-            self.record.plan.rollups.get((fleet.fleet.chain as usize).checked_sub(chains)?)
+            self.record.model.rollups.get((fleet.fleet.chain as usize).checked_sub(chains)?)
         };
         self.fleets.iter().filter_map(move |fleet| Some((fleet, plan(fleet).filter(|plan| is(plan))?)))
     }
@@ -71,7 +71,7 @@ pub trait Subject: Sync {
     fn name(&self) -> &'static str;
 
     /// Whether a plan asks about it.
-    fn asked(&self, plan: &Plan) -> bool;
+    fn asked(&self, plan: &Model) -> bool;
 
     /// What a run says.
     fn tell(&self, run: &Run<'_>) -> Vec<Statement>;
@@ -197,7 +197,7 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
     told.retain(|(subject, by_run)| !subject.sentences(base, &by_run[0]).is_empty());
     if !base.record.rollups.venues.is_empty() {
         // It speaks for all venues at once.
-        let has_others = base.record.model().rollups.iter().any(|fleet| fleet.venue.is_none());
+        let has_others = base.record.model.rollups.iter().any(|fleet| fleet.venue.is_none());
         let is_covered =
             |name| [users::Users.name(), swaps::Swaps.name(), prices::Prices.name()].contains(&name);
         told.retain(|(subject, _)| has_others || !is_covered(subject.name()));
@@ -259,9 +259,9 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
 
 /// The base asks, or an arm where only arms have rollups.
 fn asked(subject: &dyn Subject, runs: &[Run<'_>]) -> bool {
-    let without = runs[0].record.plan.rollups.is_empty();
+    let without = runs[0].record.model.rollups.is_empty();
     runs.iter()
-        .map(|run| &run.record.plan)
+        .map(|run| &run.record.model)
         .enumerate()
         .any(|(n, plan)| (n == 0 || without && !plan.rollups.is_empty()) && subject.asked(plan))
 }

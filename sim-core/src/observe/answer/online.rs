@@ -3,7 +3,7 @@
 use super::facts::{Statement, list, time};
 use super::{Run, Subject};
 use crate::observe::metrics::{self, Missing, Value};
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 
 /// The nodes that an outage left running.
 pub(super) struct Online;
@@ -30,7 +30,7 @@ impl Subject for Online {
         "online nodes"
     }
 
-    fn asked(&self, _: &Plan) -> bool {
+    fn asked(&self, _: &Model) -> bool {
         true
     }
 

@@ -10,13 +10,14 @@ use crate::observe::metrics;
 use crate::observe::outages::Outages;
 use crate::observe::record::RunRecord;
 use crate::observe::stats::Sample;
-use crate::scenario::plan::{Change, Plan, Scope};
+use crate::scenario::model::Model;
+use crate::scenario::plan::{Change, Scope};
 
 /// Outages that end within the run, and partitions.
 pub struct Outage;
 
 /// When nodes came back, and which, in order.
-fn returns(plan: &Plan) -> impl Iterator<Item = (u64, Scope)> + '_ {
+fn returns(plan: &Model) -> impl Iterator<Item = (u64, Scope)> + '_ {
     plan.interventions.iter().filter_map(|made| match made.change {
         Change::Restore { of } => Some((made.at_ns, of)),
         _ => None,
@@ -25,11 +26,11 @@ fn returns(plan: &Plan) -> impl Iterator<Item = (u64, Scope)> + '_ {
 
 /// By observed node that came back: from then until it had executed every block of the canonical chain that was there before, ns.
 fn caught_up(run: &RunRecord) -> Sample {
-    let times = returns(&run.plan).flat_map(|(back_ns, of)| {
+    let times = returns(&run.model).flat_map(|(back_ns, of)| {
         let select = |of| {
-            run.plan.select(of, run.nodes.iter().map(|n| (n.region as usize, n.class as usize, n.stake)))
+            run.model.select(of, run.nodes.iter().map(|n| (n.region as usize, n.class as usize, n.stake)))
         };
-        let killed = run.plan.interventions.iter().filter_map(|made| match made.change {
+        let killed = run.model.interventions.iter().filter_map(|made| match made.change {
             Change::Kill { of } if made.at_ns <= back_ns => Some(select(of)),
             _ => None,
         });
@@ -106,19 +107,19 @@ impl Subject for Outage {
         "outage"
     }
 
-    fn asked(&self, plan: &Plan) -> bool {
+    fn asked(&self, plan: &Model) -> bool {
         returns(plan).next().is_some() && plan.rollups.is_empty() || is_partitioned(plan)
     }
 
     fn tell(&self, run: &Run<'_>) -> Vec<Statement> {
-        if is_partitioned(&run.record.plan) {
+        if is_partitioned(&run.record.model) {
             return vec![partition(run)];
         }
         let (times, health) = (caught_up(run.record), health::of(run.record));
         let empty = health.slots.saturating_sub(health.canonical);
         let slots = format!("{} of {}", count(empty), count(health.slots));
         // Under epochs, all measured blocks can become final at once; the sentence on finality gives its lag.
-        let has_epochs = run.record.model().chains.iter().any(|chain| chain.epochs().is_some());
+        let has_epochs = run.record.model.chains.iter().any(|chain| chain.epochs().is_some());
         let gap = longest_without_final(run.record).filter(|_| !has_epochs);
         let chain = [
             Some(Fact::worded(
@@ -141,7 +142,7 @@ impl Subject for Outage {
     }
 
     fn how(&self, run: &Run<'_>) -> Option<String> {
-        let how = if is_partitioned(&run.record.plan) {
+        let how = if is_partitioned(&run.record.model) {
             "Messages between the sides of a partition are lost. Its duration counts as latency in the parts of the delay."
         } else {
             "A node has caught up when it has executed all canonical blocks published before it came back online."
@@ -150,7 +151,7 @@ impl Subject for Outage {
     }
 }
 
-fn is_partitioned(plan: &Plan) -> bool {
+fn is_partitioned(plan: &Model) -> bool {
     plan.interventions.iter().any(|made| matches!(made.change, Change::Partition { .. }))
 }
 

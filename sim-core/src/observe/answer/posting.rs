@@ -4,7 +4,7 @@ use super::facts::{Fact, Statement};
 use super::{Run, Subject};
 use crate::observe::format::count;
 use crate::observe::stats::ratio;
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 
 /// Rollups that post.
 pub struct Posting;
@@ -15,7 +15,7 @@ impl Subject for Posting {
     }
 
     /// Many rollups, nothing that is traded, and time enough in the run for a batch of each.
-    fn asked(&self, plan: &Plan) -> bool {
+    fn asked(&self, plan: &Model) -> bool {
         let span_ns = plan.end_ns().unwrap_or(0);
         plan.rollups.iter().any(|fleet| {
             fleet.count > 1

@@ -4,12 +4,12 @@ use super::facts::{Fact, Statement};
 use super::swaps::is_market;
 use super::{Run, Subject};
 use crate::observe::{markets, welfare};
-use crate::scenario::plan::{FleetPlan, Plan};
+use crate::scenario::model::{FleetModel, Model};
 
 /// Prices of pools where there are others outside.
 pub struct Prices;
 
-fn is_priced(fleet: &FleetPlan) -> bool {
+fn is_priced(fleet: &FleetModel) -> bool {
     fleet.market.is_some() && is_market(fleet)
 }
 
@@ -18,7 +18,7 @@ impl Subject for Prices {
         "prices"
     }
 
-    fn asked(&self, plan: &Plan) -> bool {
+    fn asked(&self, plan: &Model) -> bool {
         plan.rollups.iter().any(is_priced)
     }
 

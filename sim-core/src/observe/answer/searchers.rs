@@ -4,12 +4,12 @@ use super::facts::{Fact, Statement};
 use super::{Run, Subject};
 use crate::observe::record::Party;
 use crate::observe::welfare;
-use crate::scenario::plan::{FleetPlan, Plan};
+use crate::scenario::model::{FleetModel, Model};
 
 /// Searchers.
 pub struct Searchers;
 
-fn is_probed(fleet: &FleetPlan) -> bool {
+fn is_probed(fleet: &FleetModel) -> bool {
     fleet.demand.trade.is_some_and(|trade| trade.searchers > 0)
 }
 
@@ -18,7 +18,7 @@ impl Subject for Searchers {
         "searchers"
     }
 
-    fn asked(&self, plan: &Plan) -> bool {
+    fn asked(&self, plan: &Model) -> bool {
         plan.rollups.iter().any(is_probed)
     }
 

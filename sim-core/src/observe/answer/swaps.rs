@@ -5,13 +5,14 @@ use super::{Run, Subject};
 use crate::observe::format::count;
 use crate::observe::stats::{Sample, ratio};
 use crate::observe::trades;
-use crate::scenario::plan::{FleetPlan, Plan, TxKind};
+use crate::scenario::model::{FleetModel, Model};
+use crate::scenario::plan::TxKind;
 
 /// Swaps whose sizes are followed.
 pub struct Swaps;
 
 /// Somebody swaps, and nobody crosses bridges or trades on several rollups at once: then that is the question.
-pub(super) fn is_market(fleet: &FleetPlan) -> bool {
+pub(super) fn is_market(fleet: &FleetModel) -> bool {
     let swaps = fleet.demand.mix.iter().any(|(kind, weight)| *kind == TxKind::Swap && *weight > 0);
     let crosses = !fleet.bridges.is_empty() || fleet.travellers.iter().any(|t| t.policy.is_together());
     fleet.demand.trade.is_some() && swaps && !crosses
@@ -22,7 +23,7 @@ impl Subject for Swaps {
         "swaps"
     }
 
-    fn asked(&self, plan: &Plan) -> bool {
+    fn asked(&self, plan: &Model) -> bool {
         plan.rollups.iter().any(is_market)
     }
 

@@ -8,13 +8,14 @@ use super::{Run, Subject};
 use crate::observe::format::count;
 use crate::observe::record::Fate;
 use crate::observe::stats::{Sample, ratio};
-use crate::scenario::plan::{FleetPlan, Plan, SequencingPlan, TxKind};
+use crate::scenario::model::{FleetModel, Model};
+use crate::scenario::plan::{SequencingPlan, TxKind};
 
 /// People with a use for rollups.
 pub struct Users;
 
 /// Somebody sends something else than swaps whose sizes are followed.
-fn is_general(fleet: &FleetPlan) -> bool {
+fn is_general(fleet: &FleetModel) -> bool {
     let demand = &fleet.demand;
     let only_swaps = demand.trade.is_some() && demand.mix.iter().all(|(kind, _)| *kind == TxKind::Swap);
     demand.rate_milli_tps > 0 && fleet.travellers.is_empty() && !only_swaps
@@ -53,7 +54,7 @@ impl Subject for Users {
         "users"
     }
 
-    fn asked(&self, plan: &Plan) -> bool {
+    fn asked(&self, plan: &Model) -> bool {
         plan.rollups.iter().any(is_general)
     }
 

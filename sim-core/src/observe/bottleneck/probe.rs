@@ -3,8 +3,8 @@
 use crate::observe::outcome::{Values, mean_of};
 use crate::observe::saturation::CONGESTED;
 use crate::scenario::limits::SCALE_PPM;
-use crate::scenario::model::{AsModel, Model, frontier};
-use crate::scenario::plan::{BeaconPlan, FeesPlan, Plan, PublicationTime, WorkloadPlan};
+use crate::scenario::model::{Model, frontier};
+use crate::scenario::plan::{BeaconPlan, FeesPlan, PublicationTime, WorkloadPlan};
 
 /// Something of which a probe run has more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,8 +45,7 @@ const INCLUDED: f64 = 0.99;
 
 impl Lever {
     /// The hardware, and those of the connection window, packet loss, the hosts' and the beacon chain's delays that the plan has.
-    pub fn physical(plan: &impl AsModel) -> Vec<Self> {
-        let plan = &*plan.model();
+    pub fn physical(plan: &Model) -> Vec<Self> {
         let executes = !plan.rollups.is_empty() || plan.chains.iter().any(|chain| chain.consensus.executes());
         let has_window = plan.network.connections.window_bytes > 0;
         let has_loss = plan.network.transport.is_some_and(|own| {
@@ -83,8 +82,7 @@ impl Lever {
     }
 
     /// The protocol's caps that these runs of a plan saturate.
-    pub fn saturated(plan: &impl AsModel, runs: &[Values]) -> Vec<Self> {
-        let plan = &*plan.model();
+    pub fn saturated(plan: &Model, runs: &[Values]) -> Vec<Self> {
         let Some(chain) = plan.chains.first() else { return Vec::new() };
         let reaches = |name: &str, least: f64| mean_of(name, runs).is_some_and(|mean| mean >= least);
         let has_users = chain.workload.has_users();
@@ -197,11 +195,7 @@ impl Lever {
     }
 
     /// Improves a plan by a factor.
-    pub fn improve(self, plan: &mut Plan, factor: u64) {
-        plan.edit(|model| self.apply(model, factor));
-    }
-
-    fn apply(self, plan: &mut Model, factor: u64) {
+    pub fn improve(self, plan: &mut Model, factor: u64) {
         let scaled = |ppm: u64| ppm.saturating_mul(factor).min(SCALE_PPM.1);
         let limits = &mut plan.chains[0].limits;
         match self {

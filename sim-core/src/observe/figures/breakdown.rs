@@ -52,9 +52,9 @@ pub fn by_arm(records: &[RunRecord]) -> Option<Figure> {
             [("mean", &timed[..]), ("around p50", around(&timed, 500)), ("around p95", around(&timed, 950))];
         for (n, (band, pairs)) in bands.into_iter().enumerate() {
             let mean = mean_breakdown(pairs.iter().map(|(_, b)| *b));
-            let label = if n == 0 { format!("{} · {band}", record.plan.name) } else { band.to_owned() };
+            let label = if n == 0 { format!("{} · {band}", record.model.name) } else { band.to_owned() };
             bars.push(Bar {
-                names: vec![record.plan.name.clone(), band.to_owned()],
+                names: vec![record.model.name.clone(), band.to_owned()],
                 label,
                 first: n == 0,
                 mean,
@@ -92,7 +92,7 @@ pub fn by_region(records: &[RunRecord]) -> Option<Figure> {
     };
     if let [only] = records {
         let bars = all.into_iter().flat_map(sorted).flatten().collect();
-        let subtitle = format!("Arm: {}; slowest region first", only.plan.name);
+        let subtitle = format!("Arm: {}; slowest region first", only.model.name);
         return figure("time-breakdown-by-region", title, &subtitle, &heads, bars, see, HOW);
     }
     let all: Vec<Vec<[Bar; 2]>> = all.into_iter().map(sorted).collect();
@@ -154,7 +154,7 @@ const ROW: f64 = 13.0;
 /// The regions of a run with their mean totals.
 fn regions_of(run: &RunRecord) -> Vec<(f64, [Bar; 2])> {
     let mut bars: Vec<(f64, [Bar; 2])> = Vec::new();
-    for (index, region) in run.plan.network.latency.regions.iter().enumerate() {
+    for (index, region) in run.model.network.latency.regions.iter().enumerate() {
         let here = |node: u32| run.nodes.get(node as usize).is_some_and(|n| n.region as usize == index);
         let timed = timed(run, here);
         if timed.is_empty() {
@@ -165,7 +165,7 @@ fn regions_of(run: &RunRecord) -> Vec<(f64, [Bar; 2])> {
             let label = if first { format!("{} · {band}", region.name) } else { band.to_owned() };
             let mean = mean_breakdown(pairs.iter().map(|(_, b)| *b));
             Bar {
-                names: vec![run.plan.name.clone(), region.name.clone(), band.to_owned()],
+                names: vec![run.model.name.clone(), region.name.clone(), band.to_owned()],
                 label,
                 first,
                 mean,

@@ -22,7 +22,7 @@ pub fn journeys(records: &[RunRecord]) -> Option<Figure> {
     let seconds = |ns: u64| ns as f64 / 1e9;
     for (n, found) in &all {
         let mut row = vec![
-            Cell::Text(records[*n].plan.name.clone()),
+            Cell::Text(records[*n].model.name.clone()),
             Cell::Text(found.name.clone()),
             Cell::Text(found.bridge.clone().unwrap_or_else(|| "-".to_owned())),
             Cell::Int(found.started),
@@ -90,7 +90,7 @@ pub fn inventories(records: &[RunRecord]) -> Option<Figure> {
             let samples: Vec<InventoryRecord> = run.rollups.inventories.iter().filter(of).copied().collect();
             for sample in &samples {
                 table.push(vec![
-                    Cell::Text(run.plan.name.clone()),
+                    Cell::Text(run.model.name.clone()),
                     Cell::Text(found.name.clone()),
                     Cell::Num(sample.at_ns as f64 / 1e9),
                     Cell::Num(sample.idle),

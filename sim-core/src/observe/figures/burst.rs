@@ -51,7 +51,7 @@ fn table(arms: &[(&RunRecord, BurstSummary)]) -> DataTable {
     for (record, summary) in arms {
         for group in summary.groups.iter().filter(|g| g.before.submitted + g.burst.submitted > 0) {
             table.push(vec![
-                Cell::Text(record.plan.name.clone()),
+                Cell::Text(record.model.name.clone()),
                 Cell::Text(group.group.to_owned()),
                 Cell::Int(group.burst.submitted),
                 Cell::Num(group.before.inclusion),

@@ -31,7 +31,7 @@ impl Curve {
 /// The figure; `None` without measured user transactions that were included.
 pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let base = records.first()?;
-    let regions = (0..).zip(&base.plan.network.latency.regions);
+    let regions = (0..).zip(&base.model.network.latency.regions);
     let by_region: Vec<Curve> = Curve::new(base, "all regions".to_owned(), None)
         .into_iter()
         .chain(regions.filter_map(|(index, region)| Curve::new(base, region.name.clone(), Some(index))))
@@ -39,7 +39,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let several = records.len() > 1;
     let compared = if several { records } else { &[] };
     let by_run: Vec<Option<Curve>> =
-        compared.iter().map(|run| Curve::new(run, run.plan.name.clone(), None)).collect();
+        compared.iter().map(|run| Curve::new(run, run.model.name.clone(), None)).collect();
     let drawn: Vec<(usize, &Curve)> = if several {
         by_run.iter().enumerate().filter_map(|(n, curve)| Some((n, curve.as_ref()?))).collect()
     } else {

@@ -24,7 +24,7 @@ fn legend(names: impl Iterator<Item = (impl Into<String>, usize)>) -> Vec<Legend
 
 /// The position of a rollup's colour, the same in every figure: that among the run's rollups, after the L1's.
 fn colour_of(run: &RunRecord, chain: u32, rollup: u32) -> usize {
-    let earlier = run.plan.rollups.iter().take((chain as usize).saturating_sub(run.plan.chains.len()));
+    let earlier = run.model.rollups.iter().take((chain as usize).saturating_sub(run.model.chains.len()));
     1 + earlier.map(|fleet| fleet.count as usize).sum::<usize>() + rollup as usize
 }
 
@@ -59,7 +59,7 @@ pub fn shares(records: &[RunRecord]) -> Option<Figure> {
             }
             let numbers =
                 [own.funds_share, own.liquidity_share, own.base_fee_wei / 1e9, own.queue_s].map(Cell::Num);
-            let head = [Cell::Text(run.plan.name.clone()), Cell::Text(name), Cell::maybe(venue.share())];
+            let head = [Cell::Text(run.model.name.clone()), Cell::Text(name), Cell::maybe(venue.share())];
             table.push(
                 head.into_iter()
                     .chain(numbers)
@@ -68,14 +68,14 @@ pub fn shares(records: &[RunRecord]) -> Option<Figure> {
             );
         }
         let has_pools =
-            run.model().rollups.iter().any(|fleet| fleet.venue.and(fleet.market.as_ref()).is_some());
+            run.model.rollups.iter().any(|fleet| fleet.venue.and(fleet.market.as_ref()).is_some());
         for (what, pieces) in
             ["actions", "liquidity"].into_iter().zip(pieces).take(1 + usize::from(has_pools))
         {
             let effective = economy::effective_number(pieces.iter().map(|piece| piece.value));
             let end = effective.map_or(String::new(), |number| format!("{} effective", three_digits(number)));
             rows.push(Row {
-                label: format!("{what}: {}", run.plan.name),
+                label: format!("{what}: {}", run.model.name),
                 pieces,
                 end,
                 group_start: what == "actions",
@@ -108,14 +108,14 @@ pub fn regions(records: &[RunRecord]) -> Option<Figure> {
         for region in run.rollups.demand.iter().map(|own| own.region).collect::<SortedSet<_>>() {
             let (all, name) = (
                 economy::actions(run, |own| own.region == region),
-                &run.plan.network.latency.regions[region as usize].name,
+                &run.model.network.latency.regions[region as usize].name,
             );
             if all.served == 0 {
                 continue;
             }
             let parts_gwei = [all.gas_wei, all.data_wei, all.impact_wei, all.bridge_wei, all.waiting_wei]
                 .map(|wei| wei / 1e9 / all.served as f64);
-            let head = [Cell::Text(run.plan.name.clone()), Cell::Text(name.clone()), Cell::Int(all.served)];
+            let head = [Cell::Text(run.model.name.clone()), Cell::Text(name.clone()), Cell::Int(all.served)];
             table.push(head.into_iter().chain(parts_gwei.map(Cell::Num)).collect());
             let piece = |(n, value): (usize, f64)| Piece {
                 value,
@@ -136,7 +136,7 @@ pub fn regions(records: &[RunRecord]) -> Option<Figure> {
     }
     rows.first()?;
     let title = "What an action costs, by region";
-    let mut canvas = Canvas::column(title, &format!("Mean without pool fees; {}", drawn.plan.name));
+    let mut canvas = Canvas::column(title, &format!("Mean without pool fees; {}", drawn.model.name));
     canvas.legend(&legend(PARTS.into_iter().zip(0..)));
     stacked_rows(&mut canvas, &rows, "cost per action (gwei)");
     Some(Figure {
@@ -169,10 +169,10 @@ pub fn base_fees(records: &[RunRecord]) -> Option<Figure> {
             let first_wei = steps.values().next()?.0;
             moves |= steps.values().any(|(wei, _)| wei.abs_diff(first_wei) > first_wei / 100);
             let name = economy::name(run, chain, rollup);
-            let name = if records.len() > 1 { format!("{}: {name}", run.plan.name) } else { name };
+            let name = if records.len() > 1 { format!("{}: {name}", run.model.name) } else { name };
             let points = steps.into_values().map(|(wei, ns)| [ns as f64 / 1e9, wei as f64 / 1e9]);
             // Dashes tell the arms of several rollups apart.
-            let is_alone = run.plan.rollups.iter().map(|fleet| u64::from(fleet.count)).sum::<u64>() == 1;
+            let is_alone = run.model.rollups.iter().map(|fleet| u64::from(fleet.count)).sum::<u64>() == 1;
             let style = match records.len() {
                 2.. if is_alone => arm,
                 ..=theme::DASHES => colour_of(run, chain, rollup) % theme::COLOURS + arm * theme::COLOURS,

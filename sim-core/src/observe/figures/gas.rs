@@ -43,7 +43,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     for (run, blocks) in records.iter().zip(&runs) {
         for b in blocks {
             table.push(vec![
-                Cell::Text(run.plan.name.clone()),
+                Cell::Text(run.model.name.clone()),
                 Cell::Int(b.slot.into()),
                 Cell::Text(if b.measured { "yes" } else { "no" }.to_owned()),
                 Cell::Num(mgas(b.gas_used)),
@@ -91,7 +91,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         fees.map(|(n, blocks)| Series::line(n, blocks.iter().map(|b| [b.slot.into(), gwei(b.base_fee_wei)])));
     Chart::new(Axis::fixed("slot", "", x), Axis::from_zero("base fee", "gwei per gas"), fees)
         .draw(&mut canvas, 130.0);
-    let several = records.iter().any(|run| run.plan.chains.len() > 1);
+    let several = records.iter().any(|run| run.model.chains.len() > 1);
     let chain = if several { " The first chain is shown." } else { "" };
     Some(Figure {
         name: "gas",

@@ -94,12 +94,12 @@ impl Grid {
 
 /// The names of runs.
 pub fn names(records: &[RunRecord]) -> Vec<String> {
-    records.iter().map(|run| run.plan.name.clone()).collect()
+    records.iter().map(|run| run.model.name.clone()).collect()
 }
 
 /// A legend of runs in their colours; nothing for one alone.
 pub fn legend(records: &[RunRecord]) -> Vec<LegendItem> {
-    legend_of(records.iter().filter(|_| records.len() > 1).map(|run| run.plan.name.as_str()).enumerate())
+    legend_of(records.iter().filter(|_| records.len() > 1).map(|run| run.model.name.as_str()).enumerate())
 }
 
 /// A legend of lines, by the numbers of their colours.
@@ -114,7 +114,7 @@ pub(super) fn legend_of<'a>(lines: impl Iterator<Item = (usize, &'a str)>) -> Ve
 pub(super) fn fleets(records: &[RunRecord]) -> Vec<(usize, String, &RunRecord, &FleetRecord)> {
     let (mut all, mut first) = (Vec::new(), 0);
     for run in records {
-        let (arm, fleets) = (&run.plan.name, &run.rollups.fleets);
+        let (arm, fleets) = (&run.model.name, &run.rollups.fleets);
         for (n, fleet) in (first..).zip(fleets) {
             let name = if fleets.len() > 1 { format!("{arm}, {}", fleet.name) } else { arm.clone() };
             all.push((n, name, run, fleet));
@@ -127,7 +127,7 @@ pub(super) fn fleets(records: &[RunRecord]) -> Vec<(usize, String, &RunRecord, &
 /// Whose figure it is: the run's name, or what every run has of its own.
 pub fn whose(records: &[RunRecord], several: &str) -> String {
     match records {
-        [only] => format!("Arm: {}", only.plan.name),
+        [only] => format!("Arm: {}", only.model.name),
         _ => several.to_owned(),
     }
 }

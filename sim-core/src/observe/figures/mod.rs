@@ -78,8 +78,10 @@ pub fn all(records: &[RunRecord]) -> Vec<Figure> {
     ];
     let chain = chain.into_iter().chain([burst::figure(records)]).flatten();
     let rollups = rollups.into_iter().flatten();
-    let has_l1_venue =
-        records.first().and_then(|base| base.plan.economy()).is_some_and(|economy| economy.l1.is_some());
+    let has_l1_venue = records
+        .first()
+        .and_then(|base| base.model.economy.as_ref())
+        .is_some_and(|economy| economy.l1.is_some());
     let mut all: Vec<Figure> = if is_aside(records) || has_l1_venue {
         rollups.chain(chain).collect()
     } else {
@@ -153,5 +155,5 @@ impl Figure {
 
 /// Whether the figures of the chain itself are beside the question: it carries rollups and nothing else.
 pub fn is_aside(records: &[RunRecord]) -> bool {
-    records.first().is_some_and(|base| !Blocks.asked(&base.plan))
+    records.first().is_some_and(|base| !Blocks.asked(&base.model))
 }

@@ -36,7 +36,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let unit = TimeUnit::for_max(shown);
 
     let names =
-        curves.iter().map(|(n, stage, _)| format!("{} {stage} ({})", records[*n].plan.name, unit.name));
+        curves.iter().map(|(n, stage, _)| format!("{} {stage} ({})", records[*n].model.name, unit.name));
     let mut table = DataTable::new(std::iter::once("share of nodes (%)".to_owned()).chain(names));
     for share in 0..=100 {
         let values =

@@ -26,7 +26,7 @@ struct Region {
 }
 
 fn regions_of(run: &RunRecord) -> Vec<Region> {
-    let table = &run.plan.network.latency;
+    let table = &run.model.network.latency;
     let mut nodes = vec![0_u64; table.regions.len()];
     for node in &run.nodes {
         if let Some(count) = nodes.get_mut(node.region as usize) {
@@ -62,7 +62,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         ["region", "latitude (degrees)", "longitude (degrees)", "nodes", "samples"].map(str::to_owned);
     let times = [format!("median arrival ({})", unit.name), format!("p95 arrival ({})", unit.name)];
     let others =
-        records.iter().skip(1).map(|run| format!("{}: median arrival ({})", run.plan.name, unit.name));
+        records.iter().skip(1).map(|run| format!("{}: median arrival ({})", run.model.name, unit.name));
     let mut table = DataTable::new(heads.into_iter().chain(times).chain(others));
     let cell = |ns: Option<u64>| Cell::maybe(ns.map(|ns| unit.of(ns)));
     for region in &runs[0] {
@@ -105,13 +105,13 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         map::draw(&mut canvas, &places(&runs[0]));
     } else {
         let (columns, width) = (2, canvas.svg.inner_width() / 2.0 - 10.0);
-        let extra = |run: &RunRecord| NAME.extra_height(&run.plan.name, width);
+        let extra = |run: &RunRecord| NAME.extra_height(&run.model.name, width);
         let head = 28.0 + records.iter().map(extra).fold(0.0, f64::max);
         let row = head + small_height(width);
         for (n, (run, regions)) in records.iter().zip(&runs).enumerate() {
             let left = canvas.svg.edges().0 + (width + 10.0) * (n % columns) as f64;
             let top = canvas.top + head + row * (n / columns) as f64;
-            canvas.svg.paragraph((left, top - 7.0 - extra(run)), NAME, &run.plan.name, width);
+            canvas.svg.paragraph((left, top - 7.0 - extra(run)), NAME, &run.model.name, width);
             small(&mut canvas.svg, (left, top), width, &places(regions));
         }
         canvas.top += row * runs.len().div_ceil(columns) as f64 + 8.0;

@@ -30,8 +30,8 @@ pub fn labels(records: &[RunRecord]) -> Option<Figure> {
             let labels = LABELS.into_iter().zip(found.labels).chain(derived).collect();
             let name = match (several, records.len()) {
                 (true, 1) => fleet.clone(),
-                (true, _) => format!("{}: {fleet}", run.plan.name),
-                _ => run.plan.name.clone(),
+                (true, _) => format!("{}: {fleet}", run.model.name),
+                _ => run.model.name.clone(),
             };
             all.push((name, run, fleet, labels));
         }
@@ -45,7 +45,7 @@ pub fn labels(records: &[RunRecord]) -> Option<Figure> {
         for (label, sample) in labels {
             let [p50, p95, p99] = [500, 950, 990].map(|p| Cell::maybe(sample.percentile(p).map(seconds)));
             let counts = [Cell::Int(sample.len()), Cell::Int(sample.missing())];
-            let names = [run.plan.name.as_str(), fleet, label].map(|name| Cell::Text(name.to_owned()));
+            let names = [run.model.name.as_str(), fleet, label].map(|name| Cell::Text(name.to_owned()));
             table.push(names.into_iter().chain([p50, p95, p99]).chain(counts).collect());
         }
     }
@@ -100,7 +100,7 @@ pub fn blobs(records: &[RunRecord]) -> Option<Figure> {
     for (run, blocks) in &arms {
         for b in blocks {
             table.push(vec![
-                Cell::Text(run.plan.name.clone()),
+                Cell::Text(run.model.name.clone()),
                 Cell::Int(b.slot.into()),
                 Cell::Int(b.blobs.into()),
                 Cell::Num(b.blob_fee_wei as f64),
@@ -162,7 +162,7 @@ pub fn scale(records: &[RunRecord]) -> Option<Figure> {
         let cost_wei: f64 = fleets.iter().map(|f| f.data_cost_wei).sum();
         let (executed, on_l1) = (sum(&|f| f.fleet.included), sum(&|f| f.posted_transactions));
         table.push(vec![
-            Cell::Text(run.plan.name.clone()),
+            Cell::Text(run.model.name.clone()),
             Cell::Int(total),
             Cell::Int(used),
             Cell::Int(posted),
@@ -178,7 +178,7 @@ pub fn scale(records: &[RunRecord]) -> Option<Figure> {
             Cell::Int(sum(&|f| f.fleet.heap_bytes)),
         ]);
         points.push((total as f64, [used, posted], on_l1 as f64 / (executed as f64).max(1.0)));
-        names.push((total, run.plan.name.as_str()));
+        names.push((total, run.model.name.as_str()));
     }
     let apart = points.iter().any(|p| p.0 != points[0].0);
     if !apart {

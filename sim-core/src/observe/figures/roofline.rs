@@ -48,7 +48,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     ]);
     for d in &dots {
         table.push(vec![
-            Cell::Text(records[d.arm].plan.name.clone()),
+            Cell::Text(records[d.arm].model.name.clone()),
             Cell::Int(d.slot.into()),
             Cell::Num(d.intensity),
             Cell::Num(d.reference),
@@ -65,7 +65,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     );
     let mut legend: Vec<LegendItem> = Vec::new();
     for (n, r) in records.iter().enumerate().filter(|(n, _)| dots.iter().any(|d| d.arm == *n)) {
-        legend.push(LegendItem::new(&r.plan.name, theme::series_colour(n), Swatch::Dot));
+        legend.push(LegendItem::new(&r.model.name, theme::series_colour(n), Swatch::Dot));
     }
     legend.push(LegendItem::new(
         "roof: execution alone",
@@ -125,7 +125,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         let Some(achieved) = d.pace else { continue };
         let tip = format!(
             "{}, slot {}: {} ns/byte, {} Mbit/s",
-            records[d.arm].plan.name,
+            records[d.arm].model.name,
             d.slot,
             format::three_digits(d.intensity),
             format::three_digits(achieved)
@@ -222,8 +222,8 @@ fn median(values: impl Iterator<Item = f64>) -> Option<f64> {
 
 /// Median over nodes of the scaled uplink rate, bit/s.
 fn median_uplink_bps(record: &RunRecord) -> Option<f64> {
-    let scale = record.plan.network.bandwidth_scale_ppm as f64 / 1e6;
+    let scale = record.model.network.bandwidth_scale_ppm as f64 / 1e6;
     let rate =
-        |class: u32| record.plan.nodes.hardware.get(class as usize).map(|(c, _)| c.up_bps as f64 * scale);
+        |class: u32| record.model.nodes.hardware.get(class as usize).map(|(c, _)| c.up_bps as f64 * scale);
     median(record.nodes.iter().filter_map(|n| rate(n.class))).filter(|bps| *bps > 0.0)
 }

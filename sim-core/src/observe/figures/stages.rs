@@ -16,10 +16,10 @@ const TITLE: &str = "The stages of execution";
 
 /// The machines of a run that execute transactions, with their mean blocks.
 fn machines(run: &RunRecord) -> Vec<(String, Stages)> {
-    let chains = (0..).zip(&run.plan.chains).filter_map(|(number, chain)| {
+    let chains = (0..).zip(&run.model.chains).filter_map(|(number, chain)| {
         let stages = of_chains(run, &|own| own == number).filter(|own| own.total_ns() > own.fixed_ns)?;
         Some((
-            if run.plan.chains.len() > 1 { format!("{} nodes", chain.name) } else { "nodes".to_owned() },
+            if run.model.chains.len() > 1 { format!("{} nodes", chain.name) } else { "nodes".to_owned() },
             stages,
         ))
     });
@@ -42,7 +42,7 @@ fn colour(stage: Stage) -> &'static str {
 /// `None` if nothing is executed.
 pub(super) fn figure(records: &[RunRecord]) -> Option<Figure> {
     let runs: Vec<(&String, Vec<(String, Stages)>)> =
-        records.iter().map(|run| (&run.plan.name, machines(run))).collect();
+        records.iter().map(|run| (&run.model.name, machines(run))).collect();
     let all = || runs.iter().flat_map(|(_, machines)| machines).map(|(_, stages)| stages);
     let unit = TimeUnit::for_max(all().map(Stages::total_ns).max().filter(|ns| *ns > 0)?);
     let shown: Vec<Stage> =

@@ -33,7 +33,7 @@ fn times(b: &BlockRecord) -> [Option<u64>; 5] {
 
 /// Deadline and end of a run's slots, where they are near its data.
 fn limits(run: &RunRecord, longest_ns: u64) -> Vec<(u64, &'static str)> {
-    let Some(consensus) = run.plan.chains.first().map(|c| &c.consensus) else { return Vec::new() };
+    let Some(consensus) = run.model.chains.first().map(|c| &c.consensus) else { return Vec::new() };
     consensus.deadlines().into_iter().filter(|(ns, _)| *ns <= longest_ns.saturating_mul(2)).collect()
 }
 
@@ -70,7 +70,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let yes = |value: bool| Cell::Text(if value { "yes" } else { "no" }.to_owned());
     for (run, blocks) in &runs {
         for b in blocks {
-            let name = Cell::Text(run.plan.name.clone());
+            let name = Cell::Text(run.model.name.clone());
             let mut row = vec![name, Cell::Int(b.slot.into()), yes(b.canonical), yes(b.measured)];
             row.extend(times(b).map(|t| Cell::maybe(t.map(|ns| unit.of(ns)))));
             table.push(row);
@@ -112,7 +112,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         }
     }
     let cut = if cut { format!(" The last {MOST_SLOTS} slots are shown.") } else { String::new() };
-    let several = records.iter().any(|run| run.plan.chains.len() > 1);
+    let several = records.iter().any(|run| run.model.chains.len() > 1);
     let chain = if several { " The first chain is shown." } else { "" };
     Some(Figure {
         name: "timeline",

@@ -36,7 +36,7 @@ pub fn costs(records: &[RunRecord]) -> Option<Figure> {
             let all = share(all.percentile(500));
             let (size, cost) = (share(sizes.percentile(500)), share(costs.percentile(500)));
             table.push(vec![
-                Cell::Text(run.plan.name.clone()),
+                Cell::Text(run.model.name.clone()),
                 Cell::maybe(parts.map(|parts| parts as f64 / 1e3)),
                 Cell::Num(begins(bin)),
                 Cell::Int(costs.len()),
@@ -117,7 +117,7 @@ pub fn mispricing(records: &[RunRecord]) -> Option<Figure> {
             Cell::maybe(apart.as_ref().and_then(get).map(|ns| ns as f64 / 1e9))
         };
         table.push(vec![
-            Cell::Text(run.plan.name.clone()),
+            Cell::Text(run.model.name.clone()),
             Cell::maybe(fleet.liquidity_parts_milli.map(|parts| parts as f64 / 1e3)),
             Cell::maybe(share(500)),
             Cell::maybe(share(950)),

@@ -43,14 +43,14 @@ fn by_stake(records: &[RunRecord]) -> Option<Groups> {
 fn by_hardware(records: &[RunRecord]) -> Groups {
     // By name: arms may have other classes.
     let mut classes: Vec<&str> = Vec::new();
-    for (class, _) in records.iter().flat_map(|run| &run.plan.nodes.hardware) {
+    for (class, _) in records.iter().flat_map(|run| &run.model.nodes.hardware) {
         if !classes.contains(&class.name.as_str()) {
             classes.push(&class.name);
         }
     }
     let group = |class: &str| {
         let share = |run: &RunRecord| {
-            let hardware = &run.plan.nodes.hardware;
+            let hardware = &run.model.nodes.hardware;
             let is = |n: &&NodeRecord| hardware.get(n.class as usize).is_some_and(|(c, _)| c.name == class);
             missed(run.nodes.iter().filter(is))
         };
@@ -62,14 +62,14 @@ fn by_hardware(records: &[RunRecord]) -> Groups {
 /// Where nodes run several clients.
 fn by_client(records: &[RunRecord]) -> Option<Groups> {
     let mut clients: Vec<&str> = Vec::new();
-    for (client, _) in records.iter().flat_map(|run| &run.plan.nodes.clients) {
+    for (client, _) in records.iter().flat_map(|run| &run.model.nodes.clients) {
         if !clients.contains(&client.name.as_str()) {
             clients.push(&client.name);
         }
     }
     let group = |client: &str| {
         let share = |run: &RunRecord| {
-            missed(run.nodes.iter().filter(|n| run.plan.nodes.client(n.class as usize) == Some(client)))
+            missed(run.nodes.iter().filter(|n| run.model.nodes.client(n.class as usize) == Some(client)))
         };
         (client.to_owned(), records.iter().map(share).collect())
     };
@@ -90,7 +90,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let all: Vec<Groups> =
         stake.into_iter().chain([by_hardware(records)]).chain(by_client(records)).collect();
 
-    let arms = records.iter().map(|r| format!("{} missed (%)", r.plan.name));
+    let arms = records.iter().map(|r| format!("{} missed (%)", r.model.name));
     let mut table = DataTable::new(["grouped by".to_owned(), "group".to_owned()].into_iter().chain(arms));
     for Groups { by, groups, .. } in &all {
         for (label, shares) in groups {
@@ -113,7 +113,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         panel.draw_y(&mut canvas.svg, "missed or late votes (%)");
         let (names, values): (Vec<String>, Vec<Vec<Option<f64>>>) = groups.iter().cloned().unzip();
         let tip =
-            |g: usize, s: usize, value: f64| format!("{}, {}: {value:.2} %", records[s].plan.name, names[g]);
+            |g: usize, s: usize, value: f64| format!("{}, {}: {value:.2} %", records[s].model.name, names[g]);
         grouped_columns(&mut canvas.svg, panel, &names, &values, &tip);
         panel.draw_floor(&mut canvas.svg, "");
         // Names may wrap.

@@ -31,7 +31,7 @@ pub fn block_space(records: &[RunRecord]) -> Option<Figure> {
         for entry in welfare::ledger(&welfare) {
             let int = |value: Option<u64>| value.map_or(Cell::maybe(None), Cell::Int);
             table.push(vec![
-                Cell::Text(run.plan.name.clone()),
+                Cell::Text(run.model.name.clone()),
                 Cell::Text(fleet.name.clone()),
                 Cell::Text(entry.name.to_owned()),
                 int(entry.sent.map(|s| s.included)),
@@ -101,7 +101,7 @@ pub fn dispersion(records: &[RunRecord]) -> Option<Figure> {
         let Some(found) = dispersion::summarise(run, fleet) else { continue };
         for point in found.points.iter().step_by(EVERY) {
             table.push(vec![
-                Cell::Text(run.plan.name.clone()),
+                Cell::Text(run.model.name.clone()),
                 Cell::Num(point.at_ns as f64 / 1e9),
                 Cell::Num(point.mispricing),
                 Cell::Num(point.distance),

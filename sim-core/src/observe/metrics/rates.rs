@@ -64,7 +64,7 @@ impl<'a> Covered<'a> {
             _ => sending_ns(fleet),
         };
         Self {
-            by_chain_ns: (0..record.plan.chains.len()).map(time_ns).collect(),
+            by_chain_ns: (0..record.model.chains.len()).map(time_ns).collect(),
             by_fleet_ns: fleets.map(|fleet| (fleet.name.as_str(), fleet_ns(fleet))).collect(),
             ends_with_users: is_measured && table == "batches",
         }

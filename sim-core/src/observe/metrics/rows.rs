@@ -25,7 +25,7 @@ const MOMENTS: &str = "accepted arrived derived derived_first derived_last ended
 /// The metrics that a run's plan defines, and the warnings about them.
 pub(in crate::observe) fn measure(record: &RunRecord) -> (Vec<Measured>, Vec<RunWarning>) {
     let (mut measured, mut warnings) = (Vec::new(), Vec::new());
-    let model = Model::from(&record.plan);
+    let model = record.model.clone();
     for (index, definition) in model.metrics.iter().enumerate() {
         let (name, mut warn) =
             (&definition.name, |kind, message| warnings.push(RunWarning::new(kind, message)));

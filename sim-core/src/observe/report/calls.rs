@@ -12,8 +12,8 @@ pub(super) fn markup(records: &[RunRecord]) -> Markup {
         @if let Some((first, _)) = all.first() {
             h2 id="calls" { "Calls and conflicts" }
             @for (run, application) in &all {
-                details open[run.plan.name == first.plan.name] {
-                    summary { code { (run.plan.name) } " on " code { (application.name) } ", " (count(application.blocks)) " blocks" }
+                details open[run.model.name == first.model.name] {
+                    summary { code { (run.model.name) } " on " code { (application.name) } ", " (count(application.blocks)) " blocks" }
                     (calls(application))
                     (conflicts(application))
                     (super::cores::markup(&application.schedule))

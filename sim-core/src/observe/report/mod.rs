@@ -253,7 +253,7 @@ fn bottleneck_shares(verdict: &Verdict) -> Markup {
 fn conditions(records: &[RunRecord], Report { meta, partial, .. }: &Report, means_of: usize) -> String {
     let blocks = |record: &RunRecord| match (partial, record.measurement(0)) {
         (Some(_), own) => own.last_slot + 1 - own.first_slot,
-        (None, _) => record.plan.run.blocks,
+        (None, _) => record.model.run.blocks,
     };
     let range = |value: &dyn Fn(&RunRecord) -> u64| {
         let values = || records.iter().map(value);
@@ -262,7 +262,7 @@ fn conditions(records: &[RunRecord], Report { meta, partial, .. }: &Report, mean
             (low, high) => format!("{} to {}", count(low), count(high)),
         }
     };
-    let seeds = || records.iter().map(|record| record.plan.seed);
+    let seeds = || records.iter().map(|record| record.model.seed);
     let one_seed = seeds().all(|seed| Some(seed) == seeds().next());
     let seed = seeds().next().filter(|_| one_seed).map_or_else(String::new, |seed| match means_of {
         0 | 1 => format!(", seed {seed}"),
@@ -283,8 +283,8 @@ fn configuration(records: &[RunRecord], meta: &ReportMeta) -> Markup {
         ["arm", "seed", "digest", "events", "nodes", "connections", "mean degree", "diameter (hops)"];
     let cells = |record: &RunRecord| {
         [
-            record.plan.name.clone(),
-            record.plan.seed.to_string(),
+            record.model.name.clone(),
+            record.model.seed.to_string(),
             record.digest.clone(),
             count(record.events),
             count(record.nodes.len() as u64),
@@ -310,8 +310,8 @@ fn configuration(records: &[RunRecord], meta: &ReportMeta) -> Markup {
         }
         @for record in records {
             details {
-                summary { "Every value of " code { (record.plan.name) } ", as a scenario file" }
-                pre { (written::file(&record.plan)) }
+                summary { "Every value of " code { (record.model.name) } ", as a scenario file" }
+                pre { (written::file(&record.model)) }
             }
         }
     }

@@ -94,7 +94,7 @@ columns! {
             "ns", "slot start until the block is final at that share of all nodes; null: never";
         field certified_quantiles_ns[n in quantiles("certified")],
             "ns", "slot start until that share of all nodes has a later block that proves two thirds voted for this one (Bft); null: never", or None;
-        derived chain_name = r.run.plan.chains.get(r.record.chain as usize).map(|chain| chain.name.clone()),
+        derived chain_name = r.run.model.chains.get(r.record.chain as usize).map(|chain| chain.name.clone()),
             "-", "name of the chain";
         field undecided,
             "-", "neither canonical nor stale: the run ended, or the chain stalled, before that was decided", or false;

@@ -9,12 +9,12 @@ use crate::observe::record::{
 
 /// The names of a fleet's groups of cross-rollup users.
 fn groups(run: &RunRecord, chain: u32) -> impl Iterator<Item = String> {
-    run.plan.bridging_of(chain).1.iter().map(|group| group.name.clone())
+    run.model.bridging_of(chain).1.iter().map(|group| group.name.clone())
 }
 
 /// The names of the bridges of a fleet or of the economy.
 fn bridges(run: &RunRecord, chain: u32) -> impl Iterator<Item = String> {
-    run.plan.bridging_of(chain).0.into_iter()
+    run.model.bridging_of(chain).0.into_iter()
 }
 
 fn bridge_index(run: &RunRecord, fleet: Option<&str>, name: Option<String>) -> Result<u32, &'static str> {

@@ -30,7 +30,7 @@ macro_rules! columns {
         $(#[$doc])*
         $vis fn $columns<'a>() -> Vec<$crate::observe::tables::Column<$row>> {
             use $crate::observe::tables::{Get, cells::{Stored, Value}, column};
-            let arm = Get::OptText(|row: &$row| Some(row.run.plan.name.clone()));
+            let arm = Get::OptText(|row: &$row| Some(row.run.model.name.clone()));
             let mut columns = vec![column("arm", "-", "arm of the comparison", arm)];
             $(columns!(
                 @write columns, $row, $unit, $meaning,

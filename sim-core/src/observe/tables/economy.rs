@@ -55,7 +55,7 @@ columns! {
         field rollup, "-", "rollup of the fleet";
         derived venue = economy::name(r.run, r.record.chain, r.record.rollup), "-", VENUE;
         field region as "region_index", "-", "region of the users, as its position in the latency table";
-        derived region = r.run.plan.network.latency.regions[r.record.region as usize].name.clone(), "-", "name of that region";
+        derived region = r.run.model.network.latency.regions[r.record.region as usize].name.clone(), "-", "name of that region";
         field funds_share, "-", "share of the region's users whose funds are on the venue";
         field abstained, "-", "actions that these users considered and left undone";
         let begun = r.record.actions.begun, "-", "actions that the region's users began for the venue, wherever their funds are";

@@ -18,17 +18,17 @@ pub fn rows(records: &[RunRecord]) -> impl Iterator<Item = NodeRow<'_>> {
 }
 
 pub(super) fn region_name(run: &RunRecord, region: u32) -> Option<String> {
-    Some(run.plan.network.latency.regions.get(region as usize)?.name.clone())
+    Some(run.model.network.latency.regions.get(region as usize)?.name.clone())
 }
 
 pub(super) fn region_index(run: &RunRecord, name: Option<String>) -> Result<u32, &'static str> {
     let index =
-        run.plan.network.latency.regions.iter().position(|region| Some(&region.name) == name.as_ref());
+        run.model.network.latency.regions.iter().position(|region| Some(&region.name) == name.as_ref());
     Ok(index.ok_or("its region is not in the plan")? as u32)
 }
 
 fn class_index(run: &RunRecord, hardware: Option<String>, client: Option<String>) -> Option<u32> {
-    let nodes = &run.plan.nodes;
+    let nodes = &run.model.nodes;
     let index = nodes.hardware.iter().enumerate().position(|(index, (class, _))| {
         Some(&class.name) == hardware.as_ref() && nodes.client(index) == client.as_deref()
     });
@@ -44,7 +44,7 @@ columns! {
     pub fn columns for |r: &NodeRow<'a>| {
         derived node = r.index as u64, "-", "node number";
         let region = region_name(r.run, r.record.region), "-", "name of the region";
-        let hardware = Some(r.run.plan.nodes.hardware.get(r.record.class as usize)?.0.name.clone()),
+        let hardware = Some(r.run.model.nodes.hardware.get(r.record.class as usize)?.0.name.clone()),
             "-", "name of the hardware class";
         field stake, "stake", "stake";
         field duplicates, "-", "copies received beyond the first over the whole run";
@@ -56,7 +56,7 @@ columns! {
         field sent_bytes[n in by_kind("sent")], "byte", "bytes sent of this kind over the whole run";
         field received_bytes[n in by_kind("received")],
             "byte", "bytes received of this kind over the whole run";
-        let client = r.run.plan.nodes.client(r.record.class as usize).map(str::to_owned),
+        let client = r.run.model.nodes.client(r.record.class as usize).map(str::to_owned),
             "-", "name of its execution client; null: all run the same", or None;
         let measured_ns = Some(r.record.measured?.duration_ns),
             "ns", "the measured time that the following columns cover; divide them by it for rates and utilisations", or None;

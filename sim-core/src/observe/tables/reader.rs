@@ -178,7 +178,7 @@ pub(in crate::observe) fn read_into(
 ) -> Result<(), TableError> {
     let Some(read_row) = table.read else { return Ok(()) };
     let columns = table.columns();
-    let arms: BTreeMap<String, usize> = runs.iter().map(|run| run.plan.name.clone()).zip(0..).collect();
+    let arms: BTreeMap<String, usize> = runs.iter().map(|run| run.model.name.clone()).zip(0..).collect();
     read(path, |group| {
         let values: Vec<_> = columns.iter().map(|column| group.columns.get(&column.name)).collect();
         if let Some(at) = values.iter().position(|values| matches!(values, Some(Values::Other))) {

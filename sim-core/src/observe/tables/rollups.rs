@@ -45,17 +45,17 @@ pub(super) const FLEET: &str = "name of the fleet";
 
 pub(super) fn fleet_name(run: &RunRecord, chain: u32) -> Option<String> {
     let of_fleet = run.rollups.fleets.iter().find(|fleet| fleet.chain == chain).map(|fleet| &fleet.name);
-    of_fleet.or_else(|| Some(&run.plan.chains.get(chain as usize)?.name)).cloned()
+    of_fleet.or_else(|| Some(&run.model.chains.get(chain as usize)?.name)).cloned()
 }
 
 /// The chain number of the fleet or the L1 with this name.
 pub(super) fn fleet_chain(run: &RunRecord, name: Option<&str>) -> Result<u32, &'static str> {
     let mut names = run
-        .plan
+        .model
         .chains
         .iter()
         .map(|chain| &chain.name)
-        .chain(run.plan.rollups.iter().map(|fleet| &fleet.name));
+        .chain(run.model.rollups.iter().map(|fleet| &fleet.name));
     Ok(names.position(|known| Some(known.as_str()) == name).ok_or("its fleet is not in the plan")? as u32)
 }
 
@@ -351,7 +351,7 @@ columns! {
 
 /// The maximum and the target of a chain's blobs per block.
 fn blob_limits(run: &RunRecord, chain: u32) -> Result<(u32, u32), &'static str> {
-    let blobs = run.plan.chains.get(chain as usize).and_then(|chain| chain.blobs.as_ref());
+    let blobs = run.model.chains.get(chain as usize).and_then(|chain| chain.blobs.as_ref());
     let blobs = blobs.ok_or("its chain has no blobs in the plan")?;
     Ok((blobs.max_blobs(), blobs.market.target_blobs as u32))
 }

@@ -36,7 +36,7 @@ pub fn waiting_by_block(run: &RunRecord) -> Vec<Option<u64>> {
         // By block: how many more wait than at the one before.
         let mut more = vec![0_i64; blocks.len() + 1];
         let mut has_users = false;
-        let is_sampled = matches!(run.plan.chains[chain as usize].workload, WorkloadPlan::Opaque(_));
+        let is_sampled = matches!(run.model.chains[chain as usize].workload, WorkloadPlan::Opaque(_));
         for t in run.all_transactions().filter(|t| t.chain == chain && !is_sampled) {
             has_users = true;
             more[first_after(t.submitted_ns)] += 1;

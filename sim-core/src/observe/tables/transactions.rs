@@ -34,7 +34,7 @@ pub fn kind_name(kind: TxKind) -> &'static str {
 
 /// The names of the kinds in a chain's mix.
 fn kinds(run: &RunRecord, chain: u32) -> impl Iterator<Item = &'static str> {
-    let workload = run.plan.chains.get(chain as usize).map(|chain| &chain.workload);
+    let workload = run.model.chains.get(chain as usize).map(|chain| &chain.workload);
     let mix = workload.and_then(WorkloadPlan::users).into_iter().flat_map(|users| &users.mix);
     mix.map(|(kind, _)| kind_name(*kind))
         .chain(matches!(workload, Some(WorkloadPlan::Opaque(_))).then_some("opaque"))

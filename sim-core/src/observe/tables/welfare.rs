@@ -17,7 +17,7 @@ pub fn rows(records: &[RunRecord]) -> impl Iterator<Item = Row> + '_ {
         run.rollups.fleets.iter().flat_map(move |fleet| {
             let entries = summarise(run, fleet).map_or_else(Vec::new, |welfare| ledger(&welfare));
             entries.into_iter().map(move |entry| Row {
-                arm: run.plan.name.clone(),
+                arm: run.model.name.clone(),
                 fleet: fleet.name.clone(),
                 entry,
             })

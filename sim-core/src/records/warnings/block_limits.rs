@@ -44,7 +44,7 @@ pub(crate) fn reached(record: &RunRecord) -> Vec<Reached> {
         ];
         for (kind, limited) in limits {
             let Some(limited) = limited else { continue };
-            let (name, value) = record.model().chains[chain].limit_setting(kind);
+            let (name, value) = record.model.chains[chain].limit_setting(kind);
             let shows = format!(
                 "{} of {measured} measured blocks reached the {} before the gas limit and hold at most {} gas",
                 limited.blocks,
@@ -68,7 +68,7 @@ pub(super) fn too_large(record: &RunRecord) -> Vec<String> {
         let [gas_limit, size_limit] =
             ["chain.gas_limit", "chain.size_limit"].map(|name| Model::chain_key(chain, name));
         if let Some(oversized) = measurement.oversized {
-            let has_payloads = record.model().chains[chain].consensus.clock().payload.is_some();
+            let has_payloads = record.model.chains[chain].consensus.clock().payload.is_some();
             let fate = match has_payloads {
                 true => {
                     "Peers drop them, so they count as missed payloads, and their transactions are tried again"

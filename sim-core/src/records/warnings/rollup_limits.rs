@@ -57,7 +57,7 @@ pub(crate) fn data_layer_load(record: &RunRecord, fleet: &FleetRecord) -> Option
 
 /// The same before compression.
 fn raw_load(record: &RunRecord, fleet: &FleetRecord) -> Option<f64> {
-    let plan = record.model().rollups.swap_remove(fleet.chain as usize - record.plan.chains.len());
+    let plan = &record.model.rollups[fleet.chain as usize - record.model.chains.len()];
     let seconds = fleet.demand_until_ns.unwrap_or(record.planned_window_ns(plan.l1 as usize)[1]) as f64 / 1e9;
     Some(8.0 * fleet.raw_bytes as f64 / seconds / plan.data_layer?.throughput_bps as f64)
 }
@@ -88,7 +88,7 @@ pub(super) fn behind(record: &RunRecord) -> impl Iterator<Item = String> {
 
 /// A message if the measured blocks of an L1 without a clock are far from the time in which its rollups' users were measured.
 pub(super) fn off_pace(record: &RunRecord) -> Option<String> {
-    let l1 = record.plan.rollups.first()?.l1 as usize;
+    let l1 = record.model.rollups.first()?.l1 as usize;
     let ([_, planned_ns], [_, actual_ns]) = (record.planned_window_ns(l1), record.submission_window_ns(l1));
     (actual_ns > planned_ns + planned_ns / 10).then(|| {
         format!(
@@ -153,7 +153,7 @@ pub(super) fn censored(record: &RunRecord) -> impl Iterator<Item = String> {
 
 /// One message for each based fleet that loses many of its batches.
 pub(super) fn lost_batches(record: &RunRecord) -> impl Iterator<Item = String> {
-    let fleets = record.rollups.fleets.iter().zip(&record.plan.rollups).enumerate();
+    let fleets = record.rollups.fleets.iter().zip(&record.model.rollups).enumerate();
     fleets.filter(|(_, (_, plan))| plan.is_based()).filter_map(|(index, (fleet, plan))| {
         let built = record.rollups.batches.iter().filter(|batch| batch.chain == fleet.chain).count() as u64;
         let lost = built.saturating_sub(fleet.blocks);

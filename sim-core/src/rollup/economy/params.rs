@@ -2,7 +2,7 @@
 
 use super::state::Start;
 use super::terms::Venue;
-use crate::kernel::extensible::is_default;
+use crate::kernel::encode::is_default;
 use crate::kernel::math;
 use crate::rollup::bridge::params::{BridgeKind, BridgePlan, TravellersPlan};
 use crate::rollup::model::FleetModel;

@@ -251,13 +251,12 @@ impl<'a> Solver<'a> {
     fn limits(&self, at: usize) -> (f64, f64) {
         let (plan, seen) = (&self.seen.terms.venues[at].plan, &self.seen.venues[at]);
         let block_s = plan.rules.block_ns as f64 / 1e9;
-        let target = match plan.rules.fees.pricing() {
+        let target = match &plan.rules.fees {
             FeesPlan::Eip1559(market) => seen.gas_limit / market.elasticity as f64 / block_s,
             FeesPlan::Local(market) => seen.gas_limit / market.base.elasticity as f64 / block_s,
             FeesPlan::Windows(targets) => {
                 targets.iter().map(|current| current.gas_per_s).min().unwrap_or(u64::MAX) as f64
             }
-            _ => f64::INFINITY,
         };
         let size_bytes =
             Some(plan.limits().size_bytes as f64).filter(|bytes| *bytes > 0.0).unwrap_or(f64::INFINITY);

@@ -1,6 +1,6 @@
 //! Nodes that derive a rollup from its L1, trusting only the posted data.
 //!
-//! **Captures.** Each rollup has [`FleetPlan::derivers`](crate::rollup::params::FleetPlan) such nodes. When one has executed an L1 block with a
+//! **Captures.** Each rollup has [`FleetModel::derivers`](crate::rollup::model::FleetModel) such nodes. When one has executed an L1 block with a
 //! batch of its rollup, it needs the batch's bytes. Calldata comes with the block, and so do blobs where nodes keep them whole. A node that has
 //! only its columns requests the whole blobs over the network from the batch's node or the block's proposer. After [`PATIENCE_NS`] without a
 //! response it asks the other one, doubling the timeout each time. It then executes the blocks that the batch completes, in sequence, at the cost

@@ -21,7 +21,7 @@ impl RulesPlan {
 
     /// The state of the market, apart from the base fee, after a long time at this base fee.
     pub(crate) fn steady_gauges(&self, base_fee_wei: u64) -> Vec<u64> {
-        let FeesPlan::Windows(targets) = self.fees.pricing() else { return Vec::new() };
+        let FeesPlan::Windows(targets) = &self.fees else { return Vec::new() };
         // Only the lowest target keeps a backlog.
         let lowest = (0..targets.len()).min_by_key(|at| targets[*at].gas_per_s);
         let exponent = exponent_at(base_fee_wei as f64 / self.base_fee_min_wei as f64);
@@ -51,14 +51,13 @@ impl RulesPlan {
         elapsed_ns: u64,
     ) -> MarketState {
         let windows;
-        let market: &dyn FeeMarket = match self.fees.pricing() {
+        let market: &dyn FeeMarket = match &self.fees {
             FeesPlan::Eip1559(market) => market,
             FeesPlan::Windows(targets) => {
                 windows = Windows { floor_wei: self.base_fee_min_wei, targets: targets.clone() };
                 &windows
             }
             FeesPlan::Local(market) => market,
-            _ => unreachable!("`pricing` is one of the above"),
         };
         while blocks > 0 {
             let mut next = market.update(&state, &used);

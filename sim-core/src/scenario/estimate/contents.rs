@@ -1,6 +1,6 @@
 //! How much the largest block of a chain holds, from the plan alone.
 
-use crate::scenario::model::{ChainModel, Model, carrier};
+use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::{Algorithm, Change, ConsensusPlan, FillPlan, UsersPlan, WorkloadPlan};
 use crate::workload::fill::{self, Layout};
 use crate::workload::volume::Volume;
@@ -63,7 +63,6 @@ pub(super) fn block_after(plan: &Model, chain: &ChainModel, span_ns: f64) -> Vol
     let (gas_limit, room) =
         (peak_gas_limit(plan, chain).min(buildable_gas(chain)), chain.block_limits().room());
     match &chain.workload {
-        carrier!(WorkloadPlan) => unreachable!("a model has no carrier"),
         WorkloadPlan::Empty => Volume::default(),
         WorkloadPlan::Opaque(_) if chain.building.batches.is_some() => Volume::default(),
         WorkloadPlan::Opaque(own) => {

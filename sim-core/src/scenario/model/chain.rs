@@ -6,55 +6,61 @@ use crate::consensus::beacon::Layout;
 use crate::consensus::path::{
     AwaitedBy, SidecarContents, SidecarModel, SidecarRule, SidecarSender, Validation,
 };
-use crate::kernel::extensible::extensible;
 use crate::scenario::plan::{
-    Algorithm, ApplicationPlan, BeaconPlan, BlobPlan, BlockLimits, BuildingPlan, ChainPlan, ConsensusPlan,
-    EpochsPlan, ExecutionPlan, FeeMarketPlan, Scope, StateModel, VotingRules, WorkloadPlan,
+    Algorithm, ApplicationPlan, BeaconPlan, BlobPlan, BlockLimits, BuildingPlan, ConsensusPlan, EpochsPlan,
+    ExecutionPlan, FeeMarketPlan, Scope, StateModel, VotingRules, WorkloadPlan,
 };
 use crate::scenario::sections::{building, voting};
 use crate::scenario::units::Size;
 use crate::workload::application::Site;
+use serde::{Deserialize, Serialize};
 
-extensible! {
-    /// One chain: a value with its own rules, state, fee market and workload.
-    pub struct ChainModel: ChainPlan + ChainAdditions {
-        released {
-            /// Name shown in reports.
-            pub name: String,
-            /// The consensus protocol.
-            pub consensus: ConsensusPlan,
-            /// Gas limit of a block.
-            pub gas_limit: u64,
-            /// Base fee of the first block, wei per gas.
-            pub initial_base_fee_wei: u64,
-            /// The fee market.
-            pub fee_market: FeeMarketPlan,
-            /// Blobs and third-party transactions, if the chain accepts them.
-            pub blobs: Option<BlobPlan>,
-            /// How blocks are executed.
-            pub execution: ExecutionPlan,
-            /// The source of the blocks' transactions.
-            pub workload: WorkloadPlan,
-        }
-        added {
-            /// The fork, and the limits of a block other than gas.
-            pub limits: BlockLimits,
-            /// Mechanisms of Ethereum's beacon chain, of which all but publication, relays and proofs need the consensus `Slots`.
-            pub beacon: Option<BeaconPlan>,
-            /// The scenario's own contracts. They need the workload `Users`.
-            pub application: Option<ApplicationPlan>,
-            /// Voting rules other than the default ones. They need the consensus `Bft`.
-            pub voting: Option<VotingRules>,
-            /// Slices, a build time, bids and batches.
-            pub building: BuildingPlan,
-            /// Its state, the disk that holds it, and its rule for conflicts.
-            pub state: StateModel,
-            /// The frontier from which `gas_limit` and `blobs` were taken. A run does not read it; probes take other limits from it.
-            pub frontier: Option<FrontierModel>,
-            /// Sidecars, classes of validation, and times that depend on the block.
-            pub path: PathModel,
-        }
-    }
+/// One chain: a value with its own rules, state, fee market and workload.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ChainModel {
+    /// Name shown in reports.
+    pub name: String,
+    /// The consensus protocol.
+    pub consensus: ConsensusPlan,
+    /// Gas limit of a block.
+    pub gas_limit: u64,
+    /// Base fee of the first block, wei per gas.
+    pub initial_base_fee_wei: u64,
+    /// The fee market.
+    #[serde(default)]
+    pub fee_market: FeeMarketPlan,
+    /// Blobs and third-party transactions, if the chain accepts them.
+    #[serde(default)]
+    pub blobs: Option<BlobPlan>,
+    /// How blocks are executed.
+    pub execution: ExecutionPlan,
+    /// The source of the blocks' transactions.
+    pub workload: WorkloadPlan,
+    /// The fork, and the limits of a block other than gas.
+    #[serde(default)]
+    pub limits: BlockLimits,
+    /// Mechanisms of Ethereum's beacon chain, of which all but publication, relays and proofs need the consensus `Slots`.
+    #[serde(default)]
+    pub beacon: Option<BeaconPlan>,
+    /// The scenario's own contracts. They need the workload `Users`.
+    #[serde(default)]
+    pub application: Option<ApplicationPlan>,
+    /// Voting rules other than the default ones. They need the consensus `Bft`.
+    #[serde(default)]
+    pub voting: Option<VotingRules>,
+    /// Slices, a build time, bids and batches.
+    #[serde(default)]
+    pub building: BuildingPlan,
+    /// Its state, the disk that holds it, and its rule for conflicts.
+    #[serde(default)]
+    pub state: StateModel,
+    /// The frontier from which `gas_limit` and `blobs` were taken. A run does not read it; probes take other limits from it.
+    #[serde(default)]
+    pub frontier: Option<FrontierModel>,
+    /// Sidecars, classes of validation, and times that depend on the block.
+    #[serde(default)]
+    pub path: PathModel,
 }
 
 impl ChainModel {

@@ -1,46 +1,47 @@
 //! The network as the simulation reads it.
 
-use crate::kernel::extensible::extensible;
 use crate::net::hosts::{HostModel, HostRule};
 use crate::scenario::plan::{
     ColumnsPlan, ConnectionsPlan, ConsensusPlan, ForwardRule, GossipPlan, JitterPlan, LatencyTable,
-    LinkDiscipline, NetworkPlan, Topic, TopologyPlan, TransportPlan,
+    LinkDiscipline, Topic, TopologyPlan, TransportPlan,
 };
+use serde::{Deserialize, Serialize};
 
-extensible! {
-    /// The links, the peer graph and the dissemination protocols.
-    pub struct NetworkModel: NetworkPlan + NetworkAdditions {
-        released {
-            /// One-way base latencies between regions.
-            pub latency: LatencyTable,
-            /// Factor on every base latency, parts per million.
-            pub latency_scale_ppm: u64,
-            /// Random part of the latency.
-            pub jitter: JitterPlan,
-            /// Factor on every access-link rate, parts per million.
-            pub bandwidth_scale_ppm: u64,
-            /// How messages share the access links: `Fifo`, `FairShare` or `MaxMin`.
-            pub links: LinkDiscipline,
-            /// Connection overheads on top of bandwidth and latency.
-            pub connections: ConnectionsPlan,
-            /// The peer graph.
-            pub topology: TopologyPlan,
-            /// The default dissemination protocol.
-            pub gossip: GossipPlan,
-            /// Topics with a different dissemination protocol.
-            pub protocols: Vec<(Topic, GossipPlan)>,
-            /// The processing that precedes forwarding an item.
-            pub forward: ForwardRule,
-        }
-        added {
-            /// Congestion control, and the clients that run on top of it. It needs the link model `MaxMin`.
-            pub transport: Option<TransportPlan>,
-            /// Whether messages that their receivers do not need are counted instead of delivered. This needs `MaxMin` too.
-            pub counts_redundant: bool,
-            /// Under `MaxMin`: how far a link's load may be from its rate before it is shared anew, parts per million.
-            pub sharing_tolerance_ppm: u64,
-        }
-    }
+/// The links, the peer graph and the dissemination protocols.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NetworkModel {
+    /// One-way base latencies between regions.
+    pub latency: LatencyTable,
+    /// Factor on every base latency, parts per million.
+    pub latency_scale_ppm: u64,
+    /// Random part of the latency.
+    pub jitter: JitterPlan,
+    /// Factor on every access-link rate, parts per million.
+    pub bandwidth_scale_ppm: u64,
+    /// How messages share the access links: `Fifo`, `FairShare` or `MaxMin`.
+    pub links: LinkDiscipline,
+    /// Connection overheads on top of bandwidth and latency.
+    #[serde(default)]
+    pub connections: ConnectionsPlan,
+    /// The peer graph.
+    pub topology: TopologyPlan,
+    /// The default dissemination protocol.
+    pub gossip: GossipPlan,
+    /// Topics with a different dissemination protocol.
+    #[serde(default)]
+    pub protocols: Vec<(Topic, GossipPlan)>,
+    /// The processing that precedes forwarding an item.
+    pub forward: ForwardRule,
+    /// Congestion control, and the clients that run on top of it. It needs the link model `MaxMin`.
+    #[serde(default)]
+    pub transport: Option<TransportPlan>,
+    /// Whether messages that their receivers do not need are counted instead of delivered. This needs `MaxMin` too.
+    #[serde(default)]
+    pub counts_redundant: bool,
+    /// Under `MaxMin`: how far a link's load may be from its rate before it is shared anew, parts per million.
+    #[serde(default)]
+    pub sharing_tolerance_ppm: u64,
 }
 
 impl NetworkModel {

@@ -1,37 +1,38 @@
 //! The nodes as the simulation reads them.
 
 use crate::execution::profile::ProfileError;
-use crate::kernel::extensible::extensible;
 use crate::scenario::plan::{
-    ClientPlan, CostProfile, ExecutionPlan, HardwareClass, NodesPlan, PlacedPlan, StakePlan, StateModel,
+    ClientPlan, CostProfile, ExecutionPlan, HardwareClass, PlacedPlan, StakePlan, StateModel,
 };
 use crate::workload::Pricing;
+use serde::{Deserialize, Serialize};
 
-extensible! {
-    /// The nodes' number, location, hardware and stake.
-    pub struct NodesModel: NodesPlan + NodesAdditions {
-        released {
-            /// Number of nodes.
-            pub count: u32,
-            /// Shares of the nodes by region; indices into the latency table's regions. Weights are relative.
-            pub region_weights: Vec<(usize, u64)>,
-            /// Hardware classes and their relative weights.
-            pub hardware: Vec<(HardwareClass, u64)>,
-            /// Distribution of stake over the nodes.
-            pub stake: StakePlan,
-            /// Relative weights of the hardware classes in some regions. Other regions use those
-            /// of `hardware`.
-            pub hardware_by_region: Vec<(usize, Vec<u64>)>,
-            /// Node placement read from a table.
-            pub placed: Option<PlacedPlan>,
-            /// Execution clients with their relative weights; empty if all nodes run the same one. With clients, `hardware` has one
-            /// entry per machine and client, ordered by machine and then by client.
-            pub clients: Vec<(ClientPlan, u64)>,
-            /// The client of each entry of `hardware`.
-            pub client_of: Vec<u16>,
-        }
-        added {}
-    }
+/// The nodes' number, location, hardware and stake.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NodesModel {
+    /// Number of nodes.
+    pub count: u32,
+    /// Shares of the nodes by region; indices into the latency table's regions. Weights are relative.
+    pub region_weights: Vec<(usize, u64)>,
+    /// Hardware classes and their relative weights.
+    pub hardware: Vec<(HardwareClass, u64)>,
+    /// Distribution of stake over the nodes.
+    pub stake: StakePlan,
+    /// Relative weights of the hardware classes in some regions. Other regions use those
+    /// of `hardware`.
+    #[serde(default)]
+    pub hardware_by_region: Vec<(usize, Vec<u64>)>,
+    /// Node placement read from a table.
+    #[serde(default)]
+    pub placed: Option<PlacedPlan>,
+    /// Execution clients with their relative weights; empty if all nodes run the same one. With clients, `hardware` has one
+    /// entry per machine and client, ordered by machine and then by client.
+    #[serde(default)]
+    pub clients: Vec<(ClientPlan, u64)>,
+    /// The client of each entry of `hardware`.
+    #[serde(default)]
+    pub client_of: Vec<u16>,
 }
 
 impl NodesModel {
@@ -47,7 +48,7 @@ impl NodesModel {
 
     /// The client of a hardware class's nodes; `None` if all nodes run the same one.
     pub fn client(&self, class: usize) -> Option<&str> {
-        client(&self.clients, &self.client_of, class)
+        self.clients.get(usize::from(*self.client_of.get(class)?)).map(|(client, _)| client.name.as_str())
     }
 
     /// Whether some of them run a client that overlaps the stages of a block, if this is the profile of their chain.
@@ -111,12 +112,4 @@ impl NodesModel {
             ..self.clone()
         }
     }
-}
-
-pub(super) fn client<'a>(
-    clients: &'a [(ClientPlan, u64)],
-    client_of: &[u16],
-    class: usize,
-) -> Option<&'a str> {
-    clients.get(usize::from(*client_of.get(class)?)).map(|(client, _)| client.name.as_str())
 }

@@ -1,4 +1,4 @@
-//! The base of a model's equilibrium. It is part of the plan, so the plan alone still determines the result.
+//! The base of a model's equilibrium. It is part of the model, so the model alone still determines the result.
 
 use super::{EquilibriumModel, Model};
 use crate::scenario::plan::RunPlan;
@@ -41,7 +41,7 @@ impl Model {
         };
         if moves(self) && moves(base) {
             let [changed, base] = [&*self, base].map(|model| Self { seed: 0, ..model.essentials() });
-            self.origin = (changed != base).then(|| Box::new(base.into()));
+            self.origin = (changed != base).then(|| Box::new(base));
         }
     }
 
@@ -59,6 +59,6 @@ impl Model {
     }
 
     pub(crate) fn origin(&self) -> Option<Self> {
-        self.origin.as_deref().map(|base| Self { seed: self.seed, ..Self::from(base) })
+        self.origin.as_deref().map(|base| Self { seed: self.seed, ..base.clone() })
     }
 }

@@ -1,6 +1,6 @@
 //! The venues of a model's economy.
 
-use super::{ChainModel, FleetModel, Metering, Model, VenueModel, carrier};
+use super::{ChainModel, FleetModel, Metering, Model, VenueModel};
 use crate::chain::fee_market::local::LocalPrice;
 use crate::rollup::economy::terms::Venue;
 use crate::scenario::plan::{
@@ -25,7 +25,6 @@ pub(crate) fn as_venue_fees(market: &FeeMarketPlan) -> (FeesPlan, Option<Meterin
             (FeesPlan::Local(market.local), cap(market.local.keyed_by, market.cap_ppm))
         }
         FeeMarketPlan::Resources(market) => (FeesPlan::Eip1559(market.base), Some(Metering::Resources)),
-        carrier!(FeeMarketPlan) => as_venue_fees(market.pricing()),
     }
 }
 

@@ -9,8 +9,8 @@ use crate::chain::fee_market::windows::{Target, Windows};
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::duration;
 use crate::scenario::limits;
+use crate::scenario::model::Metering;
 use crate::scenario::model::venues::as_venue_fees;
-use crate::scenario::model::{Metering, carrier};
 use crate::scenario::plan::{FeeMarketPlan, FeesPlan, KeyedBy};
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
@@ -326,7 +326,6 @@ pub(in crate::scenario) fn written(plan: &FeeMarketPlan) -> Node {
             .with("base", base(&market.base))
     };
     match plan {
-        carrier!(FeeMarketPlan) => unreachable!("a model has no carrier"),
         FeeMarketPlan::Eip1559(market) => written_eip1559(market).choice("Eip1559"),
         FeeMarketPlan::Windows(market) => Group::default()
             .with("floor", quantity(Price(market.floor_wei)))
@@ -378,7 +377,6 @@ pub(in crate::scenario) fn described(market: &FeeMarketPlan) -> String {
         KeyedBy::WriteSet => "written accounts",
     };
     match market {
-        carrier!(FeeMarketPlan) => unreachable!("a model has no carrier"),
         FeeMarketPlan::Eip1559(m) => {
             format!("EIP-1559, target 1/{} of the limit, denominator {}", m.elasticity, m.change_denominator)
         }

@@ -7,7 +7,7 @@ use crate::net::data;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::{Latencies, duration};
 use crate::scenario::limits;
-use crate::scenario::model::{ChainModel, Model, NetworkModel, NodesModel, carrier};
+use crate::scenario::model::{ChainModel, Model, NetworkModel, NodesModel};
 use crate::scenario::plan::{
     Change, ForwardRule, GossipPlan, JitterPlan, LatencyTable, LinkDiscipline, Topic, TopologyPlan,
 };
@@ -428,7 +428,7 @@ pub(in crate::scenario) fn written(plan: &NetworkModel, nodes: &NodesModel) -> N
     let links = match plan.links {
         LinkDiscipline::Fifo => "Fifo",
         LinkDiscipline::FairShare => "FairShare",
-        LinkDiscipline::MaxMin | carrier!(LinkDiscipline) => "MaxMin",
+        LinkDiscipline::MaxMin => "MaxMin",
     };
     let topology = match &plan.topology {
         TopologyPlan::RandomRegular { degree } => {

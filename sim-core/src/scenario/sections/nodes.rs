@@ -8,7 +8,7 @@ use crate::net::geography::assign;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::{Latencies, Machine, NodeTable, integer_weights, is_file_name};
 use crate::scenario::limits;
-use crate::scenario::model::{Model, NodesModel, carrier};
+use crate::scenario::model::{Model, NodesModel};
 use crate::scenario::plan::{ClientPlan, HardwareClass, LatencyTable, PlacedPlan, StakePlan};
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
@@ -642,7 +642,6 @@ pub(in crate::scenario) fn written(plan: &NodesModel, latency: &LatencyTable) ->
     };
     let from_table = placed.is_some_and(|own| !own.regions.is_empty());
     let stake = match &plan.stake {
-        carrier!(StakePlan) => unreachable!("a model has no carrier"),
         StakePlan::Equal => choice("Equal"),
         StakePlan::Zipf { exponent_ppm } => with("Zipf", real(*exponent_ppm)),
         StakePlan::Given(stakes) => with("Given", numbers(stakes)),
@@ -707,7 +706,6 @@ pub(in crate::scenario) fn described(plan: &Model) -> String {
         })
         .collect();
     let stake = match &nodes.stake {
-        carrier!(StakePlan) => unreachable!("a model has no carrier"),
         StakePlan::Equal => "equal stake".to_owned(),
         StakePlan::Zipf { exponent_ppm } => format!("stake by Zipf({})", Real(*exponent_ppm)),
         StakePlan::Given(list) => format!("{} given stakes", list.len()),

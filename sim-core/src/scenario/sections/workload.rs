@@ -7,7 +7,7 @@ use crate::scenario::describe::kind_name;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::duration;
 use crate::scenario::limits;
-use crate::scenario::model::{ChainModel, carrier};
+use crate::scenario::model::ChainModel;
 use crate::scenario::plan::{
     ApplicationPlan, BlockLimits, BlocksPlan, BurstPlan, Delivery, FeeMarketPlan, FillPlan, FillWork,
     OpaquePlan, PoolsPlan, TradePlan, TxKind, UsersPlan, WorkloadPlan,
@@ -540,7 +540,6 @@ fn burst(
 
 pub(in crate::scenario) fn written(plan: &WorkloadPlan, application: Option<&ApplicationPlan>) -> Node {
     match plan {
-        carrier!(WorkloadPlan) => unreachable!("a model has no carrier"),
         WorkloadPlan::Empty => choice("Empty"),
         WorkloadPlan::Opaque(own) => Group::default()
             .with("rate", quantity(TxRate(own.rate_milli_tps)))
@@ -633,7 +632,6 @@ pub(in crate::scenario) fn described(chain: &ChainModel) -> String {
         WorkloadPlan::Opaque(own) => {
             format!("{} of opaque transactions of {}", TxRate(own.rate_milli_tps), Size(own.size_bytes))
         }
-        carrier!(WorkloadPlan) => unreachable!("a model has no carrier"),
         WorkloadPlan::External(own) => own.to_string(),
         WorkloadPlan::Fill(with) => format!("blocks full of {}", with.contents()),
         WorkloadPlan::Blocks(b) => format!("{} recorded blocks", thousands(b.files.len() as u64)),

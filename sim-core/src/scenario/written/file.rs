@@ -1,7 +1,7 @@
 //! A plan as a whole scenario file.
 
 use super::written;
-use crate::scenario::model::AsModel;
+use crate::scenario::model::Model;
 use crate::scenario::tree::{Entry, Node, Value};
 use crate::scenario::{merge, presets, reader};
 
@@ -18,19 +18,19 @@ fn is_named(key: &str, entries: &[Entry]) -> bool {
 
 /// The text of a scenario that asks for this very run, every value given. Tables and files are named as the plan names
 /// them; where they came from a file of one's own, it must lie beside the scenario.
-pub fn file(plan: &impl AsModel) -> String {
+pub fn file(plan: &Model) -> String {
     file_without(plan, &[])
 }
 
 /// The same without some keys, which are given by their paths.
-pub(crate) fn file_without(plan: &impl AsModel, paths: &[&str]) -> String {
+pub(crate) fn file_without(plan: &Model, paths: &[&str]) -> String {
     let mut tree = written(plan);
     disinherit(&mut tree);
     // An intervention needs all of its keys.
     paths.iter().filter(|path| !path.starts_with("interventions.")).for_each(|path| remove(&mut tree, path));
     let Value::Map(entries) = tree.value else { return String::new() };
     let mut text = "(\n  version: 1,\n".to_owned();
-    if plan.model().inherits_appeal() {
+    if plan.inherits_appeal() {
         text +=
             "  // This run kept the appeals of its base. As a file of its own, it would fit them again.\n";
     }

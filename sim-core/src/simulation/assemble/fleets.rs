@@ -56,7 +56,6 @@ impl Builder<'_> {
         };
         let setup = FleetSetup {
             chain: index,
-            plan: plan.released(),
             seed: self.plan.seed,
             economy,
             genesis,

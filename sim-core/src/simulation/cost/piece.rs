@@ -84,7 +84,7 @@ impl<'a> Pieces<'a> {
         let scenario =
             Scenario::parse(YARDSTICK, Path::new(""), &Library::default(), &Changes::default()).ok()?;
         let start_ns = (self.clock)();
-        let mut simulation = Simulation::new(scenario.base).ok()?;
+        let mut simulation = Simulation::of(scenario.base).ok()?;
         simulation.run().ok()?;
         Some(((self.clock)() - start_ns) as f64 / simulation.events() as f64)
     }
@@ -142,7 +142,7 @@ impl Trials for Pieces<'_> {
         let interval_ns = small.chains[0].consensus.interval_ns();
         let mut run = small.clone();
         run.run.blocks = SLOTS as u32;
-        let mut simulation = Simulation::with_resources(run.into(), &self.resources)?;
+        let mut simulation = Simulation::with_resources(run, &self.resources)?;
         let mut until = |slots: u64| {
             // What cannot be run is told when it is run for real.
             let _ = simulation.run_until(SimTime(slots * interval_ns), u64::MAX);
@@ -216,7 +216,7 @@ impl Trials for Pieces<'_> {
         let slots = (span_ns / slot_ns).ceil() as u32 + 2;
         small.run = RunPlan { blocks: slots, warm_up: 0, partitions: 1 };
         let nodes = f64::from(small.nodes.count);
-        let mut simulation = Simulation::with_resources(small.into(), &self.resources)?;
+        let mut simulation = Simulation::with_resources(small, &self.resources)?;
         let _ = simulation.run_until(SimTime(span_ns as u64), u64::MAX);
         let events = simulation.events() as f64;
         let proposals = (span_ns / slot_ns - 1.0).max(0.0);

@@ -71,6 +71,6 @@ pub(super) fn measure(search: &mut Search<'_>) -> Result<Observed, SetupError> {
 /// The measurements with the users and the rules of the search's own model, whose world is assembled but not run.
 pub(super) fn applied(search: &Search<'_>, measured: Observed) -> Result<Observed, SetupError> {
     let model = starting(&search.model.essentials(), Start::at(search.given.clone()));
-    let world = Simulation::with_resources(model.into(), &search.resources)?.world;
+    let world = Simulation::with_resources(model, &search.resources)?.world;
     Ok(Observed { terms: world.observed_economy().expect("the model has an economy").terms, ..measured })
 }

@@ -6,7 +6,6 @@ use crate::rollup::economy::observed::Observed;
 use crate::rollup::economy::record::DISTINCT;
 use crate::rollup::economy::solver::Solver;
 use crate::scenario::model::Model;
-use crate::scenario::plan::Plan;
 use crate::simulation::{Resources, SetupError};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -55,20 +54,19 @@ impl Forecaster {
     ///
     /// # Errors
     /// The plan has no such economy or cannot be set up, or no equilibrium was found.
-    pub fn forecast(&self, plan: &Plan) -> Result<Forecast, SetupError> {
-        let model = Model::from(plan);
+    pub fn forecast(&self, model: &Model) -> Result<Forecast, SetupError> {
         let of_base = |base: &Model| self.bases.get(base.essentials(), || self.solve(base, None));
         let (main, jump) = match model.origin() {
-            None => (of_base(&model)?, None),
+            None => (of_base(model)?, None),
             Some(origin) if origin.has_appeal() => {
                 let base = of_base(&origin)
                     .map_err(|why| SetupError::Plan(format!("in the base that it continues from, {why}")))?;
-                let main = self.solve(&model, Some(&base))?;
+                let main = self.solve(model, Some(&base))?;
                 let jump = origin::miss([&main, &base]);
                 (main, jump)
             }
             Some(origin) => {
-                let main = self.solve(&model, None)?;
+                let main = self.solve(model, None)?;
                 let jump = of_base(&origin).ok().and_then(|base| origin::jump(&base, &main));
                 (main, jump)
             }

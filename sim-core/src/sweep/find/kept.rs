@@ -10,7 +10,6 @@ use crate::observe::record::Resource;
 use crate::observe::saturation::RollupBottleneck;
 use crate::observe::warnings::{RunWarning, RunWarningKind};
 use crate::scenario::model::Model;
-use crate::scenario::plan::Plan;
 use crate::scenario::{Changes, Library, Scenario, ScenarioError, WarningKind, written};
 use crate::sweep::inputs;
 use crate::sweep::store::{io_error, write_whole};
@@ -134,8 +133,8 @@ pub(super) fn write<'a>(
             let head = format!("{}: {value} in {}", asked(question), place.name(&question.along_names()));
             let head: String = head.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
             let path = dir.join(&name);
-            let is_fitted = Model::from(&plan).inherits_appeal();
-            match scenario_text(question, &Plan { name: "base".to_owned(), ..plan }, &head, &path) {
+            let is_fitted = plan.clone().inherits_appeal();
+            match scenario_text(question, &Model { name: "base".to_owned(), ..plan }, &head, &path) {
                 _ if is_fitted => {
                     place.unwritten =
                         Some("its appeals are fitted to the base; run the limit with `--vs`".to_owned())
@@ -170,7 +169,12 @@ pub(super) fn write<'a>(
 ///
 /// # Errors
 /// A preset may have values that a file cannot state.
-fn scenario_text(question: &Question, plan: &Plan, head: &str, path: &Path) -> Result<String, ScenarioError> {
+fn scenario_text(
+    question: &Question,
+    plan: &Model,
+    head: &str,
+    path: &Path,
+) -> Result<String, ScenarioError> {
     let without = |keys: &[&str]| {
         let mut text = format!("// Question: {head}\n{}", written::file_without(plan, keys));
         for (copy, file) in question.input_files().all() {

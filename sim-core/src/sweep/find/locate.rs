@@ -11,8 +11,7 @@ use super::question::{Cell, Question};
 use super::{Curve, FindError, Runset, Search, mean, missing};
 use crate::kernel::math;
 use crate::observe::metrics::{self as registry, Missing, Unit};
-use crate::scenario::model::{AsModel, ChainModel};
-use crate::scenario::plan::Plan;
+use crate::scenario::model::{ChainModel, Model};
 
 /// A preview has this fraction of the blocks.
 const SHORTER_BY: u32 = 4;
@@ -42,8 +41,8 @@ pub(super) fn sample(question: &Question, runs: &Runset) -> Sample {
 }
 
 /// The beginning of a run, if it costs at most half as much and nothing in the plan needs the rest.
-fn shortened(question: &Question, plan: &Plan) -> Option<Plan> {
-    let model = plan.model();
+fn shortened(question: &Question, plan: &Model) -> Option<Model> {
+    let model = plan;
     // Runs with epochs go on until finality anyway, and the queues of rollups take long to fill.
     let takes_time = |chain: &ChainModel| {
         chain.beacon.as_ref().is_some_and(|own| own.epochs.is_some())
@@ -63,7 +62,7 @@ fn shortened(question: &Question, plan: &Plan) -> Option<Plan> {
     let slots = |blocks: u32| u64::from(plan.run.warm_up) + u64::from(blocks);
     (2 * slots(blocks) <= slots(plan.run.blocks) && question.path != "run.blocks").then(|| {
         let mut plan = plan.clone();
-        plan.edit(|model| model.run.blocks = blocks);
+        plan.run.blocks = blocks;
         plan
     })
 }

@@ -55,7 +55,8 @@ use crate::observe::report::warnings::of_runs;
 use crate::observe::saturation::{self, RollupBottleneck};
 use crate::observe::warnings::{RunWarning, RunWarningKind};
 use crate::scenario::ScenarioError;
-use crate::scenario::plan::{Plan, Selector};
+use crate::scenario::model::Model;
+use crate::scenario::plan::Selector;
 use crate::scenario::population::Population;
 use border::{Border, Found};
 use condition::Condition;
@@ -334,7 +335,7 @@ fn search_rows<T: Send>(
 /// metrics is undefined is an error, because it says nothing about the question.
 pub(in crate::sweep) fn measure(
     runner: &Runner<'_>,
-    plans: Vec<Plan>,
+    plans: Vec<Model>,
     deciding: &[usize],
 ) -> Result<Runset, FindError> {
     let values = |stored: &StoredRun| {
@@ -358,7 +359,7 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    fn measure(&self, plans: Vec<Plan>) -> Result<Runset, FindError> {
+    fn measure(&self, plans: Vec<Model>) -> Result<Runset, FindError> {
         if self.cancel.is_some_and(|cancel| cancel.load(Ordering::Relaxed)) {
             return Err(FindError::Run(CANCELLED.to_owned()));
         }
@@ -415,7 +416,7 @@ impl Search<'_> {
         for value in values {
             let Ok((plan, of_scenario)) = question.resolve(cell, value, None) else { continue };
             for replication in 0..question.replications {
-                let plan = Plan { seed: question.seed_of(replication), ..plan.clone() };
+                let plan = Model { seed: question.seed_of(replication), ..plan.clone() };
                 let stored = super::warnings::stored(
                     self.runner.store(),
                     &question.written(value as f64),
@@ -537,8 +538,8 @@ impl Search<'_> {
         metric: usize,
     ) -> Result<Bottleneck, FindError> {
         let question = self.question;
-        let run = |plans: &[Plan], seeds: Range<usize>| {
-            let seeded = |plan: &Plan, n: usize| Plan { seed: question.seed_of(n as u32), ..plan.clone() };
+        let run = |plans: &[Model], seeds: Range<usize>| {
+            let seeded = |plan: &Model, n: usize| Model { seed: question.seed_of(n as u32), ..plan.clone() };
             let all = plans.iter().flat_map(|plan| seeds.clone().map(|n| seeded(plan, n)));
             Ok::<_, FindError>(self.measure(all.collect())?.chunks(seeds.len()).map(<[_]>::to_vec).collect())
         };
@@ -766,7 +767,7 @@ pub(in crate::sweep) fn missing_in_words(reason: Missing) -> &'static str {
 }
 
 /// A note if the chain at a limit does not achieve its `chain.slot`.
-fn overrun(plan: &Plan, runs: &Runset) -> Option<String> {
+fn overrun(plan: &Model, runs: &Runset) -> Option<String> {
     let consensus = &plan.chains.first()?.consensus;
     let achieved_ms = mean(runs, metrics::position("block_interval_ms")?, None)?;
     let achieved_ns = overrun_ns(consensus, achieved_ms * 1e6)?;
@@ -779,7 +780,7 @@ fn overrun(plan: &Plan, runs: &Runset) -> Option<String> {
 }
 
 /// Rollup users stop before the run ends, so their censored latencies are at least as long as the rest of the run.
-fn exceeds_if_censored(condition: &Condition, plan: &Plan) -> bool {
+fn exceeds_if_censored(condition: &Condition, plan: &Model) -> bool {
     let drain_ms = plan.chains.first().map_or(0, |l1| l1.consensus.drain_ns()) as f64 / 1e6;
     let is_time =
         metrics::describes_rollups(condition.metric) && metrics::metric(condition.metric).unit == "ms";
@@ -825,7 +826,7 @@ impl<'a> Curve<'a> {
     }
 
     /// Notes on the values at which a condition counted as failed because its metric had no number.
-    fn missing_values(&self, plan_at: impl Fn(u64) -> Option<Plan>) -> Vec<String> {
+    fn missing_values(&self, plan_at: impl Fn(u64) -> Option<Model>) -> Vec<String> {
         let mut notes = Vec::new();
         for condition in &self.question.until {
             for reason in [Missing::Censored, Missing::Failed, Missing::NotApplicable] {

@@ -14,7 +14,7 @@ use crate::scenario::limits::{FLEETS_MAX, SEQUENCERS_MAX};
 use crate::scenario::metrics::Statistic;
 use crate::scenario::model::{Model, frontier};
 use crate::scenario::overrides::{Arm, Override};
-use crate::scenario::plan::{Plan, SequencingPlan};
+use crate::scenario::plan::SequencingPlan;
 use crate::scenario::tree::{Node, SourceKind, Sources, Span, Value};
 use crate::scenario::units::{Duration, Factor};
 use crate::scenario::warnings::is_note;
@@ -294,7 +294,7 @@ impl Question {
         let plan = |cell: &Cell| {
             at_end(cell).or_else(|| Some(self.template.resolve("", &self.changes(cell)).ok()?.0))
         };
-        let plans: Vec<Plan> = self.cells().iter().filter_map(plan).collect();
+        let plans: Vec<Model> = self.cells().iter().filter_map(plan).collect();
         let applies = |metric: usize| check_applies(&metrics::metric(metric).name, &plans);
         for metric in self.deciding().chain(self.shown.iter().copied()) {
             let place = Place::whole(metrics::metric(metric).name.clone());
@@ -552,7 +552,7 @@ impl Question {
         value: u64,
         more: Option<Push>,
         replication: u32,
-    ) -> Result<Plan, ScenarioError> {
+    ) -> Result<Model, ScenarioError> {
         self.plan_with(cell, value, more.map(|push| (push, Push::FACTOR)), replication)
     }
 
@@ -563,8 +563,8 @@ impl Question {
         value: u64,
         more: Option<(Push, f64)>,
         replication: u32,
-    ) -> Result<Plan, ScenarioError> {
-        Ok(Plan { seed: self.seed_of(replication), ..self.resolve(cell, value, more)?.0 })
+    ) -> Result<Model, ScenarioError> {
+        Ok(Model { seed: self.seed_of(replication), ..self.resolve(cell, value, more)?.0 })
     }
 
     /// The plan of [`Question::plan_with`] before it has its seed, and the scenario's warnings about it.
@@ -573,7 +573,7 @@ impl Question {
         cell: &Cell,
         value: u64,
         more: Option<(Push, f64)>,
-    ) -> Result<(Plan, Vec<RunWarning>), ScenarioError> {
+    ) -> Result<(Model, Vec<RunWarning>), ScenarioError> {
         let mut changes = self.changes(cell);
         let own_changes = changes.len();
         let put = |path: &str, kind: NumberKind, value: u64| Override {
@@ -623,7 +623,7 @@ impl Question {
         {
             fleet.sequencers = fleet.count.min(plan.nodes.count).min(SEQUENCERS_MAX as u32);
         }
-        if frontier::replaced_keys(&Model::from(&plan)).any(|key| key == self.path) {
+        if frontier::replaced_keys(&plan.clone()).any(|key| key == self.path) {
             let problem =
                 "`chain.frontier` moves it; search `chain.frontier.share`, or set `chain.frontier=None`";
             return Err(ScenarioError::new(Place::whole(self.path.clone()), "", problem.to_owned()));
@@ -657,9 +657,9 @@ impl Question {
     ///
     /// # Errors
     /// As [`Question::plan`].
-    pub fn at(&self, cell: &Cell, limit: &super::Limit) -> Result<Plan, ScenarioError> {
+    pub fn at(&self, cell: &Cell, limit: &super::Limit) -> Result<Model, ScenarioError> {
         let plan = self.plan(cell, limit.ends().0 as u64, None, 0)?;
-        Ok(Plan { name: "base".to_owned(), ..plan })
+        Ok(Model { name: "base".to_owned(), ..plan })
     }
 
     /// The value of a limit and the ends of its confidence interval, which stops at 100 % if the parameter is a share.

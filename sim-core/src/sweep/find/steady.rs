@@ -7,8 +7,7 @@ use crate::observe::inference::{Intervals, quantile};
 use crate::observe::metrics::{self as registry, Unit};
 use crate::observe::precision::{Bounds, Observation, is_of_blocks};
 use crate::observe::warnings::RunWarningKind;
-use crate::scenario::model::AsModel;
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 use crate::sweep::warnings;
 
 /// The default factor by which a search may lengthen its runs.
@@ -66,7 +65,7 @@ impl Answer {
 }
 
 impl Length {
-    pub fn of(plan: &Plan) -> Self {
+    pub fn of(plan: &Model) -> Self {
         Self { warm_up: plan.run.warm_up, blocks: plan.run.blocks }
     }
 
@@ -100,10 +99,10 @@ impl Length {
 }
 
 /// Whether longer runs would still answer the same question. Interventions have their times, and counts grow with the run.
-pub(super) fn can_be_lengthened(question: &Question, plan: &Plan, doubt: Doubt) -> bool {
+pub(super) fn can_be_lengthened(question: &Question, plan: &Model, doubt: Doubt) -> bool {
     let is_count = |metric: usize| registry::at(metric).unit == Unit::Number;
     !question.path.starts_with("run.")
-        && !plan.model().has_burst()
+        && !plan.has_burst()
         && plan.interventions.iter().all(|made| made.at_ns == 0)
         && (doubt != Doubt::OneBlock || !question.deciding().any(is_count))
 }

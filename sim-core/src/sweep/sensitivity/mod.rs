@@ -34,7 +34,7 @@ use crate::observe::warnings::RunWarning;
 use crate::scenario::answer::check_applies;
 use crate::scenario::error::Place;
 use crate::scenario::library::InputFiles;
-use crate::scenario::plan::Plan;
+use crate::scenario::model::Model;
 use crate::scenario::tree::Sources;
 use crate::scenario::warnings::is_note;
 use crate::scenario::{Changes, ScenarioError};
@@ -69,7 +69,7 @@ pub struct Question {
     pub variations: Vec<Variation>,
     /// Variations that the scenario does not allow, with the reasons.
     pub untried: Vec<(String, String)>,
-    base: Plan,
+    base: Model,
     /// Those of the scenario.
     warnings: Vec<RunWarning>,
     input_files: InputFiles,
@@ -112,7 +112,7 @@ impl Question {
 
     /// The warnings of the scenario and of its runs in a folder, the most serious first. Variations add only serious ones.
     pub fn warnings(&self, store: &Store) -> Vec<RunWarning> {
-        let of = |name: &str, plan: &Plan| -> Vec<Warned> {
+        let of = |name: &str, plan: &Model| -> Vec<Warned> {
             self.seeded(plan).iter().filter_map(|plan| warnings::stored(store, name, plan, None)).collect()
         };
         let mut all = [self.warnings.clone(), of_runs(&of("base", &self.base))].concat();
@@ -124,9 +124,9 @@ impl Question {
         all
     }
 
-    fn seeded(&self, plan: &Plan) -> Vec<Plan> {
+    fn seeded(&self, plan: &Model) -> Vec<Model> {
         let seeds = (0..self.replications).map(|n| replication_seed(self.seed, 0, n));
-        seeds.map(|seed| Plan { name: "base".to_owned(), seed, ..plan.clone() }).collect()
+        seeds.map(|seed| Model { name: "base".to_owned(), seed, ..plan.clone() }).collect()
     }
 }
 
@@ -261,9 +261,9 @@ pub fn answer_with(
     let probes = bottleneck::first_probes(&question.base);
     let plans =
         [&question.base].into_iter().chain(varied).chain(pairs.iter().map(|(_, plan)| plan)).chain(&probes);
-    let seeded = |plan: &Plan| question.seeded(plan);
+    let seeded = |plan: &Model| question.seeded(plan);
     let all = plans.flat_map(seeded);
-    let chosen: Vec<Plan> =
+    let chosen: Vec<Model> =
         all.enumerate().filter(|(at, _)| options.shard.holds(*at)).map(|(_, plan)| plan).collect();
     progress.wanted.store(chosen.len(), Ordering::Relaxed);
     progress.call(store, options, "sensitivity", &question.comment).run(|runner| {
@@ -275,7 +275,7 @@ pub fn answer_with(
         let (metric, seeds) = (registry::at(question.metric), question.replications as usize);
         let first_probes = numbers[numbers.len() - probes.len() * seeds..].chunks(seeds);
         let made: Vec<_> = probes.iter().zip(first_probes).collect();
-        let run = |plan: &Plan| match made.iter().find(|(probe, _)| *probe == plan) {
+        let run = |plan: &Model| match made.iter().find(|(probe, _)| *probe == plan) {
             Some((_, runs)) => Ok(runs.to_vec()),
             None => {
                 progress.wanted.fetch_add(seeds, Ordering::Relaxed);
@@ -293,7 +293,7 @@ pub fn answer_with(
 /// `numbers` holds the runs of the base, then of each variation, then of each pair.
 fn evaluate(
     question: &Question,
-    pairs: &[([usize; 2], Plan)],
+    pairs: &[([usize; 2], Model)],
     numbers: &[Vec<Value>],
 ) -> Result<Sensitivity, FindError> {
     let numbers: Vec<&[Vec<Value>]> = numbers.chunks(question.replications as usize).collect();

@@ -5,7 +5,7 @@ use crate::execution::params::ExecutionPlan;
 use crate::gossip::params::GossipPlan;
 use crate::scenario::Template;
 use crate::scenario::model::{HostModel, Model, frontier};
-use crate::scenario::plan::{Plan, Stack};
+use crate::scenario::plan::Stack;
 
 /// Why something is varied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -28,21 +28,21 @@ pub struct Variation {
     /// Why this far; empty for levers.
     pub source: &'static str,
     /// The changed run.
-    pub plan: Plan,
+    pub plan: Model,
 }
 
 /// Changes a plan and says how; `None` where there is nothing to change.
-type Change = fn(&mut Plan) -> Option<String>;
+type Change = fn(&mut Model) -> Option<String>;
 
 /// The first four are the physical ones; they are tried in pairs as well.
 pub const LEVERS: [(&str, Change); 8] = [
     ("execution", |plan| {
-        speed(plan, 11, 10).then(|| plan.edit(frontier::follow))?;
+        speed(plan, 11, 10).then(|| frontier::follow(plan))?;
         Some("execution speed +10 %".to_owned())
     }),
     ("bandwidth", |plan| {
         plan.network.bandwidth_scale_ppm = plan.network.bandwidth_scale_ppm * 11 / 10;
-        plan.edit(frontier::follow);
+        frontier::follow(plan);
         Some("bandwidth +10 %".to_owned())
     }),
     ("latency", |plan| {
@@ -89,9 +89,7 @@ const DOUBTS: [(&str, &str, Change); 7] = [
     ("lines", LINES, |plan| slow_lines(plan, 5, 3).then(|| "slow links 1.67x faster".to_owned())),
     ("lines", LINES, |plan| slow_lines(plan, 3, 5).then(|| "slow links 1.67x slower".to_owned())),
     ("transport", STACKS, |plan| {
-        let stack = plan.edit(|model| {
-            Some(std::mem::replace(&mut model.network.transport.as_mut()?.stack, Stack::Tcp))
-        })?;
+        let stack = { Some(std::mem::replace(&mut plan.network.transport.as_mut()?.stack, Stack::Tcp)) }?;
         (stack != Stack::Tcp).then(|| "TCP instead of QUIC".to_owned())
     }),
     ("hosts", HOSTS, |plan| hosts(plan, |own| own.improve(2)).then(|| "host delays halved".to_owned())),
@@ -102,14 +100,14 @@ const DOUBTS: [(&str, &str, Change); 7] = [
 ];
 
 /// Whether a change has changed the hosts. Ideal ones are taken to be meant, and stay.
-fn hosts(plan: &mut Plan, change: fn(&mut HostModel)) -> bool {
-    plan.edit(|model| {
-        let before = model.host.clone();
+fn hosts(plan: &mut Model, change: fn(&mut HostModel)) -> bool {
+    {
+        let before = plan.host.clone();
         if !before.is_ideal() {
-            change(&mut model.host);
+            change(&mut plan.host);
         }
-        model.host != before
-    })
+        plan.host != before
+    }
 }
 
 /// Tables of latencies that can stand in for each other.
@@ -127,12 +125,12 @@ pub struct Variations {
 
 impl Variations {
     /// All variations of a scenario whose plan is `base`.
-    pub fn of(template: &Template, base: &Plan) -> Self {
+    pub fn of(template: &Template, base: &Model) -> Self {
         let vary = |kind, subject, source, change: Change| {
             let mut plan = base.clone();
             let name = change(&mut plan)?;
             if kind == Kind::Lever {
-                plan.edit(|model| model.continue_from(&base.into()));
+                plan.continue_from(base);
             }
             Some(Variation { name, kind, subject, source, plan })
         };
@@ -177,29 +175,29 @@ impl Variations {
 }
 
 /// Two of the first [`LEVERS`] at once, by their positions.
-pub fn pairs(base: &Plan) -> Vec<([usize; 2], Plan)> {
+pub fn pairs(base: &Model) -> Vec<([usize; 2], Model)> {
     let both = |[a, b]: [usize; 2]| {
         let mut plan = base.clone();
         (LEVERS[a].1)(&mut plan)?;
         (LEVERS[b].1)(&mut plan)?;
-        plan.edit(|model| model.continue_from(&base.into()));
+        plan.continue_from(base);
         Some(([a, b], plan))
     };
     (0..PAIRED).flat_map(|a| (a + 1..PAIRED).map(move |b| [a, b])).filter_map(both).collect()
 }
 
-fn speed(plan: &mut Plan, times: u64, over: u64) -> bool {
+fn speed(plan: &mut Model, times: u64, over: u64) -> bool {
     executions(plan).map(|own| own.speed_ppm = own.speed_ppm * times / over).count() > 0
 }
 
 /// Those of the chains that execute blocks, and of the rollups.
-fn executions(plan: &mut Plan) -> impl Iterator<Item = &mut ExecutionPlan> {
+fn executions(plan: &mut Model) -> impl Iterator<Item = &mut ExecutionPlan> {
     let chains = plan.chains.iter_mut().filter(|chain| chain.consensus.executes());
     chains.map(|chain| &mut chain.execution).chain(plan.rollups.iter_mut().map(|fleet| &mut fleet.execution))
 }
 
-fn more_cores(plan: &mut Plan) -> Option<String> {
-    let nodes = Model::from(&*plan).nodes;
+fn more_cores(plan: &mut Model) -> Option<String> {
+    let nodes = plan.nodes.clone();
     if executions(plan).all(|own| own.algorithm == Algorithm::Serial && !nodes.run_clients(&own.profile)) {
         return None;
     }
@@ -212,13 +210,13 @@ fn more_cores(plan: &mut Plan) -> Option<String> {
     Some(format!("{} cores instead of {shown}", more(shown)))
 }
 
-fn shorter_slots(plan: &mut Plan) -> Option<String> {
-    plan.edit(|model| model.chains.iter_mut().for_each(|chain| chain.scale_times(|ns| ns * 9 / 10)));
+fn shorter_slots(plan: &mut Model) -> Option<String> {
+    plan.chains.iter_mut().for_each(|chain| chain.scale_times(|ns| ns * 9 / 10));
     Some("block time -10 %".to_owned())
 }
 
 /// Residential links: those below 100 Mbit/s up.
-fn slow_lines(plan: &mut Plan, times: u64, over: u64) -> bool {
+fn slow_lines(plan: &mut Model, times: u64, over: u64) -> bool {
     const SLOW_BPS: u64 = 100_000_000;
     let slow = plan.nodes.hardware.iter_mut().filter(|(class, _)| class.up_bps < SLOW_BPS);
     slow.map(|(class, _)| {

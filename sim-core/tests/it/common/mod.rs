@@ -7,6 +7,7 @@ pub use partitions::assert_partition_invariant;
 
 use sim_core::execution::profile;
 use sim_core::net::data;
+use sim_core::scenario::model::{ChainModel, Model, NetworkModel, NodesModel};
 use sim_core::scenario::plan::*;
 use std::io::Write;
 use std::path::PathBuf;
@@ -33,14 +34,14 @@ pub fn own_blocks() -> PathBuf {
 }
 
 /// A small network of `nodes` nodes with people on it.
-pub fn plan(nodes: u32) -> Plan {
+pub fn plan(nodes: u32) -> Model {
     let latency = data::latency_table("aws-2026").unwrap();
     let region_weights = data::region_mix("ethereum-2026", &latency).unwrap();
-    Plan {
+    Model {
         name: "base".into(),
         seed: 7,
         run: RunPlan { blocks: 6, warm_up: 1, partitions: 1 },
-        nodes: NodesPlan {
+        nodes: NodesModel {
             count: nodes,
             region_weights,
             hardware: vec![
@@ -53,7 +54,7 @@ pub fn plan(nodes: u32) -> Plan {
             clients: Vec::new(),
             client_of: Vec::new(),
         },
-        network: NetworkPlan {
+        network: NetworkModel {
             latency,
             latency_scale_ppm: 1_000_000,
             jitter: data::default_jitter(),
@@ -64,15 +65,22 @@ pub fn plan(nodes: u32) -> Plan {
             gossip: gossipsub(),
             protocols: Vec::new(),
             forward: ForwardRule::AfterHeaderCheck { check_ns: 1_000_000 },
+            transport: None,
+            counts_redundant: false,
+            sharing_tolerance_ppm: 0,
         },
         interventions: Vec::new(),
         rollups: Vec::new(),
         chains: vec![chain("main")],
+        metrics: Vec::new(),
+        economy: None,
+        origin: None,
+        host: Default::default(),
     }
 }
 
 /// For a small sample, shortens the loops of a plan's calls, which take most of its CPU time.
-pub fn shorten_calls(plan: &mut Plan) {
+pub fn shorten_calls(plan: &mut Model) {
     if let WorkloadPlan::Users(users) = &mut plan.chains[0].workload {
         users.compute_iterations = sample(20, users.compute_iterations);
     }
@@ -93,8 +101,8 @@ pub fn gossipsub() -> GossipPlan {
     })
 }
 
-pub fn chain(name: &str) -> ChainPlan {
-    ChainPlan {
+pub fn chain(name: &str) -> ChainModel {
+    ChainModel {
         name: name.into(),
         consensus: ConsensusPlan::Slots(SlotsPlan {
             slot_ns: 2_000_000_000,
@@ -146,11 +154,19 @@ pub fn chain(name: &str) -> ChainPlan {
             wasm: Vec::new(),
             burst: None,
         }),
+        limits: Default::default(),
+        beacon: None,
+        application: None,
+        voting: None,
+        building: Default::default(),
+        state: Default::default(),
+        frontier: None,
+        path: Default::default(),
     }
 }
 
 /// A network study without a chain.
-pub fn broadcast(nodes: u32, degree: u32, bytes: u64) -> Plan {
+pub fn broadcast(nodes: u32, degree: u32, bytes: u64) -> Model {
     let mut plan = plan(nodes);
     plan.network.topology = TopologyPlan::RandomRegular { degree };
     plan.network.gossip = GossipPlan::Flood;

@@ -2,14 +2,15 @@
 
 use sim_core::gossip::flood::Flood;
 use sim_core::observe::record::RunRecord;
-use sim_core::scenario::plan::{LinkDiscipline, Plan};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::LinkDiscipline;
 use sim_core::simulation::{Resources, Simulation};
 
 /// Asserts that `plan` gives the same record in one, two and three partitions, and returns that record.
 ///
 /// `MaxMin` always runs in one partition, so it is replaced by `FairShare`.
 #[track_caller]
-pub fn assert_partition_invariant(mut plan: Plan) -> RunRecord {
+pub fn assert_partition_invariant(mut plan: Model) -> RunRecord {
     if plan.network.links.shares_both_ends() {
         plan.network.links = LinkDiscipline::FairShare;
     }
@@ -32,12 +33,12 @@ pub fn assert_partition_invariant(mut plan: Plan) -> RunRecord {
             ("rollups", one.rollups == other.rollups),
         ];
         let differing: Vec<&str> = equal.iter().filter(|(_, equal)| !equal).map(|(name, _)| *name).collect();
-        assert!(differing.is_empty(), "{differing:?} differ in {} partitions", other.plan.run.partitions);
+        assert!(differing.is_empty(), "{differing:?} differ in {} partitions", other.model.run.partitions);
     }
     one
 }
 
-fn partitions_in_effect(plan: &Plan, resources: &Resources) -> usize {
+fn partitions_in_effect(plan: &Model, resources: &Resources) -> usize {
     let mut partitions = 0;
     Simulation::with_dissemination(plan.clone(), resources, |fabric| {
         partitions = fabric.scheduler.partitions();

@@ -24,7 +24,7 @@ pub fn scenario(set: &[&str]) -> Result<Scenario, String> {
 
 pub fn run_text(text: &str, set: &[&str]) -> RunRecord {
     let plan = parse(text, set).unwrap_or_else(|error| panic!("{set:?}: {error}")).base;
-    let mut simulation = Simulation::new(plan).expect("a sound plan");
+    let mut simulation = Simulation::of(plan).expect("a sound plan");
     simulation.run().unwrap_or_else(|error| panic!("{set:?}: {error}"));
     simulation.finish()
 }

@@ -5,6 +5,7 @@ use sim_core::observe::record::{
     BlockRecord, Breakdown, ExecutionRecord, MeshRecord, MessageKind, NodeBlockRecord, NodeRecord, Part,
     RunRecord, TopologyStats, TransactionRecord,
 };
+use sim_core::scenario::model::{ChainModel, Model, NetworkModel, NodesModel};
 use sim_core::scenario::plan::*;
 
 pub const MS: u64 = 1_000_000;
@@ -107,7 +108,7 @@ pub fn run(shape: &Shape) -> RunRecord {
         applications: Vec::new(),
         slots: Vec::new(),
         measurements: Vec::new(),
-        plan: plan(shape),
+        model: plan(shape),
         digest: format!("{:016x}", draw(shape.uplink, shape.execution, shape.latency)),
         end_ns: u64::from(total_slots) * SLOT_NS + SLOT_NS,
         events: 1_234_567,
@@ -300,7 +301,7 @@ fn transactions(shape: &Shape, blocks: &[BlockRecord]) -> Vec<TransactionRecord>
     transactions
 }
 
-fn plan(shape: &Shape) -> Plan {
+fn plan(shape: &Shape) -> Model {
     let regions = REGIONS
         .iter()
         .map(|&(name, latitude_mdeg, longitude_mdeg)| Region {
@@ -353,11 +354,11 @@ fn plan(shape: &Shape) -> Plan {
         wasm: Vec::new(),
         burst: None,
     };
-    Plan {
+    Model {
         name: shape.name.to_owned(),
         seed: 7,
         run: RunPlan { blocks: shape.blocks, warm_up: shape.warm_up, partitions: 1 },
-        nodes: NodesPlan {
+        nodes: NodesModel {
             count: shape.nodes,
             region_weights: (0..REGIONS.len()).map(|r| (r, 1)).collect(),
             hardware: vec![
@@ -370,7 +371,7 @@ fn plan(shape: &Shape) -> Plan {
             clients: Vec::new(),
             client_of: Vec::new(),
         },
-        network: NetworkPlan {
+        network: NetworkModel {
             latency: LatencyTable {
                 name: "made-up".to_owned(),
                 source: "made up".to_owned(),
@@ -386,10 +387,13 @@ fn plan(shape: &Shape) -> Plan {
             gossip: GossipPlan::Flood,
             protocols: Vec::new(),
             forward: ForwardRule::AfterHeaderCheck { check_ns: 2 * MS },
+            transport: None,
+            counts_redundant: false,
+            sharing_tolerance_ppm: 0,
         },
         interventions: Vec::new(),
         rollups: Vec::new(),
-        chains: vec![ChainPlan {
+        chains: vec![ChainModel {
             name: "main".to_owned(),
             consensus,
             gas_limit: 120_000_000,
@@ -426,6 +430,18 @@ fn plan(shape: &Shape) -> Plan {
                 },
             },
             workload: if shape.broadcast { WorkloadPlan::Empty } else { WorkloadPlan::Users(users) },
+            limits: Default::default(),
+            beacon: None,
+            application: None,
+            voting: None,
+            building: Default::default(),
+            state: Default::default(),
+            frontier: None,
+            path: Default::default(),
         }],
+        metrics: Vec::new(),
+        economy: None,
+        origin: None,
+        host: Default::default(),
     }
 }

@@ -12,7 +12,8 @@ mod network;
 mod nodes;
 mod tables;
 
-use sim_core::scenario::plan::{Plan, TopologyPlan};
+use sim_core::scenario::model::Model;
+use sim_core::scenario::plan::TopologyPlan;
 use sim_core::scenario::{Changes, Scenario};
 use std::path::Path;
 
@@ -37,7 +38,7 @@ impl Desk {
         Scenario::load_with(self.0.path().join("scenario.ron"), &changes).map_err(|e| e.to_string())
     }
 
-    fn plan(&self, lines: &str) -> Plan {
+    fn plan(&self, lines: &str) -> Model {
         self.load(lines, &[]).unwrap_or_else(|e| panic!("{e}")).base
     }
 

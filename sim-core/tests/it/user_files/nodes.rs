@@ -2,19 +2,20 @@
 
 use super::Desk;
 use sim_core::observe::record::NodeRecord;
-use sim_core::scenario::plan::{NodesPlan, StakePlan};
+use sim_core::scenario::model::NodesModel;
+use sim_core::scenario::plan::StakePlan;
 use sim_core::simulation::Simulation;
 
 const FULL: &str = "topology: FullMesh";
 
-fn read(desk: &Desk, table: &str) -> Result<NodesPlan, String> {
+fn read(desk: &Desk, table: &str) -> Result<NodesModel, String> {
     desk.put("nodes.csv", table);
     let lines = format!("nodes: (from: \"nodes.csv\", hardware: \"home-staker\"), network: ({FULL})");
     desk.load(&lines, &[]).map(|scenario| scenario.base.nodes)
 }
 
 /// Uplink, downlink and cores, by node.
-fn machines(nodes: &NodesPlan) -> Vec<(u64, u64, u32)> {
+fn machines(nodes: &NodesModel) -> Vec<(u64, u64, u32)> {
     let placed = nodes.placed.as_ref().expect("read from a table");
     let class = |class: &u16| &nodes.hardware[usize::from(*class)].0;
     placed
@@ -115,7 +116,7 @@ fn machines_can_differ_by_region() {
     let plan = load("us-east-1").unwrap_or_else(|e| panic!("{e}"));
     let region = plan.network.latency.regions.iter().position(|r| r.name == "us-east-1");
     let classes: Vec<String> = plan.nodes.hardware.iter().map(|(class, _)| class.name.clone()).collect();
-    let mut simulation = Simulation::new(plan).expect("sound");
+    let mut simulation = Simulation::of(plan).expect("sound");
     simulation.run().expect("ends");
     let nodes = simulation.finish().nodes;
     let fast = |node: &NodeRecord| classes[node.class as usize] == "datacenter";

@@ -2,7 +2,7 @@
 
 use super::Desk;
 use sim_core::net::data;
-use sim_core::scenario::plan::NodesPlan;
+use sim_core::scenario::model::NodesModel;
 use std::path::{Path, PathBuf};
 
 const PINGS: &str =
@@ -184,7 +184,7 @@ fn built_in_tables_saved_as_files_give_the_same_plans() {
     }
     let hardware = Path::new(env!("CARGO_MANIFEST_DIR")).join("data/network/hardware.ron");
     desk.put("mine.ron", std::fs::read(hardware).expect("readable"));
-    let NodesPlan { hardware, .. } = desk.plan("nodes: (hardware: \"mine.ron\")").nodes;
+    let NodesModel { hardware, .. } = desk.plan("nodes: (hardware: \"mine.ron\")").nodes;
     assert_eq!(hardware.len(), data::hardware_class_names().len());
     for (class, share) in hardware {
         assert_eq!((data::hardware_class(&class.name), share), (Ok(class), 1));

@@ -5,10 +5,10 @@ use crate::studies::frontier::{self, SEEDS, TODAYS_BLOBS};
 use crate::studies::{Lab, hashes, with_interval};
 use anyhow::{Context, Result};
 use serde::Deserialize;
+use sim_core::Model;
 use sim_core::observe::economy::effective_number;
 use sim_core::observe::saturation::RollupBottleneck;
 use sim_core::simulation::{Forecast, Forecaster};
-use sim_core::{Model, Plan};
 use std::collections::BTreeSet;
 use std::sync::{LazyLock, Mutex};
 
@@ -50,7 +50,7 @@ pub(super) fn load(lab: &Lab, name: &str, set: &[String]) -> Result<Model> {
         Some(rest) => (0..fleets).map(|fleet| format!("rollups.{fleet}{rest}")).collect(),
         None => vec![change.clone()],
     };
-    Ok(Model::from(&scenario(lab, name, 1, &[set.iter().flat_map(for_each).collect()])?.base))
+    Ok(scenario(lab, name, 1, &[set.iter().flat_map(for_each).collect()])?.base)
 }
 
 /// The change that selects a stored frontier.
@@ -66,7 +66,7 @@ fn frontier_table(lab: &Lab, variant: &str, seed: u64) -> Result<String> {
 }
 
 impl Case {
-    pub fn plan(&self, lab: &Lab, point: Point, seed: u64) -> Result<Plan> {
+    pub fn plan(&self, lab: &Lab, point: Point, seed: u64) -> Result<Model> {
         let mut set =
             [&[format!("seed={seed}"), frontier_table(lab, frontier::TODAY, seed)?], &self.today[..]]
                 .concat();
@@ -95,7 +95,7 @@ impl Case {
         ]);
         let mut model = load(lab, SCENARIO, &[set, self.change.clone()].concat())?;
         model.continue_from(&base);
-        Ok(model.into())
+        Ok(model)
     }
 
     pub fn cells(&self, lab: &Lab, points: &[Point]) -> Result<Vec<Cell>> {
@@ -119,7 +119,7 @@ pub(super) fn marked<T>(result: Result<T>) -> Result<Result<T, String>> {
 pub(super) fn solve<T: Sync>(
     lab: &Lab,
     inputs: &[T],
-    plan: impl Fn(&T, u64) -> Result<Plan> + Sync,
+    plan: impl Fn(&T, u64) -> Result<Model> + Sync,
 ) -> Result<Vec<Cell>> {
     static FORECASTER: LazyLock<Forecaster> = LazyLock::new(Forecaster::default);
     let jobs: Vec<_> = inputs.iter().flat_map(|input| SEEDS.map(|seed| (input, seed))).collect();

@@ -12,7 +12,7 @@ use sim_core::observe::format::three_digits;
 use sim_core::observe::report::warnings::of_runs;
 use sim_core::observe::saturation::congestion_of;
 use sim_core::observe::warnings::RunWarning;
-use sim_core::{Plan, Simulation, metrics, summarise};
+use sim_core::{Model, Simulation, metrics, summarise};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Short runs post few batches, so one cell in which blobs are scarce also runs for so many slots.
@@ -59,8 +59,8 @@ struct Found {
     warnings: Vec<String>,
 }
 
-fn run(plan: &Plan) -> Result<Found> {
-    let mut simulation = Simulation::new(plan.clone())?;
+fn run(plan: &Model) -> Result<Found> {
+    let mut simulation = Simulation::of(plan.clone())?;
     simulation.run()?;
     let record = simulation.finish();
     let (summary, people) = (summarise(&record), actions(&record, |row| row.class == 0));

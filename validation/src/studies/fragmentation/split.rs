@@ -27,7 +27,7 @@ pub(super) fn table(lab: &Lab, causes: &[Case]) -> Result<String> {
             .collect();
         let mut model = load(lab, SCENARIO, &set)?;
         model.continue_from(&load(lab, SCENARIO, &set[..1])?);
-        Ok(model.into())
+        Ok(model)
     })?;
     let of_seed = |seed| cells.iter().map(|cell| Some(Solved::rollups(cell.seeds().get(seed)?))).collect();
     let by_seed: Vec<Vec<f64>> = (0..SEEDS.len()).filter_map(of_seed).collect();

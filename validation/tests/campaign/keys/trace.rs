@@ -3,7 +3,7 @@
 use sim_core::kernel::time::SimTime;
 use sim_core::observe::measure::summarise;
 use sim_core::observe::metrics::MetricValues;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::simulation::{Resources, Simulation};
 
 /// Runs are compared at this interval of simulated time.
@@ -42,18 +42,18 @@ enum Mark {
 
 /// A run, and its state after each step so far.
 pub struct Trace<'a> {
-    plan: Plan,
+    plan: Model,
     resources: &'a Resources,
     simulation: Option<Simulation>,
     marks: Vec<Mark>,
 }
 
 impl<'a> Trace<'a> {
-    pub fn new(plan: Plan, resources: &'a Resources) -> Self {
+    pub fn new(plan: Model, resources: &'a Resources) -> Self {
         Self { plan, resources, simulation: None, marks: Vec::new() }
     }
 
-    pub fn plan(&self) -> &Plan {
+    pub fn plan(&self) -> &Model {
         &self.plan
     }
 

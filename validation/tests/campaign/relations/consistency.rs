@@ -60,7 +60,7 @@ fn numbers_are_in_range(trial: &Trial<'_>) -> Checked {
             batches.iter().map(|batch| (batch.rollup, batch.slot.unwrap_or(u32::MAX))).collect();
         ensure!(slots.is_sorted(), "batches are not included in nonce order: {slots:?}");
     }
-    ensure!(record.end_ns <= record.plan.latest_end_ns(), "the run went beyond its bound");
+    ensure!(record.end_ns <= record.model.latest_end_ns(), "the run went beyond its bound");
     ensure!(
         !summary.warnings.iter().any(|warning| warning.contains("do not add up")),
         "{:?}",
@@ -169,10 +169,8 @@ fn summary_and_tables_agree(trial: &Trial<'_>) -> Checked {
 }
 
 fn partitions_change_nothing(trial: &Trial<'_>) -> Checked {
-    let mut plan = trial.record.plan.clone();
-    if !trial.is_one_of(3)
-        || matches!(plan.network.links, LinkDiscipline::MaxMin | LinkDiscipline::MaxMinCounted)
-    {
+    let mut plan = trial.record.model.clone();
+    if !trial.is_one_of(3) || plan.network.links == LinkDiscipline::MaxMin {
         return Ok(false);
     }
     plan.run.partitions = 3;

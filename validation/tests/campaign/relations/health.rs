@@ -99,7 +99,7 @@ pub(super) fn is_in_a_race(record: &RunRecord, block: &BlockRecord) -> bool {
     let is_near = |other: &&BlockRecord| {
         other.chain == 0
             && other.slot_start_ns.abs_diff(block.slot_start_ns)
-                < record.plan.chains[0].consensus.interval_ns() / 10
+                < record.model.chains[0].consensus.interval_ns() / 10
     };
     record.blocks.iter().filter(is_near).count() > 1
 }

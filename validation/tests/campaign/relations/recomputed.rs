@@ -10,7 +10,7 @@ use sim_core::observe::measure::summarise;
 use sim_core::observe::metrics::{MetricValues, Missing, REGISTRY, of_model};
 use sim_core::observe::read_results;
 use sim_core::observe::record::RunRecord;
-use sim_core::scenario::plan::Plan;
+use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::{Resources, Simulation};
 use std::path::Path;
@@ -43,7 +43,7 @@ pub(super) fn metrics_follow_from_the_tables(trial: &Trial<'_>) -> Checked {
 }
 
 fn run(
-    plan: &Plan,
+    plan: &Model,
     mode: Mode,
     every: u32,
     resources: &Resources,
@@ -62,7 +62,7 @@ fn run(
 }
 
 /// Returns the metrics of the run.
-fn check(plan: &Plan, mode: Mode, resources: &Resources) -> Result<MetricValues, String> {
+fn check(plan: &Model, mode: Mode, resources: &Resources) -> Result<MetricValues, String> {
     let home = tempfile::tempdir().expect("a folder");
     let record = run(plan, mode, 1, resources, home.path())?;
     tables::write(home.path(), &record);

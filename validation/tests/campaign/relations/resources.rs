@@ -8,7 +8,7 @@ use sim_core::observe::measure::{ArmSummary, summarise};
 use sim_core::observe::metrics;
 use sim_core::observe::record::{Part, RunRecord};
 use sim_core::scenario::estimate::estimate;
-use sim_core::scenario::plan::{GossipPlan, Plan};
+use sim_core::scenario::plan::GossipPlan;
 
 pub const RELATIONS: &[Relation] = &[
     ("servers are as busy as their work", servers_are_as_busy_as_their_work),
@@ -70,13 +70,13 @@ fn idle_cores_delay_nothing(trial: &Trial<'_>) -> Checked {
 }
 
 /// The consensus clients take half the time.
-fn with_faster_clients(mut model: Model) -> Plan {
+fn with_faster_clients(mut model: Model) -> Model {
     for epochs in model.chains.iter_mut().filter_map(|chain| chain.beacon.as_mut()?.epochs.as_mut()) {
         let (client, own) =
             (&mut epochs.attestations, [&mut epochs.first_block_ns, &mut epochs.transition_ns]);
         own.into_iter().chain([&mut client.import_ns, &mut client.verify_ns]).for_each(|ns| *ns /= 2);
     }
-    model.into()
+    model
 }
 
 /// The mean time until a measured block is verified at a node that was not down meanwhile.
@@ -92,7 +92,7 @@ fn online_mean_ns(record: &RunRecord) -> f64 {
 fn a_named_bottleneck_responds_to_its_probe(trial: &Trial<'_>) -> Checked {
     let metric = metrics::find("verified_p50_ms").expect("a metric");
     let named = Bottleneck::estimated(metric, &trial.model, &trial.summary).resource;
-    let probe = first_probes(&trial.record.plan).into_iter().find(|probe| probe.name.contains(&named));
+    let probe = first_probes(&trial.record.model).into_iter().find(|probe| probe.name.contains(&named));
     let probe =
         probe.or_else(|| (named == "chain.attestations").then(|| with_faster_clients(trial.model.clone())));
     // Latency is named most often.

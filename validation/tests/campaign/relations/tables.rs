@@ -99,7 +99,7 @@ impl Tables {
             (table.file.trim_end_matches(".parquet"), rows)
         });
         let run = read_manifest(folder).expect("a manifest").arms.remove(0);
-        Self { rows: rows.collect(), model: Model::from(&run.plan), run }
+        Self { rows: rows.collect(), model: run.model.clone(), run }
     }
 
     pub fn all(&self, table: &str) -> &[Row] {

@@ -12,7 +12,6 @@ use crate::observe::outages::Outages;
 use crate::observe::record::{BlobBlockRecord, BlockRecord};
 use crate::observe::stats::ratio;
 use crate::observe::tables::series::waiting_by_block;
-use crate::scenario::model::AsModel;
 use crate::scenario::plan::{Change, Pipeline, UsersPlan};
 use crate::scenario::units::{Duration, GasAmount, Price};
 
@@ -37,7 +36,7 @@ fn blocks<'a>(run: &Run<'a>, chain: usize) -> impl Iterator<Item = (&'a BlockRec
 
 /// Blocks without room for blobs.
 pub(super) fn blobs(run: &Run<'_>) -> Vec<Limit> {
-    let limit = |(index, chain): (usize, &crate::scenario::plan::ChainPlan)| {
+    let limit = |(index, chain): (usize, &crate::scenario::model::ChainModel)| {
         let most = chain.blobs.as_ref()?.max_blobs();
         let measured = run.record.measurement(index);
         let of_chain =
@@ -50,12 +49,12 @@ pub(super) fn blobs(run: &Run<'_>) -> Vec<Limit> {
             shows: format!("{} of the L1's blocks are full of blobs", percent(share)),
         })
     };
-    run.record.plan.chains.iter().enumerate().filter_map(limit).collect()
+    run.record.model.chains.iter().enumerate().filter_map(limit).collect()
 }
 
 /// Blocks that are full while people wait.
 pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
-    let limit = |(index, chain): (usize, &crate::scenario::plan::ChainPlan)| {
+    let limit = |(index, chain): (usize, &crate::scenario::model::ChainModel)| {
         let others = ["chain.size_limit", "chain.transaction_limit"].map(|name| key(index, name));
         let is_limited = super::block_limits::reached(run).iter().any(|limit| others.contains(&limit.key));
         if is_limited || chain.workload.users().is_none() {
@@ -67,7 +66,7 @@ pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
         };
         let share = ratio(blocks(run, index).filter(full).count() as u64, blocks(run, index).count() as u64);
         let is_timed = blocks(run, index).any(|(block, _)| block.gas_limit < chain.gas_limit);
-        let model = &run.record.plan.model().chains[index];
+        let model = &run.record.model.chains[index];
         let (name, value) = match model.building.build_time_ns {
             Some(ns) if is_timed => ("chain.build_time", Duration(ns).to_string()),
             _ if model.frontier_sets_gas() => ("chain.frontier", GasAmount(chain.gas_limit).to_string()),
@@ -79,7 +78,7 @@ pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
             shows: format!("{} of the blocks are full while transactions are waiting", percent(share)),
         })
     };
-    run.record.plan.chains.iter().enumerate().filter_map(limit).collect()
+    run.record.model.chains.iter().enumerate().filter_map(limit).collect()
 }
 
 /// The share of people who offer less than a base fee, wei per gas: what they offer is log-normal.
@@ -102,12 +101,12 @@ pub fn low_offers(chain: usize, users: &UsersPlan, share: f64) -> Limit {
 }
 
 pub(super) fn fees(run: &Run<'_>) -> Vec<Limit> {
-    let limit = |(index, chain): (usize, &crate::scenario::plan::ChainPlan)| {
+    let limit = |(index, chain): (usize, &crate::scenario::model::ChainModel)| {
         let users = chain.workload.users()?;
         let shares: Vec<f64> = blocks(run, index).map(|(b, _)| priced_out(users, b.base_fee_wei)).collect();
         let share = shares.iter().sum::<f64>() / shares.len().max(1) as f64;
         (share >= MOST).then(|| {
-            match run.record.plan.economy().filter(|economy| index == 0 && economy.l1.is_some()) {
+            match run.record.model.economy.as_ref().filter(|economy| index == 0 && economy.l1.is_some()) {
                 Some(_) => {
                     Limit { key: "economy.demand.max_fee".to_owned(), ..low_offers(index, users, share) }
                 }
@@ -115,12 +114,12 @@ pub(super) fn fees(run: &Run<'_>) -> Vec<Limit> {
             }
         })
     };
-    run.record.plan.chains.iter().enumerate().filter_map(limit).collect()
+    run.record.model.chains.iter().enumerate().filter_map(limit).collect()
 }
 
 /// Stake that has not executed blocks when it has to vote.
 pub(super) fn deadline(run: &Run<'_>) -> Vec<Limit> {
-    let limit = |(index, chain): (usize, &crate::scenario::plan::ChainPlan)| {
+    let limit = |(index, chain): (usize, &crate::scenario::model::ChainModel)| {
         let votes_by_ns = chain.consensus.votes_by_ns()?;
         let sum = |get: fn(&BlockRecord) -> u64| {
             blocks(run, index).map(|(block, _)| get(block) as f64).sum::<f64>()
@@ -134,7 +133,7 @@ pub(super) fn deadline(run: &Run<'_>) -> Vec<Limit> {
         let down = down_share(run, index);
         if down >= late / 2.0 && late - down < LATE {
             let has =
-                |is: fn(&Change) -> bool| run.record.plan.interventions.iter().any(|made| is(&made.change));
+                |is: fn(&Change) -> bool| run.record.model.interventions.iter().any(|made| is(&made.change));
             let causes = match [
                 has(|own| matches!(own, Change::Kill { .. })),
                 has(|own| matches!(own, Change::Churn { .. })),
@@ -154,7 +153,7 @@ pub(super) fn deadline(run: &Run<'_>) -> Vec<Limit> {
         }
         if run
             .record
-            .plan
+            .model
             .interventions
             .iter()
             .any(|made| made.at_ns < run.record.end_ns && matches!(made.change, Change::Partition { .. }))
@@ -169,7 +168,7 @@ pub(super) fn deadline(run: &Run<'_>) -> Vec<Limit> {
             });
         }
         let has_slots = chain.consensus.slots().is_some();
-        let model = run.record.model();
+        let model = &run.record.model;
         let has_columns = model.chains[index].beacon.as_ref().is_some_and(|own| own.data_columns.is_some());
         let lacks = match chain.execution.pipeline {
             Pipeline::BeforeVoting if has_columns => "has not executed a block or verified its columns",
@@ -184,7 +183,7 @@ pub(super) fn deadline(run: &Run<'_>) -> Vec<Limit> {
             shows: format!("{} of the stake {lacks} when it has to vote{}", percent(late), late_clients(run)),
         })
     };
-    run.record.plan.chains.iter().enumerate().filter_map(limit).collect()
+    run.record.model.chains.iter().enumerate().filter_map(limit).collect()
 }
 
 /// The share of the stake that is down when a block is published, mean over the blocks of a chain.
@@ -197,7 +196,7 @@ fn down_share(run: &Run<'_>, chain: usize) -> f64 {
 
 /// Late votes by client, most first, where nodes run several and vote on one chain.
 fn late_clients(run: &Run<'_>) -> String {
-    let plan = &run.record.plan;
+    let plan = &run.record.model;
     if plan.chains.len() > 1 {
         return String::new();
     }
@@ -235,7 +234,7 @@ pub(super) fn sidecars(run: &Run<'_>) -> Vec<Limit> {
             shows: format!("{} of the payloads were missed, because they or the sidecars that they need were late or never came", percent(missed)),
         })
     };
-    run.record.model().chains.iter().enumerate().filter_map(limit).collect()
+    run.record.model.chains.iter().enumerate().filter_map(limit).collect()
 }
 
 #[cfg(test)]

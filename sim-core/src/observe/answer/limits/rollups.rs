@@ -7,7 +7,8 @@ use crate::observe::format::{count, prefixed};
 use crate::observe::record::{DROP_REASONS, FleetRecord};
 use crate::observe::stats::ratio;
 use crate::rollup::presets;
-use crate::scenario::plan::{Algorithm, DataPlan, FleetPlan};
+use crate::scenario::model::FleetModel;
+use crate::scenario::plan::{Algorithm, DataPlan};
 use crate::scenario::units::{Duration, Factor, GasAmount, Price, Real, Size};
 
 /// Blocks that have no room for somebody, or transactions of which something else is true, from which on it binds.
@@ -18,17 +19,17 @@ const BUSY: f64 = 0.85;
 const MANY: f64 = 0.05;
 
 /// Fleets with their plans and positions.
-fn fleets<'a>(run: &Run<'a>) -> Vec<(usize, &'a FleetRecord, &'a FleetPlan)> {
-    let chains = run.record.plan.chains.len();
+fn fleets<'a>(run: &Run<'a>) -> Vec<(usize, &'a FleetRecord, &'a FleetModel)> {
+    let chains = run.record.model.chains.len();
     let plan = |fleet: &'a FleetRecord| {
         let index = (fleet.chain as usize).checked_sub(chains)?;
-        Some((index, fleet, run.record.plan.rollups.get(index)?))
+        Some((index, fleet, run.record.model.rollups.get(index)?))
     };
     run.record.rollups.fleets.iter().filter_map(plan).collect()
 }
 
 /// The gas limit of a rollup's blocks, given the share of them that left out somebody who could pay.
-pub fn full_blocks(index: usize, plan: &FleetPlan, share: f64) -> Limit {
+pub fn full_blocks(index: usize, plan: &FleetModel, share: f64) -> Limit {
     let shows = format!(
         "{} of the blocks of {} were too full for a transaction that offered the base fee",
         percent(share),
@@ -44,16 +45,16 @@ pub fn full_blocks(index: usize, plan: &FleetPlan, share: f64) -> Limit {
 }
 
 pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
-    let full = |(index, fleet, plan): (usize, &FleetRecord, &FleetPlan)| {
+    let full = |(index, fleet, plan): (usize, &FleetRecord, &FleetModel)| {
         let share = ratio(fleet.full_blocks, fleet.blocks);
         let mut limit = (share >= MOST).then(|| full_blocks(index, plan, share))?;
-        if let Some(ppm) = run.record.model().rollups[index].key_cap_ppm() {
+        if let Some(ppm) = run.record.model.rollups[index].key_cap_ppm() {
             limit.shows += &format!(
                 ", or an account that it touches had used the {} of their gas that `fees.cap` allows",
                 percent(ppm as f64 / 1e6)
             );
         }
-        let lowered = run.record.model().rollups[index]
+        let lowered = run.record.model.rollups[index]
             .options
             .sustain_ppm
             .zip(fleet.gas_limit)
@@ -74,12 +75,12 @@ pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
 
 /// Sequencers that execute all the time.
 pub(super) fn execution(run: &Run<'_>) -> Vec<Limit> {
-    let busy = |(index, fleet, plan): (usize, &FleetRecord, &FleetPlan)| {
+    let busy = |(index, fleet, plan): (usize, &FleetRecord, &FleetModel)| {
         let nodes = u64::from(plan.sequencers).min(fleet.active);
         let mean = || ratio(fleet.execution_ns, run.record.end_ns.saturating_mul(nodes));
         let share = fleet.sequencer_busy_ppm.map_or_else(mean, |ppm| ppm as f64 / 1e6);
         let execution = &plan.execution;
-        let is_own = execution.speed_ppm != run.record.plan.chains[0].execution.speed_ppm;
+        let is_own = execution.speed_ppm != run.record.model.chains[0].execution.speed_ppm;
         let key =
             if is_own { format!("rollups.{index}.execution.speed") } else { "execution.speed".to_owned() };
         let cores = match execution.algorithm {
@@ -109,7 +110,7 @@ pub(super) fn execution(run: &Run<'_>) -> Vec<Limit> {
 /// Followers whose CPUs or links are saturated.
 pub(super) fn followers(run: &Run<'_>) -> Vec<Limit> {
     let mut found = Vec::new();
-    let model = run.record.model();
+    let model = &run.record.model;
     for (index, fleet, plan) in fleets(run) {
         let class = model.rollups[index]
             .options
@@ -133,7 +134,7 @@ pub(super) fn followers(run: &Run<'_>) -> Vec<Limit> {
 
 /// People who offer less than the base fee.
 pub(super) fn fees(run: &Run<'_>) -> Vec<Limit> {
-    let poor = |(index, fleet, plan): (usize, &FleetRecord, &FleetPlan)| {
+    let poor = |(index, fleet, plan): (usize, &FleetRecord, &FleetModel)| {
         let share = ratio(fleet.priced_out + fleet.underpriced, fleet.submitted);
         (share >= MANY).then(|| Limit {
             key: format!("rollups.{index}.demand.max_fee"),
@@ -151,7 +152,7 @@ pub(super) fn fees(run: &Run<'_>) -> Vec<Limit> {
 
 /// Batchers that offer less than the blob fee.
 pub(super) fn blob_fee(run: &Run<'_>) -> Vec<Limit> {
-    let poor = |(index, fleet, plan): (usize, &FleetRecord, &FleetPlan)| {
+    let poor = |(index, fleet, plan): (usize, &FleetRecord, &FleetModel)| {
         let (measured, offer_wei) =
             (run.record.measurement(plan.l1 as usize), plan.batcher.max_blob_fee_median_wei);
         let blocks = run.record.rollups.blob_blocks.iter();
@@ -169,7 +170,7 @@ pub(super) fn blob_fee(run: &Run<'_>) -> Vec<Limit> {
             ),
         })
     };
-    let model = run.record.model();
+    let model = &run.record.model;
     fleets(run)
         .into_iter()
         .filter(|(index, ..)| model.rollups[*index].data_layer.is_none())
@@ -179,7 +180,7 @@ pub(super) fn blob_fee(run: &Run<'_>) -> Vec<Limit> {
 
 /// Blocks that are kept small while posting is behind.
 pub(super) fn throttle(run: &Run<'_>) -> Vec<Limit> {
-    let behind = |(index, fleet, plan): (usize, &FleetRecord, &FleetPlan)| {
+    let behind = |(index, fleet, plan): (usize, &FleetRecord, &FleetModel)| {
         let (share, throttle) = (ratio(fleet.throttled_blocks, fleet.blocks), plan.batcher.throttle?);
         (share >= MOST).then(|| Limit {
             key: format!("rollups.{index}.batch.throttle_at"),

@@ -48,8 +48,8 @@ fn lacking(block: &BlockRecord, nodes: AtNodes<'_>, outages: &Outages) -> u64 {
 
 /// A chain has stalled because online nodes got too few erasure-coded chunks of its blocks.
 pub(super) fn undecoded_on(run: &Run<'_>, chain: usize) -> Option<Limit> {
-    let (record, network) = (run.record, &run.record.plan.network);
-    let gossip = network.gossip_of_contents(&record.plan.chains[chain].consensus);
+    let (record, network) = (run.record, &run.record.model.network);
+    let gossip = network.gossip_of_contents(&record.model.chains[chain].consensus);
     let GossipPlan::Coded(coded) = gossip else { return None };
     let outages = Outages::of(record);
     if record.measurement(chain).ending != Ending::Stalled
@@ -77,7 +77,7 @@ pub(super) fn undecoded_on(run: &Run<'_>, chain: usize) -> Option<Limit> {
 }
 
 pub(super) fn undecoded(run: &Run<'_>) -> Vec<Limit> {
-    (0..run.record.plan.chains.len()).filter_map(|chain| undecoded_on(run, chain)).collect()
+    (0..run.record.model.chains.len()).filter_map(|chain| undecoded_on(run, chain)).collect()
 }
 
 /// The participation on the first chain, if it is too low for finality.
@@ -114,7 +114,7 @@ pub(crate) fn verification_overload(plan: &Model, summary: &ArmSummary) -> Optio
 pub(super) fn attestations(run: &Run<'_>) -> Vec<Limit> {
     let record = run.record;
     let limit = || {
-        let (participation, model) = (low_participation(run.summary)?, record.model());
+        let (participation, model) = (low_participation(run.summary)?, &record.model);
         let chain = &model.chains[0];
         let (aggregate_by_ns, measured) = (chain.consensus.slots()?.aggregate_by_ns, record.measurement(0));
         let slots = record.slots.iter().filter(|own| own.chain == 0 && measured.contains(own.slot));
@@ -125,7 +125,7 @@ pub(super) fn attestations(run: &Run<'_>) -> Vec<Limit> {
             duration(attested_ns.filter(|ns| *ns > aggregate_by_ns)?),
             duration(aggregate_by_ns)
         );
-        Some(match verification_overload(&model, run.summary) {
+        Some(match verification_overload(model, run.summary) {
             Some((attestations, ns)) => Limit {
                 key: key(0, "chain.attestations.verify"),
                 value: Duration(chain.epochs()?.attestations.verify_ns).to_string(),

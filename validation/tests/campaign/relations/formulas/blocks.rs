@@ -33,7 +33,7 @@ fn chain(row: &Row) -> usize {
 
 /// The column with a block's milestone; `None` if its chain has no such step.
 fn column(tables: &Tables, block: &Row, milestone: &str) -> Option<String> {
-    match (tables.run.plan.chains[chain(block)].consensus.executes(), milestone) {
+    match (tables.run.model.chains[chain(block)].consensus.executes(), milestone) {
         (true, _) => Some(format!("{milestone}_ns")),
         (false, "arrived" | "verified") => Some("arrived_ns".to_owned()),
         (false, _) => None,
@@ -123,7 +123,7 @@ fn times_ns(tables: &Tables, milestone: &str, is_online_only: bool) -> Vec<Optio
                 && tables.run.measurements[chain(block)].ending != Ending::Stalled;
         }
     }
-    let is_early = (0..tables.run.plan.chains.len()).any(|chain| stops_early(tables, chain));
+    let is_early = (0..tables.run.model.chains.len()).any(|chain| stops_early(tables, chain));
     if milestone == "final" && is_early && is_censored { Vec::new() } else { times }
 }
 
@@ -200,7 +200,7 @@ fn users(tables: &Tables, values: &mut Values) {
 }
 
 fn burst(tables: &Tables, values: &mut Values) {
-    let (plan, period) = (&tables.run.plan.chains[0], tables.run.measurements[0]);
+    let (plan, period) = (&tables.run.model.chains[0], tables.run.measurements[0]);
     let burst = plan.workload.users().and_then(|users| users.burst.as_ref()).zip(plan.consensus.slot_ns());
     // Before the burst and in it: the price of each transaction of a group, if it was included within ten slots.
     let prices = |group: &str| {
@@ -246,8 +246,9 @@ fn calls(tables: &Tables, values: &mut Values) {
                 && application.is_some_and(|own| own.chain as usize == chain(tx))
         });
         // Where gas limits count, the table has those in place of the gas used.
-        let counted = application
-            .and_then(|own| Some(tables.run.plan.chains.get(own.chain as usize)?.block_limits().gas_counted));
+        let counted = application.and_then(|own| {
+            Some(tables.run.model.chains.get(own.chain as usize)?.block_limits().gas_counted)
+        });
         let has_limits = counted == Some(sim_core::scenario::plan::GasCounted::Limit);
         // A fleet counts all that it executed, including blocks that the L1 lost, which no table has.
         let (count, gas) = match is_fleet {

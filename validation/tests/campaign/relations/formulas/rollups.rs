@@ -2,7 +2,7 @@
 
 use super::{Row, Tables, Values, between, only, over, share, stops_early, sum};
 use sim_core::scenario::model::FleetModel;
-use sim_core::scenario::plan::{FleetPlan, PolicyPlan, SequencingPlan};
+use sim_core::scenario::plan::{PolicyPlan, SequencingPlan};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub fn set(tables: &Tables, values: &mut Values) {
@@ -16,14 +16,14 @@ pub fn set(tables: &Tables, values: &mut Values) {
         economy_costs(tables, &mut own);
     }
     economy(tables, &mut own);
-    let has_rollups = !tables.run.plan.rollups.is_empty();
+    let has_rollups = !tables.run.model.rollups.is_empty();
     own.0.into_iter().for_each(|(name, value)| values.set(&name, value.filter(|_| has_rollups)));
 }
 
-fn plan<'a>(tables: &'a Tables, row: &Row) -> &'a FleetPlan {
+fn plan<'a>(tables: &'a Tables, row: &Row) -> &'a FleetModel {
     tables
         .run
-        .plan
+        .model
         .rollups
         .iter()
         .find(|fleet| Some(fleet.name.as_str()) == row.text("fleet"))
@@ -31,7 +31,7 @@ fn plan<'a>(tables: &'a Tables, row: &Row) -> &'a FleetPlan {
 }
 
 fn l1(tables: &Tables) -> usize {
-    tables.run.plan.rollups.first().map_or(0, |fleet| fleet.l1 as usize)
+    tables.run.model.rollups.first().map_or(0, |fleet| fleet.l1 as usize)
 }
 
 fn is_of_user(tx: &Row) -> bool {
@@ -84,7 +84,7 @@ fn users(tables: &Tables, values: &mut Values) {
     values.set("swap_cost_share", over(lost, sum(swaps, "trade_size")));
     let has_searchers = tables
         .run
-        .plan
+        .model
         .rollups
         .iter()
         .any(|fleet| fleet.demand.trade.is_some_and(|trade| trade.searchers > 0));
@@ -113,7 +113,7 @@ fn users(tables: &Tables, values: &mut Values) {
 
 /// Throughput and backlog, from the start of the first measured slot to that of the last, at the planned pace.
 fn load(tables: &Tables, values: &mut Values) {
-    let (period, chain) = (tables.run.measurements[l1(tables)], &tables.run.plan.chains[l1(tables)]);
+    let (period, chain) = (tables.run.measurements[l1(tables)], &tables.run.model.chains[l1(tables)]);
     let [from_ns, to_ns] = [period.first_slot, period.last_slot]
         .map(|slot| (u64::from(slot) * chain.consensus.interval_ns()).min(tables.run.end_ns) as f64);
     let all: Vec<&Row> = tables.all("rollup_transactions").iter().filter(|tx| is_of_user(tx)).collect();
@@ -221,7 +221,7 @@ fn costs(tables: &Tables, values: &mut Values) {
         Some(milli_eth) => Some(pools * milli_eth as f64 * 1e6),
         None => (pools == 0.0).then_some(0.0),
     };
-    let waiting = |row: &Row, ns: f64| Some(ns * plan(tables, row).options().waiting_wei_per_s as f64 / 1e18);
+    let waiting = |row: &Row, ns: f64| Some(ns * plan(tables, row).options.waiting_wei_per_s as f64 / 1e18);
     let data = |tx: &&Row| {
         let posted = tables
             .all("batches")
@@ -308,14 +308,15 @@ fn economy(tables: &Tables, values: &mut Values) {
         let total: f64 = venues.iter().filter_map(|venue| venue.get(column)).sum();
         over(total * total, squares)
     };
-    let has_pools = tables.run.plan.rollups.iter().any(|fleet| fleet.market.is_some());
+    let has_pools = tables.run.model.rollups.iter().any(|fleet| fleet.market.is_some());
     let considered = all("begun") + all("abstained");
     let congestion = |kinds: &[&str]| {
         let cost_wei = |venue: &Row| {
             let rows = || tables.all("demand").iter().filter(|own| own.text("venue") == venue.text("venue"));
-            let fleet = tables.run.plan.rollups.iter().find(|own| Some(&own.name[..]) == venue.text("fleet"));
-            let block_ns =
-                fleet.map_or(tables.run.plan.chains[0].consensus.interval_ns(), |fleet| fleet.rules.block_ns);
+            let fleet =
+                tables.run.model.rollups.iter().find(|own| Some(&own.name[..]) == venue.text("fleet"));
+            let block_ns = fleet
+                .map_or(tables.run.model.chains[0].consensus.interval_ns(), |fleet| fleet.rules.block_ns);
             let has_queue = venue.number("queue_s") * 2e9 > block_ns as f64;
             venue.number("gas_fees_wei") + if has_queue { sum(rows(), "waiting_wei") } else { 0.0 }
         };

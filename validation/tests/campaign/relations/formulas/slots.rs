@@ -59,7 +59,7 @@ pub fn set(tables: &Tables, values: &mut Values) {
     let is_kept = |block: &Row| block.is("canonical") || block.is("undecided");
     let confirmed: Vec<&Row> = only(&blocks, is_kept).iter().filter_map(|block| slot_of(block)).collect();
     values.set("confirmed_p50_ms", median_ms(&confirmed, "confirmed_p50_ns"));
-    let made = tables.run.plan.interventions.iter().filter(|own| own.at_ns < tables.run.end_ns);
+    let made = tables.run.model.interventions.iter().filter(|own| own.at_ns < tables.run.end_ns);
     let ends = made.filter(|own| matches!(own.change, Change::Restore { .. } | Change::Heal));
     // A chain that has split for good does not recover.
     let is_split = tables.run.warnings.iter().any(|own| own.contains("finalised conflicting blocks"));
