@@ -3,15 +3,15 @@
 //! | item | job |
 //! |---|---|
 //! | `...Spec` | the keys; their comments are the manual. [`super::spec`] re-exports them |
-//! | `resolve` | from the keys to the plan, with defaults and bounds |
-//! | `written` | from the plan back to the keys |
-//! | `described` | the plan in words, for `check` |
+//! | `resolve` | from the keys to the model, with defaults and bounds |
+//! | `written` | from the model back to the keys |
+//! | `described` | the model in words, for `check` |
 //! | `warnings` | keys that have no effect |
 //!
 //! The section `consensus` has the same form and a public path, [`super::consensus`].
 
-/// Reads `"text"` as one thing and `{..}`, `(..)`, `[..]` or a number as another, so that errors inside keep
-/// their place (serde's own untagged enums lose it).
+/// Reads `"text"` as one variant and `{..}`, `(..)`, `[..]` or a number as another, so that errors inside keep
+/// their location (serde's own untagged enums lose it).
 macro_rules! text_or {
     ($type:ident, $expecting:literal, $($method:tt)*) => {
         impl<'de> serde::Deserialize<'de> for $type {

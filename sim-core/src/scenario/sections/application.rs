@@ -28,7 +28,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de};
 use std::collections::BTreeMap;
 
-/// The most users of an application, and the most entries of each of its lists.
+/// The maximum number of an application's users, and of entries in each of its lists.
 const ACCOUNTS_MAX: u64 = 1_000_000;
 const ENTRIES_MAX: usize = 1_000;
 
@@ -152,10 +152,11 @@ struct Resolver<'a> {
     known: BTreeMap<String, Option<JsonAbi>>,
 }
 
-/// The application of the users in `section`. It is deployed once here, so that its errors have a place.
+/// The application of the users in `section`. It is deployed once here, so that its errors have a location.
 pub(super) fn resolve(
     context: &Context<'_>,
-    (section, spec): (&str, &ApplicationSpec),
+    section: &str,
+    spec: &ApplicationSpec,
     users: &UsersPlan,
     (gas_limit, site): (u64, Site),
 ) -> Result<ApplicationPlan, ScenarioError> {
@@ -172,45 +173,50 @@ pub(super) fn resolve(
             .error("calls", "users have nothing to call")
             .help(r#"add `calls: [(to: "...", call: "...")]`"#));
     }
-    let mut plan = resolver.environment(spec)?;
-    plan.contracts = resolver.contracts(&spec.contracts)?;
-    for (number, own) in spec.setup.iter().enumerate() {
-        let step = resolver.step(&format!("setup.{number}"), own, (spec, &mut plan))?;
-        plan.setup.push(step);
+    let mut application = resolver.environment(spec)?;
+    application.contracts = resolver.contracts(&spec.contracts)?;
+    for (number, step_spec) in spec.setup.iter().enumerate() {
+        let step = resolver.step(&format!("setup.{number}"), step_spec, spec, &mut application)?;
+        application.setup.push(step);
     }
-    for (number, own) in spec.calls.iter().cloned().map(Call::from).enumerate() {
+    for (number, call_spec) in spec.calls.iter().cloned().map(Call::from).enumerate() {
         let key = format!("calls.{number}");
         let path = |field: &str| resolver.path(&format!("{key}.{field}"));
         let gas = |gas: GasAmount| context.between(&path("gas"), gas.0, (21_000, site.gas_max()), GasAmount);
-        if own.pending.is_some() && own.generator != Some(true) {
+        if call_spec.pending.is_some() && call_spec.generator != Some(true) {
             return Err(context.error(&path("pending"), "only a generator reads the state"));
         }
-        if spec.calls.len() == 1 && own.weight != Some(0) {
+        if spec.calls.len() == 1 && call_spec.weight != Some(0) {
             if_minor(context, &path("weight"), "it is the only call, so every transaction makes it");
         }
-        plan.calls.push(CallPlan {
-            from: own.from.clone(),
-            ignores_pending: own.pending == Some(false),
+        application.calls.push(CallPlan {
+            from: call_spec.from.clone(),
+            ignores_pending: call_spec.pending == Some(false),
             weight: context.between(
                 &path("weight"),
-                own.weight.unwrap_or(1),
+                call_spec.weight.unwrap_or(1),
                 (0, limits::SHARE_MAX),
                 thousands,
             )?,
-            gas_limit: own.gas.map(gas).transpose()?,
-            may_revert: own.may_revert.unwrap_or(false),
-            ..resolver.call(&key, (&own.to, &own.call), (&own.args, own.value.as_ref()), own.generator)?
+            gas_limit: call_spec.gas.map(gas).transpose()?,
+            may_revert: call_spec.may_revert.unwrap_or(false),
+            ..resolver.call(
+                &key,
+                (&call_spec.to, &call_spec.call),
+                (&call_spec.args, call_spec.value.as_ref()),
+                call_spec.generator,
+            )?
         });
     }
-    if users.mix.len() == 1 && plan.calls.iter().all(|call| call.arguments.is_empty()) {
+    if users.mix.len() == 1 && application.calls.iter().all(|call| call.arguments.is_empty()) {
         if_minor(
             context,
             &format!("{section}.hot_spot"),
             "no call takes an argument, so no counterparty is drawn",
         );
     }
-    let deployed =
-        Deployed::of(&plan, users, site).map_err(|error| resolver.error(&error.path, error.problem))?;
+    let deployed = Deployed::of(&application, users, site)
+        .map_err(|error| resolver.error(&error.path, error.problem))?;
     deployed
         .warnings
         .iter()
@@ -223,7 +229,7 @@ pub(super) fn resolve(
         );
         context.warn(&resolver.path(&format!("calls.{number}")), message);
     }
-    Ok(plan)
+    Ok(application)
 }
 
 impl Resolver<'_> {
@@ -248,68 +254,75 @@ impl Resolver<'_> {
         }
     }
 
-    /// A plan with the initial state, the chain id and the clock.
+    /// An application with the initial state, the chain id and the clock.
     fn environment(&self, spec: &ApplicationSpec) -> Result<ApplicationPlan, ScenarioError> {
-        let mut plan = ApplicationPlan { state_file: spec.state.clone(), ..ApplicationPlan::default() };
+        let mut application =
+            ApplicationPlan { state_file: spec.state.clone(), ..ApplicationPlan::default() };
         if let Some(file) = &spec.state {
             let dump = StateDump::read(self.context.library, file)
                 .map_err(|m| self.context.missing(&self.path("state"), file, m))?;
-            (plan.state, plan.forked_from) = (dump.accounts, dump.forked_from);
-            (plan.chain_id, plan.block_number, plan.timestamp_s) =
+            (application.state, application.forked_from) = (dump.accounts, dump.forked_from);
+            (application.chain_id, application.block_number, application.timestamp_s) =
                 (dump.chain_id, dump.block_number, dump.timestamp_s);
         }
-        for (key, given, own) in [
-            ("chain_id", spec.chain_id, &mut plan.chain_id),
-            ("block_number", spec.block_number, &mut plan.block_number),
-            ("timestamp", spec.timestamp, &mut plan.timestamp_s),
+        for (key, given, setting) in [
+            ("chain_id", spec.chain_id, &mut application.chain_id),
+            ("block_number", spec.block_number, &mut application.block_number),
+            ("timestamp", spec.timestamp, &mut application.timestamp_s),
         ] {
             let within = |number| self.context.between(&self.path(key), number, (1, NUMBER_MAX), thousands);
-            *own = given.or(*own).map(within).transpose()?;
+            *setting = given.or(*setting).map(within).transpose()?;
         }
-        Ok(plan)
+        Ok(application)
     }
 
     fn step(
         &mut self,
         key: &str,
-        own: &SetupSpec,
-        (spec, plan): (&ApplicationSpec, &mut ApplicationPlan),
+        step_spec: &SetupSpec,
+        spec: &ApplicationSpec,
+        application: &mut ApplicationPlan,
     ) -> Result<CallPlan, ScenarioError> {
-        let has_call = !(own.to.is_empty() && own.call.is_empty() && own.args.is_empty())
-            || own.value.is_some()
-            || own.from.is_some()
-            || own.returns.is_some()
-            || own.generator.is_some();
-        match (&own.deploy, &own.broadcast) {
+        let has_call = !(step_spec.to.is_empty() && step_spec.call.is_empty() && step_spec.args.is_empty())
+            || step_spec.value.is_some()
+            || step_spec.from.is_some()
+            || step_spec.returns.is_some()
+            || step_spec.generator.is_some();
+        match (&step_spec.deploy, &step_spec.broadcast) {
             (Some(name), None) if !has_call => {
                 let (key, names) =
-                    (format!("{key}.deploy"), plan.contracts.iter().map(|contract| &contract.name));
+                    (format!("{key}.deploy"), application.contracts.iter().map(|contract| &contract.name));
                 if !names.clone().any(|known| known == name) {
                     return Err(self
                         .error(&key, format!("`contracts` has no `{name}`"))
                         .allowed(name, names));
                 }
-                if plan.setup.iter().any(|step| step.deploy == own.deploy) {
+                if application.setup.iter().any(|step| step.deploy == step_spec.deploy) {
                     return Err(self.error(&key, format!("`{name}` is deployed twice")));
                 }
-                Ok(CallPlan { deploy: own.deploy.clone(), ..CallPlan::default() })
+                Ok(CallPlan { deploy: step_spec.deploy.clone(), ..CallPlan::default() })
             }
             (None, Some(file)) if !has_call => {
-                let broadcast = self.broadcast(&format!("{key}.broadcast"), file, (spec, plan))?;
+                let broadcast = self.broadcast(&format!("{key}.broadcast"), file, spec, application)?;
                 Ok(CallPlan { broadcast: Some(broadcast), ..CallPlan::default() })
             }
             (None, None)
-                if own.to == VM && !self.known.contains_key(VM) || own.to.parse() == Ok(VM_ADDRESS) =>
+                if step_spec.to == VM && !self.known.contains_key(VM)
+                    || step_spec.to.parse() == Ok(VM_ADDRESS) =>
             {
-                self.cheat(key, own)
+                self.cheat(key, step_spec)
             }
-            (None, None) if !own.to.is_empty() && !own.call.is_empty() => {
-                let call =
-                    self.call(key, (&own.to, &own.call), (&own.args, own.value.as_ref()), own.generator)?;
-                if let Some(name) = &own.returns {
+            (None, None) if !step_spec.to.is_empty() && !step_spec.call.is_empty() => {
+                let call = self.call(
+                    key,
+                    (&step_spec.to, &step_spec.call),
+                    (&step_spec.args, step_spec.value.as_ref()),
+                    step_spec.generator,
+                )?;
+                if let Some(name) = &step_spec.returns {
                     self.declare(&format!("{key}.returns"), name, None)?;
                 }
-                Ok(CallPlan { from: own.from.clone(), returns: own.returns.clone(), ..call })
+                Ok(CallPlan { from: step_spec.from.clone(), returns: step_spec.returns.clone(), ..call })
             }
             _ => Err(self.error(
                 key,
@@ -319,20 +332,26 @@ impl Resolver<'_> {
     }
 
     /// A step that calls a cheatcode.
-    fn cheat(&self, key: &str, own: &SetupSpec) -> Result<CallPlan, ScenarioError> {
-        if own.value.is_some() || own.from.is_some() || own.returns.is_some() || own.generator.is_some() {
+    fn cheat(&self, key: &str, step_spec: &SetupSpec) -> Result<CallPlan, ScenarioError> {
+        if step_spec.value.is_some()
+            || step_spec.from.is_some()
+            || step_spec.returns.is_some()
+            || step_spec.generator.is_some()
+        {
             return Err(self.error(key, format!("a call to `{VM}` takes only `call` and `args`")));
         }
         let is_meant = |signature: &&str| {
-            let has_name = signature.split('(').next() == Some(own.call.trim());
-            *signature == own.call.trim() || has_name && signature.split(',').count() == own.args.len()
+            let has_name = signature.split('(').next() == Some(step_spec.call.trim());
+            *signature == step_spec.call.trim()
+                || has_name && signature.split(',').count() == step_spec.args.len()
         };
         let signature = CHEATS.into_iter().find(is_meant).ok_or_else(|| {
-            let problem = format!("`{VM}` has no `{}` with {} arguments", own.call, own.args.len());
+            let problem =
+                format!("`{VM}` has no `{}` with {} arguments", step_spec.call, step_spec.args.len());
             self.error(&format!("{key}.call"), problem).help(format!("it has {}", CHEATS.join(", ")))
         })?;
         let (to, signature) = (VM_ADDRESS.to_string(), signature.to_owned());
-        Ok(CallPlan { to, signature, arguments: texts(&own.args), ..CallPlan::default() })
+        Ok(CallPlan { to, signature, arguments: texts(&step_spec.args), ..CallPlan::default() })
     }
 
     /// Reads a broadcast, and takes its chain id, its time and its block number where the scenario has none.
@@ -340,12 +359,13 @@ impl Resolver<'_> {
         &mut self,
         key: &str,
         file: &str,
-        (spec, plan): (&ApplicationSpec, &mut ApplicationPlan),
+        spec: &ApplicationSpec,
+        application: &mut ApplicationPlan,
     ) -> Result<BroadcastPlan, ScenarioError> {
         let library = self.context.library;
         let read =
             Broadcast::read(library, file).map_err(|m| self.context.missing(&self.path(key), file, m))?;
-        let chain_id = *plan.chain_id.get_or_insert(read.chain_id);
+        let chain_id = *application.chain_id.get_or_insert(read.chain_id);
         if chain_id != read.chain_id {
             let problem = format!(
                 "`{file}` was broadcast to chain {}, and the application is on chain {chain_id}",
@@ -354,10 +374,10 @@ impl Resolver<'_> {
             return Err(self.error(key, problem).help("name the broadcast to that chain, or set `chain_id`"));
         }
         if spec.timestamp.is_none() {
-            plan.timestamp_s = plan.timestamp_s.max(read.timestamp_s);
+            application.timestamp_s = application.timestamp_s.max(read.timestamp_s);
         }
         if spec.block_number.is_none() {
-            plan.block_number = plan.block_number.max(read.block_number);
+            application.block_number = application.block_number.max(read.block_number);
         }
         let mut contracts = Vec::new();
         for (stem, address) in read.contracts {
@@ -365,9 +385,9 @@ impl Resolver<'_> {
             let numbered = (2..).map(|n| format!("{original}-{n}"));
             let name =
                 std::iter::once(original.clone()).chain(numbered).find(|name| !self.known.contains_key(name));
-            // Without its artifact, a contract is called by whole signatures.
-            let artifact =
-                artifact_beside(library, file, &stem).and_then(|own| Artifact::read(library, &own).ok());
+            // Without its artifact, a contract is called by full signatures.
+            let artifact = artifact_beside(library, file, &stem)
+                .and_then(|artifact_file| Artifact::read(library, &artifact_file).ok());
             contracts.push(self.declared(
                 key,
                 name.unwrap_or_default(),
@@ -386,7 +406,7 @@ impl Resolver<'_> {
         artifact: Option<&Artifact>,
     ) -> Result<ContractPlan, ScenarioError> {
         let (abi, variables) =
-            artifact.map(|own| (own.abi.clone(), own.variables.clone())).unwrap_or_default();
+            artifact.map(|artifact| (artifact.abi.clone(), artifact.variables.clone())).unwrap_or_default();
         let errors = abi.iter().flat_map(JsonAbi::errors).map(alloy_json_abi::Error::signature).collect();
         let functions = abi.iter().flat_map(JsonAbi::functions).map(Function::signature).collect();
         self.declare(key, &name, abi)?;
@@ -405,8 +425,10 @@ impl Resolver<'_> {
             specs.iter().enumerate().map(read).collect::<Result<_, _>>()?;
         let mut linker = Linker::new(specs, &artifacts);
         let all = specs.iter().zip(&artifacts).enumerate();
-        all.map(|(n, (spec, own))| self.contract(&format!("contracts.{n}"), spec, own.as_ref(), &mut linker))
-            .collect()
+        all.map(|(n, (spec, artifact))| {
+            self.contract(&format!("contracts.{n}"), spec, artifact.as_ref(), &mut linker)
+        })
+        .collect()
     }
 
     fn contract(
@@ -499,7 +521,7 @@ impl Resolver<'_> {
                     .allowed(to, self.known.keys()));
             }
         };
-        let signature = self.signature(&format!("{key}.call"), (to, function.trim()), abi)?;
+        let signature = self.signature(&format!("{key}.call"), to, function.trim(), abi)?;
         let value = value.map(|value| value.0.clone());
         Ok(CallPlan {
             to: to.to_owned(),
@@ -515,12 +537,13 @@ impl Resolver<'_> {
     fn signature(
         &self,
         key: &str,
-        (to, written): (&str, &str),
+        to: &str,
+        written: &str,
         abi: Option<&JsonAbi>,
     ) -> Result<String, ScenarioError> {
         let all: Vec<String> = abi.iter().flat_map(|abi| abi.functions()).map(Function::signature).collect();
         let is_open = abi.is_none_or(|abi| abi.fallback.is_some());
-        let unknown = |found: &str| self.error(key, format!("`{to}` has no function `{found}`"));
+        let unknown = |function: &str| self.error(key, format!("`{to}` has no function `{function}`"));
         if written.contains('(') {
             // Spells out `uint` and refuses unknown types.
             let canonical = |function: Function| {
@@ -565,13 +588,13 @@ fn written_arguments(group: Group, call: &CallPlan) -> Group {
     group.listed("args", arguments).maybe("value", call.value.as_deref().map(text))
 }
 
-pub(super) fn written(plan: &ApplicationPlan) -> Node {
-    let contract = |own: &ContractPlan| {
+pub(super) fn written(application: &ApplicationPlan) -> Node {
+    let contract = |contract: &ContractPlan| {
         let group = Group::default()
-            .with("name", text(&own.name))
-            .maybe("artifact", own.artifact.as_deref().map(text))
-            .maybe("library", own.library.as_deref().map(text));
-        match &own.code {
+            .with("name", text(&contract.name))
+            .maybe("artifact", contract.artifact.as_deref().map(text))
+            .maybe("library", contract.library.as_deref().map(text));
+        match &contract.code {
             CodePlan::At(address) => group.with("at", quantity(address)),
             CodePlan::Named(name) => group.with("at", text(name)),
             CodePlan::Init { constructor, .. } => written_arguments(group, constructor),
@@ -579,35 +602,38 @@ pub(super) fn written(plan: &ApplicationPlan) -> Node {
         }
         .node()
     };
-    let call = |own: &CallPlan| {
-        written_arguments(Group::default().with("to", text(&own.to)).with("call", text(&own.signature)), own)
-            .maybe("generator", own.is_generator.then(|| flag(true)))
+    let call = |call: &CallPlan| {
+        written_arguments(
+            Group::default().with("to", text(&call.to)).with("call", text(&call.signature)),
+            call,
+        )
+        .maybe("generator", call.is_generator.then(|| flag(true)))
     };
-    let setup = |own: &CallPlan| {
-        (if own.to.is_empty() { Group::default() } else { call(own) })
-            .maybe("deploy", own.deploy.as_deref().map(text))
-            .maybe("broadcast", own.broadcast.as_ref().map(|broadcast| text(&broadcast.file)))
-            .maybe("from", own.from.as_deref().map(text))
-            .maybe("returns", own.returns.as_deref().map(text))
+    let setup = |step: &CallPlan| {
+        (if step.to.is_empty() { Group::default() } else { call(step) })
+            .maybe("deploy", step.deploy.as_deref().map(text))
+            .maybe("broadcast", step.broadcast.as_ref().map(|broadcast| text(&broadcast.file)))
+            .maybe("from", step.from.as_deref().map(text))
+            .maybe("returns", step.returns.as_deref().map(text))
             .node()
     };
-    let sent = |own: &CallPlan| {
-        let gas = own.gas_limit.map(|gas| quantity(GasAmount(gas)));
-        call(own)
-            .with("weight", whole(own.weight))
+    let sent = |user_call: &CallPlan| {
+        let gas = user_call.gas_limit.map(|gas| quantity(GasAmount(gas)));
+        call(user_call)
+            .with("weight", whole(user_call.weight))
             .maybe("gas", gas)
-            .with("may_revert", flag(own.may_revert))
-            .maybe("from", own.from.as_deref().map(text))
-            .maybe("pending", own.ignores_pending.then(|| flag(false)))
+            .with("may_revert", flag(user_call.may_revert))
+            .maybe("from", user_call.from.as_deref().map(text))
+            .maybe("pending", user_call.ignores_pending.then(|| flag(false)))
             .node()
     };
     Group::default()
-        .maybe("state", plan.state_file.as_deref().map(text))
-        .listed("contracts", plan.contracts.iter().map(contract).collect())
-        .listed("setup", plan.setup.iter().map(setup).collect())
-        .listed("calls", plan.calls.iter().map(sent).collect())
-        .maybe("chain_id", plan.chain_id.map(whole))
-        .maybe("block_number", plan.block_number.map(whole))
-        .maybe("timestamp", plan.timestamp_s.map(whole))
+        .maybe("state", application.state_file.as_deref().map(text))
+        .listed("contracts", application.contracts.iter().map(contract).collect())
+        .listed("setup", application.setup.iter().map(setup).collect())
+        .listed("calls", application.calls.iter().map(sent).collect())
+        .maybe("chain_id", application.chain_id.map(whole))
+        .maybe("block_number", application.block_number.map(whole))
+        .maybe("timestamp", application.timestamp_s.map(whole))
         .node()
 }

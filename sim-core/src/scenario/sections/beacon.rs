@@ -246,7 +246,7 @@ impl<'a> Keys<'a> {
     fn share(&self, field: &str, value: Option<Real>, default_ppm: u64) -> Result<u64, ScenarioError> {
         self.0.context.between(
             &self.0.path(field),
-            value.map_or(default_ppm, |own| own.0),
+            value.map_or(default_ppm, |share| share.0),
             (0, 1_000_000),
             Real,
         )
@@ -261,7 +261,7 @@ impl<'a> Keys<'a> {
     ) -> Result<u64, ScenarioError> {
         self.0.context.between(
             &self.0.path(field),
-            value.map_or(default_ns, |own| own.0),
+            value.map_or(default_ns, |duration| duration.0),
             (0, most_ns),
             duration,
         )
@@ -274,7 +274,7 @@ impl<'a> Keys<'a> {
         default: u64,
         bounds: (u64, u64),
     ) -> Result<u64, ScenarioError> {
-        self.0.context.between(&self.0.path(field), value.map_or(default, |own| own.0), bounds, Size)
+        self.0.context.between(&self.0.path(field), value.map_or(default, |size| size.0), bounds, Size)
     }
 
     fn distribution(&self, field: &str, name: &str, quantity: Quantity) -> Result<Empirical, ScenarioError> {
@@ -327,18 +327,18 @@ fn applicable(
         "`Broadcast` has no blocks"
     };
     let is_idle = |key: &str| (is_inherited(key) || !chain.consensus.executes()) && yields(key, why);
-    let needs_deadline = |own: &PublicationSpec| {
-        let mut tables = [&own.measured, &own.slots].into_iter().flatten();
-        // Beside a time that does apply, the conflict is refused later. Dropping the group would drop that time too.
-        own.at.is_none()
+    let needs_deadline = |publication: &PublicationSpec| {
+        let mut tables = [&publication.measured, &publication.slots].into_iter().flatten();
+        // With a time that does apply, the conflict is refused later. Dropping the group would drop that time too.
+        publication.at.is_none()
             && tables.clone().all(|name| name == MAINNET)
-            && (own.margin.is_some() || tables.next().is_some())
+            && (publication.margin.is_some() || tables.next().is_some())
     };
     let no_deadline = "`margin` and mainnet's times need the deadline of `Slots`; give `at` or a table";
     let orders_batches = matches!(chain.workload, WorkloadPlan::Opaque(_)) || has_batches;
     ChainRulesSpec {
-        publication: rules.publication.filter(|own| {
-            !(is_idle("publication") || needs_deadline(own) && yields("publication", no_deadline))
+        publication: rules.publication.filter(|publication| {
+            !(is_idle("publication") || needs_deadline(publication) && yields("publication", no_deadline))
         }),
         relays: rules.relays.filter(|_| {
             !(is_idle("relays") || orders_batches && yields("relays", "a leader orders batches itself"))
@@ -366,60 +366,63 @@ pub(super) fn resolve(
         if_written(context, "chain.attestations", "there are no epochs; add `chain.epochs: (slots: 32)`");
     }
     let name = chain.name.as_str();
-    let mut plan = BeaconPlan {
+    let mut beacon = BeaconPlan {
         publication: rules
             .publication
             .as_ref()
-            .map(|own| publication(context, own, &slots, around))
+            .map(|spec| publication(context, spec, &slots, around))
             .transpose()?,
-        relays: rules.relays.as_ref().map(|own| relays(context, own, (name, &slots), around)).transpose()?,
-        epochs: rules.epochs.as_ref().map(|own| epochs(context, (own, rules), &slots, around)).transpose()?,
+        relays: rules.relays.as_ref().map(|spec| relays(context, spec, name, &slots, around)).transpose()?,
+        epochs: rules.epochs.as_ref().map(|spec| epochs(context, spec, rules, &slots, around)).transpose()?,
         blob_pool: rules
             .blob_pool
             .as_ref()
-            .map(|own| blob_pool(context, own, chain.blobs.as_ref(), slots.slot_ns))
+            .map(|spec| blob_pool(context, spec, chain.blobs.as_ref(), slots.slot_ns))
             .transpose()?
             .flatten(),
-        proofs: rules.proofs.as_ref().map(|own| proofs(context, own, name, around)).transpose()?,
-        demand: rules.demand.as_deref().map(|own| demand(context, own, chain)).transpose()?.flatten(),
+        proofs: rules.proofs.as_ref().map(|spec| proofs(context, spec, name, around)).transpose()?,
+        demand: rules.demand.as_deref().map(|file| demand(context, file, chain)).transpose()?.flatten(),
         data_columns: rules
             .data_columns
             .as_ref()
-            .map(|own| data_columns::resolve(context, own, chain.blobs.as_ref()))
+            .map(|spec| data_columns::resolve(context, spec, chain.blobs.as_ref()))
             .transpose()?
             .flatten(),
     };
     if chain.workload.users().is_none() {
         if_written(context, "chain.relays.private", "it is a share of the accounts of `Users`");
-        plan.relays.iter_mut().for_each(|own| own.private_ppm = 0);
+        beacon.relays.iter_mut().for_each(|relays| relays.private_ppm = 0);
     }
-    if plan != BeaconPlan::default() {
-        report_moved_times(context, &slots, &plan);
-        report_implied_times(context, &plan);
-        report_refusals(context, &plan, &slots, chain.blobs.as_ref());
-        chain.beacon = Some(plan);
+    if beacon != BeaconPlan::default() {
+        report_moved_times(context, &slots, &beacon);
+        report_implied_times(context, &beacon);
+        report_refusals(context, &beacon, &slots, chain.blobs.as_ref());
+        chain.beacon = Some(beacon);
     }
     Ok(())
 }
 
-/// Completes the mechanisms of the chain at `index`, now that the plan has all its nodes and chains.
+/// Completes the mechanisms of the chain at `index`, now that the model has all its nodes and chains.
 pub(in crate::scenario) fn complete(
     context: &Context<'_>,
     rules: &ChainRulesSpec,
-    plan: &mut Model,
+    model: &mut Model,
     index: usize,
 ) -> Result<(), ScenarioError> {
-    replay::fit(context, plan, index);
-    let observers = rules.data_columns.as_ref().and_then(|own| own.observers.as_ref());
-    observers.map_or(Ok(()), |scope| data_columns::add_observers(context, scope, plan, index))
+    replay::fit(context, model, index);
+    let observers = rules.data_columns.as_ref().and_then(|columns| columns.observers.as_ref());
+    observers.map_or(Ok(()), |scope| data_columns::add_observers(context, scope, model, index))
 }
 
 /// Missed slots or a region bring mainnet's publication times with them, which surprises on a chain without its other mechanisms.
-fn report_implied_times(context: &Context<'_>, plan: &BeaconPlan) {
+fn report_implied_times(context: &Context<'_>, beacon: &BeaconPlan) {
     let is_written = |field: &str| context.written(&format!("chain.publication.{field}"));
-    let is_drawn = plan.publication.as_ref().is_some_and(|own| matches!(own.time, PublicationTime::Drawn(_)));
+    let is_drawn = beacon
+        .publication
+        .as_ref()
+        .is_some_and(|publication| matches!(publication.time, PublicationTime::Drawn(_)));
     if is_drawn
-        && plan.epochs.is_none()
+        && beacon.epochs.is_none()
         && context.written("chain.publication")
         && !["slots", "per_blob", "share"].into_iter().any(is_written)
     {
@@ -496,14 +499,16 @@ fn publication(
                 PublicationTime::At { ns: 0 }
             }
             (.., MAINNET) if spec.measured.is_none() => {
-                let mut own = mainnet_slots();
-                own.scale(moved);
-                PublicationTime::Drawn(Box::new(own))
+                let mut distribution = mainnet_slots();
+                distribution.scale(moved);
+                PublicationTime::Drawn(Box::new(distribution))
             }
             (.., name) if spec.slots.is_some() => PublicationTime::Replayed(keys.slots("slots", name)?),
             (.., MAINNET) => {
-                let times =
-                    |quantity| keys.distribution("measured", MAINNET, quantity).map(|own| own.map(moved));
+                let times = |quantity| {
+                    keys.distribution("measured", MAINNET, quantity)
+                        .map(|distribution| distribution.map(moved))
+                };
                 PublicationTime::Measured {
                     relayed: times(Quantity::Relayed)?,
                     local: times(Quantity::Local)?,
@@ -527,7 +532,7 @@ fn publication(
     }
     let region = |name: &String| {
         let names = || around.latency.regions.iter().map(|region| region.name.as_str());
-        names().position(|own| own == name).map(|at| at as u16).ok_or_else(|| {
+        names().position(|known| known == name).map(|at| at as u16).ok_or_else(|| {
             keys.error(
                 "region",
                 format!("the latency table `{}` has no region `{name}`", around.latency.name),
@@ -544,7 +549,7 @@ fn publication(
             "`chain.publication.slots` says which slots are missed",
         );
     }
-    let per_blob_ns = if let PublicationTime::Drawn(own) = &time { own.per_blob_ns } else { 0 };
+    let per_blob_ns = if let PublicationTime::Drawn(drawn) = &time { drawn.per_blob_ns } else { 0 };
     Ok(PublicationPlan {
         time,
         per_blob_ns: keys.time("per_blob", spec.per_blob, per_blob_ns, 1_000_000_000)?,
@@ -556,13 +561,14 @@ fn publication(
 
 /// The number of machines with a role, if the scenario leaves it out.
 fn usual_count(machines: Option<&MachinesSpec>) -> u64 {
-    machines.and_then(|own| own.regions.as_ref()).map_or(4, |regions| regions.len().max(1) as u64)
+    machines.and_then(|machines| machines.regions.as_ref()).map_or(4, |regions| regions.len().max(1) as u64)
 }
 
 fn relays(
     context: &Context<'_>,
     spec: &RelaysSpec,
-    (chain, slots): (&str, &SlotsPlan),
+    chain: &str,
+    slots: &SlotsPlan,
     around: &mut Surroundings<'_>,
 ) -> Result<RelaysPlan, ScenarioError> {
     let (keys, counts) = (Keys::of(context, "chain.relays"), (1, u64::from(around.nodes.count)));
@@ -580,12 +586,14 @@ fn relays(
     let has_relays = slots.payload.is_none();
     // On a residential link, a relay would need many seconds for a block's columns, and would decide every result.
     let is_slow = around.nodes.drawn_classes().all(|class| class.up_bps < SERVICE_BPS_MIN);
-    let mut machines = |role: &str, own: &Option<MachinesSpec>| {
-        let mut own = own.clone().unwrap_or_default();
-        if is_slow && own == (MachinesSpec { regions: own.regions.clone(), ..MachinesSpec::default() }) {
-            own.hardware = Some("datacenter".to_owned());
+    let mut machines = |role: &str, given: &Option<MachinesSpec>| {
+        let mut role_spec = given.clone().unwrap_or_default();
+        if is_slow
+            && role_spec == (MachinesSpec { regions: role_spec.regions.clone(), ..MachinesSpec::default() })
+        {
+            role_spec.hardware = Some("datacenter".to_owned());
         }
-        keys.0.machines((chain, role), &own, around.nodes, around.latency)
+        keys.0.machines((chain, role), &role_spec, around.nodes, around.latency)
     };
     Ok(RelaysPlan {
         share_ppm: keys.share("share", spec.share, 925_000)?,
@@ -610,14 +618,15 @@ fn relays(
 
 fn epochs(
     context: &Context<'_>,
-    (spec, rules): (&EpochsSpec, &ChainRulesSpec),
+    spec: &EpochsSpec,
+    rules: &ChainRulesSpec,
     clock: &SlotsPlan,
     around: &Surroundings<'_>,
 ) -> Result<EpochsPlan, ScenarioError> {
     let keys = Keys::of(context, "chain.epochs");
     let slots = keys.count("slots", spec.slots, 32, (1, 256))?;
     let attestations =
-        attestations(context, &rules.attestations.clone().unwrap_or_default(), (slots, clock), around)?;
+        attestations(context, &rules.attestations.clone().unwrap_or_default(), slots, clock, around)?;
     let first_block_ns =
         if slots > 1 { (FIRST_BLOCK_IMPORTS * attestations.import_ns).min(MINUTE_NS) } else { 0 };
     Ok(EpochsPlan {
@@ -632,7 +641,7 @@ fn epochs(
         )?,
         adversary_ppm: context.between(
             "chain.epochs.adversary",
-            spec.adversary.map_or(adversary_ppm(), |own| own.0),
+            spec.adversary.map_or(adversary_ppm(), |share| share.0),
             (0, adversary_ppm()),
             Real,
         )?,
@@ -644,7 +653,8 @@ fn epochs(
 fn attestations(
     context: &Context<'_>,
     spec: &AttestationsSpec,
-    (slots, clock): (u32, &SlotsPlan),
+    slots: u32,
+    clock: &SlotsPlan,
     around: &Surroundings<'_>,
 ) -> Result<AttestationsPlan, ScenarioError> {
     let (keys, committees) = (Keys::of(context, "chain.attestations"), clock.committees);
@@ -659,7 +669,9 @@ fn attestations(
             .help("raise it, or lower `consensus.committees` or `chain.epochs.slots`"));
     }
     let classes = || around.nodes.drawn_classes().map(|class| class.name.as_str());
-    if let Some(name) = spec.aggregator_hardware.as_deref().filter(|name| classes().all(|own| own != *name)) {
+    if let Some(name) =
+        spec.aggregator_hardware.as_deref().filter(|name| classes().all(|class_name| class_name != *name))
+    {
         let names: std::collections::BTreeSet<&str> = classes().collect();
         return Err(keys
             .error("aggregator_hardware", format!("`nodes.hardware` has no class `{name}`"))
@@ -683,7 +695,7 @@ fn attestations(
         import_ns: keys.time("import", spec.import, 70_000_000, MINUTE_NS)?,
         import_p90_ppm: context.between(
             "chain.attestations.import_p90",
-            spec.import_p90.map_or(3_000_000, |own| own.0),
+            spec.import_p90.map_or(3_000_000, |factor| factor.0),
             (1_000_000, 100_000_000),
             Factor,
         )?,
@@ -719,8 +731,10 @@ fn blob_pool(
     }
     let name = spec.blobs.as_deref().or((!is_fixed).then_some(MAINNET));
     let blobs = name.map(|name| keys.distribution("blobs", name, Quantity::Blobs)).transpose()?;
-    if let Some(most) =
-        blobs.as_ref().map(|own| own.max() / 1_000_000).filter(|most| *most > rules.market.max_blobs)
+    if let Some(most) = blobs
+        .as_ref()
+        .map(|distribution| distribution.max() / 1_000_000)
+        .filter(|most| *most > rules.market.max_blobs)
     {
         let message = format!(
             "the distribution has up to {most} blobs, and blocks are cut to the maximum of {}",
@@ -735,7 +749,7 @@ fn blob_pool(
     let youngest = spec
         .min_age
         .map_or(Ok(youngest.min(oldest)), |_| keys.time("min_age", spec.min_age, 0, oldest.min(slot_ns)))?;
-    let plan = BlobPoolPlan {
+    let pool = BlobPoolPlan {
         ages_ns: [youngest, oldest],
         blobs,
         per_transaction: keys.count(
@@ -748,18 +762,18 @@ fn blob_pool(
         providers_ppm: keys.share("providers", spec.providers.filter(|_| applies("providers")), 1_000_000)?,
         cells: spec.cells == Some(true) && applies("cells"),
     };
-    if rules.sampling == Sampling::Full && (plan.cells || plan.providers_ppm < 1_000_000) {
+    if rules.sampling == Sampling::Full && (pool.cells || pool.providers_ppm < 1_000_000) {
         let problem =
             "sampling and cell messages need blobs in columns, and this chain sends them whole".to_owned();
         return Err(keys
-            .error(if plan.cells { "cells" } else { "providers" }, problem)
+            .error(if pool.cells { "cells" } else { "providers" }, problem)
             .help("see `chain.blobs.columns`"));
     }
     if rules.custody.pooled_ppm < 1_000_000 {
         let message = "with a blobpool, this applies only to blocks with blobs of simulated rollups; see `chain.blob_pool.private`";
         context.warn("chain.blobs.pooled", message);
     }
-    Ok(Some(plan))
+    Ok(Some(pool))
 }
 
 fn proofs(
@@ -816,9 +830,11 @@ fn late_ns(publication: &PublicationPlan, blobs: Option<u64>) -> u64 {
     match &publication.time {
         PublicationTime::At { ns } => with_blobs((*ns, 0)),
         PublicationTime::Measured { relayed, .. } => with_blobs((relayed.quantile(900_000), 0)),
-        PublicationTime::Drawn(own) => with_blobs(own.draw([900_000, 500_000], true, false)),
-        PublicationTime::Replayed(own) => {
-            let relayed = own.rows.iter().filter(|row| row.is_relayed != Some(false));
+        PublicationTime::Drawn(distribution) => {
+            with_blobs(distribution.draw([900_000, 500_000], true, false))
+        }
+        PublicationTime::Replayed(table) => {
+            let relayed = table.rows.iter().filter(|row| row.is_relayed != Some(false));
             relayed
                 .filter_map(|row| Some(with_blobs((row.published_ns?, row.blobs.unwrap_or(0)))))
                 .max()
@@ -828,15 +844,18 @@ fn late_ns(publication: &PublicationPlan, blobs: Option<u64>) -> u64 {
     }
 }
 
-/// Reports where the blobs or the relays' defaults make blocks too late in a scenario that does not say so.
-fn report_refusals(context: &Context<'_>, plan: &BeaconPlan, slots: &SlotsPlan, rules: Option<&BlobPlan>) {
-    let drawn = plan.blob_pool.as_ref().and_then(|own| own.blobs.as_ref());
-    let has_measured = drawn.is_some_and(|own| own.name == MAINNET) && plan.replayed().is_some();
+/// Reports where the blobs or the relays' defaults make blocks too late without the scenario asking for it.
+fn report_refusals(context: &Context<'_>, beacon: &BeaconPlan, slots: &SlotsPlan, rules: Option<&BlobPlan>) {
+    let drawn = beacon.blob_pool.as_ref().and_then(|pool| pool.blobs.as_ref());
+    let has_measured =
+        drawn.is_some_and(|distribution| distribution.name == MAINNET) && beacon.replayed().is_some();
     let blobs = rules.filter(|_| slots.payload.is_none() && !has_measured).map(|rules| {
-        drawn.map_or(rules.others.into(), |own| own.quantile(500_000) / 1_000_000).min(rules.market.max_blobs)
+        drawn
+            .map_or(rules.others.into(), |distribution| distribution.quantile(500_000) / 1_000_000)
+            .min(rules.market.max_blobs)
     });
-    let [late_ns, measured_ns] =
-        [blobs, None].map(|blobs| plan.publication.as_ref().map_or(0, |own| late_ns(own, blobs)));
+    let [late_ns, measured_ns] = [blobs, None]
+        .map(|blobs| beacon.publication.as_ref().map_or(0, |publication| late_ns(publication, blobs)));
     if let Some(blobs) = blobs.filter(|_| (measured_ns + 1..=late_ns).contains(&slots.attest_by_ns)) {
         let (late, deadline) = (Duration(late_ns / 1_000_000 * 1_000_000), Duration(slots.attest_by_ns));
         context.warn(
@@ -844,7 +863,7 @@ fn report_refusals(context: &Context<'_>, plan: &BeaconPlan, slots: &SlotsPlan, 
             format!("with {blobs} blobs, this delays blocks until {late}, and votes are due at {deadline}"),
         );
     }
-    let Some(relays) = plan.relays.as_ref().filter(|own| own.share_ppm > 0) else { return };
+    let Some(relays) = beacon.relays.as_ref().filter(|relays| relays.share_ppm > 0) else { return };
     if let Some(cutoff_ns) = relays.cutoff_ns.filter(|ns| late_ns >= *ns)
         && !context.written("chain.relays.cutoff")
     {
@@ -866,30 +885,30 @@ fn report_refusals(context: &Context<'_>, plan: &BeaconPlan, slots: &SlotsPlan, 
 }
 
 /// Reports what has moved because the scenario changed mainnet's slot or deadline.
-fn report_moved_times(context: &Context<'_>, slots: &SlotsPlan, plan: &BeaconPlan) {
+fn report_moved_times(context: &Context<'_>, slots: &SlotsPlan, beacon: &BeaconPlan) {
     let has_slot = slots.slot_ns != MAINNET_SLOT_NS && context.written("chain.slot");
     let mut times = vec![
         ("chain.attest_by", slots.attest_by_ns),
         ("consensus.aggregate_by", slots.aggregate_by_ns),
         ("chain.build_ahead", slots.build_ahead_ns),
     ];
-    if let Some(own) = &slots.payload {
+    if let Some(payload) = &slots.payload {
         times.extend([
-            ("consensus.payload.reveal", own.reveal_ns),
-            ("consensus.payload.due", own.due_ns),
-            ("consensus.payload.votes", own.votes_ns),
+            ("consensus.payload.reveal", payload.reveal_ns),
+            ("consensus.payload.due", payload.due_ns),
+            ("consensus.payload.votes", payload.votes_ns),
         ]);
     }
     let has_deadline = slots.attest_by_ns != MAINNET_DEADLINE_NS && context.written("chain.attest_by");
     let follows = |key: &str| has_slot || has_deadline && key == "consensus.aggregate_by";
-    times.retain(|(key, ns)| follows(key) && plan.epochs.is_some() && *ns > 0 && !context.written(key));
+    times.retain(|(key, ns)| follows(key) && beacon.epochs.is_some() && *ns > 0 && !context.written(key));
     let mut moved: Vec<String> =
         times.into_iter().map(|(key, ns)| format!("`{key}` to {}", Duration(ns / 1_000 * 1_000))).collect();
-    let median_ns = plan.publication.as_ref().and_then(|own| match &own.time {
+    let median_ns = beacon.publication.as_ref().and_then(|publication| match &publication.time {
         PublicationTime::Measured { relayed, .. } if relayed.name == MAINNET => {
             Some(relayed.quantile(500_000))
         }
-        PublicationTime::Drawn(own) => Some(own.draw([500_000; 2], true, false).0),
+        PublicationTime::Drawn(distribution) => Some(distribution.draw([500_000; 2], true, false).0),
         _ => None,
     });
     if let Some(median_ns) = median_ns

@@ -1,4 +1,4 @@
-//! The keys of [`super::beacon`] that the rest of a plan leaves with little or no effect.
+//! The keys of [`super::beacon`] that the rest of a model leaves with little or no effect.
 
 use super::execution::Executor;
 use crate::chain::blob::COLUMNS;
@@ -10,7 +10,7 @@ use crate::scenario::resolve::Context;
 use crate::scenario::warnings::{Subject, if_minor, if_written};
 
 pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
-    let Subject { plan, chain, .. } = subject;
+    let Subject { plan: model, chain, .. } = subject;
     let Some(beacon) = chain.beacon.as_ref() else { return };
     let executor = Executor::of_chain(subject);
     let paths = ["chain.relays.builder", "chain.relays.relay", "chain.proofs.prover"];
@@ -18,12 +18,12 @@ pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
         super::rollups::machines::unused_regions(context, path, &machines, count);
         // These machines also import blocks and verify attestations.
         let has_other_work =
-            beacon.epochs.is_some() || plan.nodes.runs(&chain.execution.profile, has_fixed_cost);
+            beacon.epochs.is_some() || model.nodes.runs(&chain.execution.profile, has_fixed_cost);
         if matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_)) && !has_other_work {
             for key in ["cores", "speed"] {
                 if_minor(context, &format!("{path}.{key}"), "no transaction is executed");
             }
-        } else if beacon.epochs.is_none() && !executor.uses_cores(plan) {
+        } else if beacon.epochs.is_none() && !executor.uses_cores(model) {
             if_minor(context, &format!("{path}.cores"), "Serial uses one core");
         }
     }
@@ -42,7 +42,7 @@ pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
             );
         }
     }
-    let why = match beacon.publication.as_ref().map(|own| &own.time) {
+    let why = match beacon.publication.as_ref().map(|publication| &publication.time) {
         Some(PublicationTime::Latest { .. }) => Some("`margin` does not depend on the blobs"),
         Some(PublicationTime::Replayed(table)) if table.sets_blobs => {
             Some("blocks have the blobs with which the table's times were measured")
@@ -65,23 +65,22 @@ pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
         let message = "proving takes `chain.proofs.delay` and `per_mgas`, whatever the prover's speed";
         context.warn("chain.proofs.prover.speed", message);
     }
-    let keeps_half =
-        |own: &BlobPlan| matches!(own.sampling, Sampling::Columns(kept) if 2 * u64::from(kept) >= COLUMNS);
+    let keeps_half = |blobs: &BlobPlan| matches!(blobs.sampling, Sampling::Columns(kept) if 2 * u64::from(kept) >= COLUMNS);
     if beacon.blob_pool.is_some() && chain.blobs.as_ref().is_none_or(keeps_half) {
         let why = "every node keeps at least half of the columns, so it fetches whole blobs; lower `chain.blobs.columns`";
         if_written(context, "chain.blob_pool.providers", why);
     }
     if let Some(epochs) = &beacon.epochs {
-        short_run(context, epochs, plan.last_slot_of(chain));
+        short_run(context, epochs, model.last_slot_of(chain));
         let aggregators = epochs.attestations.aggregator_hardware.as_ref();
-        if plan.nodes.drawn_classes().all(|class| Some(&class.name) == aggregators) {
+        if model.nodes.drawn_classes().all(|class| Some(&class.name) == aggregators) {
             if_minor(context, "chain.attestations.aggregator_hardware", "all validators have this hardware");
         }
     }
     if let Some((layout, epochs)) = chain.layout().zip(beacon.epochs.as_ref()) {
         let fewest = AttestationsPlan { subnets_per_node: 1, ..epochs.attestations.clone() };
         let key = "chain.attestations.subnets_per_node";
-        if layout.subnets_per_node(&fewest, plan.nodes.count) == layout.subnets && context.written(key) {
+        if layout.subnets_per_node(&fewest, model.nodes.count) == layout.subnets && context.written(key) {
             context.warn(key, "with so few nodes or subnets, every node subscribes to all of them");
         }
     }

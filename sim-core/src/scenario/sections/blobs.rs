@@ -68,7 +68,7 @@ text_or! { BlobsSpec, "the name of a fork, or (target: .., max: ..)",
     }
 }
 
-/// Where rollups are and no schedule is named.
+/// The default schedule of a chain with rollups.
 pub(in crate::scenario) const SCHEDULE: &str = "bpo2";
 
 pub(in crate::scenario) fn resolve(
@@ -88,14 +88,14 @@ pub(in crate::scenario) fn resolve(
             ("chain.blobs.schedule", rules.schedule.as_deref().unwrap_or(SCHEDULE), rules)
         }
     };
-    let Some(mut plan) = BlobPlan::named(name) else {
+    let Some(mut blobs) = BlobPlan::named(name) else {
         let problem = format!("there is no blob schedule `{name}`");
         return Err(context.error(path, problem).allowed(name, SCHEDULES.map(|(known, _)| known)));
     };
     let between = |field: &str, value: Option<u64>, default: u64, bounds: (u64, u64)| {
         context.between(&format!("chain.blobs.{field}"), value.unwrap_or(default), bounds, thousands)
     };
-    let market = &mut plan.market;
+    let market = &mut blobs.market;
     market.max_blobs = between("max", rules.max, market.max_blobs, (1, limits::BLOBS_MAX))?;
     let target = rules.target.unwrap_or(market.target_blobs);
     if target > market.max_blobs {
@@ -111,8 +111,8 @@ pub(in crate::scenario) fn resolve(
     let fraction = (1, 1_000_000_000_000);
     market.update_fraction =
         between("update_fraction", rules.update_fraction, market.update_fraction, fraction)?;
-    // e^60 wei a byte is more than there is.
-    plan.initial_excess = between(
+    // e^60 wei per byte exceeds the supply of ether.
+    blobs.initial_excess = between(
         "excess",
         rules.excess,
         market.reserve_excess(base_fee_wei),
@@ -120,17 +120,17 @@ pub(in crate::scenario) fn resolve(
     )?;
     if let Some(columns) = rules.columns {
         let columns = context.count_u32("chain.blobs.columns", Some(columns), 0, COLUMNS)?;
-        plan.sampling = if columns == 0 { Sampling::Full } else { Sampling::Columns(columns) };
-        plan.custody.supernodes_ppm = 0;
+        blobs.sampling = if columns == 0 { Sampling::Full } else { Sampling::Columns(columns) };
+        blobs.custody.supernodes_ppm = 0;
     }
     let share = |field: &str, value: Option<Real>, default: u64| {
         let path = format!("chain.blobs.{field}");
         context.between(&path, value.map_or(default, |v| v.0), (0, 1_000_000), Real)
     };
-    let custody = &mut plan.custody;
+    let custody = &mut blobs.custody;
     custody.supernodes_ppm = share("supernodes", rules.supernodes, custody.supernodes_ppm)?;
     custody.pooled_ppm = share("pooled", rules.pooled, custody.pooled_ppm)?;
-    if let Sampling::Columns(columns) = plan.sampling {
+    if let Sampling::Columns(columns) = blobs.sampling {
         // A subnet carries whole columns, as many as divide what a node keeps.
         let least = COLUMNS as u32 >> columns.trailing_zeros().min(7);
         let subnets = rules.subnets.unwrap_or(least.max(custody.subnets).into());
@@ -141,14 +141,14 @@ pub(in crate::scenario) fn resolve(
         }
     }
     // A frontier checks this against the maximum that it sets.
-    let most = if has_frontier { limits::BLOBS_MAX } else { plan.market.max_blobs };
-    plan.others = between("others", rules.others, 0, (0, most))? as u32;
-    let own = rules.target.or(rules.max).or(rules.update_fraction).is_some();
-    plan.schedule = if own { "given".to_owned() } else { name.to_owned() };
-    Ok(Some(plan))
+    let most = if has_frontier { limits::BLOBS_MAX } else { blobs.market.max_blobs };
+    blobs.others = between("others", rules.others, 0, (0, most))? as u32;
+    let is_custom = rules.target.or(rules.max).or(rules.update_fraction).is_some();
+    blobs.schedule = if is_custom { "given".to_owned() } else { name.to_owned() };
+    Ok(Some(blobs))
 }
 
-/// Blobs that every block holds have to leave the proposer before the next block, once at least.
+/// Checks that the proposer can upload the blobs of every block at least once before the next block.
 pub(in crate::scenario) fn check(
     context: &Context<'_>,
     chains: &[ChainModel],
@@ -161,8 +161,8 @@ pub(in crate::scenario) fn check(
     };
     let fastest_bps = nodes.drawn_classes().map(rate).max().unwrap_or(1);
     for (index, chain) in chains.iter().enumerate() {
-        let Some(plan) = chain.blobs.as_ref().filter(|plan| plan.others > 0) else { continue };
-        let (count, each) = plan.messages(plan.others);
+        let Some(blobs) = chain.blobs.as_ref().filter(|blobs| blobs.others > 0) else { continue };
+        let (count, each) = blobs.messages(blobs.others);
         let bytes = u64::from(count) * each;
         let ns = u128::from(bytes) * 8_000_000_000 / u128::from(fastest_bps);
         let slot_ns = chain.consensus.interval_ns();
@@ -171,7 +171,7 @@ pub(in crate::scenario) fn check(
             let took = Duration(u64::try_from(ns).unwrap_or(u64::MAX));
             let problem = format!(
                 "{} blobs are {}, which take {took} on the fastest uplink; a block comes every {}",
-                plan.others,
+                blobs.others,
                 Size(bytes),
                 Duration(slot_ns)
             );
@@ -182,9 +182,9 @@ pub(in crate::scenario) fn check(
 }
 
 pub(super) fn warnings(context: &Context<'_>, Subject { chain, fleets, .. }: Subject<'_>) {
-    let Some(plan) = &chain.blobs else { return };
+    let Some(blobs) = &chain.blobs else { return };
     let pool = chain.beacon.as_ref().and_then(|beacon| beacon.blob_pool.as_ref());
-    let has_others = plan.others > 0 || pool.is_some_and(|pool| pool.blobs.is_some());
+    let has_others = blobs.others > 0 || pool.is_some_and(|pool| pool.blobs.is_some());
     let has_batches = fleets.iter().any(FleetModel::posts_blobs);
     if !has_others && !has_batches {
         if chain.frontier_sets_gas() {
@@ -212,38 +212,38 @@ pub(super) fn warnings(context: &Context<'_>, Subject { chain, fleets, .. }: Sub
 
 /// The rules of a schedule, with the first price at its reserve.
 pub(super) fn at_reserve(schedule: &str, base_fee_wei: u64) -> Option<BlobPlan> {
-    let plan = BlobPlan::named(schedule)?;
-    Some(BlobPlan { initial_excess: plan.market.reserve_excess(base_fee_wei), ..plan })
+    let blobs = BlobPlan::named(schedule)?;
+    Some(BlobPlan { initial_excess: blobs.market.reserve_excess(base_fee_wei), ..blobs })
 }
 
-pub(in crate::scenario) fn written(plan: &BlobPlan, base_fee_wei: u64, with_others: bool) -> Node {
-    if !with_others && at_reserve(&plan.schedule, base_fee_wei).is_some_and(|named| named == *plan) {
-        return text(&plan.schedule);
+pub(in crate::scenario) fn written(blobs: &BlobPlan, base_fee_wei: u64, with_others: bool) -> Node {
+    if !with_others && at_reserve(&blobs.schedule, base_fee_wei).is_some_and(|named| named == *blobs) {
+        return text(&blobs.schedule);
     }
-    let market = &plan.market;
-    let named = BlobMarket::named(&plan.schedule).is_some();
-    // What a file cannot say singly is a fork's: the latest with the same.
+    let market = &blobs.market;
+    let named = BlobMarket::named(&blobs.schedule).is_some();
+    // Values that have no key come from a fork: the latest one that matches.
     let like = |(_, known): &&(&str, BlobMarket)| {
         (known.min_fee_wei, known.reserve_gas) == (market.min_fee_wei, market.reserve_gas)
     };
     let fork = SCHEDULES.iter().rev().find(like).map(|(name, _)| *name);
-    let schedule = if named { Some(plan.schedule.as_str()) } else { fork };
-    let own = |value: u64| (!named).then(|| whole(value));
-    let columns = match plan.sampling {
+    let schedule = if named { Some(blobs.schedule.as_str()) } else { fork };
+    let if_custom = |value: u64| (!named).then(|| whole(value));
+    let columns = match blobs.sampling {
         Sampling::Full => 0,
         Sampling::Columns(columns) => columns,
     };
     Group::default()
         .maybe("schedule", schedule.map(text))
-        .maybe("target", own(market.target_blobs))
-        .maybe("max", own(market.max_blobs))
-        .maybe("update_fraction", own(market.update_fraction))
+        .maybe("target", if_custom(market.target_blobs))
+        .maybe("max", if_custom(market.max_blobs))
+        .maybe("update_fraction", if_custom(market.update_fraction))
         .with("max_per_transaction", whole(market.max_blobs_per_tx))
-        .with("excess", whole(plan.initial_excess))
+        .with("excess", whole(blobs.initial_excess))
         .with("columns", whole(columns))
-        .maybe("others", (with_others || plan.others > 0).then(|| whole(plan.others)))
-        .with("supernodes", real(plan.custody.supernodes_ppm))
-        .with("pooled", real(plan.custody.pooled_ppm))
-        .with("subnets", whole(plan.custody.subnets))
+        .maybe("others", (with_others || blobs.others > 0).then(|| whole(blobs.others)))
+        .with("supernodes", real(blobs.custody.supernodes_ppm))
+        .with("pooled", real(blobs.custody.pooled_ppm))
+        .with("subnets", whole(blobs.custody.subnets))
         .node()
 }

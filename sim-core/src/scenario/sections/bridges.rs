@@ -200,10 +200,10 @@ const SECOND_NS: u64 = 1_000_000_000;
 
 const DAY_NS: u64 = 86_400 * SECOND_NS;
 
-/// The most rollups that execute each other's blocks: the messages grow with the square.
+/// The maximum number of rollups that execute each other's blocks: messages grow quadratically.
 const VERIFIED_MAX: usize = 100;
 
-/// Adds bridges and travellers to a fleet that is resolved otherwise.
+/// Adds bridges and travellers to an otherwise resolved fleet.
 pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     section: &str,
@@ -221,29 +221,33 @@ pub(in crate::scenario) fn resolve(
     }
     let mut names = BTreeSet::new();
     for (index, bridge) in bridges.iter().enumerate() {
-        let one =
-            One { context, path: format!("{section}.bridges.{index}"), count: fleet.count, is_class: false };
-        let bridge = one.bridge(bridge)?;
+        let list_entry = ListEntry {
+            context,
+            path: format!("{section}.bridges.{index}"),
+            count: fleet.count,
+            is_class: false,
+        };
+        let bridge = list_entry.bridge(bridge)?;
         if let Some(problem) = obstacle(&bridge.kind, Some(fleet)) {
-            return Err(context.error(&one.path, problem));
+            return Err(context.error(&list_entry.path, problem));
         }
         if !names.insert(bridge.name.clone()) {
             let problem = format!("two bridges are called `{}`", bridge.name);
-            return Err(context.error(&one.path, problem).help("add `name: \"...\"`"));
+            return Err(context.error(&list_entry.path, problem).help("add `name: \"...\"`"));
         }
         fleet.bridges.push(bridge);
     }
     add_travellers(context, section, spec.travellers.as_deref().unwrap_or_default(), fleet)
 }
 
-/// A bridge between so many venues.
+/// A bridge between `count` venues.
 pub(super) fn bridge(
     context: &Context<'_>,
     path: String,
     count: u32,
     spec: &BridgeSpec,
 ) -> Result<BridgePlan, ScenarioError> {
-    One { context, path, count, is_class: false }.bridge(spec)
+    ListEntry { context, path, count, is_class: false }.bridge(spec)
 }
 
 /// Why a bridge cannot serve a fleet, or the L1 if there is none.
@@ -273,7 +277,7 @@ pub(super) fn of_class(
     spec: &TravellersSpec,
     venues: &FleetModel,
 ) -> Result<TravellersPlan, ScenarioError> {
-    One { context, path, count: venues.count, is_class: true }.travellers(spec, venues)
+    ListEntry { context, path, count: venues.count, is_class: true }.travellers(spec, venues)
 }
 
 /// Adds travellers to a fleet that has its bridges.
@@ -287,23 +291,24 @@ fn add_travellers(
     context.at_most(&path, travellers.len(), limits::TRAVELLERS_MAX, "kinds of travellers")?;
     let (mut names, mut plain_milli_tps) = (BTreeSet::new(), fleet.demand.rate_milli_tps);
     for (index, travellers) in travellers.iter().enumerate() {
-        let one = One {
+        let list_entry = ListEntry {
             context,
             path: format!("{section}.travellers.{index}"),
             count: fleet.count,
             is_class: false,
         };
-        let plan = one.travellers(travellers, fleet)?;
-        if !names.insert(plan.name.clone()) {
-            let problem = format!("two kinds of travellers are called `{}`", plan.name);
-            return Err(context.error(&one.path, problem).help("add `name: \"...\"`"));
+        let resolved = list_entry.travellers(travellers, fleet)?;
+        if !names.insert(resolved.name.clone()) {
+            let problem = format!("two kinds of travellers are called `{}`", resolved.name);
+            return Err(context.error(&list_entry.path, problem).help("add `name: \"...\"`"));
         }
         if travellers.share.is_some() {
-            let too_much =
-                || context.error(&one.at("share"), "the shares of the travellers add up to more than 1");
-            plain_milli_tps = plain_milli_tps.checked_sub(plan.rate_milli_tps).ok_or_else(too_much)?;
+            let too_much = || {
+                context.error(&list_entry.at("share"), "the shares of the travellers add up to more than 1")
+            };
+            plain_milli_tps = plain_milli_tps.checked_sub(resolved.rate_milli_tps).ok_or_else(too_much)?;
         }
-        fleet.travellers.push(plan);
+        fleet.travellers.push(resolved);
     }
     fleet.demand.rate_milli_tps = plain_milli_tps;
     if travellers.is_empty() {
@@ -317,13 +322,13 @@ fn add_travellers(
         );
         return Err(context.error(&path, problem));
     }
-    if fleet.travellers.iter().any(|plan| !matches!(plan.policy, PolicyPlan::Move { .. })) {
+    if fleet.travellers.iter().any(|travellers| !matches!(travellers.policy, PolicyPlan::Move { .. })) {
         trade(context, section, fleet)?;
     }
     Ok(())
 }
 
-/// Travellers who trade need pools, and people who are shown them.
+/// Travellers who trade need pools, and users who see them.
 fn trade(context: &Context<'_>, section: &str, fleet: &mut FleetModel) -> Result<(), ScenarioError> {
     let demand = &mut fleet.demand;
     if !demand.mix.iter().any(|(kind, share)| *kind == TxKind::Swap && *share > 0) {
@@ -338,15 +343,15 @@ fn trade(context: &Context<'_>, section: &str, fleet: &mut FleetModel) -> Result
     Ok(())
 }
 
-/// An entry of one of the lists.
-struct One<'a> {
+/// An entry of `bridges` or `travellers`.
+struct ListEntry<'a> {
     context: &'a Context<'a>,
     path: String,
     count: u32,
     is_class: bool,
 }
 
-impl One<'_> {
+impl ListEntry<'_> {
     fn at(&self, field: &str) -> String {
         let renamed = IN_A_CLASS.iter().find(|(of_fleet, _)| self.is_class && *of_fleet == field);
         format!("{}.{}", self.path, renamed.map_or(field, |(_, of_class)| of_class))
@@ -384,7 +389,7 @@ impl One<'_> {
         self.context.count_u32(&self.at(field), Some(value.unwrap_or(default)), bounds.0, bounds.1)
     }
 
-    /// A rollup that exists.
+    /// Checks that a rollup with this number exists.
     fn rollup(&self, field: &str, number: u64) -> Result<u32, ScenarioError> {
         match u32::try_from(number).ok().filter(|number| *number < self.count) {
             Some(number) => Ok(number),
@@ -454,7 +459,7 @@ impl One<'_> {
                     fee_ppb: self.real("fee", *fee, 600, half)? * 1_000,
                     relayers: self.number("relayers", *relayers, 3, (1, 100))?,
                     inventory_ppb: self.real("inventory", *inventory, 10_000, (1, 1_000_000_000))? * 1_000,
-                    // An advance in a block of the deadline's own second must be known before.
+                    // An advance in a block of the deadline's own second must be known before the repayment.
                     repay_ns: self.time("repay", *repay, 7_200 * SECOND_NS, (5 * SECOND_NS, 30 * DAY_NS))?,
                 };
                 ("intents", name, between, kind)
@@ -464,7 +469,7 @@ impl One<'_> {
         Ok(BridgePlan { name, between: self.between(between.as_ref())?, kind })
     }
 
-    /// Position of a bridge by its name; the first without one.
+    /// The position of the named bridge, or of the first if no name is given.
     fn named(&self, name: Option<&String>, bridges: &[BridgePlan]) -> Result<u32, ScenarioError> {
         let path = self.at("policy");
         if bridges.is_empty() {
@@ -475,7 +480,7 @@ impl One<'_> {
         }
         let Some(name) = name else { return Ok(0) };
         match bridges.iter().position(|bridge| bridge.name == *name) {
-            Some(found) => Ok(found as u32),
+            Some(position) => Ok(position as u32),
             None => {
                 let names = bridges.iter().map(|bridge| bridge.name.clone());
                 let problem = format!("there is no bridge `{name}`");
@@ -598,10 +603,11 @@ impl One<'_> {
     }
 }
 
-pub(super) fn written_bridge(plan: &BridgePlan) -> Node {
-    let group =
-        Group::default().with("name", text(&plan.name)).maybe("between", plan.between.as_ref().map(numbers));
-    match &plan.kind {
+pub(super) fn written_bridge(bridge: &BridgePlan) -> Node {
+    let group = Group::default()
+        .with("name", text(&bridge.name))
+        .maybe("between", bridge.between.as_ref().map(numbers));
+    match &bridge.kind {
         BridgeKind::Canonical => group.choice("Canonical"),
         BridgeKind::Interop => group.with("verify", flag(false)).choice("Interop"),
         BridgeKind::VerifiedInterop => group.with("verify", flag(true)).choice("Interop"),
@@ -649,18 +655,18 @@ pub(super) fn written_policy(policy: PolicyPlan, bridge: Node) -> Node {
     }
 }
 
-pub(super) fn written_travellers(plan: &TravellersPlan, bridge: Node) -> Node {
+pub(super) fn written_travellers(travellers: &TravellersPlan, bridge: Node) -> Node {
     Group::default()
-        .with("name", text(&plan.name))
-        .with("rate", quantity(TxRate(plan.rate_milli_tps)))
-        .maybe("until", plan.until_ns.map(|ns| quantity(Duration(ns))))
-        .with("policy", written_policy(plan.policy, bridge))
-        .with("value", real(plan.value_ppm))
-        .with("value_p90", quantity(Factor(plan.value_p90_ppm)))
-        .with("deadline", quantity(Duration(plan.deadline_ns)))
-        .with("slippage", real(plan.slippage_ppb / PPB))
-        .maybe("home", plan.home.map(whole))
-        .maybe("target", plan.target.map(whole))
-        .with("accounts", whole(plan.accounts))
+        .with("name", text(&travellers.name))
+        .with("rate", quantity(TxRate(travellers.rate_milli_tps)))
+        .maybe("until", travellers.until_ns.map(|ns| quantity(Duration(ns))))
+        .with("policy", written_policy(travellers.policy, bridge))
+        .with("value", real(travellers.value_ppm))
+        .with("value_p90", quantity(Factor(travellers.value_p90_ppm)))
+        .with("deadline", quantity(Duration(travellers.deadline_ns)))
+        .with("slippage", real(travellers.slippage_ppb / PPB))
+        .maybe("home", travellers.home.map(whole))
+        .maybe("target", travellers.target.map(whole))
+        .with("accounts", whole(travellers.accounts))
         .node()
 }

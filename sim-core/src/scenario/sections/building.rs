@@ -32,12 +32,14 @@ pub(super) fn resolve(
     nodes: u32,
 ) -> Result<(), ScenarioError> {
     super::beacon::refuse_empty(context, "bids", "builders: 2")?;
-    let bids = |own: &BidsSpec| {
-        let builders = context.count_u32("chain.bids.builders", own.builders.or(Some(2)), 1, nodes.into())?;
-        Ok(BidsPlan { builders, is_executed: own.executed != Some(false) })
+    let bids = |spec: &BidsSpec| {
+        let builders =
+            context.count_u32("chain.bids.builders", spec.builders.or(Some(2)), 1, nodes.into())?;
+        Ok(BidsPlan { builders, is_executed: spec.executed != Some(false) })
     };
-    let time =
-        |own: Duration| context.between("chain.build_time", own.0, (1_000_000, 3_600_000_000_000), Duration);
+    let time = |duration: Duration| {
+        context.between("chain.build_time", duration.0, (1_000_000, 3_600_000_000_000), Duration)
+    };
     chain.building = BuildingPlan {
         slices: Some(context.count_u32("chain.slices", rules.slices.or(Some(1)), 1, 64)?)
             .filter(|count| *count > 1),
@@ -46,7 +48,7 @@ pub(super) fn resolve(
         batches: rules.batches,
     };
     // A preset's settings yield to a workload or a protocol that has no use for them.
-    let (own, is_empty) =
+    let (building, is_empty) =
         (&mut chain.building, matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_)));
     // So do those that a further chain may have inherited.
     let yields = |key: &str, why: &str| {
@@ -58,42 +60,42 @@ pub(super) fn resolve(
     };
     let has_blocks = chain.consensus.executes();
     if !(chain.workload.has_users() && has_blocks) && yields("chain.batches", "this chain has no users") {
-        own.batches = None;
+        building.batches = None;
     }
     let is_opaque = matches!(chain.workload, WorkloadPlan::Opaque(_));
     if (is_opaque || !has_blocks) && yields("chain.bids", "nobody executes this chain's blocks") {
-        own.bids = None;
+        building.bids = None;
     }
-    if chain.beacon.as_ref().is_some_and(|own| own.relays.is_some()) {
-        own.bids.take_if(|_| yields("chain.bids", "`chain.relays` says who builds"));
-        own.batches.take_if(|_| yields("chain.batches", "`chain.relays` says who builds"));
+    if chain.beacon.as_ref().is_some_and(|beacon| beacon.relays.is_some()) {
+        building.bids.take_if(|_| yields("chain.bids", "`chain.relays` says who builds"));
+        building.batches.take_if(|_| yields("chain.batches", "`chain.relays` says who builds"));
     } else if let ConsensusPlan::Slots(SlotsPlan { payload: Some(payload), .. }) = &mut chain.consensus {
         if !context.written("consensus.payload.builders") {
             if_written(context, "chain.bids.executed", "under ePBS, a proposer does not see the payload");
-            payload.builders = own.bids.take().map_or(payload.builders, |bids| bids.builders);
+            payload.builders = building.bids.take().map_or(payload.builders, |bids| bids.builders);
         }
-        own.bids.take_if(|_| yields("chain.bids", "`consensus.payload.builders` says who builds"));
+        building.bids.take_if(|_| yields("chain.bids", "`consensus.payload.builders` says who builds"));
     }
     if matches!(chain.execution.pipeline, Pipeline::Deferred { .. })
         && !context.written("chain.bids.executed")
     {
-        own.bids.iter_mut().for_each(|bids| bids.is_executed = false);
+        building.bids.iter_mut().for_each(|bids| bids.is_executed = false);
     }
     if !has_blocks && yields("chain.slices", "`Broadcast` has no blocks") {
-        own.slices = None;
+        building.slices = None;
     }
     if is_empty || matches!(chain.workload, WorkloadPlan::Blocks(_)) {
         if_written(context, "chain.build_time", "these blocks are not filled up to a gas limit");
-        own.build_time_ns = None;
+        building.build_time_ns = None;
     }
     if !has_blocks {
         if_written(context, "chain.build_time", "`Broadcast` has no blocks");
-        own.build_time_ns = None;
+        building.build_time_ns = None;
     }
     if chain.workload == WorkloadPlan::Empty {
         if_minor(context, "chain.bids.executed", "blocks are empty, so executing them takes hardly any time");
     }
-    if let (Some(_), WorkloadPlan::Users(users)) = (own.batches, &mut chain.workload) {
+    if let (Some(_), WorkloadPlan::Users(users)) = (building.batches, &mut chain.workload) {
         if users.delivery != Delivery::Gossip && context.written("workload.delivery") {
             return Err(context.error(
                 "workload.delivery",
@@ -113,7 +115,7 @@ pub(in crate::scenario) fn contradiction(chain: &ChainModel) -> Option<(&'static
     let BuildingPlan { slices, bids, batches, .. } = chain.building;
     let is_opaque = matches!(chain.workload, WorkloadPlan::Opaque(_));
     let has_payloads = chain.consensus.clock().payload.is_some();
-    let has_others = has_payloads || chain.beacon.as_ref().is_some_and(|own| own.relays.is_some());
+    let has_others = has_payloads || chain.beacon.as_ref().is_some_and(|beacon| beacon.relays.is_some());
     let used = [
         ("chain.slices", slices.is_some()),
         ("chain.bids", bids.is_some()),
@@ -124,9 +126,9 @@ pub(in crate::scenario) fn contradiction(chain: &ChainModel) -> Option<(&'static
         .map(|(key, is_used)| (key, is_used && !chain.consensus.executes(), "`Broadcast` has no blocks"));
     let room = chain.block_limits().room();
     let (is_too_large, is_flooded) = match chain.workload {
-        WorkloadPlan::Opaque(own) => {
-            let most = room.transactions.min(room.bytes / own.size_bytes);
-            (most == 0, own.rate_milli_tps as f64 * own.bundle_ns as f64 / 1e12 > 1e4 * most as f64)
+        WorkloadPlan::Opaque(opaque) => {
+            let most = room.transactions.min(room.bytes / opaque.size_bytes);
+            (most == 0, opaque.rate_milli_tps as f64 * opaque.bundle_ns as f64 / 1e12 > 1e4 * most as f64)
         }
         _ => (false, false),
     };
@@ -154,7 +156,7 @@ pub(in crate::scenario) fn contradiction(chain: &ChainModel) -> Option<(&'static
         ),
         (
             "chain.bids.executed",
-            bids.is_some_and(|own| own.is_executed)
+            bids.is_some_and(|bids| bids.is_executed)
                 && matches!(chain.execution.pipeline, Pipeline::Deferred { .. }),
             "under deferred execution, nobody executes a block before it is signed",
         ),
@@ -173,9 +175,9 @@ pub(in crate::scenario) fn contradiction(chain: &ChainModel) -> Option<(&'static
 }
 
 /// Refuses what contradicts the network or the rollups.
-pub(in crate::scenario) fn check(context: &Context<'_>, plan: &Model) -> Result<(), ScenarioError> {
-    if plan.chains.iter().any(|chain| chain.building.slices.is_some())
-        && plan.network.forward_rule() == ForwardRule::AfterExecution
+pub(in crate::scenario) fn check(context: &Context<'_>, model: &Model) -> Result<(), ScenarioError> {
+    if model.chains.iter().any(|chain| chain.building.slices.is_some())
+        && model.network.forward_rule() == ForwardRule::AfterExecution
     {
         return Err(context.error(
             "chain.slices",
@@ -185,43 +187,46 @@ pub(in crate::scenario) fn check(context: &Context<'_>, plan: &Model) -> Result<
     let appends = |chain: &ChainModel| {
         chain.workload.has_users() && chain.building.bids.is_some_and(|bids| bids.is_executed)
     };
-    if plan.network.transport.is_some() && plan.chains.iter().any(appends) {
+    if model.network.transport.is_some() && model.chains.iter().any(appends) {
         let message = "with congestion control, proposers ask for bids instead of having them pushed, which adds a round trip to the \
                        users' waits; compare these only with runs that have it too";
         context.warn("network.connections.transport", message);
     }
-    plan.chains.first().and_then(contradiction).map_or(Ok(()), |(key, why)| Err(context.error(key, why)))
+    model.chains.first().and_then(contradiction).map_or(Ok(()), |(key, why)| Err(context.error(key, why)))
 }
 
 /// Every key is written, because a further chain would inherit the first one's.
-pub(super) fn written(group: Group, plan: &Model, own: &BuildingPlan) -> Group {
-    if plan.chains.iter().all(|chain| chain.building == BuildingPlan::default()) {
+pub(super) fn written(group: Group, model: &Model, building: &BuildingPlan) -> Group {
+    if model.chains.iter().all(|chain| chain.building == BuildingPlan::default()) {
         return group;
     }
     let none = || choice("None");
-    let bids = |own: BidsPlan| {
-        Group::default().with("builders", whole(own.builders)).with("executed", flag(own.is_executed)).node()
+    let bids = |bids: BidsPlan| {
+        Group::default()
+            .with("builders", whole(bids.builders))
+            .with("executed", flag(bids.is_executed))
+            .node()
     };
     group
-        .with("slices", own.slices.map_or_else(none, whole))
-        .with("build_time", own.build_time_ns.map_or_else(none, |ns| quantity(Duration(ns))))
-        .with("bids", own.bids.map_or_else(none, bids))
-        .with("batches", own.batches.map_or_else(none, |order| choice(&format!("{order:?}"))))
+        .with("slices", building.slices.map_or_else(none, whole))
+        .with("build_time", building.build_time_ns.map_or_else(none, |ns| quantity(Duration(ns))))
+        .with("bids", building.bids.map_or_else(none, bids))
+        .with("batches", building.batches.map_or_else(none, |order| choice(&format!("{order:?}"))))
 }
 
-pub(super) fn described(own: &BuildingPlan) -> String {
-    let bids = |own: BidsPlan| {
+pub(super) fn described(building: &BuildingPlan) -> String {
+    let bids = |bids: BidsPlan| {
         format!(
             "; bids of {} builders, executed {} signing",
-            own.builders,
-            if own.is_executed { "before" } else { "after" }
+            bids.builders,
+            if bids.is_executed { "before" } else { "after" }
         )
     };
     let details = [
-        own.slices.map(|count| format!("; streamed in {count} slices")),
-        own.build_time_ns.map(|ns| format!("; built for at most {}", Duration(ns))),
-        own.bids.map(bids),
-        own.batches.map(|order| format!("; {} batches", format!("{order:?}").to_lowercase())),
+        building.slices.map(|count| format!("; streamed in {count} slices")),
+        building.build_time_ns.map(|ns| format!("; built for at most {}", Duration(ns))),
+        building.bids.map(bids),
+        building.batches.map(|order| format!("; {} batches", format!("{order:?}").to_lowercase())),
     ];
     details.into_iter().flatten().collect()
 }

@@ -107,7 +107,7 @@ pub struct ChainRulesSpec {
     pub validation: Option<Vec<ValidationSpec>>,
 }
 
-/// What the rest of a scenario tells a chain.
+/// A chain's inputs from the rest of a scenario.
 pub(in crate::scenario) struct Surroundings<'a> {
     /// The hardware classes of the chain's relays, builders and provers are added to them.
     pub nodes: &'a mut NodesModel,
@@ -154,22 +154,22 @@ pub(in crate::scenario) fn resolve(
     let frontier = rules.frontier.as_ref().filter(|_| consensus.executes());
     let mut blobs = blobs::resolve(context, rules.blobs.as_ref(), base_fee_wei, frontier.is_some())?;
     let position = [context.given("execution.speed", spec.execution.speed)?.0, around.bandwidth_ppm];
-    let moved = |spec| frontier::resolve(context, spec, position, (&mut gas_limit, blobs.as_mut()));
+    let moved = |spec| frontier::resolve(context, spec, position, &mut gas_limit, blobs.as_mut());
     let frontier = frontier.map(moved).transpose()?;
     let block_limits = block_limits(context, rules)?;
     let (workload, application) =
-        workload::resolve(context, spec.workload.as_ref(), (gas_limit, block_limits, base_fee_wei))?;
+        workload::resolve(context, spec.workload.as_ref(), gas_limit, block_limits, base_fee_wei)?;
     if blobs.is_some() && !matches!(fee_market, FeeMarketPlan::Eip1559(Eip1559 { elasticity: 2, .. })) {
         let problem = "a chain with blobs prices gas as Ethereum does, by EIP-1559 with elasticity 2";
         return Err(context.error("chain.fee_market", problem));
     }
     let voting = match (&spec.consensus, &consensus) {
-        (Some(ConsensusSpec::Voting(own)), ConsensusPlan::Bft(plan)) => {
-            Some(voting::resolve(context, own, plan)?)
+        (Some(ConsensusSpec::Voting(voting_spec)), ConsensusPlan::Bft(bft)) => {
+            Some(voting::resolve(context, voting_spec, bft)?)
         }
         _ => None,
     };
-    let own = &spec.execution;
+    let execution_spec = &spec.execution;
     let mut chain = ChainModel {
         voting,
         building: BuildingPlan::default(),
@@ -184,16 +184,26 @@ pub(in crate::scenario) fn resolve(
         beacon: None,
         application,
         blobs,
-        execution: execution::resolve(context, own, &workload, nodes)?,
-        state: super::state::resolve(context, "", (&own.state, &own.disk), (own.root, own.conflicts))?,
+        execution: execution::resolve(context, execution_spec, &workload, nodes)?,
+        state: super::state::resolve(
+            context,
+            "",
+            &execution_spec.state,
+            &execution_spec.disk,
+            execution_spec.root,
+            execution_spec.conflicts,
+        )?,
         workload,
     };
     if nodes.runs(&chain.execution.profile, follows_trie) {
-        chain.state.cached_ppm = own.cached.map(|_| chain.execution.cached_ppm);
+        chain.state.cached_ppm = execution_spec.cached.map(|_| chain.execution.cached_ppm);
     }
     // A preset executes with the access lists of its payloads, which the scenario may have turned off.
-    let has_lists =
-        chain.consensus.slots().and_then(|own| own.payload.as_ref()).is_some_and(|own| own.access_lists);
+    let has_lists = chain
+        .consensus
+        .slots()
+        .and_then(|slots| slots.payload.as_ref())
+        .is_some_and(|payload| payload.access_lists);
     if chain.execution.algorithm == Algorithm::AccessList
         && !has_lists
         && !context.written("execution.algorithm")
@@ -217,67 +227,73 @@ fn block_limits(context: &Context<'_>, rules: &ChainRulesSpec) -> Result<BlockLi
 }
 
 /// Adds a chain's sections.
-pub(in crate::scenario) fn written(group: Group, plan: &ChainModel, whole: &Model) -> Group {
-    let mut execution = execution::written(&plan.execution, &plan.state);
+pub(in crate::scenario) fn written(group: Group, chain: &ChainModel, whole: &Model) -> Group {
+    let mut execution = execution::written(&chain.execution, &chain.state);
     // A hit rate that is written applies to the rollups too. If theirs differs or is derived, all are defaults.
-    let is_l1 = whole.chains.first().is_some_and(|first| first.name == plan.name);
+    let is_l1 = whole.chains.first().is_some_and(|first| first.name == chain.name);
     let is_venue = is_l1 && whole.l1_venue().is_some();
     let is_own = |fleet: &FleetModel| {
-        fleet.execution.cached_ppm != plan.execution.cached_ppm || Executor::of(fleet).derives_hit_rate()
+        fleet.execution.cached_ppm != chain.execution.cached_ppm || Executor::of(fleet).derives_hit_rate()
     };
     let derives = |chain| Executor::new(whole, chain).derives_hit_rate();
-    if derives(plan) || is_l1 && (whole.rollups.iter().any(is_own) || whole.chains.iter().any(derives)) {
+    if derives(chain) || is_l1 && (whole.rollups.iter().any(is_own) || whole.chains.iter().any(derives)) {
         merge::take(&mut execution, "cached");
     }
-    let given = plan.before_frontier(whole.network.bandwidth_scale_ppm);
+    let given = chain.before_frontier(whole.network.bandwidth_scale_ppm);
     // A further chain would inherit the first one's.
     let unset = (!is_l1 && whole.chains[0].frontier.is_some()).then(|| choice("None"));
-    let frontier = given.as_ref().and(plan.frontier.as_ref()).map(frontier::written).or(unset);
-    let rules = written_rules(given.as_ref().unwrap_or(plan)).maybe("frontier", frontier);
-    let paths = [&plan.path, &whole.chains[0].path].into_iter().filter(|_| plan.consensus.executes());
+    let frontier = given.as_ref().and(chain.frontier.as_ref()).map(frontier::written).or(unset);
+    let rules = written_rules(given.as_ref().unwrap_or(chain)).maybe("frontier", frontier);
+    let paths = [&chain.path, &whole.chains[0].path].into_iter().filter(|_| chain.consensus.executes());
     let rules = rules
         .maybe(
             "sidecars",
-            paths.clone().any(|own| !own.sidecars.is_empty()).then(|| sidecars::written(&plan.path)),
+            paths.clone().any(|path| !path.sidecars.is_empty()).then(|| sidecars::written(&chain.path)),
         )
         .maybe(
             "validation",
             paths
                 .clone()
-                .any(|own| !own.validation.is_empty())
-                .then(|| validation::written(&plan.path.validation, whole)),
+                .any(|path| !path.validation.is_empty())
+                .then(|| validation::written(&chain.path.validation, whole)),
         );
     group
-        .with("chain", beacon::written(building::written(rules, whole, &plan.building), plan, whole).node())
-        .with("consensus", consensus::written(plan))
+        .with("chain", beacon::written(building::written(rules, whole, &chain.building), chain, whole).node())
+        .with("consensus", consensus::written(chain))
         .with("execution", execution)
         .with(
             "workload",
             workload::written(
-                if is_venue { &WorkloadPlan::Empty } else { &plan.workload },
-                plan.application.as_ref(),
+                if is_venue { &WorkloadPlan::Empty } else { &chain.workload },
+                chain.application.as_ref(),
             ),
         )
 }
 
-fn written_rules(plan: &ChainModel) -> Group {
-    let limits = plan.limits;
+fn written_rules(chain: &ChainModel) -> Group {
+    let limits = chain.limits;
     // A blobpool takes its blobs from a distribution unless their number is written, even if that is 0.
-    let is_fixed =
-        plan.beacon.as_ref().and_then(|own| own.blob_pool.as_ref()).is_some_and(|pool| pool.blobs.is_none());
-    consensus::written_rules(&plan.consensus)
-        .with("gas_limit", quantity(GasAmount(plan.gas_limit)))
+    let is_fixed = chain
+        .beacon
+        .as_ref()
+        .and_then(|beacon| beacon.blob_pool.as_ref())
+        .is_some_and(|pool| pool.blobs.is_none());
+    consensus::written_rules(&chain.consensus)
+        .with("gas_limit", quantity(GasAmount(chain.gas_limit)))
         .with("gas_counted", choice(limits.gas_counted.name()))
         .with("fork", choice(limits.fork.name()))
         .with("size_limit", quantity(Size(limits.size_bytes)))
         // Written even if there is none: a further chain would inherit the first one's.
         .with("transaction_limit", limits.transactions.map_or_else(|| choice("None"), whole))
-        .with("base_fee", quantity(Price(plan.initial_base_fee_wei)))
+        .with("base_fee", quantity(Price(chain.initial_base_fee_wei)))
         .maybe(
             "blobs",
-            plan.blobs.as_ref().map(|own| blobs::written(own, plan.initial_base_fee_wei, is_fixed)),
+            chain
+                .blobs
+                .as_ref()
+                .map(|blob_rules| blobs::written(blob_rules, chain.initial_base_fee_wei, is_fixed)),
         )
-        .with("fee_market", fees::written(&plan.fee_market))
+        .with("fee_market", fees::written(&chain.fee_market))
 }
 
 pub(in crate::scenario) fn described(chain: &ChainModel) -> String {

@@ -142,9 +142,7 @@ pub(super) fn resolve(
             let error = context.error(&path("slow_start"), "`transport` has its own slow start");
             return Err(error.help("remove `slow_start`; `transport: Tcp` restarts after idle time"));
         }
-        (Some(stack), _) => {
-            (LinkDiscipline::MaxMin, Some(transport(context, network, (stack, &spec), nodes)?))
-        }
+        (Some(stack), _) => (LinkDiscipline::MaxMin, Some(transport(context, network, stack, &spec, nodes)?)),
     };
     let share = |field: &str, value: Option<Real>, most: u64| match value {
         None => Ok(0),
@@ -167,7 +165,8 @@ pub(super) fn resolve(
 fn transport(
     context: &Context<'_>,
     network: &NetworkSpec,
-    (stack, spec): (TransportSpec, &ConnectionsSpec),
+    stack: TransportSpec,
+    spec: &ConnectionsSpec,
     nodes: &NodesModel,
 ) -> Result<TransportPlan, ScenarioError> {
     let stack = match stack {
@@ -176,29 +175,29 @@ fn transport(
         TransportSpec::Tcp => Stack::Tcp,
     };
     let buffer_ns = spec.buffer.map_or(BUFFER_NS, |buffer| buffer.0);
-    let mut plan =
+    let mut transport =
         TransportPlan::new(stack, context.between(&path("buffer"), buffer_ns, BUFFER_RANGE_NS, duration)?);
-    plan.warm_bytes =
+    transport.warm_bytes =
         context.between(&path("warm"), spec.warm.map_or(0, |size| size.0), (0, 1_000_000_000), Size)?;
-    plan.is_cold = spec.cold == Some(true);
-    if plan.is_cold {
+    transport.is_cold = spec.cold == Some(true);
+    if transport.is_cold {
         if_written(context, &path("warm"), "connections start cold");
-        plan.warm_bytes = 0;
+        transport.warm_bytes = 0;
     }
     let validation_ns = spec.validation.map_or(0, |time| time.0);
-    plan.validation_ns_per_mb =
+    transport.validation_ns_per_mb =
         context.between(&path("validation"), validation_ns, (0, 10_000_000_000), duration)?;
     if network.forward == Some(ForwardSpec::AfterExecution) {
         if_written(context, &path("validation"), "blocks are forwarded after their execution");
-        plan.validation_ns_per_mb = 0;
+        transport.validation_ns_per_mb = 0;
     }
-    plan.tcp_ppm =
+    transport.tcp_ppm =
         context.between(&path("tcp"), spec.tcp.map_or(0, |share| share.0), (0, 1_000_000), Share)?;
     if stack == Stack::Tcp {
         if_written(context, &path("tcp"), "`transport` is TCP already");
-        plan.tcp_ppm = 0;
+        transport.tcp_ppm = 0;
     }
-    let mut losses = plan.class_loss.iter_mut();
+    let mut losses = transport.class_loss.iter_mut();
     for (name, loss) in spec.class_loss.iter().flatten() {
         let here = path(&format!("class_loss.{name}"));
         // `loss` is that of whole connections, so it includes the preset's loss at their two ends as far as it can.
@@ -227,9 +226,9 @@ fn transport(
         }
     }
     if let Some(shares) = &spec.clients {
-        plan.clients = clients(context, shares)?;
+        transport.clients = clients(context, shares)?;
     }
-    Ok(plan)
+    Ok(transport)
 }
 
 fn clients(context: &Context<'_>, shares: &BTreeMap<String, u64>) -> Result<ClientMix, ScenarioError> {
@@ -247,7 +246,7 @@ fn clients(context: &Context<'_>, shares: &BTreeMap<String, u64>) -> Result<Clie
     Ok(ClientMix { go, rust, lighthouse })
 }
 
-/// What others take of every line: less than the slowest has.
+/// The background traffic on every link, which must be below the slowest link's rate.
 fn background(
     context: &Context<'_>,
     value: Option<BitRate>,
@@ -255,7 +254,7 @@ fn background(
     nodes: &NodesModel,
 ) -> Result<u64, ScenarioError> {
     let Some(BitRate(background_bps)) = value else { return Ok(0) };
-    // A preset's takes at most half of a line: files with slower lines than it has keep working.
+    // A preset's traffic takes at most half of a link, so files with slower links keep working.
     if !context.written("network.connections.background") {
         return Ok(background_bps);
     }
@@ -263,14 +262,14 @@ fn background(
     let links = nodes.hardware.iter().map(|(class, _)| (class.up_bps.min(class.down_bps), &class.name));
     let Some((slowest, name)) = links.min() else { return Ok(background_bps) };
     let slowest = u64::try_from(u128::from(slowest) * factor / 1_000_000).unwrap_or(u64::MAX);
-    let [all, own] = [background_bps, slowest].map(BitRate);
+    let [all, link_rate] = [background_bps, slowest].map(BitRate);
     if background_bps >= slowest {
-        let problem = format!("background traffic of {all} uses up the whole {own} of class `{name}`");
+        let problem = format!("background traffic of {all} uses up the whole {link_rate} of class `{name}`");
         return Err(context.error("network.connections.background", problem));
     }
     if background_bps > slowest - slowest / 2 {
         let message = format!(
-            "background traffic takes at most half of a link, so the {own} of class `{name}` carry less of it than {all}"
+            "background traffic takes at most half of a link, so the {link_rate} of class `{name}` carry less of it than {all}"
         );
         context.warn("network.connections.background", message);
     }
@@ -278,9 +277,9 @@ fn background(
 }
 
 /// The largest loss between two nodes, parts per million.
-pub(super) fn worst_loss_ppm(plan: &NetworkModel) -> u64 {
-    let of_classes = plan.transport.into_iter().flat_map(|own| own.class_loss).flatten();
-    plan.connections.loss_ppm + 2 * of_classes.map(|own| u64::from(own.loss_ppm)).max().unwrap_or(0)
+pub(super) fn worst_loss_ppm(network: &NetworkModel) -> u64 {
+    let of_classes = network.transport.into_iter().flat_map(|transport| transport.class_loss).flatten();
+    network.connections.loss_ppm + 2 * of_classes.map(|class| u64::from(class.loss_ppm)).max().unwrap_or(0)
 }
 
 /// The key to which a warning about loss points, if the scenario sets one.
@@ -294,22 +293,28 @@ fn shares(mix: ClientMix) -> impl Iterator<Item = (&'static str, u32)> {
 }
 
 pub(super) fn written(network: &NetworkModel, nodes: &NodesModel) -> Node {
-    let (plan, given) = (&network.connections, |value: u64, node: Node| (value > 0).then_some(node));
+    let (connections, given) = (&network.connections, |value: u64, node: Node| (value > 0).then_some(node));
     let group = Group::default()
-        .maybe("window", given(plan.window_bytes, quantity(Size(plan.window_bytes))))
-        .maybe("slow_start", given(plan.slow_start_ns, quantity(Duration(plan.slow_start_ns))))
-        .maybe("loss", given(plan.loss_ppm, real(plan.loss_ppm)))
-        .maybe("headers", given(plan.headers_ppm, real(plan.headers_ppm)))
-        .maybe("background", given(plan.background_bps, quantity(BitRate(plan.background_bps))));
-    let Some(own) = network.transport else {
+        .maybe("window", given(connections.window_bytes, quantity(Size(connections.window_bytes))))
+        .maybe("slow_start", given(connections.slow_start_ns, quantity(Duration(connections.slow_start_ns))))
+        .maybe("loss", given(connections.loss_ppm, real(connections.loss_ppm)))
+        .maybe("headers", given(connections.headers_ppm, real(connections.headers_ppm)))
+        .maybe(
+            "background",
+            given(connections.background_bps, quantity(BitRate(connections.background_bps))),
+        );
+    let Some(transport) = network.transport else {
         // Otherwise these would be the stand-ins for the default preset's transport.
-        let is_ideal = *plan == ConnectionsPlan::default();
+        let is_ideal = *connections == ConnectionsPlan::default();
         let none = |value: u64| (value == 0 && !is_ideal).then(|| choice("None"));
-        return group.maybe("window", none(plan.window_bytes)).maybe("loss", none(plan.loss_ppm)).node();
+        return group
+            .maybe("window", none(connections.window_bytes))
+            .maybe("loss", none(connections.loss_ppm))
+            .node();
     };
-    let has_losses = own.class_loss.iter().any(Option::is_some);
+    let has_losses = transport.class_loss.iter().any(Option::is_some);
     let loss_of = |(index, (class, _)): (usize, &(HardwareClass, _))| {
-        let loss_ppm = own
+        let loss_ppm = transport
             .class_loss
             .iter()
             .flatten()
@@ -320,16 +325,20 @@ pub(super) fn written(network: &NetworkModel, nodes: &NodesModel) -> Node {
         Some((class.name.clone(), real(loss_ppm.or(is_built_in.then_some(0))?.into())))
     };
     let losses: BTreeMap<_, _> = nodes.hardware.iter().enumerate().rev().filter_map(loss_of).collect();
-    let clients: Vec<_> = shares(own.clients).map(|(name, share)| (name.to_owned(), whole(share))).collect();
+    let clients: Vec<_> =
+        shares(transport.clients).map(|(name, share)| (name.to_owned(), whole(share))).collect();
     group
-        .with("transport", choice(stack_name(own.stack)))
-        .with("buffer", quantity(Duration(own.buffer_ns)))
-        .maybe("warm", given(own.warm_bytes, quantity(Size(own.warm_bytes))))
+        .with("transport", choice(stack_name(transport.stack)))
+        .with("buffer", quantity(Duration(transport.buffer_ns)))
+        .maybe("warm", given(transport.warm_bytes, quantity(Size(transport.warm_bytes))))
         .maybe("class_loss", (!losses.is_empty()).then(|| names(losses.into_iter())))
         .maybe("clients", (!clients.is_empty()).then(|| names(clients.into_iter())))
-        .maybe("validation", given(own.validation_ns_per_mb, quantity(Duration(own.validation_ns_per_mb))))
-        .maybe("tcp", given(own.tcp_ppm, quantity(Share(own.tcp_ppm))))
-        .with("cold", flag(own.is_cold))
+        .maybe(
+            "validation",
+            given(transport.validation_ns_per_mb, quantity(Duration(transport.validation_ns_per_mb))),
+        )
+        .maybe("tcp", given(transport.tcp_ppm, quantity(Share(transport.tcp_ppm))))
+        .with("cold", flag(transport.is_cold))
         .node()
 }
 
@@ -348,38 +357,40 @@ pub(super) fn described(network: &NetworkModel) -> String {
     [network.transport.as_ref().map(described_transport), window, loss].into_iter().flatten().collect()
 }
 
-fn described_transport(plan: &TransportPlan) -> String {
+fn described_transport(transport: &TransportPlan) -> String {
     let mut text = format!(
         "; congestion control of {}, buffers of {}",
-        stack_name(plan.stack),
-        Duration(plan.buffer_ns)
+        stack_name(transport.stack),
+        Duration(transport.buffer_ns)
     );
-    if plan.is_cold {
+    if transport.is_cold {
         text += "; connections start cold";
     }
-    if plan.tcp_ppm > 0 {
-        text += &format!("; {} of the connections over TCP", Share(plan.tcp_ppm));
+    if transport.tcp_ppm > 0 {
+        text += &format!("; {} of the connections over TCP", Share(transport.tcp_ppm));
     }
-    let clients: Vec<String> = shares(plan.clients).map(|(name, share)| format!("{name} {share}")).collect();
+    let clients: Vec<String> =
+        shares(transport.clients).map(|(name, share)| format!("{name} {share}")).collect();
     if !clients.is_empty() {
         text += &format!("; gossipsub clients {}", clients.join(", "));
     }
-    if plan.validation_ns_per_mb > 0 {
-        text += &format!("; validation {} per MB", Duration(plan.validation_ns_per_mb));
+    if transport.validation_ns_per_mb > 0 {
+        text += &format!("; validation {} per MB", Duration(transport.validation_ns_per_mb));
     }
     text
 }
 
-pub(super) fn warnings(context: &Context<'_>, plan: &Model) {
-    let network = &plan.network;
+pub(super) fn warnings(context: &Context<'_>, model: &Model) {
+    let network = &model.network;
     if network.transport.is_some() && worst_loss_ppm(network) > VALIDATED_LOSS_PPM {
         context.warn(
             &loss_key(context).unwrap_or_else(|| "network.connections".to_owned()),
             "congestion control is validated against a real stack only with up to 0.5 % loss",
         );
     }
-    let mut protocols = std::iter::once(&network.gossip).chain(network.protocols.iter().map(|(_, own)| own));
-    if protocols.all(|own| own.mesh().is_none()) {
+    let mut protocols =
+        std::iter::once(&network.gossip).chain(network.protocols.iter().map(|(_, protocol)| protocol));
+    if protocols.all(|protocol| protocol.mesh().is_none()) {
         if_written(context, &path("clients"), "no topic uses gossipsub");
     }
 }

@@ -33,7 +33,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The most venues: every RPC node gets the quotes of each.
+/// The maximum number of venues: every RPC node gets the quotes of each.
 const VENUES_MAX: usize = 64;
 const WHOLE_PPM: u64 = 1_000_000;
 /// Shares may miss 100 % by this much, as rounded figures do, parts per million.
@@ -227,7 +227,7 @@ struct Member {
     at: usize,
     name: String,
     count: u32,
-    /// The place of its `spec`.
+    /// The path of its `spec`.
     path: String,
     spec: VenueSpec,
 }
@@ -236,11 +236,11 @@ fn members(
     context: &Context<'_>,
     spec: &EconomySpec,
     specs: &[RollupsSpec],
-    plan: &Model,
+    model: &Model,
 ) -> Result<Vec<Member>, ScenarioError> {
     let fleets = specs
         .iter()
-        .zip(&plan.rollups)
+        .zip(&model.rollups)
         .enumerate()
         .filter(|(_, (RollupsSpec::Fleet(spec), _))| spec.demand.is_none());
     let mut members: Vec<Member> = fleets
@@ -258,7 +258,7 @@ fn members(
     }
     members.extend(spec.l1.map(|L1VenueSpec { users, liquidity, appeal, .. }| Member {
         at: specs.len(),
-        name: plan.chains[0].name.clone(),
+        name: model.chains[0].name.clone(),
         count: 1,
         path: "economy.l1".to_owned(),
         spec: VenueSpec { users, liquidity, appeal, ..VenueSpec::default() },
@@ -295,16 +295,18 @@ pub(in crate::scenario) fn prepare_l1(
 /// Gives each member its shares, and the contracts and the market of all. Returns the L1's part.
 fn join(
     keys: &Section<'_>,
-    (spec, specs): (&EconomySpec, &[RollupsSpec]),
-    (members, mut common): (&[Member], UsersPlan),
-    plan: &mut Model,
+    spec: &EconomySpec,
+    specs: &[RollupsSpec],
+    members: &[Member],
+    mut common: UsersPlan,
+    model: &mut Model,
 ) -> Result<Option<L1VenueModel>, ScenarioError> {
     let (context, of_market) = (keys.context, Section { context: keys.context, section: "economy.market" });
     let EconomyMarketSpec { worth_eth, volatility, step, arbitrageurs, searchers, providers, .. } =
         spec.market;
     let (worth_eth, arbitrageurs) = (
         worth_eth.or(Some(Real(100_000 * WHOLE_PPM))),
-        arbitrageurs.or(Some(2.min(plan.nodes.count.into()))),
+        arbitrageurs.or(Some(2.min(model.nodes.count.into()))),
     );
     let market = common.trade.map(|_| MarketSpec {
         worth_eth,
@@ -320,7 +322,7 @@ fn join(
     let market = keys.market(
         &as_fleet,
         &mut common,
-        (members.iter().map(|member| member.count).sum(), plan.nodes.count),
+        (members.iter().map(|member| member.count).sum(), model.nodes.count),
     )?;
     let users = shares(context, "users", members, |venue| venue.users)?;
     let is_given = members.iter().any(|member| member.spec.liquidity.is_some());
@@ -331,9 +333,7 @@ fn join(
     };
     let application = |blocks| {
         let given = spec.demand.as_ref().and_then(|demand| demand.application.as_ref());
-        given
-            .map(|given| application::resolve(context, ("economy.demand", given), &common, blocks))
-            .transpose()
+        given.map(|given| application::resolve(context, "economy.demand", given, &common, blocks)).transpose()
     };
     let mut l1 = None;
     for ((member, users_ppm), liquidity_ppm) in members.iter().zip(users).zip(liquidity) {
@@ -353,7 +353,7 @@ fn join(
             context.between(&format!("{}.appeal", member.path), ppm, (1, WHOLE_PPM * WHOLE_PPM), Real)
         };
         let appeal_ppm = member.spec.appeal.map(appeal).transpose()?;
-        if let Some(fleet) = plan.rollups.get_mut(member.at) {
+        if let Some(fleet) = model.rollups.get_mut(member.at) {
             let (path, fixed) =
                 (format!("{}.fixed_cost", member.path), member.spec.fixed_cost.map_or(0, |cost| cost.0));
             let fixed_wei_per_day = context.between(&path, fixed, (0, 10 * PRICE_MAX_WEI), Price)?;
@@ -371,15 +371,15 @@ fn join(
                 appeal_ppm,
                 is_l1: false,
                 is_mined: fleet.is_based()
-                    && plan.chains[fleet.l1 as usize].consensus.confirmations().is_some(),
+                    && model.chains[fleet.l1 as usize].consensus.confirmations().is_some(),
             });
             (fleet.demand, fleet.market, fleet.pool_fee_bp) = (demand, market.clone(), pool_fee_bp);
             fleet.arbitrageur_regions =
-                keys.arbitrageur_regions(&as_fleet, &fleet.demand, &plan.network.latency)?;
+                keys.arbitrageur_regions(&as_fleet, &fleet.demand, &model.network.latency)?;
             fleet.options.application = application((fleet.rules.gas_limit, fleet.site()))?;
             continue;
         }
-        let (chain, tip) = (&mut plan.chains[0], spec.l1.and_then(|l1| l1.tip));
+        let (chain, tip) = (&mut model.chains[0], spec.l1.and_then(|l1| l1.tip));
         let floor_wei = venue_floor_wei(chain);
         // The economy sends the burst, so the chain only needs its accounts.
         demand.accounts += demand.burst.take().map_or(0, |burst| burst.accounts);
@@ -401,12 +401,12 @@ pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     spec: &EconomySpec,
     specs: &[RollupsSpec],
-    plan: &mut Model,
+    model: &mut Model,
 ) -> Result<(), ScenarioError> {
-    let (keys, members) = (Section { context, section: "economy" }, members(context, spec, specs, plan)?);
-    let (demand, plain, classes) = demand(&keys, spec, &members, plan)?;
-    let substitution = spec.substitution.map_or(5_000_000, |own| own.0);
-    plan.economy = Some(EconomyModel {
+    let (keys, members) = (Section { context, section: "economy" }, members(context, spec, specs, model)?);
+    let (demand, plain, classes) = demand(&keys, spec, &members, model)?;
+    let substitution = spec.substitution.map_or(5_000_000, |elasticity| elasticity.0);
+    model.economy = Some(EconomyModel {
         rate_milli_tps: plain.rate_milli_tps,
         value: plain.value,
         waiting: plain.waiting,
@@ -419,22 +419,22 @@ pub(in crate::scenario) fn resolve(
         )?,
         quote_ns: keys.duration(
             "quotes",
-            spec.quotes.map_or(SECOND_NS / 2, |own| own.0),
+            spec.quotes.map_or(SECOND_NS / 2, |interval| interval.0),
             (SECOND_NS / 100, 60 * SECOND_NS),
         )?,
         located: located(context, spec, &demand, &members)?,
-        bridges: bridging::resolve(context, spec.bridges.as_deref(), &members, &plan.rollups)?,
+        bridges: bridging::resolve(context, spec.bridges.as_deref(), &members, &model.rollups)?,
         inventory_ppm: share(&keys, "market.inventory", spec.market.inventory, 50_000)?,
         equilibrium: equilibrium(&keys, spec)?,
         start: None,
         mix: if classes.is_empty() || plain.rate_milli_tps == 0 { Vec::new() } else { plain.mix },
         classes,
         travellers: Vec::new(),
-        l1: join(&keys, (spec, specs), (&members, demand), plan)?,
+        l1: join(&keys, spec, specs, &members, demand, model)?,
     });
     let (fleets, venues, economy) =
-        (plan.fleets_with_l1(), plan.venues(), plan.economy.as_mut().expect("it was just set"));
-    economy.travellers = travel::resolve(context, spec, economy, (&members, &venues))?;
+        (model.fleets_with_l1(), model.venues(), model.economy.as_mut().expect("it was just set"));
+    economy.travellers = travel::resolve(context, spec, economy, &members, &venues)?;
     classes::check_reach(context, economy)?;
     if economy.equilibrium.is_some_and(|solved| solved.fits_appeal)
         && !economy
@@ -447,9 +447,9 @@ pub(in crate::scenario) fn resolve(
             "appeal draws funds, but every class has a `home` or the policy `Choice` or `Travel`",
         ));
     }
-    let moves = economy
-        .equilibrium
-        .is_some_and(|own| own.moves_funds || own.moves_liquidity && venues[0].plan.market.is_some());
+    let moves = economy.equilibrium.is_some_and(|equilibrium| {
+        equilibrium.moves_funds || equilibrium.moves_liquidity && venues[0].plan.market.is_some()
+    });
     match apart(economy, &fleets).filter(|_| moves) {
         Some(why) => {
             let error = context
@@ -467,7 +467,7 @@ fn share(
     value: Option<Share>,
     default_ppm: u64,
 ) -> Result<u64, ScenarioError> {
-    keys.context.between(&keys.path(field), value.map_or(default_ppm, |own| own.0), (0, WHOLE_PPM), Share)
+    keys.context.between(&keys.path(field), value.map_or(default_ppm, |share| share.0), (0, WHOLE_PPM), Share)
 }
 
 /// The keys `value` and `waiting`.
@@ -503,7 +503,7 @@ fn demand(
     keys: &Section<'_>,
     spec: &EconomySpec,
     members: &[Member],
-    plan: &Model,
+    model: &Model,
 ) -> Result<(UsersPlan, ClassModel, Vec<ClassModel>), ScenarioError> {
     let (context, mut all, further) =
         (keys.context, spec.demand.clone().unwrap_or_default(), spec.classes.as_deref().unwrap_or_default());
@@ -520,7 +520,7 @@ fn demand(
         value,
         waiting,
     );
-    let further = classes::resolve(context, further, (&plain, &all), (members, &plan.network.latency))?;
+    let further = classes::resolve(context, further, &plain, &all, members, &model.network.latency)?;
     let rate =
         further.iter().fold(plain.rate_milli_tps, |sum, class| sum.saturating_add(class.rate_milli_tps));
     if !further.is_empty() {
@@ -535,7 +535,7 @@ fn demand(
     all.rate = Some(TxRate(rate));
     all.accounts.get_or_insert(2_000);
     all.instances.get_or_insert(4);
-    // Users have decided by the quote, so their maximum fee is not meant to bind.
+    // Users have decided by the quote, so their maximum fee should not limit them.
     all.max_fee.get_or_insert(Price(10_000 * GWEI));
     all.max_fee_p90.get_or_insert(Factor(WHOLE_PPM));
     let demand = workload::users(context, "economy.demand", &all)?;
@@ -614,13 +614,16 @@ fn located(
     demand: &UsersPlan,
     members: &[Member],
 ) -> Result<Vec<(TxKind, u32)>, ScenarioError> {
-    let in_mix = || KINDS.iter().filter(|(_, kind)| demand.mix.iter().any(|(own, _)| own == kind));
+    let in_mix =
+        || KINDS.iter().filter(|(_, kind)| demand.mix.iter().any(|(mixed_kind, _)| mixed_kind == kind));
     let place = |(name, fleet): (&String, &String)| {
         let path = format!("economy.located.{name}");
         let absent = || {
-            context.error(&path, format!("the mix has no `{name}`")).allowed(name, in_mix().map(|own| own.0))
+            context
+                .error(&path, format!("the mix has no `{name}`"))
+                .allowed(name, in_mix().map(|named_kind| named_kind.0))
         };
-        let (_, kind) = in_mix().find(|own| own.0 == name).ok_or_else(absent)?;
+        let (_, kind) = in_mix().find(|named_kind| named_kind.0 == name).ok_or_else(absent)?;
         Ok((*kind, venue_named(context, &path, fleet, members)?))
     };
     spec.located.iter().flatten().map(place).collect()
@@ -632,7 +635,7 @@ fn equilibrium(keys: &Section<'_>, spec: &EconomySpec) -> Result<Option<Equilibr
     else {
         return Ok(None);
     };
-    let tolerance = tolerance.map_or(20_000, |own| own.0);
+    let tolerance = tolerance.map_or(20_000, |share| share.0);
     Ok(Some(EquilibriumModel {
         moves_funds: funds.unwrap_or(true),
         fits_appeal: spec.fit_appeal == Some(true) && funds != Some(false),
@@ -661,8 +664,8 @@ pub(super) fn written_venue(venue: VenueModel) -> Node {
 }
 
 /// The economy, and the first of its fleets.
-fn with_first(plan: &Model) -> Option<(&EconomyModel, &FleetModel)> {
-    plan.economy.as_ref().zip(plan.rollups.iter().find(|fleet| fleet.venue.is_some()))
+fn with_first(model: &Model) -> Option<(&EconomyModel, &FleetModel)> {
+    model.economy.as_ref().zip(model.rollups.iter().find(|fleet| fleet.venue.is_some()))
 }
 
 fn written_amount(amount: LogNormalWei) -> Node {
@@ -672,17 +675,17 @@ fn written_amount(amount: LogNormalWei) -> Node {
         .node()
 }
 
-pub(in crate::scenario) fn written(plan: &Model) -> Option<Node> {
-    let (economy, first) = with_first(plan)?;
+pub(in crate::scenario) fn written(model: &Model) -> Option<Node> {
+    let (economy, first) = with_first(model)?;
     let mix = if economy.mix.is_empty() { &first.demand.mix } else { &economy.mix }.clone();
     let demand = UsersPlan { rate_milli_tps: economy.rate_milli_tps, mix, ..first.demand.clone() };
     let name = |fleet: &u32| {
-        text(plan.rollups.get(*fleet as usize).map_or(&plan.chains[0].name, |fleet| &fleet.name))
+        text(model.rollups.get(*fleet as usize).map_or(&model.chains[0].name, |fleet| &fleet.name))
     };
     let class = |class: &ClassModel| {
         let travel =
-            |at: usize| travel::written(economy, at, |venue| name(&(plan.venues()[venue].fleet as u32)));
-        classes::written(class, class.home.as_ref().map(name), travel, &plan.network.latency)
+            |at: usize| travel::written(economy, at, |venue| name(&(model.venues()[venue].fleet as u32)));
+        classes::written(class, class.home.as_ref().map(name), travel, &model.network.latency)
     };
     let l1 = |l1: L1VenueModel| {
         Group::default()
@@ -692,29 +695,29 @@ pub(in crate::scenario) fn written(plan: &Model) -> Option<Node> {
             .maybe("appeal", l1.appeal_ppm.map(real))
             .node()
     };
-    let l1_pools = plan
+    let l1_pools = model
         .l1_venue()
         .and_then(|l1| Some(l1.demand.trade?.pools))
         .filter(|pools| *pools != PoolsPlan::Constant);
     let mut market = Group::default();
-    if let Some(own) = &first.market {
+    if let Some(first_market) = &first.market {
         market = market
-            .maybe("worth_eth", own.worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000))))
-            .with("volatility", real(markets::daily_volatility_ppm(own.price)))
-            .with("step", quantity(Duration(own.step_ns)))
+            .maybe("worth_eth", first_market.worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000))))
+            .with("volatility", real(markets::daily_volatility_ppm(first_market.price)))
+            .with("step", quantity(Duration(first_market.step_ns)))
             .with("arbitrageurs", whole(demand.trade.map_or(0, |trade| trade.arbitrageurs)))
             .maybe("pool_fee", markets::written_fee(first))
             .maybe("pools", l1_pools.map(markets::written_pools));
         market = markets::with_agents(market, first);
     }
-    let solve = |own: EquilibriumModel| {
+    let solve = |equilibrium: EquilibriumModel| {
         Group::default()
-            .with("funds", flag(own.moves_funds))
-            .with("liquidity", flag(own.moves_liquidity))
-            .with("two_starts", flag(own.has_two_starts))
-            .with("tolerance", real(own.tolerance_ppm))
-            .with("iterations", whole(own.iterations))
-            .with("blocks", whole(own.blocks))
+            .with("funds", flag(equilibrium.moves_funds))
+            .with("liquidity", flag(equilibrium.moves_liquidity))
+            .with("two_starts", flag(equilibrium.has_two_starts))
+            .with("tolerance", real(equilibrium.tolerance_ppm))
+            .with("iterations", whole(equilibrium.iterations))
+            .with("blocks", whole(equilibrium.blocks))
             .choice("Solve")
     };
     let located = economy.located.iter().map(|(kind, fleet)| (kind_name(*kind).to_owned(), name(fleet)));
@@ -730,18 +733,18 @@ pub(in crate::scenario) fn written(plan: &Model) -> Option<Node> {
         .with("market", market.with("inventory", quantity(Share(economy.inventory_ppm))).node())
         .with("equilibrium", economy.equilibrium.map_or_else(|| choice("Off"), solve))
         .maybe("closing", economy.equilibrium.and_then(|solved| solved.closing).map(flag))
-        .maybe("fit_appeal", plan.fits_appeal().then(|| flag(true)))
+        .maybe("fit_appeal", model.fits_appeal().then(|| flag(true)))
         .listed("classes", economy.classes.iter().map(class).collect())
-        .listed("arbitrageur_regions", markets::written_regions(first, &plan.network.latency))
+        .listed("arbitrageur_regions", markets::written_regions(first, &model.network.latency))
         .maybe("l1", economy.l1.map(l1));
     Some(group.node())
 }
 
-pub(in crate::scenario) fn described(plan: &Model) -> Option<String> {
-    let (economy, first) = with_first(plan)?;
+pub(in crate::scenario) fn described(model: &Model) -> Option<String> {
+    let (economy, first) = with_first(model)?;
     let solved = economy.equilibrium.map_or(
         "funds and liquidity stay as given, and fees start at their minimum",
-        |own| match (own.moves_funds, own.moves_liquidity && first.market.is_some()) {
+        |equilibrium| match (equilibrium.moves_funds, equilibrium.moves_liquidity && first.market.is_some()) {
             (true, true) => "fees, funds and liquidity in equilibrium",
             (true, false) => "fees and funds in equilibrium",
             (false, true) => "fees and liquidity in equilibrium",
@@ -770,17 +773,17 @@ pub(in crate::scenario) fn described(plan: &Model) -> Option<String> {
     ))
 }
 
-pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
-    let Some((economy, first)) = with_first(plan) else { return };
+pub(in crate::scenario) fn warnings(context: &Context<'_>, model: &Model) {
+    let Some((economy, first)) = with_first(model) else { return };
     let idle = |field: &str, why: &str| if_written(context, &format!("economy.{field}"), why);
-    let venues = || plan.rollups.iter().enumerate().filter(|(_, fleet)| fleet.venue.is_some());
-    if let Some(why) = apart(economy, &plan.fleets_with_l1()) {
+    let venues = || model.rollups.iter().enumerate().filter(|(_, fleet)| fleet.venue.is_some());
+    if let Some(why) = apart(economy, &model.fleets_with_l1()) {
         context.warn("economy.bridges", format!("{why}, so their users cannot act on each other's venues"));
     }
     if venues().all(|(_, fleet)| fleet.is_based()) {
         idle("quotes", "no venue has a sequencer, so quotes come with the L1's blocks");
     }
-    if plan.venues().len() == 1 {
+    if model.venues().len() == 1 {
         for field in ["substitution", "located", "equilibrium.two_starts"] {
             idle(field, "the economy has one venue");
         }
@@ -814,7 +817,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
     {
         let is_unknown =
             |venue: &Venue| class.home.map_or(venue.users == 0.0, |home| home as usize != venue.fleet);
-        if let Some(venue) = plan.venues().into_iter().find(is_unknown) {
+        if let Some(venue) = model.venues().into_iter().find(is_unknown) {
             let message = format!(
                 "they never choose `{}`, because `home` or `venue.users` gives it no weight",
                 venue.name()
@@ -828,7 +831,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
     if economy.all_classes(first).iter().all(|class| class.waiting.median_wei == 0) {
         idle("waiting.p90", "waiting is free");
     }
-    if !economy.equilibrium.is_some_and(|own| own.moves_funds) {
+    if !economy.equilibrium.is_some_and(|equilibrium| equilibrium.moves_funds) {
         let why = "funds stay where they are; set `economy.equilibrium: Solve()`";
         ["substitution", "fit_appeal", "l1.appeal"].into_iter().for_each(|field| idle(field, why));
         venues().for_each(|(index, _)| if_written(context, &format!("rollups.{index}.venue.appeal"), why));
@@ -842,7 +845,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
     let appeals = venues()
         .map(|(index, _)| format!("rollups.{index}.venue.appeal"))
         .chain(["economy.l1.appeal".to_owned()]);
-    for path in appeals.filter(|path| plan.fits_appeal() && context.written(path)) {
+    for path in appeals.filter(|path| model.fits_appeal() && context.written(path)) {
         context.warn(&path, "`economy.fit_appeal` replaces this in the base; in an arm, its ratio to the base's value multiplies the fitted appeal");
     }
     let with_costs =

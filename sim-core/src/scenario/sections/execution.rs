@@ -175,10 +175,11 @@ pub(in crate::scenario) fn check(
                 Algorithm::AccessList => ("execution.algorithm: AccessList", "choose another algorithm"),
                 _ => ("consensus.payload", "set `access_lists: false` there"),
             };
-            let (key, programs) = match chain.application.as_ref().filter(|own| own.has_programs()) {
-                Some(_) => ("workload.application", "the programs"),
-                None => ("workload.wasm", "`wasm`"),
-            };
+            let (key, programs) =
+                match chain.application.as_ref().filter(|application| application.has_programs()) {
+                    Some(_) => ("workload.application", "the programs"),
+                    None => ("workload.wasm", "`wasm`"),
+                };
             let problem = format!(
                 "blocks carry access lists by `{setting}`, and none can be worked out for programs in WASM: {help}, or leave \
                  out {programs}"
@@ -220,26 +221,26 @@ pub(in crate::scenario) fn pipeline(
     })
 }
 
-pub(super) fn written_pipeline(plan: Pipeline) -> Node {
-    match plan {
+pub(super) fn written_pipeline(pipeline: Pipeline) -> Node {
+    match pipeline {
         Pipeline::BeforeVoting => choice("BeforeVoting"),
         Pipeline::AfterVoting => choice("AfterVoting"),
         Pipeline::Deferred { blocks } => Group::default().with("blocks", whole(blocks)).choice("Deferred"),
     }
 }
 
-pub(in crate::scenario) fn written(plan: &ExecutionPlan, state: &StateModel) -> Node {
+pub(in crate::scenario) fn written(execution: &ExecutionPlan, state: &StateModel) -> Node {
     let group = Group::default()
-        .with("algorithm", algorithm_choice(plan.algorithm))
-        .maybe("cores", plan.cores.map(whole))
-        .with("speed", quantity(Factor(plan.speed_ppm)))
-        .with("pipeline", written_pipeline(plan.pipeline))
-        .with("profile", text(&plan.profile.name))
-        .with("cached", real(plan.cached_ppm))
-        .with("evm", quantity(Factor(plan.evm_ppm)))
-        .with("wasm", quantity(Factor(plan.wasm_ppm)))
-        .maybe("prefetch", plan.prefetch.map(whole))
-        .maybe("root_batch", plan.root_batch.map(whole));
+        .with("algorithm", algorithm_choice(execution.algorithm))
+        .maybe("cores", execution.cores.map(whole))
+        .with("speed", quantity(Factor(execution.speed_ppm)))
+        .with("pipeline", written_pipeline(execution.pipeline))
+        .with("profile", text(&execution.profile.name))
+        .with("cached", real(execution.cached_ppm))
+        .with("evm", quantity(Factor(execution.evm_ppm)))
+        .with("wasm", quantity(Factor(execution.wasm_ppm)))
+        .maybe("prefetch", execution.prefetch.map(whole))
+        .maybe("root_batch", execution.root_batch.map(whole));
     state::written(group, state, &StateModel::default()).node()
 }
 
@@ -251,7 +252,7 @@ pub(super) fn algorithm_choice(algorithm: Algorithm) -> Node {
     })
 }
 
-pub(in crate::scenario) fn described(plan: &Model, chain: &ChainModel) -> String {
+pub(in crate::scenario) fn described(model: &Model, chain: &ChainModel) -> String {
     let execution = &chain.execution;
     let on = match (execution.algorithm, execution.cores) {
         (Algorithm::Serial, _) => "serial".to_owned(),
@@ -260,7 +261,7 @@ pub(in crate::scenario) fn described(plan: &Model, chain: &ChainModel) -> String
         (Algorithm::AccessList, Some(cores)) => format!("with access lists on {cores} cores"),
         (Algorithm::AccessList, None) => "with access lists on the cores of the hardware".to_owned(),
     };
-    let clients = &plan.nodes.clients;
+    let clients = &model.nodes.clients;
     let total: u128 = clients.iter().map(|(_, share)| u128::from(*share)).sum();
     let client = |(client, share): &(ClientPlan, u64)| {
         format!("{} % {}", u128::from(*share) * 100 / total.max(1), client.name)
@@ -271,13 +272,13 @@ pub(in crate::scenario) fn described(plan: &Model, chain: &ChainModel) -> String
         clients.iter().map(client).collect::<Vec<_>>().join(", ")
     };
     let (measured, of_hardware) =
-        (execution.profile.measured_cores, plan.nodes.drawn_classes().map(|class| class.cores).max());
+        (execution.profile.measured_cores, model.nodes.drawn_classes().map(|class| class.cores).max());
     let beyond =
         match execution.algorithm != Algorithm::Serial && execution.cores.or(of_hardware) > Some(measured) {
             true => format!(" (measured on {measured} cores, and extrapolated beyond)"),
             false => String::new(),
         };
-    let has_trie = Executor::new(plan, chain).has(follows_trie);
+    let has_trie = Executor::new(model, chain).has(follows_trie);
     let state = if has_trie { state::described(&chain.state) } else { String::new() };
     format!("{on}, speed {}, costs by {prices}{beyond}{state}", Factor(execution.speed_ppm))
 }
@@ -301,9 +302,9 @@ pub(super) const COST_KEYS: [&str; 13] = [
 
 /// Warns about the keys of a chain whose blocks have no transaction to execute. Clients still have a fixed cost for every block.
 pub(super) fn without_transactions(context: &Context<'_>, subject: Subject<'_>, why: &str) {
-    let (plan, executor) = (subject.plan, Executor::of_chain(subject));
-    let is_costly = plan.chains.iter().any(|chain| has_fixed_cost(&chain.execution.profile));
-    let shares_cores = executor.has(has_fixed_cost) && plan.host.any(HostRule::charges);
+    let (model, executor) = (subject.plan, Executor::of_chain(subject));
+    let is_costly = model.chains.iter().any(|chain| has_fixed_cost(&chain.execution.profile));
+    let shares_cores = executor.has(has_fixed_cost) && model.host.any(HostRule::charges);
     let is_needed = |key: &str| match key {
         "execution.speed" if subject.chain.frontier.is_some() => true,
         "execution.speed" | "execution.cores" => executor.has(has_fixed_cost),
@@ -337,20 +338,20 @@ pub(super) fn without_transactions(context: &Context<'_>, subject: Subject<'_>, 
 }
 
 pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
-    let Subject { plan, chain, fleets } = subject;
-    let own = Executor::of_chain(subject);
+    let Subject { plan: model, chain, fleets } = subject;
+    let executor = Executor::of_chain(subject);
     if subject.is_empty() {
         without_transactions(context, subject, "blocks are empty");
         // A block with proofs counts as executed only once they have arrived.
-        let is_immediate =
-            !own.has(has_fixed_cost) && chain.beacon.as_ref().is_none_or(|own| own.proofs.is_none());
+        let is_immediate = !executor.has(has_fixed_cost)
+            && chain.beacon.as_ref().is_none_or(|beacon| beacon.proofs.is_none());
         // It still orders the events of blocks that arrive together.
         if is_immediate && context.written("execution.pipeline.blocks") {
             context.warn("execution.pipeline.blocks", "blocks are empty, so execution cannot fall behind");
         }
         return;
     }
-    let has_one_core = plan.nodes.hardware.iter().all(|(class, _)| class.cores == 1);
+    let has_one_core = model.nodes.hardware.iter().all(|(class, _)| class.cores == 1);
     if chain.execution.algorithm == Algorithm::BlockStm && has_one_core && chain.execution.cores.is_none() {
         context.warn("execution.algorithm", "BlockStm on one core is Serial with overhead");
     }
@@ -359,7 +360,8 @@ pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
         let heirs =
             (0..).zip(fleets).filter(|(index, _)| !context.written(&format!("rollups.{index}.{key}")));
         // Of empty blocks, only the clients' fixed cost remains.
-        let of_chain = (chain.workload != WorkloadPlan::Empty || key == "execution.profile").then_some(own);
+        let of_chain =
+            (chain.workload != WorkloadPlan::Empty || key == "execution.profile").then_some(executor);
         let executors: Vec<Executor<'_>> =
             heirs.map(|(_, fleet)| Executor::of(fleet)).chain(of_chain).collect();
         if executors.is_empty() {
@@ -368,30 +370,35 @@ pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
             if_written(context, key, why);
         }
     };
-    // One that charges per key selects such profiles for the clients that are named without theirs.
-    let selects = |own: Executor<'_>| {
+    // A profile that charges per key selects such profiles for the clients named without one.
+    let selects = |executor: Executor<'_>| {
         let is_selected =
             |(client, _): &(ClientPlan, u64)| latest(&client.name) != latest_per_key(&client.name);
-        !follows_trie(&own.execution.profile) && own.clients.iter().any(is_selected)
+        !follows_trie(&executor.execution.profile) && executor.clients.iter().any(is_selected)
     };
-    needs("execution.profile", "every client of `nodes.clients` has its own", &|own| {
-        own.clients.is_empty() || selects(own)
+    needs("execution.profile", "every client of `nodes.clients` has its own", &|executor| {
+        executor.clients.is_empty() || selects(executor)
     });
-    let reads = |own: Executor<'_>| own.has(|profile| !profile.cached_ps.is_empty());
-    let roots = |own: Executor<'_>| own.has(|profile| profile.cached_root_key_ps > 0);
+    let reads = |executor: Executor<'_>| executor.has(|profile| !profile.cached_ps.is_empty());
+    let roots = |executor: Executor<'_>| executor.has(|profile| profile.cached_root_key_ps > 0);
     let why = "the cost profile has no costs for cached state";
-    needs("execution.cached", why, &|own| reads(own) || roots(own) || own.has(follows_trie));
+    needs("execution.cached", why, &|executor| {
+        reads(executor) || roots(executor) || executor.has(follows_trie)
+    });
     let why = "no read of state has to be waited for: see `execution.profile` and `execution.cached`";
-    needs("execution.prefetch", why, &|own| {
-        reads(own) && own.execution.cached_ppm < 1_000_000 || own.has(always_waits) || own.has(follows_trie)
+    needs("execution.prefetch", why, &|executor| {
+        reads(executor) && executor.execution.cached_ppm < 1_000_000
+            || executor.has(always_waits)
+            || executor.has(follows_trie)
     });
-    needs("execution.root_batch", why, &|own| {
-        roots(own) && own.execution.cached_ppm < 1_000_000 || own.misses()
+    needs("execution.root_batch", why, &|executor| {
+        roots(executor) && executor.execution.cached_ppm < 1_000_000 || executor.misses()
     });
-    state::needs(plan, &needs);
-    let per_key = own.clients.iter().map(|(client, _)| client).find(|client| !follows_trie(&client.profile));
-    let is_expected =
-        own.has(follows_trie) && ["execution.state", "execution.disk"].iter().any(|key| context.written(key));
+    state::needs(model, &needs);
+    let per_key =
+        executor.clients.iter().map(|(client, _)| client).find(|client| !follows_trie(&client.profile));
+    let is_expected = executor.has(follows_trie)
+        && ["execution.state", "execution.disk"].iter().any(|key| context.written(key));
     if let Some(client) = per_key.filter(|_| is_expected && context.prefix.is_empty()) {
         let message = format!(
             "`{}` charges per key, so `execution.state` and `execution.disk` do not apply to its nodes",
@@ -401,7 +408,7 @@ pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
     }
     let heirs =
         (0..).zip(fleets).filter(|(index, _)| !context.written(&format!("rollups.{index}.{}", state::CACHE)));
-    let of_chain = (chain.workload != WorkloadPlan::Empty).then_some(own);
+    let of_chain = (chain.workload != WorkloadPlan::Empty).then_some(executor);
     state::oversized_cache(
         context,
         state::CACHE,
@@ -411,13 +418,13 @@ pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
         if_written(context, "execution.wasm", "no contract is a program in WASM: see `workload.wasm`");
     }
     // The lower bound spreads a block over these cores, whatever the algorithm.
-    let why = match plan.has_lower_bound(chain) {
+    let why = match model.has_lower_bound(chain) {
         true => {
             "Serial uses one core, so the run is the same; only the lower bound behind `times_physics` changes"
         }
         false => "Serial uses one core",
     };
-    needs("execution.cores", why, &|own| own.uses_cores(plan));
+    needs("execution.cores", why, &|executor| executor.uses_cores(model));
 }
 
 /// How a chain or a fleet executes its blocks.
@@ -430,12 +437,12 @@ pub(super) struct Executor<'a> {
 }
 
 impl<'a> Executor<'a> {
-    pub fn of_chain(Subject { plan, chain, .. }: Subject<'a>) -> Self {
-        Self::new(plan, chain)
+    pub fn of_chain(Subject { plan: model, chain, .. }: Subject<'a>) -> Self {
+        Self::new(model, chain)
     }
 
-    pub fn new(plan: &'a Model, chain: &'a ChainModel) -> Self {
-        Self { execution: &chain.execution, state: &chain.state, clients: &plan.nodes.clients }
+    pub fn new(model: &'a Model, chain: &'a ChainModel) -> Self {
+        Self { execution: &chain.execution, state: &chain.state, clients: &model.nodes.clients }
     }
 
     pub fn of(fleet: &'a FleetModel) -> Self {
@@ -463,23 +470,23 @@ impl<'a> Executor<'a> {
     }
 
     /// Whether it executes with Block-STM at any time of the run.
-    pub fn speculates(self, plan: &Model) -> bool {
+    pub fn speculates(self, model: &Model) -> bool {
         self.execution.algorithm == Algorithm::BlockStm
-            || plan
+            || model
                 .interventions
                 .iter()
                 .any(|made| *made.change.unscoped() == Change::Algorithm(Algorithm::BlockStm))
     }
 
     /// Whether the number of cores matters at any time of the run.
-    pub fn uses_cores(self, plan: &Model) -> bool {
+    pub fn uses_cores(self, model: &Model) -> bool {
         self.execution.algorithm != Algorithm::Serial
             || self.has(is_client)
-            || plan.interventions.iter().any(|made| is_parallel(&made.change))
+            || model.interventions.iter().any(|made| is_parallel(&made.change))
     }
 }
 
-/// From then on blocks are executed on several cores.
+/// Whether a change switches to execution on several cores.
 pub(super) fn is_parallel(change: &Change) -> bool {
     matches!(change.unscoped(), Change::Algorithm(algorithm) if *algorithm != Algorithm::Serial)
 }

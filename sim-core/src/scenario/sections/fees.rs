@@ -136,7 +136,7 @@ pub struct ResourcesSpec {
     pub base: Option<Eip1559Spec>,
 }
 
-/// Targets of Arbitrum One since ArbOS 51: gas a second, seconds. Source: its chain parameters.
+/// Targets of Arbitrum One since ArbOS 51: gas per second, seconds. Source: its chain parameters.
 const ARBITRUM_ONE: [(u64, u64); 6] = [
     (60_000_000, 9),
     (41_000_000, 52),
@@ -155,16 +155,16 @@ const WINDOW_MAX_NS: u64 = 30 * 24 * 3_600 * SECOND_NS;
 /// One, as a share.
 const WHOLE_PPM: u64 = 1_000_000;
 
-/// Where the market stands.
+/// The path of the market's key.
 const MARKET: &str = "chain.fee_market";
 
-/// Share of the block that an account may have unless told otherwise: Solana's 12 of 60 million units.
+/// Default share of the block that an account may use: Solana's 12 of 60 million units.
 const CAP_PPM: u64 = 200_000;
 
-/// Share of the block at which an account's price stays unless told otherwise.
+/// Default share of the block at which an account's price stays constant.
 const TARGET_PPM: u64 = 100_000;
 
-/// As EIP-1559's.
+/// The same as in EIP-1559.
 const DENOMINATOR: u64 = 8;
 
 pub(in crate::scenario) fn market(
@@ -176,7 +176,7 @@ pub(in crate::scenario) fn market(
     market_at(context, MARKET, spec, (Eip1559::MAINNET, base_fee_wei))
 }
 
-/// `preset` holds what is left out of the parameters of EIP-1559.
+/// `preset` supplies the omitted parameters of EIP-1559.
 fn market_at(
     context: &Context<'_>,
     path: &str,
@@ -316,7 +316,7 @@ fn targets(context: &Context<'_>, path: &str, spec: &WindowsSpec) -> Result<Vec<
     resolved.collect()
 }
 
-pub(in crate::scenario) fn written(plan: &FeeMarketPlan) -> Node {
+pub(in crate::scenario) fn written(fee_market: &FeeMarketPlan) -> Node {
     let base = |market: &Eip1559| written_eip1559(market).node();
     let local = |group: Group, market: &LocalPrice| {
         group
@@ -325,7 +325,7 @@ pub(in crate::scenario) fn written(plan: &FeeMarketPlan) -> Node {
             .with("key", written_keyed_by(market.keyed_by))
             .with("base", base(&market.base))
     };
-    match plan {
+    match fee_market {
         FeeMarketPlan::Eip1559(market) => written_eip1559(market).choice("Eip1559"),
         FeeMarketPlan::Windows(market) => Group::default()
             .with("floor", quantity(Price(market.floor_wei)))

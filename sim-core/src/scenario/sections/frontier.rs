@@ -33,7 +33,8 @@ pub(super) fn resolve(
     context: &Context<'_>,
     spec: &FrontierSpec,
     at: Position,
-    (gas_limit, blobs): (&mut u64, Option<&mut BlobPlan>),
+    gas_limit: &mut u64,
+    blobs: Option<&mut BlobPlan>,
 ) -> Result<FrontierModel, ScenarioError> {
     let name = context.given(TABLE, spec.table.as_ref())?;
     let table = read(context.library, name).map_err(|missing| context.missing(TABLE, name, missing))?;
@@ -64,10 +65,12 @@ pub(super) fn resolve(
     }
     let capacity =
         model.capacity(at).map_err(|why| context.error(TABLE, format!("the frontier is empty: {why}")))?;
-    if let Some(plan) = blobs.as_ref().filter(|plan| u64::from(plan.others) > capacity.max_blobs()) {
+    if let Some(blob_rules) =
+        blobs.as_ref().filter(|blob_rules| u64::from(blob_rules.others) > capacity.max_blobs())
+    {
         let problem = format!(
             "{} blobs are more than the {} that `chain.frontier` allows",
-            plan.others,
+            blob_rules.others,
             capacity.max_blobs()
         );
         return Err(context.error("chain.blobs.others", problem));
@@ -118,9 +121,9 @@ pub(super) fn warnings(context: &Context<'_>, chain: &ChainModel) {
         }
     }
     match &chain.blobs {
-        Some(plan) if plan.market.max_blobs != given.max_blobs() => {
-            moved("chain.blobs.target", plan.market.target_blobs.to_string());
-            moved("chain.blobs.max", plan.market.max_blobs.to_string());
+        Some(blobs) if blobs.market.max_blobs != given.max_blobs() => {
+            moved("chain.blobs.target", blobs.market.target_blobs.to_string());
+            moved("chain.blobs.max", blobs.market.max_blobs.to_string());
         }
         Some(_) => {}
         None => if_minor(context, RULE, "the chain has no blobs, so only its gas limit moves"),
@@ -143,8 +146,11 @@ pub(super) fn written(model: &FrontierModel) -> Node {
 
 pub(super) fn described(chain: &ChainModel) -> Option<String> {
     let model = chain.frontier.as_ref()?;
-    let blobs = chain.blobs.as_ref().map(|plan| {
-        format!(", with a target of {} and at most {} blobs", plan.market.target_blobs, plan.market.max_blobs)
+    let blobs = chain.blobs.as_ref().map(|blobs| {
+        format!(
+            ", with a target of {} and at most {} blobs",
+            blobs.market.target_blobs, blobs.market.max_blobs
+        )
     });
     Some(format!(
         "; limits from {} of the frontier in {}{}",

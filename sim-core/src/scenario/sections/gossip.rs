@@ -43,7 +43,7 @@ pub struct ProtocolsSpec {
 }
 
 impl ProtocolsSpec {
-    /// What is given, with its key.
+    /// The protocols that are set, each with its topic and key.
     pub fn given(&self) -> impl Iterator<Item = (Topic, &'static str, &GossipSpec)> {
         let all = [
             (Topic::Block, "Block", &self.block),
@@ -55,7 +55,7 @@ impl ProtocolsSpec {
             (Topic::Transactions, "Transactions", &self.transactions),
             (Topic::Proof, "Proof", &self.proof),
         ];
-        all.into_iter().filter_map(|(topic, key, own)| Some((topic, key, own.as_ref()?)))
+        all.into_iter().filter_map(|(topic, key, spec)| Some((topic, key, spec.as_ref()?)))
     }
 }
 
@@ -210,50 +210,52 @@ const ONE: u64 = 1_000_000;
 /// Decoding a megabyte, ns. raptorq's README (`027dd4f`) has 2.1 to 2.3 Gbit/s for 100 to 2,000 symbols, on a Core i5-6600K.
 const DECODE_NS: u64 = 4_000_000;
 
-/// What spreads all items but those of single topics.
+/// The protocol for all topics that have none of their own.
 pub(in crate::scenario) fn main(
     context: &Context<'_>,
     spec: Option<&GossipSpec>,
     nodes: u64,
 ) -> Result<GossipPlan, ScenarioError> {
     let path = "network.gossip";
-    Asked { context, nodes, main: None }.gossip(path, context.given(path, spec)?)
+    ProtocolResolver { context, nodes, main: None }.gossip(path, context.given(path, spec)?)
 }
 
-/// Topics that spread in another way than the rest.
+/// The topics whose protocol differs from the main one.
 pub(in crate::scenario) fn protocols(
     context: &Context<'_>,
     main: &GossipPlan,
     spec: Option<&ProtocolsSpec>,
     nodes: u64,
 ) -> Result<Vec<(Topic, GossipPlan)>, ScenarioError> {
-    let asked = Asked { context, nodes, main: Some(main) };
-    let mut plans: Vec<(Topic, GossipPlan)> = Vec::new();
+    let resolver = ProtocolResolver { context, nodes, main: Some(main) };
+    let mut by_topic: Vec<(Topic, GossipPlan)> = Vec::new();
     let mut mesh = main.mesh().cloned();
-    for (topic, key, own) in spec.into_iter().flat_map(ProtocolsSpec::given) {
+    for (topic, key, topic_spec) in spec.into_iter().flat_map(ProtocolsSpec::given) {
         let path = format!("network.protocols.{key}");
-        let plan = asked.gossip(&path, own)?;
-        if let Some(own) = plan.mesh()
-            && mesh.get_or_insert_with(|| own.clone()) != own
+        let protocol = resolver.gossip(&path, topic_spec)?;
+        if let Some(topic_mesh) = protocol.mesh()
+            && mesh.get_or_insert_with(|| topic_mesh.clone()) != topic_mesh
         {
             let problem = "all topics share one mesh, but their gossipsub parameters differ";
             let help = "write the same `Gossipsub(...)` everywhere";
             return Err(context.error(&path, problem).help(help));
         }
-        if matches!(plan, GossipPlan::Columns(_)) && !matches!(topic, Topic::Block | Topic::Payload) {
+        if matches!(protocol, GossipPlan::Columns(_)) && !matches!(topic, Topic::Block | Topic::Payload) {
             let problem =
                 "columns are for blocks and payloads; other messages cannot be read from a few columns";
             return Err(context.error(&path, problem).help("use `Chunks(...)`, or leave it out"));
         }
-        if plan != *main {
-            plans.push((topic, plan));
+        if protocol != *main {
+            by_topic.push((topic, protocol));
         }
     }
-    let columns =
-        |plan: &GossipPlan| if let GossipPlan::Columns(own) = plan { Some(own.clone()) } else { None };
-    let mut all = std::iter::once(main).chain(plans.iter().map(|(_, plan)| plan)).filter_map(columns);
+    let columns = |protocol: &GossipPlan| {
+        if let GossipPlan::Columns(columns) = protocol { Some(columns.clone()) } else { None }
+    };
+    let mut all =
+        std::iter::once(main).chain(by_topic.iter().map(|(_, protocol)| protocol)).filter_map(columns);
     if let Some(first) = all.next()
-        && let Some(other) = all.find(|own| *own != first)
+        && let Some(other) = all.find(|layout| *layout != first)
     {
         let problem = format!(
             "a node keeps the same columns for all topics: {} of {} and {} of {} do not go together",
@@ -261,31 +263,32 @@ pub(in crate::scenario) fn protocols(
         );
         return Err(context.error("network.protocols", problem));
     }
-    Ok(plans)
+    Ok(by_topic)
 }
 
-/// What a plan as a whole must hold for its protocols to work.
-pub(in crate::scenario) fn check(context: &Context<'_>, plan: &Model) -> Result<(), ScenarioError> {
-    let network = &plan.network;
-    let own = network.protocols.iter().map(|(topic, own)| (format!("network.protocols.{topic:?}"), own));
+/// Checks that the model as a whole suits its protocols.
+pub(in crate::scenario) fn check(context: &Context<'_>, model: &Model) -> Result<(), ScenarioError> {
+    let network = &model.network;
+    let by_topic =
+        network.protocols.iter().map(|(topic, protocol)| (format!("network.protocols.{topic:?}"), protocol));
     // With classes of validation, those that execute keep all columns.
     let executes =
-        plan.chains.iter().any(|chain| chain.consensus.executes() && chain.path.validation.is_empty());
-    for (path, own) in std::iter::once(("network.gossip".to_owned(), &network.gossip)).chain(own) {
-        let GossipPlan::Columns(own) = own else { continue };
-        if executes && own.custody < own.columns.div_ceil(2) {
+        model.chains.iter().any(|chain| chain.consensus.executes() && chain.path.validation.is_empty());
+    for (path, protocol) in std::iter::once(("network.gossip".to_owned(), &network.gossip)).chain(by_topic) {
+        let GossipPlan::Columns(layout) = protocol else { continue };
+        if executes && layout.custody < layout.columns.div_ceil(2) {
             let problem = format!(
                 "nodes execute blocks, and {} of {} columns are too few to reconstruct one",
-                own.custody, own.columns
+                layout.custody, layout.columns
             );
             let help = format!(
                 "let them keep `custody: {}`, let some sample with `chain.validation`, or use `consensus: Broadcast(...)`",
-                own.columns.div_ceil(2)
+                layout.columns.div_ceil(2)
             );
             return Err(context.error(&path, problem).help(help));
         }
     }
-    let mut messages = plan.chains.iter().flat_map(|chain| parted(plan, chain));
+    let mut messages = model.chains.iter().flat_map(|chain| parted(model, chain));
     let Some(message) = messages.find(|message| message.parts > limits::CODED_PARTS_MAX as f64) else {
         return Ok(());
     };
@@ -302,14 +305,14 @@ pub(in crate::scenario) fn check(context: &Context<'_>, plan: &Model) -> Result<
     Err(context.error(&path, problem).help("raise `part`, lower `redundancy`, or send less"))
 }
 
-struct Asked<'a> {
+struct ProtocolResolver<'a> {
     context: &'a Context<'a>,
     nodes: u64,
-    /// What spreads the rest, when that is known.
+    /// The main protocol, once it is resolved.
     main: Option<&'a GossipPlan>,
 }
 
-impl Asked<'_> {
+impl ProtocolResolver<'_> {
     fn gossip(&self, path: &str, spec: &GossipSpec) -> Result<GossipPlan, ScenarioError> {
         if let Some(extension) = crate::scenario::extensions::resolve(self.context, path)? {
             return Ok(GossipPlan::External(extension));
@@ -317,25 +320,25 @@ impl Asked<'_> {
         match spec {
             GossipSpec::Flood => Ok(GossipPlan::Flood),
             GossipSpec::Direct => Ok(GossipPlan::Direct),
-            GossipSpec::Coded(own) => self.coded(path, own).map(GossipPlan::Coded),
-            GossipSpec::Gossipsub(own) => self.gossipsub(path, own).map(GossipPlan::Gossipsub),
-            GossipSpec::Announce(own) => self.announce(path, own).map(GossipPlan::Announce),
-            GossipSpec::Chunks(own) => {
-                let chunks = self.count(path, "chunks", own.chunks.unwrap_or(64), (2, 4_096))?;
-                let needed = own.needed.unwrap_or(chunks.into());
+            GossipSpec::Coded(coded) => self.coded(path, coded).map(GossipPlan::Coded),
+            GossipSpec::Gossipsub(gossipsub) => self.gossipsub(path, gossipsub).map(GossipPlan::Gossipsub),
+            GossipSpec::Announce(announce) => self.announce(path, announce).map(GossipPlan::Announce),
+            GossipSpec::Chunks(chunks_spec) => {
+                let chunks = self.count(path, "chunks", chunks_spec.chunks.unwrap_or(64), (2, 4_096))?;
+                let needed = chunks_spec.needed.unwrap_or(chunks.into());
                 let needed = self.count(path, "needed", needed, (2, chunks.into()))?;
-                let over = self.carrier(path, own.over)?;
-                self.pushed(path, own, ChunksPlan { chunks, needed, over })
+                let over = self.carrier(path, chunks_spec.over)?;
+                self.pushed(path, chunks_spec, ChunksPlan { chunks, needed, over })
             }
-            GossipSpec::Columns(own) => {
-                let columns = self.count(path, "columns", own.columns.unwrap_or(128), (2, 1_024))?;
+            GossipSpec::Columns(columns_spec) => {
+                let columns = self.count(path, "columns", columns_spec.columns.unwrap_or(128), (2, 1_024))?;
                 if columns % 2 == 1 {
                     let problem = format!("{columns} columns cannot be halved; use an even number");
                     return Err(self.context.error(&format!("{path}.columns"), problem));
                 }
-                let custody = own.custody.unwrap_or(8.min(columns.into()));
+                let custody = columns_spec.custody.unwrap_or(8.min(columns.into()));
                 let custody = self.count(path, "custody", custody, (1, columns.into()))?;
-                let over = self.carrier(path, own.over)?;
+                let over = self.carrier(path, columns_spec.over)?;
                 Ok(GossipPlan::Columns(ColumnsPlan { columns, custody, over }))
             }
         }
@@ -380,15 +383,15 @@ impl Asked<'_> {
         self.context.between(&format!("{path}.{field}"), value, (low, ONE), Real)
     }
 
-    /// What carries the parts of an item.
+    /// The protocol that carries the parts of an item.
     fn carrier(&self, path: &str, spec: Option<OverSpec>) -> Result<Box<GossipPlan>, ScenarioError> {
         let main = self.main.map(GossipPlan::carrier);
-        let plan = match (spec, main) {
+        let carrier = match (spec, main) {
             (Some(OverSpec::Flood), _) | (None, Some(GossipPlan::Flood)) => GossipPlan::Flood,
             (_, Some(main @ GossipPlan::Gossipsub(_))) => main.clone(),
             _ => GossipPlan::Gossipsub(self.gossipsub(path, &GossipsubSpec::default())?),
         };
-        Ok(Box::new(plan))
+        Ok(Box::new(carrier))
     }
 
     fn announce(&self, path: &str, spec: &AnnounceSpec) -> Result<AnnouncePlan, ScenarioError> {
@@ -500,100 +503,105 @@ impl Asked<'_> {
     }
 }
 
-pub(super) fn written_protocols(plans: &[(Topic, GossipPlan)]) -> Node {
-    let named = |(topic, plan): &(Topic, GossipPlan)| (format!("{topic:?}"), written(plan));
-    names(plans.iter().map(named))
+pub(super) fn written_protocols(protocols: &[(Topic, GossipPlan)]) -> Node {
+    let named = |(topic, protocol): &(Topic, GossipPlan)| (format!("{topic:?}"), written(protocol));
+    names(protocols.iter().map(named))
 }
 
-/// Its parameters are those of all that the mesh carries.
-fn written_over(plan: &GossipPlan) -> Node {
-    choice(if *plan == GossipPlan::Flood { "Flood" } else { "Gossipsub" })
+/// Only the name: all topics of the mesh share its parameters.
+fn written_over(carrier: &GossipPlan) -> Node {
+    choice(if *carrier == GossipPlan::Flood { "Flood" } else { "Gossipsub" })
 }
 
-fn written_chunks(plan: &ChunksPlan) -> Group {
+fn written_chunks(chunks: &ChunksPlan) -> Group {
     Group::default()
-        .with("chunks", whole(plan.chunks))
-        .with("needed", whole(plan.needed))
-        .with("over", written_over(&plan.over))
+        .with("chunks", whole(chunks.chunks))
+        .with("needed", whole(chunks.needed))
+        .with("over", written_over(&chunks.over))
 }
 
-pub(in crate::scenario) fn written(plan: &GossipPlan) -> Node {
-    match plan {
+pub(in crate::scenario) fn written(protocol: &GossipPlan) -> Node {
+    match protocol {
         GossipPlan::Flood => choice("Flood"),
         GossipPlan::Direct => choice("Direct"),
-        GossipPlan::Coded(own) => {
+        GossipPlan::Coded(coded) => {
             let given = |value: u64, node: Node| (value > 0).then_some(node);
             Group::default()
-                .with("redundancy", real(own.redundancy_ppm))
-                .with("by_stake", flag(own.by_stake))
-                .maybe("set", given(own.set.into(), whole(own.set)))
-                .with("part", quantity(Size(own.part_bytes)))
-                .maybe("fan_out", given(own.fan_out.into(), whole(own.fan_out)))
-                .maybe("repair", given(own.repair_ns, quantity(Duration(own.repair_ns))))
-                .with("decode", quantity(Duration(own.decode_ns_a_mb)))
+                .with("redundancy", real(coded.redundancy_ppm))
+                .with("by_stake", flag(coded.by_stake))
+                .maybe("set", given(coded.set.into(), whole(coded.set)))
+                .with("part", quantity(Size(coded.part_bytes)))
+                .maybe("fan_out", given(coded.fan_out.into(), whole(coded.fan_out)))
+                .maybe("repair", given(coded.repair_ns, quantity(Duration(coded.repair_ns))))
+                .with("decode", quantity(Duration(coded.decode_ns_a_mb)))
                 .choice("Coded")
         }
-        GossipPlan::External(own) => crate::scenario::extensions::written(own),
-        GossipPlan::Announce(own) => {
-            let push = match own.push {
+        GossipPlan::External(extension) => crate::scenario::extensions::written(extension),
+        GossipPlan::Announce(announce) => {
+            let push = match announce.push {
                 Unasked::SquareRoot => choice("SquareRoot"),
                 Unasked::Chosen(0) => choice("Nobody"),
                 Unasked::Chosen(many) => with("Chosen", whole(many)),
             };
             let group =
-                Group::default().with("push", push).with("timeout", quantity(Duration(own.timeout_ns)));
-            match &own.compact {
+                Group::default().with("push", push).with("timeout", quantity(Duration(announce.timeout_ns)));
+            match &announce.compact {
                 None => group.with("compact", flag(false)),
-                Some(own) => group
+                Some(compact) => group
                     .with("compact", flag(true))
-                    .with("sketch", real(own.sketch_ppm))
-                    .with("lacking", real(own.lacking_ppm))
-                    .with("missing", real(own.missing_ppm)),
+                    .with("sketch", real(compact.sketch_ppm))
+                    .with("lacking", real(compact.lacking_ppm))
+                    .with("missing", real(compact.missing_ppm)),
             }
             .choice("Announce")
         }
-        GossipPlan::Chunks(own) => written_chunks(own).choice("Chunks"),
-        GossipPlan::Segments(own, pushing) => written_chunks(own)
+        GossipPlan::Chunks(chunks) => written_chunks(chunks).choice("Chunks"),
+        GossipPlan::Segments(chunks, pushing) => written_chunks(chunks)
             .with("push", whole(pushing.peers))
             .with("timeout", quantity(Duration(pushing.timeout_ns)))
             .choice("Chunks"),
-        GossipPlan::Columns(own) => Group::default()
-            .with("columns", whole(own.columns))
-            .with("custody", whole(own.custody))
-            .with("over", written_over(&own.over))
+        GossipPlan::Columns(layout) => Group::default()
+            .with("columns", whole(layout.columns))
+            .with("custody", whole(layout.custody))
+            .with("over", written_over(&layout.over))
             .choice("Columns"),
-        GossipPlan::Gossipsub(own) => Group::default()
-            .with("mesh", whole(own.mesh))
-            .with("mesh_low", whole(own.mesh_low))
-            .with("mesh_high", whole(own.mesh_high))
-            .with("lazy", whole(own.lazy))
-            .with("heartbeat", quantity(Duration(own.heartbeat_ns)))
-            .with("history_gossip", whole(own.history_gossip))
-            .with("history_length", whole(own.history_length))
-            .with("idontwant", flag(own.idontwant))
-            .with("idontwant_threshold", quantity(Size(own.idontwant_threshold_bytes)))
-            .with("flood_publish", flag(own.flood_publish))
+        GossipPlan::Gossipsub(gossipsub) => Group::default()
+            .with("mesh", whole(gossipsub.mesh))
+            .with("mesh_low", whole(gossipsub.mesh_low))
+            .with("mesh_high", whole(gossipsub.mesh_high))
+            .with("lazy", whole(gossipsub.lazy))
+            .with("heartbeat", quantity(Duration(gossipsub.heartbeat_ns)))
+            .with("history_gossip", whole(gossipsub.history_gossip))
+            .with("history_length", whole(gossipsub.history_length))
+            .with("idontwant", flag(gossipsub.idontwant))
+            .with("idontwant_threshold", quantity(Size(gossipsub.idontwant_threshold_bytes)))
+            .with("flood_publish", flag(gossipsub.flood_publish))
             .choice("Gossipsub"),
     }
 }
 
-pub(in crate::scenario) fn described(plan: &GossipPlan) -> String {
-    match plan {
+pub(in crate::scenario) fn described(protocol: &GossipPlan) -> String {
+    match protocol {
         GossipPlan::Flood => "flood".to_owned(),
-        GossipPlan::External(own) => own.to_string(),
+        GossipPlan::External(extension) => extension.to_string(),
         GossipPlan::Direct => "sent directly to all nodes by the publisher".to_owned(),
-        GossipPlan::Coded(own) => {
-            format!("erasure-coded chunks, {} times the size", Real(own.redundancy_ppm))
+        GossipPlan::Coded(coded) => {
+            format!("erasure-coded chunks, {} times the size", Real(coded.redundancy_ppm))
         }
-        GossipPlan::Announce(own) => {
-            let compact = if own.compact.is_some() { ", compact blocks" } else { "" };
+        GossipPlan::Announce(announce) => {
+            let compact = if announce.compact.is_some() { ", compact blocks" } else { "" };
             format!("announced first, sent on request{compact}")
         }
-        GossipPlan::Chunks(own) => format!("{} independently propagated chunks", own.chunks),
-        GossipPlan::Segments(own, pushing) => {
-            format!("{} chunks, each pushed to {} peers and pulled by the others", own.chunks, pushing.peers)
+        GossipPlan::Chunks(chunks) => format!("{} independently propagated chunks", chunks.chunks),
+        GossipPlan::Segments(chunks, pushing) => {
+            format!(
+                "{} chunks, each pushed to {} peers and pulled by the others",
+                chunks.chunks, pushing.peers
+            )
         }
-        GossipPlan::Columns(own) => format!("{} columns, of which a node keeps {}", own.columns, own.custody),
+        GossipPlan::Columns(layout) => {
+            format!("{} columns, of which a node keeps {}", layout.columns, layout.custody)
+        }
         GossipPlan::Gossipsub(g) => format!(
             "gossipsub with mesh {} ({} to {}){}",
             g.mesh,
@@ -604,22 +612,23 @@ pub(in crate::scenario) fn described(plan: &GossipPlan) -> String {
     }
 }
 
-pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
-    warn_of_mesh(context, plan);
-    let network = &plan.network;
-    let used = network.protocols.iter().filter(|(topic, _)| without_items(plan, *topic).is_none());
-    let needs_mesh = used.map(|(_, own)| own).chain([&network.gossip]).any(|own| own.mesh().is_some());
-    for (topic, own) in &network.protocols {
-        let Some(why) = without_items(plan, *topic) else { continue };
+pub(in crate::scenario) fn warnings(context: &Context<'_>, model: &Model) {
+    warn_of_mesh(context, model);
+    let network = &model.network;
+    let used = network.protocols.iter().filter(|(topic, _)| without_items(model, *topic).is_none());
+    let needs_mesh =
+        used.map(|(_, protocol)| protocol).chain([&network.gossip]).any(|protocol| protocol.mesh().is_some());
+    for (topic, protocol) in &network.protocols {
+        let Some(why) = without_items(model, *topic) else { continue };
         let path = format!("network.protocols.{topic:?}");
-        if own.mesh().is_some() && !needs_mesh || matches!(own, GossipPlan::External(_)) {
+        if protocol.mesh().is_some() && !needs_mesh || matches!(protocol, GossipPlan::External(_)) {
             context.warn(&path, format!("{why}: only this protocol's own control messages are sent"));
         } else if matches!(network.gossip, GossipPlan::Direct | GossipPlan::Coded(_))
             && !network.skips_neighbours()
         {
             // Whether nodes set timers for forwarding depends on which protocols there are.
             context.warn(&path, why);
-        } else if *topic == Topic::Votes && plan.chains.iter().any(proposes_again) {
+        } else if *topic == Topic::Votes && model.chains.iter().any(proposes_again) {
             if_minor(
                 context,
                 &path,
@@ -632,45 +641,46 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
     let columns = |chain: &ChainModel| {
         chain.blobs.as_ref().is_some_and(|blobs| matches!(blobs.sampling, Sampling::Columns(_)))
     };
-    if *plan.network.gossip_of(Topic::Blobs) != plan.network.gossip && plan.chains.iter().any(columns) {
+    if *model.network.gossip_of(Topic::Blobs) != model.network.gossip && model.chains.iter().any(columns) {
         let message = "blobs travel as columns here, which the members of a subnet forward to each other regardless of this setting; \
                        `chain.blobs.columns: 0` sends them whole";
         context.warn("network.protocols.Blobs", message);
     }
     // Without sets, it also rounds each node's share up to whole chunks.
-    let is_equal = match &plan.nodes.stake {
+    let is_equal = match &model.nodes.stake {
         StakePlan::Given(stakes) => stakes.iter().all(|stake| *stake == stakes[0]),
         other => *other == StakePlan::Equal,
     };
-    if is_equal && matches!(&network.gossip, GossipPlan::Coded(own) if own.set > 0) {
+    if is_equal && matches!(&network.gossip, GossipPlan::Coded(coded) if coded.set > 0) {
         if_minor(
             context,
             "network.gossip.by_stake",
             "all validators have the same stake, so they relay equally anyway",
         );
     }
-    compact(context, plan);
-    losses(context, plan);
+    compact(context, model);
+    losses(context, model);
 }
 
-/// Erasure-coded chunks that are lost, or whose relay is offline, come again only by repair.
-fn losses(context: &Context<'_>, plan: &Model) {
-    let network = &plan.network;
+/// Erasure-coded chunks that are lost, or whose relay is offline, are recovered only by repair.
+fn losses(context: &Context<'_>, model: &Model) {
+    let network = &model.network;
     let loss = super::connections::worst_loss_ppm(network) as f64 / 1e6;
     // Only chains of views send nothing but blocks this way.
     let block_bytes = |chain: &ChainModel| match (&chain.consensus, &chain.workload) {
         (ConsensusPlan::Bft(_), WorkloadPlan::Fill(_)) if chain.building == BuildingPlan::default() => {
-            largest_block(plan, chain).wire_bytes
+            largest_block(model, chain).wire_bytes
         }
         _ => 0.0,
     };
-    let bytes = plan.chains.iter().map(block_bytes).reduce(f64::min).unwrap_or(0.0);
-    let by_topic = network.protocols.iter().map(|(topic, own)| (format!("network.protocols.{topic:?}"), own));
-    for (path, own) in std::iter::once(("network.gossip".to_owned(), &network.gossip)).chain(by_topic) {
-        let GossipPlan::Coded(own) = own else { continue };
-        let offline = outages::largest_share(plan, own.by_stake);
-        let others = f64::from(plan.nodes.count - 1);
-        if own.repair_ns > 0 || decodes(own, [others, bytes], loss, offline) {
+    let bytes = model.chains.iter().map(block_bytes).reduce(f64::min).unwrap_or(0.0);
+    let by_topic =
+        network.protocols.iter().map(|(topic, protocol)| (format!("network.protocols.{topic:?}"), protocol));
+    for (path, protocol) in std::iter::once(("network.gossip".to_owned(), &network.gossip)).chain(by_topic) {
+        let GossipPlan::Coded(coded) = protocol else { continue };
+        let offline = outages::largest_share(model, coded.by_stake);
+        let others = f64::from(model.nodes.count - 1);
+        if coded.repair_ns > 0 || decodes(coded, others, bytes, loss, offline) {
             continue;
         }
         let relays = format!("the {:.0} % of its relays that are offline", offline * 100.0);
@@ -688,24 +698,24 @@ fn losses(context: &Context<'_>, plan: &Model) {
 }
 
 /// Whether a node gets enough chunks, even if it gets three standard deviations fewer than expected.
-fn decodes(plan: &CodedPlan, [others, bytes]: [f64; 2], loss: f64, offline: f64) -> bool {
-    let redundancy = plan.redundancy_ppm as f64 / 1e6;
+fn decodes(coded: &CodedPlan, others: f64, bytes: f64, loss: f64, offline: f64) -> bool {
+    let redundancy = coded.redundancy_ppm as f64 / 1e6;
     // A chunk passes one relay, or one in each layer of its tree above the last.
-    let relays = match f64::from(plan.fan_out) {
+    let relays = match f64::from(coded.fan_out) {
         0.0 => 1.0,
         1.0 => others,
         wide => (math::ln(others * (wide - 1.0) + 1.0) / math::ln(wide) - 1.0).ceil().max(1.0),
     };
     let (online, arriving) = (math::pow(1.0 - offline, relays), math::pow(1.0 - loss, relays + 1.0));
     // Chunks that are lost independently: those of a set, or one per relay.
-    let chunks = if plan.set > 0 { f64::from(plan.set) * redundancy } else { others.min(256.0) };
+    let chunks = if coded.set > 0 { f64::from(coded.set) * redundancy } else { others.min(256.0) };
     // Relays are drawn without replacement, so the share that is offline is certain once every node is one.
     let undrawn = if relays > 1.0 { 1.0 } else { (1.0 - chunks / others).max(0.0) };
     // A relay's packets are lost one by one.
-    let packets = if plan.set > 0 {
+    let packets = if coded.set > 0 {
         chunks
     } else {
-        (bytes * redundancy / plan.part_bytes as f64).clamp(chunks, 4_096.0)
+        (bytes * redundancy / coded.part_bytes as f64).clamp(chunks, 4_096.0)
     };
     let variance =
         online * arriving * ((1.0 - arriving) / packets + arriving * (1.0 - online) * undrawn / chunks);
@@ -713,16 +723,16 @@ fn decodes(plan: &CodedPlan, [others, bytes]: [f64; 2], loss: f64, offline: f64)
 }
 
 /// Why nothing is sent under a topic, if so.
-fn without_items(plan: &Model, topic: Topic) -> Option<&'static str> {
-    let slots = || plan.chains.iter().filter_map(|chain| chain.consensus.slots());
+fn without_items(model: &Model, topic: Topic) -> Option<&'static str> {
+    let slots = || model.chains.iter().filter_map(|chain| chain.consensus.slots());
     let payloads = || slots().filter_map(|slots| slots.payload.as_ref());
     let (is_sent, why) = match topic {
         Topic::Block => return None,
-        _ if plan
+        _ if model
             .chains
             .iter()
             .flat_map(ChainModel::sidecars)
-            .any(|own| own.rule.topic.on_the_wire() == topic) =>
+            .any(|sidecar| sidecar.rule.topic.on_the_wire() == topic) =>
         {
             return None;
         }
@@ -737,32 +747,32 @@ fn without_items(plan: &Model, topic: Topic) -> Option<&'static str> {
             (slots().any(|slots| slots.inclusion_lists.is_some()), "there are no inclusion lists")
         }
         Topic::Votes => (slots().count() > 0, "no votes are broadcast"),
-        Topic::Transactions if plan.chains.iter().any(|chain| chain.building.batches.is_some()) => (
-            plan.chains.iter().any(|chain| gossips(chain) && chain.building.batches.is_none()),
+        Topic::Transactions if model.chains.iter().any(|chain| chain.building.batches.is_some()) => (
+            model.chains.iter().any(|chain| gossips(chain) && chain.building.batches.is_none()),
             "`chain.batches` go directly to every node",
         ),
         Topic::Transactions => {
-            (plan.chains.iter().any(gossips), "no transactions are gossiped; see `workload.delivery`")
+            (model.chains.iter().any(gossips), "no transactions are gossiped; see `workload.delivery`")
         }
         Topic::Proof => (false, "no chain has proofs"),
-        Topic::Blobs => (plan.chains.iter().any(|chain| chain.blobs.is_some()), "no chain takes blobs"),
+        Topic::Blobs => (model.chains.iter().any(|chain| chain.blobs.is_some()), "no chain takes blobs"),
     };
     (!is_sent).then_some(why)
 }
 
 fn proposes_again(chain: &ChainModel) -> bool {
-    matches!(&chain.consensus, ConsensusPlan::Bft(own) if own.recovers)
+    matches!(&chain.consensus, ConsensusPlan::Bft(bft) if bft.recovers)
 }
 
 pub(super) fn gossips(chain: &ChainModel) -> bool {
     chain.workload.users().is_some_and(|users| users.delivery == Delivery::Gossip)
 }
 
-/// Compact blocks rest on transactions that everybody has.
-fn compact(context: &Context<'_>, plan: &Model) {
-    for chain in &plan.chains {
-        let contents = plan.network.gossip_of_contents(&chain.consensus);
-        let is_compact = matches!(contents, GossipPlan::Announce(own) if own.compact.is_some());
+/// Compact blocks rely on transactions that every node has.
+fn compact(context: &Context<'_>, model: &Model) {
+    for chain in &model.chains {
+        let contents = model.network.gossip_of_contents(&chain.consensus);
+        let is_compact = matches!(contents, GossipPlan::Announce(announce) if announce.compact.is_some());
         if is_compact && chain.workload.users().is_some() && !gossips(chain) {
             let message = "compact blocks are reconstructed from every node's mempool, but here only upcoming \
                            proposers receive transactions: blocks arrive too early; set `workload.delivery: Gossip`";
@@ -771,8 +781,8 @@ fn compact(context: &Context<'_>, plan: &Model) {
     }
 }
 
-fn warn_of_mesh(context: &Context<'_>, plan: &Model) {
-    let Some(gossip) = plan.network.gossip.mesh() else { return };
+fn warn_of_mesh(context: &Context<'_>, model: &Model) {
+    let Some(gossip) = model.network.gossip.mesh() else { return };
     if !gossip.idontwant {
         if_written(context, "network.gossip.idontwant_threshold", "idontwant is off");
     }
@@ -781,11 +791,11 @@ fn warn_of_mesh(context: &Context<'_>, plan: &Model) {
             "meshes start with about `mesh` peers, and no node leaves them, so this bound is seldom reached";
         context.warn("network.gossip.mesh_high", crate::scenario::WarningKind::Note.message(message));
     }
-    let degree = match &plan.network.topology {
+    let degree = match &model.network.topology {
         TopologyPlan::RandomRegular { degree } => u64::from(*degree),
         TopologyPlan::ErdosRenyi { mean_degree_milli } => mean_degree_milli / 1_000,
-        TopologyPlan::FullMesh => u64::from(plan.nodes.count) - 1,
-        TopologyPlan::Given { edges, .. } => 2 * edges.len() as u64 / u64::from(plan.nodes.count),
+        TopologyPlan::FullMesh => u64::from(model.nodes.count) - 1,
+        TopologyPlan::Given { edges, .. } => 2 * edges.len() as u64 / u64::from(model.nodes.count),
     };
     if degree < u64::from(gossip.mesh) {
         let message =

@@ -91,12 +91,12 @@ fn factor(ppm: u64) -> String {
 macro_rules! numbers {
     ($spec:expr) => {
         [
-            $spec.pause.map(|own| own.0),
-            $spec.pause_p90.map(|own| own.0),
-            $spec.pause_every.map(|own| own.0),
-            $spec.execution_p90.map(|own| own.0),
-            $spec.per_message.map(|own| own.0),
-            $spec.per_mb.map(|own| own.0),
+            $spec.pause.map(|duration| duration.0),
+            $spec.pause_p90.map(|factor| factor.0),
+            $spec.pause_every.map(|duration| duration.0),
+            $spec.execution_p90.map(|factor| factor.0),
+            $spec.per_message.map(|duration| duration.0),
+            $spec.per_mb.map(|duration| duration.0),
         ]
     };
 }
@@ -109,11 +109,11 @@ fn checked(
     before: HostRule,
 ) -> Result<HostRule<Option<u64>>, ScenarioError> {
     for ((key, bounds, show), number) in KEYS.into_iter().zip(numbers) {
-        number.map(|own| context.between(&format!("{path}.{key}"), own, bounds, show)).transpose()?;
+        number.map(|number| context.between(&format!("{path}.{key}"), number, bounds, show)).transpose()?;
     }
-    let (own, rule) = (HostRule::of(numbers), before.with(HostRule::of(numbers)));
+    let (overrides, rule) = (HostRule::of(numbers), before.with(HostRule::of(numbers)));
     if rule.pause_ns > rule.pause_every_ns {
-        let key = if own.pause_ns.is_some() { "pause" } else { "pause_every" };
+        let key = if overrides.pause_ns.is_some() { "pause" } else { "pause_every" };
         let (pause, every) = (time(rule.pause_ns), time(rule.pause_every_ns));
         let problem =
             format!("a node that pauses for {pause} every {every} would hardly ever take a message");
@@ -121,12 +121,12 @@ fn checked(
             .error(&format!("{path}.{key}"), problem)
             .help("make `pause_every` longer than `pause`"));
     }
-    Ok(own)
+    Ok(overrides)
 }
 
 /// The spec with the preset's classes, as far as they still apply. They follow a list that the scenario has written, whose
 /// entries thus keep their positions.
-fn applicable(context: &Context<'_>, spec: &HostSpec, plan: &Model) -> HostSpec {
+fn applicable(context: &Context<'_>, spec: &HostSpec, model: &Model) -> HostSpec {
     let mut spec = spec.clone();
     // Both are the cost of a block's bytes.
     spec.per_mb
@@ -143,12 +143,12 @@ fn applicable(context: &Context<'_>, spec: &HostSpec, plan: &Model) -> HostSpec 
     // The presets' classes set only this key.
     let varies_otherwise = context.mentioned("host.execution_p90")
         && spec.execution_p90 != context.in_preset("host.execution_p90");
-    let population = LazyCell::new(|| Population::of(plan));
+    let population = LazyCell::new(|| Population::of(model));
     inherited.retain(|class: &HostClassSpec| {
         let scope = class.of.as_ref().unwrap_or(&ScopeSpec::All);
         !varies_otherwise
             && !written.iter().any(|later| later.of == class.of && later.execution_p90.is_some())
-            && selector::resolve(context, "host.classes", scope, plan, &population).is_ok()
+            && selector::resolve(context, "host.classes", scope, model, &population).is_ok()
     });
     // The scenario's value wins at nodes that both select, so it is given again after the preset's.
     let varying = written.iter().filter(|class| class.execution_p90.is_some());
@@ -163,36 +163,36 @@ fn applicable(context: &Context<'_>, spec: &HostSpec, plan: &Model) -> HostSpec 
     spec
 }
 
-/// The hosts of a plan that has its nodes and roles.
+/// The hosts of a model that has its nodes and roles.
 pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     spec: &HostSpec,
-    plan: &Model,
+    model: &Model,
 ) -> Result<HostModel, ScenarioError> {
-    let spec = &applicable(context, spec, plan);
+    let spec = &applicable(context, spec, model);
     let all = HostRule::default().with(checked(context, "host", numbers!(spec), HostRule::default())?);
     let specs = spec.classes.as_deref().unwrap_or_default();
     context.at_most("host.classes", specs.len(), 64, "classes")?;
-    let population = LazyCell::new(|| Population::of(plan));
+    let population = LazyCell::new(|| Population::of(model));
     let class = |(at, spec): (usize, &HostClassSpec)| {
         let path = format!("host.classes.{at}");
         let (of_path, scope) = (format!("{path}.of"), spec.of.as_ref().unwrap_or(&ScopeSpec::All));
-        let of = selector::resolve(context, &of_path, scope, plan, &population)?;
+        let selected = selector::resolve(context, &of_path, scope, model, &population)?;
         let rule = checked(context, &path, numbers!(spec), all)?;
         if rule.values().iter().all(Option::is_none) {
             if_written(context, &path, "it changes no value");
         } else if !has_written(context, &path) {
             // A small network may have no node with one of the preset's clients.
-        } else if !population.select(of).contains(&true) {
+        } else if !population.select(selected).contains(&true) {
             // `--set` writes a single key into a class of the preset.
             let mut places =
                 std::iter::once(path.clone()).chain(KEYS.map(|(key, ..)| format!("{path}.{key}")));
-            let place = places.find(|own| context.written(own)).unwrap_or(of_path);
-            context.warn(&place, format!("{} selects no node", written_scope(of, plan).to_ron()));
-        } else if let Some(message) = population.inexact(of, plan) {
+            let place = places.find(|candidate| context.written(candidate)).unwrap_or(of_path);
+            context.warn(&place, format!("{} selects no node", written_scope(selected, model).to_ron()));
+        } else if let Some(message) = population.inexact(selected, model) {
             context.warn(&of_path, message);
         }
-        Ok((of, rule))
+        Ok((selected, rule))
     };
     let classes = specs.iter().enumerate().map(class);
     Ok(HostModel { all, classes: classes.collect::<Result<_, ScenarioError>>()? })
@@ -203,48 +203,48 @@ fn report_unshared(context: &Context<'_>, host: &HostModel) {
     if host.all.pauses() {
         return;
     }
-    let pausing = || host.classes.iter().map(|(_, own)| own).filter(|own| host.all.with(**own).pauses());
+    let pausing = || host.classes.iter().map(|(_, rule)| rule).filter(|rule| host.all.with(**rule).pauses());
     let why = "the nodes that pause have their own value in `host.classes`";
-    if pausing().all(|own| own.pause_p90_ppm.is_some()) {
+    if pausing().all(|rule| rule.pause_p90_ppm.is_some()) {
         if_written(context, "host.pause_p90", why);
     }
-    if pausing().all(|own| own.pause_every_ns.is_some()) {
+    if pausing().all(|rule| rule.pause_every_ns.is_some()) {
         if_written(context, "host.pause_every", why);
     }
 }
 
-pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
-    let classes = plan.host.classes.iter().enumerate().map(|(at, (_, rule))| {
+pub(in crate::scenario) fn warnings(context: &Context<'_>, model: &Model) {
+    let classes = model.host.classes.iter().enumerate().map(|(at, (_, rule))| {
         let only_varies = rule.execution_p90_ppm.is_some() && rule.values().iter().flatten().count() == 1;
         (format!("host.classes.{at}"), only_varies)
     });
     let takes_no_time = |chain: &ChainModel| {
         matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_))
-            && !plan.nodes.runs(&chain.execution.profile, has_fixed_cost)
+            && !model.nodes.runs(&chain.execution.profile, has_fixed_cost)
     };
     for (path, only_varies) in std::iter::once(("host".to_owned(), false)).chain(classes) {
-        if !plan.host.any(HostRule::pauses) {
+        if !model.host.any(HostRule::pauses) {
             for key in ["pause_p90", "pause_every"] {
                 if_written(context, &format!("{path}.{key}"), "no node pauses; see `host.pause`");
             }
         }
         for key in ["execution_p90"].into_iter().chain(only_varies.then_some("of")) {
             let key = format!("{path}.{key}");
-            if !plan.host.any(HostRule::varies) {
+            if !model.host.any(HostRule::varies) {
                 continue;
-            } else if plan.chains.iter().all(broadcasts) {
+            } else if model.chains.iter().all(broadcasts) {
                 if_written(context, &key, "`Broadcast` has no blocks");
-            } else if plan.rollups.is_empty()
-                && plan.chains.iter().all(|own| broadcasts(own) || takes_no_time(own))
+            } else if model.rollups.is_empty()
+                && model.chains.iter().all(|chain| broadcasts(chain) || takes_no_time(chain))
             {
                 if_minor(context, &key, "no transaction is executed");
             }
         }
     }
-    report_unshared(context, &plan.host);
-    report_overridden(context, &plan.host);
+    report_unshared(context, &model.host);
+    report_overridden(context, &model.host);
     // Without a time per message, the cores are hardly ever busy.
-    for key in ["cores", "speed"].into_iter().filter(|_| plan.host.any(|rule| rule.per_message_ns > 0)) {
+    for key in ["cores", "speed"].into_iter().filter(|_| model.host.any(|rule| rule.per_message_ns > 0)) {
         if context.written(&format!("execution.{key}")) {
             context.warn(
                 "host",
@@ -252,16 +252,16 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
             );
         }
     }
-    let is_busy = plan.host.any(|rule| rule.per_message_ns > 0);
-    if is_busy && plan.rollups.iter().any(|fleet| fleet.options.sustain_ppm.is_some()) {
+    let is_busy = model.host.any(|rule| rule.per_message_ns > 0);
+    if is_busy && model.rollups.iter().any(|fleet| fleet.options.sustain_ppm.is_some()) {
         context.warn(
             "host",
             "a rollup's `sustain` leaves out the CPU time of messages, so its machines may not keep up with its limits",
         );
     }
     if has_written(context, "host")
-        && !plan.host.is_ideal()
-        && plan.chains.iter().any(|chain| chain.frontier.is_some())
+        && !model.host.is_ideal()
+        && model.chains.iter().any(|chain| chain.frontier.is_some())
     {
         context.warn(
             "chain.frontier",
@@ -275,11 +275,13 @@ fn report_overridden(context: &Context<'_>, host: &HostModel) {
     let is_listed = |at: &usize| context.tree.find(&format!("host.classes.{at}")).is_some();
     let listed = &host.classes[..(0..host.classes.len()).take_while(is_listed).count()];
     let classes = listed.iter().enumerate().map(|(at, (scope, _))| (format!("host.classes.{at}"), *scope));
-    for (first_later, (path, own)) in
+    for (first_later, (path, earlier_scope)) in
         std::iter::once(("host".to_owned(), Scope::All)).chain(classes).enumerate()
     {
         let later = listed.iter().enumerate().skip(first_later);
-        for (at, (_, rule)) in later.filter(|(_, (of, _))| [Scope::All, own].contains(of)) {
+        for (at, (_, rule)) in
+            later.filter(|(_, (later_scope, _))| [Scope::All, earlier_scope].contains(later_scope))
+        {
             for ((key, ..), _) in KEYS.into_iter().zip(rule.values()).filter(|(_, value)| value.is_some()) {
                 if_written(context, &format!("{path}.{key}"), &format!("`host.classes.{at}` overrides it"));
             }
@@ -288,20 +290,21 @@ fn report_overridden(context: &Context<'_>, host: &HostModel) {
 }
 
 /// The values that differ from those of an ideal machine, and those that a preset would otherwise give.
-pub(in crate::scenario) fn written(plan: &Model) -> Node {
-    if plan.host == HostModel::default() {
+pub(in crate::scenario) fn written(model: &Model) -> Node {
+    if model.host == HostModel::default() {
         return Node::new(Value::Null, Span::default());
     }
     let with = |group: Group, numbers: [Option<u64>; 6]| {
         let keys = KEYS.into_iter().zip(numbers);
         keys.fold(group, |group, ((key, _, show), number)| {
-            group.maybe(key, number.map(|own| quantity(show(own))))
+            group.maybe(key, number.map(|number| quantity(show(number))))
         })
     };
-    let classes = plan.host.classes.iter();
-    let classes = classes
-        .map(|(of, rule)| with(Group::default().with("of", written_scope(*of, plan)), rule.values()).node());
-    let (all, ideal) = (plan.host.all.values(), HostRule::default().values());
+    let classes = model.host.classes.iter();
+    let classes = classes.map(|(scope, rule)| {
+        with(Group::default().with("of", written_scope(*scope, model)), rule.values()).node()
+    });
+    let (all, ideal) = (model.host.all.values(), HostRule::default().values());
     let is_needed =
         |at: usize| all[at] != ideal[at] || ["pause", "execution_p90", "per_mb"].contains(&KEYS[at].0);
     let all = with(Group::default(), std::array::from_fn(|at| is_needed(at).then_some(all[at])));

@@ -136,26 +136,27 @@ enum NodeChangeSpec {
     GasLimit(GasAmount),
 }
 
-/// Resolves the list against the rest of the plan, in the order of times.
+/// Resolves the list against the rest of the model, in chronological order.
 pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     spec: Option<&[InterventionSpec]>,
-    plan: &Model,
+    model: &Model,
 ) -> Result<Vec<Intervention>, ScenarioError> {
     let list = spec.unwrap_or_default();
     context.at_most("interventions", list.len(), limits::INTERVENTIONS_MAX, "interventions")?;
-    let population = LazyCell::new(|| Population::of(plan));
+    let population = LazyCell::new(|| Population::of(model));
     let (mut resolved, mut of_latency) = (Vec::new(), BTreeSet::new());
     for (index, entry) in list.iter().enumerate() {
         let path = format!("interventions.{index}.change");
-        let of = |scope: &ScopeSpec, path: &str| selector::resolve(context, path, scope, plan, &population);
+        let scope_at =
+            |scope: &ScopeSpec, path: &str| selector::resolve(context, path, scope, model, &population);
         if let ChangeSpec::LoadSeries(file) = &entry.change {
-            let loads = loads(context, &path, file, entry.at.0, plan)?;
+            let loads = loads(context, &path, file, entry.at.0, model)?;
             resolved.extend(loads.into_iter().map(|load| (index, load)));
             context.at_most(&path, resolved.len(), limits::INTERVENTIONS_MAX, "interventions")?;
             continue;
         }
-        let change = change(context, &path, &entry.change, plan, &of)?;
+        let change = change(context, &path, &entry.change, model, &scope_at)?;
         if let Change::Latency { .. } = change.unscoped() {
             of_latency.extend(change.scope().map(Selector::from));
             context.at_most(
@@ -165,8 +166,8 @@ pub(in crate::scenario) fn resolve(
                 "selectors of `Latency`",
             )?;
         }
-        // Deadlines are bounded by those before them, in the order of times: see below.
-        if let Err(error) = change.check(plan)
+        // Deadlines are bounded by those before them in time: see below.
+        if let Err(error) = change.check(model)
             && !change.is_deadline()
         {
             return Err(context.error(&path, error.to_string()));
@@ -178,13 +179,13 @@ pub(in crate::scenario) fn resolve(
     for (place, (index, made)) in
         resolved.iter().enumerate().filter(|(_, (_, made))| made.change.is_deadline())
     {
-        if let Err(error) = made.change.check(&with_deadlines(plan.clone(), &all[..place])) {
+        if let Err(error) = made.change.check(&with_deadlines(model.clone(), &all[..place])) {
             return Err(context.error(&format!("interventions.{index}.change"), error.to_string()));
         }
     }
-    faults::check_outages(context, plan, &all)?;
-    let hindered = outages::hindered(plan, &population, &all);
-    warnings(context, plan, &population, &resolved, &hindered);
+    faults::check_outages(context, model, &all)?;
+    let hindered = outages::hindered(model, &population, &all);
+    warnings(context, model, &population, &resolved, &hindered);
     Ok(resolved.into_iter().map(|(_, i)| i).collect())
 }
 
@@ -194,7 +195,7 @@ fn loads(
     path: &str,
     file: &str,
     from_ns: u64,
-    plan: &Model,
+    model: &Model,
 ) -> Result<Vec<Intervention>, ScenarioError> {
     let Series { rows, summary, had_choice, has_uneven_counts } =
         series::read(context.library, file).map_err(|missing| context.missing(path, file, missing))?;
@@ -209,8 +210,8 @@ fn loads(
         context.warn(path, format!("{file}: {message}; divide each by its interval"));
     }
     // A run can take longer than planned.
-    let (end_ns, planned_ns) = (plan.latest_end_ns(), plan.end_ns());
-    let keeps_time = plan.chains.iter().all(|chain| chain.consensus.keeps_time());
+    let (end_ns, planned_ns) = (model.latest_end_ns(), model.end_ns());
+    let keeps_time = model.chains.iter().all(|chain| chain.consensus.keeps_time());
     let end_ns = planned_ns.filter(|_| keeps_time).unwrap_or(end_ns);
     let within = rows
         .iter()
@@ -219,7 +220,7 @@ fn loads(
     let load = |(row, (ns, factor)): (usize, &(u64, f64))| {
         let change = Change::Load { factor_ppm: ((factor * 1e6).round() as u64).max(limits::SCALE_PPM.0) };
         change
-            .check(plan)
+            .check(model)
             .map_err(|error| context.error(path, format!("{file}, value {}: {error}", row + 1)))?;
         Ok(Intervention { at_ns: from_ns + ns, change })
     };
@@ -247,13 +248,13 @@ fn change(
     context: &Context<'_>,
     path: &str,
     spec: &ChangeSpec,
-    plan: &Model,
+    model: &Model,
     scope_at: &dyn Fn(&ScopeSpec, &str) -> Result<Scope, ScenarioError>,
 ) -> Result<Change, ScenarioError> {
-    let of = |scope: &ScopeSpec, field: &str| scope_at(scope, &format!("{path}{field}"));
+    let scope_in = |scope: &ScopeSpec, field: &str| scope_at(scope, &format!("{path}{field}"));
     Ok(match spec {
         ChangeSpec::Bandwidth { factor, of: scope } => Change::Bandwidth {
-            of: scope.as_ref().map_or(Ok(Scope::All), |scope| of(scope, ".of"))?,
+            of: scope.as_ref().map_or(Ok(Scope::All), |scope| scope_in(scope, ".of"))?,
             factor_ppm: factor.0,
         },
         ChangeSpec::Latency(factor) => Change::Latency { factor_ppm: factor.0 },
@@ -264,8 +265,8 @@ fn change(
         ChangeSpec::Algorithm(AlgorithmSpec::Serial) => Change::Algorithm(Algorithm::Serial),
         ChangeSpec::Algorithm(AlgorithmSpec::BlockStm) => Change::Algorithm(Algorithm::BlockStm),
         ChangeSpec::Algorithm(AlgorithmSpec::AccessList) => {
-            // Blocks have their parts from the start.
-            if plan.chains.iter().any(|chain| !chain.has_access_lists()) {
+            // The parts of a block are fixed at the start.
+            if model.chains.iter().any(|chain| !chain.has_access_lists()) {
                 let why = "blocks carry no access lists; set `execution.algorithm: AccessList`, and change to others from there";
                 return Err(context.error(path, why));
             }
@@ -277,42 +278,47 @@ fn change(
         ChangeSpec::PayloadDue(after) => Change::PayloadDue { ns: after.0 },
         ChangeSpec::Load(factor) => Change::Load { factor_ppm: factor.0 },
         ChangeSpec::LoadSeries(_) => return Err(context.error(path, "a time series applies to all users")),
-        ChangeSpec::Kill(scope) => Change::Kill { of: of(scope, ".Kill")? },
-        ChangeSpec::Restore(scope) => Change::Restore { of: of(scope, ".Restore")? },
-        ChangeSpec::Partition(scope) => Change::Partition { of: of(scope, ".Partition")? },
+        ChangeSpec::Kill(scope) => Change::Kill { of: scope_in(scope, ".Kill")? },
+        ChangeSpec::Restore(scope) => Change::Restore { of: scope_in(scope, ".Restore")? },
+        ChangeSpec::Partition(scope) => Change::Partition { of: scope_in(scope, ".Partition")? },
         ChangeSpec::Heal => Change::Heal,
         ChangeSpec::Behave(spec) => {
-            let of = spec.of.as_ref().map_or(Ok(Scope::All), |scope| of(scope, ".of"))?;
-            Change::Behave { of, behaviour: faults::behaviour(context, path, spec, of, plan)? }
+            let affected = spec.of.as_ref().map_or(Ok(Scope::All), |scope| scope_in(scope, ".of"))?;
+            Change::Behave {
+                of: affected,
+                behaviour: faults::behaviour(context, path, spec, affected, model)?,
+            }
         }
         ChangeSpec::Churn { of: scope, online, offline } => Change::Churn {
-            of: scope.as_ref().map_or(Ok(Scope::All), |scope| of(scope, ".of"))?,
+            of: scope.as_ref().map_or(Ok(Scope::All), |scope| scope_in(scope, ".of"))?,
             churn: faults::churn(context, path, [*online, *offline])?,
         },
         ChangeSpec::Only { of: scope, change: inner } => {
-            let (of, inner) =
-                (of(scope, ".of")?, change(context, &format!("{path}.change"), inner, plan, scope_at)?);
+            let (affected, inner) = (
+                scope_in(scope, ".of")?,
+                change(context, &format!("{path}.change"), inner, model, scope_at)?,
+            );
             match inner.scope() {
-                None | Some(Scope::All) => inner.only(of),
+                None | Some(Scope::All) => inner.only(affected),
                 // The check refuses it.
-                Some(_) => Change::Only { of, change: Box::new(inner) },
+                Some(_) => Change::Only { of: affected, change: Box::new(inner) },
             }
         }
     })
 }
 
-pub(in crate::scenario) fn written(made: &Intervention, plan: &Model) -> Node {
-    let change = written_change(&made.change, plan);
+pub(in crate::scenario) fn written(made: &Intervention, model: &Model) -> Node {
+    let change = written_change(&made.change, model);
     Group::default().with("at", quantity(Duration(made.at_ns))).with("change", change).node()
 }
 
-pub(in crate::scenario) fn written_change(change: &Change, plan: &Model) -> Node {
-    let written_scope = |of: Scope| written_scope(of, plan);
+pub(in crate::scenario) fn written_change(change: &Change, model: &Model) -> Node {
+    let written_scope = |scope: Scope| written_scope(scope, model);
     let factor = |name: &str, ppm: u64| with(name, quantity(Factor(ppm)));
     match *change {
-        Change::Bandwidth { of, factor_ppm } => Group::default()
+        Change::Bandwidth { of: scope, factor_ppm } => Group::default()
             .with("factor", quantity(Factor(factor_ppm)))
-            .with("of", written_scope(of))
+            .with("of", written_scope(scope))
             .choice("Bandwidth"),
         Change::Latency { factor_ppm } => factor("Latency", factor_ppm),
         Change::ExecutionSpeed { factor_ppm } => factor("ExecutionSpeed", factor_ppm),
@@ -323,39 +329,46 @@ pub(in crate::scenario) fn written_change(change: &Change, plan: &Model) -> Node
         Change::VotesBy { ns } => with("VotesBy", quantity(Duration(ns))),
         Change::PayloadDue { ns } => with("PayloadDue", quantity(Duration(ns))),
         Change::Load { factor_ppm } => factor("Load", factor_ppm),
-        Change::Kill { of } => with("Kill", written_scope(of)),
-        Change::Restore { of } => with("Restore", written_scope(of)),
-        Change::Partition { of } => with("Partition", written_scope(of)),
+        Change::Kill { of: scope } => with("Kill", written_scope(scope)),
+        Change::Restore { of: scope } => with("Restore", written_scope(scope)),
+        Change::Partition { of: scope } => with("Partition", written_scope(scope)),
         Change::Heal => choice("Heal"),
-        Change::Behave { of, ref behaviour } => faults::written_behaviour(written_scope(of), behaviour),
-        Change::Churn { of, ref churn } => faults::written_churn(written_scope(of), churn),
-        Change::Only { of, ref change } => Group::default()
-            .with("of", written_scope(of))
-            .with("change", written_change(change, plan))
+        Change::Behave { of: scope, ref behaviour } => {
+            faults::written_behaviour(written_scope(scope), behaviour)
+        }
+        Change::Churn { of: scope, ref churn } => faults::written_churn(written_scope(scope), churn),
+        Change::Only { of: scope, ref change } => Group::default()
+            .with("of", written_scope(scope))
+            .with("change", written_change(change, model))
             .choice("Only"),
     }
 }
 
-/// Warns about interventions that do nothing; with each its place in the file's list.
+/// Warns about interventions that do nothing. Each comes with its index in the file's list.
 fn warnings(
     context: &Context<'_>,
-    plan: &Model,
+    model: &Model,
     population: &LazyCell<Population, impl FnOnce() -> Population>,
     list: &[(usize, Intervention)],
     hindered: &[(usize, String)],
 ) {
-    // Views and mining often take longer than planned, and the run says what it did not reach.
-    let keeps_time = plan.chains.iter().all(|chain| chain.consensus.keeps_time());
-    let end_ns = if keeps_time { plan.end_ns() } else { Some(plan.latest_end_ns()) };
-    let executions =
-        || plan.chains.iter().map(|own| &own.execution).chain(plan.rollups.iter().map(|own| &own.execution));
-    let has_clients = executions().any(|own| plan.nodes.run_clients(&own.profile));
-    let mut all_serial = executions().all(|own| own.algorithm == Algorithm::Serial);
+    // Views and mining often take longer than planned, and the run reports what it did not reach.
+    let keeps_time = model.chains.iter().all(|chain| chain.consensus.keeps_time());
+    let end_ns = if keeps_time { model.end_ns() } else { Some(model.latest_end_ns()) };
+    let executions = || {
+        model
+            .chains
+            .iter()
+            .map(|chain| &chain.execution)
+            .chain(model.rollups.iter().map(|fleet| &fleet.execution))
+    };
+    let has_clients = executions().any(|execution| model.nodes.run_clients(&execution.profile));
+    let mut all_serial = executions().all(|execution| execution.algorithm == Algorithm::Serial);
     let last_parallel = list.iter().rposition(|(_, i)| is_parallel(&i.change));
     let fills = |chain: &ChainModel| {
         !matches!(chain.workload, WorkloadPlan::Blocks(_) | WorkloadPlan::Empty | WorkloadPlan::Opaque(_))
     };
-    let filled = !plan.rollups.is_empty() || plan.chains.iter().any(fills);
+    let filled = !model.rollups.is_empty() || model.chains.iter().any(fills);
     // Some nodes of these scopes may be down.
     let mut killed = Vec::new();
     let mut is_split = false;
@@ -365,8 +378,8 @@ fn warnings(
         if let Some(end_ns) = end_ns.filter(|end| at_ns >= end) {
             let end = format!("the run ends at {}", Duration(end_ns));
             // An outage can keep the run going beyond its planned end.
-            if *at_ns >= plan.latest_end_ns() || killed.is_empty() && !is_split {
-                let unless = if *at_ns < plan.latest_end_ns() {
+            if *at_ns >= model.latest_end_ns() || killed.is_empty() && !is_split {
+                let unless = if *at_ns < model.latest_end_ns() {
                     ", unless measured blocks need more time"
                 } else {
                     ""
@@ -377,13 +390,13 @@ fn warnings(
             let message = format!("{end}, so this takes effect only if measured blocks need more time");
             context.warn(&format!("interventions.{index}.at"), message);
         }
-        if let Some(why) = change.without_effect(plan) {
+        if let Some(why) = change.without_effect(model) {
             warn("change", why);
             continue;
         }
-        let is_for_all = change.scope().is_none_or(|of| of == Scope::All);
-        // Another seed may select nodes, so this does not say that the change has no effect.
-        if !is_for_all && let Some(miss) = population.miss(change, plan) {
+        let is_for_all = change.scope().is_none_or(|scope| scope == Scope::All);
+        // Another seed may select nodes, so this does not claim that the change has no effect.
+        if !is_for_all && let Some(miss) = population.miss(change, model) {
             context.warn(&format!("interventions.{index}.change"), miss);
         }
         match change.unscoped() {
@@ -405,7 +418,7 @@ fn warnings(
                     "no blocks are filled up to a gas limit here: only a number in their headers changes";
                 context.warn(&format!("interventions.{index}.change"), why);
             }
-            Change::Kill { of } | Change::Churn { of, .. } => killed.push(*of),
+            Change::Kill { of: scope } | Change::Churn { of: scope, .. } => killed.push(*scope),
             Change::Partition { .. } => is_split = true,
             Change::Heal if !std::mem::take(&mut is_split) => {
                 warn("change", "the network is not partitioned")
@@ -417,13 +430,16 @@ fn warnings(
         if let Some((_, why)) = hindered.iter().find(|(place, _)| *place == order && !is_told) {
             context.warn(&format!("interventions.{index}.change"), why);
         }
-        if let Change::Restore { of } = change {
-            killed.retain(|k| k != of && *of != Scope::All);
+        if let Change::Restore { of: restored } = change {
+            killed.retain(|k| k != restored && *restored != Scope::All);
         }
     }
 }
 
 /// Whether a change names the rollups' machines.
 fn is_meant_for_rollups(change: &Change) -> bool {
-    matches!(change.scope().and_then(|of| Selector::from(of).role), Some(Role::Sequencer | Role::Follower))
+    matches!(
+        change.scope().and_then(|scope| Selector::from(scope).role),
+        Some(Role::Sequencer | Role::Follower)
+    )
 }

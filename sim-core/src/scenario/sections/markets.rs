@@ -240,7 +240,7 @@ impl Section<'_> {
         Ok(Some(worth_ppm / 1_000))
     }
 
-    /// How many providers, and how they decide.
+    /// The number of providers, and their strategy.
     fn providers(
         &self,
         market: &MarketSpec,
@@ -262,7 +262,7 @@ impl Section<'_> {
         Ok((many, Some(ProvidersPlan { window_ns, leave_ppb: leave_ppm * 1_000 })))
     }
 
-    /// Agents who each watch every rollup must not be too many.
+    /// Limits the number of agents that each watch every rollup.
     fn watch(&self, who: &str, many: u32, count: u32) -> Result<(), ScenarioError> {
         if u64::from(many) * u64::from(count) <= limits::WATCHED_ROLLUPS_MAX {
             return Ok(());
@@ -276,7 +276,7 @@ impl Section<'_> {
         Err(self.context.error(&self.path(&format!("market.{who}.count")), problem))
     }
 
-    /// How many searchers, and how they decide.
+    /// The number of searchers, and their strategy.
     fn searchers(
         &self,
         fleet: &FleetSpec,
@@ -324,12 +324,12 @@ impl Section<'_> {
 /// Parts per billion in a part per million.
 pub(super) const PPB: u64 = 1_000;
 
-pub(super) fn written_pools(plan: PoolsPlan) -> Node {
-    let Some(end) = plan.log_end() else { return choice("Constant") };
-    // The shortest number that stands for the same range.
+pub(super) fn written_pools(pools: PoolsPlan) -> Node {
+    let Some(end) = pools.log_end() else { return choice("Constant") };
+    // The shortest number that gives the same range.
     let reach_ppm = ((math::exp(end) - 1.0) * 1e6).round() as u64;
     let rounded = |step: u64| reach_ppm.saturating_add(step / 2) / step * step;
-    let same = |ppm: &u64| *ppm > 0 && PoolsPlan::concentrated(*ppm as f64 / 1e6) == plan;
+    let same = |ppm: &u64| *ppm > 0 && PoolsPlan::concentrated(*ppm as f64 / 1e6) == pools;
     let range = [1_000_000, 100_000, 10_000, 1_000, 100, 10].map(rounded).into_iter().find(same);
     Group::default().with("range", real(range.unwrap_or(reach_ppm))).choice("Concentrated")
 }
@@ -344,21 +344,21 @@ pub(super) fn written_fee(fleet: &FleetModel) -> Option<Node> {
 
 /// Adds the keys of a market's searchers and providers.
 pub(super) fn with_agents(group: Group, fleet: &FleetModel) -> Group {
-    let Some(plan) = &fleet.market else { return group };
+    let Some(market) = &fleet.market else { return group };
     let number = |count: fn(&TradePlan) -> u32| whole(fleet.demand.trade.as_ref().map_or(0, count));
-    let searchers = plan.searchers.map(|own| {
+    let searchers = market.searchers.map(|searchers| {
         Group::default()
             .with("count", number(|trade| trade.searchers))
-            .with("tip", quantity(Price(own.tip_wei)))
-            .with("window", quantity(Duration(own.window_ns)))
-            .with("margin", real(own.margin_ppm))
+            .with("tip", quantity(Price(searchers.tip_wei)))
+            .with("window", quantity(Duration(searchers.window_ns)))
+            .with("margin", real(searchers.margin_ppm))
             .node()
     });
-    let providers = plan.providers.map(|own| {
+    let providers = market.providers.map(|providers| {
         Group::default()
             .with("count", number(|trade| trade.providers))
-            .with("window", quantity(Duration(own.window_ns)))
-            .with("leave", real(own.leave_ppb / PPB))
+            .with("window", quantity(Duration(providers.window_ns)))
+            .with("leave", real(providers.leave_ppb / PPB))
             .node()
     });
     group.maybe("searchers", searchers).maybe("providers", providers)
@@ -368,16 +368,16 @@ pub(super) fn written_regions(fleet: &FleetModel, latency: &LatencyTable) -> Vec
     fleet.arbitrageur_regions.iter().map(|region| text(&latency.regions[usize::from(*region)].name)).collect()
 }
 
-pub(super) fn written_market(plan: &MarketPlan, trade: Option<&TradePlan>) -> Group {
-    let PricePlan { jumps_milli_per_day, jump_ppm, .. } = plan.price;
-    // What a trade costs is given in one way or the other.
-    let cost = plan.worth_milli_eth.is_none().then(|| whole(plan.cost_ppb));
+pub(super) fn written_market(market: &MarketPlan, trade: Option<&TradePlan>) -> Group {
+    let PricePlan { jumps_milli_per_day, jump_ppm, .. } = market.price;
+    // A trade's cost is given either directly or by `worth_eth`.
+    let cost = market.worth_milli_eth.is_none().then(|| whole(market.cost_ppb));
     Group::default()
-        .with("volatility", real(daily_volatility_ppm(plan.price)))
+        .with("volatility", real(daily_volatility_ppm(market.price)))
         .with("jumps", real(jumps_milli_per_day.saturating_mul(1_000)))
         .with("jump", real(jump_ppm))
-        .with("step", quantity(Duration(plan.step_ns)))
+        .with("step", quantity(Duration(market.step_ns)))
         .with("arbitrageurs", whole(trade.map_or(0, |trade| trade.arbitrageurs)))
         .maybe("cost_ppb", cost)
-        .maybe("worth_eth", plan.worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000))))
+        .maybe("worth_eth", market.worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000))))
 }

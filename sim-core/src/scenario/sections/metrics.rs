@@ -131,7 +131,7 @@ fn check_name(name: &str, earlier: &[MetricDefinition]) -> Result<(), String> {
     }
 }
 
-/// Refuses an arm's or an axis's change of the metrics, after which one name would stand for different quantities.
+/// Refuses an arm's or an axis's change of the metrics, after which one name would mean different quantities.
 pub(in crate::scenario) fn check_unchanged(
     change: &Override,
     sources: &Sources,
@@ -145,19 +145,19 @@ pub(in crate::scenario) fn check_unchanged(
 }
 
 /// Warns of a name in an expression that the scenario does not have, since no row can equal it.
-pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
+pub(in crate::scenario) fn warnings(context: &Context<'_>, model: &Model) {
     let names_of = |column: Column| -> Option<Vec<String>> {
-        let nodes = &plan.nodes;
+        let nodes = &model.nodes;
         let owned = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
         Some(match column.name {
             "kind" if column.table == "transactions" => {
-                let mixes = plan
+                let mixes = model
                     .chains
                     .iter()
                     .filter_map(|chain| chain.workload.users())
                     .flat_map(|users| &users.mix);
                 let is_opaque =
-                    plan.chains.iter().any(|chain| matches!(chain.workload, WorkloadPlan::Opaque(_)));
+                    model.chains.iter().any(|chain| matches!(chain.workload, WorkloadPlan::Opaque(_)));
                 mixes
                     .map(|(kind, _)| format!("{kind:?}").to_lowercase())
                     .chain(is_opaque.then(|| "opaque".to_owned()))
@@ -175,42 +175,43 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
             "milestone" => owned(&["arrived", "accepted", "verified", "final"]),
             "bridge" => {
                 let of_fleets =
-                    plan.rollups.iter().flat_map(|fleet| &fleet.bridges).map(|bridge| bridge.name.clone());
-                of_fleets.chain(plan.economy.iter().flat_map(|economy| economy.bridge_names())).collect()
+                    model.rollups.iter().flat_map(|fleet| &fleet.bridges).map(|bridge| bridge.name.clone());
+                of_fleets.chain(model.economy.iter().flat_map(|economy| economy.bridge_names())).collect()
             }
             "travellers" => {
-                let of_fleets = plan.rollups.iter().flat_map(|fleet| &fleet.travellers);
+                let of_fleets = model.rollups.iter().flat_map(|fleet| &fleet.travellers);
                 of_fleets
-                    .chain(plan.economy.iter().flat_map(|economy| &economy.travellers))
-                    .map(|plan| plan.name.clone())
+                    .chain(model.economy.iter().flat_map(|economy| &economy.travellers))
+                    .map(|travellers| travellers.name.clone())
                     .collect()
             }
             "class" if column.table == "demand" => {
-                plan.economy.iter().flat_map(|economy| economy.class_names()).map(str::to_owned).collect()
+                model.economy.iter().flat_map(|economy| economy.class_names()).map(str::to_owned).collect()
             }
-            "region" => plan.network.latency.regions.iter().map(|region| region.name.clone()).collect(),
+            "region" => model.network.latency.regions.iter().map(|region| region.name.clone()).collect(),
             "hardware" => nodes.hardware.iter().map(|(class, _)| class.name.clone()).collect(),
             "client" => {
                 (0..nodes.hardware.len()).filter_map(|class| nodes.client(class)).map(str::to_owned).collect()
             }
-            "chain_name" => plan.chains.iter().map(|chain| chain.name.clone()).collect(),
-            "fleet" => plan
+            "chain_name" => model.chains.iter().map(|chain| chain.name.clone()).collect(),
+            "fleet" => model
                 .rollups
                 .iter()
                 .map(|fleet| &fleet.name)
-                .chain(plan.economy.as_ref().map(|_| &plan.chains[0].name))
+                .chain(model.economy.as_ref().map(|_| &model.chains[0].name))
                 .cloned()
                 .collect(),
             _ => return None,
         })
     };
     let formulas =
-        plan.metrics.iter().enumerate().filter_map(|(index, own)| Some((index, own.formula().ok()?)));
+        model.metrics.iter().enumerate().filter_map(|(index, metric)| Some((index, metric.formula().ok()?)));
     for (index, formula) in formulas {
         for (key, expression) in formula.expressions() {
             for (column, name) in expression.compared_texts() {
                 let column = formula.columns.used[column];
-                let Some(names) = names_of(column).filter(|names| names.iter().all(|own| own != name)) else {
+                let Some(names) = names_of(column).filter(|names| names.iter().all(|known| known != name))
+                else {
                     continue;
                 };
                 let meant = match closest(name, &names) {

@@ -71,7 +71,7 @@ pub enum LatencySpec {
 }
 
 impl LatencySpec {
-    /// Reads what [`NetworkSpec::latency`] holds.
+    /// Parses the text of [`NetworkSpec::latency`].
     pub fn read(text: &str) -> Self {
         let within = |name: &str| {
             let written = text.strip_prefix(name)?.strip_prefix('(')?.strip_suffix(')')?;
@@ -96,7 +96,7 @@ impl fmt::Display for LatencySpec {
     }
 }
 
-/// Reads a [`LatencySpec`] and keeps it as the text that [`LatencySpec::read`] takes apart.
+/// Reads a [`LatencySpec`] and keeps it as the text that [`LatencySpec::read`] parses.
 fn latency_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
     struct Written;
     impl<'de> Visitor<'de> for Written {
@@ -170,7 +170,7 @@ pub enum RedundantSpec {
     Counted,
 }
 
-/// A preset's degree is not lowered beyond this.
+/// A preset's degree is not lowered below this.
 const PRESET_DEGREE_MIN: u64 = 20;
 
 /// The peer-to-peer topology.
@@ -273,7 +273,7 @@ pub(in crate::scenario) fn resolve(
     })
 }
 
-/// The factor, checked against the slowest and fastest link it makes.
+/// The factor, checked against the slowest and fastest resulting link.
 fn bandwidth(context: &Context<'_>, value: Option<Factor>, nodes: &NodesModel) -> Result<u64, ScenarioError> {
     let path = "network.bandwidth";
     let value = context.given(path, value)?;
@@ -316,10 +316,10 @@ fn jitter(context: &Context<'_>, spec: Option<&JitterSpec>) -> Result<JitterPlan
 fn topology(
     context: &Context<'_>,
     spec: Option<&TopologySpec>,
-    plan: &NodesModel,
+    nodes_model: &NodesModel,
     gossip: &GossipPlan,
 ) -> Result<TopologyPlan, ScenarioError> {
-    let nodes = u64::from(plan.count);
+    let nodes = u64::from(nodes_model.count);
     let path = "network.topology";
     let edges_fit = |edges: u64| {
         if edges <= limits::EDGES_MAX {
@@ -381,12 +381,12 @@ fn topology(
             }
             Ok(TopologyPlan::FullMesh)
         }
-        TopologySpec::File(name) => edge_list(context, name, plan, 0),
+        TopologySpec::File(name) => edge_list(context, name, nodes_model, 0),
         TopologySpec::EdgeList { file, first_node } => {
             let here = "network.topology.first_node";
             let first =
                 context.between(here, first_node.unwrap_or(0), (0, limits::FIRST_NODE_MAX), thousands)?;
-            edge_list(context, file, plan, first)
+            edge_list(context, file, nodes_model, first)
         }
     }
 }
@@ -424,13 +424,13 @@ fn written_latency(table: &LatencyTable) -> Node {
     }
 }
 
-pub(in crate::scenario) fn written(plan: &NetworkModel, nodes: &NodesModel) -> Node {
-    let links = match plan.links {
+pub(in crate::scenario) fn written(network: &NetworkModel, nodes: &NodesModel) -> Node {
+    let links = match network.links {
         LinkDiscipline::Fifo => "Fifo",
         LinkDiscipline::FairShare => "FairShare",
         LinkDiscipline::MaxMin => "MaxMin",
     };
-    let topology = match &plan.topology {
+    let topology = match &network.topology {
         TopologyPlan::RandomRegular { degree } => {
             Group::default().with("degree", whole(*degree)).choice("RandomRegular")
         }
@@ -440,48 +440,51 @@ pub(in crate::scenario) fn written(plan: &NetworkModel, nodes: &NodesModel) -> N
         TopologyPlan::FullMesh => choice("FullMesh"),
         TopologyPlan::Given { name, .. } => with("File", text(name)),
     };
-    let forward = match plan.forward {
+    let forward = match network.forward {
         ForwardRule::AfterHeaderCheck { check_ns } => {
             Group::default().with("check", quantity(Duration(check_ns))).choice("AfterHeaderCheck")
         }
         ForwardRule::AfterExecution => choice("AfterExecution"),
     };
     Group::default()
-        .with("latency", written_latency(&plan.latency))
-        .with("latency_scale", quantity(Factor(plan.latency_scale_ppm)))
-        .with("jitter", written_jitter(&plan.jitter))
-        .with("bandwidth", quantity(Factor(plan.bandwidth_scale_ppm)))
+        .with("latency", written_latency(&network.latency))
+        .with("latency_scale", quantity(Factor(network.latency_scale_ppm)))
+        .with("jitter", written_jitter(&network.jitter))
+        .with("bandwidth", quantity(Factor(network.bandwidth_scale_ppm)))
         .with("links", choice(links))
-        .with("redundant", choice(if plan.counts_redundant { "Counted" } else { "Simulated" }))
+        .with("redundant", choice(if network.counts_redundant { "Counted" } else { "Simulated" }))
         .maybe(
             "sharing_tolerance",
-            (plan.sharing_tolerance_ppm > 0).then(|| quantity(Share(plan.sharing_tolerance_ppm))),
+            (network.sharing_tolerance_ppm > 0).then(|| quantity(Share(network.sharing_tolerance_ppm))),
         )
-        .with("connections", connections::written(plan, nodes))
+        .with("connections", connections::written(network, nodes))
         .with("topology", topology)
-        .with("gossip", gossip::written(&plan.gossip))
-        .maybe("protocols", (!plan.protocols.is_empty()).then(|| gossip::written_protocols(&plan.protocols)))
+        .with("gossip", gossip::written(&network.gossip))
+        .maybe(
+            "protocols",
+            (!network.protocols.is_empty()).then(|| gossip::written_protocols(&network.protocols)),
+        )
         .with("forward", forward)
         .node()
 }
 
-fn written_jitter(plan: &JitterPlan) -> Node {
+fn written_jitter(jitter: &JitterPlan) -> Node {
     const ONE: u64 = 1_000_000;
-    if *plan == (JitterPlan { p90_ppm: ONE, floor_ppm: ONE, cap_ppm: ONE }) {
+    if *jitter == (JitterPlan { p90_ppm: ONE, floor_ppm: ONE, cap_ppm: ONE }) {
         return choice("Off");
     }
-    if *plan == data::default_jitter() {
+    if *jitter == data::default_jitter() {
         return choice("Measured");
     }
     Group::default()
-        .with("p90", quantity(Factor(plan.p90_ppm)))
-        .with("floor", quantity(Factor(plan.floor_ppm)))
-        .with("cap", quantity(Factor(plan.cap_ppm)))
+        .with("p90", quantity(Factor(jitter.p90_ppm)))
+        .with("floor", quantity(Factor(jitter.floor_ppm)))
+        .with("cap", quantity(Factor(jitter.cap_ppm)))
         .choice("LogNormal")
 }
 
-pub(in crate::scenario) fn described(plan: &Model) -> String {
-    let network = &plan.network;
+pub(in crate::scenario) fn described(model: &Model) -> String {
+    let network = &model.network;
     let topology = match &network.topology {
         TopologyPlan::RandomRegular { degree } => format!("random regular graph of degree {degree}"),
         TopologyPlan::ErdosRenyi { mean_degree_milli } => {
@@ -492,9 +495,11 @@ pub(in crate::scenario) fn described(plan: &Model) -> String {
             format!("{} connections of {name}", thousands(edges.len() as u64))
         }
     };
-    let own =
-        network.protocols.iter().map(|(topic, plan)| format!("; {topic:?}: {}", gossip::described(plan)));
-    let gossip = gossip::described(&network.gossip) + &own.collect::<String>();
+    let by_topic = network
+        .protocols
+        .iter()
+        .map(|(topic, protocol)| format!("; {topic:?}: {}", gossip::described(protocol)));
+    let gossip = gossip::described(&network.gossip) + &by_topic.collect::<String>();
     let forward = match network.forward {
         ForwardRule::AfterHeaderCheck { check_ns } => {
             format!("forwarded after a check of {}", Duration(check_ns))
@@ -516,11 +521,16 @@ pub(in crate::scenario) fn described(plan: &Model) -> String {
     )
 }
 
-pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
-    connections::warnings(context, plan);
-    let mut protocols = plan.network.protocols.iter().map(|(_, own)| own).chain([&plan.network.gossip]);
-    if !protocols.any(|own| matches!(own.carrier(), GossipPlan::Gossipsub(_))) {
-        if plan.chains.iter().all(|chain| chain.beacon.as_ref().is_none_or(|own| own.blob_pool.is_none())) {
+pub(in crate::scenario) fn warnings(context: &Context<'_>, model: &Model) {
+    connections::warnings(context, model);
+    let mut protocols =
+        model.network.protocols.iter().map(|(_, protocol)| protocol).chain([&model.network.gossip]);
+    if !protocols.any(|protocol| matches!(protocol.carrier(), GossipPlan::Gossipsub(_))) {
+        if model
+            .chains
+            .iter()
+            .all(|chain| chain.beacon.as_ref().is_none_or(|beacon| beacon.blob_pool.is_none()))
+        {
             if_written(context, "network.redundant", "nothing is sent by gossipsub");
         }
         if_minor(
@@ -529,21 +539,21 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
             "nothing is sent by gossipsub, so this applies only to announcements of blobs",
         );
     }
-    bypassed(context, plan);
-    let broadcasts = plan.chains.iter().any(broadcasts);
-    if broadcasts && plan.network.forward == ForwardRule::AfterExecution {
+    bypassed(context, model);
+    let broadcasts = model.chains.iter().any(broadcasts);
+    if broadcasts && model.network.forward == ForwardRule::AfterExecution {
         let message = "a Broadcast payload is not executed: it is forwarded immediately, without validation";
         context.warn("network.forward", message);
     }
 }
 
 /// Warns about the keys that the dissemination protocols bypass.
-fn bypassed(context: &Context<'_>, plan: &Model) {
-    let network = &plan.network;
+fn bypassed(context: &Context<'_>, model: &Model) {
+    let network = &model.network;
     let skips_neighbours = network.skips_neighbours();
     // Subnets and blobpools use the neighbours whatever the protocol.
     let is_plain = |chain: &ChainModel| chain.blobs.is_none() && chain.epochs().is_none();
-    if skips_neighbours && plan.chains.iter().all(is_plain) {
+    if skips_neighbours && model.chains.iter().all(is_plain) {
         if_written(context, "network.topology", "`Direct` and `Coded` send to any node, not to neighbours");
     }
     let is_split = |chain: &ChainModel| {
@@ -553,7 +563,7 @@ fn bypassed(context: &Context<'_>, plan: &Model) {
     for key in ["network.forward", "network.connections.validation"] {
         if skips_neighbours {
             if_written(context, key, "with `Direct` and `Coded`, no node forwards a whole block");
-        } else if plan.chains.iter().all(is_split) {
+        } else if model.chains.iter().all(is_split) {
             let inner = format!("{key}.check");
             let key = if context.written(&inner) { &inner } else { key };
             if_minor(
@@ -565,7 +575,7 @@ fn bypassed(context: &Context<'_>, plan: &Model) {
     }
     let gossips_only_blocks =
         |chain: &ChainModel| chain.consensus.slots().is_none() && !gossip::gossips(chain);
-    if plan.chains.iter().all(gossips_only_blocks)
+    if model.chains.iter().all(gossips_only_blocks)
         && network.protocols.iter().any(|(topic, _)| *topic == Topic::Block)
     {
         if_minor(
@@ -581,10 +591,10 @@ fn bypassed(context: &Context<'_>, plan: &Model) {
     // Nodes that return fetch whole blocks, except under `Broadcast`.
     let is_return =
         |change: &Change| matches!(change, Change::Restore { .. } | Change::Heal | Change::Churn { .. });
-    let fetches =
-        plan.interventions.iter().any(|made| is_return(&made.change)) && !plan.chains.iter().all(broadcasts);
-    if network.all_protocols(|own| matches!(own, GossipPlan::Coded(_)))
-        && plan.chains.iter().all(sends_only_blocks)
+    let fetches = model.interventions.iter().any(|made| is_return(&made.change))
+        && !model.chains.iter().all(broadcasts);
+    if network.all_protocols(|protocol| matches!(protocol, GossipPlan::Coded(_)))
+        && model.chains.iter().all(sends_only_blocks)
         && !fetches
     {
         let of_streams = [

@@ -144,13 +144,13 @@ text_or! { HardwareMixSpec, "the name of a hardware class, or { \"class\": share
 /// Fields of [`InlineHardware`].
 const FIELDS: [&str; 5] = ["share", "up", "down", "cores", "speed"];
 
-/// A map whose first key was looked at.
-struct Seen<A> {
+/// A map whose first key has already been read.
+struct PeekedMap<A> {
     first: Option<String>,
     rest: A,
 }
 
-impl<'de, A: MapAccess<'de>> MapAccess<'de> for Seen<A> {
+impl<'de, A: MapAccess<'de>> MapAccess<'de> for PeekedMap<A> {
     type Error = A::Error;
 
     fn next_key_seed<K: de::DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, A::Error> {
@@ -171,10 +171,10 @@ text_or! { HardwareSpec, "a share (a whole number, 0 or more), or a class (share
     }
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<HardwareSpec, A::Error> {
         let first = map.next_key::<String>()?;
-        // Also a field with a slip in it is one.
+        // A misspelt field also counts as a field.
         let is_field = |key: &String| FIELDS.iter().any(|field| strsim::damerau_levenshtein(field, key) < 2);
         let inline = first.as_ref().is_none_or(is_field);
-        let map = de::value::MapAccessDeserializer::new(Seen { first, rest: map });
+        let map = de::value::MapAccessDeserializer::new(PeekedMap { first, rest: map });
         if inline {
             InlineHardware::deserialize(map).map(HardwareSpec::Inline)
         } else {
@@ -189,10 +189,10 @@ pub(in crate::scenario) const OTHERS: &str = "others";
 /// Entity of the draws that give machines of the scenario to a table's nodes.
 const MACHINES: u64 = 5;
 
-/// And of those that give clients to them.
+/// Entity of the draws that give them clients.
 const CLIENTS: u64 = 6;
 
-/// Most different machines of a table: changes during a run make further ones.
+/// The maximum number of distinct machines in a table; interventions add more.
 const MACHINES_MAX: usize = 20_000;
 
 pub(in crate::scenario) fn resolve(
@@ -223,7 +223,7 @@ pub(in crate::scenario) fn resolve(
     // The preset's mix need not fit the latency table if the table of nodes replaces it.
     let is_replaced = table.as_ref().is_some_and(|(_, table)| !table.regions.is_empty())
         && !context.written("nodes.regions");
-    let mut plan = NodesModel {
+    let mut nodes = NodesModel {
         count,
         region_weights: if is_replaced {
             Vec::new()
@@ -238,14 +238,14 @@ pub(in crate::scenario) fn resolve(
         client_of: Vec::new(),
     };
     if let Some((file, table)) = table {
-        place(context, &mut plan, file, table)?;
+        place(context, &mut nodes, file, table)?;
     }
     if let Some(shares) = &spec.clients {
-        // A fault of this profile is reported with `execution`.
-        let own = profile.and_then(|name| context.library.cost_profile(name).ok());
-        run_clients(context, &mut plan, shares, own.is_none_or(|own| follows_trie(&own)))?;
+        // An error in this profile is reported with `execution`.
+        let chain_profile = profile.and_then(|name| context.library.cost_profile(name).ok());
+        run_clients(context, &mut nodes, shares, chain_profile.is_none_or(|profile| follows_trie(&profile)))?;
     }
-    Ok(plan)
+    Ok(nodes)
 }
 
 fn warn(context: &Context<'_>, path: &str, warnings: Vec<String>) {
@@ -254,10 +254,10 @@ fn warn(context: &Context<'_>, path: &str, warnings: Vec<String>) {
     }
 }
 
-/// Every machine with every client.
+/// Combines every machine with every client.
 fn run_clients(
     context: &Context<'_>,
-    plan: &mut NodesModel,
+    nodes: &mut NodesModel,
     shares: &BTreeMap<String, u64>,
     has_trie: bool,
 ) -> Result<(), ScenarioError> {
@@ -278,13 +278,13 @@ fn run_clients(
         return Err(context.error(path, "no client has a share above 0"));
     }
     let count = clients.len();
-    if plan.hardware.len() * count > MACHINES_MAX {
-        let problem = format!("{count} clients on {} different machines are too many", plan.hardware.len());
+    if nodes.hardware.len() * count > MACHINES_MAX {
+        let problem = format!("{count} clients on {} different machines are too many", nodes.hardware.len());
         return Err(context.error(path, problem).help("round the rates in the table of nodes"));
     }
     let shares: Vec<u64> = clients.iter().map(|(_, share)| *share).collect();
     let spread = |weight: u64| shares.iter().map(move |share| weight.saturating_mul(*share));
-    if let Some(placed) = &mut plan.placed
+    if let Some(placed) = &mut nodes.placed
         && !placed.classes.is_empty()
     {
         let draws = |k: u64| draw(0, Purpose::PLACEMENT, CLIENTS, k);
@@ -294,44 +294,44 @@ fn run_clients(
             *class = *class * count as u16 + client as u16;
         }
     }
-    let hardware = std::mem::take(&mut plan.hardware).into_iter();
+    let hardware = std::mem::take(&mut nodes.hardware).into_iter();
     let each = hardware.flat_map(|(class, weight)| spread(weight).map(move |w| (class.clone(), w)));
-    plan.hardware = each.collect();
-    for (_, weights) in &mut plan.hardware_by_region {
+    nodes.hardware = each.collect();
+    for (_, weights) in &mut nodes.hardware_by_region {
         *weights = weights.iter().flat_map(|weight| spread(*weight)).collect();
     }
-    plan.client_of = (0..plan.hardware.len()).map(|class| (class % count) as u16).collect();
-    plan.clients = clients;
+    nodes.client_of = (0..nodes.hardware.len()).map(|class| (class % count) as u16).collect();
+    nodes.clients = clients;
     Ok(())
 }
 
-/// Lays a table of nodes over what the scenario says of them.
+/// Overrides the scenario's node settings with a table of nodes.
 fn place(
     context: &Context<'_>,
-    plan: &mut NodesModel,
+    nodes: &mut NodesModel,
     file: &str,
     table: NodeTable,
 ) -> Result<(), ScenarioError> {
-    let others = plan.hardware.clone();
+    let others = nodes.hardware.clone();
     let mut placed =
         PlacedPlan { file: file.to_owned(), regions: table.regions, classes: Vec::new(), others };
     if !table.stakes.is_empty() {
         if_written(context, "nodes.stake", &format!("{file} gives every node's stake"));
-        plan.stake = StakePlan::Given(table.stakes);
+        nodes.stake = StakePlan::Given(table.stakes);
     }
     if !placed.regions.is_empty() {
         if_written(context, "nodes.regions", &format!("{file} gives every node's region"));
         let mut weights = BTreeMap::new();
         placed.regions.iter().for_each(|region| *weights.entry(usize::from(*region)).or_insert(0) += 1);
-        plan.region_weights = weights.into_iter().collect();
+        nodes.region_weights = weights.into_iter().collect();
     }
     if !table.machines.is_empty() {
-        let drawn = machines(context, plan, &placed, &table.machines)?;
-        // A name says all about its machine, and the table of nodes refers to a class by it.
+        let drawn = machines(context, nodes, &placed, &table.machines)?;
+        // A name fully identifies its machine, and the table of nodes refers to a class by it.
         let mut classes: BTreeMap<String, u16> = BTreeMap::new();
         let mut mix: Vec<(HardwareClass, u64)> = Vec::new();
         for (machine, drawn) in table.machines.iter().zip(drawn) {
-            let hardware = machine_of(context, machine, &plan.hardware[drawn as usize].0, file)?;
+            let hardware = machine_of(context, machine, &nodes.hardware[drawn as usize].0, file)?;
             let class = match classes.get(&hardware.name) {
                 Some(class) => *class,
                 None if mix.len() >= MACHINES_MAX => {
@@ -349,44 +349,44 @@ fn place(
             mix[usize::from(class)].1 += 1;
             placed.classes.push(class);
         }
-        (plan.hardware, plan.hardware_by_region) = (mix, Vec::new());
+        (nodes.hardware, nodes.hardware_by_region) = (mix, Vec::new());
     }
-    plan.placed = Some(placed);
+    nodes.placed = Some(placed);
     Ok(())
 }
 
 /// Which of the scenario's machines each node of a table has: the same ones with every seed.
 fn machines(
     context: &Context<'_>,
-    plan: &NodesModel,
+    nodes: &NodesModel,
     placed: &PlacedPlan,
     given: &[Machine],
 ) -> Result<Vec<u32>, ScenarioError> {
-    let of = |weights: &[u64], count: usize, entity: u64| {
+    let draw_classes = |weights: &[u64], count: usize, entity: u64| {
         let draws = |k: u64| draw(0, Purpose::PLACEMENT, entity, k);
         assign(weights, count as u32, draws).map_err(|e| context.error("nodes.hardware", e.to_string()))
     };
-    let weights: Vec<u64> = plan.hardware.iter().map(|(_, weight)| *weight).collect();
-    let mut drawn = of(&weights, given.len(), MACHINES)?;
-    if placed.regions.is_empty() && !plan.hardware_by_region.is_empty() {
+    let weights: Vec<u64> = nodes.hardware.iter().map(|(_, weight)| *weight).collect();
+    let mut drawn = draw_classes(&weights, given.len(), MACHINES)?;
+    if placed.regions.is_empty() && !nodes.hardware_by_region.is_empty() {
         let problem =
             format!("machines differ by region, and {} does not say where its nodes are", placed.file);
         return Err(context.error("nodes.hardware", problem));
     }
-    for (region, weights) in &plan.hardware_by_region {
+    for (region, weights) in &nodes.hardware_by_region {
         let here: Vec<usize> =
             (0..given.len()).filter(|node| usize::from(placed.regions[*node]) == *region).collect();
-        let own = of(weights, here.len(), MACHINES ^ (*region as u64 + 1) << 8)?;
-        here.into_iter().zip(own).for_each(|(node, class)| drawn[node] = class);
+        let regional_classes = draw_classes(weights, here.len(), MACHINES ^ (*region as u64 + 1) << 8)?;
+        here.into_iter().zip(regional_classes).for_each(|(node, class)| drawn[node] = class);
     }
     Ok(drawn)
 }
 
-/// A machine of a table; what it does not say is `own`'s.
+/// A machine of a table; omitted values come from `default_class`.
 fn machine_of(
     context: &Context<'_>,
     machine: &Machine,
-    own: &HardwareClass,
+    default_class: &HardwareClass,
     file: &str,
 ) -> Result<HardwareClass, ScenarioError> {
     let rate = |what: &str, rate: u64| {
@@ -397,9 +397,10 @@ fn machine_of(
         let [rate, low, high] = [rate, bounds.0, bounds.1].map(BitRate);
         Err(context.error("nodes.from", format!("{file}: {what} of {rate}; allowed: {low} to {high}")))
     };
-    let up_bps = rate("an uplink", machine.up_bps.unwrap_or(own.up_bps))?;
-    let down_bps = rate("a downlink", machine.down_bps.unwrap_or(own.down_bps))?;
-    let (cores, speed_ppm) = (machine.cores.unwrap_or(own.cores), machine.speed_ppm.unwrap_or(own.speed_ppm));
+    let up_bps = rate("an uplink", machine.up_bps.unwrap_or(default_class.up_bps))?;
+    let down_bps = rate("a downlink", machine.down_bps.unwrap_or(default_class.down_bps))?;
+    let (cores, speed_ppm) =
+        (machine.cores.unwrap_or(default_class.cores), machine.speed_ppm.unwrap_or(default_class.speed_ppm));
     let name =
         format!("{} up, {} down, {cores} cores at {}", BitRate(up_bps), BitRate(down_bps), Factor(speed_ppm));
     Ok(HardwareClass { name, up_bps, down_bps, cores, speed_ppm, source: file.to_owned() })
@@ -450,14 +451,14 @@ fn regions(
 type Mix = Vec<(HardwareClass, u64)>;
 
 /// Shares of the classes in a region.
-type Own = (usize, Vec<u64>);
+type RegionShares = (usize, Vec<u64>);
 
 /// The machines, and their shares in regions that have their own.
 fn hardware(
     context: &Context<'_>,
     spec: Option<&HardwareMixSpec>,
     latency: &Latencies,
-) -> Result<(Mix, Vec<Own>), ScenarioError> {
+) -> Result<(Mix, Vec<RegionShares>), ScenarioError> {
     let path = "nodes.hardware";
     let shares = match context.given(path, spec)? {
         HardwareMixSpec::One(name) if is_file_name(name) => {
@@ -491,8 +492,8 @@ fn hardware(
             let names = latency.table.regions.iter().map(|r| r.name.as_str()).chain([OTHERS]);
             return Err(context.error(&here, problem).allowed(name, names));
         }
-        let own = mix(context, &here, shares)?;
-        for (class, _) in &own {
+        let regional_mix = mix(context, &here, shares)?;
+        for (class, _) in &regional_mix {
             match classes.iter().find(|(known, _)| known.name == class.name) {
                 Some((known, _)) if known != class => {
                     let problem = format!("`{}` is defined differently in another region", class.name);
@@ -502,16 +503,20 @@ fn hardware(
                 None => classes.push((class.clone(), 0)),
             }
         }
-        regions.push((region, own));
+        regions.push((region, regional_mix));
     }
-    let weights = |own: &Mix| -> Vec<u64> {
-        let share =
-            |name: &str| own.iter().find(|(class, _)| class.name == name).map_or(0, |(_, share)| *share);
+    let weights = |regional_mix: &Mix| -> Vec<u64> {
+        let share = |name: &str| {
+            regional_mix.iter().find(|(class, _)| class.name == name).map_or(0, |(_, share)| *share)
+        };
         classes.iter().map(|(class, _)| share(&class.name)).collect()
     };
-    let others = regions.iter().find(|(region, _)| region.is_none()).map(|(_, own)| weights(own));
-    let by_region: Vec<(usize, Vec<u64>)> =
-        regions.iter().filter_map(|(region, own)| Some(((*region)?, weights(own)))).collect();
+    let others =
+        regions.iter().find(|(region, _)| region.is_none()).map(|(_, regional_mix)| weights(regional_mix));
+    let by_region: Vec<(usize, Vec<u64>)> = regions
+        .iter()
+        .filter_map(|(region, regional_mix)| Some(((*region)?, weights(regional_mix))))
+        .collect();
     let Some(others) = others.or_else(|| {
         let all = (0..latency.table.regions.len()).all(|r| by_region.iter().any(|(region, _)| *region == r));
         all.then(|| vec![1; classes.len()])
@@ -531,7 +536,7 @@ pub(super) fn named(context: &Context<'_>, name: &str, here: &str) -> Result<Har
     context.library.hardware_class(name).map_err(|m| context.missing(here, name, m))
 }
 
-/// Classes with their shares, those above 0.
+/// The classes whose share is above 0, with their shares.
 fn mix(
     context: &Context<'_>,
     path: &str,
@@ -613,35 +618,36 @@ fn stake(
     }
 }
 
-pub(in crate::scenario) fn written(plan: &NodesModel, latency: &LatencyTable) -> Node {
-    let clients = plan.clients.iter().map(|(client, share)| (client.name.clone(), whole(*share)));
-    let clients = (!plan.clients.is_empty()).then(|| names(clients));
-    let plan = &plan.machines();
-    let same = |name: &&str| data::region_mix(name, latency).is_ok_and(|mix| mix == plan.region_weights);
+pub(in crate::scenario) fn written(nodes: &NodesModel, latency: &LatencyTable) -> Node {
+    let clients = nodes.clients.iter().map(|(client, share)| (client.name.clone(), whole(*share)));
+    let clients = (!nodes.clients.is_empty()).then(|| names(clients));
+    let nodes = &nodes.machines();
+    let same = |name: &&str| data::region_mix(name, latency).is_ok_and(|mix| mix == nodes.region_weights);
     let regions = match data::region_mix_names().into_iter().find(same) {
         Some(mix) => text(mix),
         None => names(
-            plan.region_weights.iter().map(|(region, share)| (region_name(latency, *region), whole(*share))),
+            nodes.region_weights.iter().map(|(region, share)| (region_name(latency, *region), whole(*share))),
         ),
     };
-    let placed = plan.placed.as_ref();
-    let own = placed.filter(|own| !own.classes.is_empty()).map_or(&plan.hardware, |own| &own.others);
-    let hardware = match own.as_slice() {
-        [(class, 1)] if is_known(class) && plan.hardware_by_region.is_empty() => text(&class.name),
-        classes if plan.hardware_by_region.is_empty() => {
+    let placed = nodes.placed.as_ref();
+    let given_classes =
+        placed.filter(|placed| !placed.classes.is_empty()).map_or(&nodes.hardware, |placed| &placed.others);
+    let hardware = match given_classes.as_slice() {
+        [(class, 1)] if is_known(class) && nodes.hardware_by_region.is_empty() => text(&class.name),
+        classes if nodes.hardware_by_region.is_empty() => {
             written_mix(classes, classes.iter().map(|(_, share)| *share))
         }
         classes => {
-            let own = plan.hardware_by_region.iter();
-            let own = own.map(|(region, shares)| {
+            let by_region = nodes.hardware_by_region.iter();
+            let by_region = by_region.map(|(region, shares)| {
                 (region_name(latency, *region), written_mix(classes, shares.iter().copied()))
             });
             let others = (OTHERS.to_owned(), written_mix(classes, classes.iter().map(|(_, share)| *share)));
-            names(own.chain([others]))
+            names(by_region.chain([others]))
         }
     };
-    let from_table = placed.is_some_and(|own| !own.regions.is_empty());
-    let stake = match &plan.stake {
+    let from_table = placed.is_some_and(|placed| !placed.regions.is_empty());
+    let stake = match &nodes.stake {
         StakePlan::Equal => choice("Equal"),
         StakePlan::Zipf { exponent_ppm } => with("Zipf", real(*exponent_ppm)),
         StakePlan::Given(stakes) => with("Given", numbers(stakes)),
@@ -650,8 +656,8 @@ pub(in crate::scenario) fn written(plan: &NodesModel, latency: &LatencyTable) ->
         }
     };
     Group::default()
-        .with("count", whole(plan.count))
-        .maybe("from", placed.map(|own| text(&own.file)))
+        .with("count", whole(nodes.count))
+        .maybe("from", placed.map(|placed| text(&placed.file)))
         .maybe("regions", (!from_table).then_some(regions))
         .with("hardware", hardware)
         .with("stake", stake)
@@ -659,7 +665,7 @@ pub(in crate::scenario) fn written(plan: &NodesModel, latency: &LatencyTable) ->
         .node()
 }
 
-/// Classes with their shares, those above 0.
+/// The classes whose share is above 0, with their shares.
 fn written_mix(classes: &[(HardwareClass, u64)], shares: impl Iterator<Item = u64>) -> Node {
     let shares = classes.iter().zip(shares).filter(|(_, share)| *share > 0);
     names(shares.map(|((class, _), share)| (class.name.clone(), written_hardware(class, share))))
@@ -678,7 +684,7 @@ fn written_hardware(class: &HardwareClass, share: u64) -> Node {
         .node()
 }
 
-/// The class is one of those that `list` shows, unchanged.
+/// Whether the class is one that `list` shows, unchanged.
 fn is_known(class: &HardwareClass) -> bool {
     data::hardware_class(&class.name).is_ok_and(|known| known == *class)
 }
@@ -687,8 +693,8 @@ pub(super) fn region_name(latency: &LatencyTable, region: usize) -> String {
     latency.regions.get(region).map_or_else(|| format!("region {region}"), |region| region.name.clone())
 }
 
-pub(in crate::scenario) fn described(plan: &Model) -> String {
-    let nodes = &plan.nodes.machines();
+pub(in crate::scenario) fn described(model: &Model) -> String {
+    let nodes = &model.nodes.machines();
     let total: u128 = nodes.hardware.iter().map(|(_, w)| u128::from(*w)).sum();
     let classes: Vec<String> = nodes
         .hardware
@@ -719,28 +725,28 @@ pub(in crate::scenario) fn described(plan: &Model) -> String {
     )
 }
 
-pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
-    if plan.chains.iter().all(broadcasts) && plan.rollups.is_empty() {
+pub(in crate::scenario) fn warnings(context: &Context<'_>, model: &Model) {
+    if model.chains.iter().all(broadcasts) && model.rollups.is_empty() {
         if_minor(context, "nodes.clients", "with Broadcast there are no blocks to execute");
     }
-    if let StakePlan::Given(list) = &plan.nodes.stake
-        && list.len() > plan.nodes.count as usize
+    if let StakePlan::Given(list) = &model.nodes.stake
+        && list.len() > model.nodes.count as usize
     {
-        let message = format!("{} stakes for {} nodes: the last are not used", list.len(), plan.nodes.count);
+        let message = format!("{} stakes for {} nodes: the last are not used", list.len(), model.nodes.count);
         context.warn("nodes.stake", message);
     }
-    if let StakePlan::ByHardware(shares) = &plan.nodes.stake
-        && plan.nodes.hardware_by_region.is_empty()
+    if let StakePlan::ByHardware(shares) = &model.nodes.stake
+        && model.nodes.hardware_by_region.is_empty()
     {
-        let all: u64 = plan.nodes.hardware.iter().map(|(_, weight)| weight).sum();
+        let all: u64 = model.nodes.hardware.iter().map(|(_, weight)| weight).sum();
         for (name, _) in shares.iter().filter(|(_, share)| *share > 0) {
-            let own = plan.nodes.hardware.iter().filter(|(class, _)| class.name == *name);
-            let nodes =
-                own.map(|(_, weight)| u128::from(*weight)).sum::<u128>() * u128::from(plan.nodes.count);
+            let matching_classes = model.nodes.hardware.iter().filter(|(class, _)| class.name == *name);
+            let nodes = matching_classes.map(|(_, weight)| u128::from(*weight)).sum::<u128>()
+                * u128::from(model.nodes.count);
             if nodes > 0 && nodes < u128::from(all) {
                 let message = format!(
                     "{} nodes are too few for one of `{name}`: others may have its stake; take more nodes, or raise its share",
-                    thousands(plan.nodes.count.into())
+                    thousands(model.nodes.count.into())
                 );
                 context.warn("nodes.stake", message);
             }

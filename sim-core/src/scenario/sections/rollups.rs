@@ -419,7 +419,7 @@ impl Section<'_> {
         let sequencers = self.count("sequencers", spec.sequencers.unwrap_or(default), 1, most)?;
         let others = u64::from(nodes.count) - 1;
         let least = spec.base_fee.map_or(preset.rules.base_fee_min_wei, |p| p.0);
-        // Wallets leave room above the minimum base fee and the tip, so hardly anybody is priced out of an idle rollup.
+        // Wallets leave room above the minimum base fee and the tip, so hardly any user is priced out of an idle rollup.
         let max_fee = Price(
             least.max(spec.tip.map_or(0, |tip| tip.0)).saturating_mul(20).clamp(1_000, limits::PRICE_MAX_WEI),
         );
@@ -525,8 +525,8 @@ impl Section<'_> {
         demand: &UsersSpec,
         count: u32,
     ) -> Result<Option<SharesPlan>, ScenarioError> {
-        let plan = self.shares("liquidity", spec.liquidity.as_ref(), count)?;
-        if let Some(SharesPlan::Given(shares)) = &plan
+        let liquidity = self.shares("liquidity", spec.liquidity.as_ref(), count)?;
+        if let Some(SharesPlan::Given(shares)) = &liquidity
             && let Some(empty) = shares.iter().position(|share| *share == 0)
         {
             let problem = format!("rollup {empty} has no liquidity: every swap there would fail");
@@ -535,7 +535,7 @@ impl Section<'_> {
                 .error(&self.path("liquidity"), problem)
                 .help("give it a share of at least 1"));
         }
-        let trades = plan.is_some()
+        let trades = liquidity.is_some()
             || demand.trade.is_some()
             || spec.market.is_some()
             || spec.pools.is_some()
@@ -544,24 +544,24 @@ impl Section<'_> {
             let problem = "a market needs two tokens, and there is one instance of each contract";
             return Err(self.context.error(&self.path("demand.instances"), problem));
         }
-        Ok(plan)
+        Ok(liquidity)
     }
 
     fn sequencing(
         &self,
         spec: &FleetSpec,
-        own: SequencingPlan,
+        preset_sequencing: SequencingPlan,
         l1: &ChainModel,
     ) -> Result<SequencingPlan, ScenarioError> {
         let second_ns = 1_000_000_000;
-        let lead = match (&spec.sequencing, own) {
+        let lead = match (&spec.sequencing, preset_sequencing) {
             (Some(SequencingSpec::Own), _) | (None, SequencingPlan::Own) => return Ok(SequencingPlan::Own),
             (Some(SequencingSpec::Shared { atomic }), _) => {
                 let inclusion = atomic.is_none_or(|atomic| atomic == AtomicSpec::Inclusion);
                 let atomic = if inclusion { Atomic::Inclusion } else { Atomic::Execution };
                 return Ok(SequencingPlan::Shared { atomic });
             }
-            (None, SequencingPlan::Shared { .. }) => return Ok(own),
+            (None, SequencingPlan::Shared { .. }) => return Ok(preset_sequencing),
             (Some(SequencingSpec::Based { lead }), _) => lead.map(|lead| lead.0),
             (None, SequencingPlan::Based { lead_ns }) => l1.consensus.keeps_time().then_some(lead_ns),
         };
@@ -598,15 +598,15 @@ impl Section<'_> {
     }
 
     fn rules(&self, spec: &FleetSpec, preset: &Preset, l1: &ChainModel) -> Result<RulesPlan, ScenarioError> {
-        let own = &preset.rules;
-        let sequencing = self.sequencing(spec, own.sequencing, l1)?;
+        let preset_rules = &preset.rules;
+        let sequencing = self.sequencing(spec, preset_rules.sequencing, l1)?;
         let own_block_ns = match sequencing {
             SequencingPlan::Based { .. } => l1.consensus.interval_ns(),
-            _ => own.block_ns,
+            _ => preset_rules.block_ns,
         };
         let block_ns = spec.block.map_or(own_block_ns, |d| d.0);
         let whole = spec.block.is_some() || matches!(sequencing, SequencingPlan::Based { .. });
-        let soft = if whole { block_ns } else { own.soft_ns };
+        let soft = if whole { block_ns } else { preset_rules.soft_ns };
         let soft_ns = spec.flashblock.map_or(soft, |d| d.0);
         let longest = 3_600_000_000_000;
         let block_ns = self.duration("block", block_ns, (10_000_000, longest))?;
@@ -619,7 +619,7 @@ impl Section<'_> {
             );
             return Err(self.context.error(&self.path("flashblock"), problem));
         }
-        let on_demand = spec.on_demand.unwrap_or(own.on_demand);
+        let on_demand = spec.on_demand.unwrap_or(preset_rules.on_demand);
         if on_demand && matches!(sequencing, SequencingPlan::Shared { .. }) {
             let problem = "a shared sequencer has one clock for all rollups: there are no blocks on demand";
             let help = format!("set `{}: false`", self.path("on_demand"));
@@ -630,7 +630,7 @@ impl Section<'_> {
             return Err(self.context.error(&self.path("flashblock"), problem));
         }
         let order = match &spec.order {
-            None => own.order,
+            None => preset_rules.order,
             Some(OrderSpec::FirstCome) => OrderPlan::FirstCome,
             Some(OrderSpec::PriorityFee) => OrderPlan::PriorityFee,
             Some(OrderSpec::Timeboost { delay, express }) => OrderPlan::Timeboost {
@@ -645,7 +645,7 @@ impl Section<'_> {
         };
         let base_fee_min_wei = self.context.between(
             &self.path("base_fee"),
-            spec.base_fee.map_or(own.base_fee_min_wei, |p| p.0),
+            spec.base_fee.map_or(preset_rules.base_fee_min_wei, |p| p.0),
             (0, limits::PRICE_MAX_WEI),
             Price,
         )?;
@@ -655,23 +655,23 @@ impl Section<'_> {
             on_demand,
             gas_limit: self.gas(
                 "gas_limit",
-                spec.gas_limit.map_or(own.gas_limit, |g| g.0),
+                spec.gas_limit.map_or(preset_rules.gas_limit, |g| g.0),
                 limits::GAS_LIMIT,
             )?,
             order,
             sequencing,
             queue_max: self.count(
                 "queue",
-                spec.queue.unwrap_or(own.queue_max.into()),
+                spec.queue.unwrap_or(preset_rules.queue_max.into()),
                 0,
                 u64::from(u32::MAX),
             )?,
             timeout_ns: self.duration(
                 "timeout",
-                spec.timeout.map_or(own.timeout_ns, |d| d.0),
+                spec.timeout.map_or(preset_rules.timeout_ns, |d| d.0),
                 (0, DAY_NS),
             )?,
-            fees: own.fees.clone(),
+            fees: preset_rules.fees.clone(),
             base_fee_min_wei,
         })
     }
@@ -682,22 +682,22 @@ impl Section<'_> {
         preset: &Preset,
         l1: &ChainModel,
     ) -> Result<crate::scenario::plan::BatcherPlan, ScenarioError> {
-        let (own, spec) = (&preset.batcher, &spec.batch);
+        let (preset_batcher, spec) = (&preset.batcher, &spec.batch);
         let most = l1.blobs.as_ref().map_or(1, |blobs| blobs.market.max_blobs_per_tx as u32);
-        let mut max_blobs = spec.max_blobs.unwrap_or(own.max_blobs.into());
+        let mut max_blobs = spec.max_blobs.unwrap_or(preset_batcher.max_blobs.into());
         if spec.max_blobs.is_none() || !self.context.written(&self.path("batch.max_blobs")) {
             max_blobs = max_blobs.max(spec.target_blobs.unwrap_or(0)).min(most.into());
         }
         let max_blobs = self.count("batch.max_blobs", max_blobs, 1, most.into())?;
-        let target = spec.target_blobs.unwrap_or(own.target_blobs.min(max_blobs).into());
+        let target = spec.target_blobs.unwrap_or(preset_batcher.target_blobs.min(max_blobs).into());
         let bytes = |field: &str, size: &Size, bounds: (u64, u64)| {
             let value = self.context.between(&self.path(field), size.0, bounds, Size)?;
             Ok(u32::try_from(value).unwrap_or(u32::MAX))
         };
-        // A transaction of more is not passed on by nodes (geth: 128 KiB a slot, 4 slots).
+        // Nodes do not forward a larger transaction (geth: 128 KiB per slot, 4 slots).
         let calldata = (1_000, 500_000);
         let data = match &spec.data {
-            None => own.data,
+            None => preset_batcher.data,
             Some(DataSpec::Blobs) => DataPlan::Blobs,
             Some(DataSpec::Calldata(size)) => {
                 DataPlan::Calldata { max_bytes: bytes("batch.data", size, calldata)? }
@@ -706,34 +706,35 @@ impl Section<'_> {
                 DataPlan::Cheaper { max_bytes: bytes("batch.data", size, calldata)? }
             }
         };
-        let sharing = spec.sharing.unwrap_or(own.sharing);
-        let throttles =
-            spec.throttle_at.map_or(own.throttle.is_some() || spec.controller.is_some(), |size| size.0 > 0);
+        let sharing = spec.sharing.unwrap_or(preset_batcher.sharing);
+        let throttles = spec
+            .throttle_at
+            .map_or(preset_batcher.throttle.is_some() || spec.controller.is_some(), |size| size.0 > 0);
         let defaults = spec.controller().defaults();
         let throttle = throttles.then(|| ThrottlePlan {
             backlog_bytes: spec.throttle_at.map_or(defaults.backlog_bytes, |size| size.0),
             block_bytes: spec.throttle_block.map_or(defaults.block_bytes, |size| size.0.max(1)),
         });
-        let p90 = spec.max_blob_fee_p90.map_or(own.max_blob_fee_p90_ppm, |f| f.0);
+        let p90 = spec.max_blob_fee_p90.map_or(preset_batcher.max_blob_fee_p90_ppm, |f| f.0);
         let times = (1_000_000_000, 30 * DAY_NS);
         Ok(crate::scenario::plan::BatcherPlan {
             max_delay_ns: self.duration(
                 "batch.max_delay",
-                spec.max_delay.map_or(own.max_delay_ns, |d| d.0),
+                spec.max_delay.map_or(preset_batcher.max_delay_ns, |d| d.0),
                 times,
             )?,
             target_blobs: self.count("batch.target_blobs", target, 1, max_blobs.into())?,
             max_blobs,
             brotli_quality: self.count(
                 "batch.compression",
-                spec.compression.unwrap_or(own.brotli_quality.into()),
+                spec.compression.unwrap_or(preset_batcher.brotli_quality.into()),
                 0,
                 11,
             )? as u8,
             data,
             max_blob_fee_median_wei: self.price(
                 "batch.max_blob_fee",
-                spec.max_blob_fee.map_or(own.max_blob_fee_median_wei, |p| p.0),
+                spec.max_blob_fee.map_or(preset_batcher.max_blob_fee_median_wei, |p| p.0),
             )?,
             max_blob_fee_p90_ppm: self.context.between(
                 &self.path("batch.max_blob_fee_p90"),
@@ -741,10 +742,10 @@ impl Section<'_> {
                 (1_000_000, limits::SCALE_PPM.1),
                 Factor,
             )?,
-            tip_wei: self.price("batch.tip", spec.tip.map_or(own.tip_wei, |p| p.0))?,
+            tip_wei: self.price("batch.tip", spec.tip.map_or(preset_batcher.tip_wei, |p| p.0))?,
             tip_doubles_ns: self.duration(
                 "batch.tip_doubles",
-                spec.tip_doubles.map_or(own.tip_doubles_ns, |d| d.0),
+                spec.tip_doubles.map_or(preset_batcher.tip_doubles_ns, |d| d.0),
                 times,
             )?,
             throttle,
@@ -758,86 +759,90 @@ impl Section<'_> {
             None => Ok(preset.proof),
             Some(ProofSpec::Off) => Ok(None),
             Some(ProofSpec::On { latency, window, gas }) => {
-                let own = preset.proof.unwrap_or(nothing);
-                let latency = latency.unwrap_or(Duration(own.latency_ns)).0;
-                let window = window.unwrap_or(Duration(own.window_ns)).0;
+                let preset_proof = preset.proof.unwrap_or(nothing);
+                let latency = latency.unwrap_or(Duration(preset_proof.latency_ns)).0;
+                let window = window.unwrap_or(Duration(preset_proof.window_ns)).0;
                 Ok(Some(ProofPlan {
                     latency_ns: self.duration("proof", latency, (0, 30 * DAY_NS))?,
                     window_ns: self.duration("proof", window, (0, 60 * DAY_NS))?,
-                    gas: self.gas("proof", gas.map_or(own.gas, |g| g.0), (21_000, 16_000_000))?,
-                    bytes: own.bytes,
+                    gas: self.gas("proof", gas.map_or(preset_proof.gas, |g| g.0), (21_000, 16_000_000))?,
+                    bytes: preset_proof.bytes,
                 }))
             }
         }
     }
 }
 
-pub(in crate::scenario) fn written(plan: &FleetModel, scenario: &Model) -> Node {
-    let l1 = scenario.chains.get(plan.l1 as usize);
-    let based = matches!(plan.rules.sequencing, SequencingPlan::Based { .. });
-    let trade = plan.demand.trade;
-    let has_users = plan.venue.is_none();
-    let pools = ((has_users || trade.is_some()) && plan.demand.instances > 1)
+pub(in crate::scenario) fn written(fleet: &FleetModel, scenario: &Model) -> Node {
+    let l1 = scenario.chains.get(fleet.l1 as usize);
+    let based = matches!(fleet.rules.sequencing, SequencingPlan::Based { .. });
+    let trade = fleet.demand.trade;
+    let has_users = fleet.venue.is_none();
+    let pools = ((has_users || trade.is_some()) && fleet.demand.instances > 1)
         .then(|| markets::written_pools(trade.map_or(PoolsPlan::Constant, |t| t.pools)));
     let bridge = |policy: &PolicyPlan| {
-        let at = policy.bridge().and_then(|at| plan.bridges.get(at as usize));
+        let at = policy.bridge().and_then(|at| fleet.bridges.get(at as usize));
         at.map_or_else(|| text("?"), |bridge| text(&bridge.name))
     };
     let group = Group::default()
-        .with("name", text(&plan.name))
-        .with("count", whole(plan.count))
-        .with("preset", text(&plan.preset))
-        .with("shares", written_shares(&plan.shares))
+        .with("name", text(&fleet.name))
+        .with("count", whole(fleet.count))
+        .with("preset", text(&fleet.preset))
+        .with("shares", written_shares(&fleet.shares))
         .maybe(
             "demand",
             has_users
-                .then(|| workload::written_users(&plan.demand, plan.options.application.as_ref()).node()),
+                .then(|| workload::written_users(&fleet.demand, fleet.options.application.as_ref()).node()),
         )
-        .maybe("venue", plan.venue.map(economy::written_venue))
-        .with("sequencers", whole(plan.sequencers))
-        .maybe("liquidity", plan.liquidity.as_ref().map(written_shares))
+        .maybe("venue", fleet.venue.map(economy::written_venue))
+        .with("sequencers", whole(fleet.sequencers))
+        .maybe("liquidity", fleet.liquidity.as_ref().map(written_shares))
         .maybe("pools", pools)
         .listed(
             "arbitrageur_regions",
-            if has_users { markets::written_regions(plan, &scenario.network.latency) } else { Vec::new() },
+            if has_users { markets::written_regions(fleet, &scenario.network.latency) } else { Vec::new() },
         )
-        .maybe("pool_fee", markets::written_fee(plan).filter(|_| has_users))
+        .maybe("pool_fee", markets::written_fee(fleet).filter(|_| has_users))
         .maybe(
             "market",
-            plan.market.as_ref().filter(|_| has_users).map(|market| {
-                markets::with_agents(markets::written_market(market, trade.as_ref()), plan).node()
+            fleet.market.as_ref().filter(|_| has_users).map(|market| {
+                markets::with_agents(markets::written_market(market, trade.as_ref()), fleet).node()
             }),
         )
-        .listed("bridges", plan.bridges.iter().map(bridges::written_bridge).collect())
+        .listed("bridges", fleet.bridges.iter().map(bridges::written_bridge).collect())
         .listed(
             "travellers",
-            plan.travellers.iter().map(|own| bridges::written_travellers(own, bridge(&own.policy))).collect(),
+            fleet
+                .travellers
+                .iter()
+                .map(|travellers| bridges::written_travellers(travellers, bridge(&travellers.policy)))
+                .collect(),
         )
-        .maybe("followers", (!based).then(|| whole(plan.followers)))
-        .maybe("replication", plan.applies_diffs.then(|| choice("StateDiffs")))
-        .maybe("fanout", plan.fanout.map(whole))
-        .with("derivers", whole(plan.derivers));
+        .maybe("followers", (!based).then(|| whole(fleet.followers)))
+        .maybe("replication", fleet.applies_diffs.then(|| choice("StateDiffs")))
+        .maybe("fanout", fleet.fanout.map(whole))
+        .with("derivers", whole(fleet.derivers));
     let group = blocks::written(
-        written_rules(group, &plan.rules, fees::written_for_rollup(&plan.fee_market()), based),
-        plan,
+        written_rules(group, &fleet.rules, fees::written_for_rollup(&fleet.fee_market()), based),
+        fleet,
     )
-    .with("batch", written_batch(plan))
-    .with("proof", plan.proof.as_ref().map_or_else(|| choice("Off"), written_proof))
-    .maybe("execution", written_execution(plan, l1));
-    options::written(group, plan, &scenario.network.latency).choice("Fleet")
+    .with("batch", written_batch(fleet))
+    .with("proof", fleet.proof.as_ref().map_or_else(|| choice("Off"), written_proof))
+    .maybe("execution", written_execution(fleet, l1));
+    options::written(group, fleet, &scenario.network.latency).choice("Fleet")
 }
 
-fn written_shares(plan: &SharesPlan) -> Node {
-    match plan {
+fn written_shares(shares: &SharesPlan) -> Node {
+    match shares {
         SharesPlan::Equal => choice("Equal"),
         SharesPlan::Zipf { exponent_ppm } => with("Zipf", real(*exponent_ppm)),
         SharesPlan::Given(shares) => with("Given", numbers(shares)),
     }
 }
 
-fn written_rules(group: Group, plan: &RulesPlan, fees: Node, based: bool) -> Group {
-    let own = |value: Node| (!based).then_some(value);
-    let order = match plan.order {
+fn written_rules(group: Group, rules: &RulesPlan, fees: Node, based: bool) -> Group {
+    let unless_based = |value: Node| (!based).then_some(value);
+    let order = match rules.order {
         OrderPlan::FirstCome => choice("FirstCome"),
         OrderPlan::PriorityFee => choice("PriorityFee"),
         OrderPlan::Timeboost { delay_ns, express_ppm } => Group::default()
@@ -845,7 +850,7 @@ fn written_rules(group: Group, plan: &RulesPlan, fees: Node, based: bool) -> Gro
             .with("express", real(express_ppm))
             .choice("Timeboost"),
     };
-    let sequencing = match plan.sequencing {
+    let sequencing = match rules.sequencing {
         SequencingPlan::Own => choice("Own"),
         SequencingPlan::Based { lead_ns } => {
             Group::default().with("lead", quantity(Duration(lead_ns))).choice("Based")
@@ -861,50 +866,50 @@ fn written_rules(group: Group, plan: &RulesPlan, fees: Node, based: bool) -> Gro
             .choice("Shared"),
     };
     group
-        .maybe("block", own(quantity(Duration(plan.block_ns))))
-        .maybe("flashblock", own(quantity(Duration(plan.soft_ns))))
-        .maybe("on_demand", own(flag(plan.on_demand)))
-        .with("gas_limit", quantity(GasAmount(plan.gas_limit)))
-        .maybe("order", own(order))
+        .maybe("block", unless_based(quantity(Duration(rules.block_ns))))
+        .maybe("flashblock", unless_based(quantity(Duration(rules.soft_ns))))
+        .maybe("on_demand", unless_based(flag(rules.on_demand)))
+        .with("gas_limit", quantity(GasAmount(rules.gas_limit)))
+        .maybe("order", unless_based(order))
         .with("sequencing", sequencing)
-        .maybe("queue", own(whole(plan.queue_max)))
-        .maybe("timeout", own(quantity(Duration(plan.timeout_ns))))
-        .with("base_fee", quantity(Price(plan.base_fee_min_wei)))
+        .maybe("queue", unless_based(whole(rules.queue_max)))
+        .maybe("timeout", unless_based(quantity(Duration(rules.timeout_ns))))
+        .with("base_fee", quantity(Price(rules.base_fee_min_wei)))
         .with("fees", fees)
 }
 
 fn written_batch(fleet: &FleetModel) -> Node {
-    let (plan, in_flight, based) = (&fleet.batcher, fleet.options.in_flight, fleet.is_based());
-    let data = match plan.data {
+    let (batcher, in_flight, based) = (&fleet.batcher, fleet.options.in_flight, fleet.is_based());
+    let data = match batcher.data {
         DataPlan::Blobs => choice("Blobs"),
         DataPlan::Calldata { max_bytes } => with("Calldata", quantity(Size(max_bytes.into()))),
         DataPlan::Cheaper { max_bytes } => with("Cheaper", quantity(Size(max_bytes.into()))),
     };
     Group::default()
-        .with("max_delay", quantity(Duration(plan.max_delay_ns)))
-        .with("target_blobs", whole(plan.target_blobs))
-        .with("max_blobs", whole(plan.max_blobs))
-        .with("compression", whole(plan.brotli_quality))
+        .with("max_delay", quantity(Duration(batcher.max_delay_ns)))
+        .with("target_blobs", whole(batcher.target_blobs))
+        .with("max_blobs", whole(batcher.max_blobs))
+        .with("compression", whole(batcher.brotli_quality))
         .with("exact", flag(fleet.compresses_all))
         .with("data", data)
-        .with("max_blob_fee", quantity(Price(plan.max_blob_fee_median_wei)))
-        .with("max_blob_fee_p90", quantity(Factor(plan.max_blob_fee_p90_ppm)))
-        .with("tip", quantity(Price(plan.tip_wei)))
-        .with("tip_doubles", quantity(Duration(plan.tip_doubles_ns)))
-        .with("throttle_at", quantity(Size(plan.throttle.map_or(0, |own| own.backlog_bytes))))
-        .maybe("throttle_block", plan.throttle.map(|own| quantity(Size(own.block_bytes))))
+        .with("max_blob_fee", quantity(Price(batcher.max_blob_fee_median_wei)))
+        .with("max_blob_fee_p90", quantity(Factor(batcher.max_blob_fee_p90_ppm)))
+        .with("tip", quantity(Price(batcher.tip_wei)))
+        .with("tip_doubles", quantity(Duration(batcher.tip_doubles_ns)))
+        .with("throttle_at", quantity(Size(batcher.throttle.map_or(0, |throttle| throttle.backlog_bytes))))
+        .maybe("throttle_block", batcher.throttle.map(|throttle| quantity(Size(throttle.block_bytes))))
         .maybe("controller", (fleet.controller() == Controller::Quadratic).then(|| choice("Quadratic")))
-        .maybe("sharing", (!based).then(|| flag(plan.sharing)))
+        .maybe("sharing", (!based).then(|| flag(batcher.sharing)))
         .maybe("in_flight", in_flight.map(whole))
         .maybe("steady", (!based).then(|| flag(fleet.is_steady)))
         .maybe("external", fleet.data_layer.map(posting::written_external))
         .node()
 }
 
-fn written_proof(plan: &ProofPlan) -> Node {
+fn written_proof(proof: &ProofPlan) -> Node {
     Group::default()
-        .with("latency", quantity(Duration(plan.latency_ns)))
-        .with("window", quantity(Duration(plan.window_ns)))
-        .with("gas", quantity(GasAmount(plan.gas)))
+        .with("latency", quantity(Duration(proof.latency_ns)))
+        .with("window", quantity(Duration(proof.window_ns)))
+        .with("gas", quantity(GasAmount(proof.gas)))
         .choice("On")
 }

@@ -78,7 +78,7 @@ impl Formulas<'_> {
         let error = |problem: String| self.context.error(path, problem);
         let formula = measure
             .parse(text)
-            .map_err(|own| own.help.into_iter().fold(error(own.text), ScenarioError::help))?;
+            .map_err(|problem| problem.help.into_iter().fold(error(problem.text), ScenarioError::help))?;
         if !self.has_trie && formula.columns.iter().any(|fact| *fact >= FIRST_OF_TRIE) {
             return Err(error(
                 "only a cost profile that follows the trie counts keys and trie nodes".to_owned(),
@@ -120,9 +120,9 @@ impl Formulas<'_> {
             .sidecars
             .iter()
             .enumerate()
-            .filter(|(_, own)| own.rule.after == Trigger::Payload && own.due.is_some());
+            .filter(|(_, sidecar)| sidecar.rule.after == Trigger::Payload && sidecar.due.is_some());
         for (key, due) in later
-            .map(|(at, own)| (format!("{KEY}.{at}.due"), &own.due))
+            .map(|(at, sidecar)| (format!("{KEY}.{at}.due"), &sidecar.due))
             .chain([(key.to_owned(), &path.due_at)])
         {
             let early = self.blocks.iter().find(|(_, facts)| {
@@ -148,16 +148,16 @@ impl Formulas<'_> {
             (self.context, &names[position], |key: &str| format!("{KEY}.{position}.{key}"));
         let triggers =
             || STEPS.into_iter().chain(names.iter().map(String::as_str).zip((0..).map(Trigger::Sidecar)));
-        if triggers().filter(|own| own.0 == name).count() > 1 {
+        if triggers().filter(|trigger| trigger.0 == name).count() > 1 {
             return Err(context.error(&path("name"), format!("the name `{name}` is taken")));
         }
         let wanted = spec.after.as_deref().unwrap_or("payload");
-        let after = match triggers().find(|own| own.0 == wanted) {
+        let after = match triggers().find(|trigger| trigger.0 == wanted) {
             Some((_, Trigger::Block)) if self.chain.consensus.clock().payload.is_none() => Trigger::Payload,
             Some((_, trigger)) => trigger,
             None => {
                 let error = context.error(&path("after"), format!("there is no step or sidecar `{wanted}`"));
-                return Err(error.allowed(wanted, triggers().map(|own| own.0)));
+                return Err(error.allowed(wanted, triggers().map(|trigger| trigger.0)));
             }
         };
         let (usual, from) = (SidecarRule::of(spec.holds.unwrap_or_default()), spec.from.unwrap_or_default());
@@ -169,8 +169,8 @@ impl Formulas<'_> {
             .as_deref()
             .or(of_list)
             .ok_or_else(|| context.error(&path("size"), "a sidecar needs a size"))?;
-        let time = |key: &str, own: &Option<String>| {
-            self.checked(&path(key), Measure::Time, own.as_deref().unwrap_or("0 s"))
+        let time = |key: &str, expression: &Option<String>| {
+            self.checked(&path(key), Measure::Time, expression.as_deref().unwrap_or("0 s"))
         };
         if self.largest(&path("size"), Measure::Size, size)? > MESSAGE_BYTES_MAX {
             context.warn(&path("size"), "this can exceed the 10 MiB of a message in Ethereum's gossipsub, and is delivered all the same");
@@ -193,11 +193,11 @@ impl Formulas<'_> {
     }
 }
 
-/// All of a chain's path but its classes of validation.
+/// Resolves a chain's path, except for its validation classes.
 pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     spec: &ChainSpec,
-    plan: &Model,
+    model: &Model,
     chain: &ChainModel,
 ) -> Result<PathModel, ScenarioError> {
     if !chain.consensus.executes() {
@@ -206,8 +206,8 @@ pub(in crate::scenario) fn resolve(
     }
     let specs = spec.chain.sidecars.as_deref().unwrap_or_default();
     let [reveal_at, due_at] = match &spec.consensus {
-        Some(ConsensusSpec::Slots(SlotsSpec { payload: Some(PayloadSpec::Later(own)), .. })) => {
-            [own.reveal_at.as_ref(), own.due_at.as_ref()]
+        Some(ConsensusSpec::Slots(SlotsSpec { payload: Some(PayloadSpec::Later(later)), .. })) => {
+            [later.reveal_at.as_ref(), later.due_at.as_ref()]
         }
         _ => [None; 2],
     };
@@ -215,23 +215,23 @@ pub(in crate::scenario) fn resolve(
         return Ok(PathModel::default());
     }
     context.at_most(KEY, specs.len(), SIDECARS_MAX, "sidecars")?;
-    let mut blocks = vec![("the largest", facts(chain, largest_block(plan, chain)))];
+    let mut blocks = vec![("the largest", facts(chain, largest_block(model, chain)))];
     blocks.extend(chain.workload.has_users().then(|| ("an empty", facts(chain, Default::default()))));
     let formulas = Formulas {
         context,
         chain,
-        has_trie: plan.nodes.runs(&chain.execution.profile, follows_trie),
+        has_trie: model.nodes.runs(&chain.execution.profile, follows_trie),
         blocks,
     };
     let names: Vec<String> = specs
         .iter()
         .enumerate()
-        .map(|(at, own)| own.name.clone().unwrap_or_else(|| at.to_string()))
+        .map(|(at, sidecar)| sidecar.name.clone().unwrap_or_else(|| at.to_string()))
         .collect();
     let sidecars = specs
         .iter()
         .enumerate()
-        .map(|(at, own)| formulas.sidecar(at, own, &names))
+        .map(|(at, sidecar_spec)| formulas.sidecar(at, sidecar_spec, &names))
         .collect::<Result<Vec<_>, _>>()?;
     (0..sidecars.len()).try_for_each(|position| check(context, chain, &sidecars, position))?;
     let path = PathModel {
@@ -258,21 +258,22 @@ fn check(
 ) -> Result<(), ScenarioError> {
     let refuse = |key: &str, problem: &str| Err(context.error(&format!("{KEY}.{position}.{key}"), problem));
     let (rule, is_list) =
-        (all[position].rule, |own: &SidecarModel| own.rule.holds == SidecarContents::AccessList);
-    let is_apart = chain.consensus.clock().payload.is_some_and(|own| own.access_list_apart);
+        (all[position].rule, |sidecar: &SidecarModel| sidecar.rule.holds == SidecarContents::AccessList);
+    let is_apart = chain.consensus.clock().payload.is_some_and(|payload| payload.access_list_apart);
     if is_list(&all[position]) && (is_apart || all[..position].iter().any(is_list)) {
         return refuse(
             "holds",
             "the access list is a sidecar already, in this list or by `consensus.payload.access_list_apart`",
         );
     }
-    let before =
-        |own: &Trigger| if let Trigger::Sidecar(other) = own { Some(all[*other].rule.after) } else { None };
-    let needs = |step: Trigger| {
-        std::iter::successors(Some(rule.after), before).take(all.len()).any(|own| own == step)
+    let before = |trigger: &Trigger| {
+        if let Trigger::Sidecar(other) = trigger { Some(all[*other].rule.after) } else { None }
     };
-    let is_from_publisher = |own: &SidecarModel| {
-        own.rule.after != Trigger::Execution || own.rule.from == SidecarSender::Publisher
+    let needs = |step: Trigger| {
+        std::iter::successors(Some(rule.after), before).take(all.len()).any(|trigger| trigger == step)
+    };
+    let is_from_publisher = |sidecar: &SidecarModel| {
+        sidecar.rule.after != Trigger::Execution || sidecar.rule.from == SidecarSender::Publisher
     };
     let is_needed = rule.gate(Validation::Witness) == AwaitedBy::Execution
         && !(publishes_executed(chain) && all.iter().all(is_from_publisher));
@@ -301,14 +302,14 @@ fn check(
 }
 
 /// Warns of sidecar keys that have no effect. The chain must already have its classes of validation.
-pub(super) fn warn_of_idle_keys(context: &Context<'_>, plan: &Model, chain: &ChainModel) {
+pub(super) fn warn_of_idle_keys(context: &Context<'_>, model: &Model, chain: &ChainModel) {
     let path = &chain.path;
     for (position, SidecarModel { rule, due, .. }) in path.sidecars.iter().enumerate() {
         let key = |name: &str| format!("{KEY}.{position}.{name}");
-        let mut classes = path.validation.iter().map(|own| own.1).chain([Validation::Execution]);
+        let mut classes = path.validation.iter().map(|class| class.1).chain([Validation::Execution]);
         let is_awaited = due.is_some()
             || classes.any(|by| rule.gate(by) != AwaitedBy::Nothing)
-            || path.sidecars.iter().any(|own| own.rule.after == Trigger::Sidecar(position));
+            || path.sidecars.iter().any(|sidecar| sidecar.rule.after == Trigger::Sidecar(position));
         let note = |name: &str, text: &str| context.warn(&key(name), WarningKind::Note.message(text));
         let class = match rule.holds {
             SidecarContents::Witness => Some(Validation::Witness),
@@ -342,7 +343,7 @@ pub(super) fn warn_of_idle_keys(context: &Context<'_>, plan: &Model, chain: &Cha
             if_written(context, &key("needed"), "nothing waits for this sidecar; see `awaited_by`");
         }
         let (usual, protocol) = (SidecarRule::of(rule.holds).topic, |topic: SidecarTopic| {
-            plan.network.gossip_of(topic.on_the_wire())
+            model.network.gossip_of(topic.on_the_wire())
         });
         if rule.topic != usual && protocol(rule.topic) == protocol(usual) {
             context.warn(
@@ -356,11 +357,13 @@ pub(super) fn warn_of_idle_keys(context: &Context<'_>, plan: &Model, chain: &Cha
 }
 
 pub(super) fn written(path: &PathModel) -> Node {
-    let sidecar = |own: &SidecarModel| {
-        let SidecarRule { holds, from, after, topic, needed, awaited_by } = own.rule;
+    let sidecar = |sidecar: &SidecarModel| {
+        let SidecarRule { holds, from, after, topic, needed, awaited_by } = sidecar.rule;
         let after = match after {
             Trigger::Sidecar(other) => &path.sidecars[other].name,
-            step => STEPS.iter().find(|own| own.1 == step).map_or("", |own| own.0),
+            step => {
+                STEPS.iter().find(|named_step| named_step.1 == step).map_or("", |named_step| named_step.0)
+            }
         };
         let sender = if let SidecarSender::Committee(seats) = from {
             with("Committee", whole(seats))
@@ -368,28 +371,30 @@ pub(super) fn written(path: &PathModel) -> Node {
             choice(&format!("{from:?}"))
         };
         Group::default()
-            .with("name", text(&own.name))
+            .with("name", text(&sidecar.name))
             .with("holds", choice(&format!("{holds:?}")))
-            .with("size", text(&own.size))
+            .with("size", text(&sidecar.size))
             .with("from", sender)
             .with("after", text(after))
-            .with("delay", text(&own.delay))
+            .with("delay", text(&sidecar.delay))
             .with("topic", choice(&format!("{topic:?}")))
-            .with("verify", text(&own.verify))
+            .with("verify", text(&sidecar.verify))
             .with("needed", whole(needed))
             .with("awaited_by", choice(&format!("{awaited_by:?}")))
-            .maybe("due", own.due.as_deref().map(text))
+            .maybe("due", sidecar.due.as_deref().map(text))
             .node()
     };
     list(path.sidecars.iter().map(sidecar).collect())
 }
 
 pub(super) fn described(path: &PathModel) -> String {
-    let sidecars =
-        path.sidecars.iter().map(|own| format!("; a sidecar of {} ({:?})", own.size, own.rule.holds));
+    let sidecars = path
+        .sidecars
+        .iter()
+        .map(|sidecar| format!("; a sidecar of {} ({:?})", sidecar.size, sidecar.rule.holds));
     let times = [("revealed", &path.reveal_at), ("due", &path.due_at)].into_iter();
     let times =
-        times.filter_map(|(what, own)| Some(format!("; each payload is {what} at {}", own.as_ref()?)));
+        times.filter_map(|(what, time)| Some(format!("; each payload is {what} at {}", time.as_ref()?)));
     times
         .chain(sidecars)
         .chain(path.validation.iter().map(|(_, by)| format!("; validation by {by:?}")))

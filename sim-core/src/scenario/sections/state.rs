@@ -68,8 +68,10 @@ const OF_THE_TRIE: [&str; 10] = [
 pub(super) fn resolve(
     context: &Context<'_>,
     outer: &str,
-    (state, disk): (&StateSpec, &DiskSpec),
-    (root, conflicts): (Option<Root>, Option<ConflictRule>),
+    state: &StateSpec,
+    disk: &DiskSpec,
+    root: Option<Root>,
+    conflicts: Option<ConflictRule>,
 ) -> Result<StateModel, ScenarioError> {
     let checked = |key: &str, value: Option<u64>, range: (u64, u64), show: fn(u64) -> String| {
         value.map(|value| context.between(&format!("{outer}execution.{key}"), value, range, show)).transpose()
@@ -77,19 +79,30 @@ pub(super) fn resolve(
     let number = |ppm| Real(ppm).to_string();
     Ok(StateModel {
         keys: checked("state.keys", state.keys, (1_000, 1_000_000_000_000), thousands)?,
-        account_ppm: checked("state.accounts", state.accounts.map(|own| own.0), (0, 1_000_000), number)?,
+        account_ppm: checked("state.accounts", state.accounts.map(|share| share.0), (0, 1_000_000), number)?,
         contracts: checked("state.contracts", state.contracts, (1, 1_000_000_000), thousands)?,
-        cache_bytes: checked("state.cache", state.cache.map(|own| own.0), (0, 1_000_000 << 30), |bytes| {
+        cache_bytes: checked("state.cache", state.cache.map(|size| size.0), (0, 1_000_000 << 30), |bytes| {
             Size(bytes).to_string()
         })?,
-        locality_ppm: checked("state.locality", state.locality.map(|own| own.0), (0, 2_000_000), number)?,
-        latency_ns: checked("disk.latency", disk.latency.map(|own| own.0), (0, 100_000_000), |ns| {
-            Duration(ns).to_string()
-        })?,
+        locality_ppm: checked(
+            "state.locality",
+            state.locality.map(|exponent| exponent.0),
+            (0, 2_000_000),
+            number,
+        )?,
+        latency_ns: checked(
+            "disk.latency",
+            disk.latency.map(|duration| duration.0),
+            (0, 100_000_000),
+            |ns| Duration(ns).to_string(),
+        )?,
         iops: checked("disk.iops", disk.iops, (100, 1_000_000_000), thousands)?,
-        write_bps: checked("disk.write", disk.write.map(|own| own.0), (100_000, 1_000_000_000_000), |bps| {
-            BitRate(bps).to_string()
-        })?,
+        write_bps: checked(
+            "disk.write",
+            disk.write.map(|rate| rate.0),
+            (100_000, 1_000_000_000_000),
+            |bps| BitRate(bps).to_string(),
+        )?,
         backlog: checked("disk.backlog", disk.backlog, (1, 1_024), thousands)?,
         root,
         conflicts,
@@ -98,32 +111,34 @@ pub(super) fn resolve(
 }
 
 /// Adds to a group `execution` the settings that differ from the `inherited` ones.
-pub(super) fn written(group: Group, own: &StateModel, inherited: &StateModel) -> Group {
-    let new = |of: fn(&StateModel) -> Option<u64>| of(own).filter(|value| Some(*value) != of(inherited));
+pub(super) fn written(group: Group, settings: &StateModel, inherited: &StateModel) -> Group {
+    let new = |field: fn(&StateModel) -> Option<u64>| {
+        field(settings).filter(|value| Some(*value) != field(inherited))
+    };
     let state = [
-        ("keys", new(|own| own.keys).map(whole)),
-        ("accounts", new(|own| own.account_ppm).map(|ppm| quantity(Share(ppm)))),
-        ("contracts", new(|own| own.contracts).map(whole)),
-        ("cache", new(|own| own.cache_bytes).map(|bytes| quantity(Size(bytes)))),
-        ("locality", new(|own| own.locality_ppm).map(real)),
+        ("keys", new(|state| state.keys).map(whole)),
+        ("accounts", new(|state| state.account_ppm).map(|ppm| quantity(Share(ppm)))),
+        ("contracts", new(|state| state.contracts).map(whole)),
+        ("cache", new(|state| state.cache_bytes).map(|bytes| quantity(Size(bytes)))),
+        ("locality", new(|state| state.locality_ppm).map(real)),
     ];
     let disk = [
-        ("latency", new(|own| own.latency_ns).map(|ns| quantity(Duration(ns)))),
-        ("iops", new(|own| own.iops).map(whole)),
-        ("write", new(|own| own.write_bps).map(|bps| quantity(BitRate(bps)))),
-        ("backlog", new(|own| own.backlog).map(whole)),
+        ("latency", new(|state| state.latency_ns).map(|ns| quantity(Duration(ns)))),
+        ("iops", new(|state| state.iops).map(whole)),
+        ("write", new(|state| state.write_bps).map(|bps| quantity(BitRate(bps)))),
+        ("backlog", new(|state| state.backlog).map(whole)),
     ];
     let inner = |keys: &[(&str, Option<_>)]| {
         let all = keys.iter().fold(Group::default(), |group, (key, value)| group.maybe(key, value.clone()));
         keys.iter().any(|(_, value)| value.is_some()).then(|| all.node())
     };
-    let root = own.root.filter(|_| own.root != inherited.root);
-    let conflicts = own.conflicts.filter(|_| own.conflicts != inherited.conflicts);
+    let root = settings.root.filter(|_| settings.root != inherited.root);
+    let conflicts = settings.conflicts.filter(|_| settings.conflicts != inherited.conflicts);
     group
         .maybe("state", inner(&state))
         .maybe("disk", inner(&disk))
-        .maybe("root", root.map(|own| choice(&format!("{own:?}"))))
-        .maybe("conflicts", conflicts.map(|own| choice(&format!("{own:?}"))))
+        .maybe("root", root.map(|root| choice(&format!("{root:?}"))))
+        .maybe("conflicts", conflicts.map(|conflicts| choice(&format!("{conflicts:?}"))))
 }
 
 /// The size of a state, its cache and its disk, in words.
@@ -137,17 +152,17 @@ pub(super) fn described(state: &StateModel) -> String {
 /// Whether a key has an effect on how a chain or a fleet executes.
 pub(super) type IsUsed<'a> = &'a dyn Fn(Executor<'_>) -> bool;
 
-/// Tells `needs` each key, why it may have no effect, and where it has one.
-pub(super) fn needs(plan: &Model, needs: &dyn Fn(&str, &str, IsUsed<'_>)) {
+/// Calls `needs` with each key, why it may have no effect, and a test for its use.
+pub(super) fn needs(model: &Model, needs: &dyn Fn(&str, &str, IsUsed<'_>)) {
     let why = "the cost profile charges per key, whatever the state; those with \"trie\" in their names follow the trie";
-    OF_THE_TRIE.into_iter().for_each(|key| needs(key, why, &|own| own.has(follows_trie)));
-    needs("execution.conflicts", "only BlockStm waits for conflicts", &|own| own.speculates(plan));
-    needs("execution.state.locality", "`execution.cached` sets the hit rate", &|own| {
-        own.state.cached_ppm.is_none()
+    OF_THE_TRIE.into_iter().for_each(|key| needs(key, why, &|executor| executor.has(follows_trie)));
+    needs("execution.conflicts", "only BlockStm waits for conflicts", &|executor| executor.speculates(model));
+    needs("execution.state.locality", "`execution.cached` sets the hit rate", &|executor| {
+        executor.state.cached_ppm.is_none()
     });
     let why = "the cache holds the whole state, so nothing is read from the disk";
     for key in ["execution.state.locality", "execution.disk.latency", "execution.disk.iops"] {
-        needs(key, why, &|own| own.misses());
+        needs(key, why, &|executor| executor.misses());
     }
 }
 
@@ -157,9 +172,12 @@ pub(super) fn oversized_cache<'a>(
     path: &str,
     users: impl Iterator<Item = Executor<'a>>,
 ) {
-    let largest =
-        users.filter(|own| own.derives_hit_rate()).map(|own| own.state.store()).max_by_key(|own| own.keys);
-    if let Some(store) = largest.filter(|own| context.written(path) && own.cache_bytes > own.keys * KEY_BYTES)
+    let largest = users
+        .filter(|executor| executor.derives_hit_rate())
+        .map(|executor| executor.state.store())
+        .max_by_key(|store| store.keys);
+    if let Some(store) =
+        largest.filter(|store| context.written(path) && store.cache_bytes > store.keys * KEY_BYTES)
     {
         let (keys, gib) = (thousands(store.keys), (store.keys * KEY_BYTES) as f64 / f64::from(1 << 30));
         context.warn(
@@ -172,12 +190,12 @@ pub(super) fn oversized_cache<'a>(
 }
 
 /// Warns about the keys of the fleet at a position.
-pub(super) fn fleet_warnings(context: &Context<'_>, plan: &Model, (index, fleet): (usize, &FleetModel)) {
-    let (own, path) = (Executor::of(fleet), |key: &str| format!("rollups.{index}.{key}"));
-    needs(plan, &|key, why, is_used| {
-        if !is_used(own) {
+pub(super) fn fleet_warnings(context: &Context<'_>, model: &Model, index: usize, fleet: &FleetModel) {
+    let (executor, path) = (Executor::of(fleet), |key: &str| format!("rollups.{index}.{key}"));
+    needs(model, &|key, why, is_used| {
+        if !is_used(executor) {
             if_written(context, &path(key), why);
         }
     });
-    oversized_cache(context, &path(CACHE), std::iter::once(own));
+    oversized_cache(context, &path(CACHE), std::iter::once(executor));
 }

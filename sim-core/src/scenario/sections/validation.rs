@@ -32,35 +32,35 @@ pub struct ValidationSpec {
 pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     specs: &[ValidationSpec],
-    plan: &mut Model,
+    model: &mut Model,
     index: usize,
 ) -> Result<(), ScenarioError> {
-    if !plan.chains[index].consensus.executes() {
+    if !model.chains[index].consensus.executes() {
         if_written(context, KEY, "`Broadcast` has no blocks");
         return Ok(());
     }
     context.at_most(KEY, specs.len(), 64, "classes")?;
     let classes = {
-        let population = LazyCell::new(|| Population::of(plan));
+        let population = LazyCell::new(|| Population::of(model));
         let class = |(at, spec): (usize, &ValidationSpec)| {
-            let (path, of) = (format!("{KEY}.{at}.of"), spec.of.as_ref().unwrap_or(&ScopeSpec::All));
-            let of = selector::resolve(context, &path, of, plan, &population)?;
-            population.inexact(of, plan).into_iter().for_each(|message| context.warn(&path, message));
-            Ok((of, spec.by.unwrap_or_default()))
+            let (path, scope_spec) = (format!("{KEY}.{at}.of"), spec.of.as_ref().unwrap_or(&ScopeSpec::All));
+            let scope = selector::resolve(context, &path, scope_spec, model, &population)?;
+            population.inexact(scope, model).into_iter().for_each(|message| context.warn(&path, message));
+            Ok((scope, spec.by.unwrap_or_default()))
         };
         specs.iter().enumerate().map(class).collect::<Result<_, ScenarioError>>()?
     };
-    plan.chains[index].path.validation = classes;
-    let chain = &plan.chains[index];
-    warn_of_idle_keys(context, plan, chain);
-    if specs.is_empty() { Ok(()) } else { check(context, plan, chain) }
+    model.chains[index].path.validation = classes;
+    let chain = &model.chains[index];
+    warn_of_idle_keys(context, model, chain);
+    if specs.is_empty() { Ok(()) } else { check(context, model, chain) }
 }
 
-fn check(context: &Context<'_>, plan: &Model, chain: &ChainModel) -> Result<(), ScenarioError> {
-    let (population, classes) = (Population::of(plan), validation_classes(plan, chain));
-    let has = |holds| chain.sidecars().any(|own| own.rule.holds == holds);
-    let is_sampled = matches!(plan.network.gossip_of_contents(&chain.consensus), GossipPlan::Columns(own) if 2 * own.custody < own.columns);
-    for (at, (of, by)) in chain.path.validation.iter().enumerate() {
+fn check(context: &Context<'_>, model: &Model, chain: &ChainModel) -> Result<(), ScenarioError> {
+    let (population, classes) = (Population::of(model), validation_classes(model, chain));
+    let has = |holds| chain.sidecars().any(|sidecar| sidecar.rule.holds == holds);
+    let is_sampled = matches!(model.network.gossip_of_contents(&chain.consensus), GossipPlan::Columns(layout) if 2 * layout.custody < layout.columns);
+    for (at, (scope, by)) in chain.path.validation.iter().enumerate() {
         let path = format!("{KEY}.{at}.by");
         match by {
             Validation::Proof if !has(SidecarContents::Proof) => {
@@ -74,10 +74,10 @@ fn check(context: &Context<'_>, plan: &Model, chain: &ChainModel) -> Result<(), 
                     .help("add a sidecar with `holds: Witness`"));
             }
             _ if !population
-                .select(*of)
+                .select(*scope)
                 .iter()
                 .zip(&classes)
-                .any(|(is_selected, own)| *is_selected && own == by) =>
+                .any(|(is_selected, class)| *is_selected && class == by) =>
             {
                 let why =
                     "it selects no node, or only builders, relays, provers and the nodes of later entries";
@@ -112,9 +112,12 @@ fn check(context: &Context<'_>, plan: &Model, chain: &ChainModel) -> Result<(), 
     Ok(())
 }
 
-pub(super) fn written(classes: &[(Scope, Validation)], plan: &Model) -> Node {
-    let class = |(of, by): &(Scope, Validation)| {
-        Group::default().with("of", written_scope(*of, plan)).with("by", choice(&format!("{by:?}"))).node()
+pub(super) fn written(classes: &[(Scope, Validation)], model: &Model) -> Node {
+    let class = |(scope, by): &(Scope, Validation)| {
+        Group::default()
+            .with("of", written_scope(*scope, model))
+            .with("by", choice(&format!("{by:?}")))
+            .node()
     };
     list(classes.iter().map(class).collect())
 }

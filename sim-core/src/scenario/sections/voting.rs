@@ -68,17 +68,21 @@ pub struct VotingSpec {
 pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     spec: &VotingSpec,
-    plan: &BftPlan,
+    bft: &BftPlan,
 ) -> Result<VotingRules, ScenarioError> {
     let path = |key: &str| format!("consensus.{key}");
-    let share = |key: &str, own: Option<Share>, default: u64| {
-        let ppm =
-            context.between(&path(key), own.map_or(default, |own| own.0), (10_000, 1_000_000), Share)?;
+    let share = |key: &str, given: Option<Share>, default: u64| {
+        let ppm = context.between(
+            &path(key),
+            given.map_or(default, |share| share.0),
+            (10_000, 1_000_000),
+            Share,
+        )?;
         // "66.67 %" and 0.6667 mean two thirds too.
         Ok::<_, ScenarioError>(if ppm.abs_diff(TWO_THIRDS_PPM) < 70 { TWO_THIRDS_PPM } else { ppm })
     };
-    let count = |key: &str, own: Option<u64>, default: u32, most: u64| {
-        context.count_u32(&path(key), own.or(Some(default.into())), 1, most)
+    let count = |key: &str, given: Option<u64>, default: u32, most: u64| {
+        context.count_u32(&path(key), given.or(Some(default.into())), 1, most)
     };
     let (quorum_ppm, every) =
         (share("quorum", spec.quorum, TWO_THIRDS_PPM)?, count("every", spec.every, 1, 16)?);
@@ -88,7 +92,7 @@ pub(in crate::scenario) fn resolve(
         quorum_ppm,
         skip_ppm: share("skip", spec.skip, quorum_ppm)?,
         finality_ppm: share("finality", spec.finality, quorum_ppm)?,
-        fast_ppm: spec.fast.map(|own| share("fast", Some(own), 0)).transpose()?,
+        fast_ppm: spec.fast.map(|threshold| share("fast", Some(threshold), 0)).transpose()?,
         votes_to: spec.votes_to.unwrap_or(VotesTo::All),
         broadcasts_certificates: spec.certificates == Some(true),
         every,
@@ -98,13 +102,13 @@ pub(in crate::scenario) fn resolve(
         paces_votes: spec.paced_votes == Some(true),
         growth_ppm: context.between(
             &path("growth"),
-            spec.growth.map_or(1_000_000, |own| own.0),
+            spec.growth.map_or(1_000_000, |factor| factor.0),
             (1_000_000, 8_000_000),
             Factor,
         )?,
         verify_ns: context.between(
             &path("verify"),
-            spec.verify.map_or(0, |own| own.0),
+            spec.verify.map_or(0, |duration| duration.0),
             (0, 1_000_000_000),
             Duration,
         )?,
@@ -112,15 +116,15 @@ pub(in crate::scenario) fn resolve(
         streams: spec.streams == Some(true),
         backups_ns: spec
             .backups
-            .map(|own| context.between(&path("backups"), own.0, (1_000_000, 3_600_000_000_000), Duration))
+            .map(|delay| context.between(&path("backups"), delay.0, (1_000_000, 3_600_000_000_000), Duration))
             .transpose()?,
     };
     // A preset's backups yield to rules that only views have.
-    if !suits_backups(&rules, plan) && !context.written(&path("backups")) && rules.backups_ns.take().is_some()
+    if !suits_backups(&rules, bft) && !context.written(&path("backups")) && rules.backups_ns.take().is_some()
     {
         context.warn("consensus", "these rules need views, so a failed leader is skipped and the preset's `consensus.backups` do not step in");
     }
-    if let Some((key, why)) = contradiction(&rules, plan) {
+    if let Some((key, why)) = contradiction(&rules, bft) {
         return Err(context.error(&path(key), why));
     }
     if rules.verify_ns == 0 {
@@ -147,18 +151,18 @@ pub(in crate::scenario) fn resolve(
     Ok(rules)
 }
 
-/// Whether the rules say nothing that needs views.
-fn suits_backups(rules: &VotingRules, plan: &BftPlan) -> bool {
+/// Whether none of the rules needs views.
+fn suits_backups(rules: &VotingRules, bft: &BftPlan) -> bool {
     (rules.is_pipelined, rules.rotates, rules.optimistic, rules.votes_to)
         == (true, true, Optimistic::Always, VotesTo::All)
         && (rules.skip_ppm, rules.growth_ppm) == (rules.quorum_ppm, 1_000_000)
-        && !(rules.broadcasts_certificates || rules.streams || plan.recovers)
+        && !(rules.broadcasts_certificates || rules.streams || bft.recovers)
 }
 
 /// The key of a rule that contradicts the others, and the reason.
 pub(in crate::scenario) fn contradiction(
     rules: &VotingRules,
-    plan: &BftPlan,
+    bft: &BftPlan,
 ) -> Option<(&'static str, &'static str)> {
     let to_next = matches!(rules.votes_to, VotesTo::NextLeader | VotesTo::BothLeaders);
     let runs_ahead = rules.optimistic != Optimistic::Never;
@@ -216,21 +220,21 @@ pub(in crate::scenario) fn contradiction(
         ),
         (
             "backups",
-            rules.backups_ns.is_some() && !suits_backups(rules, plan),
+            rules.backups_ns.is_some() && !suits_backups(rules, bft),
             "backups replace views, and need `pipelined: true, rotation: true, optimistic: Always`, without `votes_to`, `skip`, `growth`, \
              `certificates`, `recovers` or `streams`",
         ),
-        ("recovers", plan.recovers && !rules.is_pipelined, "only `pipelined` blocks are proposed again"),
+        ("recovers", bft.recovers && !rules.is_pipelined, "only `pipelined` blocks are proposed again"),
         (
             "timeout",
-            plan.timeout_ns <= plan.pace_ns.saturating_mul(rules.every.into()),
+            bft.timeout_ns <= bft.pace_ns.saturating_mul(rules.every.into()),
             "a view has `every` blocks, so the timeout must be more than that many times `chain.slot`",
         ),
     ];
     refusals.into_iter().find(|(_, applies, _)| *applies).map(|(key, _, why)| (key, why))
 }
 
-pub(in crate::scenario) fn written(rules: &VotingRules, plan: &BftPlan) -> Node {
+pub(in crate::scenario) fn written(rules: &VotingRules, bft: &BftPlan) -> Node {
     let share = |ppm: u64| quantity(Share(ppm));
     Group::default()
         .with("rounds", whole(rules.rounds))
@@ -246,10 +250,10 @@ pub(in crate::scenario) fn written(rules: &VotingRules, plan: &BftPlan) -> Node 
         .with("rotation", flag(rules.rotates))
         .with("optimistic", choice(&format!("{:?}", rules.optimistic)))
         .with("paced_votes", flag(rules.paces_votes))
-        .with("timeout", quantity(Duration(plan.timeout_ns)))
+        .with("timeout", quantity(Duration(bft.timeout_ns)))
         .with("growth", quantity(Factor(rules.growth_ppm)))
-        .with("recovers", flag(plan.recovers))
-        .with("vote", quantity(Size(plan.vote_bytes)))
+        .with("recovers", flag(bft.recovers))
+        .with("vote", quantity(Size(bft.vote_bytes)))
         .with("verify", quantity(Duration(rules.verify_ns)))
         .maybe("verify_cores", (rules.verify_ns > 0).then(|| whole(rules.verify_cores)))
         .maybe("streams", rules.streams.then(|| flag(true)))
@@ -257,7 +261,7 @@ pub(in crate::scenario) fn written(rules: &VotingRules, plan: &BftPlan) -> Node 
         .choice("Voting")
 }
 
-/// The working leaders in a row that finality needs, if a fixed order can keep them apart for good.
+/// The consecutive working leaders that finality needs, if a fixed order can separate them forever.
 fn leaders_in_a_row(rules: &VotingRules) -> Option<u32> {
     let views = if rules.is_pipelined { rules.rounds } else { 1 };
     let needed = views + u32::from(rules.votes_to == VotesTo::NextLeader);

@@ -220,7 +220,7 @@ pub struct BurstSpec {
     pub accounts: Option<u64>,
 }
 
-/// The kinds of transaction, as written and as meant.
+/// The kinds of transaction, with their names in a scenario.
 pub(in crate::scenario) const KINDS: [(&str, TxKind); 8] = [
     ("transfer", TxKind::Transfer),
     ("erc20", TxKind::Erc20),
@@ -232,7 +232,7 @@ pub(in crate::scenario) const KINDS: [(&str, TxKind); 8] = [
     ("rollup", TxKind::Rollup),
 ];
 
-/// Sizes of swaps, where none are given.
+/// The default sizes of swaps.
 pub(super) const TRADE: TradePlan = TradePlan {
     median_ppm: 100,
     p90_ppm: 10_000_000,
@@ -245,7 +245,9 @@ pub(super) const TRADE: TradePlan = TradePlan {
 pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     spec: Option<&WorkloadSpec>,
-    (gas_limit, block_limits, base_fee_wei): (u64, BlockLimits, u64),
+    gas_limit: u64,
+    block_limits: BlockLimits,
+    base_fee_wei: u64,
 ) -> Result<(WorkloadPlan, Option<ApplicationPlan>), ScenarioError> {
     if let Some(extension) = crate::scenario::extensions::resolve(context, "workload")? {
         return Ok((WorkloadPlan::External(extension), None));
@@ -256,28 +258,29 @@ pub(in crate::scenario) fn resolve(
         WorkloadSpec::Opaque(OpaqueSpec { rate, size, bundle }) => Ok(WorkloadPlan::Opaque(OpaquePlan {
             rate_milli_tps: context.between(
                 "workload.rate",
-                rate.map_or(10_000_000, |own| own.0),
+                rate.map_or(10_000_000, |rate| rate.0),
                 (1, limits::TX_RATE_MAX_MILLI),
                 TxRate,
             )?,
             size_bytes: context.between(
                 "workload.size",
-                size.map_or(300, |own| own.0),
+                size.map_or(300, |size| size.0),
                 (1, 1_000_000),
                 Size,
             )?,
             bundle_ns: context.between(
                 "workload.bundle",
-                bundle.map_or(100_000_000, |own| own.0),
+                bundle.map_or(100_000_000, |interval| interval.0),
                 (1_000_000, 60_000_000_000),
                 duration,
             )?,
         })),
         WorkloadSpec::Users(spec) => {
             let users = users(context, "workload", spec)?;
-            if let Some(own) = &spec.application {
+            if let Some(application_spec) = &spec.application {
                 let block = (gas_limit, Site::of_chain(block_limits.fork, base_fee_wei));
-                application = Some(application::resolve(context, ("workload", own), &users, block)?);
+                application =
+                    Some(application::resolve(context, "workload", application_spec, &users, block)?);
             }
             Ok(WorkloadPlan::Users(users))
         }
@@ -327,7 +330,7 @@ fn blocks(context: &Context<'_>, choice: &str, paths: &PathsSpec) -> Result<Bloc
     Ok(BlocksPlan { files })
 }
 
-/// People, described in `section`.
+/// Resolves the users described in `section`.
 pub(in crate::scenario) fn users(
     context: &Context<'_>,
     section: &str,
@@ -347,7 +350,7 @@ pub(in crate::scenario) fn users(
             Delivery::Leaders { ahead: count("delivery", Some(ahead), 2, 1, 64)? }
         }
     };
-    // Batches always go to all nodes, so it makes no difference whether the scenario says so.
+    // Batches always go to all nodes, so it makes no difference whether the scenario sets that.
     let has_batches = section == "workload"
         && context.tree.find("chain.batches").is_some_and(|order| order.as_text().is_some());
     let default_bundle =
@@ -364,7 +367,7 @@ pub(in crate::scenario) fn users(
     let burst = spec
         .burst
         .as_ref()
-        .map(|spec| burst(context, (section, spec), &mix, (accounts, instances)))
+        .map(|spec| burst(context, section, spec, &mix, accounts, instances))
         .transpose()?;
     let trade = match &spec.trade {
         None => None,
@@ -423,22 +426,22 @@ pub(in crate::scenario) fn users(
     })
 }
 
-/// Kinds whose contracts are programs.
+/// The kinds whose contracts are WASM programs.
 fn programs(context: &Context<'_>, section: &str, spec: &UsersSpec) -> Result<Vec<TxKind>, ScenarioError> {
     const PROGRAMS: [TxKind; 3] = [TxKind::Erc20, TxKind::Swap, TxKind::Compute];
     let here = format!("{section}.wasm");
-    let mut found = Vec::new();
+    let mut kinds = Vec::new();
     for name in spec.wasm.iter().flatten() {
         let known = KINDS.iter().filter(|(_, kind)| PROGRAMS.contains(kind));
         let Some((_, kind)) = known.clone().find(|(known, _)| known == name) else {
             let problem = format!("there is no program in WASM for `{name}`");
             return Err(context.error(&here, problem).allowed(name, known.map(|known| known.0)));
         };
-        found.push(*kind);
+        kinds.push(*kind);
     }
-    found.cold_sort();
-    found.dedup();
-    Ok(found)
+    kinds.cold_sort();
+    kinds.dedup();
+    Ok(kinds)
 }
 
 pub(super) fn mix(
@@ -492,9 +495,11 @@ impl Context<'_> {
 /// The application in demand, given the mix and the number of instances.
 fn burst(
     context: &Context<'_>,
-    (section, spec): (&str, &BurstSpec),
+    section: &str,
+    spec: &BurstSpec,
     mix: &[(TxKind, u64)],
-    (accounts, instances): (u32, u32),
+    accounts: u32,
+    instances: u32,
 ) -> Result<BurstPlan, ScenarioError> {
     let field = |name: &str| format!("{section}.burst.{name}");
     let unknown = |problem: String| {
@@ -526,7 +531,7 @@ fn burst(
     }
     let factor_ppm =
         context.between(&field("factor"), spec.factor.0, (1_000_000 + 1, limits::SCALE_PPM.1), Factor)?;
-    let own = spec.accounts.unwrap_or(u64::from(accounts));
+    let burst_accounts = spec.accounts.unwrap_or(u64::from(accounts));
     let most = limits::ACCOUNTS_MAX - u64::from(accounts);
     Ok(BurstPlan {
         kind: *kind,
@@ -534,23 +539,23 @@ fn burst(
         from_ns: spec.from.0,
         until_ns: spec.until.0,
         factor_ppm,
-        accounts: context.count_u32(&field("accounts"), Some(own), 1, most.max(1))?,
+        accounts: context.count_u32(&field("accounts"), Some(burst_accounts), 1, most.max(1))?,
     })
 }
 
-pub(in crate::scenario) fn written(plan: &WorkloadPlan, application: Option<&ApplicationPlan>) -> Node {
-    match plan {
+pub(in crate::scenario) fn written(workload: &WorkloadPlan, application: Option<&ApplicationPlan>) -> Node {
+    match workload {
         WorkloadPlan::Empty => choice("Empty"),
-        WorkloadPlan::Opaque(own) => Group::default()
-            .with("rate", quantity(TxRate(own.rate_milli_tps)))
-            .with("size", quantity(Size(own.size_bytes)))
-            .with("bundle", quantity(Duration(own.bundle_ns)))
+        WorkloadPlan::Opaque(opaque) => Group::default()
+            .with("rate", quantity(TxRate(opaque.rate_milli_tps)))
+            .with("size", quantity(Size(opaque.size_bytes)))
+            .with("bundle", quantity(Duration(opaque.bundle_ns)))
             .choice("Opaque"),
         WorkloadPlan::Fill(kind) => with("Fill", written_fill(*kind)),
-        WorkloadPlan::Users(own) => written_users(own, application).choice("Users"),
-        WorkloadPlan::Blocks(own) => with("Blocks", written_files(own)),
-        WorkloadPlan::External(own) => crate::scenario::extensions::written(own),
-        WorkloadPlan::Fused(own) => with("Fused", written_files(own)),
+        WorkloadPlan::Users(users) => written_users(users, application).choice("Users"),
+        WorkloadPlan::Blocks(blocks) => with("Blocks", written_files(blocks)),
+        WorkloadPlan::External(extension) => crate::scenario::extensions::written(extension),
+        WorkloadPlan::Fused(blocks) => with("Fused", written_files(blocks)),
     }
 }
 
@@ -578,61 +583,64 @@ fn written_fill(kind: FillPlan) -> Node {
     }
 }
 
-fn written_files(own: &BlocksPlan) -> Node {
-    match own.files.as_slice() {
+fn written_files(blocks: &BlocksPlan) -> Node {
+    match blocks.files.as_slice() {
         [one] => text(one),
         files => list(files.iter().map(|file| text(file)).collect()),
     }
 }
 
-/// People who send transactions.
-pub(super) fn written_users(plan: &UsersPlan, own: Option<&ApplicationPlan>) -> Group {
-    let delivery = match plan.delivery {
+/// The keys of the users who send transactions.
+pub(super) fn written_users(users: &UsersPlan, application: Option<&ApplicationPlan>) -> Group {
+    let delivery = match users.delivery {
         Delivery::Gossip => choice("Gossip"),
         Delivery::Leaders { ahead } => with("Leaders", whole(ahead)),
     };
-    let hot_spot = if plan.zipf_ppm == 0 { choice("Uniform") } else { with("Zipf", real(plan.zipf_ppm)) };
-    let trade = plan.trade.map(|trade| {
+    let hot_spot = if users.zipf_ppm == 0 { choice("Uniform") } else { with("Zipf", real(users.zipf_ppm)) };
+    let trade = users.trade.map(|trade| {
         Group::default()
             .with("median", real(trade.median_ppm))
             .with("p90", quantity(Factor(trade.p90_ppm)))
             .node()
     });
     Group::default()
-        .with("rate", quantity(TxRate(plan.rate_milli_tps)))
+        .with("rate", quantity(TxRate(users.rate_milli_tps)))
         .with("hot_spot", hot_spot)
-        .with("mix", names(plan.mix.iter().map(|(kind, share)| (kind_name(*kind).to_owned(), whole(*share)))))
-        .with("accounts", whole(plan.accounts))
-        .with("instances", whole(plan.instances))
-        .with("compute_iterations", whole(plan.compute_iterations))
-        .with("max_fee", quantity(Price(plan.max_fee_median_wei)))
-        .with("max_fee_p90", quantity(Factor(plan.max_fee_p90_ppm)))
+        .with(
+            "mix",
+            names(users.mix.iter().map(|(kind, share)| (kind_name(*kind).to_owned(), whole(*share)))),
+        )
+        .with("accounts", whole(users.accounts))
+        .with("instances", whole(users.instances))
+        .with("compute_iterations", whole(users.compute_iterations))
+        .with("max_fee", quantity(Price(users.max_fee_median_wei)))
+        .with("max_fee_p90", quantity(Factor(users.max_fee_p90_ppm)))
         .with("delivery", delivery)
-        .with("bundle", quantity(Duration(plan.bundle_ns)))
-        .with("rpc_nodes_per_region", whole(plan.rpc_nodes_per_region))
-        .maybe("burst", plan.burst.as_ref().map(written_burst))
+        .with("bundle", quantity(Duration(users.bundle_ns)))
+        .with("rpc_nodes_per_region", whole(users.rpc_nodes_per_region))
+        .maybe("burst", users.burst.as_ref().map(written_burst))
         .maybe("trade", trade)
-        .with("wasm", list(plan.wasm.iter().map(|kind| text(kind_name(*kind))).collect()))
-        .maybe("application", own.map(application::written))
+        .with("wasm", list(users.wasm.iter().map(|kind| text(kind_name(*kind))).collect()))
+        .maybe("application", application.map(application::written))
 }
 
-fn written_burst(plan: &BurstPlan) -> Node {
+fn written_burst(burst: &BurstPlan) -> Node {
     Group::default()
-        .with("app", text(&format!("{}/{}", kind_name(plan.kind), plan.instance)))
-        .with("from", quantity(Duration(plan.from_ns)))
-        .with("until", quantity(Duration(plan.until_ns)))
-        .with("factor", quantity(Factor(plan.factor_ppm)))
-        .with("accounts", whole(plan.accounts))
+        .with("app", text(&format!("{}/{}", kind_name(burst.kind), burst.instance)))
+        .with("from", quantity(Duration(burst.from_ns)))
+        .with("until", quantity(Duration(burst.until_ns)))
+        .with("factor", quantity(Factor(burst.factor_ppm)))
+        .with("accounts", whole(burst.accounts))
         .node()
 }
 
 pub(in crate::scenario) fn described(chain: &ChainModel) -> String {
     match &chain.workload {
         WorkloadPlan::Empty => "none".to_owned(),
-        WorkloadPlan::Opaque(own) => {
-            format!("{} of opaque transactions of {}", TxRate(own.rate_milli_tps), Size(own.size_bytes))
+        WorkloadPlan::Opaque(opaque) => {
+            format!("{} of opaque transactions of {}", TxRate(opaque.rate_milli_tps), Size(opaque.size_bytes))
         }
-        WorkloadPlan::External(own) => own.to_string(),
+        WorkloadPlan::External(extension) => extension.to_string(),
         WorkloadPlan::Fill(with) => format!("blocks full of {}", with.contents()),
         WorkloadPlan::Blocks(b) => format!("{} recorded blocks", thousands(b.files.len() as u64)),
         WorkloadPlan::Fused(b) => {
@@ -667,13 +675,13 @@ pub(in crate::scenario) fn described(chain: &ChainModel) -> String {
     }
 }
 
-/// Contracts that are programs in WASM.
+/// Describes the contracts that are WASM programs.
 pub(super) fn in_wasm(kinds: &[TxKind]) -> String {
     let names: Vec<&str> = kinds.iter().map(|kind| kind_name(*kind)).collect();
     if names.is_empty() { String::new() } else { format!("; in WASM: {}", names.join(", ")) }
 }
 
-pub(super) fn warnings(context: &Context<'_>, Subject { plan, chain, .. }: Subject<'_>) {
+pub(super) fn warnings(context: &Context<'_>, Subject { plan: model, chain, .. }: Subject<'_>) {
     let Some(users) = chain.workload.users() else { return };
     users_warnings(context, "workload", users, false);
     if users.mix.iter().all(|(kind, _)| *kind == TxKind::Transfer) && chain.limits.fork == Fork::Osaka {
@@ -704,17 +712,17 @@ pub(super) fn warnings(context: &Context<'_>, Subject { plan, chain, .. }: Subje
         context.warn(if is_default { "chain.slot" } else { bundle }, message);
     }
     if let Some(burst) = &users.burst {
-        let end_ns = plan.end_ns().unwrap_or(u64::MAX);
+        let end_ns = model.end_ns().unwrap_or(u64::MAX);
         if burst.from_ns >= end_ns {
             if_written(context, "workload.burst.from", &format!("the run ends at {}", Duration(end_ns)));
         }
-        let first_ns = chain.consensus.interval_ns().saturating_mul(u64::from(plan.slots_of(chain).0) + 1);
+        let first_ns = chain.consensus.interval_ns().saturating_mul(u64::from(model.slots_of(chain).0) + 1);
         if burst.from_ns <= first_ns {
             let why = "it begins before anything is measured: there is nothing to compare it with";
             context.warn("workload.burst.from", why);
         }
     }
-    if matches!(&chain.fee_market, FeeMarketPlan::Windows(own) if own.floor_wei != chain.initial_base_fee_wei)
+    if matches!(&chain.fee_market, FeeMarketPlan::Windows(windows) if windows.floor_wei != chain.initial_base_fee_wei)
     {
         if_written(context, "chain.base_fee", "the first block costs the market's `floor`");
     }

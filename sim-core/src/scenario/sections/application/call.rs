@@ -6,7 +6,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 
-/// What stands between the contract and the sender in [`CallSpec::to`]. That struct has no default, so a further field would break
+/// The separator between the contract and the sender in [`CallSpec::to`]. That struct has no default, so a further field would break
 /// every program that constructs one.
 const FROM: &str = " from ";
 

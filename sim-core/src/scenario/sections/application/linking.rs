@@ -12,7 +12,7 @@ pub(super) struct Linker<'a> {
     linked: BTreeMap<&'a str, Qualified>,
 }
 
-/// A source file's name without its folders and its ending.
+/// A source file's name without its folders and extension.
 fn stem(file: &str) -> &str {
     let name = file.rsplit(['/', '\\']).next().unwrap_or(file);
     name.split('.').next().unwrap_or(name)
@@ -33,29 +33,31 @@ impl<'a> Linker<'a> {
     pub fn find(&mut self, wanted: &Qualified) -> Result<String, String> {
         let (file, name, whole) = (wanted.file.as_deref(), wanted.name.as_str(), wanted.to_string());
         let is_same_file =
-            |own: &Qualified| own.file.as_deref().zip(file).is_none_or(|(a, b)| is_one_file(a, b));
-        let agrees = |own: Option<&Qualified>| own.is_none_or(|own| own.name == name && is_same_file(own));
+            |identity: &Qualified| identity.file.as_deref().zip(file).is_none_or(|(a, b)| is_one_file(a, b));
+        let agrees = |identity: Option<&Qualified>| {
+            identity.is_none_or(|identity| identity.name == name && is_same_file(identity))
+        };
         let is_in_path = |spec: &ContractSpec| {
             let words: Vec<&str> =
                 spec.artifact.iter().flat_map(|path| path.split(['/', '\\', '.'])).collect();
             file.is_some_and(|file| words.contains(&stem(file)) && words.contains(&name))
         };
         // From the strongest evidence to the weakest.
-        let rank = |spec: &ContractSpec, own: Option<&Qualified>| match &spec.library {
+        let rank = |spec: &ContractSpec, identity: Option<&Qualified>| match &spec.library {
             Some(stated) => (*stated == whole).then_some(0),
-            None if own == Some(wanted) => Some(1),
-            None if !agrees(own) => None,
-            None if own.is_some() || is_in_path(spec) => Some(2),
+            None if identity == Some(wanted) => Some(1),
+            None if !agrees(identity) => None,
+            None if identity.is_some() || is_in_path(spec) => Some(2),
             None => (spec.name == name).then_some(3),
         };
         // Among equals, the one with the library's name.
         let ranked = self
             .contracts
             .iter()
-            .filter_map(|(spec, own)| Some(((rank(spec, *own)?, spec.name != name), *spec)));
+            .filter_map(|(spec, identity)| Some(((rank(spec, *identity)?, spec.name != name), *spec)));
         let mut ranked: Vec<_> = ranked.collect();
         ranked.cold_sort_by_key(|(rank, _)| *rank);
-        let found: &'a ContractSpec = match ranked[..] {
+        let best: &'a ContractSpec = match ranked[..] {
             [] => return Err(format!("the library `{name}` is not linked: no contract is `{whole}`")),
             [(best, one), (next, other), ..] if best == next => {
                 return Err(format!(
@@ -65,10 +67,10 @@ impl<'a> Linker<'a> {
             }
             [(_, best), ..] => best,
         };
-        let earlier = self.linked.entry(&found.name).or_insert_with(|| wanted.clone());
+        let earlier = self.linked.entry(&best.name).or_insert_with(|| wanted.clone());
         if earlier.file.as_deref().zip(file).is_some_and(|(one, other)| !is_one_file(one, other)) {
-            return Err(format!("`{}` cannot be both the library `{earlier}` and `{whole}`", found.name));
+            return Err(format!("`{}` cannot be both the library `{earlier}` and `{whole}`", best.name));
         }
-        Ok(found.name.clone())
+        Ok(best.name.clone())
     }
 }

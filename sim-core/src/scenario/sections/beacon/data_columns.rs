@@ -39,7 +39,7 @@ pub(super) fn resolve(
     spec: &DataColumnsSpec,
     blobs: Option<&BlobPlan>,
 ) -> Result<Option<DataColumnsPlan>, ScenarioError> {
-    if blobs.is_none_or(|own| own.sampling == Sampling::Full) {
+    if blobs.is_none_or(|blobs| blobs.sampling == Sampling::Full) {
         if_written(context, "chain.data_columns", "the chain has no blobs in columns; see `chain.blobs`");
         return Ok(None);
     }
@@ -63,25 +63,25 @@ pub(super) fn resolve(
 pub(super) fn add_observers(
     context: &Context<'_>,
     scope: &ScopeSpec,
-    plan: &mut Model,
+    model: &mut Model,
     index: usize,
 ) -> Result<(), ScenarioError> {
     const KEY: &str = "chain.data_columns.observers";
-    if plan.chains[index].beacon.as_ref().is_none_or(|own| own.data_columns.is_none()) {
+    if model.chains[index].beacon.as_ref().is_none_or(|beacon| beacon.data_columns.is_none()) {
         return Ok(());
     }
-    let of = {
-        let population = LazyCell::new(|| Population::of(plan));
-        let of = selector::resolve(context, KEY, scope, plan, &population)?;
-        if !population.select(of).contains(&true) {
-            context.warn(KEY, format!("{} selects no node", written_scope(of, plan).to_ron()));
+    let observers = {
+        let population = LazyCell::new(|| Population::of(model));
+        let observers = selector::resolve(context, KEY, scope, model, &population)?;
+        if !population.select(observers).contains(&true) {
+            context.warn(KEY, format!("{} selects no node", written_scope(observers, model).to_ron()));
         }
-        of
+        observers
     };
-    plan.chains[index]
+    model.chains[index]
         .beacon
         .iter_mut()
-        .flat_map(|own| &mut own.data_columns)
-        .for_each(|own| own.observers = Some(of));
+        .flat_map(|beacon| &mut beacon.data_columns)
+        .for_each(|columns| columns.observers = Some(observers));
     Ok(())
 }

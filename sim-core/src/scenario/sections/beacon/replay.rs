@@ -1,4 +1,4 @@
-//! A table of slots in the chain that replays it: what it sets there, and what of it has no effect.
+//! A table of slots in the chain that replays it: what it sets there, and which parts have no effect.
 
 use crate::consensus::measured_slots::ReplayedSlots;
 use crate::scenario::model::Model;
@@ -8,16 +8,16 @@ use crate::scenario::units::Duration;
 use crate::scenario::warnings::if_minor;
 
 const KEY: &str = "chain.publication.slots";
-/// A plan is stored with its results, so it keeps only the rows of a run that is so many times longer, and those of its drain.
+/// A model is stored with its results, so it keeps only the rows of a run that is this many times longer, and those of its drain.
 const LONGER: usize = 4;
 const DRAIN_SLOTS: usize = 1_024;
 
 /// Fits the table of the chain at `index`, if it has one, to the run.
-pub(super) fn fit(context: &Context<'_>, plan: &mut Model, index: usize) {
-    let (warm_up, measured) = plan.slots_of(&plan.chains[index]);
+pub(super) fn fit(context: &Context<'_>, model: &mut Model, index: usize) {
+    let (warm_up, measured) = model.slots_of(&model.chains[index]);
     let measured = measured as usize;
-    let chain = &mut plan.chains[index];
-    let (clock, max_blobs) = (chain.consensus.clock(), chain.blobs.as_ref().map(|own| own.max_blobs()));
+    let chain = &mut model.chains[index];
+    let (clock, max_blobs) = (chain.consensus.clock(), chain.blobs.as_ref().map(|blobs| blobs.max_blobs()));
     let Some(BeaconPlan { publication: Some(publication), relays, epochs, blob_pool, .. }) =
         &mut chain.beacon
     else {
@@ -36,10 +36,10 @@ pub(super) fn fit(context: &Context<'_>, plan: &mut Model, index: usize) {
     }
     rows.truncate(LONGER * measured + DRAIN_SLOTS);
 
-    let epoch_slots = epochs.as_ref().map_or(1, |own| u64::from(own.slots));
+    let epoch_slots = epochs.as_ref().map_or(1, |epochs| u64::from(epochs.slots));
     let shifts = (u64::from(warm_up) + 1..).zip(rows.iter().take(measured));
     let shifts: Vec<u64> = shifts
-        .filter_map(|(own, row)| Some((row.slot? + epoch_slots - own % epoch_slots) % epoch_slots))
+        .filter_map(|(run_slot, row)| Some((row.slot? + epoch_slots - run_slot % epoch_slots) % epoch_slots))
         .collect();
     if shifts.iter().any(|shift| *shift > 0) {
         let remedy = match shifts.iter().all(|shift| *shift == shifts[0]) {
@@ -60,7 +60,7 @@ pub(super) fn fit(context: &Context<'_>, plan: &mut Model, index: usize) {
     rows.iter_mut().for_each(|row| _ = row.published_ns.take_if(|ns| *ns >= slot_ns));
 
     if rows.iter().any(|row| row.is_relayed.is_some()) {
-        if relays.as_ref().is_some_and(|own| own.share_ppm > 0) {
+        if relays.as_ref().is_some_and(|relays| relays.share_ppm > 0) {
             if_minor(
                 context,
                 "chain.relays.share",
@@ -73,10 +73,10 @@ pub(super) fn fit(context: &Context<'_>, plan: &mut Model, index: usize) {
     }
 
     let Some(most) = rows.iter().take(measured).filter_map(|row| row.blobs).max() else { return };
-    let own = ["chain.blobs.others", "chain.blob_pool.blobs"]
+    let blobs_key = ["chain.blobs.others", "chain.blob_pool.blobs"]
         .into_iter()
         .find(|key| context.tree.find(key).is_some());
-    match (own, max_blobs.filter(|_| blob_pool.is_some())) {
+    match (blobs_key, max_blobs.filter(|_| blob_pool.is_some())) {
         (Some(key), _) => warn(format!("blocks have the blobs of `{key}` instead of these")),
         (None, None) => warn("blocks get its blobs only with `chain.blobs` and `chain.blob_pool`".to_owned()),
         (None, Some(max_blobs)) => {

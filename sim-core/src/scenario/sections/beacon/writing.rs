@@ -16,26 +16,27 @@ use crate::scenario::units::{Duration, Factor, Share, Size};
 use crate::scenario::written::group::{Group, choice, flag, names, quantity, real, text, whole};
 
 /// Adds the keys to a chain's section `chain`.
-pub(in crate::scenario) fn written(group: Group, chain: &ChainModel, plan: &Model) -> Group {
+pub(in crate::scenario) fn written(group: Group, chain: &ChainModel, model: &Model) -> Group {
     let none = BeaconPlan::default();
-    let (own, is_epbs) = (chain.beacon.as_ref().unwrap_or(&none), chain.consensus.clock().payload.is_some());
-    let has_table = own.replayed().is_some_and(|own| own.sets_blobs);
+    let (beacon, is_epbs) =
+        (chain.beacon.as_ref().unwrap_or(&none), chain.consensus.clock().payload.is_some());
+    let has_table = beacon.replayed().is_some_and(|table| table.sets_blobs);
     let groups = [
-        ("publication", own.publication.as_ref().map(|own| publication(own, plan))),
-        ("relays", own.relays.as_ref().map(|own| relays(own, chain, plan))),
-        ("epochs", own.epochs.as_ref().map(epochs)),
-        ("attestations", own.epochs.as_ref().map(|own| attestations(&own.attestations, is_epbs))),
+        ("publication", beacon.publication.as_ref().map(|rules| publication(rules, model))),
+        ("relays", beacon.relays.as_ref().map(|rules| relays(rules, chain, model))),
+        ("epochs", beacon.epochs.as_ref().map(epochs)),
+        ("attestations", beacon.epochs.as_ref().map(|epochs| attestations(&epochs.attestations, is_epbs))),
         (
             "blob_pool",
-            own.blob_pool.as_ref().map(|own| blob_pool(own, chain.consensus.interval_ns(), has_table)),
+            beacon.blob_pool.as_ref().map(|pool| blob_pool(pool, chain.consensus.interval_ns(), has_table)),
         ),
-        ("data_columns", own.data_columns.as_ref().map(|own| data_columns(own, plan))),
-        ("proofs", own.proofs.as_ref().map(|own| proofs(own, &chain.name, plan))),
-        ("demand", own.demand.as_ref().map(|own| text(&own.name))),
+        ("data_columns", beacon.data_columns.as_ref().map(|columns| data_columns(columns, model))),
+        ("proofs", beacon.proofs.as_ref().map(|rules| proofs(rules, &chain.name, model))),
+        ("demand", beacon.demand.as_ref().map(|series| text(&series.name))),
     ];
     // A further chain would inherit what the first one has.
     let inherits =
-        plan.chains.first().is_some_and(|first| first.name != chain.name && first.beacon.is_some());
+        model.chains.first().is_some_and(|first| first.name != chain.name && first.beacon.is_some());
     groups.into_iter().fold(group, |group, (key, value)| {
         group.maybe(key, value.or_else(|| inherits.then(|| choice("None"))))
     })
@@ -45,8 +46,8 @@ fn time(ns: u64) -> Node {
     quantity(Duration(ns))
 }
 
-fn publication(own: &PublicationPlan, plan: &Model) -> Node {
-    let rule = match &own.time {
+fn publication(publication: &PublicationPlan, model: &Model) -> Node {
+    let rule = match &publication.time {
         PublicationTime::Measured { relayed, .. } => Group::default().with("measured", text(&relayed.name)),
         PublicationTime::Drawn(_) => Group::default().with("slots", text(MAINNET)),
         PublicationTime::Replayed(table) => Group::default().with("slots", text(&table.name)),
@@ -55,105 +56,105 @@ fn publication(own: &PublicationPlan, plan: &Model) -> Node {
             Group::default().with("margin", time(*margin_ns)).with("per_mb", time(*per_mb_ns))
         }
     };
-    let region = own.region.map(|region| text(&region_name(&plan.network.latency, region.into())));
-    let usual_ns = if let PublicationTime::Drawn(slots) = &own.time { slots.per_blob_ns } else { 0 };
-    rule.maybe("per_blob", (own.per_blob_ns != usual_ns).then(|| time(own.per_blob_ns)))
-        .with("share", real(own.share_ppm))
-        .with("missed", real(own.missed_ppm))
+    let region = publication.region.map(|region| text(&region_name(&model.network.latency, region.into())));
+    let usual_ns = if let PublicationTime::Drawn(slots) = &publication.time { slots.per_blob_ns } else { 0 };
+    rule.maybe("per_blob", (publication.per_blob_ns != usual_ns).then(|| time(publication.per_blob_ns)))
+        .with("share", real(publication.share_ppm))
+        .with("missed", real(publication.missed_ppm))
         .maybe("region", region)
         .node()
 }
 
-fn relays(own: &RelaysPlan, model: &ChainModel, plan: &Model) -> Node {
-    let (chain, slot_ns) =
-        (model.name.as_str(), model.consensus.interval_ns().max(model.consensus.clock().attest_by_ns));
+fn relays(relays: &RelaysPlan, chain: &ChainModel, model: &Model) -> Node {
+    let (name, slot_ns) =
+        (chain.name.as_str(), chain.consensus.interval_ns().max(chain.consensus.clock().attest_by_ns));
     Group::default()
-        .with("share", real(own.share_ppm))
-        .maybe("count", (own.count > 0).then(|| whole(own.count)))
-        .with("builders", whole(own.builders))
-        .maybe("relay", machines::written(&own.relay, (chain, "relay"), &plan.network.latency))
-        .maybe("builder", machines::written(&own.builder, (chain, "builder"), &plan.network.latency))
-        .maybe("private", model.workload.users().map(|_| real(own.private_ppm)))
-        .maybe("cutoff", (own.count > 0).then(|| time(own.cutoff_ns.unwrap_or(slot_ns))))
+        .with("share", real(relays.share_ppm))
+        .maybe("count", (relays.count > 0).then(|| whole(relays.count)))
+        .with("builders", whole(relays.builders))
+        .maybe("relay", machines::written(&relays.relay, (name, "relay"), &model.network.latency))
+        .maybe("builder", machines::written(&relays.builder, (name, "builder"), &model.network.latency))
+        .maybe("private", chain.workload.users().map(|_| real(relays.private_ppm)))
+        .maybe("cutoff", (relays.count > 0).then(|| time(relays.cutoff_ns.unwrap_or(slot_ns))))
         .node()
 }
 
-fn epochs(own: &EpochsPlan) -> Node {
+fn epochs(epochs: &EpochsPlan) -> Node {
     Group::default()
-        .with("slots", whole(own.slots))
-        .with("transition", time(own.transition_ns))
-        .with("first_block", time(own.first_block_ns))
-        .with("until_final", flag(own.until_final))
-        .maybe("adversary", (!is_adversary_ppm(&own.adversary_ppm)).then(|| real(own.adversary_ppm)))
+        .with("slots", whole(epochs.slots))
+        .with("transition", time(epochs.transition_ns))
+        .with("first_block", time(epochs.first_block_ns))
+        .with("until_final", flag(epochs.until_final))
+        .maybe("adversary", (!is_adversary_ppm(&epochs.adversary_ppm)).then(|| real(epochs.adversary_ppm)))
         .maybe(
             "inactivity_quotient",
-            (!is_inactivity_quotient(&own.inactivity_quotient)).then(|| whole(own.inactivity_quotient)),
+            (!is_inactivity_quotient(&epochs.inactivity_quotient)).then(|| whole(epochs.inactivity_quotient)),
         )
         .node()
 }
 
-fn attestations(own: &AttestationsPlan, is_epbs: bool) -> Node {
-    let clients = own.clients.iter().map(|client| (client.name.clone(), whole(client.weight)));
+fn attestations(attestations: &AttestationsPlan, is_epbs: bool) -> Node {
+    let clients = attestations.clients.iter().map(|client| (client.name.clone(), whole(client.weight)));
     Group::default()
-        .with("validators", whole(own.validators))
-        .with("aggregators", whole(own.aggregators))
-        .maybe("aggregator_hardware", own.aggregator_hardware.as_deref().map(text))
-        .with("subnets_per_node", whole(own.subnets_per_node))
-        .with("verify", time(own.verify_ns))
-        .with("verify_aggregate", time(own.verify_aggregate_ns))
-        .with("aggregation", time(own.aggregation_ns))
-        .with("import", time(own.import_ns))
-        .with("import_p90", quantity(Factor(own.import_p90_ppm)))
-        .with("clients", if own.clients.is_empty() { choice("None") } else { names(clients) })
-        .with("signing", time(own.signing_ns))
-        .with("waiting", real(own.waiting_ppm))
-        .maybe("in_block", (!is_epbs).then(|| quantity(Size(own.block_bytes))))
-        .with("bundle", quantity(Size(own.bundle_bytes)))
+        .with("validators", whole(attestations.validators))
+        .with("aggregators", whole(attestations.aggregators))
+        .maybe("aggregator_hardware", attestations.aggregator_hardware.as_deref().map(text))
+        .with("subnets_per_node", whole(attestations.subnets_per_node))
+        .with("verify", time(attestations.verify_ns))
+        .with("verify_aggregate", time(attestations.verify_aggregate_ns))
+        .with("aggregation", time(attestations.aggregation_ns))
+        .with("import", time(attestations.import_ns))
+        .with("import_p90", quantity(Factor(attestations.import_p90_ppm)))
+        .with("clients", if attestations.clients.is_empty() { choice("None") } else { names(clients) })
+        .with("signing", time(attestations.signing_ns))
+        .with("waiting", real(attestations.waiting_ppm))
+        .maybe("in_block", (!is_epbs).then(|| quantity(Size(attestations.block_bytes))))
+        .with("bundle", quantity(Size(attestations.bundle_bytes)))
         .node()
 }
 
 /// If it `has_table`, the blobs are those of `chain.publication.slots`.
-fn blob_pool(own: &BlobPoolPlan, slot_ns: u64, has_table: bool) -> Node {
+fn blob_pool(pool: &BlobPoolPlan, slot_ns: u64, has_table: bool) -> Node {
     // Only a default can be longer than the slot, and it would be refused if it were written.
-    let age = |at: usize| (own.ages_ns[at] <= slot_ns).then(|| time(own.ages_ns[at]));
+    let age = |at: usize| (pool.ages_ns[at] <= slot_ns).then(|| time(pool.ages_ns[at]));
     Group::default()
-        .maybe("blobs", own.blobs.as_ref().filter(|_| !has_table).map(|blobs| text(&blobs.name)))
-        .with("per_transaction", whole(own.per_transaction))
-        .with("private", real(own.private_ppm))
-        .with("providers", real(own.providers_ppm))
-        .with("cells", flag(own.cells))
+        .maybe("blobs", pool.blobs.as_ref().filter(|_| !has_table).map(|blobs| text(&blobs.name)))
+        .with("per_transaction", whole(pool.per_transaction))
+        .with("private", real(pool.private_ppm))
+        .with("providers", real(pool.providers_ppm))
+        .with("cells", flag(pool.cells))
         .maybe("min_age", age(0))
         .maybe("max_age", age(1))
         .node()
 }
 
-fn data_columns(own: &DataColumnsPlan, plan: &Model) -> Node {
+fn data_columns(columns: &DataColumnsPlan, model: &Model) -> Node {
     Group::default()
-        .with("smallest_stake_eth", whole(own.smallest_stake_eth))
-        .with("verify", time(own.verify_ns))
-        .with("verify_cell", time(own.verify_cell_ns))
-        .with("extend", time(own.extend_ns))
-        .with("reconstruct", time(own.reconstruct_ns))
-        .maybe("observers", own.observers.map(|of| written_scope(of, plan)))
+        .with("smallest_stake_eth", whole(columns.smallest_stake_eth))
+        .with("verify", time(columns.verify_ns))
+        .with("verify_cell", time(columns.verify_cell_ns))
+        .with("extend", time(columns.extend_ns))
+        .with("reconstruct", time(columns.reconstruct_ns))
+        .maybe("observers", columns.observers.map(|scope| written_scope(scope, model)))
         .node()
 }
 
-fn proofs(own: &ProofsPlan, chain: &str, plan: &Model) -> Node {
+fn proofs(proofs: &ProofsPlan, chain: &str, model: &Model) -> Node {
     Group::default()
-        .with("provers", whole(own.provers))
-        .maybe("prover", machines::written(&own.prover, (chain, "prover"), &plan.network.latency))
-        .with("needed", whole(own.needed))
-        .with("delay", time(own.delay_ns))
-        .with("per_mgas", time(own.per_mgas_ns))
-        .with("size", quantity(Size(own.bytes)))
-        .with("verify", time(own.verify_ns))
+        .with("provers", whole(proofs.provers))
+        .maybe("prover", machines::written(&proofs.prover, (chain, "prover"), &model.network.latency))
+        .with("needed", whole(proofs.needed))
+        .with("delay", time(proofs.delay_ns))
+        .with("per_mgas", time(proofs.per_mgas_ns))
+        .with("size", quantity(Size(proofs.bytes)))
+        .with("verify", time(proofs.verify_ns))
         .node()
 }
 
 /// The mechanisms in words, each after a semicolon.
-pub(in crate::scenario) fn described(plan: &BeaconPlan) -> String {
+pub(in crate::scenario) fn described(beacon: &BeaconPlan) -> String {
     let clauses = [
-        plan.publication.as_ref().map(|own| match &own.time {
+        beacon.publication.as_ref().map(|publication| match &publication.time {
             PublicationTime::Measured { relayed, .. } => {
                 format!("publication times from \"{}\"", relayed.name)
             }
@@ -166,25 +167,25 @@ pub(in crate::scenario) fn described(plan: &BeaconPlan) -> String {
                 format!("latest safe publication with a margin of {}", Duration(*margin_ns))
             }
         }),
-        plan.relays.as_ref().map(|own| match plan.replayed() {
+        beacon.relays.as_ref().map(|relays| match beacon.replayed() {
             Some(table) if table.rows.iter().any(|row| row.is_relayed.is_some()) => {
                 "its relayed blocks from builders".to_owned()
             }
-            _ => format!("{} of the blocks from builders", Share(own.share_ppm)),
+            _ => format!("{} of the blocks from builders", Share(relays.share_ppm)),
         }),
-        plan.epochs.as_ref().map(|own| {
+        beacon.epochs.as_ref().map(|epochs| {
             format!(
                 "{} validators in epochs of {} slots",
-                thousands(own.attestations.validators.into()),
-                own.slots
+                thousands(epochs.attestations.validators.into()),
+                epochs.slots
             )
         }),
-        plan.blob_pool.as_ref().map(|own| {
-            if own.providers_ppm < 1_000_000 { "a sparse blobpool" } else { "a blobpool" }.to_owned()
+        beacon.blob_pool.as_ref().map(|pool| {
+            if pool.providers_ppm < 1_000_000 { "a sparse blobpool" } else { "a blobpool" }.to_owned()
         }),
-        plan.proofs
-            .as_ref()
-            .map(|own| format!("{} of {} proofs of {} needed", own.needed, own.provers, Size(own.bytes))),
+        beacon.proofs.as_ref().map(|proofs| {
+            format!("{} of {} proofs of {} needed", proofs.needed, proofs.provers, Size(proofs.bytes))
+        }),
     ];
     clauses.into_iter().flatten().map(|clause| format!("; {clause}")).collect()
 }

@@ -69,21 +69,21 @@ fn bridge(
     fleets: &[FleetModel],
 ) -> Result<VenueBridge, ScenarioError> {
     let (context, count) = (keys.context, members.iter().map(|member| member.count).sum());
-    let plan = spec
+    let bridge = spec
         .kind
         .as_ref()
         .map(|kind| bridges::bridge(context, keys.path("kind"), count, kind))
         .transpose()?;
-    let has_relayers = plan.as_ref().is_none_or(|plan| matches!(plan.kind, BridgeKind::Intents { .. }));
+    let has_relayers = bridge.as_ref().is_none_or(|bridge| matches!(bridge.kind, BridgeKind::Intents { .. }));
     let misplaced = [
         (
             "kind.between",
-            plan.as_ref().is_some_and(|plan| plan.between.is_some()),
+            bridge.as_ref().is_some_and(|bridge| bridge.between.is_some()),
             "venues are named in the `between` beside `kind`",
         ),
         (
             "fee",
-            plan.is_some() && spec.fee.is_some(),
+            bridge.is_some() && spec.fee.is_some(),
             "the fee is that of the `kind`, as in `Intents(fee: 0.001)`",
         ),
         ("delay", !has_relayers && spec.delay.is_some(), "only `Intents` has relayers that could wait"),
@@ -94,10 +94,11 @@ fn bridge(
     let named = |name: &String| venue_named(context, &keys.path("between"), name, members);
     let rollups: Vec<u32> =
         members.iter().filter(|member| member.at < fleets.len()).map(|member| member.at as u32).collect();
-    let skips_l1 = rollups.len() < members.len() && plan.as_ref().is_some_and(|plan| plan.kind.is_interop());
+    let skips_l1 =
+        rollups.len() < members.len() && bridge.as_ref().is_some_and(|bridge| bridge.kind.is_interop());
     let between = spec.between.as_ref().map(|names| names.iter().map(named).collect()).transpose()?;
     let (flat_wei, delay_ns) = if has_relayers { (10_000 * GWEI, SECOND_NS) } else { (0, 0) };
-    let (name, kind) = plan.map(|plan| (plan.name, plan.kind)).unzip();
+    let (name, kind) = bridge.map(|bridge| (bridge.name, bridge.kind)).unzip();
     Ok(VenueBridge {
         between: between.or(skips_l1.then_some(rollups)),
         fee_ppm: share(keys, "fee", spec.fee, kind.as_ref().map_or(600, |kind| kind.fee_ppb() / 1_000))?,
@@ -138,7 +139,7 @@ pub(super) fn apart(economy: &EconomyModel, fleets: &[FleetModel]) -> Option<Str
 }
 
 pub(super) fn written(bridge: &VenueBridge, name: impl Fn(&u32) -> Node) -> Node {
-    let plan = bridge.name.clone().zip(bridge.kind.clone()).map(|(name, kind)| BridgePlan {
+    let explicit_bridge = bridge.name.clone().zip(bridge.kind.clone()).map(|(name, kind)| BridgePlan {
         name,
         between: None,
         kind,
@@ -146,9 +147,9 @@ pub(super) fn written(bridge: &VenueBridge, name: impl Fn(&u32) -> Node) -> Node
     let has_relayers = matches!(bridge.effective_kind(), BridgeKind::Intents { .. });
     Group::default()
         .maybe("between", bridge.between.as_ref().map(|fleets| list(fleets.iter().map(name).collect())))
-        .maybe("fee", plan.is_none().then(|| quantity(Share(bridge.fee_ppm))))
+        .maybe("fee", explicit_bridge.is_none().then(|| quantity(Share(bridge.fee_ppm))))
         .with("flat", quantity(Price(bridge.flat_wei)))
         .maybe("delay", has_relayers.then(|| quantity(Duration(bridge.delay_ns))))
-        .maybe("kind", plan.as_ref().map(bridges::written_bridge))
+        .maybe("kind", explicit_bridge.as_ref().map(bridges::written_bridge))
         .node()
 }

@@ -64,8 +64,10 @@ pub enum ClassPolicySpec {
 pub(super) fn resolve(
     context: &Context<'_>,
     specs: &[ClassSpec],
-    (plain, demand): (&ClassModel, &UsersSpec),
-    (members, latency): (&[Member], &LatencyTable),
+    plain: &ClassModel,
+    demand: &UsersSpec,
+    members: &[Member],
+    latency: &LatencyTable,
 ) -> Result<Vec<ClassModel>, ScenarioError> {
     context.at_most("economy.classes", specs.len(), CLASSES_MAX, "classes")?;
     let mut classes: Vec<ClassModel> = Vec::new();

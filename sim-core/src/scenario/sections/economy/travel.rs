@@ -33,17 +33,18 @@ pub struct TravelSpec {
     pub slippage: Option<Real>,
 }
 
-/// The plans of the classes that travel.
+/// Resolves the classes that travel.
 pub(super) fn resolve(
     context: &Context<'_>,
     spec: &EconomySpec,
     economy: &EconomyModel,
-    (members, venues): (&[Member], &[Venue]),
+    members: &[Member],
+    venues: &[Venue],
 ) -> Result<Vec<TravellersPlan>, ScenarioError> {
     let all = economy.as_fleet(venues);
     let first_of =
         |fleet: u32| venues.iter().position(|venue| venue.fleet == fleet as usize).map(|at| at as u64);
-    let mut plans = Vec::new();
+    let mut travelling_classes = Vec::new();
     for (index, (spec, class)) in spec.classes.iter().flatten().zip(&economy.classes).enumerate() {
         let Some(ClassPolicySpec::Travel(travel)) = spec.policy.clone() else { continue };
         let path = format!("economy.classes.{index}.policy");
@@ -61,26 +62,26 @@ pub(super) fn resolve(
             target: target.and_then(first_of),
             ..TravellersSpec::default()
         };
-        let plan = bridges::of_class(context, path, &as_travellers, &all)?;
-        if !matches!(plan.policy, PolicyPlan::Bridge { .. } | PolicyPlan::Move { .. }) {
+        let travellers = bridges::of_class(context, path, &as_travellers, &all)?;
+        if !matches!(travellers.policy, PolicyPlan::Bridge { .. } | PolicyPlan::Move { .. }) {
             if_written(context, &target_path, "only `Bridge` and `Move` have a given target");
         }
-        if plan.policy.is_together() {
+        if travellers.policy.is_together() {
             let why = "those who trade `Together` have funds on every venue, so it does not decide where they trade";
             if_minor(context, &format!("economy.classes.{index}.home"), why);
         }
-        let given = plan
+        let given = travellers
             .target
-            .filter(|_| matches!(plan.policy, PolicyPlan::Bridge { .. } | PolicyPlan::Move { .. }));
+            .filter(|_| matches!(travellers.policy, PolicyPlan::Bridge { .. } | PolicyPlan::Move { .. }));
         if given
-            .zip(plan.policy.bridge())
+            .zip(travellers.policy.bridge())
             .is_some_and(|(target, bridge)| !all.bridges[bridge as usize].serves(target))
         {
             return Err(context.error(&target_path, "their bridge does not lead there"));
         }
         if let Some((_, fleet)) = economy.located.iter().find(|(kind, _)| *kind == TxKind::Swap)
-            && plan.policy.trades()
-            && plan.policy != PolicyPlan::Local
+            && travellers.policy.trades()
+            && travellers.policy != PolicyPlan::Local
             && given.map(u64::from) != first_of(*fleet)
         {
             let error = context.error(
@@ -90,20 +91,24 @@ pub(super) fn resolve(
             return Err(error.help("use `strategy: Bridge()` with that venue as the `target`"));
         }
         // A home may close, so it is drawn from where the class's funds are.
-        plans.push(TravellersPlan { rate_milli_tps: class.rate_milli_tps, home: None, ..plan });
+        travelling_classes.push(TravellersPlan {
+            rate_milli_tps: class.rate_milli_tps,
+            home: None,
+            ..travellers
+        });
     }
-    Ok(plans)
+    Ok(travelling_classes)
 }
 
 pub(super) fn written(economy: &EconomyModel, at: usize, fleet_of: impl Fn(usize) -> Node) -> Node {
-    let plan = &economy.travellers[at];
-    let bridge = plan.policy.bridge().and_then(|at| economy.bridge_names().nth(at as usize));
+    let travellers = &economy.travellers[at];
+    let bridge = travellers.policy.bridge().and_then(|at| economy.bridge_names().nth(at as usize));
     Group::default()
-        .with("strategy", bridges::written_policy(plan.policy, text(&bridge.unwrap_or_default())))
-        .maybe("target", plan.target.map(|venue| fleet_of(venue as usize)))
-        .with("size", real(plan.value_ppm))
-        .with("size_p90", quantity(Factor(plan.value_p90_ppm)))
-        .with("deadline", quantity(Duration(plan.deadline_ns)))
-        .with("slippage", real(plan.slippage_ppb / PPB))
+        .with("strategy", bridges::written_policy(travellers.policy, text(&bridge.unwrap_or_default())))
+        .maybe("target", travellers.target.map(|venue| fleet_of(venue as usize)))
+        .with("size", real(travellers.value_ppm))
+        .with("size_p90", quantity(Factor(travellers.value_p90_ppm)))
+        .with("deadline", quantity(Duration(travellers.deadline_ns)))
+        .with("slippage", real(travellers.slippage_ppb / PPB))
         .choice("Travel")
 }

@@ -15,7 +15,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 const HOUR_NS: u64 = 3_600_000_000_000;
-/// The most outages that churn may be expected to cause.
+/// The maximum number of outages that churn may be expected to cause.
 const OUTAGES_MAX: f64 = 100_000.0;
 
 /// How some nodes depart from the protocol while they are online.
@@ -69,21 +69,26 @@ pub enum TimesSpec {
 }
 
 fn has_lists(chain: &ChainModel) -> bool {
-    chain.consensus.slots().is_some_and(|own| own.inclusion_lists.is_some())
+    chain.consensus.slots().is_some_and(|slots| slots.inclusion_lists.is_some())
 }
 
 pub(super) fn behaviour(
     context: &Context<'_>,
     path: &str,
     spec: &BehaviourSpec,
-    of: Scope,
-    plan: &Model,
+    scope: Scope,
+    model: &Model,
 ) -> Result<Behaviour, ScenarioError> {
-    let time = |key: &str, own: Option<Duration>| {
-        context.between(&format!("{path}.{key}"), own.map_or(0, |own| own.0), (0, HOUR_NS), Duration)
+    let time = |key: &str, given: Option<Duration>| {
+        context.between(
+            &format!("{path}.{key}"),
+            given.map_or(0, |duration| duration.0),
+            (0, HOUR_NS),
+            Duration,
+        )
     };
-    let share = |key: &str, own: Option<Share>| {
-        context.between(&format!("{path}.{key}"), own.map_or(0, |own| own.0), (0, 1_000_000), Share)
+    let share = |key: &str, given: Option<Share>| {
+        context.between(&format!("{path}.{key}"), given.map_or(0, |share| share.0), (0, 1_000_000), Share)
     };
     let behaviour = Behaviour {
         skips_proposals: spec.proposes == Some(false),
@@ -103,8 +108,8 @@ pub(super) fn behaviour(
     let has_other_authors = |chain: &ChainModel| chain.has_builders() || has_lists(chain);
     if behaviour.skips_proposals
         && behaviour.censored_ppm > 0
-        && !of.names_sequencers()
-        && !plan.chains.iter().any(has_other_authors)
+        && !scope.names_sequencers()
+        && !model.chains.iter().any(has_other_authors)
     {
         context.warn(
             &format!("{path}.censors"),
@@ -115,17 +120,17 @@ pub(super) fn behaviour(
         context
             .warn(&format!("{path}.votes_late"), "these nodes cast no vote for a block that could be late");
     }
-    contradiction(&behaviour, of, plan)
+    contradiction(&behaviour, scope, model)
         .map_or(Ok(behaviour), |(key, why)| Err(context.error(&format!("{path}.{key}"), why)))
 }
 
-/// The key of a behaviour that the plan's protocols cannot have, and the reason.
+/// The key of a behaviour that the model's protocols cannot have, and the reason.
 pub(in crate::scenario) fn contradiction(
-    own: &Behaviour,
-    of: Scope,
-    plan: &Model,
+    behaviour: &Behaviour,
+    scope: Scope,
+    model: &Model,
 ) -> Option<(&'static str, &'static str)> {
-    let any = |has: &dyn Fn(&ChainModel) -> bool| plan.chains.iter().any(has);
+    let any = |has: &dyn Fn(&ChainModel) -> bool| model.chains.iter().any(has);
     let has_blocks = any(&|chain| chain.consensus.executes());
     let has_votes =
         any(&|chain| chain.consensus.slots().is_some() || matches!(chain.consensus, ConsensusPlan::Bft(_)));
@@ -133,32 +138,32 @@ pub(in crate::scenario) fn contradiction(
         |ns: u64| any(&|chain| chain.consensus.slots().is_some_and(|slots| ns >= slots.slot_ns));
     let has_payloads = any(&|chain| chain.consensus.slots().is_some_and(|slots| slots.payload.is_some()));
     let has_users = any(&|chain| chain.consensus.executes() && chain.workload.users().is_some());
-    let sequences = of.names_sequencers() && plan.rollups.iter().any(|fleet| !fleet.is_based());
-    let has_users = has_users || sequences || plan.rollups.iter().any(|fleet| fleet.is_based());
+    let sequences = scope.names_sequencers() && model.rollups.iter().any(|fleet| !fleet.is_based());
+    let has_users = has_users || sequences || model.rollups.iter().any(|fleet| fleet.is_based());
     let no_votes = "only the votes of `Slots`, `Bft` and `Voting` can be withheld or delayed";
     let (no_blocks, too_late) =
         ("`Broadcast` has no proposers", "under `Slots`, the delay must be less than `chain.slot`");
     let refusals = [
         (
             "obeys_lists",
-            own.ignores_lists && (own.censored_ppm == 0 || !any(&has_lists)),
+            behaviour.ignores_lists && (behaviour.censored_ppm == 0 || !any(&has_lists)),
             "it needs `censors` and `consensus.inclusion_lists`",
         ),
-        ("proposes", own.skips_proposals && !has_blocks, no_blocks),
-        ("publishes_late", own.publication_delay_ns > 0 && !has_blocks, no_blocks),
-        ("publishes_late", outlasts_slot(own.publication_delay_ns), too_late),
-        ("votes", own.skips_votes && !has_votes, no_votes),
-        ("votes_late", own.vote_delay_ns > 0 && !has_votes, no_votes),
-        ("votes_late", outlasts_slot(own.vote_delay_ns), too_late),
+        ("proposes", behaviour.skips_proposals && !has_blocks, no_blocks),
+        ("publishes_late", behaviour.publication_delay_ns > 0 && !has_blocks, no_blocks),
+        ("publishes_late", outlasts_slot(behaviour.publication_delay_ns), too_late),
+        ("votes", behaviour.skips_votes && !has_votes, no_votes),
+        ("votes_late", behaviour.vote_delay_ns > 0 && !has_votes, no_votes),
+        ("votes_late", outlasts_slot(behaviour.vote_delay_ns), too_late),
         (
             "withholds",
-            own.withheld_ppm > 0 && !has_payloads && !sequences,
+            behaviour.withheld_ppm > 0 && !has_payloads && !sequences,
             "only a payload that follows its block can be withheld (`consensus.payload`); `proposes: false` withholds whole blocks, \
              and `of: Where(role: Sequencer)` the batches of rollups",
         ),
         (
             "censors",
-            own.censored_ppm > 0 && !has_users,
+            behaviour.censored_ppm > 0 && !has_users,
             "there are no accounts to censor; set `workload: Users()`, or `of: Where(role: Sequencer)` for those of rollups",
         ),
     ];
@@ -172,10 +177,12 @@ pub(super) fn churn(
 ) -> Result<Churn, ScenarioError> {
     let times = |key: &str, spec: TimesSpec| {
         let path = format!("{path}.{key}");
-        let time = |own: Duration| context.between(&path, own.0, (10_000_000, 365 * 24 * HOUR_NS), Duration);
+        let time = |duration: Duration| {
+            context.between(&path, duration.0, (10_000_000, 365 * 24 * HOUR_NS), Duration)
+        };
         Ok::<_, ScenarioError>(match spec {
             TimesSpec::Forever => Times::Forever,
-            TimesSpec::Fixed(own) => Times::Fixed { ns: time(own)? },
+            TimesSpec::Fixed(duration) => Times::Fixed { ns: time(duration)? },
             TimesSpec::Exponential(mean) => Times::Exponential { mean_ns: time(mean)? },
             TimesSpec::LogNormal { median, p90 } => Times::LogNormal {
                 median_ns: time(median)?,
@@ -200,10 +207,10 @@ pub(super) fn churn(
 /// Refuses `changes` whose churn would take too long to simulate.
 pub(super) fn check_outages(
     context: &Context<'_>,
-    plan: &Model,
+    model: &Model,
     changes: &[Intervention],
 ) -> Result<(), ScenarioError> {
-    let outages = expected_outages(plan, changes);
+    let outages = expected_outages(model, changes);
     if outages > OUTAGES_MAX {
         let problem = format!("churn causes about {outages:.0} outages; at most {OUTAGES_MAX:.0}");
         return Err(context.error("interventions", problem).help("lengthen the times, or shorten the run"));
@@ -211,26 +218,26 @@ pub(super) fn check_outages(
     Ok(())
 }
 
-pub(super) fn written_behaviour(of: Node, own: &Behaviour) -> Node {
+pub(super) fn written_behaviour(scope: Node, behaviour: &Behaviour) -> Node {
     let time = |ns: u64| (ns > 0).then(|| quantity(Duration(ns)));
     let share = |ppm: u64| (ppm > 0).then(|| quantity(Share(ppm)));
     Group::default()
-        .with("of", of)
-        .maybe("proposes", own.skips_proposals.then(|| flag(false)))
-        .maybe("votes", own.skips_votes.then(|| flag(false)))
-        .maybe("forwards", own.skips_forwarding.then(|| flag(false)))
-        .maybe("publishes_late", time(own.publication_delay_ns))
-        .maybe("votes_late", time(own.vote_delay_ns))
-        .maybe("withholds", share(own.withheld_ppm))
-        .maybe("drops", share(own.dropped_ppm))
-        .maybe("censors", share(own.censored_ppm))
-        .maybe("obeys_lists", own.ignores_lists.then(|| flag(false)))
+        .with("of", scope)
+        .maybe("proposes", behaviour.skips_proposals.then(|| flag(false)))
+        .maybe("votes", behaviour.skips_votes.then(|| flag(false)))
+        .maybe("forwards", behaviour.skips_forwarding.then(|| flag(false)))
+        .maybe("publishes_late", time(behaviour.publication_delay_ns))
+        .maybe("votes_late", time(behaviour.vote_delay_ns))
+        .maybe("withholds", share(behaviour.withheld_ppm))
+        .maybe("drops", share(behaviour.dropped_ppm))
+        .maybe("censors", share(behaviour.censored_ppm))
+        .maybe("obeys_lists", behaviour.ignores_lists.then(|| flag(false)))
         .choice("Behave")
 }
 
-pub(super) fn written_churn(of: Node, churn: &Churn) -> Node {
+pub(super) fn written_churn(scope: Node, churn: &Churn) -> Node {
     let time = |ns: u64| quantity(Duration(ns));
-    let times = |own: Times| match own {
+    let times = |times: Times| match times {
         Times::Forever => choice("Forever"),
         Times::Fixed { ns } => with("Fixed", time(ns)),
         Times::Exponential { mean_ns } => with("Exponential", time(mean_ns)),
@@ -239,7 +246,7 @@ pub(super) fn written_churn(of: Node, churn: &Churn) -> Node {
         }
     };
     Group::default()
-        .with("of", of)
+        .with("of", scope)
         .with("online", times(churn.online))
         .with("offline", times(churn.offline))
         .choice("Churn")

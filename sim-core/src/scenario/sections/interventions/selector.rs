@@ -92,7 +92,7 @@ pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     path: &str,
     scope: &ScopeSpec,
-    plan: &Model,
+    model: &Model,
     population: &LazyCell<Population, impl FnOnce() -> Population>,
 ) -> Result<Scope, ScenarioError> {
     let (spec, is_where) = (scope.conditions(), matches!(scope, ScopeSpec::Where(_)));
@@ -111,7 +111,7 @@ pub(in crate::scenario) fn resolve(
     if is_where && spec == SelectorSpec::default() {
         return Err(context.error(path, "`Where` has no condition; write `All` to select every node"));
     }
-    let (nodes, latency) = (&plan.nodes, &plan.network.latency);
+    let (nodes, latency) = (&model.nodes, &model.network.latency);
     if let Some(name) = spec.client.as_ref().filter(|_| nodes.clients.is_empty()) {
         return Err(error("client", format!("no node runs `{name}`, because `nodes.clients` is not set")));
     }
@@ -132,7 +132,7 @@ pub(in crate::scenario) fn resolve(
         (None, Some(share)) if spec.services == Some(true) => Some((ShareOf::StakeWithServices, share.0)),
         (None, share) => share.map(|share| (ShareOf::Stake, share.0)),
     };
-    let after_ppm = spec.after.map_or(0, |own| own.0);
+    let after_ppm = spec.after.map_or(0, |share| share.0);
     match share {
         None if spec.after.is_some() => {
             return Err(error("after", "it needs a `node_share` or a `stake_share`".to_owned()));
@@ -145,9 +145,9 @@ pub(in crate::scenario) fn resolve(
         }
         _ => {}
     }
-    let regions = latency.regions.iter().map(|own| own.name.as_str()).collect();
-    let classes = nodes.hardware.iter().map(|(own, _)| own.name.as_str()).collect();
-    let clients = nodes.clients.iter().map(|(own, _)| own.name.as_str()).collect();
+    let regions = latency.regions.iter().map(|region| region.name.as_str()).collect();
+    let classes = nodes.hardware.iter().map(|(class, _)| class.name.as_str()).collect();
+    let clients = nodes.clients.iter().map(|(client, _)| client.name.as_str()).collect();
     let no_region = format!("the latency table `{}` has no region", latency.name);
     let conditions = Selector {
         region: position("region", &no_region, &spec.region, regions)?,
@@ -165,14 +165,14 @@ pub(in crate::scenario) fn resolve(
             match spec.role.filter(|_| matches_nothing(Selector { role: spec.role, ..Selector::default() })) {
                 Some(role) => error("role", format!("this scenario has no {}", role.plural())),
                 None => {
-                    context.error(path, format!("no node meets these conditions with seed {}", plan.seed))
+                    context.error(path, format!("no node meets these conditions with seed {}", model.seed))
                 }
             },
         );
     }
     if is_where && conditions != Selector::default() && !population.select(conditions.into()).contains(&false)
     {
-        context.warn(path, format!("every node meets the conditions of `Where` with seed {}", plan.seed));
+        context.warn(path, format!("every node meets the conditions of `Where` with seed {}", model.seed));
     } else if is_where {
         let without = [
             ("region", Selector { region: None, ..conditions }),
@@ -185,7 +185,7 @@ pub(in crate::scenario) fn resolve(
         if let Some((key, _)) = without.into_iter().find(|(_, others)| is_idle(*others)) {
             let message = format!(
                 "with seed {}, it excludes none of the nodes that meet the other conditions",
-                plan.seed
+                model.seed
             );
             context.warn(&format!("{path}.{key}"), WarningKind::Note.message(&message));
         }
@@ -193,19 +193,20 @@ pub(in crate::scenario) fn resolve(
     Ok(Selector { share, after_ppm, ..conditions }.into())
 }
 
-pub(in crate::scenario) fn written_scope(of: Scope, plan: &Model) -> Node {
-    let region = |region: usize| text(&region_name(&plan.network.latency, region));
-    let hardware = |class: usize| text(plan.nodes.hardware.get(class).map_or("?", |(own, _)| &own.name));
-    let client = |client: usize| text(plan.nodes.clients.get(client).map_or("?", |(own, _)| &own.name));
+pub(in crate::scenario) fn written_scope(scope: Scope, model: &Model) -> Node {
+    let region = |region: usize| text(&region_name(&model.network.latency, region));
+    let hardware = |class: usize| text(model.nodes.hardware.get(class).map_or("?", |(class, _)| &class.name));
+    let client =
+        |client: usize| text(model.nodes.clients.get(client).map_or("?", |(client, _)| &client.name));
     let share = |name: &str, ppm: u64| Group::default().with("share", quantity(Share(ppm))).choice(name);
-    let selector = Selector::from(of);
+    let selector = Selector::from(scope);
     match (Scope::from(selector), selector.share) {
         (Scope::All, _) => choice("All"),
-        (Scope::Region(own), _) => with("Region", region(own)),
+        (Scope::Region(index), _) => with("Region", region(index)),
         (Scope::Node(node), _) => with("Node", whole(node)),
         (Scope::Nodes { share_ppm }, _) => share("Nodes", share_ppm),
-        (Scope::Client(own), _) => with("Client", client(own)),
-        (Scope::Hardware(own), _) => with("Hardware", hardware(own)),
+        (Scope::Client(index), _) => with("Client", client(index)),
+        (Scope::Hardware(index), _) => with("Hardware", hardware(index)),
         (_, Some((ShareOf::Stake, ppm))) if Selector { share: None, ..selector } == Selector::default() => {
             share("Stake", ppm)
         }

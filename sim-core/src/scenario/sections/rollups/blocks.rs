@@ -11,7 +11,7 @@ use crate::scenario::written::group::{Group, choice, quantity, whole};
 const DA_FOOTPRINT_MAX: u64 = u16::MAX as u64;
 const SIZE_BYTES: (u64, u64) = (1_000, 1_000_000_000);
 
-/// Sets those that differ from the defaults of a fleet that is resolved otherwise.
+/// Sets the keys that differ from the defaults in an otherwise resolved fleet.
 pub(super) fn resolve(
     section: &Section<'_>,
     spec: &FleetSpec,

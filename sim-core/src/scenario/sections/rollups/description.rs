@@ -8,7 +8,7 @@ use crate::scenario::resolve::thousands;
 use crate::scenario::sections::workload::in_wasm;
 use crate::scenario::units::{BitRate, Duration, GasAmount, Real, Share, Size, TxRate};
 
-/// Names of things a fleet may have.
+/// Lists the names of a fleet's bridges or travellers.
 fn named_list<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> String {
     let names: Vec<&str> = names.map(String::as_str).collect();
     if names.is_empty() { String::new() } else { format!("; {what}: {}", names.join(", ")) }
@@ -67,21 +67,23 @@ pub(in crate::scenario) fn described(fleet: &FleetModel) -> String {
     let limits: String = limits.into_iter().flatten().collect();
     let demand = fleet.venue.map_or_else(
         || format!("{} in all", TxRate(fleet.demand.rate_milli_tps)),
-        |own| {
+        |venue| {
             format!(
                 "a venue with {} of the users and {} of the liquidity",
-                Share(own.users_ppm),
-                Share(own.liquidity_ppm)
+                Share(venue.users_ppm),
+                Share(venue.liquidity_ppm)
             )
         },
     );
     let full = fleet.data_layer.map_or_else(
         || format!("{} blobs", batcher.target_blobs),
-        |own| format!("{} to an external layer of {}", Size(own.batch_bytes), BitRate(own.throughput_bps)),
+        |layer| {
+            format!("{} to an external layer of {}", Size(layer.batch_bytes), BitRate(layer.throughput_bps))
+        },
     );
     let wasm = in_wasm(&fleet.demand.wasm);
     let bridges = named_list("bridges", fleet.bridges.iter().map(|bridge| &bridge.name));
-    let travellers = named_list("travellers", fleet.travellers.iter().map(|plan| &plan.name));
+    let travellers = named_list("travellers", fleet.travellers.iter().map(|travellers| &travellers.name));
     format!(
         "{} ({}) on {} nodes, {demand}; blocks of {}{soft} and {}{limits}; batches after {} or {full}, brotli {}{}; {proof}{liquidity}{pools}{wasm}{market}{bridges}{travellers}",
         thousands(fleet.count.into()),

@@ -83,7 +83,7 @@ impl Section<'_> {
         }
         let region = |name: &String| {
             let names = || latency.regions.iter().map(|region| region.name.as_str());
-            names().position(|own| own == name).map(|at| at as u16).ok_or_else(|| {
+            names().position(|known| known == name).map(|at| at as u16).ok_or_else(|| {
                 let problem = format!("the latency table `{}` has no region `{name}`", latency.name);
                 self.context.error(&path, problem).allowed(name, names())
             })
@@ -108,11 +108,11 @@ impl Section<'_> {
             Some(class) => nodes.hardware[class].0.clone(),
             None => nodes::named(self.context, name, &self.path(&format!("{role}.hardware")))?,
         };
-        // A class from a file has another name than the one that finds it.
+        // A class from a file is named differently from the file it is found by.
         if !is_changed && class.name == name {
             return Ok(Some(class));
         }
-        let own = InlineHardware {
+        let inline = InlineHardware {
             share: 0,
             up: spec.up.unwrap_or(BitRate(class.up_bps)),
             down: spec.down.unwrap_or(BitRate(class.down_bps)),
@@ -125,7 +125,7 @@ impl Section<'_> {
                 format!("`nodes.hardware` has a class `{name}`, which is the name that these machines get");
             return Err(self.context.error(&self.path(role), problem).help("rename the class or the fleet"));
         }
-        nodes::inline_class(self.context, &self.path(role), &name, &own).map(Some)
+        nodes::inline_class(self.context, &self.path(role), &name, &inline).map(Some)
     }
 
     pub(super) fn state(
@@ -133,13 +133,8 @@ impl Section<'_> {
         spec: &FleetExecutionSpec,
         l1: &StateModel,
     ) -> Result<StateModel, ScenarioError> {
-        Ok(state::resolve(
-            self.context,
-            &self.path(""),
-            (&spec.state, &spec.disk),
-            (spec.root, spec.conflicts),
-        )?
-        .or(l1))
+        Ok(state::resolve(self.context, &self.path(""), &spec.state, &spec.disk, spec.root, spec.conflicts)?
+            .or(l1))
     }
 
     pub(super) fn execution(
@@ -147,11 +142,11 @@ impl Section<'_> {
         spec: &FleetExecutionSpec,
         l1: &ExecutionPlan,
     ) -> Result<ExecutionPlan, ScenarioError> {
-        let mut plan = l1.clone();
+        let mut execution = l1.clone();
         match spec.algorithm {
-            None => plan.algorithm = l1.algorithm.on_rollups(),
-            Some(AlgorithmSpec::Serial) => plan.algorithm = Algorithm::Serial,
-            Some(AlgorithmSpec::BlockStm) => plan.algorithm = Algorithm::BlockStm,
+            None => execution.algorithm = l1.algorithm.on_rollups(),
+            Some(AlgorithmSpec::Serial) => execution.algorithm = Algorithm::Serial,
+            Some(AlgorithmSpec::BlockStm) => execution.algorithm = Algorithm::BlockStm,
             Some(AlgorithmSpec::AccessList) => {
                 let problem = "a sequencer has no access list for the block that it builds";
                 return Err(self
@@ -161,21 +156,21 @@ impl Section<'_> {
             }
         }
         if let Some(cores) = spec.cores {
-            plan.cores = Some(self.count("execution.cores", cores, limits::CORES.0, limits::CORES.1)?);
+            execution.cores = Some(self.count("execution.cores", cores, limits::CORES.0, limits::CORES.1)?);
         }
         if let Some(speed) = spec.speed {
-            plan.speed_ppm =
+            execution.speed_ppm =
                 self.context.between(&self.path("execution.speed"), speed.0, limits::SCALE_PPM, Factor)?;
         }
         if let Some(name) = &spec.profile {
             let missing = |missing| self.context.missing(&self.path("execution.profile"), name, missing);
-            plan.profile = self.context.library.cost_profile(name).map_err(missing)?;
+            execution.profile = self.context.library.cost_profile(name).map_err(missing)?;
         }
         // The L1's default hit rate is that of its own workload and clients.
         if !self.context.written("execution.cached") {
-            plan.cached_ppm = if is_client(&plan.profile) { CLIENT_CACHED_PPM } else { CACHED_PPM };
+            execution.cached_ppm = if is_client(&execution.profile) { CLIENT_CACHED_PPM } else { CACHED_PPM };
         }
-        Ok(plan)
+        Ok(execution)
     }
 }
 
@@ -202,10 +197,10 @@ pub(in crate::scenario) fn shortest_interval_ns(nodes: &NodesModel, fleet: &Flee
 pub(in crate::scenario::sections) fn unused_regions(
     context: &Context<'_>,
     path: &str,
-    plan: &MachinesPlan,
+    placement: &MachinesPlan,
     count: u32,
 ) {
-    if (1..plan.regions.len()).contains(&(count as usize)) {
+    if (1..placement.regions.len()).contains(&(count as usize)) {
         let machines = if count == 1 {
             "there is one machine, which takes".to_owned()
         } else {
@@ -213,18 +208,18 @@ pub(in crate::scenario::sections) fn unused_regions(
         };
         let message = format!(
             "{machines} only the first {count} of these {} regions; a machine does not move",
-            plan.regions.len()
+            placement.regions.len()
         );
         context.warn(&format!("{path}.regions"), message);
     }
 }
 
 pub(in crate::scenario::sections) fn written(
-    plan: &MachinesPlan,
+    machines: &MachinesPlan,
     (fleet, role): (&str, &str),
     latency: &LatencyTable,
 ) -> Option<Node> {
-    let group = match &plan.hardware {
+    let group = match &machines.hardware {
         Some(class) if class.name == format!("{fleet} {role}") => Group::default()
             .with("up", quantity(BitRate(class.up_bps)))
             .with("down", quantity(BitRate(class.down_bps)))
@@ -232,27 +227,34 @@ pub(in crate::scenario::sections) fn written(
             .with("speed", quantity(Factor(class.speed_ppm))),
         class => Group::default().maybe("hardware", class.as_ref().map(|class| text(&class.name))),
     };
-    let regions = plan.regions.iter().map(|region| text(&nodes::region_name(latency, usize::from(*region))));
-    let regions = (!plan.regions.is_empty()).then(|| list(regions.collect()));
-    (*plan != MachinesPlan::default()).then(|| group.maybe("regions", regions).node())
+    let regions =
+        machines.regions.iter().map(|region| text(&nodes::region_name(latency, usize::from(*region))));
+    let regions = (!machines.regions.is_empty()).then(|| list(regions.collect()));
+    (*machines != MachinesPlan::default()).then(|| group.maybe("regions", regions).node())
 }
 
 /// Only what differs from the L1, if that is given, so that the rest still follows the scenario's `execution`.
 pub(crate) fn written_execution(fleet: &FleetModel, l1: Option<&ChainModel>) -> Option<Node> {
-    let (own, inherited) = (&fleet.execution, l1.map(|l1| l1.state).unwrap_or_default());
-    let on_rollups =
-        |plan: &ExecutionPlan| ExecutionPlan { algorithm: plan.algorithm.on_rollups(), ..plan.clone() };
-    let (own, l1) = (&on_rollups(own), l1.map(|l1| on_rollups(&l1.execution)));
-    let differs =
-        |is_same: fn(&ExecutionPlan, &ExecutionPlan) -> bool| l1.as_ref().is_none_or(|l1| !is_same(own, l1));
+    let (execution, inherited) = (&fleet.execution, l1.map(|l1| l1.state).unwrap_or_default());
+    let on_rollups = |execution: &ExecutionPlan| ExecutionPlan {
+        algorithm: execution.algorithm.on_rollups(),
+        ..execution.clone()
+    };
+    let (execution, l1) = (&on_rollups(execution), l1.map(|l1| on_rollups(&l1.execution)));
+    let differs = |is_same: fn(&ExecutionPlan, &ExecutionPlan) -> bool| {
+        l1.as_ref().is_none_or(|l1| !is_same(execution, l1))
+    };
     let group = Group::default()
         .maybe(
             "algorithm",
-            differs(|a, b| a.algorithm == b.algorithm).then(|| algorithm_choice(own.algorithm)),
+            differs(|a, b| a.algorithm == b.algorithm).then(|| algorithm_choice(execution.algorithm)),
         )
-        .maybe("cores", own.cores.filter(|_| differs(|a, b| a.cores == b.cores)).map(whole))
-        .maybe("speed", differs(|a, b| a.speed_ppm == b.speed_ppm).then(|| quantity(Factor(own.speed_ppm))))
-        .maybe("profile", differs(|a, b| a.profile == b.profile).then(|| text(&own.profile.name)));
+        .maybe("cores", execution.cores.filter(|_| differs(|a, b| a.cores == b.cores)).map(whole))
+        .maybe(
+            "speed",
+            differs(|a, b| a.speed_ppm == b.speed_ppm).then(|| quantity(Factor(execution.speed_ppm))),
+        )
+        .maybe("profile", differs(|a, b| a.profile == b.profile).then(|| text(&execution.profile.name)));
     (differs(|a, b| a == b) || fleet.state != inherited)
         .then(|| state::written(group, &fleet.state, &inherited).node())
 }

@@ -12,7 +12,7 @@ use crate::scenario::written::group::{Group, flag, quantity, real};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The most rollups that users choose among: every RPC node receives a quote for every block of each.
+/// The maximum number of rollups that users choose among: every RPC node receives a quote for every block of each.
 const CHOICES_MAX: u32 = 256;
 
 /// What slippage and waiting are worth to users.
@@ -39,7 +39,7 @@ pub struct ChoiceSpec {
 }
 
 impl Section<'_> {
-    /// The options of a fleet that is resolved otherwise.
+    /// The options of an otherwise resolved fleet.
     pub(super) fn options(
         &self,
         spec: &FleetSpec,
@@ -66,8 +66,9 @@ impl Section<'_> {
         }
         let (demand, blocks) = (self.path("demand"), (fleet.rules.gas_limit, fleet.site()));
         let application = spec.demand.as_ref().and_then(|demand| demand.application.as_ref());
-        let application =
-            application.map(|own| application::resolve(context, (&demand, own), &fleet.demand, blocks));
+        let application = application.map(|application_spec| {
+            application::resolve(context, &demand, application_spec, &fleet.demand, blocks)
+        });
         let mut choice = spec.choice.map(|choice| self.choice(choice, fleet, has_worth)).transpose()?;
         // No error, so that a search over the number of rollups can begin at one.
         if choice.take_if(|_| fleet.count == 1).is_some() {
@@ -128,10 +129,10 @@ pub(super) fn written(group: Group, fleet: &FleetModel, latency: &LatencyTable) 
         .with("waiting", quantity(Price(options.waiting_wei_per_s)))
         .maybe("worth_eth", options.worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000))));
     let has_costs = options.waiting_wei_per_s > 0 || options.worth_milli_eth.is_some();
-    let choice = |own: ChoicePlan| {
+    let choice = |choice: ChoicePlan| {
         Group::default()
-            .with("scale", quantity(Price(own.scale_wei)))
-            .with("share", real(own.share_ppm))
+            .with("scale", quantity(Price(choice.scale_wei)))
+            .with("share", real(choice.share_ppm))
             .node()
     };
     group

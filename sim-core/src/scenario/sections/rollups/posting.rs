@@ -1,4 +1,4 @@
-//! The keys of a fleet that say how its data leaves the sequencer: steady batchers, an external layer, and the followers' feed.
+//! The keys of a fleet that set how its data leaves the sequencer: steady batchers, an external layer, and the followers' feed.
 
 use super::{DAY_NS, FleetSpec, Section};
 use crate::scenario::error::ScenarioError;
@@ -64,7 +64,7 @@ pub(in crate::scenario) fn measured_fees(context: &Context<'_>, rules: &mut Chai
     }
 }
 
-/// Sets these keys of a fleet that is resolved otherwise.
+/// Sets these keys of an otherwise resolved fleet.
 pub(super) fn resolve(
     section: &Section<'_>,
     spec: &FleetSpec,
@@ -96,8 +96,9 @@ pub(super) fn resolve(
         return refuse("batch.sharing", "batches on an external layer use no blobs");
     }
     let path = |field: &str| section.path(&format!("batch.external.{field}"));
-    let (price, size) = (layer.price.map_or(0, |own| own.0), layer.size.map_or(16_000_000, |own| own.0));
-    let latency_ns = layer.latency.map_or(10_000_000_000, |own| own.0);
+    let (price, size) =
+        (layer.price.map_or(0, |price| price.0), layer.size.map_or(16_000_000, |size| size.0));
+    let latency_ns = layer.latency.map_or(10_000_000_000, |latency| latency.0);
     fleet.data_layer = Some(DataLayerModel {
         throughput_bps: context.between(
             &path("throughput"),
@@ -137,7 +138,7 @@ fn oversized(context: &Context<'_>, l1: &ChainModel, fleet: &FleetModel, index: 
         }
         _ => 0,
     };
-    let proof_gas = fleet.proof.map_or(0, |own| own.gas);
+    let proof_gas = fleet.proof.map_or(0, |proof| proof.gas);
     for (field, what, gas) in [("batch.data", "a full batch", batch_gas), ("proof", "a proof", proof_gas)] {
         if gas > l1.gas_limit / 2 {
             let (gas, limit) = (GasAmount(gas), GasAmount(l1.gas_limit));
@@ -150,8 +151,8 @@ fn oversized(context: &Context<'_>, l1: &ChainModel, fleet: &FleetModel, index: 
     }
 }
 
-pub(super) fn warnings(context: &Context<'_>, plan: &Model, index: usize) {
-    let fleet = &plan.rollups[index];
+pub(super) fn warnings(context: &Context<'_>, model: &Model, index: usize) {
+    let fleet = &model.rollups[index];
     let idle = |field: &str, why: &str| if_written(context, &format!("rollups.{index}.{field}"), why);
     if fleet.followers == 0 {
         ["replication", "fanout"].into_iter().for_each(|field| idle(field, "the fleet has no followers"));
@@ -163,11 +164,12 @@ pub(super) fn warnings(context: &Context<'_>, plan: &Model, index: usize) {
             idle(&format!("batch.{field}"), "batches go to the external layer");
         }
     }
-    oversized(context, &plan.chains[0], fleet, index);
-    let pool = plan.chains[0].beacon.as_ref().and_then(|own| own.blob_pool.as_ref());
-    let has_measured = pool.and_then(|own| own.blobs.as_ref()).is_some_and(|own| own.name == MAINNET);
+    oversized(context, &model.chains[0], fleet, index);
+    let pool = model.chains[0].beacon.as_ref().and_then(|beacon| beacon.blob_pool.as_ref());
+    let has_measured =
+        pool.and_then(|pool| pool.blobs.as_ref()).is_some_and(|distribution| distribution.name == MAINNET);
     if has_measured
-        && plan.rollups.iter().position(FleetModel::posts_blobs) == Some(index)
+        && model.rollups.iter().position(FleetModel::posts_blobs) == Some(index)
         && !context.written("chain.blob_pool.blobs")
     {
         let message = "the preset's blobs are the batches of today's rollups, and these rollups post on top of them. If they stand for \

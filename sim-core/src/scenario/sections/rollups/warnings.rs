@@ -1,4 +1,4 @@
-//! The keys of `rollups` that have no effect, and what the rollups of a plan cannot do.
+//! The keys of `rollups` that have no effect, and what the rollups of a model cannot do.
 
 use super::{machines, posting};
 use crate::rollup::options::FOLLOWER_MACHINES_MAX;
@@ -39,7 +39,7 @@ fn idle_keys(context: &Context<'_>, index: usize, fleet: &FleetModel) {
         && fleet
             .batcher
             .throttle
-            .is_some_and(|own| (1..=own.block_bytes).contains(&fleet.limits().size_bytes))
+            .is_some_and(|throttle| (1..=throttle.block_bytes).contains(&fleet.limits().size_bytes))
     {
         let why = "a throttled block (`batch.throttle_block`) may hold as much as `size_limit` allows anyway";
         if_minor(context, &format!("rollups.{index}.batch.throttle_at"), why);
@@ -80,22 +80,22 @@ fn idle_keys(context: &Context<'_>, index: usize, fleet: &FleetModel) {
 }
 
 /// Warns about what rollups cannot do.
-pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
-    let span_ns = plan.end_ns().unwrap_or(u64::MAX);
-    for (index, fleet) in plan.rollups.iter().enumerate() {
+pub(in crate::scenario) fn warnings(context: &Context<'_>, model: &Model) {
+    let span_ns = model.end_ns().unwrap_or(u64::MAX);
+    for (index, fleet) in model.rollups.iter().enumerate() {
         let batcher = &fleet.batcher;
-        // So many blobs fill by size alone in the run, all rollups together.
+        // The number of blobs that all rollups fill in the run, by size alone.
         let sent = u128::from(span_ns) * u128::from(fleet.demand.rate_milli_tps) / 1_000_000_000_000;
         let each = sent * 110 / u128::from(fleet.count);
         idle_keys(context, index, fleet);
-        posting::warnings(context, plan, index);
-        for (role, own, count) in [
+        posting::warnings(context, model, index);
+        for (role, role_machines, count) in [
             ("sequencer", &fleet.options.sequencer, fleet.sequencers),
             ("follower", &fleet.options.follower, fleet.follower_machines()),
         ] {
-            machines::unused_regions(context, &format!("rollups.{index}.{role}"), own, count);
+            machines::unused_regions(context, &format!("rollups.{index}.{role}"), role_machines, count);
         }
-        let interval_ns = machines::shortest_interval_ns(&plan.nodes, fleet);
+        let interval_ns = machines::shortest_interval_ns(&model.nodes, fleet);
         if interval_ns > fleet.rules.soft_ns {
             let message = format!(
                 "`sustain` merges flashblocks of {} to at least {}, because each costs these machines a fixed time",
@@ -115,7 +115,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
                 format!("a batch is due after {delay}, which is longer than the run: few or none are posted");
             context.warn(&path, message);
         }
-        if !fleet.is_based() && !fleet.options.sequencers_have_stake && !plan.unstakes(fleet) {
+        if !fleet.is_based() && !fleet.options.sequencers_have_stake && !model.unstakes(fleet) {
             let message = "sequencers are more than three quarters of the nodes, so they keep their stake; raise `nodes.count`";
             context.warn(&format!("rollups.{index}.sequencers"), message);
         }
@@ -140,8 +140,8 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
             let message = "this replaces the preset's curve by one step to 21 kB per block; `batch.controller: Quadratic` moves the curve instead";
             context.warn(&format!("rollups.{index}.batch.throttle_at"), message);
         }
-        let l1 = &plan.chains[fleet.l1 as usize].consensus;
-        let measured_ns = l1.interval_ns() * u64::from(plan.run.blocks.saturating_sub(1));
+        let l1 = &model.chains[fleet.l1 as usize].consensus;
+        let measured_ns = l1.interval_ns() * u64::from(model.run.blocks.saturating_sub(1));
         if !l1.keeps_time() && measured_ns < 5 * fleet.rules.soft_ns {
             let message = format!(
                 "its users are measured for {}, which is less than five of its blocks; raise `run.blocks`",
@@ -155,7 +155,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
             context.warn(&format!("rollups.{index}.proof"), message);
         }
         for (number, bridge) in fleet.bridges.iter().enumerate() {
-            let crossed = |plan: &TravellersPlan| plan.policy.bridge() == Some(number as u32);
+            let crossed = |travellers: &TravellersPlan| travellers.policy.bridge() == Some(number as u32);
             // Rollups that verify each other execute each other's blocks even without transfers.
             if !fleet.travellers.iter().any(crossed) && bridge.kind != BridgeKind::VerifiedInterop {
                 let why = format!("no traveller uses the bridge `{}`", bridge.name);
@@ -163,7 +163,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
                 // Relayers take their nodes in turn, so unused ones still move those of later bridges.
                 let has_relayers = |kind: &BridgeKind| matches!(kind, BridgeKind::Intents { .. });
                 if has_relayers(&bridge.kind)
-                    && fleet.bridges[number + 1..].iter().any(|own| has_relayers(&own.kind))
+                    && fleet.bridges[number + 1..].iter().any(|later| has_relayers(&later.kind))
                 {
                     context.warn(&path, why);
                 } else {
@@ -177,7 +177,8 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
             format!("rollups.{index}.demand")
         };
         workload::users_warnings(context, &demand, &fleet.demand, !fleet.travellers.is_empty());
-        let last_ns = plan.chains[0].consensus.interval_ns() * u64::from(plan.last_slot_of(&plan.chains[0]));
+        let last_ns =
+            model.chains[0].consensus.interval_ns() * u64::from(model.last_slot_of(&model.chains[0]));
         if fleet.demand.burst.as_ref().is_some_and(|burst| burst.from_ns >= last_ns) {
             if_minor(
                 context,
@@ -185,14 +186,14 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
                 &format!("users are measured until {}", Duration(last_ns)),
             );
         }
-        crate::scenario::sections::state::fleet_warnings(context, plan, (index, fleet));
-        if !Executor::of(fleet).uses_cores(plan) {
+        crate::scenario::sections::state::fleet_warnings(context, model, index, fleet);
+        if !Executor::of(fleet).uses_cores(model) {
             if_written(context, &format!("rollups.{index}.execution.cores"), "Serial uses one core");
             for role in ["sequencer", "follower"] {
                 if_minor(context, &format!("rollups.{index}.{role}.cores"), "Serial uses one core");
             }
         }
-        let calls = |kind: &TxKind| fleet.demand.mix.iter().any(|(own, _)| own == kind);
+        let calls = |kind: &TxKind| fleet.demand.mix.iter().any(|(mixed_kind, _)| mixed_kind == kind);
         let is_called = |kind: &TxKind| calls(kind) || *kind == TxKind::Erc20 && calls(&TxKind::Swap);
         let path = format!("{demand}.wasm");
         if fleet.demand.wasm.iter().any(is_called) && fleet.preset != WITH_WASM {
@@ -200,7 +201,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, plan: &Model) {
                 format!("`{}` has no contracts in WASM; they run here as on `{WITH_WASM}`", fleet.preset);
             context.warn(&path, message);
         }
-        let reaches_l1 = fleet.venue.is_some() && plan.l1_venue().is_some();
+        let reaches_l1 = fleet.venue.is_some() && model.l1_venue().is_some();
         for field in ["delivery", "bundle"].into_iter().filter(|_| !reaches_l1) {
             if_written(context, &format!("{demand}.{field}"), "RPC nodes send at once");
         }
