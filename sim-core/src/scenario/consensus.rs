@@ -156,7 +156,7 @@ pub struct NakamotoSpec {
     pub uncles: Option<u64>,
 }
 
-/// The plan of a protocol.
+/// Resolves the protocol.
 pub(super) fn resolve(
     context: &Context<'_>,
     rules: &ChainRulesSpec,
@@ -171,129 +171,141 @@ pub(super) fn resolve(
         return Ok(ConsensusPlan::External(ExternalPlan { extension, pace_ns, timeout_ns }));
     }
     Ok(match context.given("consensus", spec)? {
-        ConsensusSpec::Slots(own) => ConsensusPlan::Slots(slots(context, rules, own, nodes)?),
-        ConsensusSpec::Broadcast(own) => ConsensusPlan::Broadcast(broadcast(context, rules, own)?),
-        ConsensusSpec::Bft(own) => ConsensusPlan::Bft(bft(context, rules, own)?),
-        ConsensusSpec::Voting(own) => {
-            let common =
-                BftSpec { timeout: own.timeout, recovers: own.recovers.or(Some(false)), vote: own.vote };
+        ConsensusSpec::Slots(spec) => ConsensusPlan::Slots(slots(context, rules, spec, nodes)?),
+        ConsensusSpec::Broadcast(spec) => ConsensusPlan::Broadcast(broadcast(context, rules, spec)?),
+        ConsensusSpec::Bft(spec) => ConsensusPlan::Bft(bft(context, rules, spec)?),
+        ConsensusSpec::Voting(voting) => {
+            let common = BftSpec {
+                timeout: voting.timeout,
+                recovers: voting.recovers.or(Some(false)),
+                vote: voting.vote,
+            };
             ConsensusPlan::Bft(bft(context, rules, &common)?)
         }
-        ConsensusSpec::Nakamoto(own) => ConsensusPlan::Nakamoto(NakamotoPlan {
+        ConsensusSpec::Nakamoto(nakamoto) => ConsensusPlan::Nakamoto(NakamotoPlan {
             interval_ns: slot_ns(context, rules)?,
             confirmations: context.count_u32(
                 "consensus.confirmations",
-                Some(own.confirmations.unwrap_or(6)),
+                Some(nakamoto.confirmations.unwrap_or(6)),
                 1,
                 1_000,
             )?,
-            uncles: context.count_u32("consensus.uncles", Some(own.uncles.unwrap_or(0)), 0, 10)?,
+            uncles: context.count_u32("consensus.uncles", Some(nakamoto.uncles.unwrap_or(0)), 0, 10)?,
         }),
     })
 }
 
-/// What a protocol says in the section `chain`.
-pub(super) fn written_rules(plan: &ConsensusPlan) -> Group {
-    match plan {
-        ConsensusPlan::Slots(own) => Group::default()
-            .with("slot", quantity(Duration(own.slot_ns)))
-            .with("attest_by", quantity(Duration(own.attest_by_ns)))
-            .with("build_ahead", quantity(Duration(own.build_ahead_ns))),
+/// A protocol's keys in the section `chain`.
+pub(super) fn written_rules(consensus: &ConsensusPlan) -> Group {
+    match consensus {
+        ConsensusPlan::Slots(slots) => Group::default()
+            .with("slot", quantity(Duration(slots.slot_ns)))
+            .with("attest_by", quantity(Duration(slots.attest_by_ns)))
+            .with("build_ahead", quantity(Duration(slots.build_ahead_ns))),
         ConsensusPlan::Broadcast(_) => Group::default(),
         ConsensusPlan::Bft(_) | ConsensusPlan::Nakamoto(_) | ConsensusPlan::External(_) => {
-            Group::default().with("slot", quantity(Duration(plan.interval_ns())))
+            Group::default().with("slot", quantity(Duration(consensus.interval_ns())))
         }
     }
 }
 
 /// The section, as a file would have it.
 pub(super) fn written(chain: &ChainModel) -> Node {
-    if let (ConsensusPlan::Bft(own), Some(rules)) = (&chain.consensus, &chain.voting) {
-        return voting::written(rules, own);
+    if let (ConsensusPlan::Bft(bft), Some(rules)) = (&chain.consensus, &chain.voting) {
+        return voting::written(rules, bft);
     }
     match &chain.consensus {
-        ConsensusPlan::Slots(own) => Group::default()
-            .with("aggregate_by", quantity(Duration(own.aggregate_by_ns)))
-            .with("committees", whole(own.committees))
-            .with("vote", quantity(Size(own.vote_bytes)))
-            .with("aggregate", quantity(Size(own.aggregate_bytes)))
-            .with("boost", real(own.boost_ppm))
+        ConsensusPlan::Slots(slots) => Group::default()
+            .with("aggregate_by", quantity(Duration(slots.aggregate_by_ns)))
+            .with("committees", whole(slots.committees))
+            .with("vote", quantity(Size(slots.vote_bytes)))
+            .with("aggregate", quantity(Size(slots.aggregate_bytes)))
+            .with("boost", real(slots.boost_ppm))
             .with(
                 "payload",
-                own.payload.as_ref().map_or(choice("Whole"), |own| written_payload(own, &chain.path)),
+                slots
+                    .payload
+                    .as_ref()
+                    .map_or(choice("Whole"), |payload| written_payload(payload, &chain.path)),
             )
-            .with("inclusion_lists", whole(own.inclusion_lists.as_ref().map_or(0, |lists| lists.committee)))
-            .maybe("inclusion_list", own.inclusion_lists.as_ref().map(|own| quantity(Size(own.list_bytes))))
-            .maybe("inclusion_by", own.inclusion_lists.as_ref().map(|own| quantity(Duration(own.due_ns))))
+            .with("inclusion_lists", whole(slots.inclusion_lists.as_ref().map_or(0, |lists| lists.committee)))
+            .maybe(
+                "inclusion_list",
+                slots.inclusion_lists.as_ref().map(|lists| quantity(Size(lists.list_bytes))),
+            )
+            .maybe(
+                "inclusion_by",
+                slots.inclusion_lists.as_ref().map(|lists| quantity(Duration(lists.due_ns))),
+            )
             .choice("Slots"),
-        ConsensusPlan::Broadcast(own) => Group::default()
-            .with("interval", quantity(Duration(own.interval_ns)))
-            .with("poisson", flag(own.poisson))
-            .with("payload", quantity(Size(own.payload_bytes)))
+        ConsensusPlan::Broadcast(broadcast) => Group::default()
+            .with("interval", quantity(Duration(broadcast.interval_ns)))
+            .with("poisson", flag(broadcast.poisson))
+            .with("payload", quantity(Size(broadcast.payload_bytes)))
             .choice("Broadcast"),
-        ConsensusPlan::Bft(own) => Group::default()
-            .with("timeout", quantity(Duration(own.timeout_ns)))
-            .with("recovers", flag(own.recovers))
-            .with("vote", quantity(Size(own.vote_bytes)))
+        ConsensusPlan::Bft(bft) => Group::default()
+            .with("timeout", quantity(Duration(bft.timeout_ns)))
+            .with("recovers", flag(bft.recovers))
+            .with("vote", quantity(Size(bft.vote_bytes)))
             .choice("Bft"),
-        ConsensusPlan::Nakamoto(own) => Group::default()
-            .with("confirmations", whole(own.confirmations))
-            .with("uncles", whole(own.uncles))
+        ConsensusPlan::Nakamoto(nakamoto) => Group::default()
+            .with("confirmations", whole(nakamoto.confirmations))
+            .with("uncles", whole(nakamoto.uncles))
             .choice("Nakamoto"),
-        ConsensusPlan::External(own) => extensions::written(&own.extension),
+        ConsensusPlan::External(external) => extensions::written(&external.extension),
     }
 }
 
-fn written_payload(plan: &PayloadPlan, path: &PathModel) -> Node {
+fn written_payload(payload: &PayloadPlan, path: &PathModel) -> Node {
     Group::default()
-        .maybe("reveal", path.reveal_at.is_none().then(|| quantity(Duration(plan.reveal_ns))))
+        .maybe("reveal", path.reveal_at.is_none().then(|| quantity(Duration(payload.reveal_ns))))
         .maybe("reveal_at", path.reveal_at.as_deref().map(text))
-        .maybe("due", path.due_at.is_none().then(|| quantity(Duration(plan.due_ns))))
+        .maybe("due", path.due_at.is_none().then(|| quantity(Duration(payload.due_ns))))
         .maybe("due_at", path.due_at.as_deref().map(text))
-        .with("votes", quantity(Duration(plan.votes_ns)))
-        .with("committee", whole(plan.committee))
-        .with("block", quantity(Size(plan.block_bytes)))
-        .with("builders", whole(plan.builders))
-        .with("access_lists", flag(plan.access_lists))
-        .with("access_list_apart", flag(plan.access_list_apart))
-        .with("withheld", real(plan.withheld_ppm))
+        .with("votes", quantity(Duration(payload.votes_ns)))
+        .with("committee", whole(payload.committee))
+        .with("block", quantity(Size(payload.block_bytes)))
+        .with("builders", whole(payload.builders))
+        .with("access_lists", flag(payload.access_lists))
+        .with("access_list_apart", flag(payload.access_list_apart))
+        .with("withheld", real(payload.withheld_ppm))
         .choice("Later")
 }
 
 /// The protocol in words.
-pub(super) fn described(plan: &ConsensusPlan) -> String {
-    match plan {
-        ConsensusPlan::Slots(own) => format!(
+pub(super) fn described(consensus: &ConsensusPlan) -> String {
+    match consensus {
+        ConsensusPlan::Slots(slots) => format!(
             "slots of {}, votes by {}, aggregates at {}, {} committees{}",
-            Duration(own.slot_ns),
-            Duration(own.attest_by_ns),
-            Duration(own.aggregate_by_ns),
-            own.committees,
-            own.payload.as_ref().map_or(String::new(), |payload| format!(
+            Duration(slots.slot_ns),
+            Duration(slots.attest_by_ns),
+            Duration(slots.aggregate_by_ns),
+            slots.committees,
+            slots.payload.as_ref().map_or(String::new(), |payload| format!(
                 "; payloads from {}, due by {}",
                 Duration(payload.reveal_ns),
                 Duration(payload.due_ns)
             ))
         ),
-        ConsensusPlan::Broadcast(own) => format!(
+        ConsensusPlan::Broadcast(broadcast) => format!(
             "a payload of {} every {}{}",
-            Size(own.payload_bytes),
-            Duration(own.interval_ns),
-            if own.poisson { " on average" } else { "" }
+            Size(broadcast.payload_bytes),
+            Duration(broadcast.interval_ns),
+            if broadcast.poisson { " on average" } else { "" }
         ),
-        ConsensusPlan::Bft(own) => format!(
+        ConsensusPlan::Bft(bft) => format!(
             "rotating-leader BFT, a block every {} at most, view timeout {}",
-            Duration(own.pace_ns),
-            Duration(own.timeout_ns)
+            Duration(bft.pace_ns),
+            Duration(bft.timeout_ns)
         ),
-        ConsensusPlan::External(own) => {
-            format!("{}, a block every {} at most", own.extension, Duration(own.pace_ns))
+        ConsensusPlan::External(external) => {
+            format!("{}, a block every {} at most", external.extension, Duration(external.pace_ns))
         }
-        ConsensusPlan::Nakamoto(own) => format!(
+        ConsensusPlan::Nakamoto(nakamoto) => format!(
             "the longest chain, a block every {} on average, final under {}{}",
-            Duration(own.interval_ns),
-            own.confirmations,
-            if own.uncles > 0 { format!(", up to {} uncles", own.uncles) } else { String::new() }
+            Duration(nakamoto.interval_ns),
+            nakamoto.confirmations,
+            if nakamoto.uncles > 0 { format!(", up to {} uncles", nakamoto.uncles) } else { String::new() }
         ),
     }
 }
@@ -354,7 +366,8 @@ fn slots(
     nodes: &NodesModel,
 ) -> Result<SlotsPlan, ScenarioError> {
     let slot_ns = slot_ns(context, rules)?;
-    let time = |path: &str, own: Option<Duration>| own.map(|own| in_slot(context, rules, path, own));
+    let time =
+        |path: &str, given: Option<Duration>| given.map(|duration| in_slot(context, rules, path, duration));
     let attest_by_ns = time("chain.attest_by", rules.attest_by).unwrap_or(slot_ns / 3);
     if attest_by_ns == 0 || attest_by_ns >= slot_ns {
         let problem = format!(
@@ -395,13 +408,14 @@ fn slots(
             Real,
         )?,
         payload: match &spec.payload {
-            Some(PayloadSpec::Later(own)) => {
-                let due = time("consensus.payload.due", own.due).map(Duration);
-                let votes = time("consensus.payload.votes", own.votes).map(Duration);
+            Some(PayloadSpec::Later(later)) => {
+                let due = time("consensus.payload.due", later.due).map(Duration);
+                let votes = time("consensus.payload.votes", later.votes).map(Duration);
                 Some(payload(
                     context,
-                    (slot_ns, attest_by_ns),
-                    &LaterSpec { due, votes, ..own.clone() },
+                    slot_ns,
+                    attest_by_ns,
+                    &LaterSpec { due, votes, ..later.clone() },
                     nodes,
                 )?)
             }
@@ -449,18 +463,20 @@ fn inclusion_lists(
 
 fn payload(
     context: &Context<'_>,
-    (slot_ns, attest_by_ns): (u64, u64),
+    slot_ns: u64,
+    attest_by_ns: u64,
     spec: &LaterSpec,
     nodes: &NodesModel,
 ) -> Result<PayloadPlan, ScenarioError> {
-    let after = |own: Option<Duration>, default_ns: u64| own.map_or(default_ns, |own| own.0);
+    let after = |given: Option<Duration>, default_ns: u64| given.map_or(default_ns, |duration| duration.0);
     let due_ns = after(spec.due.filter(|_| spec.due_at.is_none()), (slot_ns / 2).max(attest_by_ns + 1));
     let votes_ns = after(spec.votes, (slot_ns / 4 * 3).max(due_ns));
-    // An expression takes the place of a time, of which only the widest bound is left.
+    // An expression replaces the time, of which only the widest bound remains.
     let due_ns = if spec.due_at.is_some() { votes_ns } else { due_ns };
     let reveal_ns = if spec.reveal_at.is_some() { 0 } else { after(spec.reveal, attest_by_ns) };
-    for (key, _) in
-        [("reveal", &spec.reveal_at), ("due", &spec.due_at)].into_iter().filter(|own| own.1.is_some())
+    for (key, _) in [("reveal", &spec.reveal_at), ("due", &spec.due_at)]
+        .into_iter()
+        .filter(|expression| expression.1.is_some())
     {
         if_written(context, &format!("consensus.payload.{key}"), &format!("`{key}_at` replaces it"));
     }
@@ -500,7 +516,7 @@ fn payload(
         ),
     ];
     for (early, what, early_ns, late, than, late_ns) in order {
-        // The committee may speak as soon as the payload is due.
+        // The committee may vote as soon as the payload is due.
         let may_meet = late == "consensus.payload.votes";
         if early_ns > late_ns || early_ns == late_ns && !may_meet {
             let (first, second) = (duration(early_ns), duration(late_ns));
@@ -557,15 +573,15 @@ fn broadcast(
 }
 
 /// Warns about keys that the protocol ignores, and about values that defeat it.
-pub(super) fn warnings(context: &Context<'_>, plan: &ConsensusPlan) {
-    if plan.slots().is_none() {
+pub(super) fn warnings(context: &Context<'_>, consensus: &ConsensusPlan) {
+    if consensus.slots().is_none() {
         if_written(context, "chain.attest_by", "only `Slots` has a deadline for votes");
         if_written(context, "chain.build_ahead", "only proposers of `Slots` build ahead of their turn");
     }
-    if plan.slots().is_some_and(|slots| slots.payload.is_some()) {
+    if consensus.slots().is_some_and(|slots| slots.payload.is_some()) {
         if_written(context, "chain.build_ahead", "a payload is built after its block was proposed");
     }
-    if plan.confirmations() == Some(1) {
+    if consensus.confirmations() == Some(1) {
         let message = "nodes never reorg a block that has a child: after a fork, some stay on their own branch permanently, \
                        and the number of stale blocks keeps growing; use 2 or more";
         context.warn("consensus.confirmations", message);
