@@ -28,12 +28,12 @@ fn pool(index: u8) -> Address {
     Address::repeat_byte(0xC0 + index)
 }
 
-/// 10^21: tokens with 18 decimals, by the thousand.
+/// 10^21: a thousand tokens with 18 decimals.
 fn unit() -> U256 {
     U256::from(10).pow(U256::from(21))
 }
 
-/// Whole reserves and the whole trade: 997 to 10, so that after the fee exactly a hundredth is paid in.
+/// The total reserves. Their ratio to the trade is 997 to 10, so that exactly 1 % is paid in after the fee.
 fn reserves() -> [U256; 2] {
     [U256::from(997 * 8) * unit(), U256::from(3_000 * 8) * unit()]
 }
@@ -42,7 +42,7 @@ fn trade() -> U256 {
     U256::from(10 * 8) * unit()
 }
 
-/// Sells `amounts[i]` of token 0 to the i-th of `pools` equal pools, by both engines; what came out in all.
+/// Sells `amounts[i]` of token 0 to the i-th of `pools` equal pools, on both engines. Returns the total output.
 fn sell(pools: u64, amounts: &[U256]) -> Result<U256> {
     let mut state = MemoryState::new();
     state.insert_balance(TRADER, U256::from(10).pow(U256::from(24)));
@@ -90,7 +90,7 @@ fn formula(amount: U256, pools: u64) -> U256 {
 fn split(_: Effort) -> Result<Finding> {
     let mut finding = Finding::default();
     let whole = sell(1, &[trade()])?;
-    // Without slippage, after the fee: a hundredth of the other reserve.
+    // The output without slippage, after the fee: 1 % of the other reserve.
     let ideal = float(reserves()[1]) / 100.0;
     let mut row = |case: String, measured: f64, expected: Expected, unit: &'static str| {
         finding.rows.push(Row::new(case, measured, expected, unit, "1 block, two engines"));
@@ -116,7 +116,7 @@ fn split(_: Effort) -> Result<Finding> {
             "units",
         );
         if n > 1 {
-            // Two parts a hundredth off: still worse than even, so even is the best.
+            // Shifting 1 % between two parts is worse, so the even split is optimal.
             let mut uneven = even;
             let shift = uneven[0] / U256::from(100);
             uneven[0] += shift;

@@ -120,14 +120,14 @@ fn after_deadline_ms(record: &RunRecord, percentile: usize) -> f64 {
     mean(missed.filter_map(|slot| slot.attested_ns[percentile]).map(|ns| ns as f64 / 1e6 - 4_000.0))
 }
 
-/// What a node receives of some kinds of message per measured slot, MB.
+/// The bytes of some kinds of message that a node receives per measured slot, MB.
 pub(super) fn received_per_slot_mb(record: &RunRecord, node: &NodeRecord, kinds: &[MessageKind]) -> f64 {
     let usage = node.measured.unwrap_or_default();
     let slots = usage.duration_ns as f64 / record.model.chains[0].consensus.interval_ns() as f64;
     kinds.iter().map(|kind| usage.received_bytes[*kind as usize] as f64).sum::<f64>() / 1e6 / slots
 }
 
-/// What the median node's consensus client receives per slot, MB.
+/// The traffic that the median node's consensus client receives per slot, MB.
 fn received_mb(record: &RunRecord) -> f64 {
     let kinds: Vec<_> =
         MessageKind::ALL.into_iter().filter(|kind| *kind != MessageKind::Transactions).collect();
@@ -146,8 +146,8 @@ fn by_arrival(blocks: &[&BlockRecord], effort: Effort, sample: &str) -> Vec<Row>
         |block: &BlockRecord| block.arrival_quantiles_ns[0].map_or(f64::MAX, |ns| ns as f64 / 1e9);
     let mut rows = Vec::new();
     for (name, [from, to], [share, median_s, wrong]) in CLASSES {
-        let own = || blocks.iter().filter(|block| (from..to).contains(&arrival_s(block)));
-        let arrival = median(own().map(|block| arrival_s(block)).collect());
+        let in_class = || blocks.iter().filter(|block| (from..to).contains(&arrival_s(block)));
+        let arrival = median(in_class().map(|block| arrival_s(block)).collect());
         rows.push(Row::new(
             format!("mostly input: arrival {name}, median"),
             arrival,
@@ -157,7 +157,7 @@ fn by_arrival(blocks: &[&BlockRecord], effort: Effort, sample: &str) -> Vec<Row>
         ));
         // The quick sample has too few late blocks for a share of them.
         if effort == Effort::Full {
-            let part = 100.0 * own().count() as f64 / blocks.len() as f64;
+            let part = 100.0 * in_class().count() as f64 / blocks.len() as f64;
             rows.push(Row::new(
                 format!("mostly input: arrival {name}, blocks"),
                 part,
@@ -166,8 +166,9 @@ fn by_arrival(blocks: &[&BlockRecord], effort: Effort, sample: &str) -> Vec<Row>
                 sample,
             ));
         }
-        let missed =
-            mean(own().map(|block| 100.0 * (1.0 - block.timely_stake as f64 / block.total_stake as f64)));
+        let missed = mean(
+            in_class().map(|block| 100.0 * (1.0 - block.timely_stake as f64 / block.total_stake as f64)),
+        );
         let role = if to.is_finite() { "predicted" } else { "fitted" };
         rows.push(Row::new(
             format!("{role}: arrival {name}, wrong head"),
@@ -205,9 +206,15 @@ fn slots(effort: Effort) -> Result<Finding> {
     let to_head_ms = |block: &&BlockRecord| {
         Some(block.verified_quantiles_ns[0]?.saturating_sub(block.arrival_quantiles_ns[0]?) as f64 / 1e6)
     };
-    let found = median(canonical.iter().filter_map(to_head_ms).collect());
+    let median_to_head_ms = median(canonical.iter().filter_map(to_head_ms).collect());
     // The clients' factors on `import` come from these times, but their level does not.
-    rows.push(Row::new("predicted: from arrival to head, median", found, within(345.0, 0.25), "ms", &sample));
+    rows.push(Row::new(
+        "predicted: from arrival to head, median",
+        median_to_head_ms,
+        within(345.0, 0.25),
+        "ms",
+        &sample,
+    ));
 
     let (nodes, slots) = effort.pick((300, 2), (1_000, 6));
     let sample = format!("{slots} slots on {nodes} nodes");

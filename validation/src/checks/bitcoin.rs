@@ -1,6 +1,6 @@
-//! Bitcoin's blocks: how fast they spread and how many are lost, beside a published simulator and measurements.
+//! Bitcoin's block propagation and stale rate, compared with a published simulator and measurements.
 //!
-//! Lines, places, connections and hash power are those of the simulator's authors. How a node serves its neighbours is
+//! Links, regions, connections and hash power are those of the simulator's authors. How a node serves its neighbours is
 //! Lightcone's own: each neighbour that asks gets the block over the one uplink, in turn.
 
 use super::reality::within;
@@ -46,7 +46,7 @@ pub const INTERVALS: Check = Check {
     ..GERVAIS
 };
 
-/// What compact blocks save.
+/// The savings of compact blocks.
 pub const COMPACT: Check = Check {
     name: "bitcoin-compact-blocks",
     family: "bitcoin",
@@ -61,7 +61,7 @@ pub const COMPACT: Check = Check {
     run: compact,
 };
 
-/// What people measured.
+/// Published measurements.
 pub const MEASURED: Check = Check {
     name: "bitcoin-measured",
     family: "bitcoin",
@@ -80,15 +80,15 @@ pub const MEASURED: Check = Check {
 };
 
 const SEED: u64 = 7;
-/// Of a run: every node's arrivals are kept.
+/// Blocks per run. Every node's arrivals are kept.
 const BLOCKS: u32 = 33;
 const POOLS: u32 = 16;
 /// Shares of the hash power of 2015's pools, thousandths.
 const HASH_POWER: [u64; POOLS as usize] = [289, 196, 159, 133, 66, 54, 29, 16, 12, 12, 12, 9, 5, 5, 2, 2];
-/// North America, Europe, South America, Asia and Pacific, Japan, Australia; by the hundredth part of a per cent.
+/// North America, Europe, South America, Asia and Pacific, Japan, Australia; in basis points.
 const REGIONS: [u64; 6] = [3_869, 5_159, 113, 574, 119, 166];
 const POOL_REGIONS: [u16; POOLS as usize] = [3, 3, 3, 0, 3, 0, 1, 1, 0, 0, 0, 1, 0, 0, 0, 0];
-/// Percentiles of lines up and down by region, kbit/s: 5, 10, 25, 50, 75, 90 and 95.
+/// Percentiles of uplinks and downlinks by region, kbit/s: 5, 10, 25, 50, 75, 90 and 95.
 const UP: [[u64; 7]; 6] = [
     [183, 306, 774, 2_379, 5_622, 9_767, 14_200],
     [202, 403, 1_108, 3_747, 9_480, 21_700, 32_150],
@@ -105,21 +105,21 @@ const DOWN: [[u64; 7]; 6] = [
     [245, 391, 1_097, 4_052, 21_788, 65_850, 81_267],
     [314, 527, 1_573, 5_677, 14_908, 34_433, 74_100],
 ];
-/// How many of a hundred nodes each percentile stands for.
+/// The percentage of nodes that each percentile represents.
 const STANDS_FOR: [u64; 7] = [8, 10, 20, 25, 20, 10, 7];
 
-/// Which of some weighted things a draw falls on.
+/// The index that a random number selects, in proportion to the weights.
 fn pick(weights: &[u64], random: u64) -> usize {
     let mut left = random % weights.iter().sum::<u64>();
-    let found = weights.iter().position(|weight| {
+    let index = weights.iter().position(|weight| {
         let here = left < *weight;
         left = left.saturating_sub(if here { 0 } else { *weight });
         here
     });
-    found.unwrap_or(0)
+    index.unwrap_or(0)
 }
 
-/// Who is connected to whom: pools to 700 to 800 nodes, others as counted in 2015.
+/// The topology: pools connect to 700 to 800 nodes, others as counted in 2015.
 fn connections(nodes: u32) -> Vec<(u32, u32)> {
     const BINS: [(u32, u32); 6] = [(1, 4), (5, 9), (10, 14), (15, 19), (20, 29), (30, 124)];
     const WEIGHTS: [u64; 6] = [10, 40, 30, 13, 6, 1];
@@ -158,14 +158,14 @@ fn connections(nodes: u32) -> Vec<(u32, u32)> {
 /// How pools learn of each other's blocks.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Pools {
-    /// As all nodes do.
+    /// Like all other nodes.
     Connected,
-    /// At once: the least time that any relay network of theirs could take. One node stands for all, with their lines,
+    /// Instantly, which is a lower bound for any relay network. One node represents all pools, with their bandwidth,
     /// connections and hash power.
     AtOnce,
 }
 
-/// Bitcoin as the authors had it.
+/// Bitcoin as the authors modelled it.
 fn network(nodes: u32, bytes: u64, interval_s: u64, seed: u64, pools: Pools) -> Result<Model> {
     let mut edges = connections(nodes);
     if pools == Pools::AtOnce {
@@ -198,7 +198,7 @@ fn network(nodes: u32, bytes: u64, interval_s: u64, seed: u64, pools: Pools) -> 
     let pools = std::iter::once((machine(pool_bps, pool_bps), 1));
     let hardware: Vec<(HardwareClass, u64)> = pools.chain(lines).collect();
     study.hardware = hardware;
-    let mut plan = study.plan()?;
+    let mut model = study.plan()?;
     let random = |node: u32, k: u64| draw(SEED, Purpose::PLACEMENT, 1 << 40 | u64::from(node), k);
     let regions: Vec<u16> = (0..nodes)
         .map(|node| match POOL_REGIONS.get(node as usize) {
@@ -211,9 +211,9 @@ fn network(nodes: u32, bytes: u64, interval_s: u64, seed: u64, pools: Pools) -> 
         if node < POOLS { 0 } else { (1 + usize::from(regions[node as usize]) * 49 + up * 7 + down) as u16 }
     });
     let classes = classes.collect();
-    plan.nodes.placed =
+    model.nodes.placed =
         Some(PlacedPlan { file: "Bitcoin in 2015".to_owned(), regions, classes, others: Vec::new() });
-    Ok(plan)
+    Ok(model)
 }
 
 /// Seconds until a share of the nodes has each block.
@@ -228,8 +228,8 @@ fn reached(record: &RunRecord, share: f64) -> Result<Vec<f64>> {
     Ok(times)
 }
 
-/// What the authors' program prints as the median: how long a block takes to each node on average, and the median of that over
-/// the nodes, s. Every node waits for a slow neighbour now and then, so it is more than half of the nodes take for most blocks.
+/// The "median" of the authors' program: the median over the nodes of the mean delay of blocks to a node, s.
+/// Every node sometimes waits for a slow neighbour, so it exceeds the median delay of most blocks.
 fn typical_mean(record: &RunRecord) -> f64 {
     let mut sums: Vec<(f64, f64)> = Vec::new();
     for (block, arrived) in record.blocks.iter().zip(arrivals(record)).filter(|(block, _)| block.measured) {
@@ -250,14 +250,14 @@ fn median(mut times: Vec<f64>) -> f64 {
 /// Runs `Nakamoto` on the authors' network, with blocks of incompressible data that take no time to verify.
 fn mine(nodes: u32, bytes: u64, interval_s: u64, seed: u64) -> Result<RunRecord> {
     const BYTE_GAS: u64 = 40;
-    let mut plan = network(nodes, bytes, interval_s, seed, Pools::Connected)?;
-    let chain = &mut plan.chains[0];
+    let mut model = network(nodes, bytes, interval_s, seed, Pools::Connected)?;
+    let chain = &mut model.chains[0];
     let interval_ns = interval_s * 1_000_000_000;
     chain.consensus = ConsensusPlan::Nakamoto(NakamotoPlan { interval_ns, confirmations: 6, uncles: 0 });
     chain.workload = WorkloadPlan::Fill(FillPlan::Calldata);
     chain.gas_limit = bytes * BYTE_GAS;
     chain.execution.speed_ppm = 1_000_000_000;
-    let mut simulation = Simulation::of(plan)?;
+    let mut simulation = Simulation::of(model)?;
     simulation.run()?;
     let record = simulation.finish();
     let is_sized = |block: &BlockRecord| block.size_bytes.abs_diff(bytes) <= bytes / 100;
@@ -288,7 +288,7 @@ fn intervals(effort: Effort) -> Result<Finding> {
     grid(effort, &cases)
 }
 
-/// Rows of the authors' table: size in kB, interval and median in s, share of the blocks that is lost.
+/// Rows of the authors' table: size in kB, interval and median in s, share of stale blocks.
 fn grid(effort: Effort, cases: &[(u64, u64, f64, f64)]) -> Result<Finding> {
     let mut finding = Finding::default();
     let (mut pooled_stale, mut pooled_expected) = (0, 0.0);
@@ -377,16 +377,16 @@ fn compact(effort: Effort) -> Result<Finding> {
             timeout_ns: 600_000_000_000,
             compact,
         });
-        let mut plan = study.plan()?;
+        let mut model = study.plan()?;
         let region = |node: u32| pick(&REGIONS_2019, draw(SEED, Purpose::PLACEMENT, node.into(), 0)) as u16;
         let regions: Vec<u16> = (0..study.nodes).map(region).collect();
-        plan.nodes.placed = Some(PlacedPlan {
+        model.nodes.placed = Some(PlacedPlan {
             file: "Bitcoin in 2019".to_owned(),
             classes: regions.clone(),
             regions,
             others: Vec::new(),
         });
-        let record = run(plan)?;
+        let record = run(model)?;
         times.push([median(reached(&record, 0.5)?), median(reached(&record, 0.9)?)]);
     }
     let mut finding = Finding::default();

@@ -1,4 +1,4 @@
-//! How fast a message can possibly reach everyone.
+//! Lower bounds on the time for a message to reach all nodes.
 
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use crate::nets::{self, Study, gossipsub, machine};
@@ -27,7 +27,7 @@ pub const NEVER_BEATEN: Check = Check {
     run: never_beaten,
 };
 
-/// Bounds that are reached.
+/// Cases in which the bounds are tight.
 pub const REACHED: Check = Check {
     name: "broadcast-exact",
     family: "dissemination",
@@ -42,7 +42,7 @@ pub const REACHED: Check = Check {
 
 const DRAWS: Purpose = Purpose(Purpose::FIRST_CUSTOM + 2);
 
-/// A network nobody would build, from a seed.
+/// An arbitrary network, generated from a seed.
 fn random_study(seed: u64) -> Result<Study> {
     let mut random = DrawRng::new(seed, DRAWS, 0);
     let mut between = |low: f64, high: f64| {
@@ -59,7 +59,7 @@ fn random_study(seed: u64) -> Result<Study> {
     study.jitter = data::default_jitter();
     study.payload_bytes = between(300.0, 3e6) as u64;
     study.payloads = 4;
-    // Payloads behind each other's backs only make everything slower.
+    // Overlapping payloads can only slow each other down.
     study.interval_ns = between(1e9, 2e11) as u64;
     study.seed = seed;
     if seed.is_multiple_of(2) {
@@ -68,7 +68,7 @@ fn random_study(seed: u64) -> Result<Study> {
     Ok(study)
 }
 
-/// The bounds' names and, for each, the least measured time over the bound.
+/// The names of the bounds. For each, the minimum ratio of measured time to bound is reported.
 const NAMES: [&str; 6] = [
     "source's uplink, F/u_source",
     "slowest downlink, F/d_min",
@@ -78,13 +78,13 @@ const NAMES: [&str; 6] = [
     "latency floors and the slower of F/u and F/d along the shortest path, each node",
 ];
 
-/// What one network showed.
+/// The margins to the bounds in one network.
 struct Margins {
     least: [f64; 6],
     beaten: [u64; 6],
     compared: u64,
     unfinished: u64,
-    /// (best bound, measured) time to all by payload, ms.
+    /// By payload: the best bound and the measured time to reach all nodes, ms.
     points: Vec<(f64, f64)>,
 }
 
@@ -158,9 +158,9 @@ fn paths(graph: &Topology, source: usize, cost: impl Fn(usize, usize) -> f64) ->
             );
         }
     }
-    let found = petgraph::algo::dijkstra(&costs, NodeIndex::new(source), None, |edge| *edge.weight());
+    let distances = petgraph::algo::dijkstra(&costs, NodeIndex::new(source), None, |edge| *edge.weight());
     (0..graph.nodes() as usize)
-        .map(|n| found.get(&NodeIndex::new(n)).copied().unwrap_or(f64::INFINITY))
+        .map(|n| distances.get(&NodeIndex::new(n)).copied().unwrap_or(f64::INFINITY))
         .collect()
 }
 
@@ -170,17 +170,17 @@ fn never_beaten(effort: Effort) -> Result<Finding> {
     let (mut compared, mut unfinished) = (0, 0);
     let mut points = Vec::new();
     for seed in 1..=networks {
-        let mut plan = random_study(seed)?.plan()?;
+        let mut model = random_study(seed)?.plan()?;
         let links = [LinkDiscipline::Fifo, LinkDiscipline::FairShare, LinkDiscipline::MaxMin];
-        plan.network.links = links[(seed % 3) as usize];
-        let found = margins(&nets::run(plan)?)?;
+        model.network.links = links[(seed % 3) as usize];
+        let run_margins = margins(&nets::run(model)?)?;
         for bound in 0..6 {
-            least[bound] = least[bound].min(found.least[bound]);
-            beaten[bound] += found.beaten[bound];
+            least[bound] = least[bound].min(run_margins.least[bound]);
+            beaten[bound] += run_margins.beaten[bound];
         }
-        compared += found.compared;
-        unfinished += found.unfinished;
-        points.extend(found.points);
+        compared += run_margins.compared;
+        unfinished += run_margins.unfinished;
+        points.extend(run_margins.points);
     }
     let mut finding = Finding::default();
     let sample = format!("{networks} random networks, 4 payloads each");
@@ -247,14 +247,14 @@ fn reached(_: Effort) -> Result<Finding> {
         let expected = u64::from(hops) * (up_ns + latency_ns);
         finding.rows.push(exactly(&format!("line of {hops} hops"), &study.run()?, expected));
     }
-    // Triangle: up is nearly free, down is slow.
+    // A triangle with nearly unlimited uplinks and slow downlinks.
     let mut study = Study::new(3, TopologyPlan::FullMesh);
     study.hardware = vec![(machine(nets::ENDLESS_BPS, 8_000_000), 1)];
     study.payload_bytes = 1_000_000;
     study.payloads = 3;
     study.interval_ns = 20_000_000_000;
     let record = study.run()?;
-    // A triangle: both receivers get the source's copy first, the second 8 us later, and take 1 s over it.
+    // A triangle: both receivers get the source's copy first, the second 8 us later, and need 1 s for it.
     finding.rows.push(exactly(
         "triangle, slow downlinks: first copies",
         &record,

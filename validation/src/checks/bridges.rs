@@ -1,4 +1,4 @@
-//! Bridges: what relayers must have, what the canonical one waits for, how often a trade elsewhere fails, and that nothing is lost.
+//! Bridges: the capital of relayers, the delay of the canonical bridge, the failure rate of remote trades, and conservation.
 
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use anyhow::{Context, Result};
@@ -33,7 +33,7 @@ pub const CANONICAL: Check = Check {
     run: canonical,
 };
 
-/// Trades elsewhere while prices move.
+/// Remote trades while prices move.
 pub const SLIPPAGE: Check = Check {
     name: "bridge-slippage",
     family: "rollups",
@@ -47,7 +47,7 @@ pub const SLIPPAGE: Check = Check {
     run: slippage,
 };
 
-/// Nothing is made or lost.
+/// Tokens and ether are conserved.
 pub const CONSERVATION: Check = Check {
     name: "bridge-conservation",
     family: "rollups",
@@ -82,7 +82,7 @@ fn relayers(effort: Effort) -> Result<Finding> {
             "count: 3, proof: Off, bridges: [Intents(inventory: 1, repay: \"{lag} s\")], \
              travellers: [(policy: Move(), rate: \"3 tx/s\", until: \"{until} s\", value_p90: 2)]"
         );
-        // All are paid back before the last slot.
+        // All relayers are repaid before the last slot.
         let record = run("bridge-relayers", until / 12 + 8, &fleet)?;
         let sending_ns = record.rollups.fleets[0].demand_until_ns.context("the time for which users sent")?;
         let flow = record.rollups.crossings.iter().map(|c| c.amount).sum::<f64>() / (sending_ns as f64 / 1e9);
@@ -109,8 +109,8 @@ fn canonical(effort: Effort) -> Result<Finding> {
     let record = run("bridge-canonical", until / 12 + 16, &fleet)?;
     let mut apart: Vec<f64> = Vec::new();
     for crossing in &record.rollups.crossings {
-        let of = record.rollups.transactions.iter();
-        let same = of.filter(|tx| tx.rollup == crossing.from && tx.executed_ns == crossing.sent_ns);
+        let transactions = record.rollups.transactions.iter();
+        let same = transactions.filter(|tx| tx.rollup == crossing.from && tx.executed_ns == crossing.sent_ns);
         let proven = same.filter_map(|tx| tx.proven_ns).min();
         if let (Some(proven), Some(ready)) = (proven, crossing.ready_ns) {
             apart.push((ready as f64 - proven as f64).abs() / 1e9);
@@ -137,16 +137,16 @@ fn slippage(effort: Effort) -> Result<Finding> {
              rate: \"3 tx/s\", until: \"{until} s\", value: 0.00001, value_p90: 1, slippage: {limit}, deadline: \"1 h\", accounts: 2000)]"
         );
         let record = run("bridge-slippage", until / 12 + 10, &fleet)?;
-        // Those who were at the target already did not travel.
+        // Users whose home is the target do not bridge.
         let far =
             || record.rollups.trips.iter().filter(|trip| trip.home != trip.target && trip.outcome.is_some());
         let stuck = far().filter(|trip| trip.outcome == Some(Outcome::Stuck)).count() as f64;
         let many = far().count() as f64;
-        // Three blocks and their ways: sent, minted, traded.
+        // Three blocks and their propagation: sending, minting and trading.
         let seconds = wait as f64 + 3.0 * 1.2;
         let deviation = 2.0 * math::sqrt(2.0 * seconds / 86_400.0);
         let value = 1.0 - math::normal_cdf(-math::ln(1.0 - limit) / deviation);
-        // Those who travel at the same time meet the same price: so many seconds have one move in common.
+        // Concurrent transfers see the same price move, so those within this many seconds are correlated.
         let apart = many.min(until as f64 / seconds * 6.0);
         let tolerance = 4.0 * math::sqrt(value * (1.0 - value) / apart) + 0.02;
         let expected = Expected::Near { value, tolerance };
@@ -176,9 +176,9 @@ fn conservation(effort: Effort) -> Result<Finding> {
     let record = run("bridge-conservation", until / 12 + 30, &fleet)?;
     let mut finding = Finding::default();
     let blocks: u64 = record.rollups.fleets.iter().map(|fleet| fleet.blocks).sum();
-    let checked: u64 = record.rollups.conservation.iter().map(|found| found.blocks).sum();
+    let checked: u64 = record.rollups.conservation.iter().map(|conservation| conservation.blocks).sum();
     let sample = "five bridges between four rollups";
-    // A block may be under execution when the run ends.
+    // A block may still be executing when the run ends.
     let expected = Expected::Near { value: blocks as f64, tolerance: 4.0 };
     finding.rows.push(Row::new("blocks accounted for", checked as f64, expected, "", sample));
     let trips = &record.rollups.trips;

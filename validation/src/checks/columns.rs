@@ -1,6 +1,6 @@
 //! Data columns as mainnet sees them.
 //!
-//! What builders and relays do before they publish is not simulated: only differences are compared.
+//! The work of builders and relays before publication is not simulated, so only differences are compared.
 
 use super::reality::{PEERS, Wires, mainnet_gossip, published_by_relays, within};
 use crate::check::{Check, Effort, Finding, Row};
@@ -35,57 +35,58 @@ pub const COLUMNS: Check = Check {
 };
 
 const NODES: u32 = 1_000;
-/// Observers among them.
+/// The nodes that are observers.
 const OBSERVERS: u64 = 170;
 
-/// How the columns of blocks were seen.
+/// Statistics of the sightings of columns.
 #[derive(Clone, Copy, Debug)]
 pub struct Columns {
     /// From the first sighting of the first column to that of the last, ms; median over blocks.
     pub gap_ms: f64,
     /// From publication to the first sighting of the last column, ms; median over blocks.
     pub all_ms: f64,
-    /// Copies in vain for each column that a node had to have.
+    /// Duplicates per column that a node needed.
     pub duplicates: f64,
 }
 
-/// Blocks with so many blobs, published from fast lines.
+/// Propagates blocks with this many blobs, published over fast links.
 ///
 /// # Errors
-/// The run cannot be made.
+/// The run failed.
 pub fn spread(blobs: u32, blocks: u32, change: impl Fn(&mut BlobPlan)) -> Result<Columns> {
-    let plan = plan(blobs, blocks, change)?;
+    let model = columns_model(blobs, blocks, change)?;
     let seen = Arc::new(Mutex::new(Vec::new()));
     let protocol = |fabric: &_| {
         Watched::new(Gossipsub::new(gossipsub(), fabric), &[MessageKind::Blob], Arc::clone(&seen))
     };
-    let mut simulation = Simulation::with_dissemination(plan.clone(), &Resources::default(), protocol)?;
+    let mut simulation = Simulation::with_dissemination(model.clone(), &Resources::default(), protocol)?;
     simulation.run()?;
     let record = simulation.finish();
     let seen = std::mem::take(&mut *seen.lock().expect("the run is over"));
     let (mut gaps, mut all) = (Vec::new(), Vec::new());
     let mut by_block: BTreeMap<u32, Vec<Sighting>> = BTreeMap::new();
-    seen.iter().for_each(|own| by_block.entry(own.content).or_default().push(*own));
+    seen.iter().for_each(|sighting| by_block.entry(sighting.content).or_default().push(*sighting));
     for (block, sightings) in &by_block {
-        let observer = |n| draw(plan.seed, Purpose::STATISTICS, u64::from(*block), n) % u64::from(NODES);
+        let observer = |n| draw(model.seed, Purpose::STATISTICS, u64::from(*block), n) % u64::from(NODES);
         let observers: Vec<u64> = (0..OBSERVERS).map(observer).collect();
         let mut first = BTreeMap::new();
-        for own in sightings.iter().filter(|own| observers.contains(&own.node.0.into())) {
-            let at = first.entry(own.subnet).or_insert(own.at_ns);
-            *at = own.at_ns.min(*at);
+        for sighting in sightings.iter().filter(|sighting| observers.contains(&sighting.node.0.into())) {
+            let at = first.entry(sighting.subnet).or_insert(sighting.at_ns);
+            *at = sighting.at_ns.min(*at);
         }
-        let published = sightings.iter().map(|own| own.at_ns).min().context("somebody published it")?;
+        let published =
+            sightings.iter().map(|sighting| sighting.at_ns).min().context("somebody published it")?;
         let (earliest, latest) =
             (first.values().min().context("seen")?, first.values().max().context("seen")?);
         gaps.push((latest - earliest) as f64 / 1e6);
         all.push((latest - published) as f64 / 1e6);
     }
-    let (_, bytes) = plan.chains[0].blobs.as_ref().context("the chain has blobs")?.messages(blobs);
+    let (_, bytes) = model.chains[0].blobs.as_ref().context("the chain has blobs")?.messages(blobs);
     let kind = MessageKind::Blob as usize;
     let copies = record.nodes.iter().map(|node| node.received_bytes[kind]).sum::<u64>() / bytes;
     // The proposer had all columns from the start.
     let needed = seen.len() as f64 - (128 * by_block.len()) as f64;
-    let delivered = seen.iter().filter(|own| !own.is_own).count() as f64;
+    let delivered = seen.iter().filter(|sighting| !sighting.is_own).count() as f64;
     Ok(Columns {
         gap_ms: median(gaps),
         all_ms: median(all),
@@ -93,19 +94,19 @@ pub fn spread(blobs: u32, blocks: u32, change: impl Fn(&mut BlobPlan)) -> Result
     })
 }
 
-fn plan(blobs: u32, blocks: u32, change: impl Fn(&mut BlobPlan)) -> Result<Model> {
+fn columns_model(blobs: u32, blocks: u32, change: impl Fn(&mut BlobPlan)) -> Result<Model> {
     let mut study = Study::new(NODES, TopologyPlan::RandomRegular { degree: PEERS });
     study.payloads = blocks;
     study.gossip = mainnet_gossip();
-    let mut plan = Wires::mainnet(&[])?.applied(published_by_relays(&mut study)?);
+    let mut model = Wires::mainnet(&[])?.applied(published_by_relays(&mut study)?);
     let mut rules = BlobPlan::named("bpo2").context("the schedule of 2026")?;
     rules.others = blobs;
     rules.custody.subnets = 128;
     // Blocks of builders hold private transactions (ProbeLab, March 2025: all blobs public in 75 % of the blocks).
     rules.custody.pooled_ppm = 750_000;
     change(&mut rules);
-    plan.chains[0].blobs = Some(rules);
-    plan.chains[0].consensus = ConsensusPlan::Slots(SlotsPlan {
+    model.chains[0].blobs = Some(rules);
+    model.chains[0].consensus = ConsensusPlan::Slots(SlotsPlan {
         slot_ns: 12_000_000_000,
         attest_by_ns: 4_000_000_000,
         aggregate_by_ns: 8_000_000_000,
@@ -117,7 +118,7 @@ fn plan(blobs: u32, blocks: u32, change: impl Fn(&mut BlobPlan)) -> Result<Model
         inclusion_lists: None,
         build_ahead_ns: 0,
     });
-    Ok(plan)
+    Ok(model)
 }
 
 fn median(mut values: Vec<f64>) -> f64 {
@@ -131,9 +132,9 @@ fn columns(effort: Effort) -> Result<Finding> {
     let sample = format!("{blocks} blocks, {NODES} nodes");
     let [one, few, many] = [1, 3, 20].map(|blobs| spread(blobs, blocks, |_| {}));
     let (one, few, many) = (one?, few?, many?);
-    for (blobs, found, gap_ms) in [(3, few, 50.0), (20, many, 114.0)] {
+    for (blobs, columns, gap_ms) in [(3, few, 50.0), (20, many, 114.0)] {
         let case = format!("{blobs} blobs: first to last column");
-        finding.rows.push(Row::new(case, found.gap_ms, within(gap_ms, 0.25), "ms", &sample));
+        finding.rows.push(Row::new(case, columns.gap_ms, within(gap_ms, 0.25), "ms", &sample));
     }
     let later = many.all_ms - one.all_ms;
     finding.rows.push(Row::new(

@@ -10,7 +10,7 @@ use sim_core::simulation::Simulation;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// What depth is worth, and what it costs.
+/// The benefit and the cost of depth.
 pub const DEPTH: Check = Check {
     name: "concentrated-liquidity",
     family: "rollups",
@@ -39,7 +39,7 @@ fn simulate(pools: &str, trades: &str, market: &str, blocks: u64) -> Result<RunR
     Ok(simulation.finish())
 }
 
-/// What the first swap of each pool slips beyond the fee, over what it would slip in the limit of small ones.
+/// The slippage of each pool's first swap beyond the fee, relative to that in the limit of small swaps.
 fn first_slips(record: &RunRecord) -> Vec<f64> {
     let mut first: BTreeMap<(u32, u32), (u32, u64)> = BTreeMap::new();
     for tx in &record.rollups.transactions {

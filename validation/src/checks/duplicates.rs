@@ -1,4 +1,4 @@
-//! How many copies a node receives in vain.
+//! The duplicates that a node receives.
 
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use crate::nets::{Study, gossipsub, machine};
@@ -7,7 +7,7 @@ use sim_core::net::data;
 use sim_core::observe::record::{MessageKind, RunRecord};
 use sim_core::scenario::plan::{GossipPlan, TopologyPlan};
 
-/// Flood, exactly.
+/// The exact count for a flood.
 pub const FLOOD: Check = Check {
     name: "flood-duplicates",
     family: "dissemination",
@@ -20,7 +20,7 @@ pub const FLOOD: Check = Check {
     run: flood,
 };
 
-/// Gossipsub, exactly, by the degree its mesh really had.
+/// The exact count for gossipsub, from the actual degree of its mesh.
 pub const GOSSIPSUB: Check = Check {
     name: "gossipsub-duplicates",
     family: "dissemination",
@@ -76,7 +76,7 @@ fn flood(effort: Effort) -> Result<Finding> {
     Ok(finding)
 }
 
-/// One way of running gossipsub.
+/// One configuration of gossipsub.
 #[derive(Clone, Copy)]
 struct Case {
     bytes: u64,
@@ -86,7 +86,7 @@ struct Case {
 }
 
 impl Case {
-    /// Nothing but pushing within the mesh.
+    /// Only eager push within the mesh.
     fn is_plain(self) -> bool {
         !self.idontwant && self.lazy == 0 && !self.flood_publish
     }
@@ -122,9 +122,10 @@ fn gossipsub_by_degree(effort: Effort) -> Result<Finding> {
         study.hardware = vec![(machine(50_000_000, 100_000_000), 1)];
         study.payload_bytes = case.bytes;
         study.payloads = payloads;
-        let mut plan = gossipsub();
-        (plan.idontwant, plan.lazy, plan.flood_publish) = (case.idontwant, case.lazy, case.flood_publish);
-        study.gossip = GossipPlan::Gossipsub(plan);
+        let mut gossip = gossipsub();
+        (gossip.idontwant, gossip.lazy, gossip.flood_publish) =
+            (case.idontwant, case.lazy, case.flood_publish);
+        study.gossip = GossipPlan::Gossipsub(gossip);
         let record = study.run()?;
         let mesh = record.mesh.context("gossipsub has a mesh")?;
         let mean_degree = mesh.mean_degree().context("something was passed on")?;
@@ -153,5 +154,5 @@ fn gossipsub_by_degree(effort: Effort) -> Result<Finding> {
     Ok(finding)
 }
 
-/// Of means of numbers around 10 in double precision.
+/// The rounding error of means of numbers around 10 in double precision.
 const ROUNDING: f64 = 1e-9;

@@ -1,7 +1,7 @@
 //! How often a payload is published by a node that does not have the previous one yet.
 //!
 //! The simulator counts such payloads itself; here they are counted again from the arrival times in the
-//! record, which do not know of that count.
+//! record, which are independent of that count.
 
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use crate::nets::{self, Study, machine};
@@ -12,7 +12,7 @@ use sim_core::net::data;
 use sim_core::observe::record::RunRecord;
 use sim_core::scenario::plan::TopologyPlan;
 
-/// Constant delay.
+/// Forks under a constant delay.
 pub const CONSTANT: Check = Check {
     name: "fork-constant-delay",
     family: "forks",
@@ -24,7 +24,7 @@ pub const CONSTANT: Check = Check {
     run: constant,
 };
 
-/// Measured curve.
+/// Forks under a measured propagation curve.
 pub const INFORMED_FRACTION: Check = Check {
     name: "fork-informed-fraction",
     family: "forks",
@@ -61,17 +61,17 @@ fn constant(effort: Effort) -> Result<Finding> {
             study.poisson = true;
             study.payloads = effort.pick(1_000, 2_000);
             study.seed = seed;
-            let found = uninformed(&study.run()?);
-            forks += found.iter().filter(|f| **f).count() as u64;
-            trials += found.len() as u64;
+            let is_fork = uninformed(&study.run()?);
+            forks += is_fork.iter().filter(|f| **f).count() as u64;
+            trials += is_fork.len() as u64;
         }
         let p = (1.0 - 1.0 / f64::from(nodes)) * -math::exp_m1(-delay_ms / interval_ms);
-        let found = share(forks, trials, p);
-        let expected = Expected::Near { value: p, tolerance: ERRORS * found.error };
+        let fork_share = share(forks, trials, p);
+        let expected = Expected::Near { value: p, tolerance: ERRORS * fork_share.error };
         let case = format!("Delta/T = {delay_ms} ms / {interval_ms} ms");
         finding.rows.push(Row::new(
             case,
-            found.mean,
+            fork_share.mean,
             expected,
             "",
             format!("{trials} proposals by {nodes} nodes"),
@@ -103,7 +103,7 @@ fn informed_fraction(effort: Effort) -> Result<Finding> {
                 let reached: Option<Vec<u64>> = arrivals[k].iter().copied().collect();
                 let Some(reached) = reached else { anyhow::bail!("payload {k} did not reach everybody") };
                 let last = reached.iter().copied().max().unwrap_or(0);
-                // Later payloads while this one was under way; the last ones of a run have no successors.
+                // Payloads published while this one was in flight; the last ones of a run have no successors.
                 let later = record.blocks[k + 1..].iter().take_while(|b| b.published_ns <= last);
                 let fork = later.clone().any(|b| lacks(&arrivals[k], b.proposer, b.published_ns));
                 if record.blocks.last().is_some_and(|b| b.published_ns < last) {
@@ -117,9 +117,9 @@ fn informed_fraction(effort: Effort) -> Result<Finding> {
             next.extend(uninformed(&record).into_iter().map(|u| f64::from(u8::from(u))));
         }
         let differences: Vec<f64> = happened.iter().zip(&probability).map(|(h, p)| h - p).collect();
-        let (found, measured, expected) =
+        let (difference, measured, expected) =
             (independent(&differences), independent(&happened), independent(&probability));
-        let value = Expected::Near { value: expected.mean, tolerance: ERRORS * found.error };
+        let value = Expected::Near { value: expected.mean, tolerance: ERRORS * difference.error };
         let sample = format!("{} payloads, {nodes} nodes", happened.len());
         finding.rows.push(Row::new(
             format!("{bytes} B: followed from an uninformed node"),

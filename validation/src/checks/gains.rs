@@ -180,7 +180,10 @@ fn compare(_: Effort) -> Result<Finding> {
     // With access lists, conflicts do not matter.
     let (mix, listed) = (Mix::new()?, timer("AccessList")?);
     let large = traced(&mix.block(1, 50 * SMALL_BLOCK as u64), &mix.genesis)?;
-    let part = |own: &[TxTrace]| BlockTrace { transactions: own.to_vec(), ..BlockTrace::default() };
+    let part = |transactions: &[TxTrace]| BlockTrace {
+        transactions: transactions.to_vec(),
+        ..BlockTrace::default()
+    };
     let small = large.transactions.chunks(SMALL_BLOCK).map(part).collect();
     for (at, (gas, blocks)) in [("21 Mgas", small), ("1,053 Mgas", vec![large])].into_iter().enumerate() {
         for (cores, published) in LISTED {

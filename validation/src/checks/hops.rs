@@ -10,7 +10,7 @@ use sim_core::kernel::math;
 use sim_core::net::topology::Topology;
 use sim_core::scenario::plan::TopologyPlan;
 
-/// Hops.
+/// A flood follows shortest paths.
 pub const FLOOD: Check = Check {
     name: "flood-hops",
     family: "dissemination",
@@ -38,7 +38,7 @@ fn distances(graph: &Topology, start: u32) -> Vec<u32> {
     distance[start as usize] = 0;
     let mut search = Bfs::new(&edges, NodeIndex::new(start as usize));
     while let Some(node) = search.next(&edges) {
-        // The search visits nodes by distance, so the nearest neighbour already has its own.
+        // The search visits nodes by distance, so the nearest neighbour's distance is known.
         let nearest = edges.edges(node).map(|e| distance[e.target().index()]).min();
         let here = &mut distance[node.index()];
         *here = (*here).min(nearest.unwrap_or(u32::MAX).saturating_add(1));

@@ -67,16 +67,16 @@ fn execution(effort: Effort) -> Result<Finding> {
     let records = (1..=seeds).map(|seed| run(nodes, slots, seed, &set)).collect::<Result<Vec<_>>>()?;
     let mut rows = Vec::new();
     for (name, [with_gas, p99_ms]) in CLIENTS {
-        let mut own: Vec<_> = records.iter().flat_map(|record| executions(record, name)).collect();
-        own.sort_by(|a, b| a[1].total_cmp(&b[1]));
-        let sample = format!("{} executions of {} blocks", own.len(), u64::from(slots) * seeds);
+        let mut samples: Vec<_> = records.iter().flat_map(|record| executions(record, name)).collect();
+        samples.sort_by(|a, b| a[1].total_cmp(&b[1]));
+        let sample = format!("{} executions of {} blocks", samples.len(), u64::from(slots) * seeds);
         // The form of the factor was chosen after Besu's tail had been missed.
         let role = if name == "besu" { "fitted after a miss" } else { "predicted" };
-        let tail_ms = own.get(own.len() * 99 / 100).map_or(f64::NAN, |pair| pair[1]);
+        let tail_ms = samples.get(samples.len() * 99 / 100).map_or(f64::NAN, |pair| pair[1]);
         rows.extend([
             Row::new(
                 format!("fitted: {name}: correlation with gas"),
-                correlation(&own),
+                correlation(&samples),
                 within(with_gas, 0.25),
                 "",
                 &sample,

@@ -100,7 +100,8 @@ fn stream(effort: Effort) -> Result<Finding> {
         ("Tcp: rust-libp2p", tcp, within(1_398.0, 0.25)),
         ("Tcp: go-libp2p", tcp, within(872.0, 0.25)),
     ];
-    let rows = rows.map(|(case, found, expected)| Row::new(case, found, expected, "Mbit/s", "one stream"));
+    let rows =
+        rows.map(|(case, rate_mbps, expected)| Row::new(case, rate_mbps, expected, "Mbit/s", "one stream"));
     Ok(Finding { rows: rows.into(), ..Finding::default() })
 }
 
@@ -181,15 +182,21 @@ fn bursts(effort: Effort) -> Result<Finding> {
     ];
     for (count, kibibytes, expected) in cases.into_iter().take(effort.pick(3, 7)) {
         let gossip = if count == 1 { mainnet_gossip() } else { GossipPlan::Chunks(chunks(count)) };
-        let plan = shadow_network(count * kibibytes * 1_024, 1, gossip, 300_000_000_000)?;
-        let record = Wires::cold(SHADOW_STACK)?.run(plan)?;
+        let model = shadow_network(count * kibibytes * 1_024, 1, gossip, 300_000_000_000)?;
+        let record = Wires::cold(SHADOW_STACK)?.run(model)?;
         let [_, p95_ms] = simulated_ms(&record)?;
         let (case, sample) = (
             |what: &str| format!("{count} x {kibibytes} KiB: {what}"),
             "one publication, as in the source".to_owned(),
         );
-        let found = duplicates(&record) / count as f64;
-        finding.rows.push(Row::new(case("duplicates"), found, within(expected, 0.25), "per node", &sample));
+        let duplicates_per_node = duplicates(&record) / count as f64;
+        finding.rows.push(Row::new(
+            case("duplicates"),
+            duplicates_per_node,
+            within(expected, 0.25),
+            "per node",
+            &sample,
+        ));
         if count == 16 {
             finding.rows.push(Row::new(case("p95"), p95_ms / 1e3, Expected::AtMost(4.0), "s", &sample));
         }

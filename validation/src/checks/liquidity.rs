@@ -1,4 +1,4 @@
-//! Liquidity spread over chains: what trades lose, the best route, what arbitrage takes. Executed on our own market's
+//! Liquidity fragmented over chains: slippage, optimal routing and arbitrage profits. Executed on our own market's
 //! bytecode.
 
 use crate::check::{Check, Effort, Expected, Finding, Row};
@@ -13,7 +13,7 @@ use sim_core::rollup::liquidity::arbitrage::{self, PRICE_ONE};
 use sim_core::rollup::liquidity::price::{PricePlan, ReferencePrice};
 use sim_core::rollup::liquidity::route::{self, Costs};
 
-/// What a trade loses to the number of chains.
+/// A trade's loss by the number of chains.
 pub const SPLIT: Check = Check {
     name: "liquidity-split",
     family: "rollups",
@@ -26,7 +26,7 @@ pub const SPLIT: Check = Check {
     run: split,
 };
 
-/// The best way over several chains.
+/// The best route over several chains.
 pub const ROUTING: Check = Check {
     name: "liquidity-routing",
     family: "rollups",
@@ -40,7 +40,7 @@ pub const ROUTING: Check = Check {
     run: routing,
 };
 
-/// What a wrong price is worth.
+/// The arbitrage profit from a mispriced pool.
 pub const ARBITRAGE: Check = Check {
     name: "liquidity-arbitrage",
     family: "rollups",
@@ -54,7 +54,7 @@ pub const ARBITRAGE: Check = Check {
     run: arbitrage_profit,
 };
 
-/// What moves of the price cost those who provide liquidity.
+/// The losses of liquidity providers to price moves.
 pub const LVR: Check = Check {
     name: "liquidity-lvr",
     family: "rollups",
@@ -130,12 +130,12 @@ fn split(_: Effort) -> Result<Finding> {
     Ok(finding)
 }
 
-/// Executes the parts of a route; what comes out of all.
+/// Executes the parts of a route. Returns the total output.
 fn executed(pools: &[Reserves], parts: &[U256], costs: Costs) -> Result<U256> {
     let swaps = parts.iter().enumerate().filter(|(_, part)| !part.is_zero());
     let swaps: Vec<Swap> =
         swaps.map(|(pool, part)| sale(pool, route::arriving(pool, *part, costs))).collect();
-    // A block holds some 300 of them by gas, 64 are asked for at most.
+    // A block has gas for about 300 swaps, and at most 64 are needed.
     Ok(Pools::new(pools).try_swap(&swaps)?.into_iter().sum())
 }
 
@@ -155,9 +155,9 @@ fn routing(_: Effort) -> Result<Finding> {
     for n in 1..=64_u64 {
         let (amount, pools) =
             (million() / U256::from(100) * U256::from(n), vec![equal(million()); n as usize]);
-        let found = route::split(amount, true, &pools, Costs::default()).context("a route")?;
+        let split = route::split(amount, true, &pools, Costs::default()).context("a route")?;
         let whole = equal(million() * U256::from(n)).quote(true, amount).context("a quote")?;
-        let out = executed(&pools, &found.parts, Costs::default())?;
+        let out = executed(&pools, &split.parts, Costs::default())?;
         worst = worst.max((float(whole) - float(out)) / n as f64);
     }
     finding.rows.push(Row::new(
@@ -170,16 +170,16 @@ fn routing(_: Effort) -> Result<Finding> {
     let (pools, costs) = (unequal(), Costs { bridge_ppb: 500_000, ..Costs::default() });
     for share in [1_000_u64, 50, 5] {
         let amount = million() / U256::from(share);
-        let found = route::split(amount, true, &pools, costs).context("a route")?;
-        let out = executed(&pools, &found.parts, costs)?;
-        let quoted = float(out.abs_diff(found.out));
+        let split = route::split(amount, true, &pools, costs).context("a route")?;
+        let out = executed(&pools, &split.parts, costs)?;
+        let quoted = float(out.abs_diff(split.out));
         let (mut gain, mut best) = (f64::NEG_INFINITY, None);
-        for from in (0..pools.len()).filter(|i| !found.parts[*i].is_zero()) {
+        for from in (0..pools.len()).filter(|i| !split.parts[*i].is_zero()) {
             for to in (0..pools.len()).filter(|to| *to != from) {
-                let mut parts = found.parts.clone();
+                let mut parts = split.parts.clone();
                 let shift = parts[from] / U256::from(100);
                 (parts[from], parts[to]) = (parts[from] - shift, parts[to] + shift);
-                let quotes = [from, to].map(|i| (found.parts[i], parts[i], i));
+                let quotes = [from, to].map(|i| (split.parts[i], parts[i], i));
                 let change = quotes.iter().map(|(old, new, i)| {
                     let out =
                         |amount| pools[*i].quote(true, route::arriving(*i, amount, costs)).map_or(0.0, float);
@@ -191,10 +191,10 @@ fn routing(_: Effort) -> Result<Finding> {
                 }
             }
         }
-        // The most promising of them, executed, in whole units.
+        // Executes the most promising shift, in whole units.
         let other = executed(&pools, &best.context("a shift")?, costs)?;
         let gain = if other >= out { float(other - out) } else { -float(out - other) };
-        let used = found.parts.iter().filter(|part| !part.is_zero()).count();
+        let used = split.parts.iter().filter(|part| !part.is_zero()).count();
         let sample = format!("{used} of 64 pools used, two engines");
         let case = format!("unequal pools, 1/{share} of the largest");
         let exact = Expected::Exactly(0.0);
@@ -208,7 +208,7 @@ fn routing(_: Effort) -> Result<Finding> {
         let most = Expected::AtMost(128.0);
         finding.rows.push(Row::new(format!("{case}: gain of the best shift"), gain, most, "units", sample));
     }
-    // 64 chains with a million together; what a route gains is compared with what it costs by executed outputs.
+    // 64 chains with a million in total; a route's gain and its cost are compared by executed outputs.
     let pools = vec![equal(million() / U256::from(64)); 64];
     for (share_ppm, cost_ppb, bridge_ppb) in
         [(1_000, 1_000, 0), (1_000, 1_000, 1_000_000), (2_000, 400, 0), (1_000, 16_000, 0)]
@@ -218,9 +218,9 @@ fn routing(_: Effort) -> Result<Finding> {
             Costs { chain_out: million() * U256::from(cost_ppb) / U256::from(1_000_000_000), bridge_ppb };
         let mut best = (U256::ZERO, 0);
         for m in 1..=64_usize {
-            let found = route::split(amount, true, &pools[..m], costs).context("a route")?;
+            let split = route::split(amount, true, &pools[..m], costs).context("a route")?;
             let fixed = costs.chain_out * U256::from(m - 1);
-            let net = executed(&pools[..m], &found.parts, costs)?.saturating_sub(fixed);
+            let net = executed(&pools[..m], &split.parts, costs)?.saturating_sub(fixed);
             best = best.max((net, m));
         }
         let (q, c, b) = (share_ppm as f64 / 1e6, cost_ppb as f64 / 1e9, bridge_ppb as f64 / 1e9);
@@ -274,7 +274,7 @@ fn arbitrage_profit(_: Effort) -> Result<Finding> {
             if zero_for_one { float(out) - float(amount) * p } else { float(out) * p - float(amount) };
         let reserve = float(million());
         let (outer, inner) = if zero_for_one { (reserve, p * reserve) } else { (p * reserve, reserve) };
-        // The same with the roles of the tokens exchanged: what is paid in is worth its price.
+        // The same with the tokens' roles exchanged: the input is valued at its price.
         let exact = math::pow(math::sqrt(outer) - math::sqrt(inner / 0.997), 2.0);
         let near = Expected::Near { value: exact, tolerance: exact * 1e-9 };
         finding.rows.push(Row::new(format!("z = {z}: profit, closed form"), gained, near, "units", sample));
@@ -323,8 +323,9 @@ fn lvr(effort: Effort) -> Result<Finding> {
     let mut finding = Finding::default();
     let blocks = effort.pick(6_000, 60_000_u64);
     for (deviation_ppm, poisson) in [(2_000, true), (6_000, true), (2_000, false), (6_000, false)] {
-        let plan = PricePlan { volatility_ppb: deviation_ppm * 1_000, jumps_milli_per_day: 0, jump_ppm: 0 };
-        let mut reference = ReferencePrice::new(plan, 11, deviation_ppm + u64::from(poisson));
+        let price_process =
+            PricePlan { volatility_ppb: deviation_ppm * 1_000, jumps_milli_per_day: 0, jump_ppm: 0 };
+        let mut reference = ReferencePrice::new(price_process, 11, deviation_ppm + u64::from(poisson));
         let mut pools = Pools::new(&[equal(million() * million() / U256::from(10).pow(U256::from(18)))]);
         let (mut trades, mut lost) = (0_u64, 0.0_f64);
         for block in 0..blocks {

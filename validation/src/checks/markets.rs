@@ -1,4 +1,4 @@
-//! Paths of prices against second renditions of their formulas; isolation as measured on executed blocks.
+//! Fee trajectories against independent implementations of their formulas; isolation as measured on executed blocks.
 
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use alloy_eips::eip1559::BaseFeeParams;
@@ -164,7 +164,7 @@ fn isolation(effort: Effort) -> Result<Finding> {
     let scenario = Scenario::load_with(&path, &changes).map_err(|error| anyhow::anyhow!("{error}"))?;
     let named = ["cap", "local", "cap and local"];
     let arms: Vec<_> =
-        scenario.arms.iter().filter(|plan| named.contains(&plan.name.as_str())).cloned().collect();
+        scenario.arms.iter().filter(|arm| named.contains(&arm.name.as_str())).cloned().collect();
     let threads = NonZeroUsize::new(1).context("one is not zero")?;
     let records =
         run_models(&[&[scenario.model()], &arms[..]].concat(), threads, &Monitor::new(1 + arms.len()))?;

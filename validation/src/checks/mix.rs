@@ -167,13 +167,13 @@ impl Totals {
 fn large_speed_ups(workload: WorkloadPlan) -> Result<Vec<Figure>> {
     let text = r#"(version: 1, base: "hotstuff", host: None, run: (blocks: 1, warm_up: 0), nodes: (count: 20), chain: (gas_limit: "200 Mgas"),
         network: (topology: FullMesh), execution: (algorithm: BlockStm, profile: "revm43-memory-2026"))"#;
-    let mut plan =
+    let mut model =
         Scenario::parse(text, Path::new("large.ron"), &Library::default(), &Changes::default())?.base;
-    plan.chains[0].workload = workload;
+    model.chains[0].workload = workload;
     let resources = Resources::default();
     let speed_up = |cores: u32| {
-        plan.chains[0].execution.cores = Some(cores);
-        let mut simulation = Simulation::with_resources(plan.clone(), &resources)?;
+        model.chains[0].execution.cores = Some(cores);
+        let mut simulation = Simulation::with_resources(model.clone(), &resources)?;
         simulation.run()?;
         let record = simulation.finish();
         let times = &record.blocks.first().context("there is a block")?.execution;

@@ -1,4 +1,4 @@
-//! The checks, one file a family.
+//! The checks, with one file per family.
 
 pub mod amm;
 pub mod beacon;

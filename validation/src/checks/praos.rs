@@ -1,7 +1,7 @@
 //! Cardano's blocks in a measured cluster: headers first, bodies on request.
 //!
-//! Who is connected to whom follows the cluster's rule: a node has a partner in each of the other two regions, the next ones
-//! in its own, and two farther ones there. Links are used in both directions here, in the cluster in one.
+//! The topology follows the cluster's rule: a node has a partner in each of the other two regions, the next ones
+//! in its own, and two farther ones there. Links are bidirectional here, but unidirectional in the cluster.
 
 use super::reality::within;
 use crate::check::{Check, Effort, Finding, Row};
@@ -28,7 +28,7 @@ pub const CLUSTER: Check = Check {
 
 const NODES: u32 = 52;
 const REGIONS: u32 = 3;
-/// Between the regions' machines one way, us.
+/// One-way latencies between the regions' machines, us.
 const LATENCY_US: [[u64; 3]; 3] = [[175, 45_200, 136_500], [45_200, 215, 100_200], [136_500, 100_200, 150]];
 /// From the start of the slot until a block is announced.
 const FORGING_NS: u64 = 129_750_000;
@@ -40,10 +40,10 @@ fn connections() -> Vec<(u32, u32)> {
     let mut connect = |a: u32, b: u32| edges.insert((a.min(b), a.max(b)));
     for node in 0..NODES {
         let (region, place) = (node % REGIONS, node / REGIONS);
-        let own = (NODES - region).div_ceil(REGIONS);
+        let region_nodes = (NODES - region).div_ceil(REGIONS);
         let farther = if region == 0 { [1, 6, 12] } else { [1, 5, 11] };
         for step in farther {
-            connect(node, (place + step) % own * REGIONS + region);
+            connect(node, (place + step) % region_nodes * REGIONS + region);
         }
         for partner in place * REGIONS..((place + 1) * REGIONS).min(NODES) {
             if partner != node {
@@ -65,25 +65,25 @@ fn cluster(effort: Effort) -> Result<Finding> {
         timeout_ns: 60_000_000_000,
         compact: None,
     });
-    let mut plan = study.plan()?;
+    let mut model = study.plan()?;
     let region = |name: &str| Region { name: name.to_owned(), latitude_mdeg: 0, longitude_mdeg: 0 };
-    plan.network.latency = LatencyTable {
+    model.network.latency = LatencyTable {
         name: "the cluster".to_owned(),
         source: CLUSTER.source.to_owned(),
         regions: ["a", "b", "c"].map(region).to_vec(),
         one_way_ns: LATENCY_US.iter().map(|row| row.iter().map(|us| us * 1_000).collect()).collect(),
     };
-    plan.nodes.region_weights = (0..REGIONS as usize).map(|region| (region, 1)).collect();
-    plan.nodes.placed = Some(PlacedPlan {
+    model.nodes.region_weights = (0..REGIONS as usize).map(|region| (region, 1)).collect();
+    model.nodes.placed = Some(PlacedPlan {
         file: "the cluster".to_owned(),
         regions: (0..NODES).map(|node| (node % REGIONS) as u16).collect(),
         classes: vec![0; NODES as usize],
         others: Vec::new(),
     });
-    plan.network.forward = ForwardRule::AfterHeaderCheck { check_ns: CHECKING_NS };
+    model.network.forward = ForwardRule::AfterHeaderCheck { check_ns: CHECKING_NS };
     // Between two blocks every connection is idle for longer than it keeps its window (RFC 5681).
-    plan.network.connections.slow_start_ns = 1_000_000_000;
-    let record = run(plan)?;
+    model.network.connections.slow_start_ns = 1_000_000_000;
+    let record = run(model)?;
     let mut finding = Finding::default();
     for (share, seconds) in [(50, 0.684), (80, 1.048), (90, 1.067), (96, 1.084)] {
         let mut sum_ns = 0;

@@ -34,14 +34,14 @@ fn proposal(name: &str, parameters: Value) -> GossipPlan {
     GossipPlan::External(ExtensionPlan::new(name, 1, parameters))
 }
 
-fn saving(case: &str, [base, own]: &[RunRecord; 2], expected: f64) -> Row {
-    let saved = 100.0 * (1.0 - duplicates(own) / duplicates(base));
+fn saving(case: &str, [base, proposed]: &[RunRecord; 2], expected: f64) -> Row {
+    let saved = 100.0 * (1.0 - duplicates(proposed) / duplicates(base));
     Row::new(
         format!("{case}: duplicates saved"),
         saved,
         within(expected, 0.25),
         "%",
-        format!("{} messages", own.blocks.len()),
+        format!("{} messages", proposed.blocks.len()),
     )
 }
 
@@ -53,11 +53,11 @@ fn announcing(effort: Effort) -> Result<Vec<Row>> {
         [(1, 128, 87.0), (1, 1_024, 57.0), (32, 128, 80.0)].into_iter().take(effort.pick(1, 3))
     {
         let run = |gossip: &GossipPlan| {
-            let mut plan = shadow_network(kibibytes * 1_024, count, gossip.clone(), 1_000_000)?;
+            let mut model = shadow_network(kibibytes * 1_024, count, gossip.clone(), 1_000_000)?;
             // One node publishes the whole burst.
-            plan.nodes.stake =
-                StakePlan::Given((0..plan.nodes.count).map(|node| u64::from(node == 0)).collect());
-            Wires::cold(SHADOW_STACK)?.run(plan)
+            model.nodes.stake =
+                StakePlan::Given((0..model.nodes.count).map(|node| u64::from(node == 0)).collect());
+            Wires::cold(SHADOW_STACK)?.run(model)
         };
         let (case, runs) =
             (format!("MeshAnnounce, {count} x {kibibytes} KiB"), [run(&mainnet_gossip())?, run(&announce)?]);
@@ -76,15 +76,15 @@ fn preambles(effort: Effort) -> Result<Vec<Row>> {
         [(1_000, 85.0, 0.72), (200, 39.0, 1.13)].into_iter().take(effort.pick(1, 2))
     {
         let base = vac_network(1_500, kilobytes, messages)?;
-        let mut own = base.clone();
-        own.network.gossip = proposal("Preamble", json!({ "heartbeat": "1 s" }));
+        let mut proposed = base.clone();
+        proposed.network.gossip = proposal("Preamble", json!({ "heartbeat": "1 s" }));
         let wires = Wires::cold(SHADOW_STACK)?;
-        let (case, runs) = (format!("Preamble, {kilobytes} kB"), [wires.run(base)?, wires.run(own)?]);
-        let found = super::reality::last_node_s(&runs[1])? / super::reality::last_node_s(&runs[0])?;
+        let (case, runs) = (format!("Preamble, {kilobytes} kB"), [wires.run(base)?, wires.run(proposed)?]);
+        let time_ratio = super::reality::last_node_s(&runs[1])? / super::reality::last_node_s(&runs[0])?;
         rows.push(saving(&case, &runs, saved));
         rows.push(Row::new(
             format!("{case}: last node"),
-            found,
+            time_ratio,
             within(ratio, 0.25),
             "x",
             format!("{messages} messages"),
@@ -98,10 +98,10 @@ fn coding(effort: Effort) -> Result<Vec<Row>> {
     let ideal = |gossip: GossipPlan| {
         let mut study = study(nodes, 70, 1_000_000, messages, vec![(machine(ENDLESS_BPS, ENDLESS_BPS), 1)]);
         (study.gossip, study.latency_scale_ppm) = (gossip, 700_000);
-        let mut plan = study.plan()?;
+        let mut model = study.plan()?;
         // Every connection has 20 MB/s of its own, at a round trip of 140 ms.
-        (plan.network.links, plan.network.connections.window_bytes) = (LinkDiscipline::MaxMin, 2_800_000);
-        Ok::<_, anyhow::Error>(simulated_ms(&run(plan)?)?[1])
+        (model.network.links, model.network.connections.window_bytes) = (LinkDiscipline::MaxMin, 2_800_000);
+        Ok::<_, anyhow::Error>(simulated_ms(&run(model)?)?[1])
     };
     let gossipsub_ms = ideal(mainnet_gossip())?;
     let [once, always] = [1, 10].map(|per_peer| {

@@ -52,7 +52,7 @@ pub type Profiles = BTreeMap<String, CostProfile>;
 
 /// A published number, and how to simulate it.
 pub struct Figure {
-    /// What it is.
+    /// Its name.
     pub case: String,
     /// Its value.
     pub published: f64,
@@ -73,10 +73,12 @@ pub fn profiles() -> Result<Profiles> {
 pub fn borrowed() -> Vec<(String, String, &'static [&'static str])> {
     let mut all = vec![("reth", "geth", CHILD), ("nethermind", "geth", CHILD), ("ethrex", "geth", CHILD)];
     all.extend(["geth", "besu", "nethermind", "ethrex"].map(|client| (client, "reth", WRITE)));
-    all.into_iter().map(|(client, other, entries)| (of(client), of(other), entries)).collect()
+    all.into_iter()
+        .map(|(client, other, entries)| (profile_name(client), profile_name(other), entries))
+        .collect()
 }
 
-fn of(client: &str) -> String {
+fn profile_name(client: &str) -> String {
     profile::latest(client).to_owned()
 }
 
@@ -92,7 +94,7 @@ impl Figures {
         fitted: &'static [&'static str],
         simulated: impl Fn(&CostProfile) -> f64 + 'static,
     ) {
-        let (case, name) = (format!("{name}, {case}"), of(name));
+        let (case, name) = (format!("{name}, {case}"), profile_name(name));
         let fits = (!fitted.is_empty()).then(|| (name.clone(), fitted));
         self.0.push(Figure {
             case,
@@ -113,7 +115,7 @@ impl Figures {
         part: Part,
     ) {
         let blocks = blocks.clone();
-        self.add(name, (ms, "ms"), fitted, move |own| blocks.mean_ms(own, part));
+        self.add(name, (ms, "ms"), fitted, move |profile| blocks.mean_ms(profile, part));
     }
 
     /// Galxe's 6,000 token transfers on 16 virtual cores, with reth 1.4.8 and with Gravity's parallel execution and root.
@@ -144,8 +146,9 @@ impl Figures {
         }
         // That machine's EVM is slower than the profile's, by the factor that gives the published 140 ms.
         let usual = serial[&100].clone();
-        let slowed =
-            move |blocks: &Blocks, own: &CostProfile| blocks.with_evm(usual.mean_ms(own, evm) / 140.0);
+        let slowed = move |blocks: &Blocks, profile: &CostProfile| {
+            blocks.with_evm(usual.mean_ms(profile, evm) / 140.0)
+        };
         for (accounts, rate) in [(10, 17_000.0), (100, 9_800.0), (1_000, 5_000.0)] {
             let (slowed, blocks) = (slowed.clone(), serial[&accounts].clone());
             let case = format!("execution, root and writing, {accounts}k accounts");
@@ -153,12 +156,16 @@ impl Figures {
                 (DEFAULT, &case),
                 (rate, "tx/s"),
                 if accounts == 100 { WRITE } else { &[] },
-                move |own| 6e6 / slowed(&blocks, own).mean_ms(own, |own| evm(own) + root(own) + written(own)),
+                move |profile| {
+                    6e6 / slowed(&blocks, profile)
+                        .mean_ms(profile, |stages| evm(stages) + root(stages) + written(stages))
+                },
             );
         }
         let blocks = parallel[&100].clone();
-        self.add((DEFAULT, "parallel execution, 100k accounts"), (52.0, "ms"), &[], move |own| {
-            slowed(&blocks, own).mean_ms(own, |own| own.recovery_ns + own.reads_ns + own.evm_ns)
+        self.add((DEFAULT, "parallel execution, 100k accounts"), (52.0, "ms"), &[], move |profile| {
+            slowed(&blocks, profile)
+                .mean_ms(profile, |stages| stages.recovery_ns + stages.reads_ns + stages.evm_ns)
         });
         Ok(())
     }
@@ -183,8 +190,9 @@ impl Figures {
                 };
                 // The published figures are slopes.
                 let blocks = blocks.clone();
-                self.add((client, case), (time_us, "us"), fitted, move |own| {
-                    1e3 * blocks.mean_ms(own, |own| whole(own) - own.fixed_ns) / f64::from(blocks::OPERATIONS)
+                self.add((client, case), (time_us, "us"), fitted, move |profile| {
+                    1e3 * blocks.mean_ms(profile, |stages| whole(stages) - stages.fixed_ns)
+                        / f64::from(blocks::OPERATIONS)
                 });
             }
         }
@@ -213,8 +221,8 @@ impl Figures {
         ] {
             let [without, with] =
                 [Algorithm::Serial, Algorithm::AccessList].map(|algorithm| blocks.on(algorithm, cores));
-            self.add((client, case), (gain, "x"), &[], move |own| {
-                without.mean_ms(own, whole) / with.mean_ms(own, whole)
+            self.add((client, case), (gain, "x"), &[], move |profile| {
+                without.mean_ms(profile, whole) / with.mean_ms(profile, whole)
             });
         }
         let listed = large.on(Algorithm::AccessList, 16);
@@ -226,23 +234,28 @@ impl Figures {
         self.time(("geth", "block 24038081, root"), 10.9, CHILD, &geth.in_memory(), root);
         self.time(("geth", "block 24038081"), 97.6, &[], &geth, whole);
         self.time(("geth", "block 24038081, EVM"), 73.2, &[], &geth, evm);
-        self.time(("geth", "block 24038081, reads"), 6.0, &[], &geth, |own| own.reads_ns);
+        self.time(("geth", "block 24038081, reads"), 6.0, &[], &geth, |stages| stages.reads_ns);
         self.time(("besu", "block 24545545, root"), 43.4, CHILD, &besu.in_memory(), root);
         self.time(("besu", "block 24545545"), 633.0, &[], &besu, whole);
-        self.time(("besu", "block 24545545, reads"), 200.0, &[], &besu, |own| own.reads_ns);
+        self.time(("besu", "block 24545545, reads"), 200.0, &[], &besu, |stages| stages.reads_ns);
         self.time(("erigon", "EVM"), 42.0, ACCESS, &usual, evm);
         self.time(("erigon", "root"), 117.0, &[], &usual, root);
         self.time(("erigon", "writing"), 409.0, WRITE, &usual, written);
         self.time((DEFAULT, "Monad's block 19000099"), 62.9, &[], &monad, whole);
-        self.time((DEFAULT, "Monad's block 19000099, senders"), 2.3, &[], &monad, |own| own.recovery_ns);
-        self.time((DEFAULT, "Monad's block 19000099, execution"), 42.8, &[], &monad, |own| {
-            own.reads_ns + own.evm_ns
+        self.time((DEFAULT, "Monad's block 19000099, senders"), 2.3, &[], &monad, |stages| {
+            stages.recovery_ns
+        });
+        self.time((DEFAULT, "Monad's block 19000099, execution"), 42.8, &[], &monad, |stages| {
+            stages.reads_ns + stages.evm_ns
         });
         self.time((DEFAULT, "Monad's block 19000099, root"), 13.25, &[], &monad, root);
         for (mgas, published) in [(21.0, 93.0), (30.0, 123.0), (57.0, 188.0)] {
             let blocks = Blocks::new(stream.blocks(mgas))?;
             let mean = move |all: &Profiles| {
-                MEDIANS_MS.iter().map(|(client, _)| blocks.mean_ms(&all[&of(client)], whole)).sum::<f64>()
+                MEDIANS_MS
+                    .iter()
+                    .map(|(client, _)| blocks.mean_ms(&all[&profile_name(client)], whole))
+                    .sum::<f64>()
                     / 6.0
             };
             let case = format!("all clients, {mgas} Mgas");
@@ -282,8 +295,8 @@ impl Figures {
             ("reth", "1 Ggas with lists in 26248", Algorithm::AccessList, 16, 4_230.0),
         ] {
             let blocks = large.on(algorithm, cores);
-            self.add((client, &format!("later: {case}")), (rate, "Mgas/s"), &[], move |own| {
-                3e5 / blocks.mean_ms(own, whole)
+            self.add((client, &format!("later: {case}")), (rate, "Mgas/s"), &[], move |profile| {
+                3e5 / blocks.mean_ms(profile, whole)
             });
         }
         // Issue 20920 gives 6.1 Mgas/s for erigon and 10 to 14 for the others, and its loop takes about 5,050 gas per slot. The
@@ -298,8 +311,8 @@ impl Figures {
         ] {
             let algorithm = if kind == Worst::Overwrites { Algorithm::Serial } else { Algorithm::AccessList };
             let blocks = Blocks::worst(kind)?.on(algorithm, CORES);
-            self.add((client, &format!("later: {case}")), (time_us, "us"), &[], move |own| {
-                1e3 * blocks.mean_ms(own, whole) / f64::from(blocks::OPERATIONS)
+            self.add((client, &format!("later: {case}")), (time_us, "us"), &[], move |profile| {
+                1e3 * blocks.mean_ms(profile, whole) / f64::from(blocks::OPERATIONS)
             });
         }
         Ok(())
@@ -309,20 +322,20 @@ impl Figures {
 /// A part of a block's time, ns.
 type Part = fn(&Stages) -> u64;
 
-fn whole(own: &Stages) -> u64 {
-    own.recovery_ns + own.reads_ns + own.evm_ns + own.root_ns + own.fixed_ns
+fn whole(stages: &Stages) -> u64 {
+    stages.recovery_ns + stages.reads_ns + stages.evm_ns + stages.root_ns + stages.fixed_ns
 }
 
-fn evm(own: &Stages) -> u64 {
-    own.evm_ns
+fn evm(stages: &Stages) -> u64 {
+    stages.evm_ns
 }
 
-fn root(own: &Stages) -> u64 {
-    own.root_ns
+fn root(stages: &Stages) -> u64 {
+    stages.root_ns
 }
 
-fn written(own: &Stages) -> u64 {
-    own.state.map_or(0, |state| state.background_ns)
+fn written(stages: &Stages) -> u64 {
+    stages.state.map_or(0, |state| state.background_ns)
 }
 
 /// All figures.
@@ -367,8 +380,11 @@ fn compare(_: Effort) -> Result<Finding> {
     let share = 100.0 * f64::from(hits) / f64::from(predictions);
     finding.notes.push(format!("{sample} predictions, or {share:.0} %, are within a factor of 1.5."));
     let usual = Blocks::new(stream.blocks(30.0))?;
-    let clients =
-        MEDIANS_MS.iter().zip(NODE_SHARES).map(|((client, _), share)| (of(client), share)).collect();
+    let clients = MEDIANS_MS
+        .iter()
+        .zip(NODE_SHARES)
+        .map(|((client, _), share)| (profile_name(client), share))
+        .collect();
     for (case, shares) in [(DEFAULT, vec![(DEFAULT.to_owned(), 1.0)]), ("mainnet's clients", clients)] {
         let mean_ms = |change: fn(CostProfile) -> CostProfile| -> f64 {
             shares
@@ -376,7 +392,7 @@ fn compare(_: Effort) -> Result<Finding> {
                 .map(|(name, share)| share * usual.mean_ms(&change(profiles[name].clone()), whole))
                 .sum()
         };
-        let share = 100.0 * (1.0 - mean_ms(without_assumptions) / mean_ms(|own| own));
+        let share = 100.0 * (1.0 - mean_ms(without_assumptions) / mean_ms(|profile| profile));
         let case = format!("assumed share of 30 Mgas: {case}");
         finding.rows.push(Row::new(
             case,

@@ -1,7 +1,7 @@
 //! One uplink as a queue: Poisson messages of one size, served first in, first out.
 //!
 //! The real fabric is driven by its own events: a timer at node 0 sends a message to node 1 and sets the next
-//! timer; node 2 looks at node 0's backlog at regular times. Nothing of the queue is re-implemented here.
+//! timer; node 2 samples node 0's backlog at regular times. Nothing of the queue is re-implemented here.
 
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use crate::nets::{ENDLESS_BPS, NO_JITTER, Study, machine};
@@ -50,31 +50,31 @@ const BYTES: u64 = 100_000;
 const BPS: u64 = 100_000_000;
 /// 100 kB at 100 Mbit/s.
 const SERVICE_NS: u64 = 8_000_000;
-/// Not a multiple of anything.
-const LOOK_NS: u64 = 4_944_272;
+/// The sampling interval, which is not a multiple of any other period.
+const SAMPLE_INTERVAL_NS: u64 = 4_944_272;
 const BATCHES: usize = 50;
 const GAPS: Purpose = Purpose(Purpose::FIRST_CUSTOM + 1);
 const SENDER: NodeId = NodeId(0);
 const RECEIVER: NodeId = NodeId(1);
 const WATCHER: NodeId = NodeId(2);
 
-/// What was seen of a queue, without the warm-up.
-struct Seen {
-    /// Time in the queue by message, service times.
+/// Measurements of a queue, without the warm-up.
+struct Measurements {
+    /// The time in the queue by message, in service times.
     waits: Vec<f64>,
     /// Window means: number in the system, arrival rate (per ns), time in the system (ns).
     windows: Vec<[f64; 3]>,
 }
 
-/// Which link is the bottleneck; the other is endless.
+/// Which link is the bottleneck; the other is unlimited.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Link {
     Up,
     Down,
 }
 
-/// Drives the fabric at a utilisation given in percent. The backlog is looked at for the uplink only.
-fn watch(link: Link, percent: u64, messages: u64, seed: u64) -> Result<Seen> {
+/// Drives the fabric at a utilisation given in percent. The backlog is sampled for the uplink only.
+fn watch(link: Link, percent: u64, messages: u64, seed: u64) -> Result<Measurements> {
     let topology = Topology::build(&TopologyPlan::FullMesh, 3, |k| draw(seed, Purpose::TOPOLOGY, 0, k))?;
     let latency = LatencyModel::new(&data::latency_table("uniform-10ms")?, 1_000_000, &NO_JITTER)?;
     let rates = match link {
@@ -90,9 +90,9 @@ fn watch(link: Link, percent: u64, messages: u64, seed: u64) -> Result<Seen> {
     let end_ns = warm_up_ns + window_ns * BATCHES as u64;
     let gap = |n: u64| exponential_duration(draw(seed, GAPS, percent, n), mean_gap);
     fabric.timer(Moment::default(), gap(0), SENDER, timer::WORKLOAD, 0);
-    fabric.timer(Moment::default(), SimDuration(LOOK_NS), WATCHER, timer::WORKLOAD, 0);
+    fabric.timer(Moment::default(), SimDuration(SAMPLE_INTERVAL_NS), WATCHER, timer::WORKLOAD, 0);
     let mut waits = Vec::with_capacity(messages as usize);
-    // By window: looks, seen; messages, their time.
+    // By window: the samples and their sum; the messages and their total time.
     let mut sums = vec![[0_f64; 4]; BATCHES];
     let window =
         |at: u64| at.checked_sub(warm_up_ns).map(|t| (t / window_ns) as usize).filter(|w| *w < BATCHES);
@@ -110,7 +110,7 @@ fn watch(link: Link, percent: u64, messages: u64, seed: u64) -> Result<Seen> {
                     sums[w][0] += 1.0;
                     sums[w][1] += backlog_ns.div_ceil(SERVICE_NS) as f64;
                 }
-                fabric.timer(now, SimDuration(LOOK_NS), WATCHER, timer::WORKLOAD, 0);
+                fabric.timer(now, SimDuration(SAMPLE_INTERVAL_NS), WATCHER, timer::WORKLOAD, 0);
             }
             class::ARRIVE => fabric.arrive(event),
             _ => {
@@ -120,7 +120,7 @@ fn watch(link: Link, percent: u64, messages: u64, seed: u64) -> Result<Seen> {
                 if let Some(w) = window(message.enqueued_ns) {
                     let wait_ns = match link {
                         Link::Up => message.up_start_ns - message.enqueued_ns,
-                        // It comes in while it is still being sent.
+                        // Reception begins while the message is still being sent.
                         Link::Down => {
                             let sent_ns = message.up_finish_ns - message.up_start_ns;
                             message.delivered_ns - (message.arrive_ns - sent_ns) - SERVICE_NS
@@ -134,7 +134,7 @@ fn watch(link: Link, percent: u64, messages: u64, seed: u64) -> Result<Seen> {
         }
     }
     let means = |[looks, seen, count, time]: [f64; 4]| [seen / looks, count / window_ns as f64, time / count];
-    Ok(Seen { waits, windows: sums.into_iter().map(means).collect() })
+    Ok(Measurements { waits, windows: sums.into_iter().map(means).collect() })
 }
 
 const UTILISATIONS: [u64; 4] = [30, 50, 70, 90];
@@ -147,20 +147,20 @@ fn md1(effort: Effort) -> Result<Finding> {
         let seen = watch(Link::Up, percent, messages, 11)?;
         let rho = percent as f64 / 100.0;
         let expected = rho / (2.0 * (1.0 - rho));
-        let found = batch_means(&seen.waits, BATCHES);
-        let sample = format!("{} messages, standard error {:.4}", seen.waits.len(), found.error);
-        finding.rows.push(near(format!("rho {rho}"), found, expected, sample.clone()));
+        let wait = batch_means(&seen.waits, BATCHES);
+        let sample = format!("{} messages, standard error {:.4}", seen.waits.len(), wait.error);
+        finding.rows.push(near(format!("rho {rho}"), wait, expected, sample.clone()));
         // A tenth of the sample is about three times as noisy.
         let noisiest = effort.pick(0.12, 0.03);
-        let noise = found.error / expected;
+        let noise = wait.error / expected;
         let case = format!("rho {rho}: relative standard error");
         finding.rows.push(Row::new(case, noise, Expected::AtMost(noisiest), "", sample));
-        dots.push((rho, found.mean));
+        dots.push((rho, wait.mean));
     }
     let seen = watch(Link::Down, 70, effort.pick(150_000, 2_000_000), 13)?;
-    let found = batch_means(&seen.waits, BATCHES);
-    let sample = format!("{} messages, standard error {:.4}", seen.waits.len(), found.error);
-    finding.rows.push(near("downlink, rho 0.7".to_owned(), found, 0.7 / 0.6, sample));
+    let wait = batch_means(&seen.waits, BATCHES);
+    let sample = format!("{} messages, standard error {:.4}", seen.waits.len(), wait.error);
+    finding.rows.push(near("downlink, rho 0.7".to_owned(), wait, 0.7 / 0.6, sample));
     finding.rows.push(through_the_facade(effort)?);
     let curve = (1..=46).map(|k| f64::from(k) * 0.02).map(|rho| (rho, rho / (2.0 * (1.0 - rho)))).collect();
     let frame = Frame {
@@ -179,8 +179,8 @@ fn md1(effort: Effort) -> Result<Finding> {
     Ok(finding)
 }
 
-/// The same queue as a user meets it: Poisson payloads from one node to another, and the part of their way that
-/// the record calls waiting for the uplink.
+/// The same queue in a whole simulation: Poisson payloads from one node to another, and the part of their delay that
+/// the record attributes to the uplink queue.
 fn through_the_facade(effort: Effort) -> Result<Row> {
     let mut study = Study::new(2, TopologyPlan::FullMesh);
     study.hardware = vec![(machine(BPS, BPS), 1)];
@@ -197,16 +197,16 @@ fn through_the_facade(effort: Effort) -> Result<Row> {
         .skip(500)
         .map(|at| at.to_verified.get(Part::QueueUp) as f64 / SERVICE_NS as f64)
         .collect();
-    let found = batch_means(&waits, BATCHES);
-    let sample = format!("{} payloads, standard error {:.4}", waits.len(), found.error);
-    Ok(near("rho 0.5, whole simulation: `uplink queue` of the record".to_owned(), found, 0.5, sample))
+    let wait = batch_means(&waits, BATCHES);
+    let sample = format!("{} payloads, standard error {:.4}", waits.len(), wait.error);
+    Ok(near("rho 0.5, whole simulation: `uplink queue` of the record".to_owned(), wait, 0.5, sample))
 }
 
-fn near(case: String, found: Estimate, value: f64, sample: String) -> Row {
+fn near(case: String, estimate: Estimate, value: f64, sample: String) -> Row {
     Row::new(
         case,
-        found.mean,
-        Expected::Near { value, tolerance: ERRORS * found.error },
+        estimate.mean,
+        Expected::Near { value, tolerance: ERRORS * estimate.error },
         "service times",
         sample,
     )
@@ -218,18 +218,18 @@ fn little(effort: Effort) -> Result<Finding> {
         let messages = effort.pick(100_000, 1_000_000);
         let seen = watch(Link::Up, percent, messages, 12)?;
         let ratios: Vec<f64> = seen.windows.iter().map(|[l, lambda, w]| l / (lambda * w)).collect();
-        let found = independent(&ratios);
+        let ratio = independent(&ratios);
         let mean = |k: usize| seen.windows.iter().map(|w| w[k]).sum::<f64>() / BATCHES as f64;
         let sample = format!(
             "{} messages, looks every {:.1} ms; L {:.4}, lambda W {:.4}, standard error of the ratio {:.5}",
             seen.waits.len(),
-            LOOK_NS as f64 / 1e6,
+            SAMPLE_INTERVAL_NS as f64 / 1e6,
             mean(0),
             mean(1) * mean(2),
-            found.error
+            ratio.error
         );
-        let expected = Expected::Near { value: 1.0, tolerance: ERRORS * found.error };
-        finding.rows.push(Row::new(format!("rho 0.{}", percent / 10), found.mean, expected, "", sample));
+        let expected = Expected::Near { value: 1.0, tolerance: ERRORS * ratio.error };
+        finding.rows.push(Row::new(format!("rho 0.{}", percent / 10), ratio.mean, expected, "", sample));
     }
     Ok(finding)
 }

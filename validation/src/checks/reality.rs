@@ -1,4 +1,4 @@
-//! Measurements of networks that exist, and of real programs in an emulated one.
+//! Measurements of real networks, and of real programs in an emulated one.
 //!
 //! Bandwidths, latencies and stacks are those of the measurements' sources. All rows use the mechanisms of the preset `ethereum-2026`
 //! ([`Wires`]), whose `warm` and `validation` were fitted to the median of mainnet's large blocks. The other rows are predictions.
@@ -63,7 +63,7 @@ pub const RELAYS: Check = Check {
     run: relays,
 };
 
-/// One-way latencies between places, ms, and how many nodes each has.
+/// One-way latencies between regions, ms, and the number of nodes in each.
 pub(crate) struct World {
     pub name: &'static str,
     pub one_way_ms: &'static [&'static [u64]],
@@ -98,15 +98,15 @@ pub(crate) const CRAWLED: World = World {
     nodes: &[290, 5_599, 1_059, 161, 2_894, 1_240, 47, 36],
 };
 
-/// A study whose nodes live there.
+/// The model of a study whose nodes are in these regions.
 pub(super) fn there(world: &World, study: &Study) -> Result<Model> {
     Ok(moved(world, study.plan()?))
 }
 
-/// A plan with the places and latencies of a world.
-pub(crate) fn moved(world: &World, mut plan: Model) -> Model {
+/// A model with the regions and latencies of a world.
+pub(crate) fn moved(world: &World, mut model: Model) -> Model {
     let place = |n: usize| Region { name: format!("place {n}"), latitude_mdeg: 0, longitude_mdeg: 0 };
-    plan.network.latency = LatencyTable {
+    model.network.latency = LatencyTable {
         name: world.name.to_owned(),
         source: world.name.to_owned(),
         regions: (0..world.nodes.len()).map(place).collect(),
@@ -116,41 +116,41 @@ pub(crate) fn moved(world: &World, mut plan: Model) -> Model {
             .map(|row| row.iter().map(|ms| ms * 1_000_000).collect())
             .collect(),
     };
-    plan.nodes.region_weights = world.nodes.iter().copied().enumerate().collect();
-    plan
+    model.nodes.region_weights = world.nodes.iter().copied().enumerate().collect();
+    model
 }
 
-/// A study whose nodes live where crawlers of mainnet found them.
+/// A study whose nodes are where crawlers of mainnet found them.
 pub(super) fn crawled(study: &Study) -> Result<Model> {
     there(&CRAWLED, study)
 }
 
-/// Lines as in EIP-7870's tests.
+/// Links as in EIP-7870's tests.
 pub(super) fn mainnet_lines() -> Vec<(HardwareClass, u64)> {
     vec![(machine(1_000_000_000, 1_000_000_000), 40), (machine(15_000_000, 50_000_000), 60)]
 }
 
-/// A study on mainnet's lines and places in which only nodes with fast lines publish, as relays do.
+/// A study on mainnet's links and regions in which only nodes with fast links publish, as relays do.
 pub(super) fn published_by_relays(study: &mut Study) -> Result<Model> {
     study.hardware = mainnet_lines();
     published_from_fast_links(study, 2)
 }
 
-/// A study on mainnet's places in which this many fifths of the nodes have the first class of hardware, and only these publish.
+/// A study on mainnet's regions in which this many fifths of the nodes have the first class of hardware, and only these publish.
 pub(super) fn published_from_fast_links(study: &mut Study, fifths: u32) -> Result<Model> {
     let is_fast = |node: u32| node % 5 < fifths;
     study.stake = StakePlan::Given((0..study.nodes).map(|node| u64::from(is_fast(node))).collect());
-    let mut plan = crawled(study)?;
-    plan.nodes.placed = Some(PlacedPlan {
+    let mut model = crawled(study)?;
+    model.nodes.placed = Some(PlacedPlan {
         file: "fast and slow lines".to_owned(),
         regions: Vec::new(),
         classes: (0..study.nodes).map(|node| u16::from(!is_fast(node))).collect(),
         others: Vec::new(),
     });
-    Ok(plan)
+    Ok(model)
 }
 
-/// Messages of a size over gossipsub; each has spread before the next.
+/// Messages of a size over gossipsub; each has propagated before the next.
 pub(super) fn study(
     nodes: u32,
     degree: u32,
@@ -164,13 +164,13 @@ pub(super) fn study(
     study
 }
 
-/// Duplicates a node and message.
+/// Duplicates per node and message.
 pub(crate) fn duplicates(record: &RunRecord) -> f64 {
     let all: u64 = record.nodes.iter().map(|node| node.duplicates).sum();
     all as f64 / (record.nodes.len() * record.blocks.len()) as f64
 }
 
-/// Near a measured value, as far as a share of it.
+/// Near a measured value, with a relative tolerance.
 pub(super) fn within(value: f64, share: f64) -> Expected {
     Expected::Near { value, tolerance: value * share }
 }
@@ -182,7 +182,7 @@ pub struct Wires {
     pub links: LinkDiscipline,
     /// Congestion control, if there is any.
     pub transport: Option<TransportPlan>,
-    /// What connections add.
+    /// The settings of connections.
     pub connections: ConnectionsPlan,
     /// The host of every node.
     pub host: HostRule,
@@ -199,9 +199,9 @@ impl Wires {
         let set = set.iter().map(|change| format!("{}{change}", section(change))).collect();
         let (text, changes) =
             (r#"(version: 1, base: "ethereum-2026")"#, Changes { set, ..Changes::default() });
-        let plan = Scenario::parse(text, Path::new("mainnet.ron"), &Library::default(), &changes)?.base;
-        let NetworkModel { links, transport, connections, .. } = plan.network;
-        Ok(Self { links, transport, connections, host: plan.host.all })
+        let model = Scenario::parse(text, Path::new("mainnet.ron"), &Library::default(), &changes)?.base;
+        let NetworkModel { links, transport, connections, .. } = model.network;
+        Ok(Self { links, transport, connections, host: model.host.all })
     }
 
     /// The same mechanisms in an emulator: one stack and one library, and no loss, CPU time, other traffic or history.
@@ -233,8 +233,8 @@ impl Wires {
         model
     }
 
-    pub(crate) fn run(&self, plan: Model) -> Result<RunRecord> {
-        run(self.applied(plan))
+    pub(crate) fn run(&self, model: Model) -> Result<RunRecord> {
+        run(self.applied(model))
     }
 }
 
@@ -253,9 +253,9 @@ pub(super) fn mainnet_gossip() -> GossipPlan {
 pub(crate) fn vac_network(nodes: u32, kilobytes: u64, messages: u32) -> Result<Model> {
     let lines = (1..=5).map(|n| (machine(n * 40_000_000, n * 40_000_000), 1)).collect();
     let mut study = study(nodes, 16, kilobytes * 1_000, messages, lines);
-    let mut plan = gossipsub();
-    (plan.heartbeat_ns, plan.flood_publish) = (1_000_000_000, false);
-    (study.gossip, study.interval_ns) = (GossipPlan::Gossipsub(plan), 10_000_000_000);
+    let mut gossip = gossipsub();
+    (gossip.heartbeat_ns, gossip.flood_publish) = (1_000_000_000, false);
+    (study.gossip, study.interval_ns) = (GossipPlan::Gossipsub(gossip), 10_000_000_000);
     there(&EMULATED, &study)
 }
 
@@ -298,14 +298,14 @@ fn shadow(effort: Effort) -> Result<Finding> {
 /// Observers on mainnet.
 const OBSERVERS: u64 = 170;
 
-/// How much later than the first observer the others see a block, ms, and duplicates a node.
+/// How much later than the first observer the others see a block, ms, and duplicates per node.
 #[derive(Clone, Copy, Debug)]
 pub struct Dispersion {
     /// The median observer.
     pub median: f64,
-    /// 95 % of them.
+    /// The p95 over observers.
     pub p95: f64,
-    /// 99 % of them.
+    /// The p99 over observers.
     pub p99: f64,
     /// Duplicates per node.
     pub duplicates: f64,
@@ -314,7 +314,7 @@ pub struct Dispersion {
 /// Blocks as on mainnet.
 ///
 /// # Errors
-/// The run cannot be made.
+/// The run failed.
 pub fn dispersion(wires: &Wires, kilobytes: u64, messages: u32) -> Result<Dispersion> {
     let nodes = 1_500;
     let mut study = study(nodes, PEERS, kilobytes * 1_000, messages, Vec::new());
@@ -335,7 +335,7 @@ pub fn dispersion(wires: &Wires, kilobytes: u64, messages: u32) -> Result<Disper
 /// Time from a relay's publication of a block until 95 % of the nodes have it, ms.
 ///
 /// # Errors
-/// The run cannot be made.
+/// The run failed.
 pub fn publish_to_seen(wires: &Wires, kilobytes: u64, messages: u32) -> Result<f64> {
     let mut study = study(1_500, PEERS, kilobytes * 1_000, messages, Vec::new());
     study.gossip = mainnet_gossip();
@@ -351,9 +351,9 @@ pub fn publish_to_seen(wires: &Wires, kilobytes: u64, messages: u32) -> Result<f
 fn relays(effort: Effort) -> Result<Finding> {
     let mut finding = Finding::default();
     let messages = effort.pick(10, 60);
-    let found = publish_to_seen(&Wires::mainnet(&[])?, 107, messages)?;
+    let p95_ms = publish_to_seen(&Wires::mainnet(&[])?, 107, messages)?;
     let sample = format!("{messages} blocks, 1500 nodes");
-    finding.rows.push(Row::new("107 kB: 95 %", found, within(800.0, 0.25), "ms", &sample));
+    finding.rows.push(Row::new("107 kB: 95 %", p95_ms, within(800.0, 0.25), "ms", &sample));
     Ok(finding)
 }
 
@@ -363,16 +363,16 @@ fn mainnet(_: Effort) -> Result<Finding> {
     let messages = 60;
     let mut percentiles = Vec::new();
     for (kilobytes, median_ms, p99_ms) in [(9, 104.0, 427.0), (238, 348.0, 1_248.0)] {
-        let found = dispersion(&Wires::mainnet(&[])?, kilobytes, messages)?;
-        percentiles.push([found.median, found.p95]);
+        let delays = dispersion(&Wires::mainnet(&[])?, kilobytes, messages)?;
+        percentiles.push([delays.median, delays.p95]);
         let sample = format!("{messages} blocks, 1500 nodes");
         let case = |what: &str| format!("{kilobytes} kB: {what}");
         let name = case(if kilobytes == 238 { "median, fitted" } else { "median" });
-        finding.rows.push(Row::new(name, found.median, within(median_ms, 0.25), "ms", &sample));
+        finding.rows.push(Row::new(name, delays.median, within(median_ms, 0.25), "ms", &sample));
         let name = case(if kilobytes == 9 { "p99, fitted" } else { "p99" });
-        finding.rows.push(Row::new(name, found.p99, within(p99_ms, 0.4), "ms", &sample));
+        finding.rows.push(Row::new(name, delays.p99, within(p99_ms, 0.4), "ms", &sample));
         let expected = Expected::Within { low: 2.0, high: 6.0 };
-        finding.rows.push(Row::new(case("duplicates"), found.duplicates, expected, "a node", &sample));
+        finding.rows.push(Row::new(case("duplicates"), delays.duplicates, expected, "a node", &sample));
     }
     let [median, p95] = [0, 1].map(|n| (percentiles[1][n] - percentiles[0][n]) / (238.0 - 9.0));
     finding.rows.push(Row::new(

@@ -12,7 +12,7 @@ use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::Simulation;
 use std::path::Path;
 
-/// Bytes a transaction takes in a batch.
+/// A transaction's bytes in a batch.
 pub const COMPRESSION: Check = Check {
     name: "batch-compression",
     family: "rollups",
@@ -47,7 +47,7 @@ fn fresh(n: u64) -> Address {
     Address::from_slice(&bytes[..20])
 }
 
-/// A few significant digits of a coin of 18 decimals.
+/// An amount with a few significant digits, of a token with 18 decimals.
 fn amount(n: u64) -> U256 {
     U256::from(1 + random(n, 93) % 100_000) * U256::from(10_u64.pow(13))
 }

@@ -1,4 +1,4 @@
-//! Solana's Rotor: one relay for every part.
+//! Solana's Rotor: one relay per chunk.
 
 use super::reality::within;
 use crate::check::{Check, Effort, Finding, Row};
@@ -8,7 +8,7 @@ use sim_core::gossip::params::CodedPlan;
 use sim_core::net::data;
 use sim_core::scenario::plan::{GossipPlan, TopologyPlan};
 
-/// When a share of the stake has a block, and what the network alone would take.
+/// The time until a share of the stake has a block, and the network latency alone.
 pub const BY_STAKE: Check = Check {
     name: "rotor-by-stake",
     family: "solana",
@@ -21,9 +21,9 @@ pub const BY_STAKE: Check = Check {
     run: by_stake,
 };
 
-/// As many nodes as there were validators. All have the same stake, and every region as many as it has stake.
+/// One node per validator. All have the same stake, and each region has nodes in proportion to its stake.
 const NODES: u32 = 950;
-/// Share of the stake, and until it has been reached: straight from the leader, and over relays, ms.
+/// A share of the stake, and the time to reach it directly from the leader and over relays, ms.
 const PUBLISHED: [(usize, f64, f64); 4] =
     [(50, 51.4, 69.8), (80, 113.4, 143.7), (90, 157.2, 195.7), (95, 168.9, 201.3)];
 
@@ -41,9 +41,9 @@ fn by_stake(effort: Effort) -> Result<Finding> {
         repair_ns: 0,
         decode_ns_a_mb: 0,
     });
-    let mut plan = study.plan()?;
-    plan.nodes.region_weights = data::region_mix("solana-2025", &plan.network.latency)?;
-    let record = run(plan)?;
+    let mut model = study.plan()?;
+    model.nodes.region_weights = data::region_mix("solana-2025", &model.network.latency)?;
+    let record = run(model)?;
 
     let (mut straight_ns, mut relayed_ns) = ([0; PUBLISHED.len()], [0; PUBLISHED.len()]);
     for (block, arrived) in record.blocks.iter().zip(arrivals(&record)) {

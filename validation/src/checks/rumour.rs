@@ -1,4 +1,4 @@
-//! Push rumour: in every round each informed node tells one node chosen at random.
+//! Push rumour: in every round each informed node sends to one node chosen at random.
 //!
 //! The protocol is written here, outside the simulator's crate, against its public interface.
 
@@ -18,7 +18,7 @@ use sim_core::net::message::timer;
 use sim_core::scenario::plan::TopologyPlan;
 use sim_core::simulation::{Resources, Simulation};
 
-/// Push rounds.
+/// The number of rounds of a push rumour.
 pub const PUSH: Check = Check {
     name: "push-rumour-rounds",
     family: "dissemination",
@@ -33,11 +33,11 @@ pub const PUSH: Check = Check {
 };
 
 const ROUND_NS: u64 = 1_000_000_000;
-/// Nobody tells after this many rounds: by then a rumour that is still not everywhere would be a miracle.
+/// Nodes stop pushing after this many rounds, by which time a rumour has almost surely reached all.
 const ROUNDS: u64 = 45;
 const CHOICE: Purpose = Purpose(Purpose::FIRST_CUSTOM + 3);
 
-/// The protocol. A node's state is what the fabric knows: which items it has.
+/// The protocol. A node's only state is the set of its items, which the fabric keeps.
 #[derive(Clone)]
 struct Push {
     nodes: u32,
@@ -53,7 +53,7 @@ impl Push {
         let entity = u64::from(node.0) << 32 | round;
         let other =
             uniform_below(draw(fabric.seed(), CHOICE, entity, item.id.to_bits()), u64::from(self.nodes) - 1);
-        // Anyone but oneself.
+        // Any node but the sender.
         let target = other as u32 + u32::from(other as u32 >= node.0);
         fabric.send_body(now, node, &[target], slot, NodeId(u32::MAX), false);
         self.wait(fabric, now, node, slot);
@@ -134,12 +134,12 @@ fn push(effort: Effort) -> Result<Finding> {
     let mut finding = Finding::default();
     for n in effort.pick(&[200_u32][..], &[100, 1_000][..]) {
         let n = *n;
-        let mut found = Vec::new();
+        let mut round_counts = Vec::new();
         for seed in 1..=effort.pick(1, 8) {
-            found.extend(rounds(n, effort.pick(40, 100), seed)?);
+            round_counts.extend(rounds(n, effort.pick(40, 100), seed)?);
         }
-        let sample = format!("{} rumours among {n} nodes", found.len());
-        let estimate = independent(&found);
+        let sample = format!("{} rumours among {n} nodes", round_counts.len());
+        let estimate = independent(&round_counts);
         let (log2, ln) = (math::log2(f64::from(n)), math::ln(f64::from(n)));
         let bound = Expected::Within { low: log2.floor() + ln - 1.116, high: log2.ceil() + ln + 2.765 };
         finding.rows.push(Row::new(

@@ -1,4 +1,4 @@
-//! What no schedule of a block can beat, and what greedy scheduling guarantees.
+//! Lower bounds on any schedule of a block, and the guarantee of greedy scheduling.
 //!
 //! The bounds are computed here from the transactions' reads and writes alone; the simulator's own bounds are
 //! compared with them.
@@ -78,9 +78,9 @@ fn random_block(seed: u64, most: u64) -> BlockWork {
 /// By transaction: (the last earlier writer of something it reads, work before that read).
 fn dependencies(work: &BlockWork) -> Vec<Vec<(usize, u64)>> {
     let mut all = Vec::new();
-    for (tx, own) in work.transactions.iter().enumerate() {
+    for (tx, transaction) in work.transactions.iter().enumerate() {
         let writer = |at: u32| work.transactions[..tx].iter().rposition(|t| t.writes.contains(&at));
-        all.push(own.reads.iter().filter_map(|(at, prefix)| Some((writer(*at)?, *prefix))).collect());
+        all.push(transaction.reads.iter().filter_map(|(at, prefix)| Some((writer(*at)?, *prefix))).collect());
     }
     all
 }
@@ -88,33 +88,33 @@ fn dependencies(work: &BlockWork) -> Vec<Vec<(usize, u64)>> {
 /// (sum, longest transaction, critical path of whole transactions, longest chain from read to end), ps.
 fn figures(work: &BlockWork) -> [u64; 4] {
     let (mut whole, mut rest): (Vec<u64>, Vec<u64>) = (Vec::new(), Vec::new());
-    for (own, needs) in work.transactions.iter().zip(dependencies(work)) {
+    for (transaction, needs) in work.transactions.iter().zip(dependencies(work)) {
         let start = needs.iter().map(|(w, _)| whole[*w]).max().unwrap_or(0);
-        whole.push(start + own.duration_ps);
-        let ends = needs.iter().map(|(w, prefix)| rest[*w] + own.duration_ps - prefix);
-        rest.push(ends.max().unwrap_or(0).max(own.duration_ps));
+        whole.push(start + transaction.duration_ps);
+        let ends = needs.iter().map(|(w, prefix)| rest[*w] + transaction.duration_ps - prefix);
+        rest.push(ends.max().unwrap_or(0).max(transaction.duration_ps));
     }
     let durations = || work.transactions.iter().map(|t| t.duration_ps);
     let most = |ends: Vec<u64>| ends.into_iter().max().unwrap_or(0);
     [durations().sum(), durations().max().unwrap_or(0), most(whole), most(rest)]
 }
 
-/// Counts of broken promises over blocks.
+/// Counts of violated bounds over blocks.
 #[derive(Default)]
-struct Broken {
+struct Violations {
     blocks: u64,
     replays: u64,
     resource: u64,
     chain: u64,
     one_core: u64,
     own_bounds: u64,
-    /// Least of makespan over the greater bound, on more than one core.
+    /// The minimum ratio of the makespan to the larger bound, on more than one core.
     closest: f64,
     /// Work over makespan at 8 cores, summed.
     speed_up: f64,
 }
 
-impl Broken {
+impl Violations {
     fn add(&mut self, work: &BlockWork, costs: &Costs) {
         let [sum, longest, critical, chain] = figures(work);
         self.blocks += 1;
@@ -169,7 +169,7 @@ fn random_bounds(effort: Effort) -> Result<Finding> {
     let mut finding = Finding::default();
     let rates = rates()?;
     for (name, costs) in [("no overheads", &Costs::FREE), ("shipped overheads", &rates.costs)] {
-        let mut broken = Broken::default();
+        let mut broken = Violations::default();
         for seed in 1..=effort.pick(300, 6_000) {
             broken.add(&random_block(seed, [6, 30, 120][(seed % 3) as usize]), costs);
         }
@@ -278,7 +278,7 @@ fn recorded(effort: Effort) -> Result<Finding> {
     }
     let files = evm_block::list(folder)?;
     let rates = rates()?;
-    let (mut free, mut priced) = (Broken::default(), Broken::default());
+    let (mut free, mut priced) = (Violations::default(), Violations::default());
     let mut different = 0_u32;
     for file in files.iter().take(effort.pick(2, usize::MAX)) {
         let loaded = evm_block::read(file)?;

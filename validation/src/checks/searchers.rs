@@ -14,7 +14,7 @@ use sim_core::simulation::Simulation;
 use std::num::NonZeroUsize;
 use std::path::Path;
 
-/// Where searchers' spam ends.
+/// The equilibrium of searchers' spam.
 pub const SPENDING: Check = Check {
     name: "searchers-spend-what-they-take",
     family: "rollups",
@@ -27,7 +27,7 @@ pub const SPENDING: Check = Check {
     run: spending,
 };
 
-/// Everything goes somewhere.
+/// Gains, losses and fees add up.
 pub const WELFARE: Check = Check {
     name: "welfare-adds-up",
     family: "rollups",
@@ -149,10 +149,16 @@ fn half_life(_: Effort) -> Result<Finding> {
                 values.clone()
             })
             .collect();
-        let found = half_life_steps(&moments).context("it halves")?;
+        let measured_steps = half_life_steps(&moments).context("it halves")?;
         let value = std::f64::consts::LN_2 / rate;
         let expected = Expected::Near { value, tolerance: 0.06 * value };
-        finding.rows.push(Row::new(format!("k = {rate}"), found, expected, "steps", "600 steps, 800 pools"));
+        finding.rows.push(Row::new(
+            format!("k = {rate}"),
+            measured_steps,
+            expected,
+            "steps",
+            "600 steps, 800 pools",
+        ));
     }
     Ok(finding)
 }
@@ -161,7 +167,7 @@ const TOKENS: [Address; 2] = [Address::repeat_byte(0xA0), Address::repeat_byte(0
 const MARKET: Address = Address::repeat_byte(0xB0);
 const TRADER: Address = Address::repeat_byte(0x77);
 
-/// Executes calls of one sender as a block, by both engines; what each returned.
+/// Executes calls of one sender as a block, on both engines. Returns their outputs.
 fn execute(calls: &[Bytes]) -> Result<Vec<U256>> {
     let mut state = MemoryState::new();
     state.insert_balance(TRADER, U256::from(10).pow(U256::from(24)));
@@ -208,7 +214,7 @@ fn quotes(_: Effort) -> Result<Finding> {
     for n in 0..SWAPS {
         let random = |field: u64| draw(8, Purpose::CONTENT, field, n);
         let zero_for_one = random(0) & 1 == 0;
-        // Up to what moves the price over some fifty edges where only the widest range is.
+        // The largest amount moves the price over about 50 edges where only the widest range has liquidity.
         let amount = U256::from(depth / 1_000_000 * u128::from(1 + random(1) % 500_000));
         let from = market.at;
         expected.push(market.swap(zero_for_one, amount).context("liquidity that far")?);
@@ -226,7 +232,7 @@ fn quotes(_: Effort) -> Result<Finding> {
         sample,
     ));
     for half in [5, 10, 20, 50] {
-        // The same tokens in both: as much as all prices take at liquidity `depth`.
+        // Both hold the same tokens: as many as a full range needs at liquidity `depth`.
         let deeper = 1.0 / (1.0 - math::pow(1.006, -f64::from(half) / 2.0));
         let slipped = |lower: i32, upper: i32, liquidity: u128| -> Result<f64> {
             let amount = U256::from(depth / 1_000);

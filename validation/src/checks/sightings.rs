@@ -57,7 +57,8 @@ const MEASURED: [(u32, [[f64; 2]; 3]); 5] = [
 
 /// The time from the first column to the 64th and the 122nd, if all were seen, ms. An observer reports a column once it has verified it.
 fn after_first_ms(slot: &SlotRecord) -> Option<[f64; 2]> {
-    let mut times_ns = slot.sightings.iter().map(|own| own.verified_ns).collect::<Option<Vec<u64>>>()?;
+    let mut times_ns =
+        slot.sightings.iter().map(|sighting| sighting.verified_ns).collect::<Option<Vec<u64>>>()?;
     times_ns.sort_unstable();
     (times_ns.len() == 128).then(|| [63, 121].map(|at| (times_ns[at] - times_ns[0]) as f64 / 1e6))
 }
@@ -65,20 +66,21 @@ fn after_first_ms(slot: &SlotRecord) -> Option<[f64; 2]> {
 fn columns(effort: Effort) -> Result<Finding> {
     let (nodes, slots, seeds) = effort.pick((200, 3, 1), (200, 8, 4));
     let mut measured = MEASURED[..effort.pick(1, MEASURED.len())].to_vec();
-    measured.sort_by_key(|own| own.0);
+    measured.sort_by_key(|measurement| measurement.0);
     let mut rows = DAYS.map(|_| Vec::new());
     for (blobs, days) in measured {
         let others = format!("chain.blobs.others={blobs}");
-        let mut found = Vec::new();
+        let mut slot_delays_ms = Vec::new();
         for seed in 1..=seeds {
             let record = run(nodes, slots, seed, &[&QUIET[..], &FITTED, &[&others]].concat())?;
             let blocks = record.blocks.iter().filter(|block| block.measured);
-            found.extend(blocks.filter_map(|block| after_first_ms(&record.slots[block.slot as usize - 1])));
+            slot_delays_ms
+                .extend(blocks.filter_map(|block| after_first_ms(&record.slots[block.slot as usize - 1])));
         }
-        let sample = format!("{} slots on {nodes} nodes", found.len());
+        let sample = format!("{} slots on {nodes} nodes", slot_delays_ms.len());
         for (((role, day), expected_ms), rows) in DAYS.into_iter().zip(days).zip(&mut rows) {
             for (at, (name, share)) in [("median", 0.25), ("p95", 0.4)].into_iter().enumerate() {
-                let ms = median(found.iter().map(|own| own[at]).collect());
+                let ms = median(slot_delays_ms.iter().map(|delays_ms| delays_ms[at]).collect());
                 let case = format!("{role}: {day}, blobs {blobs}: {name}");
                 rows.push(Row::new(case, ms, within(expected_ms[at], share), "ms", &sample));
             }

@@ -38,7 +38,7 @@ pub const SLOT_KINDS: Check = Check {
     run: slot_kinds,
 };
 
-/// What blobs cost.
+/// The cost of blobs.
 pub const BLOBS: Check = Check {
     name: "mainnet-blobs",
     family: "reality",
@@ -101,27 +101,27 @@ fn late_blocks(effort: Effort) -> Result<Finding> {
     for (role, from_ms, wrong) in
         classes.into_iter().filter(|class| effort == Effort::Full || class.1 == 3_400)
     {
-        let own = canonical(&records).filter(between(from_ms, from_ms + 200));
+        let blocks = canonical(&records).filter(between(from_ms, from_ms + 200));
         let case = format!("{role}: published from {:.1} s, wrong head", from_ms as f64 / 1e3);
         rows.push(Row::new(
             case,
-            mean(own.clone().map(wrong_head_percent)),
+            mean(blocks.clone().map(wrong_head_percent)),
             within(wrong, 0.4),
             "%",
-            sample(own.count()),
+            sample(blocks.count()),
         ));
     }
     let orphans = [(3_500, 3_700, Expected::AtMost(5.0)), (3_800, 4_000, within(44.0, 0.4))];
     // The quick sample has too few blocks for a share near one half.
     for (from_ms, to_ms, expected) in orphans.into_iter().take(effort.pick(1, 2)) {
-        let own = measured(&records).filter(between(from_ms, to_ms)).filter(|block| !block.undecided);
+        let blocks = measured(&records).filter(between(from_ms, to_ms)).filter(|block| !block.undecided);
         let case = format!(
             "predicted: published at {:.1} to {:.1} s, orphaned",
             from_ms as f64 / 1e3,
             to_ms as f64 / 1e3
         );
-        let share = mean(own.clone().map(|block| if block.is_stale() { 100.0 } else { 0.0 }));
-        rows.push(Row::new(case, share, expected, "%", sample(own.count())));
+        let share = mean(blocks.clone().map(|block| if block.is_stale() { 100.0 } else { 0.0 }));
+        rows.push(Row::new(case, share, expected, "%", sample(blocks.count())));
     }
     Ok(Finding { rows, ..Finding::default() })
 }
@@ -138,22 +138,22 @@ fn slot_kinds(effort: Effort) -> Result<Finding> {
     ] {
         // Both figures are made by a few late blocks, which the quick sample lacks.
         if effort == Effort::Full {
-            let own = canonical(&records).filter(|block| (block.slot % EPOCH == 0) == is_first);
+            let blocks = canonical(&records).filter(|block| (block.slot % EPOCH == 0) == is_first);
             rows.push(Row::new(
                 case,
-                mean(own.clone().map(wrong_head_percent)),
+                mean(blocks.clone().map(wrong_head_percent)),
                 within(wrong, 0.4),
                 "%",
-                sample(own.count()),
+                sample(blocks.count()),
             ));
         }
     }
-    let built = |is_local: bool, of: fn(&BlockRecord) -> u64| {
+    let built = |is_local: bool, measure: fn(&BlockRecord) -> u64| {
         let values = records.iter().flat_map(|record| {
             let is_wanted = move |block: &&BlockRecord| {
                 record.slots[block.slot as usize - 1].builder.is_none() == is_local
             };
-            canonical(std::slice::from_ref(record)).filter(is_wanted).map(move |block| of(block) as f64)
+            canonical(std::slice::from_ref(record)).filter(is_wanted).map(move |block| measure(block) as f64)
         });
         median(values.collect())
     };
@@ -216,7 +216,7 @@ fn blobs(effort: Effort) -> Result<Finding> {
 
     let (nodes, slots) = effort.pick((64, 2), (300, 4));
     let sample = format!("{slots} slots on {nodes} nodes");
-    // What the node with most stake receives per slot, MB.
+    // The traffic that the node with most stake receives per slot, MB.
     let received_mb = |set: &[&str], kinds: &[MessageKind]| -> Result<f64> {
         let record = run(nodes, slots, 1, &[&["workload.accounts=2000"], set].concat())?;
         let most = record.nodes.iter().map(|node| node.stake).max().unwrap_or(0);

@@ -30,10 +30,10 @@ pub const LATENCIES: Check = Check {
 fn metric(preset: &str, blocks: u32, set: &[&str], name: &str) -> Result<f64> {
     let text = format!(r#"(version: 1, base: "{preset}", run: (blocks: {blocks}))"#);
     let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
-    let plan = Scenario::parse(&text, Path::new("chain.ron"), &Library::default(), &changes)?.base;
-    let summary = summarise(&run(plan)?);
+    let model = Scenario::parse(&text, Path::new("chain.ron"), &Library::default(), &changes)?.base;
+    let summary = summarise(&run(model)?);
     metrics::find(name)
-        .and_then(|own| own.read(&summary).number())
+        .and_then(|metric| metric.read(&summary).number())
         .with_context(|| format!("{preset}: {name}"))
 }
 

@@ -82,15 +82,15 @@ impl Blocks {
         }
         let is_call = matches!(kind, Worst::Reads | Worst::Overwrites);
         let transaction = |number: u32| {
-            let own =
+            let base =
                 TxEnv { caller: account(2, number), gas_limit: 2_000_000, gas_price: 1, ..TxEnv::default() };
             match kind {
-                Worst::Payments => TxEnv { kind: To::Call(account(3, number)), value: U256::ONE, ..own },
-                Worst::ToSelf => TxEnv { kind: To::Call(own.caller), ..own },
+                Worst::Payments => TxEnv { kind: To::Call(account(3, number)), value: U256::ONE, ..base },
+                Worst::ToSelf => TxEnv { kind: To::Call(base.caller), ..base },
                 Worst::Reads | Worst::Overwrites => TxEnv {
                     kind: To::Call(contract),
                     data: U256::from(number * SLOTS).to_be_bytes_vec().into(),
-                    ..own
+                    ..base
                 },
             }
         };
@@ -103,34 +103,34 @@ impl Blocks {
     }
 
     fn changed(&self, change: impl FnOnce(&mut Self)) -> Self {
-        let mut own = self.clone();
-        change(&mut own);
-        own
+        let mut blocks = self.clone();
+        change(&mut blocks);
+        blocks
     }
 
     pub fn on(&self, algorithm: Algorithm, cores: u32) -> Self {
-        self.changed(|own| (own.execution.algorithm, own.execution.cores) = (algorithm, Some(cores)))
+        self.changed(|blocks| (blocks.execution.algorithm, blocks.execution.cores) = (algorithm, Some(cores)))
     }
 
     pub fn rooted(&self, root: Root) -> Self {
-        self.changed(|own| own.state.root = Some(root))
+        self.changed(|blocks| blocks.state.root = Some(root))
     }
 
     pub fn with_evm(&self, speed: f64) -> Self {
-        self.changed(|own| own.execution.evm_ppm = (1e6 * speed).round() as u64)
+        self.changed(|blocks| blocks.execution.evm_ppm = (1e6 * speed).round() as u64)
     }
 
     /// Without misses, so that the stage of the root is its hashing.
     pub fn in_memory(&self) -> Self {
-        self.changed(|own| own.state.cached_ppm = Some(1_000_000))
+        self.changed(|blocks| blocks.state.cached_ppm = Some(1_000_000))
     }
 
     /// The mean of a part of their time; not a number if the profile is invalid.
     pub fn mean_ms(&self, profile: &CostProfile, part: Part) -> f64 {
-        let plan = ExecutionPlan { profile: profile.clone(), ..self.execution.clone() };
-        let Ok(timer) = BlockTimer::with_state(&plan, &self.state) else { return f64::NAN };
-        let machine = Machine { cores: plan.cores.unwrap_or(CORES), speed_ppm: plan.speed_ppm };
+        let execution = ExecutionPlan { profile: profile.clone(), ..self.execution.clone() };
+        let Ok(timer) = BlockTimer::with_state(&execution, &self.state) else { return f64::NAN };
+        let machine = Machine { cores: execution.cores.unwrap_or(CORES), speed_ppm: execution.speed_ppm };
         let stages = self.traces.iter().filter_map(|trace| timer.record(trace, machine).stages);
-        stages.map(|own| part(&own) as f64).sum::<f64>() / 1e6 / self.traces.len() as f64
+        stages.map(|stages| part(&stages) as f64).sum::<f64>() / 1e6 / self.traces.len() as f64
     }
 }
