@@ -23,7 +23,7 @@ const VALIDATION_MS: u64 = 1;
 const PEERS: u32 = 20;
 /// The variable that names the program.
 const PROGRAM: &str = "LIGHTCONE_GOSSIPSUB";
-/// All that the program's results depend on, beside its job.
+/// Everything that the program's results depend on, apart from its job.
 const SOURCES: [&str; 4] = [
     include_str!("quic.rs"),
     include_str!("../../gossipsub/src/node.rs"),
@@ -87,8 +87,9 @@ impl Case {
         let gossip = if burst == 1 { "Gossipsub()".to_owned() } else { format!("Chunks(chunks: {burst})") };
         let broadcast =
             |kilobytes| format!(r#"Broadcast(payload: "{kilobytes} kB", interval: "{interval_ms} ms")"#);
-        let beside =
-            self.beside_kilobytes.map(|own| format!(r#"(name: "beside", consensus: {})"#, broadcast(own)));
+        let beside = self
+            .beside_kilobytes
+            .map(|kilobytes| format!(r#"(name: "beside", consensus: {})"#, broadcast(kilobytes)));
         format!(
             r#"(version: 1, base: "broadcast", seed: {seed}, run: (blocks: {messages}, warm_up: {messages}),
               nodes: (count: {nodes}, regions: "ethereum-2026", hardware: {}),
@@ -101,13 +102,13 @@ impl Case {
         )
     }
 
-    /// Its plan, with `path=value` changes.
+    /// Its model, with `path=value` changes.
     ///
     /// # Errors
-    /// The case is no valid scenario.
+    /// The case is not a valid scenario.
     pub fn plan(&self, set: &[&str]) -> Result<Model> {
         let changes =
-            Changes { set: set.iter().map(|own| (*own).to_owned()).collect(), ..Changes::default() };
+            Changes { set: set.iter().map(|change| (*change).to_owned()).collect(), ..Changes::default() };
         Ok(Scenario::parse(&self.text(), Path::new("case.ron"), &Library::default(), &changes)?.base)
     }
 
@@ -116,7 +117,7 @@ impl Case {
     /// # Errors
     /// The graph cannot be built.
     pub fn job(&self, record: &RunRecord) -> Result<Job> {
-        let own = record.model.network.gossip.mesh().context("a case has a mesh")?;
+        let gossip = record.model.network.gossip.mesh().context("a case has a mesh")?;
         let mut messages = Vec::new();
         for block in &record.blocks {
             let kilobytes = self.beside_kilobytes.filter(|_| block.chain == 1).unwrap_or(self.kilobytes);
@@ -124,20 +125,21 @@ impl Case {
             let message = Message { at_ns: block.published_ns, publisher, topic, bytes: kilobytes * 1_000 };
             messages.extend(std::iter::repeat_n(message, self.burst));
         }
-        messages.sort_by_key(|own| own.at_ns);
-        let (network, meshes) = (network(record, BUFFER_MS, self.loss)?, meshes(&record.model, own)?);
+        messages.sort_by_key(|message| message.at_ns);
+        let (network, meshes) = (network(record, BUFFER_MS, self.loss)?, meshes(&record.model, gossip)?);
         let is_meshed = |([a, b], _): &([usize; 2], _)| meshes[*a].contains(&(*b as u32));
         Ok(Job {
             first_mesh: Some(network.edges.iter().map(is_meshed).collect()),
             network,
             // Lightcone forwards chunks without a check.
             validation_ns: if self.burst == 1 { VALIDATION_MS * 1_000_000 } else { 0 },
-            mesh: [own.mesh_low, own.mesh, own.mesh_high].map(|degree| degree as usize),
-            lazy: own.lazy as usize,
-            heartbeat_ns: own.heartbeat_ns,
-            history: [own.history_gossip, own.history_length].map(|beats| beats as usize),
+            mesh: [gossip.mesh_low, gossip.mesh, gossip.mesh_high].map(|degree| degree as usize),
+            lazy: gossip.lazy as usize,
+            heartbeat_ns: gossip.heartbeat_ns,
+            history: [gossip.history_gossip, gossip.history_length].map(|beats| beats as usize),
             send_buffer_bytes: SEND_BUFFER_BYTES,
-            end_ns: messages.last().map_or(0, |own| own.at_ns) + self.interval_ms.max(12_000) * 1_000_000,
+            end_ns: messages.last().map_or(0, |message| message.at_ns)
+                + self.interval_ms.max(12_000) * 1_000_000,
             messages,
             seed: self.seed,
         })
@@ -148,9 +150,9 @@ impl Case {
     /// # Errors
     /// A message did not arrive.
     pub fn simulated(&self, record: &RunRecord) -> Result<Figures> {
-        let rows = record.node_blocks.iter().map(|own| (own, &record.blocks[own.block as usize]));
+        let rows = record.node_blocks.iter().map(|row| (row, &record.blocks[row.block as usize]));
         let measured = rows.filter(|(_, block)| block.measured && block.chain == 0);
-        let times = measured.map(|(own, block)| Some(own.arrived_ns? - block.published_ns));
+        let times = measured.map(|(row, block)| Some(row.arrived_ns? - block.published_ns));
         let duplicates = record.nodes.iter().map(|node| node.duplicates).sum();
         self.figures(times.collect(), duplicates, record.blocks.len() * self.burst)
     }
@@ -160,7 +162,7 @@ impl Case {
     /// # Errors
     /// A message did not arrive.
     pub fn real(&self, job: &Job, outcome: &Outcome) -> Result<Figures> {
-        let first = job.messages.iter().zip(&outcome.delays_ns).filter(|(own, _)| own.topic == 0);
+        let first = job.messages.iter().zip(&outcome.delays_ns).filter(|(message, _)| message.topic == 0);
         let first: Vec<&Vec<Option<u64>>> = first.map(|(_, delays)| delays).collect();
         let measured = first.chunks(self.burst).skip(self.messages as usize).take(self.messages as usize);
         let last = |burst: &[&Vec<Option<u64>>], node: usize| {
@@ -177,10 +179,10 @@ impl Case {
     }
 }
 
-/// By node: the mesh with which a run of a plan starts.
-fn meshes(plan: &Model, gossip: &GossipsubPlan) -> Result<Vec<Vec<u32>>> {
-    let mut meshes = vec![Vec::new(); plan.nodes.count as usize];
-    Simulation::with_dissemination(plan.clone(), &Resources::default(), |fabric| {
+/// By node: the mesh with which a run of a model starts.
+fn meshes(model: &Model, gossip: &GossipsubPlan) -> Result<Vec<Vec<u32>>> {
+    let mut meshes = vec![Vec::new(); model.nodes.count as usize];
+    Simulation::with_dissemination(model.clone(), &Resources::default(), |fabric| {
         let mut started = Gossipsub::new(gossip.clone(), fabric);
         started.start(&mut fabric.clone());
         for (node, mesh) in (0..).map(NodeId).zip(&mut meshes) {

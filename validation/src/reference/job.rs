@@ -1,4 +1,4 @@
-//! What the program in `validation/gossipsub` reads and writes, as JSON. It includes this file too.
+//! The JSON input and output of the program in `validation/gossipsub`, which includes this file too.
 
 use super::quic::Network;
 use serde::{Deserialize, Serialize};
@@ -21,7 +21,7 @@ pub struct Job {
     pub heartbeat_ns: u64,
     /// The heartbeats for which a message is announced, and for which it is kept.
     pub history: [usize; 2],
-    /// What a connection accepts before it is acknowledged.
+    /// The unacknowledged bytes that a connection accepts.
     pub send_buffer_bytes: u64,
     /// The messages, in the order of their times.
     pub messages: Vec<Message>,
@@ -31,12 +31,12 @@ pub struct Job {
     pub seed: u64,
 }
 
-/// A message that is published.
+/// A published message.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Message {
-    /// When, after the meshes have formed.
+    /// The time of publication, counted from when the meshes have formed.
     pub at_ns: u64,
-    /// By whom.
+    /// The publisher.
     pub publisher: usize,
     /// The number of its topic. All nodes subscribe to all topics.
     pub topic: usize,
@@ -44,7 +44,7 @@ pub struct Message {
     pub bytes: usize,
 }
 
-/// What happened.
+/// The results of a job.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Outcome {
     /// By message and node: the time from publication to arrival.

@@ -94,10 +94,10 @@ impl Case {
         self.interval_ms < 1_000
     }
 
-    /// Its plan, with `network.connections` changed by `set`.
+    /// Its model, with `network.connections` changed by `set`.
     ///
     /// # Errors
-    /// The case is no valid scenario.
+    /// The case is not a valid scenario.
     pub fn plan(&self, set: &[&str]) -> Result<Model> {
         let Self {
             graph: (nodes, degree),
@@ -135,7 +135,7 @@ impl Case {
     pub fn packets(&self, record: &RunRecord) -> Result<(Network, Load)> {
         let network = network(record, self.buffer_ms, self.loss)?;
         let publishers =
-            record.blocks.iter().take(2 * self.messages as usize).map(|own| own.proposer as usize);
+            record.blocks.iter().take(2 * self.messages as usize).map(|block| block.proposer as usize);
         // Lightcone's connections start warm. Overlapping messages on cold ones leave a backlog that outlasts the warm-up.
         let primers = if self.is_burst() { 8 } else { 0 };
         let load = Load {
@@ -152,16 +152,16 @@ impl Case {
 
 /// The graph and the links of a run.
 fn network(record: &RunRecord, buffer_ms: u64, loss: f64) -> Result<Network> {
-    let (plan, nodes) = (&record.model, &record.nodes);
-    let graph = sim_core::simulation::graph::build(plan)?;
+    let (model, nodes) = (&record.model, &record.nodes);
+    let graph = sim_core::simulation::graph::build(model)?;
     let latency = |from: usize, to: usize| {
-        plan.network.latency.one_way_ns[nodes[from].region as usize][nodes[to].region as usize]
+        model.network.latency.one_way_ns[nodes[from].region as usize][nodes[to].region as usize]
     };
     let edges = (0..nodes.len())
         .flat_map(|a| graph.neighbours(a as u32).iter().map(move |b| (a, *b as usize)))
         .filter(|(a, b)| a < b)
         .map(|(a, b)| ([a, b], [latency(a, b), latency(b, a)]));
-    let classes = nodes.iter().map(|node| &plan.nodes.hardware[node.class as usize].0);
+    let classes = nodes.iter().map(|node| &model.nodes.hardware[node.class as usize].0);
     Ok(Network {
         links_bps: classes.map(|class| [class.up_bps, class.down_bps]).collect(),
         edges: edges.collect(),
@@ -171,12 +171,12 @@ fn network(record: &RunRecord, buffer_ms: u64, loss: f64) -> Result<Network> {
     })
 }
 
-/// Runs a plan.
+/// Runs a model.
 ///
 /// # Errors
 /// The run failed.
-pub fn simulate(plan: &Model) -> Result<RunRecord> {
-    Ok(run_models(std::slice::from_ref(plan), NonZeroUsize::MIN, &Monitor::new(1))?.remove(0))
+pub fn simulate(model: &Model) -> Result<RunRecord> {
+    Ok(run_models(std::slice::from_ref(model), NonZeroUsize::MIN, &Monitor::new(1))?.remove(0))
 }
 
 /// The median and the p95 of the arrival times of a run's measured messages, ms.
@@ -184,10 +184,10 @@ pub fn simulate(plan: &Model) -> Result<RunRecord> {
 /// # Errors
 /// A message did not arrive.
 pub fn simulated_ms(record: &RunRecord) -> Result<[f64; 2]> {
-    let measured = record.node_blocks.iter().map(|own| (own, &record.blocks[own.block as usize]));
+    let measured = record.node_blocks.iter().map(|row| (row, &record.blocks[row.block as usize]));
     let times = measured
         .filter(|(_, block)| block.measured)
-        .map(|(own, block)| Some(own.arrived_ns? - block.published_ns));
+        .map(|(row, block)| Some(row.arrived_ns? - block.published_ns));
     Ok(percentiles_ms(times.collect::<Option<_>>().context("a message did not arrive")?))
 }
 
