@@ -54,7 +54,8 @@ fn go(arguments: &Arguments) -> Result<ExitCode> {
         bail!("no generated study is called `{name}`; there are: {}", names.join(", "));
     }
     let mut code = ExitCode::SUCCESS;
-    let is_wanted = |name: &str| arguments.names.is_empty() || arguments.names.iter().any(|own| own == name);
+    let is_wanted =
+        |name: &str| arguments.names.is_empty() || arguments.names.iter().any(|wanted| wanted == name);
     for study in all.iter().filter(|study| !arguments.quotes && is_wanted(study.name())) {
         let started = Instant::now();
         let outcome = if !arguments.check {

@@ -43,7 +43,7 @@ pub(super) struct Arms {
     vary: Vec<(String, String)>,
 }
 
-/// What is stored of a scenario's runs, so that other columns or plots need no new ones.
+/// The stored results of a scenario's runs, so that other columns or plots need no new runs.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Stored {
     seeds: Vec<u64>,
@@ -61,32 +61,33 @@ pub(super) struct Stored {
 
 impl Stored {
     pub fn of(lab: &Lab, scenario: &Scenario, probing: Probing) -> Result<Self> {
-        let plans: Vec<&Model> = scenario.plans().collect();
-        let key = (&plans, scenario.replications, scenario.answer, probing == Probing::Always);
+        let models: Vec<&Model> = scenario.plans().collect();
+        let key = (&models, scenario.replications, scenario.answer, probing == Probing::Always);
         lab.stored(&key, || Self::run(lab, scenario, probing))
     }
 
     fn run(lab: &Lab, scenario: &Scenario, probing: Probing) -> Result<Self> {
-        let found = replicated::run(scenario, probing, lab.jobs, &Monitor::new(scenario.plans().count()))?;
+        let replicated =
+            replicated::run(scenario, probing, lab.jobs, &Monitor::new(scenario.plans().count()))?;
         let stored = |value: &Value| value.number().ok_or(value.missing().unwrap_or(Missing::NotApplicable));
-        let values = found
+        let values = replicated
             .arms
             .iter()
             .map(|(_, runs)| runs.iter().map(|run| run.iter().map(stored).collect()).collect());
-        let bottleneck = &found.analysis.bottleneck;
+        let bottleneck = &replicated.analysis.bottleneck;
         let warned: Vec<_> =
-            found.analysis.arms.iter().map(|arm| (arm.name.clone(), arm.typed_warnings())).collect();
+            replicated.analysis.arms.iter().map(|arm| (arm.name.clone(), arm.typed_warnings())).collect();
         Ok(Self {
             warnings: serious(&sim_core::observe::report::warnings::of_runs(&warned)),
-            seeds: found.analysis.table.seeds.clone(),
+            seeds: replicated.analysis.table.seeds.clone(),
             values: values.collect(),
-            sentence: found.analysis.sentence(&scenario.comment.join("\n")),
-            printed: found.analysis.table.metrics.iter().map(|name| (*name).to_owned()).collect(),
+            sentence: replicated.analysis.sentence(&scenario.comment.join("\n")),
+            printed: replicated.analysis.table.metrics.iter().map(|name| (*name).to_owned()).collect(),
             bottleneck: format!("{} {}", bottleneck.verdict(), bottleneck.evidence()),
-            digest: found.records[0].digest.to_string(),
-            plots: figures::all(&found.records)
+            digest: replicated.records[0].digest.to_string(),
+            plots: figures::all(&replicated.records)
                 .into_iter()
-                .map(|own| (own.name.to_owned(), own.svg))
+                .map(|figure| (figure.name.to_owned(), figure.svg))
                 .collect(),
         })
     }
@@ -111,15 +112,17 @@ impl Stored {
     }
 
     fn outcome(&self, scenario: &Scenario, metrics: &[&'static Metric]) -> Outcome {
-        let arms = scenario.plans().map(|plan| plan.name.clone()).zip(self.runs());
+        let arms = scenario.plans().map(|model| model.name.clone()).zip(self.runs());
         Outcome::of(metrics, &self.seeds, &arms.collect::<Vec<_>>())
     }
 }
 
 /// Metrics by their names, including those that the scenario defines.
 fn named(scenario: &Scenario, names: &[String]) -> Result<Vec<&'static Metric>> {
-    let own = metrics::of_model(&scenario.base);
-    let find = |name: &str| own.iter().copied().find(|own| own.name == name).or_else(|| metrics::find(name));
+    let defined = metrics::of_model(&scenario.base);
+    let find = |name: &str| {
+        defined.iter().copied().find(|metric| metric.name == name).or_else(|| metrics::find(name))
+    };
     names.iter().map(|name| find(name).with_context(|| format!("no metric {name}"))).collect()
 }
 
@@ -133,9 +136,9 @@ fn cells(outcome: &Outcome) -> Vec<Vec<String>> {
 impl Arms {
     fn load(&self, lab: &Lab, more: &[String]) -> Result<Scenario> {
         let answer = self.metrics.first().map(|name| format!("answer={name:?}"));
-        let own: Vec<String> =
+        let defaults: Vec<String> =
             answer.into_iter().chain([format!("run.replications={}", self.seeds)]).collect();
-        let changes = Changes { set: [&own, &self.set[..], more].concat(), ..Changes::default() };
+        let changes = Changes { set: [&defaults, &self.set[..], more].concat(), ..Changes::default() };
         Ok(Scenario::load_with(lab.scenario(&self.scenario), &changes)?)
     }
 
@@ -165,8 +168,8 @@ impl Arms {
         let outcome = stored.outcome(&scenario, &columns);
         let sentence = if is_as_printed { format!("{}\n\n", stored.sentence) } else { String::new() };
         let bottleneck = match outcome.metrics.first().and_then(|name| outcome.metric(name)) {
-            Some(own) if !self.no_probes => {
-                format!("{}\n\n", stored.bottleneck.replace(own.name, &format!("the {}", own.label)))
+            Some(metric) if !self.no_probes => {
+                format!("{}\n\n", stored.bottleneck.replace(metric.name, &format!("the {}", metric.label)))
             }
             _ => String::new(),
         };
@@ -199,9 +202,10 @@ impl Arms {
         let mut template = Template::load(&lab.scenario(&self.scenario), Sources::default())?;
         template.change_from_outside(&Changes { set: self.set.clone(), ..Changes::default() })?;
         let uncertain = Variations::of(&template, base).all.into_iter();
-        let uncertain =
-            uncertain.filter(|own| own.kind == Kind::Doubt && own.plan.nodes.count == base.nodes.count);
-        arms.extend(uncertain.map(|own| Model { name: own.name, ..own.plan }));
+        let uncertain = uncertain.filter(|variation| {
+            variation.kind == Kind::Doubt && variation.plan.nodes.count == base.nodes.count
+        });
+        arms.extend(uncertain.map(|variation| Model { name: variation.name, ..variation.plan }));
         scenario.arms = arms;
 
         let headline = named(&scenario, self.metrics.get(..1).context("assumptions need a metric")?)?;

@@ -20,8 +20,8 @@ type Case = (String, Vec<String>);
 /// A scenario with one arm for each list of changes. The first is its base.
 pub(super) fn scenario(lab: &Lab, name: &str, seeds: u32, cases: &[Vec<String>]) -> Result<Scenario> {
     let load = |set: &Vec<String>| {
-        let own = ["compare=[]".to_owned(), format!("run.replications={seeds}")];
-        let changes = Changes { set: [&own, &set[..]].concat(), ..Changes::default() };
+        let defaults = ["compare=[]".to_owned(), format!("run.replications={seeds}")];
+        let changes = Changes { set: [&defaults, &set[..]].concat(), ..Changes::default() };
         match name.strip_prefix("preset ") {
             Some(preset) => {
                 let text = format!(r#"(version: 1, base: "{preset}")"#);
@@ -82,16 +82,16 @@ impl Cases {
         for row in &self.rows {
             let (mut cells, base) =
                 (vec![row.0.clone()], scenario(lab, &self.source(row), 1, &self.row(row, &[]))?.base);
-            let metric = metrics::of_model(&base).into_iter().find(|own| own.name == self.metric);
+            let metric = metrics::of_model(&base).into_iter().find(|metric| metric.name == self.metric);
             let metric = metric.with_context(|| format!("no metric {}", self.metric))?;
             label = metric.label;
             for ((column, _), case) in self.columns.iter().zip(self.row(row, &[])) {
                 let stored = runs(lab, &self.source(row), self.seeds, &case)?;
-                let text = |own: &Stored| Estimate::of(metric, &own.runs()[0], None).text(metric);
+                let text = |stored: &Stored| Estimate::of(metric, &stored.runs()[0], None).text(metric);
                 cells.push(stored.as_ref().map_or(NO_EQUILIBRIUM.to_owned(), text));
                 let items = stored
                     .iter()
-                    .flat_map(|own| own.warnings.lines())
+                    .flat_map(|stored| stored.warnings.lines())
                     .filter_map(|line| line.strip_prefix("- "));
                 warned.push((format!("{}, {column}", row.0), items.map(RunWarning::from_stored).collect()));
             }

@@ -68,8 +68,8 @@ impl Episodes {
     /// Runs one arm, so that it is stored on its own; `None` if it has no equilibrium.
     fn run(&self, lab: &Lab, arm: &str) -> Result<Option<Stored>> {
         let mut scenario = self.load(lab, &[])?;
-        let plan = scenario.plans().find(|plan| plan.name == arm).cloned();
-        (scenario.base, scenario.arms) = (plan.with_context(|| format!("no arm {arm}"))?, Vec::new());
+        let model = scenario.plans().find(|model| model.name == arm).cloned();
+        (scenario.base, scenario.arms) = (model.with_context(|| format!("no arm {arm}"))?, Vec::new());
         Stored::in_equilibrium(lab, &scenario).context(arm.to_owned())
     }
 

@@ -22,7 +22,7 @@ pub(super) enum Fragmentation {
     Split(Vec<Case>),
     /// The maps, and how far they are from the closed form.
     Maps,
-    /// What speed gives on a slow network and on a fast one.
+    /// The benefit of speed on a slow network and on a fast one.
     Interaction,
     /// Some cases at each demand.
     Claims(Vec<Case>),

@@ -12,7 +12,7 @@ use sim_core::{Model, Resources, Simulation, metrics, summarise};
 use std::fs;
 
 pub(super) const SEEDS: [u64; 3] = [1, 2, 3];
-/// Of execution speed, and of bandwidth.
+/// Factors on execution speed, and on bandwidth.
 pub(super) const FACTORS: [f64; 5] = [0.3, 1.0, 3.0, 10.0, 30.0];
 pub(super) const LATENCIES: [f64; 5] = [2.0, 1.0, 0.5, 0.25, 0.1];
 pub(super) const TODAY: &str = "today";
@@ -110,7 +110,7 @@ fn crossing(guess: f64, delay_ms: impl Fn(f64) -> Result<f64>) -> Result<Option<
 }
 
 impl Row {
-    fn plan(&self, lab: &Lab, (speed, seed): (f64, u64), factor: f64) -> Result<Model> {
+    fn model(&self, lab: &Lab, speed: f64, seed: u64, factor: f64) -> Result<Model> {
         let [gas, blobs] = self.ray.load(factor);
         let set = [
             format!("seed={seed}"),
@@ -126,15 +126,15 @@ impl Row {
     fn limits(&self, lab: &Lab, resources: &Resources) -> Result<Vec<Vec<f64>>> {
         let (mut guess, mut limits) = (1.5, Vec::new());
         for speed in self.speeds {
-            let mut found = Vec::new();
+            let mut seed_limits = Vec::new();
             for seed in SEEDS {
                 let limit = crossing(guess, |factor| {
-                    delay_ms(lab, resources, &self.plan(lab, (*speed, seed), factor)?)
+                    delay_ms(lab, resources, &self.model(lab, *speed, seed, factor)?)
                 })?;
                 guess = limit.unwrap_or(0.1);
-                found.push(limit);
+                seed_limits.push(limit);
             }
-            limits.push(found.into_iter().collect::<Option<_>>().unwrap_or_default());
+            limits.push(seed_limits.into_iter().collect::<Option<_>>().unwrap_or_default());
         }
         Ok(limits)
     }
@@ -158,9 +158,9 @@ pub(super) fn table_of(lab: &Lab, variant: &str, seed: u64) -> Result<String> {
 }
 
 /// A delay without a value counts as an hour.
-fn delay_ms(lab: &Lab, resources: &Resources, plan: &Model) -> Result<f64> {
-    lab.stored(&("accepted_p95_ms", plan), || {
-        let mut simulation = Simulation::with_resources(plan.clone(), resources)?;
+fn delay_ms(lab: &Lab, resources: &Resources, model: &Model) -> Result<f64> {
+    lab.stored(&("accepted_p95_ms", model), || {
+        let mut simulation = Simulation::with_resources(model.clone(), resources)?;
         simulation.run()?;
         let metric = metrics::find("accepted_p95_ms").context("it is built in")?;
         Ok(metric.read(&summarise(&simulation.finish())).number().unwrap_or(3.6e6))
@@ -179,7 +179,7 @@ impl Study for MainnetFrontier {
     }
 
     fn samples(&self, lab: &Lab) -> Result<Vec<Model>> {
-        Ok(vec![rows()[0].plan(lab, (1.0, SEEDS[0]), 0.2)?])
+        Ok(vec![rows()[0].model(lab, 1.0, SEEDS[0], 0.2)?])
     }
 
     fn run(&self, lab: &Lab) -> Result<Results> {
@@ -197,13 +197,13 @@ impl Study for MainnetFrontier {
                     built_in += &row.line(*speed, mean(factors));
                 }
                 if let (TODAY, Ray::Both, Some(factor)) = (&*row.variant, row.ray, mean(factors)) {
-                    let mut plan = row.plan(lab, (*speed, 100 + longer.len() as u64), factor)?;
-                    plan.run.warm_up *= 4;
-                    longer.push(plan);
+                    let mut model = row.model(lab, *speed, 100 + longer.len() as u64, factor)?;
+                    model.run.warm_up *= 4;
+                    longer.push(model);
                 }
             }
         }
-        let later_s = lab.each(&longer, |plan| Ok(delay_ms(lab, &resources, plan)? / 1e3))?;
+        let later_s = lab.each(&longer, |model| Ok(delay_ms(lab, &resources, model)? / 1e3))?;
         let steady = format!(
             "Each of the {} limits of the first table was run with a new seed and four times the warm-up. The p95 was then {} s, and at most {:.1} s.",
             later_s.len(),
@@ -252,8 +252,8 @@ mod tests {
     #[test]
     fn a_straight_delay_is_solved_exactly_from_either_side() {
         for guess in [0.01, 2.4, 100.0] {
-            let found = crossing(guess, |load| Ok(1_600.0 + 1_000.0 * load)).unwrap().unwrap();
-            assert!((found - 2.4).abs() < 1e-9, "{found}");
+            let limit = crossing(guess, |load| Ok(1_600.0 + 1_000.0 * load)).unwrap().unwrap();
+            assert!((limit - 2.4).abs() < 1e-9, "{limit}");
         }
         assert_eq!(crossing(1.0, |_| Ok(4_001.0)).unwrap(), None);
     }

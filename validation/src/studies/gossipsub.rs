@@ -40,7 +40,7 @@ fn grid() -> Vec<Case> {
 fn name(case: &Case) -> String {
     let details = [
         (case.burst > 1).then(|| format!(", {} at once", case.burst)),
-        case.beside_kilobytes.map(|own| format!(", beside a topic of {own} kB")),
+        case.beside_kilobytes.map(|kilobytes| format!(", beside a topic of {kilobytes} kB")),
         (case.interval_ms < 1_000).then(|| format!(", every {} ms", case.interval_ms)),
     ];
     let (links, details) =
@@ -48,8 +48,8 @@ fn name(case: &Case) -> String {
     format!("{} kB, {} nodes, {links} links{details}", case.kilobytes, case.nodes)
 }
 
-fn ratios(own: Figures, reference: Figures) -> Figures {
-    std::array::from_fn(|at| own[at] / reference[at])
+fn ratios(simulated: Figures, reference: Figures) -> Figures {
+    std::array::from_fn(|at| simulated[at] / reference[at])
 }
 
 fn agrees(ratios: &Figures) -> bool {
@@ -141,16 +141,16 @@ impl Study for Gossipsub {
 
     fn run(&self, lab: &Lab) -> Result<Results> {
         let cases = grid();
-        let found = each(lab, &cases, |case| {
+        let comparisons = each(lab, &cases, |case| {
             let (reference, _) = real(lab, case, |_| {})?;
             let [cold, warm] = [simulated(case, &[])?, simulated(case, &["network.connections.cold=false"])?];
-            Ok((reference, [cold, warm].map(|own| ratios(own, reference))))
+            Ok((reference, [cold, warm].map(|figures| ratios(figures, reference))))
         })?;
         ensure!(
-            found.iter().all(|(reference, _)| reference[2] > 1.0),
+            comparisons.iter().all(|(reference, _)| reference[2] > 1.0),
             "the reference's meshes have not formed"
         );
-        let rows = cases.iter().zip(&found).map(|(case, ([median, p95, duplicates], [cold, warm]))| {
+        let rows = cases.iter().zip(&comparisons).map(|(case, ([median, p95, duplicates], [cold, warm]))| {
             vec![
                 name(case),
                 format!("{median:.0} / {p95:.0} / {duplicates:.1}"),
@@ -160,9 +160,10 @@ impl Study for Gossipsub {
         });
         let columns = ["case", "reference: median / p95 in ms / duplicates", "Lightcone", "Lightcone, warm"];
         let summary = ["cold, as in the reference", "warm"].into_iter().enumerate().map(|(start, name)| {
-            let all = || found.iter().map(|(_, ratios)| ratios[start]);
-            let worst =
-                |at: usize| format!("{:.2}", all().map(|own| own[at].max(1.0 / own[at])).fold(1.0, f64::max));
+            let all = || comparisons.iter().map(|(_, ratios)| ratios[start]);
+            let worst = |at: usize| {
+                format!("{:.2}", all().map(|ratios| ratios[at].max(1.0 / ratios[at])).fold(1.0, f64::max))
+            };
             let within = format!("{} of {}", all().filter(agrees).count(), cases.len());
             [name.to_owned(), within].into_iter().chain((0..BANDS.len()).map(worst)).collect()
         });
@@ -175,7 +176,7 @@ impl Study for Gossipsub {
         ];
         let missed: Vec<Case> = cases
             .iter()
-            .zip(&found)
+            .zip(&comparisons)
             .filter(|(_, (_, [cold, _]))| !agrees(cold))
             .map(|(case, _)| *case)
             .collect();

@@ -56,16 +56,16 @@ pub fn edits(lab: &Lab, study: &str) -> Result<Vec<String>> {
     let (lines, prefix) = (read(&lab.file(FILE))?, format!("{study} "));
     let recorded: BTreeMap<&str, &str> =
         lines.lines().filter_map(|line| line.strip_prefix(&prefix)?.rsplit_once(' ')).collect();
-    let mut found = of_page(lab, study)?;
+    let mut hashes = of_page(lab, study)?;
     for name in recorded.keys().filter(|name| lab.file(name).is_file()) {
-        found.push(((*name).to_owned(), hash(&read(&lab.file(name))?)));
+        hashes.push(((*name).to_owned(), hash(&read(&lab.file(name))?)));
     }
     let edit = |name: &str, hash: &str| match recorded.get(name) {
         Some(recorded) => (*recorded != hash).then(|| format!("{name} differs from what was generated")),
         None => Some(format!("{name} was never generated")),
     };
-    let mut edits: Vec<String> = found.iter().filter_map(|(name, hash)| edit(name, hash)).collect();
-    let missing = recorded.keys().filter(|name| found.iter().all(|(other, _)| other != *name));
+    let mut edits: Vec<String> = hashes.iter().filter_map(|(name, hash)| edit(name, hash)).collect();
+    let missing = recorded.keys().filter(|name| hashes.iter().all(|(other, _)| other != *name));
     edits.extend(missing.map(|name| format!("{name} is missing")));
     for (marker, text) in parts(&read(&lab.root.join("README.md"))?) {
         let Some((_, marker)) = marker.split_once('/').filter(|(page, _)| *page == study) else { continue };

@@ -1,4 +1,4 @@
-//! Pieces of a study that run side by side and are stored, so that an interrupted study resumes.
+//! Pieces of a study that run in parallel and are stored, so that an interrupted study resumes.
 
 use super::Lab;
 use anyhow::{Context, Result};

@@ -43,7 +43,7 @@ impl Limits {
     pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Model>> {
         let changes = Changes { set: [&self.set, shorter].concat(), ..Changes::default() };
         let scenario = Scenario::load_with(lab.scenario(&self.scenario), &changes)?;
-        Ok(scenario.plans().filter(|plan| self.is_chosen(&plan.name)).cloned().collect())
+        Ok(scenario.plans().filter(|model| self.is_chosen(&model.name)).cloned().collect())
     }
 
     /// A row for each arm and value of the first of two axes, and a column for each value of the last axis.
@@ -93,14 +93,16 @@ impl Limits {
         let headings = [vec!["arm".to_owned()], columns].concat();
         let rows = [headings].into_iter().chain(answers.chunks(question.row_length()).map(row));
         let changes: String = self.set.iter().map(|change| format!(" with `{change}`")).collect();
-        let of_answer = |own: &Answer| {
-            let doubts = own
+        let of_answer = |answer: &Answer| {
+            let doubts = answer
                 .notes
                 .iter()
                 .filter(|note| note.contains("not quote this limit") || note.contains("lengthened"));
             (
-                question.place(&own.cell),
-                find::warnings(&own.notes).chain(doubts.map(|note| RunWarning::from_stored(note))).collect(),
+                question.place(&answer.cell),
+                find::warnings(&answer.notes)
+                    .chain(doubts.map(|note| RunWarning::from_stored(note)))
+                    .collect(),
             )
         };
         let mut warnings = of_runs(&answers.iter().map(of_answer).collect::<Vec<_>>());

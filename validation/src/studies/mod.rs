@@ -41,7 +41,7 @@ pub struct Lab {
     pub root: PathBuf,
     /// The folder in which runs are kept.
     pub runs: PathBuf,
-    /// Runs at a time.
+    /// The number of concurrent runs.
     pub jobs: NonZeroUsize,
 }
 
@@ -129,7 +129,7 @@ pub fn rewrite(study: &dyn Study, lab: &Lab) -> Result<()> {
     for (marker, text) in &results.parts {
         let repeated = fs::read_to_string(&readme)
             .ok()
-            .and_then(|own| with_part(&own, &format!("{name}/{marker}"), text));
+            .and_then(|readme_text| with_part(&readme_text, &format!("{name}/{marker}"), text));
         repeated.map_or(Ok(()), |repeated| fs::write(&readme, repeated)).context("README.md")?;
     }
     for (file, contents) in &results.files {
@@ -151,14 +151,17 @@ pub fn is_current(study: &dyn Study, lab: &Lab) -> Result<bool> {
 
 /// A hash of the digests and the metrics of a study's samples. The metrics reveal a change to their definitions.
 fn fingerprint(study: &dyn Study, lab: &Lab) -> Result<String> {
-    let plans = study.samples(lab)?;
-    anyhow::ensure!(!plans.is_empty(), "a study needs a sample");
+    let models = study.samples(lab)?;
+    anyhow::ensure!(!models.is_empty(), "a study needs a sample");
     let mut text = String::new();
-    for record in run_models(&plans, lab.jobs, &Monitor::new(plans.len()))? {
+    for record in run_models(&models, lab.jobs, &Monitor::new(models.len()))? {
         let metrics = sim_core::summarise(&record).metrics.metrics;
         // A new metric at the end of the registry must not make every page stale.
-        let numbers: Vec<_> =
-            sim_core::observe::metrics::REGISTRY.iter().take(METRICS).map(|own| metrics[own.name]).collect();
+        let numbers: Vec<_> = sim_core::observe::metrics::REGISTRY
+            .iter()
+            .take(METRICS)
+            .map(|metric| metrics[metric.name])
+            .collect();
         text += &format!("{} {numbers:?}\n", record.digest);
     }
     Ok(hashes::hash(&text))
@@ -187,7 +190,8 @@ pub(crate) fn table(headings: &[&str], rows: impl IntoIterator<Item = Vec<String
 
 /// The serious warnings of some runs, as a list that follows a table; empty if there are none.
 fn serious(warnings: &[sim_core::observe::warnings::RunWarning]) -> String {
-    let items = warnings.iter().filter(|own| own.kind.is_serious()).map(|own| format!("\n- {own}"));
+    let items =
+        warnings.iter().filter(|warning| warning.kind.is_serious()).map(|warning| format!("\n- {warning}"));
     let items: String = items.collect();
     if items.is_empty() { items } else { format!("\n\nThe runs have these warnings:\n{items}") }
 }

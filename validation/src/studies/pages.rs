@@ -37,7 +37,7 @@ enum Part {
     Cases(Cases),
     /// A part of the study of that name.
     Fragmentation(Fragmentation),
-    /// A table of responses to past changes, beside their measurements.
+    /// A table of responses to past changes, compared with their measurements.
     Episodes(Episodes),
 }
 
@@ -60,9 +60,9 @@ impl Study for Page {
     }
 
     fn samples(&self, lab: &Lab) -> Result<Vec<Model>> {
-        let mut plans = Vec::new();
+        let mut models = Vec::new();
         for (_, part) in &self.parts {
-            plans.extend(match part {
+            models.extend(match part {
                 Part::Arms(part) => part.samples(lab, &self.sample)?,
                 Part::Assumptions(_) => Vec::new(),
                 Part::Limits(part) => part.samples(lab, &self.sample)?,
@@ -72,7 +72,7 @@ impl Study for Page {
                 Part::Episodes(part) => part.samples(lab, &self.sample)?,
             });
         }
-        Ok(plans)
+        Ok(models)
     }
 
     fn run(&self, lab: &Lab) -> Result<Results> {

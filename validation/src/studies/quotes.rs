@@ -46,27 +46,27 @@ fn mean(cell: &str) -> String {
     if cell.contains("not significant") { format!("{value} (not significant)") } else { value }
 }
 
-/// The value of a reference that stands on the page `own`.
-fn value(root: &Path, own: &str, reference: &str) -> Result<String> {
+/// The value of a reference that appears on `current_page`.
+fn value(root: &Path, current_page: &str, reference: &str) -> Result<String> {
     let (part, row, column, is_whole) = match reference.split('|').map(str::trim).collect::<Vec<_>>()[..] {
         [part, row, column] => (part, row, column, false),
         [part, row, column, "interval"] => (part, row, column, true),
         _ => bail!("expected `PAGE/PART | ROW | COLUMN`"),
     };
-    let (page, marker) = part.split_once('/').unwrap_or((own, part));
+    let (page, marker) = part.split_once('/').unwrap_or((current_page, part));
     let text = read(&root.join(format!("docs/studies/{page}.md")))?;
     let part = text.split_once(&format!("{START}{marker} -->")).and_then(|(_, rest)| rest.split(END).next());
     let lines: Vec<&str> = part.context("the page has no such part")?.lines().collect();
-    let mut found = Vec::new();
+    let mut matching = Vec::new();
     for table in lines.split(|line| !line.starts_with('|')).filter(|table| !table.is_empty()) {
         let Some(at) = cells(table[0]).iter().position(|heading| label(heading) == label(column)) else {
             continue;
         };
         let is_named = |cells: &Vec<String>| (1..=cells.len()).any(|count| cells[..count].join(" & ") == row);
         let rows = table.iter().skip(2).map(|line| cells(line)).filter(is_named);
-        found.extend(rows.filter_map(|cells| cells.get(at).cloned()));
+        matching.extend(rows.filter_map(|cells| cells.get(at).cloned()));
     }
-    let [cell] = &found[..] else { bail!("{} cells have this row and column", found.len()) };
+    let [cell] = &matching[..] else { bail!("{} cells have this row and column", matching.len()) };
     ensure!(!cell.is_empty(), "the cell is empty");
     Ok(if is_whole { cell.clone() } else { mean(cell) })
 }
@@ -123,11 +123,11 @@ pub fn outdated(root: &Path) -> Result<Vec<(PathBuf, String)>> {
     }
     pages.retain(|path| path.is_file() && path.extension().is_some_and(|ending| ending == "md"));
     pages.sort();
-    let mut found = Vec::new();
+    let mut outdated = Vec::new();
     let mut check = |path: PathBuf, fill: &dyn Fn(&str) -> Result<String>| {
         let text = read(&path)?;
         let filled = fill(&text).with_context(|| path.display().to_string())?;
-        found.extend((filled != text).then_some((path, filled)));
+        outdated.extend((filled != text).then_some((path, filled)));
         anyhow::Ok(())
     };
     for path in pages {
@@ -139,5 +139,5 @@ pub fn outdated(root: &Path) -> Result<Vec<(PathBuf, String)>> {
     for (scenario, answer) in answers {
         check(root.join(format!("scenarios/{scenario}.ron")), &|text| with_answer(root, &answer, text))?;
     }
-    Ok(found)
+    Ok(outdated)
 }

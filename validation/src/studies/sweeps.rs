@@ -60,12 +60,12 @@ impl Swept {
             let known = || {
                 format!(
                     "no plot {name}; there are {:?}",
-                    plots.iter().map(|own| &own.name).collect::<Vec<_>>()
+                    plots.iter().map(|plot| &plot.name).collect::<Vec<_>>()
                 )
             };
             files.push((
                 file.clone(),
-                plots.iter().find(|own| own.name == *name).with_context(known)?.svg.clone(),
+                plots.iter().find(|plot| plot.name == *name).with_context(known)?.svg.clone(),
             ));
         }
 
@@ -76,7 +76,9 @@ impl Swept {
         let mut rows = vec![[String::new()].into_iter().chain(headings).collect::<Vec<_>>()];
         for metric in shown {
             let text = |point: &PointRuns| match point.bounds(metric, &mut Intervals::new(0.95)) {
-                Some(own) => sim_core::observe::metrics::at(metric).format_interval(own.mean, own.ends),
+                Some(bounds) => {
+                    sim_core::observe::metrics::at(metric).format_interval(bounds.mean, bounds.ends)
+                }
                 None => "no value".to_owned(),
             };
             for points in merged.points.chunks(last.values.len()) {

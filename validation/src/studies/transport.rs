@@ -94,7 +94,12 @@ fn variations(lab: &Lab) -> Result<String> {
         let base = times(100, false, 1)?;
         let varied =
             [times(30, false, 1)?, times(300, false, 1)?, times(100, true, 1)?, times(100, false, 2)?];
-        rows.push([name(&case)].into_iter().chain(varied.map(|own| written(&ratios(own, base)))).collect());
+        rows.push(
+            [name(&case)]
+                .into_iter()
+                .chain(varied.map(|varied_ms| written(&ratios(varied_ms, base))))
+                .collect(),
+        );
     }
     Ok(table(&["case", "30 ms buffers", "300 ms buffers", "NewReno", "other random losses"], rows))
 }
@@ -131,14 +136,14 @@ impl Study for Transport {
                 let (record, fixed) = (simulate(&case.plan(&[])?)?, simulate(&case.plan(&FIXED_WINDOW)?)?);
                 let (network, load) = case.packets(&record)?;
                 let reference = stored_ms(lab, &network, &load, case.seed)?;
-                let [own, fixed] =
+                let [modelled, fixed] =
                     [ratios(simulated_ms(&record)?, reference), ratios(simulated_ms(&fixed)?, reference)];
                 row.extend([
                     format!("{:.0} / {:.0}", reference[0], reference[1]),
-                    written(&own),
+                    written(&modelled),
                     written(&fixed),
                 ]);
-                all[0][graph].push(own);
+                all[0][graph].push(modelled);
                 all[1][graph].push(fixed);
             }
             rows.push(row);
@@ -147,7 +152,7 @@ impl Study for Transport {
             ["`transport: Quic`", "`window: \"256 kB\"`"].into_iter().zip(&all).map(|(model, graphs)| {
                 let cells = graphs.iter().flat_map(|all| {
                     let worst = all.iter().flatten().map(|ratio| ratio.max(1.0 / ratio)).fold(1.0, f64::max);
-                    let within = all.iter().filter(|own| agrees(own)).count();
+                    let within = all.iter().filter(|ratios| agrees(ratios)).count();
                     [format!("{within} of {}", all.len()), format!("{worst:.2}")]
                 });
                 std::iter::once(model.to_owned()).chain(cells).collect()

@@ -119,18 +119,18 @@ pub(super) fn marked<T>(result: Result<T>) -> Result<Result<T, String>> {
 pub(super) fn solve<T: Sync>(
     lab: &Lab,
     inputs: &[T],
-    plan: impl Fn(&T, u64) -> Result<Model> + Sync,
+    model_of: impl Fn(&T, u64) -> Result<Model> + Sync,
 ) -> Result<Vec<Cell>> {
     static FORECASTER: LazyLock<Forecaster> = LazyLock::new(Forecaster::default);
     let jobs: Vec<_> = inputs.iter().flat_map(|input| SEEDS.map(|seed| (input, seed))).collect();
     let solved = lab.each(&jobs, |(input, seed)| {
-        let plan = match marked(plan(input, *seed))? {
-            Ok(plan) => plan,
+        let model = match marked(model_of(input, *seed))? {
+            Ok(model) => model,
             Err(why) => return Ok(Err(why)),
         };
         let forecast =
-            lab.stored(&("forecast", &plan), || marked(FORECASTER.forecast(&plan).map_err(Into::into)))?;
-        let blob_target = plan.chains[0].blobs.as_ref().map_or(0, |blobs| blobs.market.target_blobs) as f64;
+            lab.stored(&("forecast", &model), || marked(FORECASTER.forecast(&model).map_err(Into::into)))?;
+        let blob_target = model.chains[0].blobs.as_ref().map_or(0, |blobs| blobs.market.target_blobs) as f64;
         Ok(forecast.map(|forecast| Solved { forecast, blob_target }))
     })?;
     Ok(solved.chunks(SEEDS.len()).map(|seeds| Cell(seeds.iter().cloned().collect())).collect())
@@ -150,7 +150,7 @@ impl Solved {
         effective_number(self.forecast.venues.iter().map(|venue| venue.share)).unwrap_or(0.0)
     }
 
-    /// Of the actions of people, who are the first class.
+    /// Of the actions of human users, who are the first class.
     pub fn served_percent(&self) -> f64 {
         100.0 * self.forecast.classes[0].served_per_s / self.forecast.classes[0].considered_per_s
     }
@@ -160,7 +160,7 @@ impl Solved {
     }
 }
 
-/// The short names of some bottlenecks in a fixed order. Sequencers and followers are one.
+/// The short names of some bottlenecks in a fixed order. Sequencers and followers count as one.
 pub(super) fn regime(bottlenecks: Vec<RollupBottleneck>) -> String {
     let name = |bottleneck| match bottleneck {
         RollupBottleneck::Sequencer | RollupBottleneck::FollowerExecution => "execution",
@@ -197,7 +197,7 @@ impl Cell {
         }
     }
 
-    /// That of most seeds.
+    /// The bottleneck of most seeds.
     pub fn bottleneck(&self) -> String {
         let names = || self.seeds().iter().map(|seed| regime(seed.forecast.bottlenecks()));
         names()

@@ -1,4 +1,4 @@
-//! Full runs of a sample of the cells, beside their forecasts.
+//! Full runs of a sample of the cells, compared with their forecasts.
 
 use super::cells::{Case, DEMANDS, Point, marked, regime};
 use super::maps::{Maps, Network};
@@ -15,7 +15,7 @@ use sim_core::observe::warnings::RunWarning;
 use sim_core::{Model, Simulation, metrics, summarise};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Short runs post few batches, so one cell in which blobs are scarce also runs for so many slots.
+/// Short runs post few batches, so one cell in which blobs are scarce also runs for this many slots.
 const LONG: (Point, u32) = (Point::new(10.0, 3.0, 0.3), 30);
 
 /// Today, the corners of the headline, and for each boundary between two regimes, the two neighbours with the
@@ -49,18 +49,18 @@ fn sample(maps: &Maps) -> Vec<Point> {
     points
 }
 
-/// What is kept of a full run.
+/// The stored results of a full run.
 #[derive(Serialize, Deserialize)]
-struct Found {
-    /// The effective number of rollups, the people's served percentage and cost, and the bottleneck.
+struct FullRun {
+    /// The effective number of rollups, the human users' served percentage and cost, and the bottleneck.
     cells: [String; 4],
     departure_points: String,
     blobs_per_block: String,
     warnings: Vec<String>,
 }
 
-fn run(plan: &Model) -> Result<Found> {
-    let mut simulation = Simulation::of(plan.clone())?;
+fn run(model: &Model) -> Result<FullRun> {
+    let mut simulation = Simulation::of(model.clone())?;
     simulation.run()?;
     let record = simulation.finish();
     let (summary, people) = (summarise(&record), actions(&record, |row| row.class == 0));
@@ -68,7 +68,7 @@ fn run(plan: &Model) -> Result<Found> {
         record.rollups.demand.iter().filter(|row| row.class == 0).map(|row| row.abstained).sum();
     let read = |name| metrics::find(name)?.read(&summary).number();
     let text = |value: Option<f64>| value.map_or("no value".to_owned(), three_digits);
-    Ok(Found {
+    Ok(FullRun {
         cells: [
             text(read("effective_venues")),
             three_digits(100.0 * people.served as f64 / (people.begun + abstained) as f64),
@@ -90,31 +90,34 @@ pub(super) fn table(lab: &Lab) -> Result<String> {
     let jobs: Vec<_> =
         jobs.filter_map(|(point, slots)| Some((point, slots, maps.at(point).seeds().first()?))).collect();
     let runs = lab.each(&jobs, |(point, slots, _)| {
-        let mut plan = Case::default().plan(lab, *point, SEEDS[0])?;
-        plan.run.blocks = slots.unwrap_or(plan.run.blocks);
-        lab.stored(&("full run", &plan), || marked(run(&plan)))
+        let mut model = Case::default().plan(lab, *point, SEEDS[0])?;
+        model.run.blocks = slots.unwrap_or(model.run.blocks);
+        lab.stored(&("full run", &model), || marked(run(&model)))
     })?;
     let (mut rows, mut notes, mut warnings) = (Vec::new(), String::new(), Vec::new());
-    for ((point, slots, solved), found) in jobs.into_iter().zip(runs) {
+    for ((point, slots, solved), full_run) in jobs.into_iter().zip(runs) {
         let place = [point.demand, point.speed, point.bandwidth, point.latency]
             .map(|factor| format!("{factor}x"))
             .join(", ");
-        let Ok(found) = found.inspect_err(|why| notes += &format!("\nIn the full run of {place}, {why}."))
+        let Ok(full_run) =
+            full_run.inspect_err(|why| notes += &format!("\nIn the full run of {place}, {why}."))
         else {
             continue;
         };
         let numbers = [solved.rollups(), solved.served_percent(), solved.cost_micro_eth()].map(three_digits);
         let expected = numbers.into_iter().chain([regime(solved.forecast.bottlenecks())]);
-        let both = expected.zip(found.cells).map(|(expected, found)| format!("{expected} / {found}"));
-        rows.push([place.clone()].into_iter().chain(both).chain([found.departure_points]).collect());
+        let both =
+            expected.zip(full_run.cells).map(|(expected, simulated)| format!("{expected} / {simulated}"));
+        rows.push([place.clone()].into_iter().chain(both).chain([full_run.departure_points]).collect());
         notes.extend(slots.map(|slots| {
             format!(
                 "\nThe first run lasts {slots} slots. Its L1 carries {} blobs per block, at a target of {}.",
-                found.blobs_per_block, solved.blob_target
+                full_run.blobs_per_block, solved.blob_target
             )
         }));
         // The scenario asks for merged flashblocks.
-        let unexpected = found.warnings.iter().filter(|text| !text.contains("although its `flashblock` is"));
+        let unexpected =
+            full_run.warnings.iter().filter(|text| !text.contains("although its `flashblock` is"));
         warnings.push((place, unexpected.filter_map(|text| RunWarning::from_tagged(text)).collect()));
     }
     let headings = [

@@ -1,4 +1,4 @@
-//! What a cell would be if users kept today's shares until a rollup is full, and people outbid all bots.
+//! What a cell would be if users kept today's shares until a rollup is full, and humans outbid all bots.
 
 use super::cells::Solved;
 use sim_core::chain::blob::BLOB_PAYLOAD_BYTES;
@@ -18,7 +18,7 @@ fn filled(total: f64, venues: &[[f64; 2]]) -> Vec<f64> {
     at(high).collect()
 }
 
-/// The effective number of rollups, and the percentage of people's actions that is served. Of the cell, it uses only the limits.
+/// The effective number of rollups, and the percentage of humans' actions that is served. Of the cell, it uses only the limits.
 pub(super) fn of(today: &Solved, cell: &Solved) -> [f64; 2] {
     let sum = |get: fn(&VenueForecast) -> f64| today.forecast.venues.iter().map(get).sum::<f64>();
     let (txs_per_s, [people_today, people]) = (

@@ -32,9 +32,9 @@ pub(super) fn map(maps: &Maps, network: Network) -> String {
                     The closed form is in parentheses, and the colour is the bottleneck. A star marks a jump.";
     let mut canvas = Canvas::new(&title, subtitle);
     let points = DEMANDS.into_iter().flat_map(|demand| network.grid(demand).concat());
-    let found: BTreeSet<_> = points.map(|point| maps.at(point).bottleneck()).collect();
+    let bottlenecks: BTreeSet<_> = points.map(|point| maps.at(point).bottleneck()).collect();
     canvas.legend(
-        &found
+        &bottlenecks
             .into_iter()
             .map(|name| LegendItem::new(&name, colour(&name), Swatch::Square))
             .collect::<Vec<_>>(),

@@ -63,10 +63,10 @@ impl Maps {
     /// The means of [`closed_form::of`].
     pub fn closed_form(&self, cell: &Cell) -> Option<[f64; 2]> {
         let seeds = self.at(Point::new(1.0, 1.0, 1.0)).seeds().iter().zip(cell.seeds());
-        let of = |at: usize| {
+        let seed_mean = |at: usize| {
             mean(&seeds.clone().map(|(today, cell)| closed_form::of(today, cell)[at]).collect::<Vec<_>>())
         };
-        Some([of(0)?, of(1)?])
+        Some([seed_mean(0)?, seed_mean(1)?])
     }
 
     fn csv(&self) -> String {
@@ -86,12 +86,12 @@ impl Maps {
                 cell.bottleneck(),
                 cell.has_jumped()
             );
-            let found = COLUMNS.map(|(_, measure)| {
+            let estimates = COLUMNS.map(|(_, measure)| {
                 Intervals::new(0.95)
                     .of(&cell.values(measure))
-                    .and_then(|found| Some([found.mean, found.half?]))
+                    .and_then(|interval| Some([interval.mean, interval.half?]))
             });
-            for pair in found.into_iter().chain([self.closed_form(cell)]) {
+            for pair in estimates.into_iter().chain([self.closed_form(cell)]) {
                 csv += &pair.map_or(",,".to_owned(), |[first, second]| format!(",{first:.2},{second:.2}"));
             }
             csv += &cell

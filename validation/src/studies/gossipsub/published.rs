@@ -37,7 +37,7 @@ pub(super) fn mainnet() -> Result<String> {
         let (small, large) = (small?, large?);
         let growth = [large.median - small.median, large.p95 - small.p95, large.p99 - small.p99];
         let growth = growth.map(|ms| format!("{:.2}", ms / (238.0 - 9.0))).join(" / ");
-        let cell = |own: Dispersion| format!("{:.0} / {:.0}", own.median, own.p99);
+        let cell = |delays: Dispersion| format!("{:.0} / {:.0}", delays.median, delays.p99);
         rows.push(vec![
             name.to_owned(),
             cell(small),
@@ -71,11 +71,11 @@ pub(super) fn emulations() -> Result<String> {
     ];
     for (name, wires, idontwant) in cases {
         let cell = |kilobytes: u64| {
-            let mut plan = vac_network(1_500, kilobytes, 10)?;
-            if let GossipPlan::Gossipsub(own) = &mut plan.network.gossip {
-                own.idontwant = idontwant;
+            let mut model = vac_network(1_500, kilobytes, 10)?;
+            if let GossipPlan::Gossipsub(gossip) = &mut model.network.gossip {
+                gossip.idontwant = idontwant;
             }
-            let record = wires.run(plan)?;
+            let record = wires.run(model)?;
             Ok(format!("{:.2} / {:.1}", last_node_s(&record)?, duplicates(&record)))
         };
         rows.push(

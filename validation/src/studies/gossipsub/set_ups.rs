@@ -51,16 +51,16 @@ impl SetUp {
         let (peers, case) = (format!("network.topology.degree={}", self.peers), &self.case);
         let record =
             |set: &[&str]| simulate(&moved(self.world, case.plan(&[&[&*hardware, &*peers], set].concat())?));
-        let own = record(&[])?;
+        let base = record(&[])?;
         let real = |reno: bool| {
-            let mut job: Job = case.job(&own)?;
+            let mut job: Job = case.job(&base)?;
             job.network.reno = reno;
             case.real(&job, &run(&job, &lab.runs)?)
         };
         let as_go =
             ["network.connections.transport=QuicGo", r#"network.connections.clients={"go-libp2p": 1}"#];
         let reference @ [median, p95, duplicates] = real(false)?;
-        let others = [case.simulated(&own)?, real(true)?, case.simulated(&record(&as_go)?)?];
+        let others = [case.simulated(&base)?, real(true)?, case.simulated(&record(&as_go)?)?];
         let name = format!("{}: {} x {} kB, {} nodes", self.name, case.burst, case.kilobytes, case.nodes);
         let cells = others.map(|figures| written(&ratios(figures, reference)));
         Ok([name, format!("{median:.0} / {p95:.0} / {duplicates:.1}")].into_iter().chain(cells).collect())
@@ -75,5 +75,5 @@ pub(super) fn compared(lab: &Lab) -> Result<String> {
         "the reference with NewReno",
         "Lightcone with `QuicGo` and `go-libp2p`",
     ];
-    Ok(table(&columns, each(lab, &set_ups(), |own| own.row(lab))?))
+    Ok(table(&columns, each(lab, &set_ups(), |set_up| set_up.row(lab))?))
 }
