@@ -1,4 +1,4 @@
-//! What a check is, what it finds, and how a verdict follows.
+//! Checks, their findings, and the verdicts that follow.
 
 use crate::known_misses;
 use serde::Serialize;
@@ -22,31 +22,31 @@ impl Effort {
     }
 }
 
-/// One question put to the simulator.
+/// One question about the simulator's behaviour.
 #[derive(Clone, Copy, Debug)]
 pub struct Check {
     /// Short name, unique in the registry.
     pub name: &'static str,
     /// Which part of the simulator it is about.
     pub family: &'static str,
-    /// What is asked, in one sentence.
+    /// The question, in one sentence.
     pub question: &'static str,
     /// The formula, with its symbols explained.
     pub expected: &'static str,
-    /// Where the formula comes from.
+    /// The source of the formula.
     pub source: &'static str,
-    /// How far off a measurement may be, and why so far and no further.
+    /// The tolerance and its justification.
     pub tolerance: &'static str,
     /// Why some rows are known to miss. Only the rows listed in `known_misses.rs` are excused, each at its pinned value.
     pub understood_miss: Option<&'static str>,
-    /// Measures.
+    /// Takes the measurements.
     pub run: fn(Effort) -> anyhow::Result<Finding>,
 }
 
-/// What a measurement is held against.
+/// The expectation that a measurement is compared with.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub enum Expected {
-    /// The same number.
+    /// Exactly this value.
     Exactly(f64),
     /// The value, give or take the tolerance.
     Near {
@@ -62,15 +62,15 @@ pub enum Expected {
         /// At least 1.
         factor: f64,
     },
-    /// No less.
+    /// A lower bound.
     AtLeast(f64),
-    /// No more.
+    /// An upper bound.
     AtMost(f64),
-    /// Between both, ends included.
+    /// An inclusive range.
     Within {
-        /// Least value that is accepted.
+        /// The minimum.
         low: f64,
-        /// Greatest value that is accepted.
+        /// The maximum.
         high: f64,
     },
 }
@@ -92,11 +92,11 @@ impl Expected {
 /// One measured number.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Row {
-    /// Which case of the check.
+    /// The case within the check.
     pub case: String,
-    /// What was measured.
+    /// The measured value.
     pub measured: f64,
-    /// What it is held against.
+    /// The expected value.
     pub expected: Expected,
     /// Unit of both.
     pub unit: &'static str,
@@ -116,50 +116,50 @@ impl Row {
         Self { case: case.into(), measured, expected, unit, sample: sample.into() }
     }
 
-    /// The measurement is as expected.
+    /// Whether the measurement is as expected.
     pub fn holds(&self) -> bool {
         self.expected.accepts(self.measured)
     }
 }
 
-/// What a check found.
+/// The results of a check.
 #[derive(Clone, Debug, Default)]
 pub struct Finding {
-    /// Every number, good or bad.
+    /// All rows, passing or failing.
     pub rows: Vec<Row>,
-    /// What a reader should know besides, such as parts that were skipped.
+    /// Further remarks, such as parts that were skipped.
     pub notes: Vec<String>,
     /// A figure, as an SVG document.
     pub plot: Option<String>,
-    /// Nothing was measured, because something from outside is missing; `notes` say what.
+    /// Nothing was measured, because external data are missing; `notes` name them.
     pub skipped: bool,
 }
 
-/// How a check ended.
+/// The verdict of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
     /// Every row is as expected.
     Holds,
-    /// Some row is not, and nobody has explained it; or a known miss has moved or vanished.
+    /// A row misses without an explanation, or a known miss has moved or vanished.
     Missed,
-    /// Some row is not, for a recorded reason and by about the recorded amount.
+    /// A row misses for a recorded reason and by about the recorded amount.
     UnderstoodMiss,
     /// A row that is recorded as a known miss is as expected: the record is out of date.
     NoLongerMissed,
-    /// Nothing was measured: data from outside are missing. Shown, and neither good nor bad.
+    /// Nothing was measured, because external data are missing. It neither passes nor fails.
     Skipped,
-    /// The check could not be carried out.
+    /// The check could not be run.
     Failed,
 }
 
 impl Verdict {
-    /// The verdict makes the whole run fail.
+    /// Whether the verdict fails the whole run.
     pub fn is_bad(self) -> bool {
         matches!(self, Self::Missed | Self::NoLongerMissed | Self::Failed)
     }
 
-    /// In words.
+    /// The verdict as text.
     pub fn words(self) -> &'static str {
         match self {
             Self::Holds => "holds",
@@ -172,23 +172,23 @@ impl Verdict {
     }
 }
 
-/// A check that was carried out.
+/// A check that has been run.
 #[derive(Clone, Debug)]
 pub struct Outcome {
     /// The check.
     pub check: Check,
-    /// What it found, or why it could not be carried out.
+    /// Its results, or why it could not be run.
     pub finding: Result<Finding, String>,
 }
 
 impl Outcome {
-    /// Carries out a check.
+    /// Runs a check.
     pub fn of(check: &Check, effort: Effort) -> Self {
         let finding = (check.run)(effort).map(|finding| known_misses::pinned(check, effort, finding));
         Self { check: *check, finding: finding.map_err(|e| format!("{e:#}")) }
     }
 
-    /// How it ended. A check without rows has shown nothing and fails.
+    /// The verdict. A check without rows has shown nothing and fails.
     pub fn verdict(&self) -> Verdict {
         let Ok(finding) = &self.finding else { return Verdict::Failed };
         if finding.skipped {

@@ -3,7 +3,7 @@
 use crate::check::{Expected, Outcome, Row, Verdict};
 use std::io::{self, Write};
 
-/// A number with as many digits as are of use.
+/// A number with as many digits as are useful.
 pub fn number(value: f64) -> String {
     let size = value.abs();
     if !value.is_finite() {
@@ -17,7 +17,7 @@ pub fn number(value: f64) -> String {
     }
 }
 
-/// What is accepted, in words.
+/// The accepted range as text.
 pub fn expected(expected: &Expected) -> String {
     match *expected {
         Expected::Exactly(value) => format!("= {}", number(value)),
@@ -29,10 +29,10 @@ pub fn expected(expected: &Expected) -> String {
     }
 }
 
-/// Prints the table: a line a check, a line a number.
+/// Prints the table, with one line per check and per number.
 ///
 /// # Errors
-/// The terminal is gone.
+/// The output could not be written.
 pub fn table(out: &mut impl Write, outcomes: &[Outcome]) -> io::Result<()> {
     for outcome in outcomes {
         writeln!(out, "\n{} [{}]: {}", outcome.check.name, outcome.check.family, outcome.verdict().words())?;

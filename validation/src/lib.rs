@@ -1,15 +1,15 @@
 //! Theory and published measurements against the simulator, with a stated tolerance and its reason.
 //!
 //! Most checks are closed forms; those of the family `reality` are measurements of real networks and programs. Each
-//! [`check::Check`] asks one question, says where its formula comes from and how far off a measurement may be and why, runs
+//! [`check::Check`] asks one question, states the source of its formula and a justified tolerance, runs
 //! the real simulator (through its facade where that is possible), and reports every number. [`registry::all`] lists the
-//! checks; one file a family in [`checks`].
+//! checks; [`checks`] has one file per family.
 //!
-//! Must never be true: that an expected value is computed by the code under test; that a tolerance was chosen
-//! by looking at the result; that a miss is left out of the page.
+//! An expected value is never computed by the code under test, a tolerance is never chosen
+//! by looking at the result, and a miss is never left out of the page.
 //!
-//! That a closed form holds says that the simulator does what its model should do. Whether the model is like the world is
-//! for `reality` to say.
+//! A closed form that holds shows that the simulator implements its model. Whether the model is realistic is
+//! tested by `reality`.
 //!
 //! | path in the package | job |
 //! |---|---|

@@ -1,4 +1,4 @@
-//! `validation`: carries out all checks, prints the table, writes the page.
+//! `validation`: runs all checks, prints the table and writes the page.
 //!
 //! Exit codes: 0 all as expected (understood misses included), 1 a check missed or could not run, 2 bad input.
 
@@ -64,7 +64,7 @@ fn go(arguments: &Arguments) -> Result<ExitCode, String> {
         );
     };
     let outcomes = run::all(&checks, effort, arguments.threads, done);
-    // A reader that went away does not change the verdict.
+    // A closed pipe does not change the verdict.
     let _ = console::table(&mut std::io::stdout().lock(), &outcomes);
     let version = env!("CARGO_PKG_VERSION");
     let (html, json) = (page::html(&outcomes, version), page::json(&outcomes, version));

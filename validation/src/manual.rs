@@ -64,12 +64,12 @@ fn summary(page: &str) -> String {
 pub fn updated(page: &str, outcomes: &[Outcome]) -> String {
     let mut page = page.to_owned();
     for Outcome { check, finding } in outcomes {
-        let Some(finding) = finding.as_ref().ok().filter(|own| !own.skipped) else { continue };
+        let Some(finding) = finding.as_ref().ok().filter(|finding| !finding.skipped) else { continue };
         let Some(old) = place(&page, check.name) else { continue };
         let rows = finding.rows.iter().filter(|row| !known_misses::is_pin(row)).map(|row| {
             let (role, case) = Role::of(check.name, &row.case);
-            let was_fitted =
-                rows_in(&page[old.clone()], Role::Fitted).any(|own| own.starts_with(&format!("| {case} |")));
+            let was_fitted = rows_in(&page[old.clone()], Role::Fitted)
+                .any(|line| line.starts_with(&format!("| {case} |")));
             let role = if was_fitted { Role::Fitted } else { role };
             let value = three_digits(row.measured) + if row.holds() { "" } else { MISS };
             vec![case.to_owned(), reference(row), value, row.unit.to_owned(), role.word().to_owned()]

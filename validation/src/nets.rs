@@ -1,4 +1,4 @@
-//! Plans of network studies, and the graph and floors that follow from a plan.
+//! Models of network studies, and the graph and latency floors that follow from a model.
 
 use anyhow::{Context, Result};
 use sim_core::execution::profile;
@@ -16,7 +16,7 @@ pub const ENDLESS_BPS: u64 = 1_000_000_000_000;
 /// Latencies are exactly those of the table.
 pub const NO_JITTER: JitterPlan = JitterPlan { p90_ppm: 1_000_000, floor_ppm: 1_000_000, cap_ppm: 1_000_000 };
 
-/// A class of machine with these line rates.
+/// A class of machine with these link rates.
 pub fn machine(up_bps: u64, down_bps: u64) -> HardwareClass {
     HardwareClass {
         name: format!("{up_bps}/{down_bps}"),
@@ -28,7 +28,7 @@ pub fn machine(up_bps: u64, down_bps: u64) -> HardwareClass {
     }
 }
 
-/// What varies between the network studies.
+/// The parameters of a network study.
 #[derive(Clone, Debug)]
 pub struct Study {
     /// Number of nodes.
@@ -45,11 +45,11 @@ pub struct Study {
     pub hardware: Vec<(HardwareClass, u64)>,
     /// Protocol.
     pub gossip: GossipPlan,
-    /// Who publishes.
+    /// The stake, which selects the publishers.
     pub stake: StakePlan,
     /// Mean time between payloads, ns.
     pub interval_ns: u64,
-    /// Exponential gaps.
+    /// Whether the gaps are exponentially distributed.
     pub poisson: bool,
     /// Size of a payload, bytes.
     pub payload_bytes: u64,
@@ -60,7 +60,7 @@ pub struct Study {
 }
 
 impl Study {
-    /// Payloads of one byte every 10 s, flooded over lines without limit, every pair of nodes 100 ms apart.
+    /// Payloads of one byte every 10 s, flooded over unlimited links, every pair of nodes 100 ms apart.
     pub fn new(nodes: u32, topology: TopologyPlan) -> Self {
         Self {
             nodes,
@@ -79,7 +79,7 @@ impl Study {
         }
     }
 
-    /// The plan.
+    /// The study's model.
     ///
     /// # Errors
     /// A data file of the simulator is missing.
@@ -163,21 +163,21 @@ impl Study {
         })
     }
 
-    /// Runs it.
+    /// Runs the study.
     ///
     /// # Errors
-    /// The plan cannot be built or run.
+    /// The model cannot be built or run.
     pub fn run(&self) -> Result<RunRecord> {
         run(self.plan()?)
     }
 }
 
-/// Runs a plan whose every node is observed.
+/// Runs a model in which every node is observed.
 ///
 /// # Errors
-/// The plan cannot be run.
-pub fn run(plan: Model) -> Result<RunRecord> {
-    let mut simulation = Simulation::of(plan)?;
+/// The model cannot be run.
+pub fn run(model: Model) -> Result<RunRecord> {
+    let mut simulation = Simulation::of(model)?;
     simulation.run()?;
     let record = simulation.finish();
     anyhow::ensure!(record.observed_every == 1, "the study observes only some of its nodes");
@@ -200,25 +200,25 @@ pub fn gossipsub() -> GossipsubPlan {
     }
 }
 
-/// The graph a plan is run on: topologies are functions of plan and seed.
+/// The graph that a model runs on. It depends only on the model and its seed.
 ///
 /// # Errors
-/// No such graph.
-pub fn graph(plan: &Model) -> Result<Topology> {
-    let draws = |k| draw(plan.seed, Purpose::TOPOLOGY, 0, k);
-    Ok(Topology::build(&plan.network.topology, plan.nodes.count, draws)?)
+/// The graph cannot be built.
+pub fn graph(model: &Model) -> Result<Topology> {
+    let draws = |k| draw(model.seed, Purpose::TOPOLOGY, 0, k);
+    Ok(Topology::build(&model.network.topology, model.nodes.count, draws)?)
 }
 
-/// The least latency a message between two regions can have, from the plan's numbers alone: base x scale x
+/// The minimum latency of a message between two regions, from the model's numbers alone: base x scale x
 /// floor of the jitter, rounded down to a nanosecond.
-pub fn latency_floor_ns(plan: &Model, from: u32, to: u32) -> u64 {
-    let network = &plan.network;
+pub fn latency_floor_ns(model: &Model, from: u32, to: u32) -> u64 {
+    let network = &model.network;
     let base = u128::from(network.latency.one_way_ns[from as usize][to as usize]);
     let scaled = base * u128::from(network.latency_scale_ppm) * u128::from(network.jitter.floor_ppm);
     (scaled / 1_000_000_000_000) as u64
 }
 
-/// (up, down) line rates of every node of a run, bit/s.
+/// The uplink and downlink rates of every node of a run, bit/s.
 pub fn rates(record: &RunRecord) -> Vec<(u64, u64)> {
     let class = |n: &sim_core::observe::record::NodeRecord| &record.model.nodes.hardware[n.class as usize].0;
     record.nodes.iter().map(|n| (class(n).up_bps, class(n).down_bps)).collect()

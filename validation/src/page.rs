@@ -1,4 +1,4 @@
-//! The page: one self-contained HTML file, and the same as JSON. No host facts, no wall time: the same version
+//! The page: one self-contained HTML file, and the same as JSON. It has no host details or wall time, so the same version
 //! writes the same bytes.
 
 use crate::check::{Finding, Outcome, Row, Verdict};
@@ -99,7 +99,7 @@ fn verdict(verdict: Verdict) -> Markup {
     html! { span class=(class) { (verdict.words()) } }
 }
 
-/// The same as data.
+/// The page's contents as JSON.
 pub fn json(outcomes: &[Outcome], version: &str) -> String {
     let checks: Vec<Value> = outcomes
         .iter()

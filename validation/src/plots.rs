@@ -16,7 +16,7 @@ pub struct Series {
 pub struct Frame {
     /// Title.
     pub title: &'static str,
-    /// What is shown.
+    /// A description of the figure.
     pub subtitle: &'static str,
     /// Label of the horizontal axis.
     pub x: &'static str,

@@ -32,7 +32,7 @@ fn address(index: usize) -> Address {
 }
 
 impl Pools {
-    /// Pools with these reserves, and a trader who has as much of both tokens as ever needed.
+    /// Pools with these reserves, and a trader with enough of both tokens for any trade.
     pub fn new(reserves: &[Reserves]) -> Self {
         let mut state = MemoryState::new();
         state.insert_balance(TRADER, U256::from(10).pow(U256::from(30)));
@@ -50,7 +50,7 @@ impl Pools {
         Self { state, nonce: 0 }
     }
 
-    /// What a pool holds by its own storage.
+    /// A pool's reserves, read from its storage.
     pub fn reserves(&self, index: usize) -> Reserves {
         let slot = |slot| self.state.slot(address(index), slot);
         Reserves { token0: slot(amm::RESERVE0_SLOT), token1: slot(amm::RESERVE1_SLOT) }
@@ -71,7 +71,7 @@ impl Pools {
         Block { spec: SpecId::OSAKA, chain_id: 1, env, transactions: transactions.collect() }
     }
 
-    /// Executes the swaps as one block and keeps its state; what each paid out.
+    /// Executes the swaps as one block and keeps its state. Returns the output of each.
     pub fn swap(&mut self, swaps: &[Swap]) -> Result<Vec<U256>> {
         let output = Executor::serial().execute(&self.block(swaps), &self.state)?;
         ensure!(output.receipts.iter().all(|receipt| receipt.success), "a swap was reverted");
@@ -80,7 +80,7 @@ impl Pools {
         Ok(output.receipts.iter().map(|receipt| U256::from_be_slice(&receipt.output)).collect())
     }
 
-    /// The same on a copy, by both engines, which must agree.
+    /// The same on a copy, on both engines, which must agree.
     pub fn try_swap(&self, swaps: &[Swap]) -> Result<Vec<U256>> {
         let threads = NonZeroUsize::new(2).context("two is not zero")?;
         let block = self.block(swaps);

@@ -1,10 +1,10 @@
-//! Carries out checks, two at a time. Results come back in the order of the registry.
+//! Runs checks, two at a time. Results are returned in the order of the registry.
 
 use crate::check::{Check, Effort, Outcome};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// Carries out all checks on `threads` threads; `done` hears of each as it ends.
+/// Runs all checks on `threads` threads, and calls `done` as each ends.
 pub fn all(checks: &[Check], effort: Effort, threads: usize, done: impl Fn(&Outcome) + Sync) -> Vec<Outcome> {
     let next = AtomicUsize::new(0);
     let outcomes: Mutex<Vec<(usize, Outcome)>> = Mutex::new(Vec::new());

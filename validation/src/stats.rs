@@ -1,4 +1,4 @@
-//! Means of correlated samples and how far to trust them.
+//! Means of correlated samples and their standard errors.
 
 /// A mean and its standard error.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -9,8 +9,8 @@ pub struct Estimate {
     pub error: f64,
 }
 
-/// Standard errors accepted on either side: with a normal error one honest measurement in 16,000 is further
-/// off, so that of some twenty random rows none should miss by chance, and a bias of a few errors is seen.
+/// Standard errors accepted on either side. With normal errors, one unbiased measurement in 16,000 is further
+/// off, so none of about 20 random rows should miss by chance, and a bias of a few errors is detected.
 pub const ERRORS: f64 = 4.0;
 
 /// Mean and standard error of independent values.
@@ -22,7 +22,7 @@ pub fn independent(values: &[f64]) -> Estimate {
 }
 
 /// Mean and standard error of a correlated series by batch means: the series is cut into `batches` pieces much
-/// longer than its memory, whose means are nearly independent. A remainder at the end is left out.
+/// longer than its correlation time, whose means are nearly independent. A remainder at the end is left out.
 pub fn batch_means(series: &[f64], batches: usize) -> Estimate {
     let length = (series.len() / batches).max(1);
     let means: Vec<f64> = series

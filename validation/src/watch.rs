@@ -1,4 +1,4 @@
-//! Who had what when: a dissemination protocol that is watched.
+//! A wrapper of a dissemination protocol that records when each node first had each item.
 
 use sim_core::gossip::Dissemination;
 use sim_core::gossip::params::MeshRecord;
@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex};
 /// A node had an item for the first time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sighting {
-    /// What the item is about: a block's index.
+    /// The index of the item's block.
     pub content: u32,
     /// The subnet that carries it.
     pub subnet: Option<u32>,
@@ -20,13 +20,13 @@ pub struct Sighting {
     pub kind: MessageKind,
     /// The node.
     pub node: NodeId,
-    /// It made or worked out the item itself.
+    /// Whether the node created or reconstructed the item itself.
     pub is_own: bool,
-    /// When, ns.
+    /// The time of the sighting, ns.
     pub at_ns: u64,
 }
 
-/// Another protocol, and all that it hears of items of some kinds.
+/// Wraps another protocol, and records its sightings of items of some kinds.
 #[derive(Clone)]
 pub struct Watched<D> {
     inner: D,
@@ -35,7 +35,7 @@ pub struct Watched<D> {
 }
 
 impl<D> Watched<D> {
-    /// Watches `inner`; what is seen ends up in `seen`.
+    /// Watches `inner`, and appends the sightings to `seen`.
     pub fn new(inner: D, kinds: &'static [MessageKind], seen: Arc<Mutex<Vec<Sighting>>>) -> Self {
         Self { inner, kinds, seen }
     }

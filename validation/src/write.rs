@@ -1,29 +1,29 @@
-//! The result folder: all of it under its name, or nothing.
+//! The result folder, which is written atomically.
 
 use sim_core::observe::{OutputError, place};
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 
-/// What the folder holds.
+/// The contents of the folder.
 const NAMES: [&str; 2] = ["index.html", "results.json"];
 
 /// The page cannot be written.
 #[derive(Debug, Error)]
 pub enum WriteError {
-    /// The place is taken by something that is not an earlier page.
+    /// The path is taken by something that is not an earlier page.
     #[error("`{}` is in the way: {what}; give another folder with --out", path.display())]
     Occupied {
-        /// The place.
+        /// The path.
         path: PathBuf,
-        /// What is there.
+        /// A description of its contents.
         what: String,
     },
-    /// The system refused.
+    /// An I/O error.
     #[error("cannot write to `{}`: {source}", path.display())]
     Refused {
-        /// The place asked for.
+        /// The requested path.
         path: PathBuf,
-        /// What the system said.
+        /// The system's error.
         source: std::io::Error,
     },
 }
@@ -36,10 +36,10 @@ pub fn check(folder: &Path) -> Result<(), WriteError> {
     at(folder, |dir| place::check_folder(dir, &NAMES))
 }
 
-/// Writes the folder under a temporary name beside its place, then renames it. An earlier page is replaced.
+/// Writes the folder under a temporary name beside its path, then renames it. An earlier page is replaced.
 ///
 /// # Errors
-/// Something else is in the way, or the system refused. Nothing partial is left.
+/// The path is taken by something else, or I/O failed. Nothing partial is left.
 pub fn page(folder: &Path, html: &str, json: &str) -> Result<(), WriteError> {
     at(folder, |dir| place::replace_folder(dir, NAMES, [html, json]))
 }
@@ -49,7 +49,7 @@ fn at(folder: &Path, write: impl FnOnce(&Path) -> Result<(), OutputError>) -> Re
     let refused = |source| WriteError::Refused { path: folder.to_owned(), source };
     let occupied = |what| WriteError::Occupied { path: folder.to_owned(), what };
     write(&std::path::absolute(folder).map_err(refused)?).map_err(|error| match error {
-        OutputError::NotAResultFolder { found, .. } => occupied(found),
+        OutputError::NotAResultFolder { found: contents, .. } => occupied(contents),
         OutputError::InvalidPath { .. } => occupied("it has no name of its own".to_owned()),
         OutputError::Io { source, .. } => refused(source),
         other => refused(std::io::Error::other(other)),

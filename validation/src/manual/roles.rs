@@ -1,6 +1,6 @@
 //! Which rows of the manual are evidence: each is an input, fitted or predicted.
 
-/// What a row's reference has had to do with the model.
+/// How a row's reference has influenced the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
     /// The scenario sets it, or nearly determines it.
@@ -20,7 +20,7 @@ const LABELS: [(&str, Role); 6] = [
     ("predicted: ", Role::Predicted),
 ];
 
-/// Further rows that are no predictions, by their check and a part of their case.
+/// Further rows that are not predictions, by their check and a part of their case.
 const EXCEPTIONS: [(&str, &str, Role); 7] = [
     // The link model and the transport were chosen by these times.
     ("reality-gossipsub-shadow", "last node", Role::Fitted),
@@ -49,7 +49,8 @@ impl Role {
             .iter()
             .find_map(|(label, role)| Some((*role, case.strip_prefix(label).or(case.strip_suffix(label))?)));
         let (role, name) = labelled.unwrap_or((Self::Predicted, case));
-        let exception = EXCEPTIONS.iter().find(|(own, part, _)| *own == check && name.contains(part));
-        (exception.map_or(role, |own| own.2), name)
+        let exception =
+            EXCEPTIONS.iter().find(|(check_name, part, _)| *check_name == check && name.contains(part));
+        (exception.map_or(role, |exception| exception.2), name)
     }
 }
