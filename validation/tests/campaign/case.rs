@@ -131,7 +131,7 @@ impl Case {
     /// The same case without these features.
     pub fn without(&self, features: &[&str]) -> Self {
         let mut case = self.clone();
-        case.features.retain(|own| !features.contains(own));
+        case.features.retain(|feature| !features.contains(feature));
         case
     }
 

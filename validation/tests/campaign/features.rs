@@ -151,8 +151,8 @@ pub fn all() -> impl Iterator<Item = &'static str> + Clone {
 
 /// The position of a feature's dimension.
 pub fn dimension(feature: &str) -> usize {
-    let found = DIMENSIONS.iter().position(|dimension| dimension.features.contains(&feature));
-    found.unwrap_or_else(|| panic!("there is no feature `{feature}`"))
+    let position = DIMENSIONS.iter().position(|dimension| dimension.features.contains(&feature));
+    position.unwrap_or_else(|| panic!("there is no feature `{feature}`"))
 }
 
 pub fn named(name: &str) -> &'static str {
@@ -161,26 +161,26 @@ pub fn named(name: &str) -> &'static str {
 
 /// The features with one more, and with what that one needs; `None` if no scenario can be written with all of them.
 pub fn adding(features: &[&'static str], feature: &'static str) -> Option<Vec<&'static str>> {
-    let rival = |of: &str| features.iter().find(|own| dimension(own) == dimension(of));
-    if let Some(own) = rival(feature) {
-        return (*own == feature).then(|| features.to_vec());
+    let rival = |candidate: &str| features.iter().find(|present| dimension(present) == dimension(candidate));
+    if let Some(present) = rival(feature) {
+        return (*present == feature).then(|| features.to_vec());
     }
     let mut all = [features, &[feature]].concat();
     if let Some(first) = needs(feature).first() {
         match rival(first) {
-            Some(own) if !needs(feature).contains(own) => return None,
+            Some(present) if !needs(feature).contains(present) => return None,
             Some(_) => {}
             None => all = adding(&all, first)?,
         }
     }
-    all.sort_by_key(|own| dimension(own));
+    all.sort_by_key(|feature| dimension(feature));
     Some(all)
 }
 
 #[test]
 fn every_preset_is_a_feature() {
     let mut presets: Vec<_> =
-        sim_core::scenario::presets::all().map(|own| format!("on {}", own.name)).collect();
+        sim_core::scenario::presets::all().map(|preset| format!("on {}", preset.name)).collect();
     let mut features = PRESETS.to_vec();
     presets.sort();
     features.sort_unstable();

@@ -1,4 +1,4 @@
-//! Changing a key changes the results, draws a warning or is refused; and a key that is said to have no effect has none.
+//! Changing a key changes the results, draws a warning or is refused; and a key that is reported to have no effect has none.
 //!
 //! Each case examines the few keys that earlier cases have examined least. With `LIGHTCONE_KEYS=rollups.Fleet.batch`, it examines all
 //! keys whose names begin like that.
@@ -27,13 +27,13 @@ const KEYS_PER_CASE: [(bool, usize); 2] = [(true, 1), (false, 2)];
 /// This many cases examine every key.
 const ROUND: u64 = 1_000;
 
-/// Keys that say how runs are made or shown, and so must not change one.
+/// Keys that specify how runs are made or shown, and so must not change one.
 const OUTSIDE_THE_RUN: [&str; 4] = ["answer", "metrics", "run.partitions", "run.replications"];
 
 /// The last field of a key that only turns a warning off.
 const SILENCES: &str = ".may_revert";
 
-/// Keys that say when the solver gives up. Small economies converge at once, so `tests/it/economy.rs` has one that does not.
+/// Keys that specify when the solver gives up. Small economies converge at once, so `tests/it/economy.rs` has one that does not.
 const OF_THE_SOLVER: [&str; 2] = ["economy.equilibrium.iterations", "economy.equilibrium.tolerance"];
 
 /// The beginning of the names of the keys to examine in full, if it is given.
@@ -77,14 +77,14 @@ fn is_named(scenario: &Scenario, key: &Key) -> bool {
 impl<'a> Bench<'a> {
     /// Whether the preset sets a key that has an effect there, and nothing says that it has lost it. Another `value` for it is denied.
     fn is_silenced(&self, key: &Key, value: &str) -> bool {
-        let own = self.load(&[], &[]).expect("a scenario");
-        let preset = format!(r#"(version: 1, base: "{}")"#, own.preset);
+        let scenario = self.load(&[], &[]).expect("a scenario");
+        let preset = format!(r#"(version: 1, base: "{}")"#, scenario.preset);
         let template = Template::parse(&preset, Path::new("a.ron"), &Library::default(), Sources::default());
         // A group that the scenario writes replaces the preset's.
         let inherited = self.template();
         let is_inherited = [&template.expect("a preset"), &inherited]
             .iter()
-            .all(|own| matches!(own.value(&key.path, &[]), Ok(Some(_))));
+            .all(|scenario| matches!(scenario.value(&key.path, &[]), Ok(Some(_))));
         let names = |warning: &Warning| {
             let mut groups =
                 std::iter::successors(Some(key.path.as_str()), |path| Some(path.rsplit_once('.')?.0));
@@ -94,7 +94,7 @@ impl<'a> Bench<'a> {
             && is_inherited
             && load(&preset, self.folder, &[key.set_to(value)])
                 .is_ok_and(|there| denial(&there, key).is_none())
-            && !own.warnings.iter().chain(&inherited.dormant_keys().expect("a scenario")).any(names)
+            && !scenario.warnings.iter().chain(&inherited.dormant_keys().expect("a scenario")).any(names)
     }
 
     fn template(&self) -> Template {
@@ -122,20 +122,20 @@ impl<'a> Bench<'a> {
         key
     }
 
-    /// `own` is the run of the scenario as it is.
-    fn examine(&self, key: &Key, own: &mut Trace<'a>) -> Result<(), String> {
+    /// `baseline` is the run of the unchanged scenario.
+    fn examine(&self, key: &Key, baseline: &mut Trace<'a>) -> Result<(), String> {
         let key = &self.as_inherited(key);
         let base = self.load(&key.setup, &[]).map_err(|error| format!("{:?}: {error}", key.setup))?;
         // Further chains inherit what is written for the first, but not its defaults.
         let mut alone = base.base.clone();
         if key.path.starts_with("chain.") {
-            alone.chains.splice(1.., own.plan().chains[1..].iter().cloned());
+            alone.chains.splice(1.., baseline.model().chains[1..].iter().cloned());
         }
-        if alone != *own.plan() {
+        if alone != *baseline.model() {
             return Err(format!("writing out {:?} changes the plan", key.setup));
         }
         let mut inherited = (base.base != alone).then(|| self.trace(base.clone()));
-        let own = inherited.as_mut().unwrap_or(own);
+        let baseline = inherited.as_mut().unwrap_or(baseline);
         let changed = |value: &str| self.load(&key.setup, &[key.set_to(value)]);
         let accepts = |value: &str| changed(value).map(drop);
         let extremes = LazyCell::new(|| values::extremes(key, &accepts));
@@ -164,9 +164,9 @@ impl<'a> Bench<'a> {
                 }
                 // Setting a key turns on the group around it, and `None` does only that.
                 let bare = (!key.is_set && path == key.path).then(|| changed("None"));
-                let mut bare = bare.and_then(Result::ok).map(|own| self.trace(own));
+                let mut bare = bare.and_then(Result::ok).map(|scenario| self.trace(scenario));
                 let reference =
-                    bare.as_mut().or(if is_own_idle { Some(&mut *own) } else { first_idle.as_mut() });
+                    bare.as_mut().or(if is_own_idle { Some(&mut *baseline) } else { first_idle.as_mut() });
                 let is_admitted = |metric: &str| message.contains(&format!("behind `{metric}` changes"));
                 if reference.is_some_and(|reference| reference.differs_beyond(&mut other, is_admitted))
                     && !other.is_refused()
@@ -177,8 +177,8 @@ impl<'a> Bench<'a> {
                     ));
                 }
                 first_idle.get_or_insert(other);
-            } else if own.differs(&mut other) {
-                let unseen = own.metrics_beyond_digest(&other);
+            } else if baseline.differs(&mut other) {
+                let unseen = baseline.metrics_beyond_digest(&other);
                 return match unseen.is_empty() {
                     true => Ok(()),
                     false => Err(format!("`{}` changes {unseen:?}, but not the digest", key.set_to(&value))),
@@ -213,7 +213,7 @@ impl<'a> Bench<'a> {
                 }
             }
         }
-        let mut own = self.trace(self.load(&set, &[]).expect("each change was accepted"));
+        let mut baseline = self.trace(self.load(&set, &[]).expect("each change was accepted"));
         // A stress can change the default of the key, so its former value is tried too.
         let former = key
             .value
@@ -222,11 +222,11 @@ impl<'a> Bench<'a> {
             .map(Node::to_ron);
         let mut others =
             values.iter().chain(&former).filter_map(|value| self.load(&set, &[key.set_to(value)]).ok());
-        others.any(|other| own.differs(&mut self.trace(other)))
+        others.any(|other| baseline.differs(&mut self.trace(other)))
     }
 }
 
-/// A key without an effect takes dozens of runs to tell, so by default only small cases are examined.
+/// A key without an effect takes dozens of runs to detect, so by default only small cases are examined.
 fn is_examined(case: &Case) -> bool {
     super::is_thorough()
         || case.features.len() <= 5 && case.nodes < 10 && !case.has_any(&["on rollups-2026", "equilibrium"])
@@ -292,13 +292,13 @@ fn a_key_changes_the_results_or_draws_a_warning_that_is_true() {
                 Bench { text: case.text(), slot_ms: case.slot_ms(), folder: folder.path(), resources },
                 &sampled[&case.number],
             );
-            let mut own = Trace::new(case.plan(folder.path())?, resources);
+            let mut baseline = Trace::new(case.plan(folder.path())?, resources);
             // Its L1 has no room for the batches, whatever a key says. The relations check the reason.
-            if case.has("congested") && case.has("equilibrium") && own.is_refused() {
+            if case.has("congested") && case.has("equilibrium") && baseline.is_refused() {
                 return Ok(Vec::new());
             }
             let problems: Vec<String> =
-                keys.iter().filter_map(|key| bench.examine(key, &mut own).err()).collect();
+                keys.iter().filter_map(|key| bench.examine(key, &mut baseline).err()).collect();
             if !problems.is_empty() {
                 return Err(problems.join("\n"));
             }

@@ -100,14 +100,14 @@ fn difference(what: &str, expected: Option<&Model>, actual: Option<&Model>) -> O
 }
 
 /// The values of a resolved scenario that hold for all that they can apply to.
-fn in_effect(plan: &Model) -> Vec<Setting> {
+fn in_effect(model: &Model) -> Vec<Setting> {
     // On mainnet, stake gives 40 % of the nodes all 128 columns. Writing 8 columns or 25 % of supernodes therefore asks for another custody.
     const CUSTODY: [&str; 2] = ["chain.blobs.columns", "chain.blobs.supernodes"];
     // A further chain inherits these if they are written, and may have other values in effect.
     const INHERITED: [&str; 4] = ["chain", "consensus", "execution", "workload"];
-    let mut settings = Setting::all(&reader::read(&written::file(plan), 0).expect("well-formed"));
+    let mut settings = Setting::all(&reader::read(&written::file(model), 0).expect("well-formed"));
     settings.retain(|setting| !CUSTODY.contains(&setting.keys.join(".").as_str()));
-    settings.retain(|setting| plan.chains.len() == 1 || !INHERITED.contains(&setting.keys[0].as_str()));
+    settings.retain(|setting| model.chains.len() == 1 || !INHERITED.contains(&setting.keys[0].as_str()));
     settings
 }
 
@@ -136,7 +136,7 @@ fn a_file_equals_the_same_change_on_the_command_line() {
         let plain = load(preset.scenario().text, None).expect("a valid preset");
         for (index, setting) in in_effect(&plain).iter().filter_map(Setting::changed).enumerate() {
             let by_path = load(preset.scenario().text, Some(setting.change()));
-            effective += usize::from(by_path.as_ref().is_some_and(|plan| *plan != plain));
+            effective += usize::from(by_path.as_ref().is_some_and(|model| *model != plain));
             let text = setting.file(preset.name, index % 2 == 1);
             differences.extend(difference(&text, by_path.as_ref(), load(&text, None).as_ref()));
         }
@@ -150,13 +150,13 @@ fn setting_a_value_that_is_in_effect_changes_no_case() {
     let folder = folder();
     check_all(numbers().map(|number| numbered(number, folder.path())), |case, _| {
         let (text, stride) = (case.text(), if is_thorough() { 1 } else { 20 });
-        let plan = resolved(&text, None, folder.path()).ok_or("the case is refused")?;
+        let model = resolved(&text, None, folder.path()).ok_or("the case is refused")?;
         let restated = |setting: Setting| {
             // A preset's value may be too much for a case, which is an error only if it is written.
             let again = resolved(&text, Some(setting.change()), folder.path())?;
-            difference(&setting.change(), Some(&plan), Some(&again))
+            difference(&setting.change(), Some(&model), Some(&again))
         };
-        let settings = in_effect(&plan).into_iter().skip(case.number as usize % stride).step_by(stride);
+        let settings = in_effect(&model).into_iter().skip(case.number as usize % stride).step_by(stride);
         let differences: Vec<String> = settings.filter_map(restated).collect();
         if differences.is_empty() { Ok(Vec::<()>::new()) } else { Err(differences.join("\n")) }
     });

@@ -27,8 +27,9 @@ fn pairs_of(features: &[&'static str]) -> Vec<Pair> {
 fn smallest(number: u64, pair: Pair, folder: &Path) -> Option<Case> {
     let grounds = if PRESETS.contains(&pair[0]) { &pair[..1] } else { &GROUNDS };
     // A pair that needs a third feature is tried with each that would do.
-    let with_needed =
-        |own: &'static str| features::needs(own).iter().map(move |third| vec![*third, pair[0], pair[1]]);
+    let with_needed = |feature: &'static str| {
+        features::needs(feature).iter().map(move |third| vec![*third, pair[0], pair[1]])
+    };
     let ways: Vec<Vec<&str>> =
         [pair.to_vec()].into_iter().chain(pair.into_iter().flat_map(with_needed)).collect();
     grounds
@@ -51,7 +52,9 @@ fn next_case(number: u64, open: &mut BTreeSet<Pair>, folder: &Path) -> Option<Ca
     loop {
         let gain = |feature: &'static str| {
             let all = features::adding(&case.features, feature).filter(|all| all.len() > case.features.len());
-            let is_open = |own: &&&str| open.contains(&[**own, feature]) || open.contains(&[feature, **own]);
+            let is_open = |present: &&&str| {
+                open.contains(&[**present, feature]) || open.contains(&[feature, **present])
+            };
             all.map_or(0, |all| all.iter().filter(is_open).count())
         };
         candidates.sort_by_cached_key(|(lot, feature)| (gain(feature), *lot));
@@ -87,7 +90,8 @@ fn every_pair_of_features_is_covered_or_refused() {
     while let Some(case) = next_case(cases.len() as u64, &mut open, folder.path()) {
         keep(&mut cases, &mut open, case);
     }
-    let unused: Vec<_> = features::all().filter(|own| !cases.iter().any(|case| case.has(own))).collect();
+    let unused: Vec<_> =
+        features::all().filter(|feature| !cases.iter().any(|case| case.has(feature))).collect();
     assert!(unused.is_empty(), "every scenario refuses {unused:?}");
     if is_blessed {
         let lines: String = cases.iter().map(|case| case.features.join(", ") + "\n").collect();

@@ -75,8 +75,8 @@ fn a_stored_scenario_outlives_the_generator_and_can_be_varied() {
     let stored = case.stored.as_mut().expect("its text");
     // As if the generator had written another seed when the case was stored.
     stored.text = stored.text.replace(&format!("seed: {}", case.number), "seed: 77");
-    let mut plan = case.plan(folder.path()).expect("a scenario");
-    assert_eq!(plan.seed, 77);
-    plan.run.blocks += 5;
-    assert_eq!(Case { blocks: case.blocks + 5, ..case }.plan(folder.path()), Ok(plan));
+    let mut model = case.plan(folder.path()).expect("a scenario");
+    assert_eq!(model.seed, 77);
+    model.run.blocks += 5;
+    assert_eq!(Case { blocks: case.blocks + 5, ..case }.plan(folder.path()), Ok(model));
 }

@@ -74,8 +74,8 @@ pub fn check(case: &Case, folder: &Path, resources: &Resources) -> Result<Vec<&'
     if problems.is_empty() { Ok(applied) } else { Err(problems.join("\n")) }
 }
 
-fn simulate(plan: Model, resources: &Resources) -> Result<Simulation, String> {
-    let mut simulation = Simulation::with_resources(plan, resources).map_err(|error| error.to_string())?;
+fn simulate(model: Model, resources: &Resources) -> Result<Simulation, String> {
+    let mut simulation = Simulation::with_resources(model, resources).map_err(|error| error.to_string())?;
     simulation.run().map_err(|error| error.to_string())?;
     Ok(simulation)
 }
@@ -183,7 +183,7 @@ impl<'a> Trial<'a> {
 
     /// Whether the run warns that nodes have finalised conflicting blocks.
     fn has_split(&self) -> bool {
-        self.summary.typed_warnings().iter().any(|own| own.kind == RunWarningKind::Inconsistent)
+        self.summary.typed_warnings().iter().any(|warning| warning.kind == RunWarningKind::Inconsistent)
     }
 
     /// A relation that needs further runs is checked in one of `n` cases, and by default only in cheap ones.

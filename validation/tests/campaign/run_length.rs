@@ -1,4 +1,4 @@
-//! A rate or a utilisation has the same value in a run three times as long, or the run says that it has none.
+//! A rate or a utilisation has the same value in a run three times as long, or the run reports that it has none.
 
 use sim_core::observe::measure::summarise;
 use sim_core::observe::metrics::{REGISTRY, Unit};
@@ -67,8 +67,8 @@ fn rates(preset: &str, times: u32, resources: &Resources) -> BTreeMap<String, f6
         .collect();
     let text = format!(r#"(version: 1, base: "{preset}", seed: 1, metrics: {})"#, defined.concat());
     let scenario = Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &changes);
-    let plan = scenario.unwrap_or_else(|error| panic!("{preset}: {error}")).base;
-    let mut simulation = Simulation::with_resources(plan, resources).expect("a sound plan");
+    let model = scenario.unwrap_or_else(|error| panic!("{preset}: {error}")).base;
+    let mut simulation = Simulation::with_resources(model, resources).expect("a sound plan");
     simulation.run().expect("it runs");
     let is_compared = |name: &str| match REGISTRY.iter().find(|metric| metric.name == name) {
         Some(metric) => {

@@ -144,9 +144,9 @@ impl Case {
     }
 
     fn has_views(&self) -> bool {
-        let own = &self.preset().1.chains[0].consensus;
+        let consensus = &self.preset().1.chains[0].consensus;
         self.has_any(&["hotstuff", "monad", "voting rules", "simplex", "minimmit"])
-            || !self.has_any(CONSENSUS) && !own.keeps_time()
+            || !self.has_any(CONSENSUS) && !consensus.keeps_time()
     }
 
     fn feature_of(&self, example: &str) -> &'static str {
@@ -204,7 +204,7 @@ impl Writer<'_> {
     fn set(&mut self, path: &str, value: impl ToString) {
         let is_section = ["nodes.", "network.", "chain.", "execution.", "economy."]
             .iter()
-            .any(|own| path.starts_with(own));
+            .any(|section| path.starts_with(section));
         let group = path.split('.').take(1 + usize::from(is_section)).collect::<Vec<_>>().join(".");
         let mut put = |path: &str, value: Node| merge::set(&mut self.tree, path, Span::default(), value);
         let value = reader::read(&value.to_string(), 0).unwrap_or_else(|error| panic!("{path}: {error:?}"));
@@ -212,9 +212,9 @@ impl Writer<'_> {
             return put(path, value).expect("a key");
         }
         if self.tree.find(&group).is_none()
-            && let Some(own) = self.case.preset().0.value(&group, &[]).expect("no changes")
+            && let Some(inherited) = self.case.preset().0.value(&group, &[]).expect("no changes")
         {
-            merge::set(&mut self.tree, &group, Span::default(), own).expect("a key");
+            merge::set(&mut self.tree, &group, Span::default(), inherited).expect("a key");
         }
         merge::set(&mut self.tree, path, Span::default(), value).expect("a key");
     }
@@ -232,7 +232,7 @@ impl Writer<'_> {
             false => self.set("nodes.count", nodes),
         }
         self.set("nodes.stake", "Equal");
-        // The presets' pauses have no bound, whereas the relations allow a message only its way.
+        // The presets' pauses have no bound, whereas the relations allow a message only its network delay.
         self.set(
             "host",
             if self.case.has("hosts") { self.case.variant(&HOSTS) } else { r#"(pause: "0 s")"# },
@@ -489,7 +489,7 @@ impl Writer<'_> {
 
     fn second_chain(&mut self) {
         let part = |percent: u64| format!(r#""{} ms""#, self.case.feature_slot_ms() * percent / 100);
-        let own = match self.case.among(SECOND_CHAINS) {
+        let settings = match self.case.among(SECOND_CHAINS) {
             "" => return,
             "faster broadcast" => format!(r#"consensus: Broadcast(interval: {}, payload: "2 kB")"#, part(35)),
             "slower slots" => {
@@ -503,7 +503,9 @@ impl Writer<'_> {
         };
         self.set(
             "chains",
-            format!(r#"[(name: "second", {own}, execution: (pipeline: BeforeVoting), workload: Empty)]"#),
+            format!(
+                r#"[(name: "second", {settings}, execution: (pipeline: BeforeVoting), workload: Empty)]"#
+            ),
         );
     }
 

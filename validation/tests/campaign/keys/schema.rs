@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 
 static SCHEMA: LazyLock<Json> = LazyLock::new(explain::schema);
 
-/// What a key takes.
+/// The type of a key's value.
 #[derive(Clone, Debug)]
 pub enum Type {
     Number(NumberKind),
@@ -29,11 +29,11 @@ pub struct Key {
     pub takes: Type,
     /// Its description in the reference.
     pub meaning: &'static str,
-    /// The value in the plan, if it has one.
+    /// The value in the model, if it has one.
     pub value: Option<Node>,
     /// Whether the scenario's text sets it.
     pub is_set: bool,
-    /// What the text has there.
+    /// The value in the text.
     pub text: Option<String>,
     /// The changes that write out the choices around it, which `--set` needs to reach it.
     pub setup: Vec<String>,
@@ -64,7 +64,7 @@ impl Key {
     }
 }
 
-/// The keys of a scenario, from its `text` and from its plan as `written`. Lists and choices have the keys of their values.
+/// The keys of a scenario, from its `text` and from its model as `written`. Lists and choices have the keys of their values.
 pub fn keys(text: &Node, written: &Node) -> Vec<Key> {
     let root = Key {
         path: String::new(),
@@ -77,39 +77,41 @@ pub fn keys(text: &Node, written: &Node) -> Vec<Key> {
         setup: Vec::new(),
         pattern: String::new(),
     };
-    let mut found = Vec::new();
-    walk(&SCHEMA, &root, text, &mut found);
-    found
+    let mut keys = Vec::new();
+    walk(&SCHEMA, &root, text, &mut keys);
+    keys
 }
 
-fn walk(schema: &'static Json, key: &Key, text: &Node, found: &mut Vec<Key>) {
-    let mut add = |takes: Type| found.push(Key { takes, ..key.clone() });
+fn walk(schema: &'static Json, key: &Key, text: &Node, keys: &mut Vec<Key>) {
+    let mut add = |takes: Type| keys.push(Key { takes, ..key.clone() });
     let list = |name: &str| schema[name].as_array().into_iter().flatten();
-    let is = |kind: &str| schema["type"] == kind || list("type").any(|own| own == kind);
+    let is = |kind: &str| schema["type"] == kind || list("type").any(|type_name| type_name == kind);
     if let Some(reference) = schema["$ref"].as_str() {
         match Dimension::named(reference.rsplit('/').next().unwrap_or_default()) {
             Some(dimension) => add(Type::Number(NumberKind::Quantity(dimension))),
-            None => walk(SCHEMA.pointer(&reference[1..]).expect("a definition"), key, text, found),
+            None => walk(SCHEMA.pointer(&reference[1..]).expect("a definition"), key, text, keys),
         }
     } else if schema["oneOf"].is_array() || schema["enum"].is_array() {
         let alternatives = list("oneOf").chain(list("enum"));
-        let plain = alternatives.clone().filter_map(|own| own.as_str().or(own["const"].as_str()));
-        let payloads = alternatives.filter_map(|own| own["properties"].as_object()).flatten();
+        let plain = alternatives
+            .clone()
+            .filter_map(|alternative| alternative.as_str().or(alternative["const"].as_str()));
+        let payloads = alternatives.filter_map(|alternative| alternative["properties"].as_object()).flatten();
         let with_defaults = payloads.clone().map(|(name, _)| format!("{name}()"));
         add(Type::Choice(plain.map(str::to_owned).chain(with_defaults).collect()));
         for (name, payload) in payloads {
-            choice(name, payload, key, text, found);
+            choice(name, payload, key, text, keys);
         }
     } else if schema["anyOf"].is_array() {
-        list("anyOf").for_each(|own| walk(own, key, text, found));
+        list("anyOf").for_each(|alternative| walk(alternative, key, text, keys));
     } else if let Some(fields) = schema["properties"].as_object() {
         for (name, field) in fields {
-            if list("required").any(|own| own == name) && name.starts_with(char::is_uppercase) {
-                choice(name, field, key, text, found);
+            if list("required").any(|required| required == name) && name.starts_with(char::is_uppercase) {
+                choice(name, field, key, text, keys);
             } else {
-                let below = key.below(name, key.value.as_ref().and_then(|own| own.get(name)), text);
+                let below = key.below(name, key.value.as_ref().and_then(|node| node.get(name)), text);
                 let meaning = field["description"].as_str().unwrap_or_default();
-                walk(field, &Key { meaning, ..below }, text, found);
+                walk(field, &Key { meaning, ..below }, text, keys);
             }
         }
     } else if is("integer") {
@@ -130,13 +132,13 @@ fn walk(schema: &'static Json, key: &Key, text: &Node, found: &mut Vec<Key>) {
             key.setup.push(key.set_to(&whole.to_ron()));
         }
         for (index, item) in items.iter().enumerate() {
-            walk(&schema["items"], &key.below(&index.to_string(), Some(item), text), text, found);
+            walk(&schema["items"], &key.below(&index.to_string(), Some(item), text), text, keys);
         }
     }
 }
 
-/// Adds the keys inside a choice, if the plan has made it.
-fn choice(name: &str, payload: &'static Json, key: &Key, text: &Node, found: &mut Vec<Key>) {
+/// Adds the keys inside a choice, if the model has made it.
+fn choice(name: &str, payload: &'static Json, key: &Key, text: &Node, keys: &mut Vec<Key>) {
     let Some(whole @ Node { value: Value::Variant(made, Some(inner)), .. }) = &key.value else { return };
     if made != name {
         return;
@@ -148,5 +150,5 @@ fn choice(name: &str, payload: &'static Json, key: &Key, text: &Node, found: &mu
         setup: key.setup.iter().cloned().chain((!key.is_set).then(|| key.set_to(&whole.to_ron()))).collect(),
         ..key.clone()
     };
-    walk(payload, &inside, text, found);
+    walk(payload, &inside, text, keys);
 }

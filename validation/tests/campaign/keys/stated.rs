@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 /// Setting one of these turns on compact blocks, so `None` is not their default.
 const TURN_ON: [&str; 3] = [".Announce.sketch", ".Announce.lacking", ".Announce.missing"];
 
-/// The most cases in which a statement is tried.
+/// The maximum number of cases in which a statement is tried.
 const TRIES_MAX: u32 = 40;
 
 type Load<'a> = &'a dyn Fn(&str) -> Result<Scenario, ScenarioError>;
@@ -46,26 +46,27 @@ fn is_default(key: &Key, stated: &str, with: Load<'_>) -> Verdict {
     let value = match &key.takes {
         Type::Number(kind) => values::written(*kind, number(*kind, stated)?),
         Type::Flag => stated.parse::<bool>().ok()?.to_string(),
-        Type::Choice(all) => all.iter().find(|own| *own == stated.trim_matches('`'))?.clone(),
+        Type::Choice(all) => all.iter().find(|choice| *choice == stated.trim_matches('`'))?.clone(),
         Type::Name(_) => reader::read(stated, 0).ok().filter(|_| stated.starts_with('"'))?.to_ron(),
     };
-    let (without, own) = (with("None").ok()?, with(&value).ok()?);
+    let (without, explicit) = (with("None").ok()?, with(&value).ok()?);
     let accepts = |value: &str| with(value).map(drop);
     let other = values::nearby(key, &accepts).or_else(|| values::extremes(key, &accepts).pop())?;
     let other = with(&other).ok()?;
-    if own.base == without.base {
-        return (other.base != own.base).then_some(Ok(()));
+    if explicit.base == without.base {
+        return (other.base != explicit.base).then_some(Ok(()));
     }
-    // Some plans keep that a key was left out, so only their runs can tell. These take minutes.
+    // Some models record that a key was left out, so only their runs can tell. These take minutes.
     if !crate::is_thorough() || TURN_ON.iter().any(|end| key.name.ends_with(end)) {
         return None;
     }
     let resources = Resources::default();
-    let [mut without, mut own, mut other] = [without, own, other].map(|own| Trace::new(own.base, &resources));
-    if own.differs(&mut without) {
+    let [mut without, mut explicit, mut other] =
+        [without, explicit, other].map(|scenario| Trace::new(scenario.base, &resources));
+    if explicit.differs(&mut without) {
         return Some(Err(format!("{value} gives other results than None")));
     }
-    own.differs(&mut other).then_some(Ok(()))
+    explicit.differs(&mut other).then_some(Ok(()))
 }
 
 /// The values beyond its ends are refused, and the ends are not refused for being out of range.
@@ -127,11 +128,15 @@ fn the_stated_defaults_and_ranges_are_those_of_the_code() {
             }
         }
     }
-    let wrong: Vec<&str> = verdicts.values().filter_map(|own| Some(own.as_ref().err()?.as_str())).collect();
+    let wrong: Vec<&str> =
+        verdicts.values().filter_map(|verdict| Some(verdict.as_ref().err()?.as_str())).collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     for (label, _) in checks {
-        let confirmed = verdicts.keys().filter(|(own, _)| *own == label).count();
-        println!("{label}{confirmed} of {} confirmed", tries.keys().filter(|(own, _)| *own == label).count());
+        let confirmed = verdicts.keys().filter(|(key_label, _)| *key_label == label).count();
+        println!(
+            "{label}{confirmed} of {} confirmed",
+            tries.keys().filter(|(key_label, _)| *key_label == label).count()
+        );
         assert!(confirmed >= 100, "only {confirmed} statements were understood");
     }
 }

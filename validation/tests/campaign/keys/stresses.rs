@@ -66,7 +66,7 @@ const STRESSES: &[(&str, &[&str])] = &[
         "execution.root_batch",
         &["interventions=[]", "workload=Fill(Transfers)", "execution.cached=0", "execution.prefetch=1024"],
     ),
-    // Reads take longer than the recovery of senders, which clients do beside them.
+    // Reads take longer than the recovery of senders, which clients do concurrently.
     ("execution.prefetch", &["interventions=[]", "workload=Fill(Storage)"]),
     // Blocks read and write much, and the disk is slow at both.
     (".disk.", &["interventions=[]", "workload=Fill(Transfers)", r#"~write="1 Mbit/s""#]),
@@ -358,7 +358,7 @@ const STRESSES: &[(&str, &[&str])] = &[
             "run.blocks=16",
         ],
     ),
-    // The votes for a block are lost on their way to both leaders.
+    // The votes for a block are lost in transit to both leaders.
     (
         "consensus.recovers",
         &[
@@ -403,7 +403,7 @@ const STRESSES: &[(&str, &[&str])] = &[
             r#"economy.classes.0.value.median="1 eth""#,
         ],
     ),
-    // Users need a bridge, and the first one is too dear.
+    // Users need a bridge, and the first one is too expensive.
     (
         "economy.bridges.1.",
         &[
@@ -595,9 +595,9 @@ pub fn any(key: &Key, slot_ms: u64, matters: impl Fn(Vec<String>) -> bool) -> bo
             all.filter(|change| change.split('=').next().is_some_and(|set| !is_within(&key.path, set)));
         others.chain([format!("seed={seed}")]).collect()
     };
-    let found =
+    let effective =
         (0..SEEDS).find_map(|seed| order.iter().copied().find(|stress| matters(changes(*stress, seed))));
-    found
+    effective
         .inspect(|(index, is_on_time)| {
             *successes().entry((key.name.clone(), *index, *is_on_time)).or_default() += 1
         })

@@ -1,4 +1,4 @@
-//! Whether two plans give the same results. Their runs go only as far as it takes to tell.
+//! Whether two models give the same results. Their runs stop at the first difference.
 
 use sim_core::kernel::time::SimTime;
 use sim_core::observe::measure::summarise;
@@ -11,15 +11,15 @@ const STEP_NS: u64 = 500_000_000;
 /// An extreme value can make a run very long. It is compared only up to this many events.
 const EVENTS_MAX: u64 = 600_000;
 
-/// The beginnings of the metrics whose formulas take a value from the plan, so that the same events give another result.
+/// The prefixes of the metrics whose formulas take a value from the model, so that the same events give another result.
 const READ_THE_PLAN: &[&str] = &[
     // The time on a link is split among its causes by what the link could have done.
     "mean_propagation_ms",
     "mean_uplink_sharing_ms",
-    // The lower bound is that of the plan's machines, and the turns are those of its schedule.
+    // The lower bound is that of the model's machines, and the turns are those of its schedule.
     "times_physics",
     "turns_measured",
-    // The solver calculates the expected shares from the plan.
+    // The solver calculates the expected shares from the model.
     "equilibrium_departure",
     // It counts from the intervention's time.
     "finality_recovery_ms",
@@ -42,29 +42,29 @@ enum Mark {
 
 /// A run, and its state after each step so far.
 pub struct Trace<'a> {
-    plan: Model,
+    model: Model,
     resources: &'a Resources,
     simulation: Option<Simulation>,
     marks: Vec<Mark>,
 }
 
 impl<'a> Trace<'a> {
-    pub fn new(plan: Model, resources: &'a Resources) -> Self {
-        Self { plan, resources, simulation: None, marks: Vec::new() }
+    pub fn new(model: Model, resources: &'a Resources) -> Self {
+        Self { model, resources, simulation: None, marks: Vec::new() }
     }
 
-    pub fn plan(&self) -> &Model {
-        &self.plan
+    pub fn model(&self) -> &Model {
+        &self.model
     }
 
     /// Whether the digests or the metrics differ.
     pub fn differs(&mut self, other: &mut Self) -> bool {
-        if self.plan == other.plan {
+        if self.model == other.model {
             return false;
         }
         let mut marks = (0..).map(|step| (self.at(step), other.at(step)));
         marks
-            .find(|(own, other)| own != other || !matches!(own, Mark::Running(_)))
+            .find(|(mark, other)| mark != other || !matches!(mark, Mark::Running(_)))
             .is_some_and(|(a, b)| a != b)
     }
 
@@ -76,18 +76,18 @@ impl<'a> Trace<'a> {
             values.metrics.retain(|name, _| !is_admitted(name));
             Some((digest, values))
         };
-        differs && last(self).is_none_or(|own| Some(own) != last(other))
+        differs && last(self).is_none_or(|outcome| Some(outcome) != last(other))
     }
 
     /// The metrics that differ although both runs have finished with the same digest, apart from those that may.
     pub fn metrics_beyond_digest(&self, other: &Self) -> Vec<String> {
-        let (Some(Mark::Finished(a, own)), Some(Mark::Finished(b, other))) =
+        let (Some(Mark::Finished(a, values)), Some(Mark::Finished(b, other))) =
             (self.marks.last(), other.marks.last())
         else {
             return Vec::new();
         };
         let differing =
-            own.metrics.iter().filter(|(name, value)| a == b && other.metrics.get(*name) != Some(value));
+            values.metrics.iter().filter(|(name, value)| a == b && other.metrics.get(*name) != Some(value));
         let may_differ = |name: &String| READ_THE_PLAN.iter().any(|start| name.starts_with(start));
         differing.map(|(name, _)| name.to_string()).filter(|name| !may_differ(name)).collect()
     }
@@ -106,7 +106,7 @@ impl<'a> Trace<'a> {
     }
 
     fn advance(&mut self) -> Mark {
-        let set_up = || Simulation::with_resources(self.plan.clone(), self.resources).ok();
+        let set_up = || Simulation::with_resources(self.model.clone(), self.resources).ok();
         let Some(mut simulation) = self.simulation.take().or_else(set_up) else { return Mark::Refused };
         simulation.run_until(SimTime((self.marks.len() as u64 + 1) * STEP_NS), EVENTS_MAX).expect("it runs");
         if simulation.is_finished() {

@@ -7,9 +7,9 @@ use sim_core::scenario::tree::{Node, Span, Value};
 
 /// A name that nothing has. Its refusal lists the names that exist.
 const UNKNOWN: &str = "Zzz";
-/// The endings of the keys that choose among hardware classes, regions or fleets.
+/// The suffixes of the keys that choose among hardware classes, regions or fleets.
 const SUBSETS: [&str; 4] = [".of.hardware", ".region", ".regions", ".between"];
-/// The most names or choices that are tried.
+/// The maximum number of names or choices that are tried.
 const NAMES_MAX: usize = 4;
 /// Extreme values are at most this far from the scenario's. Counts stay closer, because they take memory.
 const QUANTITY_REACH: u64 = 1_000_000;
@@ -23,23 +23,23 @@ pub type Accepts<'a> = &'a dyn Fn(&str) -> Result<(), ScenarioError>;
 /// One valid value that clearly differs from the scenario's, if the key takes a number.
 pub fn nearby(key: &Key, accepts: Accepts<'_>) -> Option<String> {
     let Type::Number(kind) = key.takes else { return None };
-    let own = own_number(key, kind);
-    let usual = own.filter(|own| *own > 0).unwrap_or_else(|| example(kind));
+    let current = own_number(key, kind);
+    let usual = current.filter(|number| *number > 0).unwrap_or_else(|| example(kind));
     let values = [usual.saturating_mul(2), usual / 2, usual, usual / 100, usual.saturating_mul(100)];
-    let others = values.into_iter().filter(|value| Some(*value) != own);
+    let others = values.into_iter().filter(|value| Some(*value) != current);
     others.map(|value| written(kind, value)).find(|value| accepts(value).is_ok())
 }
 
 /// The valid values that differ most from the scenario's: the extremes of a number, and other flags, choices and names.
 pub fn extremes(key: &Key, accepts: Accepts<'_>) -> Vec<String> {
-    let own = key.value.as_ref().map(Node::to_ron).unwrap_or_default();
+    let current = key.value.as_ref().map(Node::to_ron).unwrap_or_default();
     let others = match &key.takes {
         Type::Number(kind) => return bounds(key, *kind, accepts),
-        Type::Flag if own.is_empty() && key.is_set => vec![true.to_string(), false.to_string()],
-        Type::Flag => vec![(own != "true").to_string()],
+        Type::Flag if current.is_empty() && key.is_set => vec![true.to_string(), false.to_string()],
+        Type::Flag => vec![(current != "true").to_string()],
         Type::Choice(all) => {
             let name = |value: &str| value.split('(').next().map(str::to_owned);
-            all.iter().filter(|value| name(value) != name(&own)).cloned().collect()
+            all.iter().filter(|value| name(value) != name(&current)).cloned().collect()
         }
         Type::Name(pattern) => match accepts(&pattern.replace('@', UNKNOWN)) {
             // A label.
@@ -62,20 +62,20 @@ pub fn extremes(key: &Key, accepts: Accepts<'_>) -> Vec<String> {
 
 /// Whether a value is this name, or a list or map of only this name.
 fn is_only(value: Option<&Node>, name: &str) -> bool {
-    match value.map(|own| &own.value) {
-        Some(Value::Text(own)) => own == name,
-        Some(Value::List(items)) => matches!(&items[..], [own] if is_only(Some(own), name)),
-        Some(Value::Map(entries)) => matches!(&entries[..], [own] if own.key == name),
+    match value.map(|node| &node.value) {
+        Some(Value::Text(text)) => text == name,
+        Some(Value::List(items)) => matches!(&items[..], [item] if is_only(Some(item), name)),
+        Some(Value::Map(entries)) => matches!(&entries[..], [entry] if entry.key == name),
         _ => false,
     }
 }
 
 fn bounds(key: &Key, kind: NumberKind, accepts: Accepts<'_>) -> Vec<String> {
-    let own = own_number(key, kind);
+    let current = own_number(key, kind);
     let is_valid = |value: u64| accepts(&written(kind, value)).is_ok();
-    let usual = own.filter(|own| *own > 0).unwrap_or_else(|| example(kind));
-    let examples = || [usual, usual / 100, usual * 100].into_iter().find(|own| is_valid(*own));
-    let Some(valid) = own.filter(|own| *own > 0).or_else(examples).or(own) else {
+    let usual = current.filter(|number| *number > 0).unwrap_or_else(|| example(kind));
+    let examples = || [usual, usual / 100, usual * 100].into_iter().find(|number| is_valid(*number));
+    let Some(valid) = current.filter(|number| *number > 0).or_else(examples).or(current) else {
         return Vec::new();
     };
     let reach = if kind == NumberKind::Whole { COUNT_REACH } else { QUANTITY_REACH };
@@ -93,7 +93,7 @@ fn bounds(key: &Key, kind: NumberKind, accepts: Accepts<'_>) -> Vec<String> {
     // Zero often means no limit, so the tightest limit lies above it.
     let mut ends = [0, 1, usual.saturating_mul(reach)].map(towards).to_vec();
     ends.dedup();
-    ends.into_iter().filter(|value| Some(*value) != own).map(|value| written(kind, value)).collect()
+    ends.into_iter().filter(|value| Some(*value) != current).map(|value| written(kind, value)).collect()
 }
 
 /// Rounds to three significant digits.

@@ -81,7 +81,7 @@ fn a_longer_run_leaves_earlier_blocks_unchanged(trial: &Trial<'_>) -> Checked {
     let same_until_ns = record
         .measurements
         .iter()
-        .map(|own| own.to_ns)
+        .map(|period| period.to_ns)
         .min()
         .unwrap_or(0)
         .saturating_sub(6 * trial.slot_ns());
@@ -169,12 +169,12 @@ fn summary_and_tables_agree(trial: &Trial<'_>) -> Checked {
 }
 
 fn partitions_change_nothing(trial: &Trial<'_>) -> Checked {
-    let mut plan = trial.record.model.clone();
-    if !trial.is_one_of(3) || plan.network.links == LinkDiscipline::MaxMin {
+    let mut model = trial.record.model.clone();
+    if !trial.is_one_of(3) || model.network.links == LinkDiscipline::MaxMin {
         return Ok(false);
     }
-    plan.run.partitions = 3;
-    let split = simulate(plan, trial.resources)?.finish();
+    model.run.partitions = 3;
+    let split = simulate(model, trial.resources)?.finish();
     ensure!(
         split.digest == trial.record.digest && split.measurements == trial.record.measurements,
         "another digest"
@@ -188,14 +188,17 @@ fn streaming_changes_nothing(trial: &Trial<'_>) -> Checked {
     }
     // Transactions stay in memory for 64 blocks after theirs is closed.
     let case = Case { blocks: 100, ..trial.case.clone() };
-    let plan = case.plan(trial.folder)?;
-    let kept = simulate(plan.clone(), trial.resources)?;
+    let model = case.plan(trial.folder)?;
+    let kept = simulate(model.clone(), trial.resources)?;
     // With the details of an early block, which has been freed.
     let shown = |run: &Simulation| {
         let (mut observer, mut snapshot) = (Observer::default(), Snapshot::default());
         run.snapshot(&mut observer, &Request::default(), &mut snapshot);
-        let request =
-            Request { block: snapshot.blocks.get(2).map(|own| own.key), node: Some(1), ..Request::default() };
+        let request = Request {
+            block: snapshot.blocks.get(2).map(|block| block.key),
+            node: Some(1),
+            ..Request::default()
+        };
         run.snapshot(&mut observer, &request, &mut snapshot);
         format!("{:?}", Snapshot { heap_bytes: 0, ..snapshot })
     };
@@ -210,7 +213,7 @@ fn streaming_changes_nothing(trial: &Trial<'_>) -> Checked {
     // As the command streams, and as the GUI does.
     for is_watched in [false, true] {
         let mut simulation =
-            Simulation::with_resources(plan.clone(), trial.resources).map_err(|e| e.to_string())?;
+            Simulation::with_resources(model.clone(), trial.resources).map_err(|e| e.to_string())?;
         if is_watched {
             simulation.stream_watched_to(trial.folder).map_err(|error| error.to_string())?;
         } else {
@@ -259,10 +262,10 @@ fn a_limit_satisfies_its_condition(trial: &Trial<'_>) -> Checked {
     let Ok(limit) = answer.limit else { return Ok(false) };
     let (condition, mut sum) = (&question.until[0], 0.0);
     for replication in 0..2 {
-        let plan = question
+        let model = question
             .plan(&answer.cell, limit.ends().0 as u64, None, replication)
             .map_err(|error| error.to_string())?;
-        sum += metrics::of(&summarise(&simulate(plan, trial.resources)?.finish()))[condition.metric]
+        sum += metrics::of(&summarise(&simulate(model, trial.resources)?.finish()))[condition.metric]
             .unwrap_or(f64::NAN);
     }
     ensure!(condition.holds(Some(sum / 2.0)), "{} is {} at {}", condition.text, sum / 2.0, limit.ends().0);
@@ -278,9 +281,10 @@ fn probes_can_be_run_and_change_no_record(trial: &Trial<'_>) -> Checked {
     let changes = Changes { set: set.into_iter().collect(), ..Changes::default() };
     let scenario = Scenario::parse(&trial.case.text(), &path, &Library::of(&path), &changes)
         .map_err(|error| error.to_string())?;
-    let found = replicated::run(&scenario, replicated::Probing::Always, NonZeroUsize::MIN, &Monitor::new(1));
-    let found = found.map_err(|error| error.to_string())?;
-    ensure!(found.analysis.bottleneck.measured, "{:?}", found.analysis.arms[0].warnings);
-    ensure!(found.records[0].digest == trial.record.digest, "the digest changed");
+    let outcome =
+        replicated::run(&scenario, replicated::Probing::Always, NonZeroUsize::MIN, &Monitor::new(1));
+    let outcome = outcome.map_err(|error| error.to_string())?;
+    ensure!(outcome.analysis.bottleneck.measured, "{:?}", outcome.analysis.arms[0].warnings);
+    ensure!(outcome.records[0].digest == trial.record.digest, "the digest changed");
     Ok(true)
 }

@@ -33,12 +33,12 @@ fn a_change_that_does_nothing_changes_nothing(trial: &Trial<'_>) -> Checked {
     let case = changes[..count]
         .iter()
         .fold(trial.case.clone(), |case, change| case.and(trial.case.slot_ms(), change));
-    let (own, other) = (&trial.summary, summarise(&trial.run(&case)?));
-    let mut metrics = own.metrics.metrics.iter().zip(other.metrics.metrics.values());
+    let (baseline, other) = (&trial.summary, summarise(&trial.run(&case)?));
+    let mut metrics = baseline.metrics.metrics.iter().zip(other.metrics.metrics.values());
     let moved = metrics.find(|((_, before), after)| before != after);
     ensure!(moved.is_none(), "{moved:?}");
-    ensure!(own.warnings == other.warnings, "{:?} became {:?}", own.warnings, other.warnings);
-    ensure!(own.digest == other.digest, "another digest");
+    ensure!(baseline.warnings == other.warnings, "{:?} became {:?}", baseline.warnings, other.warnings);
+    ensure!(baseline.digest == other.digest, "another digest");
     Ok(true)
 }
 

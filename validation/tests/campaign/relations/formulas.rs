@@ -1,6 +1,6 @@
 //! Every metric as a formula over the tables, written from its definition and without the code of summaries.
 //!
-//! The plan and the measured period come from the manifest. So do `events`, `mesh_degree`, and the reverts and critical paths of
+//! The model and the measured period come from the manifest. So do `events`, `mesh_degree`, and the reverts and critical paths of
 //! calls, for which no table has a column.
 
 mod blocks;
@@ -34,7 +34,7 @@ impl Values {
         for stage in STAGES {
             let own_ms = mean_ns(&format!("{stage}_ns")).map(|ns| ns.round() / 1e6);
             self.set(&format!("{prefix}stage_{stage}_ms"), own_ms);
-            total_ms = total_ms.zip(own_ms).map(|(sum, own)| sum + own);
+            total_ms = total_ms.zip(own_ms).map(|(sum, stage_ms)| sum + stage_ms);
         }
         self.set(&format!("{prefix}block_execution_ms"), total_ms);
         self.set(&format!("{prefix}disk_wait_ms"), mean_ns("disk_ns").map(|ns| ns.round() / 1e6));

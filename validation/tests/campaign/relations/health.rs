@@ -25,18 +25,18 @@ fn all_chains_cover_the_measured_time(trial: &Trial<'_>) -> Checked {
         return Ok(false);
     }
     let starts = |chain: u32| record.blocks.iter().filter(move |block| block.chain == chain);
-    for (own, other) in [(0, 1), (1, 0)] {
+    for (chain, other) in [(0, 1), (1, 0)] {
         let last_measured_ns =
             starts(other).filter(|block| block.measured).map(|block| block.slot_start_ns).max();
-        let last_ns = starts(own).map(|block| block.slot_start_ns).max().unwrap_or(0);
+        let last_ns = starts(chain).map(|block| block.slot_start_ns).max().unwrap_or(0);
         let has_stalled =
-            record.measurements[own as usize].ending == Ending::Stalled && case.has("long rounds");
+            record.measurements[chain as usize].ending == Ending::Stalled && case.has("long rounds");
         // The longest round takes three delays of 1.2 s for an announced block, and one for the votes.
         // Each leader that fails costs a timeout of eight slots, and up to three in a row are allowed for.
         let slots = 4 + if trial.has_faulty_nodes() { 3 * 8 } else { 0 };
         ensure!(
             has_stalled || Some(last_ns + slots * case.feature_slot_ms() * 1_000_000) >= last_measured_ns,
-            "chain {own} stopped at {last_ns} ns"
+            "chain {chain} stopped at {last_ns} ns"
         );
     }
     Ok(true)
@@ -46,7 +46,7 @@ fn all_chains_cover_the_measured_time(trial: &Trial<'_>) -> Checked {
 pub(super) fn blobs_ns(trial: &Trial<'_>, chain: u32, slot: u32) -> Option<u64> {
     let (record, nodes) = (&trial.record, &trial.model.nodes);
     let slowest_bps = record.nodes.iter().map(|node| nodes.hardware[node.class as usize].0.up_bps).min()?;
-    let of_slot = record.rollups.blob_blocks.iter().find(|own| (own.chain, own.slot) == (chain, slot))?;
+    let of_slot = record.rollups.blob_blocks.iter().find(|row| (row.chain, row.slot) == (chain, slot))?;
     let bits = u64::from(of_slot.blobs) * BLOB_BYTES * 8 * u64::from(nodes.count - 1);
     Some((bits as f64 * 1e9 / slowest_bps as f64) as u64)
 }
@@ -58,8 +58,8 @@ pub(super) fn has_blob_pool(trial: &Trial<'_>, chain: u32) -> bool {
 /// The round trips for which the erasure-coded blobs of a block wait for the window of the longest connection, ns.
 fn window_waits_ns(trial: &Trial<'_>, block: &BlockRecord) -> u64 {
     let (network, mut blobs) = (&trial.model.network, trial.record.rollups.blob_blocks.iter());
-    let of_block = blobs.find(|of| (of.chain, of.slot) == (block.chain, block.slot));
-    let bytes = of_block.map_or(0, |of| 2 * u64::from(of.blobs) * BLOB_BYTES);
+    let of_block = blobs.find(|row| (row.chain, row.slot) == (block.chain, block.slot));
+    let bytes = of_block.map_or(0, |row| 2 * u64::from(row.blobs) * BLOB_BYTES);
     let round_trip_ns = 2 * trial.longest_delay_ns() * network.latency_scale_ppm / 1_000_000;
     bytes.checked_div(network.connections.window_bytes).unwrap_or(0) * round_trip_ns
 }
@@ -127,7 +127,7 @@ fn views_outlast_journeys(trial: &Trial<'_>) -> bool {
     let view_ns = (measured.to_ns - measured.from_ns) / u64::from(measured.slots());
     let mut travellers = trial.model.economy.iter().flat_map(|economy| &economy.travellers);
     trial.case.has_any(&["based rollups", "l1 as a venue"])
-        && travellers.any(|plan| 4 * view_ns > plan.deadline_ns)
+        && travellers.any(|group| 4 * view_ns > group.deadline_ns)
 }
 
 fn loses_nothing(trial: &Trial<'_>) -> Checked {
@@ -156,12 +156,12 @@ fn loses_nothing(trial: &Trial<'_>) -> Checked {
     // The blobs of one slot can still fill an uplink that is one queue when the next proposer's signature is due at its relay.
     let is_crowded_out =
         |slot: u32| measured(record).any(|block| block.slot + 1 == slot && has_too_many_blobs(trial, block));
-    let refused = record.slots.iter().filter(|own| {
+    let refused = record.slots.iter().filter(|slot| {
         trial.case.has("fifo")
-            && own.chain == 0
-            && own.relay.is_some()
-            && is_crowded_out(own.slot)
-            && measured(record).all(|block| block.slot != own.slot)
+            && slot.chain == 0
+            && slot.relay.is_some()
+            && is_crowded_out(slot.slot)
+            && measured(record).all(|block| block.slot != slot.slot)
     });
     ensure!(
         (made..=made + refused.count() as u32).contains(&slots)

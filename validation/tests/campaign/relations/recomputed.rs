@@ -38,19 +38,19 @@ pub(super) fn metrics_follow_from_the_tables(trial: &Trial<'_>) -> Checked {
     let mode = Mode { is_streamed: turn % 9 == 1, stop, is_sampled: turn % 2 == 1 };
     // Transactions stay in memory for 64 blocks after theirs is closed.
     let blocks = if mode.is_streamed { 100 } else { trial.case.blocks };
-    let plan = Case { blocks, ..trial.case.clone() }.plan(trial.folder)?;
-    check(&plan, mode, trial.resources).map(|_| true).map_err(|problem| format!("{mode:?}: {problem}"))
+    let model = Case { blocks, ..trial.case.clone() }.plan(trial.folder)?;
+    check(&model, mode, trial.resources).map(|_| true).map_err(|problem| format!("{mode:?}: {problem}"))
 }
 
 fn run(
-    plan: &Model,
+    model: &Model,
     mode: Mode,
     every: u32,
     resources: &Resources,
     folder: &Path,
 ) -> Result<RunRecord, String> {
     let mut simulation =
-        Simulation::with_resources(plan.clone(), resources).map_err(|error| error.to_string())?;
+        Simulation::with_resources(model.clone(), resources).map_err(|error| error.to_string())?;
     simulation.observe_every(every);
     if mode.is_streamed {
         simulation.stream_to(folder, false);
@@ -62,16 +62,16 @@ fn run(
 }
 
 /// Returns the metrics of the run.
-fn check(plan: &Model, mode: Mode, resources: &Resources) -> Result<MetricValues, String> {
+fn check(model: &Model, mode: Mode, resources: &Resources) -> Result<MetricValues, String> {
     let home = tempfile::tempdir().expect("a folder");
-    let record = run(plan, mode, 1, resources, home.path())?;
+    let record = run(model, mode, 1, resources, home.path())?;
     tables::write(home.path(), &record);
     let (values, written) = (summarise(&record).metrics, Tables::read(home.path()));
     let unreached = written.all("node_blocks").iter().filter(|row| row.get("arrived_ns").is_none());
     if unreached.flat_map(|row| [row.get("hops"), row.get("executing_ns")]).any(|cell| cell.is_some()) {
         return Err("a block that never arrived has hops or an execution time".to_owned());
     }
-    let (mut expected, all) = (formulas::all(&written).0, of_model(plan));
+    let (mut expected, all) = (formulas::all(&written).0, of_model(model));
     for metric in &all[REGISTRY.len()..] {
         let reason = values.missing_metrics.get(metric.name);
         if reason == Some(&Missing::Undefined) && formulas::defined::expected(metric.name, &written).is_some()
@@ -116,20 +116,21 @@ fn check(plan: &Model, mode: Mode, resources: &Resources) -> Result<MetricValues
     };
     compare(&values, 0.0)?;
     if mode.is_sampled {
-        let sampled = run(plan, mode, 3, resources, home.path())?;
-        let own = summarise(&sampled).metrics;
-        compare(&own, RELATIVE_ERROR).map_err(|problem| format!("with a third of the rows, {problem}"))?;
+        let sampled = run(model, mode, 3, resources, home.path())?;
+        let sampled_values = summarise(&sampled).metrics;
+        compare(&sampled_values, RELATIVE_ERROR)
+            .map_err(|problem| format!("with a third of the rows, {problem}"))?;
         let missing = |values: &MetricValues| -> Vec<(String, Missing)> {
             values.missing_metrics.clone().into_iter().filter(|(name, _)| is_of_all_nodes(name)).collect()
         };
-        if (missing(&own), &sampled.measurements) != (missing(&values), &record.measurements) {
-            return Err(format!("{:?} became {:?}", values.missing_metrics, own.missing_metrics));
+        if (missing(&sampled_values), &sampled.measurements) != (missing(&values), &record.measurements) {
+            return Err(format!("{:?} became {:?}", values.missing_metrics, sampled_values.missing_metrics));
         }
         tables::write(home.path(), &sampled);
         let read = read_results(home.path()).map_err(|error| error.to_string())?;
         let read = summarise(&read.records[0]).metrics;
-        if read != own {
-            return Err(format!("{own:?} was read back as {read:?}"));
+        if read != sampled_values {
+            return Err(format!("{sampled_values:?} was read back as {read:?}"));
         }
     }
     Ok(values)
@@ -162,8 +163,8 @@ fn metrics_of_features_that_are_not_drawn_follow_from_the_tables() {
             r#"(version: 1, base: "ethereum-2026", nodes: (count: 8, hardware: "datacenter"), network: (topology: FullMesh), {keys})"#
         );
         let scenario = Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &Changes::default());
-        let plan = scenario.unwrap_or_else(|error| panic!("{error}")).base;
-        let values = check(&plan, Mode::default(), &Resources::default())
+        let model = scenario.unwrap_or_else(|error| panic!("{error}")).base;
+        let values = check(&model, Mode::default(), &Resources::default())
             .unwrap_or_else(|problem| panic!("{problem}"));
         for name in exercised {
             assert!(values.metrics[*name].is_some(), "{name} is {:?}", values.missing_metrics[*name]);

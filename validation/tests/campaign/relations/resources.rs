@@ -1,4 +1,4 @@
-//! What a run says about its resources agrees with what they did.
+//! The resource use that a run reports agrees with what the resources did.
 
 use super::{Checked, Relation, Trial, simulate};
 use sim_core::Model;
@@ -72,9 +72,12 @@ fn idle_cores_delay_nothing(trial: &Trial<'_>) -> Checked {
 /// The consensus clients take half the time.
 fn with_faster_clients(mut model: Model) -> Model {
     for epochs in model.chains.iter_mut().filter_map(|chain| chain.beacon.as_mut()?.epochs.as_mut()) {
-        let (client, own) =
+        let (client, epoch_costs_ns) =
             (&mut epochs.attestations, [&mut epochs.first_block_ns, &mut epochs.transition_ns]);
-        own.into_iter().chain([&mut client.import_ns, &mut client.verify_ns]).for_each(|ns| *ns /= 2);
+        epoch_costs_ns
+            .into_iter()
+            .chain([&mut client.import_ns, &mut client.verify_ns])
+            .for_each(|ns| *ns /= 2);
     }
     model
 }
@@ -101,8 +104,8 @@ fn a_named_bottleneck_responds_to_its_probe(trial: &Trial<'_>) -> Checked {
     };
     let probed = simulate(probe, trial.resources)?.finish();
     let other = summarise(&probed);
-    let change = |of: fn(&ArmSummary) -> Option<f64>| {
-        of(&trial.summary).zip(of(&other)).map(|(a, b)| (b / a - 1.0).abs())
+    let change = |metric: fn(&ArmSummary) -> Option<f64>| {
+        metric(&trial.summary).zip(metric(&other)).map(|(a, b)| (b / a - 1.0).abs())
     };
     let Some(median) = change(|run| run.metrics.metrics["verified_p50_ms"]) else { return Ok(false) };
     // The median can lie on a time that many nodes share, such as a deadline. The mean cannot, and halving a fifth of it saves 10 %.
@@ -123,7 +126,7 @@ fn a_run_stays_near_its_estimate(trial: &Trial<'_>) -> Checked {
     const NEGLIGIBLE: u64 = 100_000;
     let (events, estimated) = (trial.record.events, estimate(&trial.model).events);
     // A chunk that faulty nodes do not forward takes a request and an answer instead of one message.
-    let repairs = matches!(&trial.model.network.gossip, GossipPlan::Coded(own) if own.repair_ns > 0);
+    let repairs = matches!(&trial.model.network.gossip, GossipPlan::Coded(coded) if coded.repair_ns > 0);
     let messages = if repairs && trial.has_faulty_nodes() { 2 } else { 1 };
     ensure!(
         events <= MULTIPLE * messages * estimated + NEGLIGIBLE,

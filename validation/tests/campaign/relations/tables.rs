@@ -16,7 +16,7 @@ struct Columns {
     texts: BTreeMap<String, usize>,
 }
 
-/// The cells of a row. A truth is the number 0 or 1.
+/// The cells of a row. A boolean is the number 0 or 1.
 pub struct Row {
     columns: Rc<Columns>,
     numbers: Vec<Option<f64>>,
@@ -71,7 +71,8 @@ impl Tables {
             let kinds = described.iter().map(|[name, kind, ..]| (name, kind.split(',').next()));
             let (numbers, texts): (Vec<_>, Vec<_>) =
                 kinds.partition(|(_, kind)| matches!(kind, Some("u64" | "f64" | "bool")));
-            let places = |of: &[(&String, _)]| of.iter().map(|(name, _)| (*name).clone()).zip(0..).collect();
+            let places =
+                |columns: &[(&String, _)]| columns.iter().map(|(name, _)| (*name).clone()).zip(0..).collect();
             let (columns, mut rows) =
                 (Rc::new(Columns { numbers: places(&numbers), texts: places(&texts) }), Vec::new());
             let take = |group: &reader::Group| {

@@ -1,4 +1,4 @@
-//! What becomes of the users' transactions, and how long they wait.
+//! The outcomes of the users' transactions, and how long they wait.
 
 use super::health::{blobs_ns, has_blob_pool, window_backlogs};
 use super::{Checked, Relation, Trial};
@@ -24,8 +24,8 @@ fn every_transaction_has_one_fate(trial: &Trial<'_>) -> Checked {
     let mut counts = vec![0; record.blocks.len()];
     for tx in &record.transactions {
         let block = tx.block.map(|at| &record.blocks[at as usize]);
-        ensure!(block.is_none_or(|own| own.canonical && !own.empty), "{tx:?} is in {block:?}");
-        let published_ns = block.map(|own| own.published_ns).filter(|ns| *ns > 0);
+        ensure!(block.is_none_or(|block| block.canonical && !block.empty), "{tx:?} is in {block:?}");
+        let published_ns = block.map(|block| block.published_ns).filter(|ns| *ns > 0);
         let times = [Some(tx.submitted_ns), published_ns, tx.included_ns, tx.final_ns];
         let reached = times.iter().take_while(|ns| ns.is_some()).count();
         ensure!(
@@ -86,15 +86,15 @@ fn healthy_rollups_execute_every_transaction(trial: &Trial<'_>) -> Checked {
 fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
     let (record, chain) = (&trial.record, &trial.model.chains[0]);
     let bundle_ns = match &chain.workload {
-        WorkloadPlan::Users(own) => own.bundle_ns,
-        WorkloadPlan::Opaque(own) => own.bundle_ns,
+        WorkloadPlan::Users(users) => users.bundle_ns,
+        WorkloadPlan::Opaque(opaque) => opaque.bundle_ns,
         _ => return Ok(false),
     };
     let blocks =
         || record.blocks.iter().filter(|block| block.chain == 0 && block.canonical && block.published_ns > 0);
-    // A bundle is smaller than a block, and takes a block's way at most. A batch is also signed and certified.
+    // A bundle is smaller than a block, and propagates at least as fast. A batch is also signed and certified.
     let spread_ns =
-        |own: &BlockRecord| Some(own.slot_start_ns + own.arrival_quantiles_ns[3]? - own.published_ns);
+        |block: &BlockRecord| Some(block.slot_start_ns + block.arrival_quantiles_ns[3]? - block.published_ns);
     let way_ns = blocks().filter_map(spread_ns).max().unwrap_or(0).max(trial.case.latency_ms() * 1_000_000);
     // Builders of bids stop early enough to execute their block, send it, and have it executed again.
     let ways =
@@ -107,9 +107,11 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
     let bidding_ns = executions.max().map_or(0, |ns| 2 * ns + 35_000_000);
     // A proposer who builds its own block lacks the private transactions.
     let sees_all = |block: &&BlockRecord| {
-        let is_relayed =
-            record.slots.iter().any(|own| own.chain == 0 && own.slot == block.slot && own.builder.is_some());
-        is_relayed || chain.beacon.as_ref().is_none_or(|own| own.relays.is_none())
+        let is_relayed = record
+            .slots
+            .iter()
+            .any(|slot| slot.chain == 0 && slot.slot == block.slot && slot.builder.is_some());
+        is_relayed || chain.beacon.as_ref().is_none_or(|beacon| beacon.relays.is_none())
     };
     // A bundle waits at its uplink behind the blobs that the blobpool is sending for the same slot.
     let pooled_ns =
@@ -119,7 +121,9 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
     // earlier blocks.
     let windows = if chain.building.batches.is_some() { window_backlogs(trial) } else { Vec::new() };
     let sent_ns = |ns: u64| {
-        windows[..windows.partition_point(|own| own.0 <= ns)].last().map_or(ns, |own| own.1.max(ns))
+        windows[..windows.partition_point(|window| window.0 <= ns)]
+            .last()
+            .map_or(ns, |window| window.1.max(ns))
     };
     // A searcher's probe reserves the gas of four swaps, and a swap that of the ranges it may cross. A small block can lack that room.
     let reserved_gas =
@@ -139,7 +143,7 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
             .iter()
             .find(|(block, pooled_ns)| block.slot_start_ns >= ready_ns + pooled_ns && has_room(block))
             .map(|(block, _)| *block);
-        let own = tx.block.map(|at| &record.blocks[at as usize]);
+        let included = tx.block.map(|at| &record.blocks[at as usize]);
         // A transaction in a block that loses a race is sent again only after its RPC node has left that branch.
         let may_have_lost = |first: &BlockRecord| {
             let is_between = |ns: u64| (tx.submitted_ns..first.slot_start_ns).contains(&ns);
@@ -150,10 +154,12 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
                     .any(|block| block.chain == 0 && !block.canonical && is_between(block.published_ns))
         };
         ensure!(
-            first.is_none_or(|first| may_have_lost(first) || own.is_some_and(|own| own.slot <= first.slot)),
+            first.is_none_or(
+                |first| may_have_lost(first) || included.is_some_and(|block| block.slot <= first.slot)
+            ),
             "one of {} ns is in slot {:?}, although slot and start were {:?}, and a way takes {way_ns} ns",
             tx.submitted_ns,
-            own.map(|own| own.slot),
+            included.map(|block| block.slot),
             first.map(|first| (first.slot, first.slot_start_ns))
         );
     }

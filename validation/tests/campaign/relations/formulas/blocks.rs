@@ -44,7 +44,7 @@ fn throughput(tables: &Tables, values: &mut Values) {
     let measured = tables.measured("blocks");
     let canonical = only(&measured, |block| block.is("canonical"));
     let seconds: Vec<f64> =
-        tables.run.measurements.iter().map(|own| (own.to_ns - own.from_ns) as f64 / 1e9).collect();
+        tables.run.measurements.iter().map(|period| (period.to_ns - period.from_ns) as f64 / 1e9).collect();
     let per_second = |column: &str| -> f64 {
         canonical.iter().filter_map(|block| over(block.number(column), seconds[chain(block)])).sum()
     };
@@ -56,8 +56,8 @@ fn throughput(tables: &Tables, values: &mut Values) {
         over(sum(known.iter().copied(), column), known.len() as f64)
     });
     let grown = only(&canonical, |block| block.get("new_slots").is_some());
-    let rate = |of: &dyn Fn(&Row) -> f64| {
-        grown.iter().filter_map(|block| over(of(block), seconds[chain(block)])).reduce(|a, b| a + b)
+    let rate = |measure: &dyn Fn(&Row) -> f64| {
+        grown.iter().filter_map(|block| over(measure(block), seconds[chain(block)])).reduce(|a, b| a + b)
     };
     for column in ["new_accounts", "new_slots", "new_code_bytes", "state_gas"] {
         values.set(&format!("{column}_per_second"), rate(&|block| block.number(column)));
@@ -75,12 +75,9 @@ fn throughput(tables: &Tables, values: &mut Values) {
     values.set("block_interval_ms", over(seconds[0] * 1e3, first.len() as f64));
     let period = tables.run.measurements[0];
     values.set("slots_measured", (period.first_slot..=period.last_slot).count() as f64);
-    let turns = tables
-        .run
-        .measurements
-        .iter()
-        .zip(&tables.model.chains)
-        .map(|(own, chain)| own.slots().div_ceil(chain.voting.as_ref().map_or(1, |rules| rules.window)));
+    let turns = tables.run.measurements.iter().zip(&tables.model.chains).map(|(period, chain)| {
+        period.slots().div_ceil(chain.voting.as_ref().map_or(1, |rules| rules.window))
+    });
     values.set("turns_measured", f64::from(turns.sum::<u32>()));
     let certified = percentile(canonical.iter().map(|block| block.get("certified_p50_ns")), 50);
     values.set("certified_p50_ms", certified.map(|ns| ns / 1e6));
@@ -108,16 +105,17 @@ fn times_ns(tables: &Tables, milestone: &str, is_online_only: bool) -> Vec<Optio
         };
         let others = source.map_or(&[][..], |source| &rows[source.number("block") as usize]);
         let latest_ns = others.iter().filter_map(|row| row.get(&column)).reduce(f64::max);
-        for own in &rows[number] {
-            let row = others.iter().find(|row| row.get("node") == own.get("node"));
+        for node_row in &rows[number] {
+            let row = others.iter().find(|row| row.get("node") == node_row.get("node"));
             let at_ns = row.and_then(|row| row.get(&column));
             let until_ns = at_ns.or(latest_ns).unwrap_or(source.unwrap_or(block).number("slot_start_ns"));
-            if is_online_only && row.unwrap_or(own).get("next_down_ns").is_some_and(|ns| ns <= until_ns) {
+            if is_online_only && row.unwrap_or(node_row).get("next_down_ns").is_some_and(|ns| ns <= until_ns)
+            {
                 continue;
             }
             times.push(at_ns.map(|ns| ns - block.number("slot_start_ns")));
-            let is_awaited =
-                own.is("censored") || own.get("accepted_ns").is_some() && stops_early(tables, chain(block));
+            let is_awaited = node_row.is("censored")
+                || node_row.get("accepted_ns").is_some() && stops_early(tables, chain(block));
             is_censored |= at_ns.is_none()
                 && is_awaited
                 && tables.run.measurements[chain(block)].ending != Ending::Stalled;
@@ -157,7 +155,7 @@ fn delays(tables: &Tables, values: &mut Values) {
     }
     values.set("blocks_decomposed", Some(largest.len() as f64));
     for (resource, parts) in RESOURCES {
-        let bound = largest.iter().filter(|own| **own == resource).count();
+        let bound = largest.iter().filter(|dominant| **dominant == resource).count();
         values.set(&format!("bound_by_{resource}_share"), over(bound as f64, largest.len() as f64));
         for part in parts {
             let total_ms = sum(verified.iter().copied(), &format!("verified_{part}_ns")) / 1e6;
@@ -200,15 +198,19 @@ fn users(tables: &Tables, values: &mut Values) {
 }
 
 fn burst(tables: &Tables, values: &mut Values) {
-    let (plan, period) = (&tables.run.model.chains[0], tables.run.measurements[0]);
-    let burst = plan.workload.users().and_then(|users| users.burst.as_ref()).zip(plan.consensus.slot_ns());
+    let (first_chain, period) = (&tables.run.model.chains[0], tables.run.measurements[0]);
+    let burst = first_chain
+        .workload
+        .users()
+        .and_then(|users| users.burst.as_ref())
+        .zip(first_chain.consensus.slot_ns());
     // Before the burst and in it: the price of each transaction of a group, if it was included within ten slots.
     let prices = |group: &str| {
         let (burst, slot_ns) = burst?;
         let last_ns = slot_ns * u64::from(period.last_slot.saturating_sub(10));
         let phases = [slot_ns * u64::from(period.first_slot)..burst.from_ns, burst.from_ns..burst.until_ns];
         Some(phases.map(|phase| {
-            let own = tables.all("transactions").iter().filter(|tx| {
+            let submitted = tables.all("transactions").iter().filter(|tx| {
                 let ns = tx.number("submitted_ns") as u64;
                 chain(tx) == 0 && tx.text("group") == Some(group) && phase.contains(&ns) && ns < last_ns
             });
@@ -217,7 +219,7 @@ fn burst(tables: &Tables, values: &mut Values) {
                 (block.number("slot_start_ns") <= tx.number("submitted_ns") + 10.0 * slot_ns as f64)
                     .then(|| block.number("base_fee_wei") + tx.number("surcharge_wei") + tx.number("tip_wei"))
             };
-            own.map(price).collect::<Vec<_>>()
+            submitted.map(price).collect::<Vec<_>>()
         }))
     };
     let ratio = |group: &str| {
@@ -234,20 +236,20 @@ fn burst(tables: &Tables, values: &mut Values) {
 
 fn calls(tables: &Tables, values: &mut Values) {
     for (prefix, is_fleet) in [("", false), ("rollup_", true)] {
-        let application = tables.run.applications.iter().find(|own| own.is_fleet == is_fleet);
-        let total = |of: fn(&CallRecord) -> u64| {
-            application.iter().flat_map(|own| &own.calls).map(of).sum::<u64>() as f64
+        let application = tables.run.applications.iter().find(|application| application.is_fleet == is_fleet);
+        let total = |counter: fn(&CallRecord) -> u64| {
+            application.iter().flat_map(|application| &application.calls).map(counter).sum::<u64>() as f64
         };
         let on_chain = tables.all("transactions").iter().filter(|tx| {
             let is_measured =
                 tx.get("block").is_some_and(|block| tables.all("blocks")[block as usize].is("measured"));
             is_measured
                 && tx.text("kind") == Some("application")
-                && application.is_some_and(|own| own.chain as usize == chain(tx))
+                && application.is_some_and(|application| application.chain as usize == chain(tx))
         });
         // Where gas limits count, the table has those in place of the gas used.
-        let counted = application.and_then(|own| {
-            Some(tables.run.model.chains.get(own.chain as usize)?.block_limits().gas_counted)
+        let counted = application.and_then(|application| {
+            Some(tables.run.model.chains.get(application.chain as usize)?.block_limits().gas_counted)
         });
         let has_limits = counted == Some(sim_core::scenario::plan::GasCounted::Limit);
         // A fleet counts all that it executed, including blocks that the L1 lost, which no table has.
@@ -259,7 +261,8 @@ fn calls(tables: &Tables, values: &mut Values) {
         values.set(&format!("{prefix}calls_measured"), application.map(|_| count));
         values.set(&format!("{prefix}call_gas"), over(gas, count));
         values.set(&format!("{prefix}call_revert_share"), over(total(|call| call.reverted), count));
-        let parallelism = application.and_then(|own| over(own.serial_ns as f64, own.critical_path_ns as f64));
+        let parallelism = application
+            .and_then(|application| over(application.serial_ns as f64, application.critical_path_ns as f64));
         values.set(&format!("{prefix}call_parallelism"), parallelism);
     }
 }

@@ -105,5 +105,5 @@ pub fn entries(random: u64) -> String {
 
 /// The value of the metric of this name.
 pub fn expected(name: &str, tables: &Tables) -> Option<f64> {
-    DEFINED.iter().find(|(own, ..)| *own == name).expect("a metric of the campaign").2(tables)
+    DEFINED.iter().find(|(metric, ..)| *metric == name).expect("a metric of the campaign").2(tables)
 }

@@ -6,21 +6,21 @@ use sim_core::scenario::plan::{PolicyPlan, SequencingPlan};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub fn set(tables: &Tables, values: &mut Values) {
-    let mut own = Values::default();
-    users(tables, &mut own);
-    load(tables, &mut own);
-    fleets(tables, &mut own);
+    let mut rollup_values = Values::default();
+    users(tables, &mut rollup_values);
+    load(tables, &mut rollup_values);
+    fleets(tables, &mut rollup_values);
     if tables.all("demand").is_empty() {
-        costs(tables, &mut own);
+        costs(tables, &mut rollup_values);
     } else {
-        economy_costs(tables, &mut own);
+        economy_costs(tables, &mut rollup_values);
     }
-    economy(tables, &mut own);
+    economy(tables, &mut rollup_values);
     let has_rollups = !tables.run.model.rollups.is_empty();
-    own.0.into_iter().for_each(|(name, value)| values.set(&name, value.filter(|_| has_rollups)));
+    rollup_values.0.into_iter().for_each(|(name, value)| values.set(&name, value.filter(|_| has_rollups)));
 }
 
-fn plan<'a>(tables: &'a Tables, row: &Row) -> &'a FleetModel {
+fn fleet_of<'a>(tables: &'a Tables, row: &Row) -> &'a FleetModel {
     tables
         .run
         .model
@@ -52,7 +52,7 @@ fn rollup(tx: &Row) -> (Option<&str>, u64) {
 
 /// The time until a user has the first confirmation, ns.
 fn waited_ns(tables: &Tables, tx: &Row) -> Option<f64> {
-    let is_based = matches!(plan(tables, tx).rules.sequencing, SequencingPlan::Based { .. });
+    let is_based = matches!(fleet_of(tables, tx).rules.sequencing, SequencingPlan::Based { .. });
     between(&[tx], "submitted_ns", if is_based { "posted_ns" } else { "soft_ns" })[0]
 }
 
@@ -66,7 +66,7 @@ fn users(tables: &Tables, values: &mut Values) {
         &measured.iter().map(|tx| waited_ns(tables, tx)).collect::<Vec<_>>(),
     );
     values.set_percentiles("posted", &[50, 95], &between(&measured, "submitted_ns", "posted_ns"));
-    let proved = only(&measured, |tx| plan(tables, tx).proof.is_some());
+    let proved = only(&measured, |tx| fleet_of(tables, tx).proof.is_some());
     for (name, column, rows) in [("rollup_final", "final_ns", &measured), ("proven", "proven_ns", &proved)] {
         let is_censored = rows.iter().any(|tx| tx.get(column).is_none() && !is_dropped(tx));
         let known = if is_censored && stops_early(tables, l1(tables)) { &[][..] } else { rows };
@@ -77,7 +77,7 @@ fn users(tables: &Tables, values: &mut Values) {
     values.set("rollup_base_fee_mean_gwei", over(fees_gwei().sum(), fees_gwei().count() as f64));
     values.set("rollup_base_fee_peak_gwei", fees_gwei().reduce(f64::max));
     let used: BTreeSet<_> = measured.iter().map(|tx| rollup(tx)).collect();
-    let shares = used.iter().filter_map(|own| share(&measured, |tx| rollup(tx) == *own));
+    let shares = used.iter().filter_map(|used_rollup| share(&measured, |tx| rollup(tx) == *used_rollup));
     values.set("largest_rollup_share", shares.reduce(f64::max));
     let swaps = only(&measured, |tx| tx.get("trade_cost").is_some());
     let lost = swaps.iter().map(|tx| tx.number("trade_size") * tx.number("trade_cost")).sum();
@@ -98,11 +98,12 @@ fn users(tables: &Tables, values: &mut Values) {
         let mut travellers = economy
             .as_ref()
             .filter(|_| trip.text("fleet") == Some("main"))
-            .map_or_else(|| &plan(tables, trip).travellers, |economy| &economy.travellers)
+            .map_or_else(|| &fleet_of(tables, trip).travellers, |economy| &economy.travellers)
             .iter();
-        let own =
-            travellers.find(|own| Some(own.name.as_str()) == trip.text("travellers")).expect("travellers");
-        matches!(own.policy, PolicyPlan::Bridge { .. }) && trip.get("home") == trip.get("target")
+        let group = travellers
+            .find(|group| Some(group.name.as_str()) == trip.text("travellers"))
+            .expect("travellers");
+        matches!(group.policy, PolicyPlan::Bridge { .. }) && trip.get("home") == trip.get("target")
     };
     let timed = only(&journeys, |trip| !uses_no_bridge(trip));
     values.set_percentiles("journey", &[50, 95], &timed.iter().map(took_ns).collect::<Vec<_>>());
@@ -151,16 +152,17 @@ fn load(tables: &Tables, values: &mut Values) {
     let posted = tables
         .all("batches")
         .iter()
-        .filter(|own| own.get("slot").is_some_and(|slot| slots.contains(&(slot as u32))));
+        .filter(|batch| batch.get("slot").is_some_and(|slot| slots.contains(&(slot as u32))));
     let blobs = posted.map(|batch| batch.number("blobs") / batch.number("shared_by")).sum();
-    let capacity = chain.blobs.as_ref().map_or(0, |own| own.max_blobs()) as usize * slots.count();
+    let capacity = chain.blobs.as_ref().map_or(0, |rules| rules.max_blobs()) as usize * slots.count();
     values.set("blob_utilisation", over(blobs, capacity as f64));
 
-    let load = |(fleet, plan): (&Row, &FleetModel)| {
-        let batches = || tables.all("batches").iter().filter(|own| own.text("fleet") == fleet.text("fleet"));
+    let load = |(fleet, fleet_model): (&Row, &FleetModel)| {
+        let batches =
+            || tables.all("batches").iter().filter(|batch| batch.text("fleet") == fleet.text("fleet"));
         let ratio = over(sum(batches(), "compressed_bytes"), sum(batches(), "raw_bytes"))?;
         let seconds = fleet.number("demand_until_ns") / 1e9;
-        over(8.0 * fleet.number("raw_bytes") * ratio, seconds * plan.data_layer?.throughput_bps as f64)
+        over(8.0 * fleet.number("raw_bytes") * ratio, seconds * fleet_model.data_layer?.throughput_bps as f64)
     };
     let fleets = tables.all("rollups").iter().zip(&tables.model.rollups);
     values.set("data_layer_load", fleets.filter_map(load).reduce(f64::max));
@@ -195,40 +197,43 @@ fn fleets(tables: &Tables, values: &mut Values) {
     values.set("rollup_full_blocks_share", over(sum(fleets, "full_blocks"), sum(fleets, "blocks")));
     values.set("rollup_size_limited_share", over(sum(fleets, "size_limited_blocks"), sum(fleets, "blocks")));
     values.set("rollup_throttled_share", over(sum(fleets, "throttled_blocks"), sum(fleets, "blocks")));
-    let limit = |fleet: &Row| over(fleet.get("gas_limit")?, plan(tables, fleet).rules.block_ns as f64 / 1e9);
+    let limit =
+        |fleet: &Row| over(fleet.get("gas_limit")?, fleet_of(tables, fleet).rules.block_ns as f64 / 1e9);
     values.set("rollup_gas_limit_per_second", fleets.iter().filter_map(limit).reduce(f64::min));
 }
 
 fn costs(tables: &Tables, values: &mut Values) {
     let measured = only(&tables.measured("rollup_transactions"), is_of_user);
-    let (own, journeys) = (only(&measured, |tx| !tx.is("of_journey")), tables.measured("trips"));
+    let (standalone, journeys) = (only(&measured, |tx| !tx.is("of_journey")), tables.measured("trips"));
     let has_failed =
         |tx: &Row| is_dropped(tx) || tx.get("trade_size").is_some() && tx.get("trade_cost").is_none();
-    let txs = only(&own, |tx| !has_failed(tx) && tx.get("gas").is_some() && waited_ns(tables, tx).is_some());
+    let txs =
+        only(&standalone, |tx| !has_failed(tx) && tx.get("gas").is_some() && waited_ns(tables, tx).is_some());
     let trips = only(&journeys, |trip| trip.get("loss").is_some());
-    let failed = only(&own, has_failed).len()
+    let failed = only(&standalone, has_failed).len()
         + only(&journeys, |trip| trip.get("loss").is_none() && trip.text("outcome").is_some()).len();
-    let (actions, served) = ((own.len() + journeys.len()) as f64, (txs.len() + trips.len()) as f64);
+    let (actions, served) = ((standalone.len() + journeys.len()) as f64, (txs.len() + trips.len()) as f64);
     values.set("actions_measured", Some(actions));
     values.set("action_unserved_share", over(failed as f64, actions));
 
-    // The mean of a part, gwei, given its value for a transaction and for a journey.
+    // The mean of a part, gwei, given its value for a transaction and for a cross-rollup operation.
     let mean = |of_tx: &dyn Fn(&Row) -> Option<f64>, of_trip: &dyn Fn(&Row) -> Option<f64>| {
         let all = txs.iter().map(|tx| of_tx(tx)).chain(trips.iter().map(|trip| of_trip(trip)));
         over(all.sum::<Option<f64>>()?, served)
     };
-    let tokens = |row: &Row, pools: f64| match plan(tables, row).worth_milli_eth() {
+    let tokens = |row: &Row, pools: f64| match fleet_of(tables, row).worth_milli_eth() {
         Some(milli_eth) => Some(pools * milli_eth as f64 * 1e6),
         None => (pools == 0.0).then_some(0.0),
     };
-    let waiting = |row: &Row, ns: f64| Some(ns * plan(tables, row).options.waiting_wei_per_s as f64 / 1e18);
+    let waiting =
+        |row: &Row, ns: f64| Some(ns * fleet_of(tables, row).options.waiting_wei_per_s as f64 / 1e18);
     let data = |tx: &&Row| {
         let posted = tables
             .all("batches")
             .iter()
-            .filter(|own| own.text("fleet") == tx.text("fleet") && own.get("slot").is_some());
+            .filter(|batch| batch.text("fleet") == tx.text("fleet") && batch.get("slot").is_some());
         over(
-            posted.clone().map(|own| own.number("cost_gwei") / own.number("shared_by")).sum(),
+            posted.clone().map(|batch| batch.number("cost_gwei") / batch.number("shared_by")).sum(),
             sum(posted, "transactions"),
         )
     };
@@ -312,24 +317,28 @@ fn economy(tables: &Tables, values: &mut Values) {
     let considered = all("begun") + all("abstained");
     let congestion = |kinds: &[&str]| {
         let cost_wei = |venue: &Row| {
-            let rows = || tables.all("demand").iter().filter(|own| own.text("venue") == venue.text("venue"));
+            let rows = || tables.all("demand").iter().filter(|row| row.text("venue") == venue.text("venue"));
             let fleet =
-                tables.run.model.rollups.iter().find(|own| Some(&own.name[..]) == venue.text("fleet"));
+                tables.run.model.rollups.iter().find(|fleet| Some(&fleet.name[..]) == venue.text("fleet"));
             let block_ns = fleet
                 .map_or(tables.run.model.chains[0].consensus.interval_ns(), |fleet| fleet.rules.block_ns);
             let has_queue = venue.number("queue_s") * 2e9 > block_ns as f64;
             venue.number("gas_fees_wei") + if has_queue { sum(rows(), "waiting_wei") } else { 0.0 }
         };
         over(
-            venues.iter().filter(|own| kinds.contains(&own.text("bottleneck").unwrap())).map(cost_wei).sum(),
+            venues
+                .iter()
+                .filter(|venue| kinds.contains(&venue.text("bottleneck").unwrap()))
+                .map(cost_wei)
+                .sum(),
             all("cost_wei"),
         )
     };
-    let of_blobs = |own: &Row| {
-        let is_raised = own.number("blob_fee_wei") > 1.5 * own.number("blob_floor_wei");
+    let of_blobs = |equilibrium: &Row| {
+        let is_raised = equilibrium.number("blob_fee_wei") > 1.5 * equilibrium.number("blob_floor_wei");
         over(if is_raised { all("data_wei") } else { 0.0 }, all("cost_wei"))
     };
-    let is_same = equilibrium.is_some_and(|own| own.text("second_start") == Some("same"));
+    let is_same = equilibrium.is_some_and(|row| row.text("second_start") == Some("same"));
     let departure = |venue: &Row| {
         let rows = tables.all("demand").iter().filter(|row| row.text("venue") == venue.text("venue"));
         Some((over(sum(rows, "begun"), considered)? - venue.number("expected_share")).abs())
@@ -354,8 +363,8 @@ fn economy(tables: &Tables, values: &mut Values) {
         ("economy_cost_gwei", per_action(tables, all("cost_wei"), all("served"))),
         ("economy_surplus_gwei", per_action(tables, all("value_wei") - all("cost_wei"), considered)),
         ("actions_considered", Some(considered)),
-        ("equilibrium_residual", equilibrium.map(|own| own.number("residual"))),
-        ("equilibrium_blob_fee_gwei", equilibrium.map(|own| own.number("blob_fee_wei") / 1e9)),
+        ("equilibrium_residual", equilibrium.map(|row| row.number("residual"))),
+        ("equilibrium_blob_fee_gwei", equilibrium.map(|row| row.number("blob_fee_wei") / 1e9)),
     ];
     figures.into_iter().for_each(|(name, value)| values.set(name, value.filter(|_| !venues.is_empty())));
 }

@@ -38,13 +38,13 @@ pub fn set(tables: &Tables, values: &mut Values) {
     let due = (period.first_slot..=period.last_slot).count() as f64;
     values.set("missed_slots_share", clock.and_then(|_| over(due - kept, due)));
     let relayed = share(&with_block, |slot| slot.get("builder").is_some());
-    values.set("relayed_share", relayed.filter(|_| beacon.is_some_and(|own| own.relays.is_some())));
+    values.set("relayed_share", relayed.filter(|_| beacon.is_some_and(|beacon| beacon.relays.is_some())));
 
     let blobs = |block: &Row| {
-        let own =
-            tables.all("blobs").iter().find(|own| of_chain(own) && own.get("slot") == block.get("slot"))?;
+        let blob_row =
+            tables.all("blobs").iter().find(|row| of_chain(row) && row.get("slot") == block.get("slot"))?;
         let is_carried = !block.is("empty") && !rows[block.number("block") as usize].is_empty();
-        Some(if is_carried { own.number("blobs") } else { 0.0 })
+        Some(if is_carried { blob_row.number("blobs") } else { 0.0 })
     };
     let carried: Option<f64> = blocks.iter().map(|block| blobs(block)).sum();
     values.set("blobs_per_block", carried.and_then(|blobs| over(blobs, blocks.len() as f64)));
@@ -59,20 +59,22 @@ pub fn set(tables: &Tables, values: &mut Values) {
     let is_kept = |block: &Row| block.is("canonical") || block.is("undecided");
     let confirmed: Vec<&Row> = only(&blocks, is_kept).iter().filter_map(|block| slot_of(block)).collect();
     values.set("confirmed_p50_ms", median_ms(&confirmed, "confirmed_p50_ns"));
-    let made = tables.run.model.interventions.iter().filter(|own| own.at_ns < tables.run.end_ns);
-    let ends = made.filter(|own| matches!(own.change, Change::Restore { .. } | Change::Heal));
+    let made =
+        tables.run.model.interventions.iter().filter(|intervention| intervention.at_ns < tables.run.end_ns);
+    let ends =
+        made.filter(|intervention| matches!(intervention.change, Change::Restore { .. } | Change::Heal));
     // A chain that has split for good does not recover.
-    let is_split = tables.run.warnings.iter().any(|own| own.contains("finalised conflicting blocks"));
-    let since_ns = ends.map(|own| own.at_ns as f64).reduce(f64::max).filter(|_| !is_split);
+    let is_split = tables.run.warnings.iter().any(|warning| warning.contains("finalised conflicting blocks"));
+    let since_ns = ends.map(|intervention| intervention.at_ns as f64).reduce(f64::max).filter(|_| !is_split);
     let recovery_ms = |after_ns: &dyn Fn(&Row) -> Option<f64>| {
         let (since_ns, all) = (since_ns?, tables.all("blocks").iter());
-        let later = all.filter(|own| {
+        let later = all.filter(|block| {
             consensus.executes()
-                && own.number("chain") == 0.0
-                && is_kept(own)
-                && own.number("slot_start_ns") >= since_ns
+                && block.number("chain") == 0.0
+                && is_kept(block)
+                && block.number("slot_start_ns") >= since_ns
         });
-        let reached = later.filter_map(|own| Some(own.number("slot_start_ns") + after_ns(own)?));
+        let reached = later.filter_map(|block| Some(block.number("slot_start_ns") + after_ns(block)?));
         Some((reached.reduce(f64::min)? - since_ns) / 1e6)
     };
     let has_votes = |block: &Row| 3.0 * block.number("timely_stake") >= 2.0 * block.number("total_stake");
