@@ -19,12 +19,12 @@ fn seconds<T>(work: impl FnOnce() -> Result<T>) -> Result<f64> {
     Ok(started.elapsed().as_secs_f64())
 }
 
-/// The shortest of three runs of each plan, taken in turns, s.
-fn shortest<const N: usize>(plans: &[Model; N]) -> Result<[f64; N]> {
+/// The shortest of three interleaved runs of each model, s.
+fn shortest<const N: usize>(models: &[Model; N]) -> Result<[f64; N]> {
     let mut least = [f64::INFINITY; N];
     for _ in 0..3 {
-        for (least, plan) in least.iter_mut().zip(plans) {
-            *least = least.min(seconds(|| simulate(plan))?);
+        for (least, model) in least.iter_mut().zip(models) {
+            *least = least.min(seconds(|| simulate(model))?);
         }
     }
     Ok(least)
@@ -48,21 +48,26 @@ fn main() -> Result<()> {
     let blobs = r#"run: (blocks: 2, warm_up: 0), chain: (blobs: (target: 14, max: 21, update_fraction: 11684671, others: 21, subnets: 128))"#;
     for (name, sections) in workloads.into_iter().chain([("21 blobs in 128 columns", blobs)]) {
         let text = format!(r#"(version: 1, base: "ethereum-2026", {sections})"#);
-        let plan = |set: &[&str]| {
+        let model_with = |set: &[&str]| {
             let set = set.iter().map(|change| format!("network.connections.{change}")).collect();
             let changes = Changes { set, ..Changes::default() };
-            Scenario::parse(&text, Path::new("bench.ron"), &Library::default(), &changes).map(|own| own.base)
+            Scenario::parse(&text, Path::new("bench.ron"), &Library::default(), &changes)
+                .map(|scenario| scenario.base)
         };
-        let plans = [plan(&["transport=None"])?, plan(&["clients=None", "validation=None"])?, plan(&[])?];
-        let [fixed, alone, all] = shortest(&plans)?;
+        let models = [
+            model_with(&["transport=None"])?,
+            model_with(&["clients=None", "validation=None"])?,
+            model_with(&[])?,
+        ];
+        let [fixed, alone, all] = shortest(&models)?;
         println!("| {name} | {fixed:.2} s | {:.2}x | {:.2}x |", alone / fixed, all / fixed);
     }
     println!("\n| flood of 2 MB, 30 nodes | reference | Lightcone | speed-up |\n|---|---|---|---|");
     for (links, loss) in [(Links::Fast, 0.0), (Links::Mixed, 0.001)] {
         let case = Case::flood(links, 2_000, loss, 1);
-        let plan = case.plan(&[])?;
-        let (network, load) = case.packets(&simulate(&plan)?)?;
-        let (reference, [model]) = (seconds(|| reference_ms(&network, &load, 1))?, shortest(&[plan])?);
+        let flood = case.plan(&[])?;
+        let (network, load) = case.packets(&simulate(&flood)?)?;
+        let (reference, [model]) = (seconds(|| reference_ms(&network, &load, 1))?, shortest(&[flood])?);
         println!(
             "| {links:?} links, {} % loss | {reference:.1} s | {:.1} ms | {:.0}x |",
             loss * 100.0,

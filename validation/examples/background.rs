@@ -1,8 +1,8 @@
-//! What it costs to take a chain's votes for a steady background.
+//! The error of modelling a chain's votes as steady background traffic.
 //!
-//! Mainnet's attestations come in a wave before and after the fourth second of a slot, and its aggregates within a tenth of
-//! a second after the eighth. Here they are sent one by one, in their subnets and to everybody, and compared with the mean
-//! rate that the preset `ethereum-2026` takes from every line.
+//! Mainnet's attestations come in a wave before and after the fourth second of a slot, and its aggregates within 0.1 s
+//! after the eighth. Here they are sent one by one, in their subnets and to all nodes, and compared with the mean
+//! rate that the preset `ethereum-2026` subtracts from every link.
 //!
 //! `cargo run --release -p validation --example background`
 
@@ -33,13 +33,13 @@ const DRAWS: Purpose = Purpose(Purpose::FIRST_CUSTOM);
 const SLOT_NS: u64 = 12_000_000_000;
 /// 960,000 validators, a 32nd of them in each slot.
 const VOTES: u64 = 30_000;
-/// Aggregates that are passed on: 3.98 GB a day at a node, 5.13 copies each, of 500 bytes.
+/// Forwarded aggregates: 3.98 GB per day and node, in 5.13 copies of 500 bytes each.
 const AGGREGATES: u64 = 216;
 /// Subnets of attestations, and how many of them a node is in (consensus specification, phase 0).
 const SUBNETS: u32 = 64;
 const JOINED: u32 = 2;
 
-/// Gossipsub, and the votes of a large chain beside it.
+/// Gossipsub, with the votes of a large chain added.
 #[derive(Clone)]
 struct Crowded {
     inner: Gossipsub,
@@ -59,7 +59,7 @@ impl Crowded {
         Self { inner, subnets, slots, sent: vec![0; fabric.node_count() as usize] }
     }
 
-    /// When a vote comes after the slot's start: half before 2.9 s, three in ten after 4 s (aubury.org, June 2026).
+    /// A vote's time after the slot's start: 50 % before 2.9 s, 30 % after 4 s (aubury.org, June 2026).
     fn vote_ns(random: u64) -> u64 {
         let (share, place) = (random % 10, (random / 10) % 1_000);
         let (from_ms, length_ms) = match share {
@@ -140,7 +140,7 @@ impl Dissemination for Crowded {
         *sent += 1;
         let sequence = 1 << 31 | *sent;
         if event.payload == u32::MAX {
-            // Nobody counts it: it is a payload of 500 bytes that everybody passes on.
+            // It is not counted as a vote, but is a payload of 500 bytes that every node forwards.
             let kind = MessageKind::Transactions;
             let item = fabric.create_item(now, node, sequence, kind, 0, u32::MAX, 500, false);
             return self.inner.publish(fabric, now, node, item);
@@ -174,13 +174,13 @@ fn main() -> anyhow::Result<()> {
     report("one by one, in waves", &load("0 bit/s")?, true)
 }
 
-fn report(name: &str, plan: &Model, is_crowded: bool) -> anyhow::Result<()> {
-    let sim_core::scenario::plan::GossipPlan::Gossipsub(gossip) = plan.network.gossip.clone() else {
+fn report(name: &str, model: &Model, is_crowded: bool) -> anyhow::Result<()> {
+    let sim_core::scenario::plan::GossipPlan::Gossipsub(gossip) = model.network.gossip.clone() else {
         anyhow::bail!("the preset uses gossipsub");
     };
-    let slots = if is_crowded { u64::from(plan.run.blocks + plan.run.warm_up) } else { 0 };
+    let slots = if is_crowded { u64::from(model.run.blocks + model.run.warm_up) } else { 0 };
     let protocol = |fabric: &Fabric| Crowded::new(fabric, Gossipsub::new(gossip, fabric), slots);
-    let mut simulation = Simulation::with_dissemination(plan.clone(), &Resources::default(), protocol)?;
+    let mut simulation = Simulation::with_dissemination(model.clone(), &Resources::default(), protocol)?;
     simulation.run()?;
     let record = simulation.finish();
     let measured = || record.node_blocks.iter().filter(|at| record.blocks[at.block as usize].measured);

@@ -10,13 +10,13 @@ use validation::checks::published::{self, Figure, Profiles};
 const ROUNDS: usize = 5;
 
 fn set(profiles: &mut Profiles, name: &str, entries: &[&str], value: u64) {
-    let own = profiles.get_mut(name).expect("a built-in profile");
-    own.unit_ps.extend(entries.iter().map(|entry| ((*entry).to_owned(), value)));
+    let profile = profiles.get_mut(name).expect("a built-in profile");
+    profile.unit_ps.extend(entries.iter().map(|entry| ((*entry).to_owned(), value)));
 }
 
-/// The value that comes nearest to a figure, within a part in a thousand.
+/// The value that best matches a figure, to within 0.1 %.
 fn solved(figure: &Figure, name: &str, entries: &[&str], mut profiles: Profiles) -> u64 {
-    let own = profiles[name].unit_ps[entries[0]];
+    let current_ps = profiles[name].unit_ps[entries[0]];
     let mut error = |value| {
         set(&mut profiles, name, entries, value);
         (figure.simulated)(&profiles) - figure.published
@@ -28,11 +28,11 @@ fn solved(figure: &Figure, name: &str, entries: &[&str], mut profiles: Profiles)
         *(if (error(middle) < 0.0) == rises { &mut low } else { &mut high }) = middle;
     }
     // Of equally good values, such as batches that are smaller than the number of cores, the profile's own stays.
-    [own, low, high]
+    [current_ps, low, high]
         .into_iter()
         .map(|value| (error(value).abs(), value))
         .min_by(|a, b| a.0.total_cmp(&b.0))
-        .map_or(own, |best| best.1)
+        .map_or(current_ps, |best| best.1)
 }
 
 fn main() -> Result<()> {

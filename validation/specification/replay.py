@@ -139,7 +139,7 @@ class Replay:
         """The node has accepted a block. The specification rejects one that conflicts with finality."""
         slot, parent = entry["block"], root_of(entry["parent"])
         block = self.block(root_of(slot), self.first_slot + slot, parent, entry["is_full"])
-        block.body.attestations = [self.attestation(own) for own in entry["aggregates"]]
+        block.body.attestations = [self.attestation(aggregate) for aggregate in entry["aggregates"]]
         try:
             self.spec.on_block(self.store, SimpleNamespace(message=block))
         except AssertionError:
@@ -153,7 +153,7 @@ class Replay:
         head = spec.get_head(store)
         is_full = not self.is_gloas or head.payload_status == spec.PAYLOAD_STATUS_FULL
         balance_gwei = spec.get_total_active_balance(store.checkpoint_states[store.justified_checkpoint])
-        unfinal = [own.parent_root for root, own in store.blocks.items() if root < store.justified_checkpoint.root]
+        unfinal = [block.parent_root for root, block in store.blocks.items() if root < store.justified_checkpoint.root]
         boosted = store.blocks.get(store.proposer_boost_root)
         is_defended = self.is_gloas and is_full and boosted is not None and boosted.parent_root == head.root
         self.seen["heads"] += 1
@@ -162,7 +162,7 @@ class Replay:
         self.seen["timely payloads defended against a boosted block"] += is_defended
         self.seen["heads during an inactivity leak"] += balance_gwei < self.total_gwei
         checkpoints = {"justified": store.justified_checkpoint, "finalised": store.finalized_checkpoint}
-        named = {key: [own.epoch - FIRST_EPOCH, slot_of(own.root) or 0] for key, own in checkpoints.items()}
+        named = {key: [point.epoch - FIRST_EPOCH, slot_of(point.root) or 0] for key, point in checkpoints.items()}
         return {"block": slot_of(head.root), "is_full": is_full, "balance_gwei": balance_gwei, **named}
 
     def proposal(self, signing_ns: int) -> Json:
@@ -238,10 +238,10 @@ def add_up_all_votes(spec: Spec) -> None:
 
     def score_all(store: SimpleNamespace, node: object, state: State) -> int:
         stores = (
-            SimpleNamespace(**{**vars(store), "latest_messages": own})
-            for own in vars(store).get("by_slot", {}).values()
+            SimpleNamespace(**{**vars(store), "latest_messages": votes})
+            for votes in vars(store).get("by_slot", {}).values()
         )
-        return sum(score(own, node, state) for own in stores)
+        return sum(score(slot_store, node, state) for slot_store in stores)
 
     spec.update_latest_messages, spec.get_attestation_score = update_all, score_all
 
@@ -259,9 +259,9 @@ def notices(rule: str) -> bool:
     for fork in ("fulu", "gloas"):
         BREAKS[rule](load(fork))
     differences = (first_difference(json.loads(line), Counter()) for line in sys.stdin)
-    found = next((own for own in differences if own and "'head'" in own), None)
-    print(f"without {rule}: {found or 'no head differs'}")
-    return found is not None
+    head_difference = next((text for text in differences if text and "'head'" in text), None)
+    print(f"without {rule}: {head_difference or 'no head differs'}")
+    return head_difference is not None
 
 
 def main() -> int:

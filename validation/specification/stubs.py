@@ -67,13 +67,13 @@ class State:
 
     def copy(self) -> "State":
         """A copy that shares only the validators, which are replaced before they change."""
-        fields: Json = {name: list(own) if isinstance(own, list) else own for name, own in vars(self).items()}
+        fields: Json = {name: list(value) if isinstance(value, list) else value for name, value in vars(self).items()}
         return State(**fields)
 
 
 def block_root_at_slot(state: State, slot: int) -> int:
     """`get_block_root_at_slot`, also for the state's own slot, which epochs of one slot need at the genesis."""
-    return next(root for own, root in reversed(state.chain) if own <= slot)
+    return next(root for block_slot, root in reversed(state.chain) if block_slot <= slot)
 
 
 def process_slots(spec: Spec, state: State, slot: int) -> None:
@@ -84,7 +84,7 @@ def process_slots(spec: Spec, state: State, slot: int) -> None:
             spec.process_inactivity_updates(state)
             for index, penalty in enumerate(spec.get_inactivity_penalty_deltas(state)[1]):
                 spec.decrease_balance(state, index, penalty)
-            state.validators = [dataclasses.replace(own) for own in state.validators]
+            state.validators = [dataclasses.replace(validator) for validator in state.validators]
             spec.process_effective_balance_updates(state)
             spec.process_participation_flag_updates(state)
         state.slot += 1
@@ -111,9 +111,9 @@ def load(fork: str) -> Spec:
     """The specification of a fork, with the stubs that all runs share."""
     spec: Spec = importlib.import_module(f"eth_consensus_specs.{fork}.minimal")
     names: Json = spec.__dict__
-    names.update({name: int(own) for name, own in names.items() if name.isupper() and isinstance(own, int)})
+    names.update({name: int(value) for name, value in names.items() if name.isupper() and isinstance(value, int)})
     spec.config = spec.config._replace(
-        **{name: int(own) for name, own in spec.config._asdict().items() if isinstance(own, int)}
+        **{name: int(value) for name, value in spec.config._asdict().items() if isinstance(value, int)}
     )
     for name in ("Uint8", "Uint64", "Gwei", "Slot", "Epoch", "ValidatorIndex", "ParticipationFlags", "Root"):
         names[name] = int

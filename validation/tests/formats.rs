@@ -1,7 +1,7 @@
-//! Scenario files as the `ron` crate reads them; plans as they are written into manifests.
+//! Scenario files as the `ron` crate reads them; models as they are written into manifests.
 //!
-//! `cargo test -p validation --profile checked --features formats`: what is built for these few comparisons takes minutes,
-//! so that only `.ci/full` makes them.
+//! `cargo test -p validation --profile checked --features formats`: building these few comparisons takes minutes,
+//! so only `.ci/full` runs them.
 
 use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario, de, presets, reader, spec, tree};
@@ -36,7 +36,7 @@ fn the_reader_agrees_with_the_ron_crate() {
 #[test]
 fn a_plan_survives_being_written_into_a_manifest() {
     let (library, changes) = (Library::default(), Changes::default());
-    let plan = Scenario::parse(SHIPPED[0], Path::new("quickstart.ron"), &library, &changes).unwrap().base;
-    let json = serde_json::to_string(&plan).unwrap();
-    assert_eq!(serde_json::from_str::<Model>(&json).unwrap(), plan);
+    let model = Scenario::parse(SHIPPED[0], Path::new("quickstart.ron"), &library, &changes).unwrap().base;
+    let json = serde_json::to_string(&model).unwrap();
+    assert_eq!(serde_json::from_str::<Model>(&json).unwrap(), model);
 }

@@ -18,7 +18,7 @@ fn measured(name: &str) -> &'static Finding {
     finding.get_or_init(|| (check.run)(Effort::Quick).unwrap_or_else(|error| panic!("{name}: {error:#}")))
 }
 
-/// The outcome of a check that has measured this.
+/// The outcome of a check with this finding.
 fn judged(check: Check, effort: Effort, finding: Finding) -> Outcome {
     Outcome { check, finding: Ok(known_misses::pinned(&check, effort, finding)) }
 }
@@ -283,7 +283,7 @@ fn a_number_that_is_none_is_never_as_expected() {
 }
 
 /// The measurement tells theories apart: what holds for M/D/1 would miss if waits were those of M/M/1 (twice
-/// as long) or if the queue saw a tenth more traffic.
+/// as long) or if the queue saw 10 % more traffic.
 #[test]
 fn the_queue_check_would_notice_another_queue() {
     let waits = measured("md1-uplink-wait").rows.iter().filter(|r| r.unit == "service times");

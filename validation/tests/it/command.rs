@@ -1,4 +1,4 @@
-//! The program as a user meets it.
+//! The program's command-line interface.
 
 use std::path::Path;
 use std::process::{Command, Output};

@@ -77,9 +77,9 @@ fn a_page_keeps_its_text_and_is_stale_once_the_runs_differ() {
 #[test]
 fn no_generated_table_or_figure_was_edited() {
     let lab = repository();
-    let of = |study: Box<dyn Study>| edits(&lab, study.name()).unwrap();
-    let found: Vec<String> = all(&lab).unwrap().into_iter().flat_map(of).collect();
-    assert!(found.is_empty(), "undo these edits, or regenerate the study:\n{}", found.join("\n"));
+    let edits_of = |study: Box<dyn Study>| edits(&lab, study.name()).unwrap();
+    let edited: Vec<String> = all(&lab).unwrap().into_iter().flat_map(edits_of).collect();
+    assert!(edited.is_empty(), "undo these edits, or regenerate the study:\n{}", edited.join("\n"));
 }
 
 #[test]
