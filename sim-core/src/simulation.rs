@@ -10,7 +10,7 @@
 //! }
 //! ```
 //!
-//! Invariant: a result depends only on the plan, the contents pinned from another run of the same scenario, and the code
+//! Invariant: a result depends only on the model, the contents pinned from another run of the same scenario, and the code
 //! version. Host threads affect only the wall time.
 //! `Resources::causes` affects what is recorded, and streaming where it is kept; neither affects what happens.
 //!
@@ -20,11 +20,11 @@
 //! | `world/horizon.rs` | extends or ends a run; it decides between events from the state of all nodes, so no handler depends on it |
 //! | `world/interventions.rs` | applies interventions through `net::fabric` and `consensus::chain` |
 //! | `assemble.rs` | builds a world from a model; `assemble/beacon.rs` gives nodes their roles on a mainnet-like chain |
-//! | `equilibrium.rs` | alternates short runs and an economy's solver before the run, so no code that runs plans knows of the iteration |
-//! | `equilibrium/forecaster.rs` | solves many plans from one run of `equilibrium/calibration.rs`, without runs of their own |
+//! | `equilibrium.rs` | alternates short runs and an economy's solver before the run, so no code that runs models knows of the iteration |
+//! | `equilibrium/forecaster.rs` | solves many models from one run of `equilibrium/calibration.rs`, without runs of their own |
 //! | `worst.rs` | the search of `Fill(Worst)`, which runs trial simulations while a world is assembled |
 //! | `experiment.rs`, `lockstep.rs` | share work between arms; run arms on one clock |
-//! | `previews.rs` | records the beginning of a run that goes on, for the first rows of an answer |
+//! | `previews.rs` | records the beginning of an unfinished run, for the first rows of an answer |
 //! | `streaming.rs` | keeps memory flat in long runs, by writing to `records/spool.rs` |
 //! | `past.rs` | keeps on disk what snapshots show of the blocks that streaming has freed |
 //! | `meter.rs` | reads the nodes' counters at both ends of the measured time, for rates and utilisations |
@@ -124,7 +124,7 @@ use thiserror::Error;
 use timeline::Timeline;
 use world::World;
 
-/// A plan cannot be turned into a simulation.
+/// A model cannot be turned into a simulation.
 #[derive(Debug, Error)]
 pub enum SetupError {
     /// The graph cannot be built or is disconnected.
@@ -145,10 +145,10 @@ pub enum SetupError {
     /// The contracts of the `Users` workload cannot be executed.
     #[error("the workload's contracts cannot be executed: {0}")]
     Contracts(#[from] parallel_evm::ExecuteError),
-    /// An intervention of the plan is invalid.
+    /// An intervention of the model is invalid.
     #[error("an intervention: {0}")]
     Change(#[from] ChangeError),
-    /// Values in the plan contradict each other.
+    /// Values in the model contradict each other.
     #[error("{0}")]
     Plan(String),
 }
@@ -237,7 +237,7 @@ trait Run: Send {
     fn pin(&mut self, contents: &[Arc<Pinned>]);
     fn stream_to(&mut self, folder: &Path, with_contents: bool, past: Option<Past>);
     fn stream_rollups_to(&mut self, folder: &Path, lot: Option<usize>);
-    fn observe_every(&mut self, plan: &Model, every: u32);
+    fn observe_every(&mut self, model: &Model, every: u32);
     fn node_digests(&self) -> Vec<NodeDigest>;
     fn observe(&self, observer: &mut Observer, request: &Request, into: &mut Snapshot);
     fn placement(&self) -> Placement;
@@ -249,7 +249,7 @@ trait Run: Send {
     fn journals(&self) -> Vec<export::Journals>;
     fn observed_economy(&self) -> Option<Observed>;
     fn clone_box(&self) -> Box<dyn Run>;
-    fn finish(self: Box<Self>, plan: Model, is_early: bool) -> RunRecord;
+    fn finish(self: Box<Self>, model: Model, is_early: bool) -> RunRecord;
 }
 
 /// A simulation that can be run, stepped, saved and restored.
@@ -307,7 +307,7 @@ impl Simulation {
     ) -> Result<Self, SetupError> {
         let (main, by_topic) = (model.network.gossip.clone(), model.network.protocols.clone());
         match main {
-            // Compiled into a loop of their by_topic: most runs use them.
+            // These protocols get an event loop of their own, because most runs use them.
             GossipPlan::Flood if by_topic.is_empty() => Self::assembled(model, resources, go_on, Flood::new),
             GossipPlan::Gossipsub(gossipsub) if by_topic.is_empty() => {
                 Self::assembled(model, resources, go_on, |fabric| Gossipsub::new(gossipsub, fabric))
@@ -423,7 +423,7 @@ impl Simulation {
         self.world.events()
     }
 
-    /// The same by kind, the most frequent first. The names are for people, and may change.
+    /// Events handled by kind, the most frequent first. The names are for display, and may change.
     pub fn events_by_kind(&self) -> Vec<(&'static str, u64)> {
         self.world.events_by_kind()
     }
@@ -463,7 +463,7 @@ impl Simulation {
     }
 
     /// Applies a change and returns it with its time. It takes effect when the run continues: after the last handled event and
-    /// before all other events of that instant. A plan with the full list ([`Simulation::interventions`]) reproduces the run
+    /// before all other events of that instant. A model with the full list ([`Simulation::interventions`]) reproduces the run
     /// from the start.
     ///
     /// # Errors
@@ -596,7 +596,7 @@ impl Simulation {
         self.world.finish(self.model, false)
     }
 
-    /// The same for a run that may not have reached its end. Only the blocks that have had time to finish are measured.
+    /// Like [`Simulation::finish`], for a run that may not have reached its end. Only the blocks that have had time to finish are measured.
     pub fn finish_early(self) -> RunRecord {
         let is_early = !self.is_finished();
         self.world.finish(self.model, is_early)

@@ -1,4 +1,4 @@
-//! Takes the numbers out of blocks that nothing more can happen to, and lets the rest go.
+//! Records the measurements of blocks that can no longer change, and frees their state.
 //!
 //! A block is closed when it is final at every node, when it is so old that nothing refers to it any more, or
 //! when the run ends. Closing only reads; it never changes what happens next.
@@ -67,10 +67,10 @@ pub struct Archive {
     open: SortedMap<u32, Open>,
 }
 
-/// What of a chain is not closed yet: looking for what is finished passes over the rest.
+/// The open blocks of a chain, so that the search for finished ones skips the closed ones.
 #[derive(Clone, Default)]
 struct Open {
-    /// Blocks or payloads below this have been looked at; those of them that are open are listed.
+    /// Blocks or payloads below this have been visited; those of them that are open are listed.
     seen: u32,
     /// Open ones, in order.
     numbers: Vec<u32>,
@@ -89,18 +89,18 @@ impl Open {
 }
 
 impl Archive {
-    /// An empty archive for a run of `plan`.
-    pub fn new(plan: &Model, fabric: &Fabric) -> Self {
-        let blocks: u64 = plan.chains.iter().map(|chain| u64::from(plan.last_slot_of(chain))).sum();
+    /// An empty archive for a run of `model`.
+    pub fn new(model: &Model, fabric: &Fabric) -> Self {
+        let blocks: u64 = model.chains.iter().map(|chain| u64::from(model.last_slot_of(chain))).sum();
         let every = (u64::from(fabric.node_count()) * blocks).div_ceil(NODE_RECORDS_MAX);
-        Self::observing(every as u32, plan, fabric)
+        Self::observing(every as u32, model, fabric)
     }
 
     /// An empty archive that observes one node in `every`.
-    pub fn observing(every: u32, plan: &Model, fabric: &Fabric) -> Self {
+    pub fn observing(every: u32, model: &Model, fabric: &Fabric) -> Self {
         let site = |node: NodeId| (fabric.region(node), fabric.class(node), fabric.stakes()[node.index()]);
         let sites = (0..fabric.node_count()).map(NodeId).map(site);
-        let tallier = (every > 1).then(|| Arc::new(Tallier::new(plan, sites)));
+        let tallier = (every > 1).then(|| Arc::new(Tallier::new(model, sites)));
         Self { observed_every: every.max(1), tallier, ..Self::default() }
     }
 
@@ -198,7 +198,7 @@ impl Archive {
             ChainState::Broadcast(broadcast) => {
                 let mut open = self.open(broadcast.chain, 0..broadcast.payloads.len());
                 open.retain(|&number| {
-                    // Its producer was down: there is none.
+                    // There is no item if its producer was down.
                     let Some(item) = broadcast.payloads[number as usize].item else { return false };
                     let finished = fabric.item(item).holders == fabric.node_count();
                     if finished {
@@ -217,7 +217,8 @@ impl Archive {
         &mut self,
         chain: &mut ChainState,
         fabric: &mut Fabric,
-        (cpus, now_ns): (&[CpuState], u64),
+        cpus: &[CpuState],
+        now_ns: u64,
         ending: Ending,
     ) {
         match chain {
@@ -253,20 +254,19 @@ impl Archive {
 
     /// `awaiting`: by node, whether the run ended while it was waiting for the block.
     fn close_block(&mut self, slots: &mut Slots, ix: BlockIx, fabric: &mut Fabric, awaiting: &[bool]) {
-        let chain = Chronicle { slots, fabric };
-        let story = chain.tell(ix);
+        let chain = BlockReader { slots, fabric };
+        let trace = chain.trace(ix);
         let record = chain.record(ix);
-        let (slot, nodes) = (record.slot, story.arrivals.len());
+        let (slot, nodes) = (record.slot, trace.arrivals.len());
         let execution_ns = median_duration_ns(&slots.ledger.get(ix).durations_ns, fabric);
         self.execution_ns.insert((record.chain, slot, record.proposer), execution_ns);
         let row = |node: usize| NodeBlockRecord {
             censored: awaiting.get(node) == Some(&true),
-            ..chain.node_record(ix, &story, node)
+            ..chain.node_record(ix, &trace, node)
         };
-        // A block whose proposer failed while building it never was.
+        // A block whose proposer failed while building it is not recorded.
         if !slots.was_abandoned(fabric, ix) {
-            let mut finals =
-                Finals { chronicle: &chain, stories: SortedMap::new(), spreads: SortedMap::new() };
+            let mut finals = Finals { reader: &chain, traces: SortedMap::new(), spreads: SortedMap::new() };
             let observed = self.observed(slot, nodes).map(|node| NodeBlockRecord {
                 to_final: finals.final_breakdown(ix, NodeId(node as u32)),
                 ..row(node)
@@ -283,7 +283,7 @@ impl Archive {
             let nodes = (0..views.len()).filter(|n| views[*n].verified_ns == 0).map(|n| NodeId(n as u32));
             slots.note_lacking(ix, nodes.filter(|n| may_lack || fabric.may_have_missed(*n)));
         }
-        // What is final but not executed tells a user nothing yet.
+        // A final block confirms nothing to a user until it is executed.
         let counts = slots.may_count(ix);
         let known_ns = |v: &View| match (v.verified_ns, v.final_ns) {
             _ if !counts => 0,
@@ -293,7 +293,7 @@ impl Archive {
         let times = |node: NodeId| views.get(node.index()).map_or([0; 2], |v| [v.verified_ns, known_ns(v)]);
         let loses_blocks = slots.loses_blocks;
         let absent = |node: NodeId| loses_blocks || fabric.may_have_missed(node);
-        // Somebody may still build on the state before payloads that did not count.
+        // A proposer may still build on the state before missed payloads.
         let later = slots.ledger.handles().skip(ix.index());
         let oldest = later.map(|later| slots.ledger.get(later).built_on).min().unwrap_or(ix);
         if let Some(users) = slots.source.users_mut() {
@@ -309,14 +309,19 @@ impl Archive {
             fabric.spare_arrivals(arrivals);
         }
         let first = &mut self.open.entry(slots.chain).or_default().first_aggregate;
-        let is_done = |own: &&mut Aggregate| {
-            own.block == ix || slots.ledger.get(own.block).closed && own.slot + LATE_AGGREGATE_SLOTS < slot
+        let is_done = |aggregate: &&mut Aggregate| {
+            aggregate.block == ix
+                || slots.ledger.get(aggregate.block).closed && aggregate.slot + LATE_AGGREGATE_SLOTS < slot
         };
-        for item in slots.aggregates[*first..].iter_mut().filter(is_done).filter_map(|own| own.item.take()) {
+        for item in slots.aggregates[*first..]
+            .iter_mut()
+            .filter(is_done)
+            .filter_map(|aggregate| aggregate.item.take())
+        {
             let arrivals = fabric.take_arrivals(item);
             fabric.spare_arrivals(arrivals);
         }
-        *first += slots.aggregates[*first..].iter().take_while(|own| own.item.is_none()).count();
+        *first += slots.aggregates[*first..].iter().take_while(|aggregate| aggregate.item.is_none()).count();
     }
 
     fn close_payload(
@@ -399,13 +404,13 @@ impl Archive {
 }
 
 /// Reads one chain's open blocks.
-struct Chronicle<'a> {
+struct BlockReader<'a> {
     slots: &'a Slots,
     fabric: &'a Fabric,
 }
 
-/// A block's way to every node.
-struct Story<'a> {
+/// A block's path to every node, with the breakdown of its times.
+struct BlockTrace<'a> {
     /// By node: when it had all transactions.
     arrivals: Cow<'a, [Arrival]>,
     spread: Spread,
@@ -415,7 +420,7 @@ struct Story<'a> {
     accepted: Option<Vec<Option<Breakdown>>>,
 }
 
-impl Story<'_> {
+impl BlockTrace<'_> {
     /// From the slot's start until a node could vote for the block.
     fn accepted(&self, node: usize) -> Option<Breakdown> {
         self.accepted.as_ref().unwrap_or(&self.verified).get(node).copied().flatten()
@@ -453,12 +458,12 @@ impl Holding for Executed<'_> {
     }
 }
 
-impl<'a> Chronicle<'a> {
+impl<'a> BlockReader<'a> {
     fn slot_start_ns(&self, ix: BlockIx) -> u64 {
         self.slots.ledger.get(ix).block.header.slot_start_ns
     }
 
-    /// Replaces the way of a block's last slice by that of the slice which each node got last. `before` is what came before publication.
+    /// Replaces the path of a block's last slice by that of the slice which each node got last. `before` is what came before publication.
     fn with_slices(&self, ix: BlockIx, mut spread: Spread, before: impl Fn(u64) -> Breakdown) -> Spread {
         let (slices, source, mut ways) =
             (self.slots.slices(), self.slots.ledger.get(ix).source(), SortedMap::new());
@@ -477,13 +482,13 @@ impl<'a> Chronicle<'a> {
         spread
     }
 
-    /// The way of a block to every node.
-    fn tell(&self, ix: BlockIx) -> Story<'a> {
+    /// Traces a block's path to every node.
+    fn trace(&self, ix: BlockIx) -> BlockTrace<'a> {
         let whole = self.slots.arrivals(self.fabric, ix);
         let block = self.slots.ledger.get(ix);
         let Some(item) = block.item.filter(|item| !self.fabric.items().arrivals(*item).is_empty()) else {
             let spread = Spread { arrived: Vec::new(), hops: Vec::new() };
-            return Story { arrivals: whole, spread, verified: Vec::new(), accepted: None };
+            return BlockTrace { arrivals: whole, spread, verified: Vec::new(), accepted: None };
         };
         let arrivals = self.fabric.items().arrivals(item);
         let before = |published_ns: u64| {
@@ -508,10 +513,10 @@ impl<'a> Chronicle<'a> {
             (self.with_slices(ix, spread, before), &*whole)
         };
         let accepted = (!block.accepted_ns.is_empty())
-            .then(|| self.until(&executed, (&spread, arrivals), |n| block.accepted_ns[n]));
+            .then(|| self.until(&executed, &spread, arrivals, |n| block.accepted_ns[n]));
         let Some((payload, item)) = block.payload.and_then(|payload| Some((payload, payload.item?))) else {
-            let verified = self.until(&executed, (&spread, arrivals), |n| block.views[n].verified_ns);
-            return Story { arrivals: whole, spread, verified, accepted };
+            let verified = self.until(&executed, &spread, arrivals, |n| block.views[n].verified_ns);
+            return BlockTrace { arrivals: whole, spread, verified, accepted };
         };
         // Its builder kept it until then.
         let mut at_builder = Breakdown::default();
@@ -519,15 +524,16 @@ impl<'a> Chronicle<'a> {
         let arrivals = self.fabric.items().arrivals(item);
         let spread = follow(self.fabric, item, arrivals, payload.builder, at_builder, &Checked);
         let spread = self.with_slices(ix, spread, |_| at_builder);
-        let verified = self.until(&executed, (&spread, &whole), |n| block.views[n].verified_ns);
-        Story { arrivals: whole, spread, verified, accepted }
+        let verified = self.until(&executed, &spread, &whole, |n| block.views[n].verified_ns);
+        BlockTrace { arrivals: whole, spread, verified, accepted }
     }
 
     /// From the slot's start until what happened at `at_ns` at each node, once `spread` had got there.
     fn until(
         &self,
         executed: &Executed<'_>,
-        (spread, arrivals): (&Spread, &[Arrival]),
+        spread: &Spread,
+        arrivals: &[Arrival],
         at_ns: impl Fn(usize) -> u64,
     ) -> Vec<Option<Breakdown>> {
         let parts = |n: usize| {
@@ -620,10 +626,10 @@ impl<'a> Chronicle<'a> {
     }
 
     /// A block at a node, without the causes of finality.
-    fn node_record(&self, ix: BlockIx, story: &Story<'_>, n: usize) -> NodeBlockRecord {
-        let (block, arrival) = (self.slots.ledger.get(ix), &story.arrivals[n]);
-        let (arrived, view) = (story.spread.arrived[n], block.views[n]);
-        let own = |part: Part| match (story.verified[n], arrived) {
+    fn node_record(&self, ix: BlockIx, trace: &BlockTrace<'_>, n: usize) -> NodeBlockRecord {
+        let (block, arrival) = (self.slots.ledger.get(ix), &trace.arrivals[n]);
+        let (arrived, view) = (trace.spread.arrived[n], block.views[n]);
+        let after_arrival_ns = |part: Part| match (trace.verified[n], arrived) {
             (Some(verified), Some(arrived)) => verified.get(part) - arrived.get(part),
             _ => 0,
         };
@@ -635,13 +641,13 @@ impl<'a> Chronicle<'a> {
             verified_ns: (view.verified_ns > 0).then_some(view.verified_ns),
             final_ns: (view.final_ns > 0).then_some(view.final_ns),
             sender: sender(arrival, n, block.source()),
-            hops: story.spread.hops[n],
-            executing_ns: own(Part::Execution),
-            offline_ns: own(Part::Offline),
-            blobs_ns: own(Part::Protocol),
+            hops: trace.spread.hops[n],
+            executing_ns: after_arrival_ns(Part::Execution),
+            offline_ns: after_arrival_ns(Part::Offline),
+            blobs_ns: after_arrival_ns(Part::Protocol),
             late_ns: None,
             censored: false,
-            to_verified: story.verified[n].or(arrived).unwrap_or_default(),
+            to_verified: trace.verified[n].or(arrived).unwrap_or_default(),
             to_final: None,
         }
     }
@@ -649,9 +655,9 @@ impl<'a> Chronicle<'a> {
 
 /// An open block at every node as far as it got, without the causes of finality.
 pub fn so_far(slots: &Slots, fabric: &Fabric, ix: BlockIx) -> Vec<NodeBlockRecord> {
-    let chronicle = Chronicle { slots, fabric };
-    let story = chronicle.tell(ix);
-    (0..story.arrivals.len()).map(|node| chronicle.node_record(ix, &story, node)).collect()
+    let reader = BlockReader { slots, fabric };
+    let trace = reader.trace(ix);
+    (0..trace.arrivals.len()).map(|node| reader.node_record(ix, &trace, node)).collect()
 }
 
 /// A closed block at a node, as a snapshot shows it.
@@ -671,40 +677,40 @@ fn sender(arrival: &Arrival, node: usize, producer: NodeId) -> Option<u32> {
     (arrival.delivered_ns > 0 && node != producer.index()).then(|| arrival.from().0)
 }
 
-/// Chains of causes to finality; the ways of blocks and aggregates are followed once.
+/// Causal chains to finality; the path of each block and aggregate is traced once.
 struct Finals<'a> {
-    chronicle: &'a Chronicle<'a>,
-    stories: SortedMap<BlockIx, Story<'a>>,
+    reader: &'a BlockReader<'a>,
+    traces: SortedMap<BlockIx, BlockTrace<'a>>,
     spreads: SortedMap<u32, Option<Spread>>,
 }
 
 impl Finals<'_> {
     /// From the start of the block's slot until it was final at the node.
     fn final_breakdown(&mut self, ix: BlockIx, node: NodeId) -> Option<Breakdown> {
-        let view = *self.chronicle.slots.ledger.get(ix).views.get(node.index())?;
+        let view = *self.reader.slots.ledger.get(ix).views.get(node.index())?;
         if view.final_ns == 0 {
             return None;
         }
         let by = BlockIx(view.closing_block);
         let mut breakdown = match view.closing_aggregate.checked_sub(1) {
-            None => self.story(by).accepted(node.index())?,
+            None => self.trace(by).accepted(node.index())?,
             Some(aggregate) => {
                 let spread = self.aggregate(aggregate)?;
                 spread.arrived[node.index()]?
             }
         };
         // A block that only a descendant made final waited for that one's slot.
-        let chronicle = self.chronicle;
-        breakdown.add(Part::Protocol, chronicle.slot_start_ns(by) - chronicle.slot_start_ns(ix));
+        let reader = self.reader;
+        breakdown.add(Part::Protocol, reader.slot_start_ns(by) - reader.slot_start_ns(ix));
         // The votes of an extension are not followed one by one.
-        let total_ns = view.final_ns - chronicle.slot_start_ns(ix);
+        let total_ns = view.final_ns - reader.slot_start_ns(ix);
         breakdown.add(Part::Aggregation, total_ns.saturating_sub(breakdown.total_ns()));
         Some(breakdown)
     }
 
-    fn story(&mut self, ix: BlockIx) -> &Story<'_> {
-        let chronicle = self.chronicle;
-        self.stories.entry(ix).or_insert_with(|| chronicle.tell(ix))
+    fn trace(&mut self, ix: BlockIx) -> &BlockTrace<'_> {
+        let reader = self.reader;
+        self.traces.entry(ix).or_insert_with(|| reader.trace(ix))
     }
 
     fn aggregate(&mut self, number: u32) -> Option<&Spread> {
@@ -716,22 +722,19 @@ impl Finals<'_> {
     }
 
     fn follow_aggregate(&mut self, number: u32) -> Option<Spread> {
-        let chronicle = self.chronicle;
-        let (slots, fabric) = (chronicle.slots, chronicle.fabric);
+        let reader = self.reader;
+        let (slots, fabric) = (reader.slots, reader.fabric);
         let aggregate = slots.aggregates[number as usize];
         let item = aggregate.item?;
         let mut base = Breakdown::default();
         match aggregate.trigger {
             Trigger::Deadline => {
-                base.add(
-                    Part::Aggregation,
-                    aggregate.published_ns - chronicle.slot_start_ns(aggregate.block),
-                );
+                base.add(Part::Aggregation, aggregate.published_ns - reader.slot_start_ns(aggregate.block));
             }
             Trigger::Quorum(vote) => {
                 let vote = slots.vote_of(vote)?;
                 let voter = vote.voter.index();
-                base = self.story(vote.block).accepted(voter)?;
+                base = self.trace(vote.block).accepted(voter)?;
                 let accepted_ns = slots.ledger.accepted_ns(vote.block, vote.voter);
                 base.add(Part::VoteWait, vote.cast_ns - accepted_ns);
                 let mut ready_ns = vote.cast_ns;
@@ -756,7 +759,7 @@ pub(super) fn quantiles(times: &mut [u64], nodes: u32) -> [Option<u64>; 4] {
     })
 }
 
-/// Of durations by cost class, the one at the median node, ns.
+/// The duration at the median node, given durations by cost class, ns.
 pub(super) fn median_duration_ns(by_class_ns: &[u64], fabric: &Fabric) -> u64 {
     let mut classes: Vec<(u64, u32)> = by_class_ns.iter().map(|ns| (*ns, 0)).collect();
     for node in (0..fabric.node_count()).map(NodeId) {

@@ -1,4 +1,4 @@
-//! From a plan to a world: places nodes, builds the graph, the links and the chains.
+//! Builds a world from a model: places nodes, and builds the graph, the links and the chains.
 
 mod beacon;
 mod custody;
@@ -48,56 +48,57 @@ use crate::workload::users::{Users, UsersSetup};
 use parallel_evm::{Engine, Executor};
 use std::sync::Arc;
 
-/// Builds the world of a plan.
+/// Builds the world of a model.
 pub fn assemble<D: Dissemination>(
-    plan: &Model,
+    model: &Model,
     resources: &Resources,
     protocol: impl FnOnce(&Fabric) -> D,
 ) -> Result<World<D>, SetupError> {
-    plan.check().map_err(SetupError::Plan)?;
-    let count = plan.nodes.count;
-    let machines = Machines::place(plan, place(plan)?).map_err(SetupError::Plan)?;
+    model.check().map_err(SetupError::Plan)?;
+    let count = model.nodes.count;
+    let machines = Machines::place(model, place(model)?).map_err(SetupError::Plan)?;
     let placement = &machines.placement[..count as usize];
-    let topology = super::graph::build(plan)?;
+    let topology = super::graph::build(model)?;
     let latency =
-        LatencyModel::new(&plan.network.latency, plan.network.latency_scale_ppm, &plan.network.jitter)?;
-    let mut network = plan.network.clone();
+        LatencyModel::new(&model.network.latency, model.network.latency_scale_ppm, &model.network.jitter)?;
+    let mut network = model.network.clone();
     if !network.connections.is_plain() {
-        network.connections.background_bps += plan.chains.iter().map(pool_bps).sum::<u64>();
+        network.connections.background_bps += model.chains.iter().map(pool_bps).sum::<u64>();
     }
     // Where nothing is forwarded, no timer waits for a validation.
-    if let Some(transport) = network.transport.as_mut().filter(|_| plan.network.skips_neighbours()) {
+    if let Some(transport) = network.transport.as_mut().filter(|_| model.network.skips_neighbours()) {
         transport.validation_ns_per_mb = 0;
     }
-    let gross: Vec<_> = plan.nodes.hardware.iter().map(|(class, _)| gross_rates(class, &network)).collect();
-    let stakes = machines.stakes(plan);
+    let gross: Vec<_> = model.nodes.hardware.iter().map(|(class, _)| gross_rates(class, &network)).collect();
+    let stakes = machines.stakes(model);
     let committees: Vec<_> = (0..)
-        .zip(&plan.chains)
-        .map(|(index, chain)| beacon::Committees::of(plan, (index, chain), &stakes, placement))
+        .zip(&model.chains)
+        .map(|(index, chain)| beacon::Committees::of(model, index, chain, &stakes, placement))
         .collect();
-    let (first_subnets, subnets) = custody::subnets(plan, &topology, (&stakes, placement), &committees);
+    let (first_subnets, subnets) = custody::subnets(model, &topology, &stakes, placement, &committees);
     let fabric = Fabric::new(
-        plan.seed,
+        model.seed,
         Arc::new(topology),
         Arc::new(latency),
         gross.iter().map(|rates| rates.left_by(&network.connections)).collect(),
         &machines.placement,
-        if plan.needs_one_partition().is_some() { 1 } else { plan.run.partitions },
+        if model.needs_one_partition().is_some() { 1 } else { model.run.partitions },
     );
     let fabric = fabric.with_outsiders(machines.placement.len() as u32 - count);
     let stakes: Arc<[u64]> = stakes.into();
-    let fabric =
-        fabric.with_stakes(Arc::clone(&stakes)).with_labels(class_labels(&plan.nodes), machines.roles(plan));
-    let fabric = fabric.with_sharing(plan.network.links, network.transport, plan.network.connections);
+    let fabric = fabric
+        .with_stakes(Arc::clone(&stakes))
+        .with_labels(class_labels(&model.nodes), machines.roles(model));
+    let fabric = fabric.with_sharing(model.network.links, network.transport, model.network.connections);
     let fabric = fabric.with_gross_rates(gross, network.connections);
-    let fabric = fabric.with_sharing_tolerance(plan.network.sharing_tolerance_ppm);
-    let fabric = fabric.counting_redundant(plan.network.counts_redundant).with_subnets(subnets);
-    let hardware: Vec<_> = plan.nodes.hardware.iter().map(|(class, _)| class).collect();
-    let fabric = fabric.with_hosts(&plan.host, &hardware);
-    let start = economy::start(plan);
+    let fabric = fabric.with_sharing_tolerance(model.network.sharing_tolerance_ppm);
+    let fabric = fabric.counting_redundant(model.network.counts_redundant).with_subnets(subnets);
+    let hardware: Vec<_> = model.nodes.hardware.iter().map(|(class, _)| class).collect();
+    let fabric = fabric.with_hosts(&model.host, &hardware);
+    let start = economy::start(model);
     let builder = Builder {
         economy: start.as_ref(),
-        plan,
+        model,
         resources,
         placement,
         machines: &machines,
@@ -107,19 +108,19 @@ pub fn assemble<D: Dissemination>(
     };
     let mut chains = Vec::new();
     let mut end = 0;
-    for (index, chain) in plan.chains.iter().enumerate() {
+    for (index, chain) in model.chains.iter().enumerate() {
         let (state, chain_end) = builder.chain(index as u32, chain)?;
         chains.push(state);
         end = end.max(chain_end);
     }
-    for (index, fleet) in plan.rollups.iter().enumerate() {
-        let state = builder.fleet((plan.chains.len() + index) as u32, fleet, &mut chains)?;
+    for (index, fleet) in model.rollups.iter().enumerate() {
+        let state = builder.fleet((model.chains.len() + index) as u32, fleet, &mut chains)?;
         chains.push(ChainState::Fleet(state));
-        let l1 = &plan.chains[fleet.l1 as usize];
+        let l1 = &model.chains[fleet.l1 as usize];
         if !l1.consensus.keeps_time() {
             // The drain time of a fast L1 is too short for the last users to be confirmed.
-            let last_ns = l1.consensus.interval_ns() * u64::from(plan.last_slot_of(l1));
-            let bridges = plan.economy.iter().flat_map(|economy| &economy.bridges);
+            let last_ns = l1.consensus.interval_ns() * u64::from(model.last_slot_of(l1));
+            let bridges = model.economy.iter().flat_map(|economy| &economy.bridges);
             let bridged_ns = bridges
                 .map(|bridge| bridge.delay_ns.min(last_ns) + 2 * fleet.rules.block_ns)
                 .max()
@@ -128,24 +129,24 @@ pub fn assemble<D: Dissemination>(
         }
     }
     let l1_venue =
-        plan.l1_venue().map(|venue| builder.fleet(chains.len() as u32, &venue, &mut chains)).transpose()?;
+        model.l1_venue().map(|venue| builder.fleet(chains.len() as u32, &venue, &mut chains)).transpose()?;
     let economy = builder.economy(&chains, l1_venue.as_deref())?;
-    let check_ns = match plan.network.forward_rule() {
+    let check_ns = match model.network.forward_rule() {
         ForwardRule::AfterHeaderCheck { check_ns } => check_ns,
         ForwardRule::AfterExecution => 0,
     };
-    let archive = Archive::new(plan, &fabric);
+    let archive = Archive::new(model, &fabric);
     let gossip = protocol(&fabric);
-    for intervention in &plan.interventions {
-        intervention.change.check(plan)?;
+    for intervention in &model.interventions {
+        intervention.change.check(model)?;
     }
-    let changing = (Levers::new(plan), Timeline::new(plan.interventions.clone()));
+    let changing = (Levers::new(model), Timeline::new(model.interventions.clone()));
     Ok(World::new(
         fabric,
         gossip,
         (chains, l1_venue, economy),
         check_ns,
-        (Horizon::new(plan, SimTime(end)), super::meter::Meter::new(plan)),
+        (Horizon::new(model, SimTime(end)), super::meter::Meter::new(model)),
         archive,
         stakes,
         changing,
@@ -156,9 +157,9 @@ fn gross_rates(class: &HardwareClass, network: &NetworkModel) -> LinkRates {
     LinkRates { up_bps: class.up_bps, down_bps: class.down_bps }.scaled(network.bandwidth_scale_ppm)
 }
 
-/// What others' blobs cost on every line before they are in a block: everybody has their transactions.
+/// The bandwidth that others' blobs take on every link before they are in a block, because all nodes get their transactions.
 fn pool_bps(chain: &ChainModel) -> u64 {
-    let is_simulated = chain.beacon.as_ref().is_some_and(|own| own.blob_pool.is_some());
+    let is_simulated = chain.beacon.as_ref().is_some_and(|beacon| beacon.blob_pool.is_some());
     chain
         .blobs
         .as_ref()
@@ -168,7 +169,7 @@ fn pool_bps(chain: &ChainModel) -> u64 {
 
 struct Builder<'a> {
     economy: Option<&'a (Vec<Venue>, Start)>,
-    plan: &'a Model,
+    model: &'a Model,
     resources: &'a Resources,
     placement: &'a [(u16, u16)],
     machines: &'a Machines,
@@ -181,24 +182,24 @@ struct Builder<'a> {
 impl Builder<'_> {
     /// A chain and when it ends, ns.
     fn chain(&self, index: u32, chain: &ChainModel) -> Result<(ChainState, u64), SetupError> {
-        let plan = self.plan;
-        let count = plan.nodes.count;
-        let run = plan.slots_of(chain);
+        let model = self.model;
+        let count = model.nodes.count;
+        let run = model.slots_of(chain);
         match &chain.consensus {
             ConsensusPlan::Broadcast(broadcast) => {
-                let schedule = Schedule::new(plan.seed, index, self.stakes, 1);
+                let schedule = Schedule::new(model.seed, index, self.stakes, 1);
                 let causes = self.resources.causes;
                 let state =
-                    Broadcast::new(index, broadcast.clone(), &schedule, plan.seed, count, run, causes);
+                    Broadcast::new(index, broadcast.clone(), &schedule, model.seed, count, run, causes);
                 let end = state.last_ns() + broadcast.drain_ns();
                 Ok((ChainState::Broadcast(Box::new(state)), end))
             }
             consensus => {
                 let clock = consensus.clock();
-                let schedule = Schedule::new(plan.seed, index, self.stakes, clock.committees);
+                let schedule = Schedule::new(model.seed, index, self.stakes, clock.committees);
                 let schedule = self.with_proposers(chain, schedule.measured_from(run.0 + 1))?;
-                let replayed = chain.beacon.as_ref().and_then(|own| own.replayed());
-                let schedule = schedule.replaying(replayed.map_or(&[], |own| &own.rows));
+                let replayed = chain.beacon.as_ref().and_then(|beacon| beacon.replayed());
+                let schedule = schedule.replaying(replayed.map_or(&[], |replay| &replay.rows));
                 let rules = chain.voting.clone().unwrap_or_default();
                 let schedule = schedule.with_windows(rules.window, rules.rotates);
                 let last_slot = run.0 + run.1;
@@ -207,16 +208,16 @@ impl Builder<'_> {
                 source.set_room(chain.block_limits().room());
                 let given_fees_wei = source.given_base_fees_wei();
                 let ledger = Ledger::new(genesis_block(index, chain), count);
-                let forward = plan.network.forward_rule();
+                let forward = model.network.forward_rule();
                 let payloads = clock.payload.clone().map(|payload| {
-                    let builders = self.machines.payload_builders(plan, index);
+                    let builders = self.machines.payload_builders(model, index);
                     Payloads::new(payload, builders)
                 });
                 let protocol = match consensus {
-                    ConsensusPlan::External(own) => Protocol::External(
-                        registry::consensus(&own.extension, count).map_err(SetupError::Plan)?.0,
+                    ConsensusPlan::External(external) => Protocol::External(
+                        registry::consensus(&external.extension, count).map_err(SetupError::Plan)?.0,
                     ),
-                    ConsensusPlan::Bft(own) => Protocol::voting(own.clone(), rules),
+                    ConsensusPlan::Bft(bft) => Protocol::voting(bft.clone(), rules),
                     built_in => Protocol::new(built_in).unwrap_or_default(),
                 };
                 let mut state = Chain::new(index, clock, forward, schedule, ledger, source, count, run)
@@ -224,8 +225,11 @@ impl Builder<'_> {
                     .with_payloads(payloads)
                     .with_protocol(protocol);
                 let [first_subnet, _] = self.first_subnets[index as usize];
-                let gas_market =
-                    if let FeeMarketPlan::Eip1559(own) = chain.fee_market { own } else { Default::default() };
+                let gas_market = if let FeeMarketPlan::Eip1559(market) = chain.fee_market {
+                    market
+                } else {
+                    Default::default()
+                };
                 let offers = |blobs| {
                     Offers::new(blobs)
                         .with_subnets_from(first_subnet)
@@ -235,8 +239,8 @@ impl Builder<'_> {
                 self.add_beacon(chain, &mut state);
                 self.add_building(chain, &mut state);
                 let [.., provers] = &self.machines.services[index as usize];
-                path::add(plan, chain, provers, &mut state).map_err(SetupError::Plan)?;
-                if super::block_limits::has_message_limit(plan, chain) {
+                path::add(model, chain, provers, &mut state).map_err(SetupError::Plan)?;
+                if super::block_limits::has_message_limit(model, chain) {
                     state.cap_payloads();
                 }
                 Ok((ChainState::Blocks(Box::new(state)), end))
@@ -245,21 +249,21 @@ impl Builder<'_> {
     }
 
     fn add_building(&self, chain: &ChainModel, state: &mut Chain) {
-        let (plan, index) = (self.plan, state.chain);
+        let (model, index) = (self.model, state.chain);
         let opaque = match chain.workload {
-            WorkloadPlan::Opaque(own) => Some(Opaque::new(
-                own,
-                plan.seed ^ u64::from(index) << 32,
+            WorkloadPlan::Opaque(workload) => Some(Opaque::new(
+                workload,
+                model.seed ^ u64::from(index) << 32,
                 chain.block_limits().room(),
                 state.voters(),
             )),
             _ => None,
         };
-        state.set_building(&chain.building, self.machines.payload_builders(plan, index), opaque);
+        state.set_building(&chain.building, self.machines.payload_builders(model, index), opaque);
         if chain.voting.as_ref().is_some_and(|rules| rules.streams) {
             state.publication.stream = SimDuration(chain.consensus.interval_ns());
         }
-        state.loses_blocks = plan.network.loses_blocks(chain.consensus.contents_topic(), &plan.host);
+        state.loses_blocks = model.network.loses_blocks(chain.consensus.contents_topic(), &model.host);
     }
 
     /// How the host executes blocks, which changes no result.
@@ -276,27 +280,27 @@ impl Builder<'_> {
         last_slot: u32,
         schedule: &Schedule,
     ) -> Result<Source, SetupError> {
-        let pricing = self.plan.nodes.pricing(&chain.execution, &chain.used_state())?;
+        let pricing = self.model.nodes.pricing(&chain.execution, &chain.used_state())?;
         let engine = Executor::new(self.engine()).with_programs(chain.has_programs());
         let executor = BlockExecutor::new(engine, Arc::clone(&self.resources.executions));
         let executor = executor.with_access_lists(chain.has_access_lists()).with_fork(chain.limits.fork);
         match &chain.workload {
             WorkloadPlan::Empty | WorkloadPlan::Opaque(_) => Ok(Source::Empty(Box::new(pricing))),
-            WorkloadPlan::External(own) => {
-                let workload = registry::workload(own).map_err(SetupError::Plan)?;
+            WorkloadPlan::External(extension) => {
+                let workload = registry::workload(extension).map_err(SetupError::Plan)?;
                 let source =
-                    External::new(workload, self.plan.seed, chain.initial_base_fee_wei, executor, pricing);
+                    External::new(workload, self.model.seed, chain.initial_base_fee_wei, executor, pricing);
                 Ok(Source::External(Box::new(source)))
             }
             WorkloadPlan::Fill(fill) => {
                 let kind = match fill {
                     FillPlan::Worst => {
-                        super::worst::search((self.plan, chain), self.resources, &executor, &pricing)?
+                        super::worst::search(self.model, chain, self.resources, &executor, &pricing)?
                     }
                     kind => *kind,
                 };
                 let fill = Fill::new(kind, chain.initial_base_fee_wei, executor, pricing);
-                let fill = fill.with_seed(self.plan.seed ^ u64::from(index) << 32);
+                let fill = fill.with_seed(self.model.seed ^ u64::from(index) << 32);
                 Ok(Source::Fill(Box::new(fill.sharing(&self.resources.recorded))))
             }
             WorkloadPlan::Blocks(blocks) | WorkloadPlan::Fused(blocks) if blocks.files.is_empty() => {
@@ -313,14 +317,14 @@ impl Builder<'_> {
             WorkloadPlan::Blocks(blocks) => {
                 let shared = &self.resources.recorded;
                 let recorded = Recorded::load(&blocks.files, shared, &executor, pricing)?;
-                if let Some((name, kind, found)) = recorded.first_beyond(chain.block_limits()) {
+                if let Some((name, kind, amount)) = recorded.first_beyond(chain.block_limits()) {
                     let (key, value) = chain.limit_setting(kind);
                     let unit = if kind == LimitKind::Size { "bytes" } else { "transactions" };
                     return Err(SetupError::Plan(format!(
                         "chain `{}`: the recorded block {name} has {} {unit}, and `{key}` is {value}; raise that \
                          limit, or use `Fused` to pack the transactions into valid blocks",
                         chain.name,
-                        thousands(found)
+                        thousands(amount)
                     )));
                 }
                 Ok(Source::Recorded(Box::new(recorded)))
@@ -333,12 +337,12 @@ impl Builder<'_> {
                 let pinned = self.resources.pinned.as_ref().and_then(|p| p.get(index as usize)).cloned();
                 let setup = UsersSetup {
                     plan: users.clone(),
-                    seed: self.plan.seed ^ u64::from(index) << 32,
+                    seed: self.model.seed ^ u64::from(index) << 32,
                     economy,
                     genesis,
                     executor,
                     pricing,
-                    rpcs: self.machines.rpc_nodes(self.plan, users),
+                    rpcs: self.machines.rpc_nodes(self.model, users),
                     schedule: schedule.clone(),
                     slot_ns,
                     last_slot,
@@ -348,7 +352,7 @@ impl Builder<'_> {
                     pinned,
                 };
                 let precedent = self.resources.economies.precedent(&whole, setup.seed);
-                let demand = chain.beacon.as_ref().and_then(|own| own.demand.as_ref());
+                let demand = chain.beacon.as_ref().and_then(|beacon| beacon.demand.as_ref());
                 Ok(Source::Users(Box::new(Users::new(setup).with_precedent(precedent).with_demand(demand))))
             }
         }
@@ -366,7 +370,7 @@ fn economy_plan(
             "the mix has calls of an application, and the plan has none".to_owned(),
         ));
     }
-    let application = application.map(|own| Deployed::of(own, users, site)).transpose();
+    let application = application.map(|application| Deployed::of(application, users, site)).transpose();
     let application = application.map_err(|error| SetupError::Plan(error.to_string()))?;
     Ok(EconomyPlan { users: users.clone(), fork: site.fork, fee: Default::default(), application })
 }
@@ -389,7 +393,7 @@ fn genesis_block(index: u32, chain: &ChainModel) -> Block {
 /// The base fee that users see before the first block.
 fn first_base_fee_wei(chain: &ChainModel) -> u64 {
     match &chain.fee_market {
-        FeeMarketPlan::Windows(own) if chain.workload.has_users() => own.floor_wei,
+        FeeMarketPlan::Windows(windows) if chain.workload.has_users() => windows.floor_wei,
         _ => chain.initial_base_fee_wei,
     }
 }

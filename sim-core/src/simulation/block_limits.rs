@@ -10,7 +10,7 @@ use crate::workload::Source;
 
 /// Enters the counts into the record's measurements.
 pub(super) fn count(chains: &[ChainState], record: &mut RunRecord) {
-    let plan = &record.model;
+    let model = &record.model;
     for (index, state) in chains.iter().enumerate() {
         let ChainState::Blocks(chain) = state else { continue };
         let Some(limiter) = chain.source.limiter() else { continue };
@@ -22,7 +22,7 @@ pub(super) fn count(chains: &[ChainState], record: &mut RunRecord) {
             Some(LimitedBlocks { blocks: gas.clone().count() as u64, gas_max: gas.max()? })
         });
         let large = measured.filter_map(|block| limiter.oversized(block.slot, block.proposer));
-        let messages = large.filter_map(|bytes| oversized_message(plan, index, bytes));
+        let messages = large.filter_map(|bytes| oversized_message(model, index, bytes));
         let blocks = messages.clone().count() as u64;
         let measurement = &mut record.measurements[index];
         measurement.oversized = messages.max().map(|bytes_max| OversizedBlocks { blocks, bytes_max });
@@ -34,18 +34,18 @@ pub(super) fn count(chains: &[ChainState], record: &mut RunRecord) {
 }
 
 /// Whether gossipsub's limit on messages applies to a chain. A scenario that allows blocks beyond it has lifted it.
-pub(super) fn has_message_limit(plan: &Model, chain: &ChainModel) -> bool {
+pub(super) fn has_message_limit(model: &Model, chain: &ChainModel) -> bool {
     chain.block_limits().size_bytes <= MESSAGE_BYTES_MAX
-        && matches!(plan.network.gossip_of_contents(&chain.consensus), GossipPlan::Gossipsub(_))
+        && matches!(model.network.gossip_of_contents(&chain.consensus), GossipPlan::Gossipsub(_))
 }
 
 /// The length of a block's largest message, if that exceeds a limit that applies to its chain.
-fn oversized_message(plan: &Model, chain: usize, bytes: PlainBytes) -> Option<u64> {
-    let chain = &plan.chains[chain];
+fn oversized_message(model: &Model, chain: usize, bytes: PlainBytes) -> Option<u64> {
+    let chain = &model.chains[chain];
     let payload = chain.consensus.slots().and_then(|slots| slots.payload.as_ref());
     let is_apart = payload.is_some_and(|payload| payload.access_list_apart)
         || chain.path.has_sidecar(SidecarContents::AccessList);
     bytes
         .oversized_message(is_apart, chain.building.slices.unwrap_or(1))
-        .filter(|_| has_message_limit(plan, chain))
+        .filter(|_| has_message_limit(model, chain))
 }

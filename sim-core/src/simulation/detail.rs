@@ -17,7 +17,7 @@ use crate::kernel::ids::NodeId;
 use crate::records::record::{Breakdown, NodeBlockRecord, Part};
 use std::borrow::Cow;
 
-/// Parts of a hop in the order in which they happen: at the sender, on the way, at the receiver.
+/// Parts of a hop in the order in which they happen: at the sender, in flight, at the receiver.
 const HOP: [Part; 14] = [
     Part::MissingParent,
     Part::CpuWait,
@@ -102,9 +102,9 @@ fn way<D: Dissemination>(
     let at = snapshot.focus?;
     let block = &snapshot.blocks[at];
     let records = records(world, request, snapshot)?;
-    let of = |node: u32| records.binary_search_by_key(&node, |r| r.node).ok().map(|i| &records[i]);
+    let record_of = |node: u32| records.binary_search_by_key(&node, |r| r.node).ok().map(|i| &records[i]);
     // What the node itself did after the block was there: offline, waiting for blobs or its cores, executing.
-    let own = |record: &NodeBlockRecord| {
+    let after_arrival = |record: &NodeBlockRecord| {
         let times = record.arrived_ns.zip(record.verified_ns).filter(|_| record.sender.is_some());
         let ns = times.map_or(0, |(arrived, verified)| verified.saturating_sub(arrived));
         let (offline, executing) = (record.offline_ns.min(ns), record.executing_ns.min(ns));
@@ -119,17 +119,17 @@ fn way<D: Dissemination>(
     };
     let to_arrived = |record: &NodeBlockRecord| {
         let mut parts = record.to_verified;
-        own(record).iter().for_each(|(part, ns)| parts.0[*part as usize] -= ns);
+        after_arrival(record).iter().for_each(|(part, ns)| parts.0[*part as usize] -= ns);
         parts
     };
-    let mut path = vec![of(node)?];
+    let mut path = vec![record_of(node)?];
     path[0].arrived_ns?;
     while let Some(sender) = path[path.len() - 1].sender {
-        // A node passes slices on before it has them all, so the senders of the last ones can form a cycle.
+        // A node forwards slices before it has them all, so the senders of the last ones can form a cycle.
         if path.len() == records.len() {
             return None;
         }
-        path.push(of(sender)?);
+        path.push(record_of(sender)?);
     }
     path.reverse();
     let mut clock_ns = block.slot_start_ns;
@@ -156,7 +156,7 @@ fn way<D: Dissemination>(
         }
         before = after;
     }
-    own(path[path.len() - 1]).into_iter().for_each(|(part, ns)| push(node, part, ns));
+    after_arrival(path[path.len() - 1]).into_iter().for_each(|(part, ns)| push(node, part, ns));
     Some(steps)
 }
 

@@ -1,4 +1,4 @@
-//! The digest of a finished run: everything that happened at every machine, and what came of it.
+//! The digest of a finished run: everything that happened at every machine, and the results.
 
 use super::world::World;
 use crate::execution::stages::Stages;
@@ -89,7 +89,9 @@ fn chains(fold: &mut DigestFold, record: &RunRecord) {
         absorb_times(fold, slot.attested_ns);
         absorb_times(
             fold,
-            slot.sightings.iter().flat_map(|own| [own.seen_ns, own.verified_ns, own.computed_ns]),
+            slot.sightings
+                .iter()
+                .flat_map(|sighting| [sighting.seen_ns, sighting.verified_ns, sighting.computed_ns]),
         );
     }
 }
@@ -113,38 +115,49 @@ fn rollup_transactions(fold: &mut DigestFold, record: &RunRecord) {
 
 /// Under a profile that follows the trie, work can change although another stage hides it.
 fn stages(fold: &mut DigestFold, stages: Option<Stages>) {
-    if let Some((stages, counts)) = stages.and_then(|own| Some((own, own.counts()?))) {
+    if let Some((stages, counts)) = stages.and_then(|stages| Some((stages, stages.counts()?))) {
         absorb(fold, stages.times_ns());
         absorb(fold, counts);
     }
 }
 
 fn rollups(fold: &mut DigestFold, rollups: &RollupsRecord) {
-    for own in &rollups.fleets {
+    for fleet in &rollups.fleets {
         absorb(
             fold,
-            [own.blocks, own.full_blocks, own.throttled_blocks, own.size_limited_blocks, own.execution_ns],
+            [
+                fleet.blocks,
+                fleet.full_blocks,
+                fleet.throttled_blocks,
+                fleet.size_limited_blocks,
+                fleet.execution_ns,
+            ],
         );
         // A user at the sequencer's own node sends no message, so no history has the time of that transaction.
-        absorb(fold, [own.queue_area as u64]);
-        stages(fold, own.sequencer_stages);
-        stages(fold, own.follower_stages);
+        absorb(fold, [fleet.queue_area as u64]);
+        stages(fold, fleet.sequencer_stages);
+        stages(fold, fleet.follower_stages);
         absorb_times(
             fold,
-            [own.sequencer_busy_ppm, own.follower_busy_ppm, own.follower_link_ppm, own.contention_ppm],
+            [
+                fleet.sequencer_busy_ppm,
+                fleet.follower_busy_ppm,
+                fleet.follower_link_ppm,
+                fleet.contention_ppm,
+            ],
         );
         absorb_times(
             fold,
-            [own.follower_lag_p95_ns, own.gas_limit, own.liquidity_parts_milli, own.provided_ppm],
+            [fleet.follower_lag_p95_ns, fleet.gas_limit, fleet.liquidity_parts_milli, fleet.provided_ppm],
         );
     }
-    for own in &rollups.batches {
-        absorb(fold, [own.rollup, own.number, own.slot.unwrap_or(0)].map(u64::from));
-        absorb(fold, [own.compressed_bytes, own.cost_wei as u64]);
+    for batch in &rollups.batches {
+        absorb(fold, [batch.rollup, batch.number, batch.slot.unwrap_or(0)].map(u64::from));
+        absorb(fold, [batch.compressed_bytes, batch.cost_wei as u64]);
     }
-    for own in &rollups.derivations {
-        absorb(fold, [own.rollup, own.number, own.node, own.slot].map(u64::from));
-        absorb_times(fold, [own.derived_ns]);
+    for derivation in &rollups.derivations {
+        absorb(fold, [derivation.rollup, derivation.number, derivation.node, derivation.slot].map(u64::from));
+        absorb_times(fold, [derivation.derived_ns]);
     }
     for trip in &rollups.trips {
         let outcome = trip.outcome.map_or(u64::MAX, |outcome| outcome as u64);
@@ -161,16 +174,29 @@ fn rollups(fold: &mut DigestFold, rollups: &RollupsRecord) {
 }
 
 fn economy(fold: &mut DigestFold, rollups: &RollupsRecord) {
-    for own in &rollups.equilibria {
-        absorb(fold, [own.residual.to_bits(), own.blob_fee_wei.to_bits(), own.second_start as u64]);
+    for equilibrium in &rollups.equilibria {
+        absorb(
+            fold,
+            [
+                equilibrium.residual.to_bits(),
+                equilibrium.blob_fee_wei.to_bits(),
+                equilibrium.second_start as u64,
+            ],
+        );
     }
     for venue in &rollups.venues {
         absorb(fold, [venue.queue_s, venue.revenue_wei_per_s, venue.cost_wei_per_s].map(f64::to_bits));
     }
-    for own in rollups.demand.iter().map(|own| &own.actions) {
-        absorb(fold, [own.begun, own.served, own.failed]);
-        let costs =
-            [own.gas_wei, own.data_wei, own.pool_fees_wei, own.impact_wei, own.bridge_wei, own.waiting_wei];
+    for actions in rollups.demand.iter().map(|demand| &demand.actions) {
+        absorb(fold, [actions.begun, actions.served, actions.failed]);
+        let costs = [
+            actions.gas_wei,
+            actions.data_wei,
+            actions.pool_fees_wei,
+            actions.impact_wei,
+            actions.bridge_wei,
+            actions.waiting_wei,
+        ];
         absorb(fold, costs.map(f64::to_bits));
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! A short run measures every venue. The [solver](crate::rollup::economy::solver) finds the steady state under these measurements,
 //! and the next run starts in that state, with the same random numbers. The *residual* is how far the state would move under the
-//! measurements of its own run. The plan therefore still determines the result, and sweeps, `find` and replications need to
+//! measurements of its own run. The model therefore still determines the result, and sweeps, `find` and replications need to
 //! know nothing of the iteration.
 //!
 //! A run whose users do not do what the solver expects is a result, which reports its departure.
@@ -34,16 +34,16 @@ use crate::scenario::plan::RunPlan;
 
 /// A run goes on this long after its users have stopped, so that their last transactions are confirmed, ns.
 const DRAIN_NS: u64 = 5_000_000_000;
-/// A few blocks of a fast L1 would show hardly any blocks of its rollups, so a slot of a run stands for at least so long, ns.
+/// A few blocks of a fast L1 would show hardly any blocks of its rollups, so a slot of a run stands for at least this long, ns.
 const SLOT_MIN_NS: u64 = 12_000_000_000;
 /// The events between two calls of the watcher.
-const EVENTS_PER_LOOK: u64 = 1_000;
+const EVENTS_PER_POLL: u64 = 1_000;
 /// The share of the largest venue in a concentrated start.
 const CONCENTRATED: f64 = 0.95;
 const NOT_FOUND: &str = "no equilibrium was found";
 const CANCELLED: &str = "the search for its equilibrium was cancelled";
 
-/// Is shown the iteration so far, and says whether it is to go on.
+/// A callback that receives the iteration so far, and returns whether to continue.
 pub(super) type GoOn<'a> = &'a mut dyn FnMut(&Iteration) -> bool;
 
 /// The model from which a world is assembled, if its economy asks for an equilibrium.
@@ -69,7 +69,7 @@ pub(super) fn solved(
         jump,
         backlog_s: backlog_s(&seen, &state),
     };
-    let expected_shares = Solver::new(&seen, search.plan).shares(&state);
+    let expected_shares = Solver::new(&seen, search.settings).shares(&state);
     let start =
         Start { solution: Some(Solution { record, other_shares, expected_shares }), ..Start::at(state) };
     Ok(Some((starting(model, start), search.iteration)))
@@ -96,7 +96,7 @@ fn starting(model: &Model, start: Start) -> Model {
 /// The equilibrium that a scenario leads to.
 #[derive(Clone)]
 struct Main {
-    plan: EquilibriumModel,
+    settings: EquilibriumModel,
     /// The scenario's start, with the appeals of the end.
     given: State,
     /// The measurements at even shares.
@@ -120,7 +120,7 @@ impl Converged {
 struct Search<'a> {
     model: &'a Model,
     resources: Resources,
-    plan: EquilibriumModel,
+    settings: EquilibriumModel,
     given: State,
     iteration: Iteration,
     /// Whether it follows the scenario's own start, whose steps are kept.
@@ -132,13 +132,13 @@ impl<'a> Search<'a> {
     /// `None` if the model asks for no equilibrium.
     fn new(model: &'a Model, resources: &Resources, go_on: GoOn<'a>) -> Result<Option<Self>, SetupError> {
         let venues = model.venues();
-        let Some(mut plan) = model.equilibrium().filter(|_| !venues.is_empty()) else { return Ok(None) };
-        plan.moves_liquidity &= venues[0].plan.market.is_some();
+        let Some(mut settings) = model.equilibrium().filter(|_| !venues.is_empty()) else { return Ok(None) };
+        settings.moves_liquidity &= venues[0].plan.market.is_some();
         if !model.chains[0].consensus.keeps_time() {
-            plan.blocks *= SLOT_MIN_NS.div_ceil(model.chains[0].consensus.interval_ns()) as u32;
+            settings.blocks *= SLOT_MIN_NS.div_ceil(model.chains[0].consensus.interval_ns()) as u32;
         }
-        let measured_ns = model.chains[0].consensus.interval_ns() * u64::from(plan.blocks - 1);
-        if model.economy.iter().any(|own| 2 * own.quote_ns > measured_ns) {
+        let measured_ns = model.chains[0].consensus.interval_ns() * u64::from(settings.blocks - 1);
+        if model.economy.iter().any(|economy| 2 * economy.quote_ns > measured_ns) {
             let problem = "the runs towards an equilibrium are too short for two quotes of each venue; lower `economy.quotes` or raise \
                        `economy.equilibrium.blocks`";
             return Err(SetupError::Plan(problem.to_owned()));
@@ -148,7 +148,7 @@ impl<'a> Search<'a> {
         let mut iteration =
             Iteration { venues: venues.iter().map(Venue::name).collect(), ..Iteration::default() };
         iteration.push(given.step(&[Group { class: 0, region: 0, weight: 1.0 }]));
-        Ok(Some(Self { model, resources, plan, given, iteration, is_main: true, go_on }))
+        Ok(Some(Self { model, resources, settings, given, iteration, is_main: true, go_on }))
     }
 
     fn main(&mut self, base: Option<&Main>) -> Result<Main, SetupError> {
@@ -167,7 +167,7 @@ impl<'a> Search<'a> {
     /// The state from which it is solved, and whether its appeals are fitted.
     fn start(&self, first: &Observed, base: Option<&Main>) -> (State, bool) {
         let start = base.map_or_else(|| self.given.clone(), |base| origin::start(self, &first.terms, base));
-        (start, self.plan.fits_appeal && !base.is_some_and(|base| base.plan.fits_appeal))
+        (start, self.settings.fits_appeal && !base.is_some_and(|base| base.settings.fits_appeal))
     }
 
     fn ending(&mut self, first: Observed, end: Converged) -> Main {
@@ -176,7 +176,7 @@ impl<'a> Search<'a> {
             .iter_mut()
             .zip(&end.state.venues)
             .for_each(|(given, solved)| given.appeal = solved.appeal);
-        Main { plan: self.plan, given: self.given.clone(), first, end }
+        Main { settings: self.settings, given: self.given.clone(), first, end }
     }
 
     fn run(&mut self, state: &State) -> Result<Observed, SetupError> {
@@ -184,7 +184,7 @@ impl<'a> Search<'a> {
     }
 
     fn measure(&mut self, mut model: Model) -> Result<Observed, SetupError> {
-        model.run = RunPlan { blocks: self.plan.blocks, warm_up: 0, partitions: 1 };
+        model.run = RunPlan { blocks: self.settings.blocks, warm_up: 0, partitions: 1 };
         model.interventions.clear();
         model
             .rollups
@@ -195,7 +195,7 @@ impl<'a> Search<'a> {
         let end = SimTime(l1.consensus.interval_ns() * u64::from(model.last_slot_of(l1)) + DRAIN_NS);
         let mut simulation = Simulation::with_resources(model, &self.resources)?;
         let failed = |error| SetupError::Plan(format!("a run towards the equilibrium failed: {error}"));
-        while !simulation.run_until(end, EVENTS_PER_LOOK).map_err(failed)? {
+        while !simulation.run_until(end, EVENTS_PER_POLL).map_err(failed)? {
             if !(self.go_on)(&self.iteration) {
                 return Err(SetupError::Plan(CANCELLED.to_owned()));
             }
@@ -207,11 +207,11 @@ impl<'a> Search<'a> {
     /// The given start, with these weights as the shares that can move.
     fn with_shares(&self, weights: &[f64]) -> State {
         let (mut state, total) = (self.given.clone(), weights.iter().sum::<f64>());
-        if self.plan.moves_funds {
+        if self.settings.moves_funds {
             state.funds = vec![weights.iter().map(|weight| weight / total).collect()];
         }
-        if self.plan.moves_liquidity {
-            state.venues.iter_mut().zip(weights).for_each(|(own, weight)| own.liquidity = weight / total);
+        if self.settings.moves_liquidity {
+            state.venues.iter_mut().zip(weights).for_each(|(venue, weight)| venue.liquidity = weight / total);
         }
         state
     }
@@ -224,15 +224,15 @@ impl<'a> Search<'a> {
         fits: bool,
     ) -> Result<Result<Converged, String>, SetupError> {
         let (tolerance, mut residuals, mut contradiction) =
-            (self.plan.tolerance_ppm as f64 / 1e6, Vec::new(), None);
+            (self.settings.tolerance_ppm as f64 / 1e6, Vec::new(), None);
         let (mut departing, mut last_backlog_s) = (None, None);
-        for iteration in 0..self.plan.iterations {
-            let mut watch = |own: &State| {
+        for iteration in 0..self.settings.iterations {
+            let mut watch = |state: &State| {
                 if self.is_main {
-                    self.iteration.push(own.step(&seen.terms.groups));
+                    self.iteration.push(state.step(&seen.terms.groups));
                 }
             };
-            let solver = Solver::new(&seen, self.plan);
+            let solver = Solver::new(&seen, self.settings);
             state = match if fits {
                 solver.fit(state, &mut watch)
             } else {
@@ -242,7 +242,7 @@ impl<'a> Search<'a> {
                 Err(why) => return Ok(Err(why)),
             };
             let fresh = seen.towards(&self.run(&state)?, 1.0);
-            let solver = Solver::new(&fresh, self.plan);
+            let solver = Solver::new(&fresh, self.settings);
             let residual =
                 solver.solve(state.clone()).map_or(f64::INFINITY, |next| solver.distance(&state, &next));
             contradiction = unmeasured(&fresh);
@@ -279,14 +279,14 @@ impl<'a> Search<'a> {
         main: &Converged,
     ) -> Result<(SecondStart, Option<OtherShares>), SetupError> {
         let count = self.given.venues.len();
-        if !self.plan.has_two_starts
+        if !self.settings.has_two_starts
             || main.has_backlog()
             || count == 1
-            || !(self.plan.moves_funds || self.plan.moves_liquidity)
+            || !(self.settings.moves_funds || self.settings.moves_liquidity)
         {
             return Ok((SecondStart::NotTried, None));
         }
-        let (solver, of_main) = (Solver::new(first, self.plan), Solver::new(&main.seen, self.plan));
+        let (solver, of_main) = (Solver::new(first, self.settings), Solver::new(&main.seen, self.settings));
         let rank = |at: usize| {
             let size = |state: &State| state.funds_on(at, &first.terms.groups) + state.venues[at].liquidity;
             (size(&main.state) * 10.0).round() * 10.0 + size(&self.given)
@@ -318,8 +318,11 @@ impl<'a> Search<'a> {
             Ok(other) if of_main.distance(&main.state, &other.state) <= DISTINCT => (SecondStart::Same, None),
             Ok(Converged { state, seen, .. }) => {
                 let served = seen.shares.iter().sum::<f64>().max(f64::MIN_POSITIVE);
-                let both =
-                    seen.shares.iter().zip(&state.venues).map(|(share, own)| [share / served, own.liquidity]);
+                let both = seen
+                    .shares
+                    .iter()
+                    .zip(&state.venues)
+                    .map(|(share, venue)| [share / served, venue.liquidity]);
                 (kind, Some(both.collect()))
             }
         })
@@ -347,7 +350,7 @@ fn backlog_s(seen: &Observed, state: &State) -> Option<f64> {
 fn not_converged(residuals: &[f64], tolerance: f64, backlog_s: Option<f64>) -> String {
     let listed: Vec<String> = residuals
         .iter()
-        .map(|own| if own.is_finite() { three_digits(*own) } else { "unbounded".to_owned() })
+        .map(|residual| if residual.is_finite() { three_digits(*residual) } else { "unbounded".to_owned() })
         .collect();
     let is_falling = residuals.windows(2).all(|pair| pair[1] < pair[0]);
     let (how, key) = if is_falling { ("has not converged", "iterations") } else { ("oscillates", "blocks") };

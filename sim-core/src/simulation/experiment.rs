@@ -20,7 +20,7 @@ use thiserror::Error;
 /// An experiment failed.
 #[derive(Debug, Error)]
 pub enum ExperimentError {
-    /// A plan cannot be turned into a simulation.
+    /// A model cannot be turned into a simulation.
     #[error("arm `{arm}`: {error}")]
     Setup {
         /// Name of the arm.
@@ -93,7 +93,7 @@ impl From<NonZeroUsize> for Hosting {
 /// Interval at which the monitor is polled, simulated ns.
 const SLICE_NS: u64 = 200_000_000;
 
-/// Whether two plans produce the same transactions, so that the contents of blocks can be shared.
+/// Whether two models produce the same transactions, so that the contents of blocks can be shared.
 pub fn same_contents(a: &Model, b: &Model) -> bool {
     let (a, b) = (a, b);
     let chains = a.chains.len() == b.chains.len()
@@ -101,7 +101,7 @@ pub fn same_contents(a: &Model, b: &Model) -> bool {
             x.workload == y.workload
                 && x.application == y.application
                 // What a generator returns depends on the blocks that its user has seen.
-                && !x.application.as_ref().is_some_and(|own| own.has_generators())
+                && !x.application.as_ref().is_some_and(|application| application.has_generators())
                 && x.limits == y.limits
                 && (&x.building, &x.voting) == (&y.building, &y.voting)
                 // What fits into a build time, and which batches have arrived, depends on the machines.
@@ -114,8 +114,8 @@ pub fn same_contents(a: &Model, b: &Model) -> bool {
                 && (x.workload.users().is_none() || same_slot_times(&x.consensus, &y.consensus))
                 && (x.workload.users().is_none() || same_demand(x, y))
         });
-    let contents = |plan: &Model| {
-        let changes = plan.interventions.iter().filter(|i| i.change.affects_contents());
+    let contents = |model: &Model| {
+        let changes = model.interventions.iter().filter(|i| i.change.affects_contents());
         changes.cloned().collect::<Vec<_>>()
     };
     // What a censor must include depends on the lists that reach it.
@@ -123,7 +123,7 @@ pub fn same_contents(a: &Model, b: &Model) -> bool {
     chains
         && !a.interventions.iter().any(censors)
         // The users of an economy react to the L1.
-        && [a, b].iter().flat_map(|plan| &plan.economy).all(|economy| economy.l1.is_none())
+        && [a, b].iter().flat_map(|model| &model.economy).all(|economy| economy.l1.is_none())
         && contents(a) == contents(b)
         && a.seed == b.seed
         && (a.run.blocks, a.run.warm_up) == (b.run.blocks, b.run.warm_up)
@@ -135,58 +135,67 @@ pub fn same_contents(a: &Model, b: &Model) -> bool {
         && (!matches!(a.nodes.stake, StakePlan::ByHardware(_)) || has_same_classes(&a.nodes, &b.nodes))
 }
 
-/// Whether the interventions of `a` that affect contents select the same nodes in both plans.
+/// Whether the interventions of `a` that affect contents select the same nodes in both models.
 fn selects_same_nodes(a: &Model, b: &Model) -> bool {
-    let changes = a.interventions.iter().map(|own| &own.change).filter(|change| change.affects_contents());
-    let scopes: Vec<Scope> = changes.filter_map(Change::scope).filter(|of| *of != Scope::All).collect();
+    let changes = a
+        .interventions
+        .iter()
+        .map(|intervention| &intervention.change)
+        .filter(|change| change.affects_contents());
+    let scopes: Vec<Scope> = changes.filter_map(Change::scope).filter(|scope| *scope != Scope::All).collect();
     scopes.is_empty() || {
         let [a, b] = [a, b].map(Population::of);
-        scopes.into_iter().all(|of| a.select(of) == b.select(of))
+        scopes.into_iter().all(|scope| a.select(scope) == b.select(scope))
     }
 }
 
 /// Whether slots start at the same times under both protocols. View start times depend on the network, so an arm that repeated
 /// the base's blocks would delay its own users.
 fn same_slot_times(a: &ConsensusPlan, b: &ConsensusPlan) -> bool {
-    let is_known = |plan: &ConsensusPlan| plan.keeps_time() || plan.confirmations().is_some();
+    let is_known = |consensus: &ConsensusPlan| consensus.keeps_time() || consensus.confirmations().is_some();
     is_known(a) && is_known(b) && a.interval_ns() == b.interval_ns()
 }
 
 /// Whether the same proposers have the same transactions to choose from.
 fn same_demand(a: &ChainModel, b: &ChainModel) -> bool {
     let key = |chain: &ChainModel| {
-        let publication = chain.beacon.as_ref().and_then(|own| own.publication.as_ref());
-        let demand = chain.beacon.as_ref().and_then(|own| own.demand.clone());
-        let relays = chain.beacon.as_ref().and_then(|own| own.relays.as_ref());
+        let publication = chain.beacon.as_ref().and_then(|beacon| beacon.publication.as_ref());
+        let demand = chain.beacon.as_ref().and_then(|beacon| beacon.demand.clone());
+        let relays = chain.beacon.as_ref().and_then(|beacon| beacon.relays.as_ref());
         let private = relays
-            .filter(|own| own.hidden_ppm() > 0)
-            .map(|own| (own.share_ppm, own.private_ppm, chain.path.validation.clone()));
-        let rows = chain.beacon.iter().filter_map(|own| own.replayed()).flat_map(|own| &own.rows);
+            .filter(|relays| relays.hidden_ppm() > 0)
+            .map(|relays| (relays.share_ppm, relays.private_ppm, chain.path.validation.clone()));
+        let rows = chain.beacon.iter().filter_map(|beacon| beacon.replayed()).flat_map(|replay| &replay.rows);
         let rows: Vec<_> = rows.map(|row| (row.published_ns.is_some(), row.is_relayed)).collect();
-        (demand, private, rows, publication.map_or((0, None), |own| (own.missed_ppm, own.region)))
+        (
+            demand,
+            private,
+            rows,
+            publication.map_or((0, None), |publication| (publication.missed_ppm, publication.region)),
+        )
     };
     key(a) == key(b)
 }
 
-/// Whether both plans have the same sequencer nodes, and hence the same stakers and proposers.
+/// Whether both models have the same sequencer nodes, and hence the same stakers and proposers.
 fn has_same_sequencers(a: &Model, b: &Model) -> bool {
-    let roles = |plan: &Model| {
+    let roles = |model: &Model| {
         let role =
-            |fleet: &FleetModel| (fleet.sequencers, plan.unstakes(fleet), fleet.options.sequencer.clone());
-        let uplinks: Vec<u64> = plan.nodes.drawn_classes().map(|class| class.up_bps).collect();
-        let is_changed = plan.rollups.iter().any(|fleet| plan.unstakes(fleet));
-        is_changed.then(|| (plan.rollups.iter().map(role).collect::<Vec<_>>(), uplinks))
+            |fleet: &FleetModel| (fleet.sequencers, model.unstakes(fleet), fleet.options.sequencer.clone());
+        let uplinks: Vec<u64> = model.nodes.drawn_classes().map(|class| class.up_bps).collect();
+        let is_changed = model.rollups.iter().any(|fleet| model.unstakes(fleet));
+        is_changed.then(|| (model.rollups.iter().map(role).collect::<Vec<_>>(), uplinks))
     };
     roles(a) == roles(b) && (roles(a).is_none() || has_same_classes(&a.nodes, &b.nodes))
 }
 
-/// Whether every node has the same hardware class name in both plans.
+/// Whether every node has the same hardware class name in both models.
 fn has_same_classes(a: &NodesModel, b: &NodesModel) -> bool {
     let mix = |nodes: &NodesModel| {
         let classes = nodes.hardware.iter().map(|(class, share)| (class.name.clone(), *share));
         classes.collect::<Vec<_>>()
     };
-    let placed = |nodes: &NodesModel| nodes.placed.as_ref().map(|own| own.classes.clone());
+    let placed = |nodes: &NodesModel| nodes.placed.as_ref().map(|placed| placed.classes.clone());
     mix(a) == mix(b) && a.hardware_by_region == b.hardware_by_region && placed(a) == placed(b)
 }
 
@@ -207,7 +216,7 @@ pub fn run_models(
 
 /// A finished base run, with which further runs are paired.
 pub struct Base {
-    plan: Model,
+    model: Model,
     /// The contents of its blocks, if it has users.
     contents: Option<Arc<Vec<Arc<crate::workload::users::Pinned>>>>,
     resources: Resources,
@@ -221,11 +230,11 @@ impl Base {
     /// # Errors
     /// The run failed or was cancelled.
     pub fn run(
-        plan: &Model,
+        model: &Model,
         threads: NonZeroUsize,
         monitor: &Monitor,
     ) -> Result<(RunRecord, Self), ExperimentError> {
-        Self::hosted(plan, (&threads.into(), &Resources::default()), true, &monitor.runs[0], &monitor.cancel)
+        Self::hosted(model, (&threads.into(), &Resources::default()), true, &monitor.runs[0], &monitor.cancel)
     }
 
     /// Like [`Base::run`], without reporting progress.
@@ -233,29 +242,29 @@ impl Base {
     /// # Errors
     /// As [`Base::run`].
     pub fn run_unwatched(
-        plan: &Model,
+        model: &Model,
         threads: NonZeroUsize,
         cancel: &AtomicBool,
     ) -> Result<(RunRecord, Self), ExperimentError> {
-        Self::hosted(plan, (&threads.into(), &Resources::default()), true, &Progress::default(), cancel)
+        Self::hosted(model, (&threads.into(), &Resources::default()), true, &Progress::default(), cancel)
     }
 
     /// Runs a base. If it `is_repeated`, it keeps what its arms need. Where partial results are wanted, a cancelled run is cut short,
     /// which leaves [`Progress::done`] unset. It takes from `shared` what does not depend on the seed: genesis states and
     /// recorded blocks.
     pub(crate) fn hosted(
-        plan: &Model,
+        model: &Model,
         (hosting, shared): (&Hosting, &Resources),
         is_repeated: bool,
         progress: &Progress,
         cancel: &AtomicBool,
     ) -> Result<(RunRecord, Self), ExperimentError> {
-        Self::previewed(plan, (hosting, shared), is_repeated, (progress, cancel), None)
+        Self::previewed(model, (hosting, shared), is_repeated, (progress, cancel), None)
     }
 
-    /// The same. `preview` is given the records of a few [beginnings](Previews) of the run.
+    /// Like [`Base::hosted`]. `preview` is given the records of a few [beginnings](Previews) of the run.
     pub(crate) fn previewed(
-        plan: &Model,
+        model: &Model,
         (hosting, shared): (&Hosting, &Resources),
         is_repeated: bool,
         (progress, cancel): (&Progress, &AtomicBool),
@@ -267,32 +276,33 @@ impl Base {
             execution_threads: hosting.threads,
             ..Resources::default()
         };
-        let mut simulation = set_up(plan, &resources)?;
-        if let Some(folder) = hosting.spool.as_ref().filter(|_| !is_repeated || is_long(plan)) {
+        let mut simulation = set_up(model, &resources)?;
+        if let Some(folder) = hosting.spool.as_ref().filter(|_| !is_repeated || is_long(model)) {
             simulation.stream_to(folder, is_repeated);
         }
         let rollup_spool = hosting.spool.clone().filter(|_| hosting.streams_rollups);
         rollup_spool.iter().for_each(|folder| simulation.stream_rollups_to(folder));
-        let mut previews = preview.map(|show| Previews::new(plan, show));
-        let mut look = |simulation: &Simulation| previews.iter_mut().for_each(|own| own.look_at(simulation));
-        match advance(&mut simulation, (progress, cancel), &mut look) {
+        let mut previews = preview.map(|show| Previews::new(model, show));
+        let mut look =
+            |simulation: &Simulation| previews.iter_mut().for_each(|previews| previews.look_at(simulation));
+        match advance(&mut simulation, progress, cancel, &mut look) {
             Err(ExperimentError::Cancelled) if hosting.keeps_partial => {}
             other => other?,
         }
-        let has_users = plan.chains.iter().any(|c| c.workload.users().is_some());
+        let has_users = model.chains.iter().any(|c| c.workload.users().is_some());
         let contents = has_users.then(|| Arc::new(simulation.contents()));
         let record = simulation.finish_early();
         let resources = Resources { execution_threads: NonZeroUsize::MIN, ..resources };
         Ok((
             record,
-            Self { plan: plan.clone(), contents, resources, spool: hosting.spool.clone(), rollup_spool },
+            Self { model: model.clone(), contents, resources, spool: hosting.spool.clone(), rollup_spool },
         ))
     }
 
     /// Runs its arms, which follow the base in `monitor`, on up to `threads` threads.
     ///
     /// # Errors
-    /// The first failure, in the order of the plans.
+    /// The first failure, in the order of the models.
     pub fn arms(
         &self,
         arms: &[Model],
@@ -335,7 +345,7 @@ impl Base {
         progress: &Progress,
         cancel: &AtomicBool,
     ) -> Result<RunRecord, ExperimentError> {
-        let pinned = self.contents.clone().filter(|_| same_contents(&self.plan, arm));
+        let pinned = self.contents.clone().filter(|_| same_contents(&self.model, arm));
         let has_other_blocks = self.contents.is_some() && pinned.is_none();
         if cancel.load(Ordering::Relaxed) {
             return Err(ExperimentError::Cancelled);
@@ -345,7 +355,7 @@ impl Base {
             simulation.stream_to(folder, false);
         }
         self.rollup_spool.iter().for_each(|folder| simulation.stream_rollups_to(folder));
-        advance(&mut simulation, (progress, cancel), &mut |_| ())?;
+        advance(&mut simulation, progress, cancel, &mut |_| ())?;
         let mut record = simulation.finish();
         if has_other_blocks {
             record.warnings.push(crate::records::warnings::OTHER_BLOCKS.to_owned());
@@ -354,15 +364,16 @@ impl Base {
     }
 }
 
-fn set_up(plan: &Model, resources: &Resources) -> Result<Simulation, ExperimentError> {
-    let failed = |error| ExperimentError::Setup { arm: plan.name.clone(), error: Box::new(error) };
-    Simulation::with_resources(plan.clone(), resources).map_err(failed)
+fn set_up(model: &Model, resources: &Resources) -> Result<Simulation, ExperimentError> {
+    let failed = |error| ExperimentError::Setup { arm: model.name.clone(), error: Box::new(error) };
+    Simulation::with_resources(model.clone(), resources).map_err(failed)
 }
 
-/// Runs a simulation to its end, unless it is cancelled. `look` is shown it between slices.
+/// Runs a simulation to its end, unless it is cancelled. `look` is called between slices.
 fn advance(
     simulation: &mut Simulation,
-    (progress, cancel): (&Progress, &AtomicBool),
+    progress: &Progress,
+    cancel: &AtomicBool,
     look: &mut dyn FnMut(&Simulation),
 ) -> Result<(), ExperimentError> {
     progress.end_ns.store(simulation.end().0, Ordering::Relaxed);

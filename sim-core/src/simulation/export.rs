@@ -40,7 +40,8 @@ pub fn transactions(model: Model) -> Result<Value, ExportError> {
     let mut simulation = Simulation::of(model.clone())?;
     simulation.world.keep_journals();
     simulation.run()?;
-    let names = model.chains.iter().map(|own| &own.name).chain(model.rollups.iter().map(|own| &own.name));
+    let names =
+        model.chains.iter().map(|chain| &chain.name).chain(model.rollups.iter().map(|fleet| &fleet.name));
     let mut chains = Vec::new();
     for (name, journals) in names.zip(simulation.world.journals()) {
         for (rollup, entries) in journals {
@@ -88,30 +89,30 @@ fn block(entry: &Entry) -> Value {
 }
 
 /// As `eth_sendTransaction` takes it.
-fn transaction(own: &TxEnv) -> Value {
-    let listed = own.access_list.iter().map(|item| json!({ "address": item.address, "storageKeys": [] }));
+fn transaction(tx: &TxEnv) -> Value {
+    let listed = tx.access_list.iter().map(|item| json!({ "address": item.address, "storageKeys": [] }));
     json!({
-        "from": own.caller,
-        "to": own.kind.to(),
-        "nonce": U64::from(own.nonce),
-        "value": own.value,
-        "input": own.data,
-        "gas": U64::from(own.gas_limit),
-        "maxFeePerGas": U256::from(own.gas_price),
-        "maxPriorityFeePerGas": own.gas_priority_fee.map(U256::from),
+        "from": tx.caller,
+        "to": tx.kind.to(),
+        "nonce": U64::from(tx.nonce),
+        "value": tx.value,
+        "input": tx.data,
+        "gas": U64::from(tx.gas_limit),
+        "maxFeePerGas": U256::from(tx.gas_price),
+        "maxPriorityFeePerGas": tx.gas_priority_fee.map(U256::from),
         "accessList": listed.collect::<Value>(),
     })
 }
 
-fn receipt(own: &Receipt) -> Value {
-    json!({ "status": U64::from(own.success), "gasUsed": U64::from(own.gas_used) })
+fn receipt(receipt: &Receipt) -> Value {
+    json!({ "status": U64::from(receipt.success), "gasUsed": U64::from(receipt.gas_used) })
 }
 
 /// The genesis, as far as the blocks read it.
 fn alloc(entries: &[Arc<Entry>]) -> Map<String, Value> {
     let (genesis, read) = (&entries[0].parent, Mutex::default());
     for entry in entries {
-        let state = Noting { state: &entry.parent, read: &read };
+        let state = ReadRecorder { state: &entry.parent, read: &read };
         entry.executor.with_reports(false).execute(&entry.block, &state).expect("it was executed before");
     }
     let account = |(address, slots): (Address, BTreeSet<U256>)| {
@@ -133,19 +134,19 @@ fn alloc(entries: &[Arc<Entry>]) -> Map<String, Value> {
 /// Accounts with some of their slots.
 type Keys = BTreeMap<Address, BTreeSet<U256>>;
 
-/// A state that notes what is read.
-struct Noting<'a> {
+/// A state that records its read set.
+struct ReadRecorder<'a> {
     state: &'a WorldState,
     read: &'a Mutex<Keys>,
 }
 
-impl Noting<'_> {
+impl ReadRecorder<'_> {
     fn read(&self) -> MutexGuard<'_, Keys> {
         self.read.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl PreState for Noting<'_> {
+impl PreState for ReadRecorder<'_> {
     fn account(&self, address: Address) -> Result<Option<AccountInfo>, StateError> {
         self.read().entry(address).or_default();
         self.state.account(address)

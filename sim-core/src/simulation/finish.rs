@@ -1,4 +1,4 @@
-//! From a finished world to its record.
+//! Builds the record of a finished world.
 
 use super::archive::Archive;
 use super::past::Past;
@@ -127,8 +127,8 @@ impl<D: Dissemination> Run for World<D> {
         self.rollup_streaming.get_or_insert_with(|| RollupStreaming::new(folder, lot));
     }
 
-    fn observe_every(&mut self, plan: &Model, every: u32) {
-        self.archive = Archive::observing(every, plan, &self.fabric);
+    fn observe_every(&mut self, model: &Model, every: u32) {
+        self.archive = Archive::observing(every, model, &self.fabric);
     }
 
     fn node_digests(&self) -> Vec<NodeDigest> {
@@ -145,7 +145,7 @@ impl<D: Dissemination> Run for World<D> {
             let chains = self
                 .chains
                 .iter()
-                .filter_map(|own| if let ChainState::Blocks(chain) = own { Some(chain) } else { None });
+                .filter_map(|state| if let ChainState::Blocks(chain) = state { Some(chain) } else { None });
             chains.flat_map(|chain| chain.publication.builders.machines()[role]).map(|node| node.0).collect()
         };
         Placement {
@@ -194,7 +194,7 @@ impl<D: Dissemination> Run for World<D> {
     }
 
     fn journals(&self) -> Vec<super::export::Journals> {
-        let of = |chain: &ChainState| match chain {
+        let journals_of = |chain: &ChainState| match chain {
             ChainState::Blocks(chain) => {
                 let (Source::Users(users), blocks) = (&chain.source, chain.canonical_now()) else {
                     return Vec::new();
@@ -203,11 +203,11 @@ impl<D: Dissemination> Run for World<D> {
                 vec![(None, users.journal(counted.map(|(ix, _)| *ix).rev()))]
             }
             ChainState::Fleet(fleet) => {
-                fleet.journals().into_iter().map(|(rollup, own)| (Some(rollup), own)).collect()
+                fleet.journals().into_iter().map(|(rollup, journal)| (Some(rollup), journal)).collect()
             }
             ChainState::Broadcast(_) => Vec::new(),
         };
-        self.chains.iter().map(of).collect()
+        self.chains.iter().map(journals_of).collect()
     }
 
     fn observed_economy(&self) -> Option<Observed> {
@@ -218,7 +218,7 @@ impl<D: Dissemination> Run for World<D> {
         Box::new(self.clone())
     }
 
-    fn finish(mut self: Box<Self>, plan: Model, is_early: bool) -> RunRecord {
+    fn finish(mut self: Box<Self>, model: Model, is_early: bool) -> RunRecord {
         // Before blocks are closed: closed ones count as executed everywhere.
         let canonical: Vec<Vec<BlockIx>> = self.chains.iter().map(canonical_chain).collect();
         let measurements = self.measurements();
@@ -241,7 +241,7 @@ impl<D: Dissemination> Run for World<D> {
             lost_bytes: self.fabric.lost_bytes(),
             observed_every: self.archive.observed_every,
             warnings: Vec::new(),
-            model: plan,
+            model,
         };
         blocks(&mut self, &canonical, &mut record);
         if is_early {
@@ -271,15 +271,18 @@ impl<D: Dissemination> Run for World<D> {
         votes_of_halted_views(&self, &mut record);
         super::block_limits::count(&self.chains, &mut record);
         let mut further = Vec::from_iter(lost_demand(&self));
-        let is_split =
-            |chain: &ChainState| matches!(chain, ChainState::Blocks(own) if own.has_conflicting_finality());
+        let is_split = |chain: &ChainState| matches!(chain, ChainState::Blocks(blocks) if blocks.has_conflicting_finality());
         further.extend(self.chains.iter().any(is_split).then(|| warnings::CONFLICTING_FINALITY.to_owned()));
         further.extend(self.chains.iter().filter_map(|chain| worst_block(chain, &record.model)));
         let hides_slots = self.chains.iter().any(|chain| defeats_prefetching(chain, &record));
         further.extend(hides_slots.then(|| warnings::HIDDEN_SLOTS.to_owned()));
         further.extend(falls_behind(&self, &record).then(|| warnings::UNWRITTEN.to_owned()));
-        let interval_ns =
-            record.model.chains.iter().map(|own| own.consensus.interval_ns()).fold(1_000_000_000, u64::max);
+        let interval_ns = record
+            .model
+            .chains
+            .iter()
+            .map(|chain| chain.consensus.interval_ns())
+            .fold(1_000_000_000, u64::max);
         further.extend(
             (self.fabric.longest_wait_for_cores_ns() > interval_ns)
                 .then(|| warnings::OVERLOADED_HOSTS.to_owned()),
@@ -310,7 +313,7 @@ fn set_precedents<D: Dissemination>(world: &World<D>) {
     }
 }
 
-/// The chain that wins, genesis first; empty where blocks do not compete.
+/// The canonical chain, genesis first; empty where blocks do not compete.
 fn canonical_chain(chain: &ChainState) -> Vec<BlockIx> {
     match chain {
         ChainState::Blocks(slots) => slots.canonical_now(),
@@ -328,7 +331,7 @@ fn falls_behind<D: Dissemination>(world: &World<D>, record: &RunRecord) -> bool 
         let span_ns = measured.to_ns.checked_sub(measured.from_ns).filter(|ns| *ns > 0)?;
         Some(chain.writing().busiest_ns(&is_measured) as f64 / span_ns as f64)
     };
-    let fleets = record.rollups.fleets.iter().filter_map(|own| Some(own.writer_busy_ppm? as f64 / 1e6));
+    let fleets = record.rollups.fleets.iter().filter_map(|fleet| Some(fleet.writer_busy_ppm? as f64 / 1e6));
     world
         .chains
         .iter()
@@ -404,8 +407,8 @@ fn blocks<D: Dissemination>(world: &mut World<D>, winning: &[Vec<BlockIx>], reco
             let block = world.archive.blocks.get_mut(&key(slots.ledger.id(ix)));
             block
                 .into_iter()
-                .flat_map(|own| &mut own.execution.stages)
-                .for_each(|own| own.writing_ns = held_ns);
+                .flat_map(|block| &mut block.execution.stages)
+                .for_each(|stages| stages.writing_ns = held_ns);
         }
         let counts = slots.with_contents(best);
         empty.extend(best.iter().zip(counts).filter(|(_, c)| !c).map(|(ix, _)| key(slots.ledger.id(*ix))));
@@ -464,11 +467,11 @@ fn votes<D: Dissemination>(world: &World<D>, record: &mut RunRecord) {
 
 /// Under views, votes are due for blocks. The views that a stalled chain never reached count as missed, or a halt would miss nothing.
 fn votes_of_halted_views<D: Dissemination>(world: &World<D>, record: &mut RunRecord) {
-    for (state, (plan, measured)) in
+    for (state, (chain_model, measured)) in
         world.chains.iter().zip(record.model.chains.iter().zip(&record.measurements))
     {
         let ChainState::Blocks(chain) = state else { continue };
-        let has_views = !plan.consensus.keeps_time() && plan.consensus.votes_by_ns().is_some();
+        let has_views = !chain_model.consensus.keeps_time() && chain_model.consensus.votes_by_ns().is_some();
         if !has_views || measured.ending != Ending::Stalled {
             continue;
         }
@@ -559,7 +562,7 @@ fn applications<D: Dissemination>(
     canonical: &[Vec<BlockIx>],
     record: &RunRecord,
 ) -> Vec<ApplicationRecord> {
-    let of = |(chain, winning): (&ChainState, &Vec<BlockIx>)| match chain {
+    let application_of = |(chain, winning): (&ChainState, &Vec<BlockIx>)| match chain {
         ChainState::Blocks(slots) => {
             let Source::Users(users) = &slots.source else { return None };
             let counted = record
@@ -567,19 +570,19 @@ fn applications<D: Dissemination>(
                 .iter()
                 .filter(|b| b.chain == slots.chain && b.measured && b.canonical && !b.empty);
             let counted: SortedSet<u32> = counted.map(|block| block.slot).collect();
-            let own = users.application(
+            let application = users.application(
                 winning.iter().copied().filter(|ix| counted.contains(&slots.ledger.id(*ix).slot)),
             )?;
             Some(ApplicationRecord {
                 chain: slots.chain,
                 name: record.model.chains[slots.chain as usize].name.clone(),
-                ..own
+                ..application
             })
         }
         ChainState::Fleet(fleet) => fleet.application(),
         ChainState::Broadcast(_) => None,
     };
-    world.chains.iter().zip(canonical).filter_map(of).collect()
+    world.chains.iter().zip(canonical).filter_map(application_of).collect()
 }
 
 /// Whether a chain's blocks wait for slots that its clients would prefetch in ordinary blocks.
@@ -595,15 +598,16 @@ fn defeats_prefetching(chain: &ChainState, record: &RunRecord) -> bool {
 }
 
 /// What `Fill(Worst)` chose.
-fn worst_block(chain: &ChainState, plan: &Model) -> Option<String> {
+fn worst_block(chain: &ChainState, model: &Model) -> Option<String> {
     let ChainState::Blocks(slots) = chain else { return None };
     let Source::Fill(source) = &slots.source else { return None };
-    let own = Some(&plan.chains[slots.chain as usize])
-        .filter(|own| own.workload == WorkloadPlan::Fill(FillPlan::Worst))?;
+    let chain_model = Some(&model.chains[slots.chain as usize])
+        .filter(|chain| chain.workload == WorkloadPlan::Fill(FillPlan::Worst))?;
     let is_average = match source.plan().work() {
         FillPlan::Precompile(precompile) => {
-            let clients = plan.nodes.clients.iter().map(|(client, _)| &client.profile);
-            let mut profiles = clients.chain(plan.nodes.clients.is_empty().then_some(&own.execution.profile));
+            let clients = model.nodes.clients.iter().map(|(client, _)| &client.profile);
+            let mut profiles =
+                clients.chain(model.nodes.clients.is_empty().then_some(&chain_model.execution.profile));
             profiles.any(|profile| !profile.precompile_ps.contains_key(precompile.name()))
         }
         _ => false,
@@ -615,15 +619,15 @@ fn worst_block(chain: &ChainState, plan: &Model) -> Option<String> {
     };
     Some(format!(
         "On `{}`, `Fill(Worst)` chose `{}` as the slowest block.{caveat}",
-        own.name,
+        chain_model.name,
         fill(source.plan())
     ))
 }
 
-/// What became of the rollups.
+/// Records the results of the rollups.
 fn rollups<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx>], record: &mut RunRecord) {
     let end_ns = world.now().0;
-    // What was in a payload that did not count never happened.
+    // The contents of a missed payload are ignored.
     let canonical: Vec<Vec<BlockIx>> = world
         .chains
         .iter()
@@ -641,7 +645,7 @@ fn rollups<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx>], r
         }
     }
     let mut posted = std::collections::BTreeMap::new();
-    let mut spool = world.rollup_streaming.take().map(|own| own.spool).unwrap_or_default();
+    let mut spool = world.rollup_streaming.take().map(|streaming| streaming.spool).unwrap_or_default();
     for chain in &world.chains {
         let ChainState::Fleet(fleet) = chain else { continue };
         let ChainState::Blocks(l1) = &world.chains[fleet.l1 as usize] else { continue };
@@ -691,16 +695,17 @@ fn carried_blobs<D: Dissemination>(world: &World<D>, record: &mut RunRecord) {
             }
         }
     }
-    record.rollups.blob_blocks.retain_mut(|own| {
-        let key = (own.chain, own.slot, own.proposer);
+    record.rollups.blob_blocks.retain_mut(|block| {
+        let key = (block.chain, block.slot, block.proposer);
         let Ok(at) = record.blocks.binary_search_by_key(&key, |b| (b.chain, b.slot, b.proposer)) else {
             return false;
         };
-        let blobs = if published.contains(&key) { own.blobs } else { 0 };
-        if let Ok(slot) = record.slots.binary_search_by_key(&(own.chain, own.slot), |s| (s.chain, s.slot)) {
+        let blobs = if published.contains(&key) { block.blobs } else { 0 };
+        if let Ok(slot) = record.slots.binary_search_by_key(&(block.chain, block.slot), |s| (s.chain, s.slot))
+        {
             record.slots[slot].published_blobs = Some(blobs.into());
         }
-        own.blobs = if record.blocks[at].empty { 0 } else { blobs };
+        block.blobs = if record.blocks[at].empty { 0 } else { blobs };
         true
     });
 }

@@ -1,7 +1,7 @@
-//! Who is connected to whom in a run, known without running it.
+//! Builds and checks the peer graph of a run without running it.
 //!
-//! [`check`] says of an experiment what its runs would say of their graphs. Arms that share a graph have it looked at
-//! once, and what cannot fall apart is not built. A million nodes of 20 neighbours by a file or at random
+//! [`check`] reports the errors that an experiment's runs would report about their graphs. A graph that arms share is checked
+//! once, and one that is certainly connected is not built. A million nodes of 20 neighbours from a file or at random
 //! (`ErdosRenyi`) take a second on one core, and 400 MB for as long.
 
 use super::SetupError;
@@ -11,47 +11,47 @@ use crate::net::topology::{Topology, TopologyError};
 use crate::scenario::model::Model;
 use crate::scenario::plan::TopologyPlan;
 
-/// A random regular graph of at least so many nodes and three neighbours each is connected but for one in a million
-/// (the likeliest separate part is four nodes that know only each other), and is then drawn again.
+/// A random regular graph of at least this many nodes and three neighbours each is disconnected once in a million
+/// (the likeliest separate component is four nodes that know only each other), and is then drawn again.
 const SAFE_NODES: u32 = 1_000;
 
-/// The graph of a plan's nodes.
+/// The graph of a model's nodes.
 ///
 /// # Errors
-/// [`TopologyError`]: there is none, or not everybody can reach everybody.
-pub fn build(plan: &Model) -> Result<Topology, TopologyError> {
-    Topology::build(&plan.network.topology, plan.nodes.count, |k| draw(plan.seed, Purpose::TOPOLOGY, 0, k))
+/// [`TopologyError`]: no such graph exists, or it is disconnected.
+pub fn build(model: &Model) -> Result<Topology, TopologyError> {
+    Topology::build(&model.network.topology, model.nodes.count, |k| draw(model.seed, Purpose::TOPOLOGY, 0, k))
 }
 
-/// Refuses the plans of an experiment whose graphs would be refused when it is run.
+/// Refuses the models of an experiment whose graphs would be refused when it is run.
 ///
 /// # Errors
-/// That of [`run_models`](super::experiment::run_models), in the order of the plans.
-pub fn check<'a>(plans: impl IntoIterator<Item = &'a Model>) -> Result<(), ExperimentError> {
-    let mut sound: Vec<&Model> = Vec::new();
-    for plan in plans {
+/// That of [`run_models`](super::experiment::run_models), in the order of the models.
+pub fn check<'a>(models: impl IntoIterator<Item = &'a Model>) -> Result<(), ExperimentError> {
+    let mut connected: Vec<&Model> = Vec::new();
+    for model in models {
         let same = |other: &&Model| {
-            (plan.nodes.count, plan.seed) == (other.nodes.count, other.seed)
-                && plan.network.topology == other.network.topology
+            (model.nodes.count, model.seed) == (other.nodes.count, other.seed)
+                && model.network.topology == other.network.topology
         };
-        if holds_together(plan) || sound.iter().any(same) {
+        if is_surely_connected(model) || connected.iter().any(same) {
             continue;
         }
         let setup = |error: TopologyError| ExperimentError::Setup {
-            arm: plan.name.clone(),
+            arm: model.name.clone(),
             error: Box::new(SetupError::from(error)),
         };
-        build(plan).map_err(setup)?;
-        sound.push(plan);
+        build(model).map_err(setup)?;
+        connected.push(model);
     }
     Ok(())
 }
 
 /// Whether the graph need not be built to know that it is connected.
-fn holds_together(plan: &Model) -> bool {
-    match plan.network.topology {
+fn is_surely_connected(model: &Model) -> bool {
+    match model.network.topology {
         TopologyPlan::FullMesh => true,
-        TopologyPlan::RandomRegular { degree } => degree >= 3 && plan.nodes.count >= SAFE_NODES,
+        TopologyPlan::RandomRegular { degree } => degree >= 3 && model.nodes.count >= SAFE_NODES,
         TopologyPlan::ErdosRenyi { .. } | TopologyPlan::Given { .. } => false,
     }
 }

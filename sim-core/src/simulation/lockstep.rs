@@ -45,25 +45,25 @@ pub struct Parting {
 }
 
 impl Lockstep {
-    /// Creates all runs at time 0; the first plan is the base.
+    /// Creates all runs at time 0; the first model is the base.
     ///
     /// # Errors
-    /// As [`Simulation::of`], with the index of the plan.
+    /// As [`Simulation::of`], with the index of the model.
     ///
     /// # Panics
-    /// If `plans` is empty.
-    pub fn new(plans: Vec<Model>, resources: &Resources) -> Result<Self, (usize, SetupError)> {
-        let base = plans.first().expect("a base");
+    /// If `models` is empty.
+    pub fn new(models: Vec<Model>, resources: &Resources) -> Result<Self, (usize, SetupError)> {
+        let base = models.first().expect("a base");
         let users = base.chains.iter().any(|c| c.workload.users().is_some());
         let slots_ns = slots_ns(base);
         let mut paired = vec![false];
-        paired.extend(plans[1..].iter().map(|arm| users && same_contents(base, arm)));
+        paired.extend(models[1..].iter().map(|arm| users && same_contents(base, arm)));
         let contents: Arc<Vec<Arc<Pinned>>> = Arc::new(vec![Arc::default(); base.chains.len()]);
-        let mut runs = Vec::with_capacity(plans.len());
-        for (index, plan) in plans.into_iter().enumerate() {
+        let mut runs = Vec::with_capacity(models.len());
+        for (index, model) in models.into_iter().enumerate() {
             let pinned = paired[index].then(|| Arc::clone(&contents));
             let resources = Resources { pinned, ..resources.clone() };
-            runs.push(Simulation::with_resources(plan, &resources).map_err(|e| (index, e))?);
+            runs.push(Simulation::with_resources(model, &resources).map_err(|e| (index, e))?);
         }
         Ok(Self { runs, paired, contents, begun: 0, slots_ns })
     }
@@ -243,7 +243,7 @@ impl Lockstep {
         let (a, b) = (self.runs[0].trail(), self.runs[run].trail());
         let both = a.seconds().len().min(b.seconds().len());
         let last = both.checked_sub(1).map(|at| a.seconds()[at].min(b.seconds()[at]));
-        // A second that only one of them has got to yet is no difference; other nodes are.
+        // A second that only one run has reached is not a difference, but a different node count is.
         let comparable = self.runs[0].model().nodes.count == self.runs[run].model().nodes.count;
         first_divergence(a, b).filter(|d| !comparable || last.is_some_and(|last| d.second <= last))
     }
@@ -280,7 +280,7 @@ impl Lockstep {
             return Ok(Some(Parting { at_ns: self.runs[0].now().0, nodes: self.different_nodes(run) }));
         }
         loop {
-            // One of them may be over before the other.
+            // One run may finish before the other.
             let start = self.runs[0].now().max(self.runs[run].now());
             if start >= until || !go_on(start.0) {
                 return Ok(None);
@@ -306,8 +306,8 @@ impl Lockstep {
 }
 
 /// Slot duration of every chain, ns.
-fn slots_ns(plan: &Model) -> Vec<u64> {
-    plan.chains.iter().map(|c| c.consensus.slot_ns().unwrap_or(u64::MAX)).collect()
+fn slots_ns(model: &Model) -> Vec<u64> {
+    model.chains.iter().map(|c| c.consensus.slot_ns().unwrap_or(u64::MAX)).collect()
 }
 
 fn no_limit() -> u64 {

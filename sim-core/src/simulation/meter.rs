@@ -67,7 +67,7 @@ impl Meter {
         }
     }
 
-    /// Takes the readings that are due, and chooses when to look again. Everything before `now_ns` has happened.
+    /// Takes the readings that are due, and chooses when to poll again. Everything before `now_ns` has happened.
     pub fn advance(&mut self, chains: &[ChainState], fabric: &mut Fabric, cpus: &[CpuState], now_ns: u64) {
         self.next = SimTime(u64::MAX);
         while let Some(slot) = self.awaited_slot {
@@ -100,7 +100,7 @@ impl Meter {
         if is_overdue(self.latest.as_ref(), to_ns, now_ns) {
             self.read(false, fabric, cpus, now_ns);
         }
-        self.next = SimTime(views.next_look_ns(slot, now_ns));
+        self.next = SimTime(views.next_poll_ns(slot, now_ns));
     }
 
     fn read(&mut self, is_first: bool, fabric: &mut Fabric, cpus: &[CpuState], now_ns: u64) {
@@ -156,7 +156,7 @@ pub fn totals(fabric: &Fabric, cpus: &[CpuState], now_ns: u64) -> Reading {
 #[derive(Clone, Copy)]
 struct Views {
     pace_ns: u64,
-    /// A reading follows its block by this long, and the ledger is looked at as often, so that the moment is known in time.
+    /// A reading follows its block by this long, and the ledger is polled as often, so that the moment is known in time.
     lag_ns: u64,
     /// The ledger's first blocks, which are all before the awaited slot.
     seen_blocks: usize,
@@ -186,8 +186,8 @@ impl Views {
         start_ns.map(|ns| ns + self.lag_ns)
     }
 
-    /// When to look for the block of a slot again, ns.
-    fn next_look_ns(&self, slot: u32, now_ns: u64) -> u64 {
+    /// When to poll for the block of a slot again, ns.
+    fn next_poll_ns(&self, slot: u32, now_ns: u64) -> u64 {
         let (latest_slot, latest_ns) = self.latest;
         // Half of the time that the slots in between take at least, and ever less often during a halt.
         let between_ns = u64::from(slot.saturating_sub(latest_slot + 1)) * self.pace_ns / 2;

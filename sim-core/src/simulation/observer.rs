@@ -1,7 +1,7 @@
-//! Takes snapshots of a running world: reads, never touches.
+//! Takes snapshots of a running world without changing it.
 //!
 //! What cannot change any more (closed blocks, what their users saw) is computed once and shared between
-//! snapshots; what is open is counted anew. The summary of a closed block comes from the archive alone, so it does not depend
+//! snapshots; what is open is counted again. The summary of a closed block comes from the archive alone, so it does not depend
 //! on which earlier snapshots were taken. A snapshot of 10,000 nodes costs about a millisecond.
 
 use super::archive;
@@ -26,7 +26,7 @@ use std::sync::Arc;
 
 /// Takes snapshots and remembers what need not be computed again.
 ///
-/// Use one observer for one simulation; going back in time is noticed, and what was remembered forgotten.
+/// Use one observer for one simulation; it clears its cache when the simulation goes back in time.
 #[derive(Default)]
 pub struct Observer {
     chain: u32,
@@ -128,10 +128,14 @@ impl Observer {
         let freed = world.past().and_then(|past| past.waits(slots.chain));
         let version = freed.map_or(0, |(version, _)| version);
         let mut are_waits_stale = std::mem::replace(&mut self.past_version, version) != version;
-        into.epoch = slots.epochs().map(|own| {
+        into.epoch = slots.epochs().map(|epochs| {
             let slot = ((into.now_ns / slots.plan.slot_ns) as u32).min(slots.last_slot);
-            let [since_justification, since_finality] = own.lag(&slots.ledger.tree, slots.decided(), slot);
-            super::snapshot::EpochState { epoch: slot / own.plan.slots, since_justification, since_finality }
+            let [since_justification, since_finality] = epochs.lag(&slots.ledger.tree, slots.decided(), slot);
+            super::snapshot::EpochState {
+                epoch: slot / epochs.plan.slots,
+                since_justification,
+                since_finality,
+            }
         });
         let (standings, missed) = standings(slots);
         for ix in slots.ledger.handles().skip(1) {
@@ -170,7 +174,7 @@ impl Observer {
         if are_waits_stale {
             self.confirmation = Arc::new(freed.map(|(_, waits)| waits.clone()).unwrap_or_default());
             for (ix, summary) in
-                slots.ledger.handles().skip(1).zip(&into.blocks).filter(|(_, own)| own.closed)
+                slots.ledger.handles().skip(1).zip(&into.blocks).filter(|(_, summary)| summary.closed)
             {
                 self.count_waits(slots, ix, summary);
             }
@@ -360,8 +364,8 @@ impl Observer {
             closed: block.closed,
             builder: block
                 .payload
-                .map(|own| own.builder.0)
-                .filter(|own| *own != key.proposer)
+                .map(|payload| payload.builder.0)
+                .filter(|builder| *builder != key.proposer)
                 .or_else(|| node(|slot| slot.builder)),
             relay: node(|slot| slot.relay),
             payload_ns: block
@@ -399,11 +403,11 @@ impl Observer {
             let verified = block.views.iter().zip(world.stakes.iter()).filter(|(v, _)| v.verified_ns > 0);
             let stake: u128 = verified.map(|(_, stake)| u128::from(*stake)).sum();
             let reached = stake > 0 && stake * 3 >= u128::from(summary.total_stake) * 2;
-            let found = reached.then(|| archive::so_far(slots, &world.fabric, ix))?;
-            closing(&found, &world.stakes)
+            let records = reached.then(|| archive::so_far(slots, &world.fabric, ix))?;
+            closing(&records, &world.stakes)
         });
-        if let Some(found) = closing {
-            self.closing.insert(ix.index(), found);
+        if let Some(closing) = closing {
+            self.closing.insert(ix.index(), closing);
         }
         (summary.closing_node, summary.spent) = (closing.map(|c| c.node), closing.map(|c| c.spent));
         summary
@@ -439,7 +443,7 @@ impl Observer {
     }
 }
 
-/// About what a clone of a world holds for itself alone, bytes: what clones share (states, closed blocks'
+/// The approximate unshared size of a clone of a world, bytes: what clones share (states, closed blocks'
 /// nodes, topology) is not counted.
 pub(super) fn checkpoint_bytes<D: Dissemination>(world: &World<D>) -> usize {
     let chains = world.chains.iter().map(|chain| match chain {

@@ -140,7 +140,7 @@ mod tests {
         };
         let rows: Vec<_> = (0..256).map(row).collect();
         let mut file = SpoolFile::new(&std::env::temp_dir());
-        let packed = [&rows[..100], &rows[100..]].map(|own| PackedRows::new(own, &mut file).unwrap());
-        assert_eq!(packed.iter().flat_map(|own| own.rows(&file)).collect::<Vec<_>>(), rows);
+        let packed = [&rows[..100], &rows[100..]].map(|part| PackedRows::new(part, &mut file).unwrap());
+        assert_eq!(packed.iter().flat_map(|part| part.rows(&file)).collect::<Vec<_>>(), rows);
     }
 }

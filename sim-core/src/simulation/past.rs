@@ -45,7 +45,7 @@ struct OfChain {
     votes: Vec<Votes>,
     /// The waits of the users whose transactions were freed.
     waits: Confirmation,
-    /// How often it got more.
+    /// The number of updates of `waits`.
     version: u32,
 }
 
@@ -67,28 +67,28 @@ impl Past {
         let Some((oldest, newest)) = slots().min().zip(slots().max()) else { return Ok(()) };
         let casts: Vec<Cast> = votes.iter().map(|vote| Cast::of(chain, vote)).collect();
         let (segment, first) = (self.file.append_values(&casts)?, chain.dropped_votes() - votes.len());
-        let own = self.chains.entry(chain.chain).or_default();
-        own.votes.push(Votes { segment, first, slots: oldest..=newest });
+        let past = self.chains.entry(chain.chain).or_default();
+        past.votes.push(Votes { segment, first, slots: oldest..=newest });
         Ok(())
     }
 
     /// Takes the transactions that a chain has just freed.
     pub fn keep_waits(&mut self, chain: &Chain, rows: &[TransactionRecord]) {
-        let own = self.chains.entry(chain.chain).or_default();
-        own.version += 1;
+        let past = self.chains.entry(chain.chain).or_default();
+        past.version += 1;
         let is_final = |block: u32| chain.ledger.get(BlockIx(block)).final_nodes > 0;
         for row in rows.iter().filter(|row| row.block.is_some_and(is_final)) {
-            own.waits.add(row.region, row.submitted_ns, [row.included_ns, row.final_ns]);
+            past.waits.add(row.region, row.submitted_ns, [row.included_ns, row.final_ns]);
         }
     }
 
     /// The waits of a chain's freed transactions, and a number that changes when they do.
     pub fn waits(&self, chain: u32) -> Option<(u32, &Confirmation)> {
-        self.chains.get(&chain).map(|own| (own.version, &own.waits))
+        self.chains.get(&chain).map(|past| (past.version, &past.waits))
     }
 
     fn votes(&self, chain: &Chain) -> &[Votes] {
-        self.chains.get(&chain.chain).map_or(&[], |own| &own.votes)
+        self.chains.get(&chain.chain).map_or(&[], |past| &past.votes)
     }
 }
 
@@ -101,9 +101,9 @@ pub(super) fn votes_from<'a>(
     let dropped = chain.dropped_votes();
     let freed = past.filter(|_| number < dropped).into_iter().flat_map(move |past| {
         let all = past.votes(chain);
-        let from = all.partition_point(|own| own.first <= number).saturating_sub(1);
-        all[from..].iter().flat_map(move |own| {
-            past.file.read_values(own.segment).into_iter().skip(number.saturating_sub(own.first))
+        let from = all.partition_point(|sweep| sweep.first <= number).saturating_sub(1);
+        all[from..].iter().flat_map(move |sweep| {
+            past.file.read_values(sweep.segment).into_iter().skip(number.saturating_sub(sweep.first))
         })
     });
     freed.chain(chain.votes[number.saturating_sub(dropped)..].iter().map(|vote| Cast::of(chain, vote)))
@@ -116,8 +116,8 @@ pub(super) fn votes_in<'a>(
     slot: u32,
 ) -> impl Iterator<Item = Cast> + 'a {
     let freed = past.into_iter().flat_map(move |past| {
-        let sweeps = past.votes(chain).iter().filter(move |own| own.slots.contains(&slot));
-        sweeps.flat_map(|own| past.file.read_values::<Cast>(own.segment))
+        let sweeps = past.votes(chain).iter().filter(move |sweep| sweep.slots.contains(&slot));
+        sweeps.flat_map(|sweep| past.file.read_values::<Cast>(sweep.segment))
     });
     let held = chain.votes.iter().filter(move |vote| vote.slot == slot).map(|vote| Cast::of(chain, vote));
     freed.filter(move |vote| vote.slot == slot).chain(held)

@@ -1,4 +1,4 @@
-//! Records of the beginning of a run that goes on, for an answer while one waits. They are made from copies, so the run is unchanged.
+//! Records of the beginning of an unfinished run, for a preliminary answer. They are made from copies, so the run is unchanged.
 
 use super::Simulation;
 use crate::records::record::RunRecord;
@@ -24,12 +24,12 @@ pub(super) struct Previews<'a> {
 }
 
 impl<'a> Previews<'a> {
-    pub fn new(plan: &Model, show: &'a dyn Fn(&RunRecord)) -> Self {
-        let chain = &plan.chains[0];
-        let ((warm_up, measured), slot_ns) = (plan.slots_of(chain), chain.consensus.interval_ns());
+    pub fn new(model: &Model, show: &'a dyn Fn(&RunRecord)) -> Self {
+        let chain = &model.chains[0];
+        let ((warm_up, measured), slot_ns) = (model.slots_of(chain), chain.consensus.interval_ns());
         let warm_ns = (u64::from(warm_up) * slot_ns).saturating_add(chain.consensus.drain_ns());
         // A beginning says little about rollups, whose users wait for batches and proofs, or about a slower chain.
-        let is_alone = plan.rollups.is_empty() && plan.chains.len() == 1;
+        let is_alone = model.rollups.is_empty() && model.chains.len() == 1;
         let slots_max = if is_alone { SLOTS_MAX.min(u64::from(measured) / 2) } else { 0 };
         Self { show, slots: FIRST_SLOTS, slots_max, slot_ns, warm_ns }
     }

@@ -23,15 +23,15 @@ use std::path::Path;
 const BATCH_BLOCKS: u32 = 8;
 
 /// Whether a run is so long that memory matters more than sharing its executions with other runs.
-pub fn is_long(plan: &Model) -> bool {
-    plan.is_long()
+pub fn is_long(model: &Model) -> bool {
+    model.is_long()
 }
 
 /// The state of streaming.
 #[derive(Clone)]
 pub(super) struct Streaming {
     pub spool: Spool,
-    /// If snapshots are taken.
+    /// Set if snapshots are taken.
     pub past: Option<Past>,
     /// By chain: its first open block at the last sweep, and the first block whose transactions were not settled then.
     swept: SortedMap<u32, (BlockIx, BlockIx)>,

@@ -1,20 +1,20 @@
-//! The interventions of a run in the order of their times: those in force and those to come.
+//! The interventions of a run in the order of their times, both applied and pending.
 
 use super::ApplyError;
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::time::SimTime;
 use crate::scenario::plan::{Change, Intervention};
 
-/// What was, and what will be, changed from outside.
+/// The applied and pending interventions.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Timeline {
     list: Vec<Intervention>,
-    /// Number of those in force.
+    /// Number of applied interventions.
     done: usize,
 }
 
 impl Timeline {
-    /// A timeline of which nothing has happened; the order of equal times is kept.
+    /// A timeline with nothing applied yet; the order of equal times is kept.
     pub fn new(mut list: Vec<Intervention>) -> Self {
         list.cold_sort_by_key(|i| i.at_ns);
         Self { list, done: 0 }
@@ -53,13 +53,13 @@ impl Timeline {
         Some(next.clone())
     }
 
-    /// Adds one that is still to come, after those of its time.
+    /// Adds a pending intervention, after others with the same time.
     pub fn insert(&mut self, intervention: Intervention) {
         let place = self.list.partition_point(|i| i.at_ns <= intervention.at_ns);
         self.list.insert(place.max(self.done), intervention);
     }
 
-    /// Replaces those to come by what `list` has after those in force. Nothing new may come before `now_ns`.
+    /// Replaces the pending interventions by those in `list` after the applied ones. Nothing new may come before `now_ns`.
     pub fn replace(&mut self, list: Vec<Intervention>, now_ns: u64) -> Result<(), ApplyError> {
         let new = Self::new(list);
         if let Some(i) = (0..self.done).find(|&i| new.list.get(i) != Some(&self.list[i])) {

@@ -1,7 +1,7 @@
 //! The event loop: one network, its nodes and the chains they carry, for one dissemination protocol.
 //!
 //! Everything that happens to a node goes through [`World::dispatch`], in the total order of events. Between
-//! events, at *barriers* of simulated time, what nobody needs any more is forgotten and the digest trail is
+//! events, at *barriers* of simulated time, state that is no longer needed is freed and the digest trail is
 //! written; barriers are the same for any number of partitions.
 
 macro_rules! host {
@@ -156,7 +156,7 @@ impl<D: Dissemination> World<D> {
         self.now
     }
 
-    /// What a watched run has freed.
+    /// The freed votes and transactions of a watched run.
     pub(super) fn past(&self) -> Option<&Past> {
         self.streaming.as_ref()?.past.as_ref()
     }
@@ -322,7 +322,7 @@ impl<D: Dissemination> World<D> {
             ChainState::Blocks(slots) => {
                 let mut host = host!(self);
                 let pass_on = slots.on_item(&mut host, now, node, slot);
-                self.tell_fleets(now, chain);
+                self.notify_fleets(now, chain);
                 pass_on
             }
             ChainState::Fleet(_) => PassOn::Now,
@@ -332,7 +332,7 @@ impl<D: Dissemination> World<D> {
         }
     }
 
-    /// The first copy of a part of an item is complete at a node: it is passed on at once.
+    /// The first copy of a chunk of an item is complete at a node, which forwards it at once.
     #[inline(never)]
     fn part(&mut self, event: Event, part: Slot) {
         let (now, node, from) = (event.moment(), event.destination(), event.source);
@@ -363,7 +363,7 @@ impl<D: Dissemination> World<D> {
         self.fabric.landed();
     }
 
-    /// A node has put an item together, whose last part came from `from`.
+    /// A node has reassembled an item, whose last chunk came from `from`.
     fn whole(&mut self, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
         if self.fabric.put_together(now, node, slot) {
             self.first(now, node, slot, from);
@@ -388,7 +388,7 @@ impl<D: Dissemination> World<D> {
             self.fabric.free_direct(index);
         }
         if slots.offers.is_some() {
-            self.tell_fleets(now, message.chain as usize);
+            self.notify_fleets(now, message.chain as usize);
         }
     }
 
@@ -430,11 +430,11 @@ impl<D: Dissemination> World<D> {
             ChainState::Broadcast(broadcast) => broadcast.on_propose(&mut host, now, node, number),
             ChainState::Fleet(_) => unreachable!("a fleet does not set {timer:?}"),
         }
-        self.tell_fleets(now, chain as usize);
+        self.notify_fleets(now, chain as usize);
         Ok(())
     }
 
-    /// Writes the trail and forgets what nobody needs.
+    /// Writes the trail and frees state that is no longer needed.
     fn barrier(&mut self) -> Result<(), RunError> {
         let now_ns = self.now.0;
         if now_ns.is_multiple_of(1_000_000_000) {
@@ -445,7 +445,7 @@ impl<D: Dissemination> World<D> {
             self.archive.close_finished(chain, &mut self.fabric);
             if let Some(fleet) = chain.fleet_mut() {
                 fleet.sample(now_ns);
-                self.rollup_streaming.iter_mut().try_for_each(|own| own.sweep(fleet, now_ns))?;
+                self.rollup_streaming.iter_mut().try_for_each(|streaming| streaming.sweep(fleet, now_ns))?;
             }
             if let ChainState::Blocks(chain) = chain {
                 chain.tidy(now_ns);
@@ -473,19 +473,19 @@ impl<D: Dissemination> World<D> {
         Ok(())
     }
 
-    /// The run is over: take what is still open into the archive.
+    /// Archives the blocks that are still open at the end of the run.
     pub(super) fn close_all(&mut self, endings: &[Ending]) {
         self.fabric.post_books();
         self.count_missed_votes();
         for (chain, ending) in self.chains.iter_mut().zip(endings) {
-            self.archive.close_all(chain, &mut self.fabric, (&self.cpus, self.now.0), *ending);
+            self.archive.close_all(chain, &mut self.fabric, &self.cpus, self.now.0, *ending);
         }
         let digests: Vec<NodeDigest> = self.fabric.digests().collect();
         self.trail.record(self.now.0 / 1_000_000_000 + 1, &digests);
     }
 }
 
-/// A chain still needs an item's record.
+/// Whether a chain still needs an item's record.
 fn needed(chains: &[ChainState], item: &Item) -> bool {
     match (&chains[item.chain as usize], item.kind) {
         (ChainState::Blocks(slots), _) => slots.needs(item),

@@ -1,4 +1,4 @@
-//! `Fill(Worst)`: the search for the block that is slowest on a plan's network and machines.
+//! `Fill(Worst)`: the search for the block that is slowest on a model's network and machines.
 //!
 //! **Captures** transfers, state accesses, hashes and precompiles, alone and combined with calldata. Small samples give each candidate's size and execution
 //! time. Propagation grows with the first and execution with the second, so only candidates that no other exceeds in both are
@@ -37,18 +37,19 @@ fn undominated(mut all: Vec<(FillPlan, Costs)>) -> Vec<FillPlan> {
     let covers =
         |a: &Costs, b: &Costs| a[0] + a[0] / 50 >= b[0] && a.iter().zip(b).skip(1).all(|(a, b)| a >= b);
     let mut front: Vec<(FillPlan, Costs)> = Vec::new();
-    for (plan, costs) in all {
+    for (kind, costs) in all {
         if !front.iter().any(|(_, other)| covers(other, &costs)) {
             front.retain(|(_, other)| !covers(&costs, other));
-            front.push((plan, costs));
+            front.push((kind, costs));
         }
     }
-    front.into_iter().map(|(plan, _)| plan).collect()
+    front.into_iter().map(|(kind, _)| kind).collect()
 }
 
-/// The slowest kind of block for a chain of the plan.
+/// The slowest kind of block for a chain of the model.
 pub(super) fn search(
-    (plan, chain): (&Model, &ChainModel),
+    model: &Model,
+    chain: &ChainModel,
     resources: &Resources,
     executor: &BlockExecutor,
     pricing: &Pricing,
@@ -59,19 +60,20 @@ pub(super) fn search(
     };
     let samples = candidates().map(sample).collect::<Result<Vec<_>, SetupError>>()?;
     // Writing that does not keep up delays blocks without bound, but a trial is too short to show that.
-    let machines = samples.iter().flat_map(|(kind, (_, stages))| stages.iter().map(move |own| (*kind, own)));
-    if let Some((kind, own)) = machines.max_by_key(|(_, own)| own.pace_ns(pricing.backlog()))
-        && own.pace_ns(pricing.backlog()) > own.total_ns().max(chain.consensus.interval_ns())
+    let machines =
+        samples.iter().flat_map(|(kind, (_, stages))| stages.iter().map(move |stages| (*kind, stages)));
+    if let Some((kind, stages)) = machines.max_by_key(|(_, stages)| stages.pace_ns(pricing.backlog()))
+        && stages.pace_ns(pricing.backlog()) > stages.total_ns().max(chain.consensus.interval_ns())
     {
         return Ok(kind);
     }
     let costs = samples.iter().map(|(kind, (size_bytes, stages))| {
-        (*kind, std::iter::once(*size_bytes).chain(stages.iter().map(|own| own.total_ns())).collect())
+        (*kind, std::iter::once(*size_bytes).chain(stages.iter().map(|stages| stages.total_ns())).collect())
     });
     let front = undominated(costs.collect());
     let mut worst = (front[0], 0);
     for kind in front.iter().filter(|_| front.len() > 1) {
-        let ns = trial(plan, chain, *kind, resources)?;
+        let ns = trial(model, chain, *kind, resources)?;
         if ns > worst.1 {
             worst = (*kind, ns);
         }
@@ -80,14 +82,19 @@ pub(super) fn search(
 }
 
 /// The p95 of the time until nodes have verified such blocks, ns; the maximum if too few ever do.
-fn trial(plan: &Model, chain: &ChainModel, kind: FillPlan, resources: &Resources) -> Result<u64, SetupError> {
+fn trial(
+    model: &Model,
+    chain: &ChainModel,
+    kind: FillPlan,
+    resources: &Resources,
+) -> Result<u64, SetupError> {
     let lag = if let Pipeline::Deferred { blocks } = chain.execution.pipeline { blocks } else { 0 };
     let trial = Model {
         run: RunPlan { blocks: TRIAL_BLOCKS + lag, warm_up: 0, partitions: 1 },
         chains: vec![ChainModel { workload: WorkloadPlan::Fill(kind), ..chain.clone() }],
         rollups: Vec::new(),
         interventions: Vec::new(),
-        ..plan.clone()
+        ..model.clone()
     };
     let resources = Resources { pinned: None, causes: true, ..resources.clone() };
     let mut simulation = Simulation::with_resources(trial, &resources)?;

@@ -29,24 +29,26 @@ pub(super) struct Committees {
 impl Committees {
     /// Deals the subnets out in turn, first to the possible aggregators by stake, so that each subnet has its share of them.
     pub fn of(
-        plan: &Model,
-        (index, chain): (u64, &ChainModel),
+        model: &Model,
+        index: u64,
+        chain: &ChainModel,
         stakes: &[u64],
         placement: &[(u16, u16)],
     ) -> Option<Self> {
-        let (layout, own) = (chain.layout()?, &chain.epochs()?.attestations);
-        let class = |node: usize| &plan.nodes.hardware[usize::from(placement[node].1)].0.name;
+        let (layout, attestations) = (chain.layout()?, &chain.epochs()?.attestations);
+        let class = |node: usize| &model.nodes.hardware[usize::from(placement[node].1)].0.name;
         let is_wanted = |node: usize| {
-            stakes[node] > 0 && own.aggregator_hardware.as_ref().is_none_or(|name| name == class(node))
+            stakes[node] > 0
+                && attestations.aggregator_hardware.as_ref().is_none_or(|name| name == class(node))
         };
         let has_wanted = (0..stakes.len()).any(is_wanted);
         let may_aggregate = |node: usize| if has_wanted { is_wanted(node) } else { stakes[node] > 0 };
         let mut order: Vec<usize> = (0..stakes.len()).collect();
         order.sort_by_cached_key(|node| {
-            let random = draw(plan.seed, Purpose::PLACEMENT, SUBSCRIPTIONS | index << 8, *node as u64);
+            let random = draw(model.seed, Purpose::PLACEMENT, SUBSCRIPTIONS | index << 8, *node as u64);
             (!may_aggregate(*node), Reverse(stakes[*node]), random)
         });
-        let usual = layout.subnets_per_node(own, plan.nodes.count);
+        let usual = layout.subnets_per_node(attestations, model.nodes.count);
         let for_aggregators = usual
             .max(layout.subnets.div_ceil(order.iter().filter(|node| may_aggregate(**node)).count() as u32));
         let mut committees = Self {
@@ -66,53 +68,55 @@ impl Committees {
 }
 
 impl Builder<'_> {
-    /// Restricts the proposers to a region, if the plan names one.
+    /// Restricts the proposers to a region, if the model names one.
     pub(super) fn with_proposers(
         &self,
         chain: &ChainModel,
         schedule: Schedule,
     ) -> Result<Schedule, SetupError> {
-        let publication = chain.beacon.as_ref().and_then(|own| own.publication.as_ref());
-        let Some(region) = publication.and_then(|own| own.region) else { return Ok(schedule) };
+        let publication = chain.beacon.as_ref().and_then(|beacon| beacon.publication.as_ref());
+        let Some(region) = publication.and_then(|publication| publication.region) else {
+            return Ok(schedule);
+        };
         schedule.with_proposers(|node| self.placement[node.index()].0 == region).ok_or_else(|| {
-            let name = self.plan.network.latency.regions.get(usize::from(region)).map_or("", |own| &own.name);
+            let name = self.model.network.latency.regions.get(usize::from(region)).map_or("", |region| &region.name);
             SetupError::Plan(format!(
                 "`chain.publication.region` is `{name}`, but no node with stake is there; raise `nodes.count`, or see `nodes.regions`"
             ))
         })
     }
 
-    /// Gives a chain the mechanisms of its plan.
+    /// Gives a chain the mechanisms of its model.
     pub(super) fn add_beacon(&self, chain: &ChainModel, state: &mut Chain) {
         let Some(beacon) = chain.beacon.as_ref() else { return };
-        let (plan, index) = (self.plan, state.chain as usize);
+        let (model, index) = (self.model, state.chain as usize);
         let [builders, relays, _] = self.machines.services[index].clone();
-        let all_builders = [builders.clone(), self.machines.payload_builders(plan, state.chain)].concat();
+        let all_builders = [builders.clone(), self.machines.payload_builders(model, state.chain)].concat();
         state.publication.plan.clone_from(&beacon.publication);
-        if let Some(own) = &beacon.relays {
-            state.publication.builders = Builders::of_relays(own, builders, relays);
+        if let Some(relay_rules) = &beacon.relays {
+            state.publication.builders = Builders::of_relays(relay_rules, builders, relays);
         }
-        let senders = self.machines.blob_senders(plan, state.chain);
+        let senders = self.machines.blob_senders(model, state.chain);
         let others = chain.blobs.as_ref().map(|rules| OtherBlobs {
-            are_replayed: beacon.replayed().is_some_and(|own| own.sets_blobs),
-            drawn: beacon.blob_pool.as_ref().and_then(|own| own.blobs.clone()),
+            are_replayed: beacon.replayed().is_some_and(|replay| replay.sets_blobs),
+            drawn: beacon.blob_pool.as_ref().and_then(|pool| pool.blobs.clone()),
             fixed: rules.others,
             most: rules.max_blobs(),
         });
         state.publication.other_blobs = others.clone().filter(|_| state.plan.payload.is_none());
         state.publication.epoch_slots =
-            beacon.epochs.as_ref().map(|own| own.slots).filter(|slots| *slots > 1);
+            beacon.epochs.as_ref().map(|epochs| epochs.slots).filter(|slots| *slots > 1);
         let blob_pool = beacon
             .blob_pool
             .clone()
             .zip(chain.blobs.clone().zip(others))
-            .map(|(own, blobs)| BlobPool::new(own, blobs, [senders, all_builders]));
+            .map(|(pool, blobs)| BlobPool::new(pool, blobs, [senders, all_builders]));
         let verifiers =
-            || Verifiers::new(plan.nodes.hardware.iter().map(|(class, _)| class), plan.nodes.count);
+            || Verifiers::new(model.nodes.hardware.iter().map(|(class, _)| class), model.nodes.count);
         if let Some(market) = &mut state.offers {
-            market.verification = beacon.data_columns.map(|own| Verification::new(own, verifiers()));
-            if let Some(of) = beacon.data_columns.and_then(|own| own.observers) {
-                market.observers = Population::of(plan).select(of);
+            market.verification = beacon.data_columns.map(|columns| Verification::new(columns, verifiers()));
+            if let Some(scope) = beacon.data_columns.and_then(|columns| columns.observers) {
+                market.observers = Population::of(model).select(scope);
             }
         }
         let epochs =
@@ -122,8 +126,8 @@ impl Builder<'_> {
                     Attestations::new((&state.plan, epochs, &state.schedule), subnets, verifiers());
                 // Rollups post their last batches after the measured slots.
                 let posting =
-                    if plan.rollups.iter().any(|fleet| fleet.l1 == state.chain) { epochs.slots } else { 0 };
-                Epochs::new(epochs.clone(), attestations, plan.nodes.count, state.last_slot + posting)
+                    if model.rollups.iter().any(|fleet| fleet.l1 == state.chain) { epochs.slots } else { 0 };
+                Epochs::new(epochs.clone(), attestations, model.nodes.count, state.last_slot + posting)
             });
         state.add_beacon(epochs, blob_pool);
     }

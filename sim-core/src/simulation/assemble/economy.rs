@@ -17,9 +17,9 @@ use crate::workload::economy::RESERVE;
 use parallel_evm::U256;
 
 /// The slow variables with which a model's economy starts.
-pub(super) fn start(plan: &Model) -> Option<(Vec<Venue>, Start)> {
-    let (economy, venues) = (plan.economy.as_ref()?, plan.venues());
-    let given = || Start::at(State::given(&venues, plan.chains[0].initial_base_fee_wei));
+pub(super) fn start(model: &Model) -> Option<(Vec<Venue>, Start)> {
+    let (economy, venues) = (model.economy.as_ref()?, model.venues());
+    let given = || Start::at(State::given(&venues, model.chains[0].initial_base_fee_wei));
     let start = economy.start.as_deref().cloned().unwrap_or_else(given);
     (!venues.is_empty()).then_some((venues, start))
 }
@@ -63,7 +63,7 @@ impl Builder<'_> {
 
     /// What the economy gives to the fleet at a position, if its rollups are venues.
     pub(super) fn membership(&self, position: usize) -> Option<Membership> {
-        let ((venues, start), economy) = (self.economy?, self.plan.economy.as_ref()?);
+        let ((venues, start), economy) = (self.economy?, self.model.economy.as_ref()?);
         let units = |share: f64| U256::from((share * RESERVE as f64) as u128);
         let holders = venues.len() as f64
             * f64::from(venues[0].plan.demand.trade.map_or(1, |trade| trade.arbitrageurs.max(1)));
@@ -104,7 +104,7 @@ impl Builder<'_> {
     ) -> Result<Option<Box<RunningEconomy>>, SetupError> {
         let Some(setup) = self.economy_setup(chains) else { return Ok(None) };
         let economy = RunningEconomy::new(setup, &FleetsOf::new(chains, l1_venue)).map_err(|(class, region)| {
-            let (class, region) = (class - 1, &self.plan.network.latency.regions[usize::from(region)].name);
+            let (class, region) = (class - 1, &self.model.network.latency.regions[usize::from(region)].name);
             SetupError::Plan(format!("`economy.classes.{class}.regions`: there is no RPC node in `{region}`; raise `nodes.count`, or set `nodes.regions`"))
         })?;
         Ok(Some(Box::new(economy)))
@@ -112,16 +112,16 @@ impl Builder<'_> {
 
     fn economy_setup(&self, chains: &[ChainState]) -> Option<EconomySetup> {
         let (venues, start) = self.economy?.clone();
-        let (plan, first) = (self.plan, venues[0].fleet);
-        let (fleet, l1) = (&plan.rollups[first], &plan.chains[plan.rollups[first].l1 as usize]);
-        let (slot_ns, (warm_up, blocks)) = (l1.consensus.interval_ns(), plan.slots_of(l1));
+        let (model, first) = (self.model, venues[0].fleet);
+        let (fleet, l1) = (&model.rollups[first], &model.chains[model.rollups[first].l1 as usize]);
+        let (slot_ns, (warm_up, blocks)) = (l1.consensus.interval_ns(), model.slots_of(l1));
         let slot_s = slot_ns as f64 / 1e9;
         let other_blobs =
-            mean_other_blobs(l1) + plan.rollups.iter().map(|own| own_blobs(own, slot_s)).sum::<f64>();
-        let others = plan.rollups.iter().filter(|own| own_blobs(own, slot_s) > 0.0);
+            mean_other_blobs(l1) + model.rollups.iter().map(|fleet| own_blobs(fleet, slot_s)).sum::<f64>();
+        let others = model.rollups.iter().filter(|fleet| own_blobs(fleet, slot_s) > 0.0);
         let final_s = slot_s * l1.mean_slots_to_finality();
         Some(EconomySetup {
-            plan: plan.economy.clone()?,
+            plan: model.economy.clone()?,
             venues,
             start,
             l1: L1Terms {
@@ -132,7 +132,7 @@ impl Builder<'_> {
                     .unwrap_or(l1.initial_base_fee_wei as f64),
                 blobs: l1.blobs.clone()?,
                 other_blobs,
-                others_pay_wei: others.map(|own| own.batcher.max_blob_fee_median_wei).min(),
+                others_pay_wei: others.map(|fleet| fleet.batcher.max_blob_fee_median_wei).min(),
                 gas_limit: l1.gas_limit as f64,
                 transactions: l1.block_limits().room().transactions as f64,
                 fork: l1.limits.fork,

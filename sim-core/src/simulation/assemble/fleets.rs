@@ -18,51 +18,55 @@ impl Builder<'_> {
     pub(super) fn fleet(
         &self,
         index: u32,
-        plan: &FleetModel,
+        fleet_model: &FleetModel,
         chains: &mut [ChainState],
     ) -> Result<Box<Fleet>, SetupError> {
-        let l1 = match chains.get_mut(plan.l1 as usize) {
+        let l1 = match chains.get_mut(fleet_model.l1 as usize) {
             Some(ChainState::Blocks(l1)) if l1.offers.is_some() => l1,
             _ => {
-                let problem = format!("fleet `{}`: its L1 is not a chain with blobs", plan.name);
+                let problem = format!("fleet `{}`: its L1 is not a chain with blobs", fleet_model.name);
                 return Err(SetupError::Plan(problem));
             }
         };
         let last_slot = l1.last_slot;
         let slot_ns = l1.plan.slot_ns;
         // Venues differ only in their rates, which the contracts do not depend on, so they share one genesis.
-        let rate_milli_tps = if plan.venue.is_some() { 1 } else { plan.demand.rate_milli_tps };
-        let users = UsersPlan { rate_milli_tps, ..plan.demand.clone() };
-        let site = if plan.is_l1() { self.plan.chains[plan.l1 as usize].site() } else { plan.site() };
-        let whole = economy_plan(&users, site, plan.options.application.as_ref())?;
+        let rate_milli_tps = if fleet_model.venue.is_some() { 1 } else { fleet_model.demand.rate_milli_tps };
+        let users = UsersPlan { rate_milli_tps, ..fleet_model.demand.clone() };
+        let site = if fleet_model.is_l1() {
+            self.model.chains[fleet_model.l1 as usize].site()
+        } else {
+            fleet_model.site()
+        };
+        let whole = economy_plan(&users, site, fleet_model.options.application.as_ref())?;
         let (economy, genesis) =
-            self.resources.economies.get_for(&EconomyPlan { fee: plan.pool_fee(), ..whole })?;
+            self.resources.economies.get_for(&EconomyPlan { fee: fleet_model.pool_fee(), ..whole })?;
         // Blocks of rollups are not executed twice, so none is kept.
         let cache = Arc::new(ExecutionCache::new(0));
-        let engine = Executor::new(self.engine()).with_programs(plan.has_programs());
+        let engine = Executor::new(self.engine()).with_programs(fleet_model.has_programs());
         let [arbitrageurs, searchers, providers] =
-            self.machines.traders(self.plan, index, plan).map(|nodes| self.with_regions(nodes));
-        let position = index as usize - self.plan.chains.len();
+            self.machines.traders(self.model, index, fleet_model).map(|nodes| self.with_regions(nodes));
+        let position = index as usize - self.model.chains.len();
         let (bridges, membership) =
-            (self.machines.bridge_nodes(self.plan, index, plan), self.membership(position));
-        let rpc_nodes = self.machines.rpc_nodes(self.plan, &plan.demand);
+            (self.machines.bridge_nodes(self.model, index, fleet_model), self.membership(position));
+        let rpc_nodes = self.machines.rpc_nodes(self.model, &fleet_model.demand);
         // A deposit, a payout and the action itself can each miss a slot.
-        let bridged_slots = if plan.is_carried() && !bridges.is_empty() { 3 } else { 0 };
+        let bridged_slots = if fleet_model.is_carried() && !bridges.is_empty() { 3 } else { 0 };
         // Miners may have found the planned blocks before the users stop.
-        let mined = match &self.plan.chains[plan.l1 as usize].consensus {
+        let mined = match &self.model.chains[fleet_model.l1 as usize].consensus {
             ConsensusPlan::Nakamoto(mining) => Nakamoto::new(mining.clone())
-                .found_by((self.plan.seed, plan.l1), slot_ns * u64::from(last_slot + 1)),
+                .found_by((self.model.seed, fleet_model.l1), slot_ns * u64::from(last_slot + 1)),
             _ => 0,
         };
         let setup = FleetSetup {
             chain: index,
-            seed: self.plan.seed,
+            seed: self.model.seed,
             economy,
             genesis,
-            executor: BlockExecutor::new(engine, cache).with_fork(plan.fork),
+            executor: BlockExecutor::new(engine, cache).with_fork(fleet_model.fork),
             // Rollups have clients of their own.
-            pricing: NodesModel { clients: Vec::new(), ..self.plan.nodes.clone() }
-                .pricing(&plan.execution, &plan.state)?,
+            pricing: NodesModel { clients: Vec::new(), ..self.model.nodes.clone() }
+                .pricing(&fleet_model.execution, &fleet_model.state)?,
             // The first RPC node operates the L1's bridges.
             sequencers: self
                 .machines
@@ -79,27 +83,27 @@ impl Builder<'_> {
             last_slot: last_slot.max(mined) + 1 + bridged_slots,
             providers,
             slot_ns,
-            last_ns: match self.plan.chains[plan.l1 as usize].consensus.keeps_time() {
+            last_ns: match self.model.chains[fleet_model.l1 as usize].consensus.keeps_time() {
                 true => slot_ns * u64::from(last_slot),
                 false => u64::MAX,
             },
         };
         let mut fleet = Fleet::of(
-            plan.clone(),
+            fleet_model.clone(),
             setup,
             self.machines.followers.get(position).cloned().unwrap_or_default(),
             membership,
-            self.plan.chains[plan.l1 as usize].limits.fork,
+            self.model.chains[fleet_model.l1 as usize].limits.fork,
         )
-        .map_err(|e| SetupError::Plan(format!("fleet `{}`: {e}", plan.name)))?;
+        .map_err(|e| SetupError::Plan(format!("fleet `{}`: {e}", fleet_model.name)))?;
         if let Some(based) = fleet.site.rollups.sequencing.based_mut()
-            && !self.plan.chains[plan.l1 as usize].consensus.keeps_time()
+            && !self.model.chains[fleet_model.l1 as usize].consensus.keeps_time()
         {
             based.predict_slots();
             l1.offers.iter_mut().for_each(|offers| offers.has_based = true);
         }
-        l1.offers.iter_mut().for_each(|offers| offers.notices_all |= plan.is_carried());
-        if let Some(users) = l1.source.users_mut().filter(|_| plan.is_l1()) {
+        l1.offers.iter_mut().for_each(|offers| offers.notices_all |= fleet_model.is_carried());
+        if let Some(users) = l1.source.users_mut().filter(|_| fleet_model.is_l1()) {
             let config = &fleet.site.rollups.core.config;
             users.host_guests(config.genesis_of(0), config.first_prices(0));
         }

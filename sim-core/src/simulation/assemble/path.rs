@@ -9,27 +9,27 @@ use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::population::validation_classes;
 
 pub(super) fn add(
-    plan: &Model,
+    model: &Model,
     chain: &ChainModel,
     provers: &[NodeId],
     state: &mut Chain,
 ) -> Result<(), String> {
     let time = |text: &str| Measure::Time.parse(text).map_err(|problem| problem.text);
     let optional = |text: &Option<String>| text.as_deref().map(time).transpose();
-    let sidecar = |(position, own): (usize, SidecarModel)| {
+    let sidecar = |(position, sidecar): (usize, SidecarModel)| {
         Ok(Sidecar {
-            rule: own.rule,
+            rule: sidecar.rule,
             provers: if position < chain.path.sidecars.len() { Vec::new() } else { provers.to_vec() },
-            size: Measure::Size.parse(&own.size).map_err(|problem| problem.text)?,
-            delay: time(&own.delay)?,
-            verify: time(&own.verify)?,
-            due: optional(&own.due)?,
+            size: Measure::Size.parse(&sidecar.size).map_err(|problem| problem.text)?,
+            delay: time(&sidecar.delay)?,
+            verify: time(&sidecar.verify)?,
+            due: optional(&sidecar.due)?,
         })
     };
     let sidecars = chain.sidecars().enumerate().map(sidecar).collect::<Result<_, String>>()?;
     state.set_path(
         sidecars,
-        validation_classes(plan, chain),
+        validation_classes(model, chain),
         [optional(&chain.path.reveal_at)?, optional(&chain.path.due_at)?],
     );
     Ok(())

@@ -1,7 +1,7 @@
-//! Short runs of a plan with few nodes, to learn how much a network of its kind has to do.
+//! Short runs of a model with few nodes, to learn how much a network of its kind has to do.
 //!
-//! A piece has the plan's own protocols, links, chains and rollups. Nobody's transactions are in the first kind of
-//! piece, which tells how blocks and votes spread; the second has the rollups as they are, for some seconds.
+//! A piece has the model's own protocols, links, chains and rollups. The first kind of piece has no transactions,
+//! and measures how blocks and votes propagate; the second has the rollups as they are, for some seconds.
 
 use super::super::{Resources, SetupError, Simulation};
 use super::RunCost;
@@ -23,7 +23,7 @@ use parallel_evm::{Engine, Executor};
 use std::path::Path;
 use std::sync::Arc;
 
-/// Nodes of a piece, where the plan has more.
+/// Nodes of a piece, if the model has more.
 const NODES: u32 = 100;
 /// Neighbours of a node of a piece, at most.
 const DEGREE: u32 = 70;
@@ -34,17 +34,17 @@ const SLOTS: u64 = 2;
 /// They are long enough for everything to arrive, and payloads do not come hours apart, ns.
 const SLOT_NS: u64 = 2_000_000_000;
 const INTERVAL_NS: u64 = 60_000_000_000;
-/// Longest look at rollups, slots.
-const LOOK_SLOTS: f64 = 6.0;
-/// About so many transactions on rollups are looked at in all runs together, and in one at least and at most.
+/// Maximum length of a piece with rollups, slots.
+const ROLLUP_SLOTS_MAX: f64 = 6.0;
+/// The approximate number of rollup transactions sampled in all runs together, and its bounds for one run.
 const TRANSACTIONS: f64 = 1_600.0;
-const TRANSACTIONS_A_RUN: (f64, f64) = (80.0, 320.0);
+const TRANSACTIONS_PER_RUN: (f64, f64) = (80.0, 320.0);
 /// Rollups of a piece, unless each is watched: more than are used in it.
 const ROLLUPS: u32 = 10_000;
-/// Entries of people's accounts in a piece, at most.
+/// Entries of users' accounts in a piece, at most.
 const ENTRIES: u32 = 10_000;
 
-/// The run that tells how fast a machine is, and what one of its events takes on the reference machine, ns. Counting
+/// The run that measures a machine's speed, and what one of its events takes on the reference machine, ns. Counting
 /// events keeps the estimates when a change of the models lengthens this run.
 const YARDSTICK: &str = "(version: 1, base: \"ethereum-2026\", seed: 1, nodes: (count: 100), run: (blocks: 2, \
     warm_up: 0), chain: (slot: \"1 s\", attest_by: \"500 ms\"), network: (topology: RandomRegular(degree: 20), \
@@ -57,15 +57,15 @@ pub(super) struct Pieces<'a> {
     clock: &'a dyn Fn() -> u64,
     resources: Resources,
     speed: f64,
-    /// Transactions on rollups to look at in a run.
+    /// Rollup transactions to sample per run.
     transactions: f64,
     rhythms: Vec<(Model, Rhythm)>,
 }
 
 impl<'a> Pieces<'a> {
-    /// For an experiment of so many runs.
+    /// Creates the pieces for an experiment of `runs` runs.
     pub fn new(runs: usize, clock: &'a dyn Fn() -> u64) -> Self {
-        let (least, most) = TRANSACTIONS_A_RUN;
+        let (least, most) = TRANSACTIONS_PER_RUN;
         let transactions = (TRANSACTIONS / runs.max(1) as f64).clamp(least, most);
         let resources = Resources::default();
         let mut pieces = Self { clock, resources, speed: 1.0, transactions, rhythms: Vec::new() };
@@ -99,20 +99,20 @@ impl<'a> Pieces<'a> {
 impl Trials for Pieces<'_> {
     type Error = SetupError;
 
-    fn full_block(&mut self, plan: &Model, chain: &ChainModel) -> Result<Sample, SetupError> {
+    fn full_block(&mut self, model: &Model, chain: &ChainModel) -> Result<Sample, SetupError> {
         /// Up to this gas limit, fused blocks are small whatever their files hold, and the files are not read.
         const SMALL_GAS: u64 = 1_000_000_000;
         /// Block files that are read as a sample.
         const SAMPLE_FILES: usize = 3;
         let executor = BlockExecutor::new(Executor::new(Engine::Serial), Arc::new(ExecutionCache::new(0)));
-        let (mut block, mut executing_ns) = (largest_block(plan, chain), None);
-        let gas_limit = peak_gas_limit(plan, chain);
+        let (mut block, mut executing_ns) = (largest_block(model, chain), None);
+        let gas_limit = peak_gas_limit(model, chain);
         match &chain.workload {
             WorkloadPlan::Fill(FillPlan::Calls | FillPlan::Mainnet) => {}
             WorkloadPlan::Fill(kind) => {
                 let executor =
                     executor.with_fork(chain.limits.fork).with_access_lists(chain.has_access_lists());
-                let pricing = plan.nodes.pricing(&chain.execution, &chain.used_state())?;
+                let pricing = model.nodes.pricing(&chain.execution, &chain.used_state())?;
                 let fill = Fill::new(*kind, chain.initial_base_fee_wei, executor, pricing);
                 // Some precompiles set up tables at their first call.
                 fill.sample(CALL_GAS / 8)?;
@@ -130,21 +130,21 @@ impl Trials for Pieces<'_> {
         Ok(Sample { block, executing_ns })
     }
 
-    fn rhythm(&mut self, plan: &Model, chain: &ChainModel) -> Result<Rhythm, SetupError> {
-        let mut small = fewer_nodes(plan);
+    fn rhythm(&mut self, model: &Model, chain: &ChainModel) -> Result<Rhythm, SetupError> {
+        let mut small = fewer_nodes(model);
         small.name = String::new();
         small.run = RunPlan { blocks: 1, warm_up: 0, partitions: 1 };
         (small.rollups, small.economy) = (Vec::new(), None);
         small.chains = vec![quiet(chain, small.nodes.count)];
         if let Some((_, rhythm)) = self.rhythms.iter().find(|(known, _)| *known == small) {
-            return Ok(rhythm.scaled(plan, &small, chain));
+            return Ok(rhythm.scaled(model, &small, chain));
         }
         let interval_ns = small.chains[0].consensus.interval_ns();
         let mut run = small.clone();
         run.run.blocks = SLOTS as u32;
         let mut simulation = Simulation::with_resources(run, &self.resources)?;
         let mut until = |slots: u64| {
-            // What cannot be run is told when it is run for real.
+            // Errors are reported by the real run.
             let _ = simulation.run_until(SimTime(slots * interval_ns), u64::MAX);
             simulation.events() as f64 / f64::from(small.nodes.count)
         };
@@ -156,16 +156,16 @@ impl Trials for Pieces<'_> {
         let item = (busy - VOTER) / items;
         // Every node gets at least one copy, also where its vote costs less than assumed.
         let rhythm = Rhythm { idle, busy, item: item.max(1.0) };
-        let scaled = rhythm.scaled(plan, &small, chain);
+        let scaled = rhythm.scaled(model, &small, chain);
         self.rhythms.push((small, rhythm));
         Ok(scaled)
     }
 
-    fn fleets(&mut self, plan: &Model, rhythm: &Rhythm) -> Result<Fleets, SetupError> {
-        let mut small = fewer_nodes(plan);
-        let slot_ns = views::interval_ns(plan, &plan.chains[0]) as f64;
+    fn fleets(&mut self, model: &Model, rhythm: &Rhythm) -> Result<Fleets, SetupError> {
+        let mut small = fewer_nodes(model);
+        let slot_ns = views::interval_ns(model, &model.chains[0]) as f64;
         let rate = |users: &UsersPlan| users.rate_milli_tps as f64 / 1e12;
-        let all: f64 = plan.rollups.iter().map(|fleet| rate(&fleet.demand)).sum();
+        let all: f64 = model.rollups.iter().map(|fleet| rate(&fleet.demand)).sum();
         let least = |fleet: &FleetModel| match fleet.rules.sequencing {
             SequencingPlan::Based { .. } => 3.0 * slot_ns,
             _ => 2.0 * fleet.rules.soft_ns as f64,
@@ -175,8 +175,10 @@ impl Trials for Pieces<'_> {
             let searchers = fleet.market.as_ref().and_then(|market| market.searchers);
             searchers.map_or(0.0, |searchers| 2.0 * searchers.window_ns as f64)
         };
-        let least_ns = plan.rollups.iter().map(|fleet| least(fleet).max(searched(fleet))).fold(0.0, f64::max);
-        let wanted_ns = (self.transactions / all).min(3.0 * slot_ns).max(least_ns).min(LOOK_SLOTS * slot_ns);
+        let least_ns =
+            model.rollups.iter().map(|fleet| least(fleet).max(searched(fleet))).fold(0.0, f64::max);
+        let wanted_ns =
+            (self.transactions / all).min(3.0 * slot_ns).max(least_ns).min(ROLLUP_SLOTS_MAX * slot_ns);
         // Whole slots, where it takes any: a slot has all its traffic at the beginning.
         let span_ns = if wanted_ns < slot_ns { wanted_ns } else { (wanted_ns / slot_ns).floor() * slot_ns };
         let share = (2.0 * self.transactions / (all * span_ns)).min(1.0);
@@ -193,7 +195,10 @@ impl Trials for Pieces<'_> {
                 (class.rate_milli_tps, class.regions) =
                     ((class.rate_milli_tps as f64 * share) as u64, Vec::new());
             }
-            economy.travellers.iter_mut().for_each(|plan| (plan.home, plan.target) = (None, None));
+            economy
+                .travellers
+                .iter_mut()
+                .for_each(|travellers| (travellers.home, travellers.target) = (None, None));
         }
         for fleet in &mut small.rollups {
             fleet.arbitrageur_regions.clear();
@@ -220,16 +225,16 @@ impl Trials for Pieces<'_> {
         let _ = simulation.run_until(SimTime(span_ns as u64), u64::MAX);
         let events = simulation.events() as f64;
         let proposals = (span_ns / slot_ns - 1.0).max(0.0);
-        let own = nodes * (rhythm.idle * span_ns + proposals * rhythm.busy);
-        let mut transactions = vec![0.0; plan.rollups.len()];
-        // Arbitrage begins when prices have parted: the second half says more of the rest of the run.
+        let l1_events = nodes * (rhythm.idle * span_ns + proposals * rhythm.busy);
+        let mut transactions = vec![0.0; model.rollups.len()];
+        // Arbitrage begins when prices have diverged, so the second half is more typical of the rest of the run.
         let later = |ns: u64| ns as f64 > span_ns / 2.0;
         for tx in simulation.finish().rollups.transactions.iter().filter(|tx| later(tx.submitted_ns)) {
-            if let Some(count) = transactions.get_mut(tx.chain as usize - plan.chains.len()) {
+            if let Some(count) = transactions.get_mut(tx.chain as usize - model.chains.len()) {
                 *count += 2.0 / share;
             }
         }
-        Ok(Fleets { span_ns, events: (events - own).max(0.0) / share, transactions })
+        Ok(Fleets { span_ns, events: (events - l1_events).max(0.0) / share, transactions })
     }
 }
 
@@ -238,12 +243,12 @@ const REPORT_NS: f64 = 50e6;
 const REPORT_BYTE_NS: f64 = 2.0;
 
 impl Rhythm {
-    /// For what a piece has less of than the plan.
-    fn scaled(self, plan: &Model, small: &Model, chain: &ChainModel) -> Self {
+    /// Scales a piece's rhythm up to the full model.
+    fn scaled(self, model: &Model, small: &Model, chain: &ChainModel) -> Self {
         let mut item = self.item;
         if small.network.gossip == GossipPlan::Flood {
-            let copies = |plan: &Model| (degree(plan) - 1.0).max(1.0);
-            item *= copies(plan) / copies(small);
+            let copies = |model: &Model| (degree(model) - 1.0).max(1.0);
+            item *= copies(model) / copies(small);
         }
         let items = |chain: &ChainModel| f64::from(1 + 2 * direct_committees(chain));
         let busy = self.busy - self.item * items(&small.chains[0]) + item * items(chain);
@@ -276,7 +281,7 @@ fn quiet(chain: &ChainModel, nodes: u32) -> ChainModel {
     quiet
 }
 
-/// Parts are counted, not made: there may be millions.
+/// Chunks are counted, not simulated, because there may be millions.
 fn uncut(gossip: &mut GossipPlan) {
     *gossip = match gossip.carrier() {
         // Like an erasure-coded chunk, a direct message reaches every node once.
@@ -285,18 +290,18 @@ fn uncut(gossip: &mut GossipPlan) {
     };
 }
 
-/// The plan on at most [`NODES`] nodes, without what names single nodes, and with every message in one part.
-fn fewer_nodes(plan: &Model) -> Model {
-    let mut small = Model { interventions: Vec::new(), ..plan.clone() };
+/// The model on at most [`NODES`] nodes, without what names single nodes, and with every message in one part.
+fn fewer_nodes(model: &Model) -> Model {
+    let mut small = Model { interventions: Vec::new(), ..model.clone() };
     uncut(&mut small.network.gossip);
     small.network.protocols.iter_mut().for_each(|(_, gossip)| uncut(gossip));
-    if plan.nodes.count <= NODES {
+    if model.nodes.count <= NODES {
         return small;
     }
     small.nodes.count = NODES;
     small.nodes.stake = StakePlan::Equal;
     small.nodes.placed = None;
-    let neighbours = degree(plan).round().clamp(3.0, f64::from(DEGREE)) as u32;
+    let neighbours = degree(model).round().clamp(3.0, f64::from(DEGREE)) as u32;
     small.network.topology = TopologyPlan::RandomRegular { degree: neighbours };
     small
 }

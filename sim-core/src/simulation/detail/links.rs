@@ -1,4 +1,4 @@
-//! What waits and travels at a node and on a link.
+//! Queued and in-flight messages at a node and on a link.
 
 use crate::chain::tree::BlockIx;
 use crate::gossip::Dissemination;
@@ -14,7 +14,7 @@ use crate::simulation::snapshot::{
 use crate::simulation::world::{ChainState, World};
 use std::cmp::Reverse;
 
-/// What waits at a node's links, and what it has with each peer.
+/// The queues at a node's links, and its traffic with each peer.
 pub fn at_node<D: Dissemination>(world: &World<D>, now_ns: u64, node: NodeId) -> (Queues, Vec<LinkLoad>) {
     let mut queues = Queues::default();
     let mut links: SortedMap<u32, LinkLoad> = SortedMap::new();
@@ -64,7 +64,7 @@ fn held_back<D: Dissemination>(
     });
 }
 
-/// The item that carries what is in the shown block, while it is open.
+/// The item that carries the contents of the shown block, while it is open.
 fn shown_item<D: Dissemination>(world: &World<D>, request: &Request, snapshot: &Snapshot) -> Option<Slot> {
     snapshot.focus.and_then(|at| match world.chains.get(request.chain as usize)? {
         ChainState::Blocks(slots) => slots.ledger.get(BlockIx(at as u32 + 1)).contents(),
@@ -74,7 +74,7 @@ fn shown_item<D: Dissemination>(world: &World<D>, request: &Request, snapshot: &
     })
 }
 
-/// With whom a node shares parts of the shown block.
+/// The chunks of the shown block that a node exchanged with each peer.
 pub fn parts<D: Dissemination>(
     world: &World<D>,
     request: &Request,
@@ -134,7 +134,7 @@ pub fn link<D: Dissemination>(
             });
         },
     );
-    // Equal messages may change places, nothing else: the order does not depend on that of the events.
+    // Only equal messages can swap places, so the order does not depend on that of the events.
     let order = |m: &Message| (Reverse(m.leg), m.until_ns, m.direction, m.kind, m.bytes);
     messages.cold_sort_by_key(order);
     for direction in 0..2 {

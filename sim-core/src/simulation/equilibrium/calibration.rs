@@ -10,11 +10,11 @@ use crate::rollup::economy::state::{Start, State};
 use crate::scenario::model::Model;
 use crate::simulation::{SetupError, Simulation};
 
-/// The most actions per venue.
+/// The maximum rate of actions per venue.
 const RATE_MILLI_TPS: u64 = 30_000;
 /// A flashblock with a single transaction overlaps none of its reads, unlike those of a venue near its capacity.
 const INTERVAL_NS: u64 = 125_000_000;
-/// From so many times that rate, a run at the lowest prices would mostly simulate queues.
+/// Above this multiple of that rate, a run at the lowest prices would mostly simulate queues.
 const FLOODED: u64 = 10;
 const ETHER_WEI: u64 = 1_000_000_000_000_000_000;
 
@@ -31,8 +31,9 @@ pub(super) fn is_needed(model: &Model) -> bool {
 }
 
 /// The model of the run, in which users are spread evenly and act at home whatever it costs.
-pub(super) fn model(of: &Model) -> Model {
-    let (mut model, venues, total) = (of.essentials(), of.venues(), rate_milli_tps(of).max(1));
+pub(super) fn model(original: &Model) -> Model {
+    let (mut model, venues, total) =
+        (original.essentials(), original.venues(), rate_milli_tps(original).max(1));
     let lowered = total.min(RATE_MILLI_TPS * venues.len() as u64);
     let lower =
         |rate: &mut u64| *rate = (u128::from(*rate) * u128::from(lowered)).div_ceil(total.into()) as u64;
@@ -45,7 +46,7 @@ pub(super) fn model(of: &Model) -> Model {
         lower(&mut economy.rate_milli_tps);
         (economy.value, economy.waiting, economy.swap_value_ppm, economy.substitution_ppm) =
             (value, waiting, 0, 0);
-        economy.travellers.iter_mut().for_each(|plan| lower(&mut plan.rate_milli_tps));
+        economy.travellers.iter_mut().for_each(|travellers| lower(&mut travellers.rate_milli_tps));
         for class in &mut economy.classes {
             lower(&mut class.rate_milli_tps);
             (class.value, class.waiting) = (value, waiting);
@@ -58,7 +59,7 @@ pub(super) fn model(of: &Model) -> Model {
         }
     }
     let (mut state, even) =
-        (State::given(&venues, of.chains[0].initial_base_fee_wei), 1.0 / venues.len() as f64);
+        (State::given(&venues, original.chains[0].initial_base_fee_wei), 1.0 / venues.len() as f64);
     state.funds = vec![vec![even; venues.len()]];
     state.venues.iter_mut().for_each(|venue| venue.liquidity = even);
     starting(&model, Start { least_interval_ns: INTERVAL_NS, ..Start::at(state) })

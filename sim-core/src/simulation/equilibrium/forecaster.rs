@@ -38,9 +38,9 @@ impl<Key: PartialEq, T: Clone> Memo<Key, T> {
 
 /// Solves economies without running them at their demand.
 ///
-/// One short run under a light load measures the machines and the network. This calibration serves all plans that differ only in the
-/// size of their demand (unless it is below that load), the users' values, `substitution`, and the fees and delay of the default bridge. No result depends on which
-/// other plans were solved. `docs/forecasts.md` has the limits.
+/// One short run under a light load measures the machines and the network. This calibration serves all models that differ only in the
+/// size of their demand (unless it is below that load), the users' values, `substitution`, and the fees and delay of the default bridge.
+/// No result depends on which other models were solved. `docs/forecasts.md` has the limits.
 #[derive(Default)]
 pub struct Forecaster {
     resources: Resources,
@@ -50,10 +50,10 @@ pub struct Forecaster {
 }
 
 impl Forecaster {
-    /// The steady state of a plan with `economy.equilibrium: Solve()`. An arm keeps the appeals that are fitted for its base.
+    /// The steady state of a model with `economy.equilibrium: Solve()`. An arm keeps the appeals that are fitted for its base.
     ///
     /// # Errors
-    /// The plan has no such economy or cannot be set up, or no equilibrium was found.
+    /// The model has no such economy or cannot be set up, or no equilibrium was found.
     pub fn forecast(&self, model: &Model) -> Result<Forecast, SetupError> {
         let of_base = |base: &Model| self.bases.get(base.essentials(), || self.solve(base, None));
         let (main, jump) = match model.origin() {
@@ -71,7 +71,7 @@ impl Forecaster {
                 (main, jump)
             }
         };
-        Ok(Solver::new(&main.end.seen, main.plan).forecast(&main.end.state, jump > Some(DISTINCT)))
+        Ok(Solver::new(&main.end.seen, main.settings).forecast(&main.end.state, jump > Some(DISTINCT)))
     }
 
     /// The number of calibrations so far.
@@ -84,10 +84,10 @@ impl Forecaster {
         let mut search = Search::new(model, &self.resources, &mut go_on)?.ok_or_else(|| {
             SetupError::Plan("a forecast needs an economy with `equilibrium: Solve()`".to_owned())
         })?;
-        let key = (calibration::model(model), search.plan.blocks);
+        let key = (calibration::model(model), search.settings.blocks);
         let measured = self.calibrations.get(key, || calibration::measure(&mut search))?;
         let seen = calibration::applied(&search, measured)?;
-        let (solver, (start, fits)) = (Solver::new(&seen, search.plan), search.start(&seen, base));
+        let (solver, (start, fits)) = (Solver::new(&seen, search.settings), search.start(&seen, base));
         let state = if fits { solver.fit(start, &mut |_| ()) } else { solver.solve(start) };
         let state = state.map_err(|why| not_found(&why))?;
         if let Some(why) = unmeasured(&seen).or_else(|| solver.obstacle(&state)) {

@@ -10,14 +10,14 @@ use crate::scenario::model::Model;
 use crate::simulation::SetupError;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// A change that moves a given share further than this asks for another start.
+/// A change that moves a given share further than this needs another start.
 const SAME_START: f64 = 0.02;
 /// The bases that are remembered, each with one seed.
 const REMEMBERED: usize = 32;
 
 type Entry = Arc<Mutex<Option<Main>>>;
 
-/// Where the equilibrium of a model is remembered, which saves runs and changes no result.
+/// The cache entry for the equilibrium of a model, which saves runs and changes no result.
 fn entry(model: &Model) -> Entry {
     static ENTRIES: Mutex<Vec<(Model, Entry)>> = Mutex::new(Vec::new());
     let (model, mut entries) = (model.essentials(), ENTRIES.lock().unwrap_or_else(PoisonError::into_inner));
@@ -30,7 +30,7 @@ fn entry(model: &Model) -> Entry {
     entry
 }
 
-/// Solves a model, and leaves the result to those whose base it is.
+/// Solves a model, and caches the result for models that have it as their base.
 pub(super) fn shared(
     model: &Model,
     solve: impl FnOnce() -> Result<Main, SetupError>,
@@ -48,7 +48,7 @@ pub(super) fn solved(search: &mut Search<'_>) -> Result<Option<Main>, SetupError
     if held.is_none() {
         let mut go_on = |_: &_| (search.go_on)(&search.iteration);
         let result = Search::new(&base, &search.resources, &mut go_on)
-            .and_then(|found| found.map(|mut found| found.main(None)).transpose());
+            .and_then(|base_search| base_search.map(|mut base_search| base_search.main(None)).transpose());
         *held = match result {
             Err(SetupError::Plan(why)) if why != CANCELLED && base.has_appeal() => {
                 return Err(SetupError::Plan(format!("in the base that it continues from, {why}")));
@@ -68,7 +68,7 @@ pub(super) fn solved(search: &mut Search<'_>) -> Result<Option<Main>, SetupError
 /// The state from which a changed model is solved.
 pub(super) fn start(search: &Search<'_>, terms: &Terms, base: &Main) -> State {
     let (mut given, of_base) = (search.given.clone(), &*base.first.terms);
-    if search.plan.fits_appeal && base.plan.fits_appeal {
+    if search.settings.fits_appeal && base.settings.fits_appeal {
         for (state, venue) in given.venues.iter_mut().zip(&terms.venues) {
             let fleet = terms.fleet_in(venue, of_base);
             let like = fleet.get(venue.rollup as usize).or(fleet.last());
@@ -76,7 +76,7 @@ pub(super) fn start(search: &Search<'_>, terms: &Terms, base: &Main) -> State {
                 like.map_or(1.0, |at| base.given.venues[*at].appeal / of_base.venues[*at].appeal());
         }
     }
-    let from = |state| given.continuing((terms, search.plan), (state, of_base));
+    let from = |state| given.continuing((terms, search.settings), (state, of_base));
     let [changed, unchanged] = [&given, &from(&base.given)].map(|state| {
         let step = state.step(&terms.groups);
         [step.funds, step.liquidity].concat()
@@ -96,7 +96,7 @@ pub(super) fn jump(base: &Main, changed: &Main) -> Option<f64> {
 
 /// The same for one of the two directions.
 pub(super) fn miss([from, to]: [&Main; 2]) -> Option<f64> {
-    let start = to.given.continuing((&to.first.terms, to.plan), (&from.end.state, &from.first.terms));
-    let solver = Solver::new(&to.end.seen, to.plan);
+    let start = to.given.continuing((&to.first.terms, to.settings), (&from.end.state, &from.first.terms));
+    let solver = Solver::new(&to.end.seen, to.settings);
     Some(solver.distance(&to.end.state, &solver.solve(start).ok()?))
 }

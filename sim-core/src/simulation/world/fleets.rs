@@ -1,6 +1,6 @@
-//! Fleets of rollups in the event loop: their timers and messages, what their nodes come to know of the L1, and the economy above them.
+//! Fleets of rollups in the event loop: their timers and messages, their nodes' notices from the L1, and the economy above them.
 //!
-//! A fleet stands behind the plan's own chains in the list of chains, so that it and its L1 can be held at once. The fleet that
+//! Fleets follow the model's own chains in the list of chains, so that a fleet and its L1 can be borrowed at once. The fleet that
 //! stands for the L1 as a venue has the next chain number, but is not in that list, because the L1 keeps its own records.
 
 use super::{ChainState, World};
@@ -88,7 +88,7 @@ impl<D: Dissemination> World<D> {
         }
     }
 
-    /// Lets the fleet with a chain number act, if there is one, and then the economy on what it has to tell.
+    /// Lets the fleet with a chain number act, if there is one, and then lets the economy handle its events.
     fn with_fleet(
         &mut self,
         now: Moment,
@@ -110,7 +110,7 @@ impl<D: Dissemination> World<D> {
     }
 
     /// The same where an event cannot fail. The run then fails before its next barrier.
-    fn tell_fleet(
+    fn notify_fleet(
         &mut self,
         now: Moment,
         chain: usize,
@@ -133,13 +133,13 @@ impl<D: Dissemination> World<D> {
         self.with_fleet(now, chain as usize, |fleet, l1, host| fleet.fire(host, l1, now, timer, number))
     }
 
-    /// Gives somebody on the first rollup in use a wei that comes from nowhere; false where no rollup is in use.
+    /// Creates one wei from nothing on the first rollup in use; false if no rollup is in use.
     pub(in crate::simulation) fn forge_a_wei(&mut self) -> bool {
         let mut fleets = self.chains.iter_mut().filter_map(ChainState::fleet_mut);
         fleets.find(|fleet| fleet.active_rollups() > 0).map(|fleet| fleet.forge_a_wei(0)).is_some()
     }
 
-    /// At the end everything on venues and bridges is accounted for.
+    /// Checks at the end that all funds on venues and bridges are accounted for.
     pub(super) fn audit_fleets(&mut self) -> Result<(), RunError> {
         self.chains
             .iter_mut()
@@ -151,23 +151,23 @@ impl<D: Dissemination> World<D> {
 
     /// A message of a fleet.
     pub(super) fn fleet_message(&mut self, event: &Event, chain: u32, kind: MessageKind, content: u32) {
-        self.tell_fleet(event.moment(), chain as usize, |fleet, _, host| {
+        self.notify_fleet(event.moment(), chain as usize, |fleet, _, host| {
             fleet.on_message(host, event.moment(), event.destination(), kind, content);
             Ok(())
         });
     }
 
-    /// What nodes have come to know of an L1 goes to its fleets.
+    /// Delivers the nodes' new notices and confirmations of an L1 to its fleets.
     #[inline]
-    pub(super) fn tell_fleets(&mut self, now: Moment, l1: usize) {
+    pub(super) fn notify_fleets(&mut self, now: Moment, l1: usize) {
         if matches!(&self.chains[l1], ChainState::Blocks(slots) if slots.offers.as_ref().is_some_and(|market| market.has_news()))
         {
-            self.pass_on_news(now, l1);
+            self.deliver_notices(now, l1);
         }
     }
 
     #[inline(never)]
-    fn pass_on_news(&mut self, now: Moment, l1: usize) {
+    fn deliver_notices(&mut self, now: Moment, l1: usize) {
         let ChainState::Blocks(slots) = &mut self.chains[l1] else { return };
         let confirmations =
             slots.offers.as_mut().map(|market| market.take_confirmations()).unwrap_or_default();
@@ -180,14 +180,14 @@ impl<D: Dissemination> World<D> {
             }
             for notice in notices.iter().copied() {
                 // The economy reacts in between, so that the block carries its messages too.
-                self.tell_fleet(now, index, |fleet, slots, host| fleet.land(host, slots, now, notice));
-                self.tell_fleet(now, index, |fleet, slots, host| {
+                self.notify_fleet(now, index, |fleet, slots, host| fleet.land(host, slots, now, notice));
+                self.notify_fleet(now, index, |fleet, slots, host| {
                     fleet.on_notice(host, slots, now, notice);
                     fleet.deliver(host, slots, now, notice);
                     Ok(())
                 });
             }
-            self.tell_fleet(now, index, |fleet, slots, host| {
+            self.notify_fleet(now, index, |fleet, slots, host| {
                 confirmations.iter().for_each(|notice| fleet.on_l1_confirmation(host, slots, now, *notice));
                 Ok(())
             });

@@ -42,10 +42,10 @@ pub struct Horizon {
 
 impl Horizon {
     /// The horizon of a run that is planned to end at `end`.
-    pub fn new(plan: &Model, end: SimTime) -> Self {
-        let protocols = plan.chains.iter().map(|chain| chain.consensus.clone()).collect();
-        let rules = plan.chains.iter().map(ChainModel::quorum_rules).collect();
-        Self { end, next_review: end, latest_end: end.max(SimTime(plan.latest_end_ns())), protocols, rules }
+    pub fn new(model: &Model, end: SimTime) -> Self {
+        let protocols = model.chains.iter().map(|chain| chain.consensus.clone()).collect();
+        let rules = model.chains.iter().map(ChainModel::quorum_rules).collect();
+        Self { end, next_review: end, latest_end: end.max(SimTime(model.latest_end_ns())), protocols, rules }
     }
 }
 
@@ -54,12 +54,12 @@ impl<D: Dissemination> World<D> {
         Activity { fabric: &self.fabric, cpus: &self.cpus, now_ns: self.now.0 }
     }
 
-    /// The plan's own chains with their protocols; fleets follow their L1.
+    /// The model's own chains with their protocols; fleets follow their L1.
     fn with_protocols(&self) -> impl Iterator<Item = (&ChainState, &ConsensusPlan)> {
         self.chains.iter().zip(self.horizon.protocols.iter())
     }
 
-    /// A chain that is not on a clock has stopped producing blocks, and no node has just returned or is going to.
+    /// Whether an unclocked chain has stopped producing blocks, and no node has just returned or is going to.
     fn has_halted(&self, chain: &Chain, protocol: &ConsensusPlan) -> bool {
         let (latest_ns, latest_end) = (chain.latest_proposal().1, self.horizon.latest_end);
         let has_waited = |since_ns: u64| self.now.0.saturating_sub(since_ns) > protocol.stall_ns();
@@ -69,7 +69,7 @@ impl<D: Dissemination> World<D> {
                 && self.downtime.next_ns() >= latest_end.0
     }
 
-    /// So much stake has been killed for good that nothing becomes final, whichever other nodes return.
+    /// Whether so much stake is permanently down that nothing becomes final, whichever other nodes return.
     fn lacks_quorum(&self, chain: &Chain) -> bool {
         let alive = || chain.voters().filter(|node| !self.downtime.is_killed(node.0));
         self.horizon.rules[chain.chain as usize].as_ref().is_some_and(|rules| {
@@ -159,7 +159,7 @@ impl<D: Dissemination> World<D> {
         }
     }
 
-    /// Tells the fleets on an L1 without a clock when their users stop, once that is known. Otherwise returns when to look again, ns.
+    /// Sets when the users of the fleets on an unclocked L1 stop, once that is known. Otherwise returns when to check again, ns.
     fn stop_users(&mut self, l1: usize) -> Option<u64> {
         let (ChainState::Blocks(chain), protocol) = (&self.chains[l1], &self.horizon.protocols[l1]) else {
             return None;
@@ -209,7 +209,7 @@ impl<D: Dissemination> World<D> {
         self.fabric.scheduler.flush();
     }
 
-    /// What was measured of each of the plan's chains, if the run ends now.
+    /// What was measured of each of the model's chains, if the run ends now.
     pub(in crate::simulation) fn measurements(&self) -> Vec<Measurement> {
         let now_ns = self.now.0;
         let ending = |is_unfinished: bool| if is_unfinished { Ending::CutOff } else { Ending::Complete };

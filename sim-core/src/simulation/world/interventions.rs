@@ -1,16 +1,16 @@
-//! Interventions take effect, between events: before everything else of their instant.
+//! Applies interventions between events, before all other events of their instant.
 //!
-//! What each means for what is under way is said where it happens: links in [`crate::net::fabric`]'s
+//! Their effects on work in flight are documented where they happen: links in [`crate::net::fabric`]'s
 //! `changes`, outages in its `outages`, blocks in [`crate::consensus::chain`]'s `executing` and `catch_up`, users
-//! in [`crate::workload::load`]. Here: which of them is meant, the nodes' cores, and the timers of nodes that
+//! in [`crate::workload::load`]. This module dispatches changes, and handles the nodes' cores and the timers of nodes that
 //! are down.
 //!
-//! **Cores.** A change of execution holds for every block whose execution begins after it. What runs goes on
-//! as it was; what waits for a node's cores is priced again and follows without a gap, in its order. Nodes
+//! **Cores.** A change of execution holds for every block whose execution begins after it. Running executions
+//! are unchanged; queued ones get new costs and follow without a gap, in their order. Nodes
 //! whose execution changes without that of the others get cost classes of their own, which inherit the times of earlier blocks.
 //!
-//! **Timers.** A node's own timers stop with it. Back up, a protocol's timers go on with the time they had
-//! left; slots, deadlines, bundles, mining and inclusion lists resume with their next turn; work in hand is begun anew or lost.
+//! **Timers.** A node's own timers stop with it. After recovery, a protocol's timers continue with the time they had
+//! left; slots, deadlines, bundles, mining and inclusion lists resume with their next turn; work in progress is restarted or lost.
 
 use super::{ChainState, World};
 use crate::chain::tree::BlockIx;
@@ -33,17 +33,17 @@ use crate::scenario::plan::{Algorithm, Change, StateModel};
 use crate::workload::Pricing;
 use std::sync::Arc;
 
-/// What interventions are relative to, and the settings they have changed.
+/// The original settings of execution, and the changes that interventions have made.
 #[derive(Clone)]
 pub struct Levers {
     nodes: Arc<NodesModel>,
     /// Execution by chain, as the scenario has it.
-    own: Arc<[(ExecutionPlan, StateModel)]>,
+    original: Arc<[(ExecutionPlan, StateModel)]>,
     /// The changes of execution that hold for the cost classes of the hardware.
     common: Settings,
     /// The further cost classes: the hardware class of each, and its changes.
     groups: Vec<(usize, Settings)>,
-    /// Behind so many chains come fleets of rollups, which have clients of their own.
+    /// The number of L1 chains. They are followed by fleets of rollups, which have clients of their own.
     l1s: usize,
 }
 
@@ -56,32 +56,32 @@ struct Settings {
 }
 
 impl Settings {
-    fn applied_to(self, own: &ExecutionPlan) -> ExecutionPlan {
+    fn applied_to(self, execution: &ExecutionPlan) -> ExecutionPlan {
         let scaled = |factor_ppm: u64| {
-            let speed = u128::from(own.speed_ppm) * u128::from(factor_ppm) / 1_000_000;
+            let speed = u128::from(execution.speed_ppm) * u128::from(factor_ppm) / 1_000_000;
             u64::try_from(speed).unwrap_or(u64::MAX).max(1)
         };
         ExecutionPlan {
-            speed_ppm: self.speed_factor_ppm.map_or(own.speed_ppm, scaled),
-            cores: self.cores.or(own.cores),
-            algorithm: self.algorithm.unwrap_or(own.algorithm),
-            ..own.clone()
+            speed_ppm: self.speed_factor_ppm.map_or(execution.speed_ppm, scaled),
+            cores: self.cores.or(execution.cores),
+            algorithm: self.algorithm.unwrap_or(execution.algorithm),
+            ..execution.clone()
         }
     }
 }
 
 impl Levers {
-    /// The settings of a plan.
-    pub fn new(plan: &Model) -> Self {
-        let chains = plan.chains.iter().map(|c| (c.execution.clone(), c.used_state()));
+    /// The settings of a model.
+    pub fn new(model: &Model) -> Self {
+        let chains = model.chains.iter().map(|c| (c.execution.clone(), c.used_state()));
         Self {
-            nodes: Arc::new(plan.nodes.clone()),
-            own: chains
-                .chain(plan.rollups.iter().map(|fleet| (fleet.execution.clone(), fleet.state)))
+            nodes: Arc::new(model.nodes.clone()),
+            original: chains
+                .chain(model.rollups.iter().map(|fleet| (fleet.execution.clone(), fleet.state)))
                 .collect(),
             common: Settings::default(),
             groups: Vec::new(),
-            l1s: plan.chains.len(),
+            l1s: model.chains.len(),
         }
     }
 
@@ -128,8 +128,9 @@ impl Levers {
             if chain >= self.l1s {
                 settings.algorithm = settings.algorithm.map(Algorithm::on_rollups);
             }
-            let ((own, state), hardware) = (&self.own[chain], nodes.hardware.iter().map(|(class, _)| class));
-            Pricing::with_state((&settings.applied_to(own), state), hardware, clients, &nodes.client_of)
+            let ((execution, state), hardware) =
+                (&self.original[chain], nodes.hardware.iter().map(|(class, _)| class));
+            Pricing::with_state((&settings.applied_to(execution), state), hardware, clients, &nodes.client_of)
                 .expect("the profiles were in use before")
         };
         let mut pricing = priced(self.common);
@@ -158,7 +159,7 @@ impl<D: Dissemination> World<D> {
         SimTime(self.now.0 + u64::from(begun))
     }
 
-    /// Whatever is due takes effect.
+    /// Applies all changes that are due.
     pub(super) fn intervene(&mut self) {
         while let Some(intervention) = self.timeline.take_due(self.now) {
             self.change(&intervention.change, Scope::All);
@@ -168,7 +169,7 @@ impl<D: Dissemination> World<D> {
         }
     }
 
-    /// Lets those of some `nodes` return or fail for which the causes of outages say so.
+    /// Recovers or fails each of `nodes`, as the causes of outages require.
     fn follow_downtime(&mut self, nodes: impl Iterator<Item = u32>) {
         let changed =
             nodes.map(NodeId).filter(|node| self.downtime.is_down(node.0) != self.fabric.is_down(*node));
@@ -190,11 +191,11 @@ impl<D: Dissemination> World<D> {
             Change::Only { of, ref change } => self.change(change, of),
             Change::Latency { factor_ppm } => self.fabric.change_latency_of(at_ns, within, factor_ppm),
             Change::ExecutionSpeed { factor_ppm } => {
-                self.change_execution(within, |own| own.speed_factor_ppm = Some(factor_ppm));
+                self.change_execution(within, |settings| settings.speed_factor_ppm = Some(factor_ppm));
             }
-            Change::Cores { cores } => self.change_execution(within, |own| own.cores = Some(cores)),
+            Change::Cores { cores } => self.change_execution(within, |settings| settings.cores = Some(cores)),
             Change::Algorithm(algorithm) => {
-                self.change_execution(within, |own| own.algorithm = Some(algorithm))
+                self.change_execution(within, |settings| settings.algorithm = Some(algorithm))
             }
             Change::GasLimit { gas } => {
                 let selected = self.fabric.select(within);
@@ -208,7 +209,7 @@ impl<D: Dissemination> World<D> {
                 let users = self.slots().filter_map(|slots| slots.source.users_mut());
                 users.for_each(|users| users.set_load_at(at_ns, |node| selected[node.index()], factor_ppm));
                 let opaque = self.slots().filter_map(|slots| slots.opaque.as_mut());
-                opaque.for_each(|own| own.set_load(|node| selected[node.index()], factor_ppm));
+                opaque.for_each(|opaque| opaque.set_load(|node| selected[node.index()], factor_ppm));
                 let fleets = self.chains.iter_mut().filter_map(ChainState::fleet_mut);
                 fleets.for_each(|fleet| fleet.set_load_at(at_ns, |node| selected[node.index()], factor_ppm));
                 self.economy.iter_mut().for_each(|economy| {
@@ -228,16 +229,16 @@ impl<D: Dissemination> World<D> {
         }
     }
 
-    fn behave(&mut self, of: Scope, behaviour: Behaviour) {
-        let (selected, count) = (self.fabric.select(of), self.fabric.node_count());
+    fn behave(&mut self, scope: Scope, behaviour: Behaviour) {
+        let (selected, count) = (self.fabric.select(scope), self.fabric.node_count());
         let first_fleet =
             self.chains.iter().take_while(|chain| !matches!(chain, ChainState::Fleet(_))).count();
         self.fabric.drop_messages(&selected, behaviour.dropped_ppm, first_fleet as u32);
         for node in (0..count).map(NodeId).filter(|node| selected[node.index()]) {
             self.fabric.set_forwarding(node, behaviour.forwards());
-            self.slots().for_each(|own| own.behave(node, behaviour));
+            self.slots().for_each(|chain| chain.behave(node, behaviour));
             for fleet in self.chains.iter_mut().filter_map(ChainState::fleet_mut) {
-                fleet.behave(node, behaviour, of.names_sequencers());
+                fleet.behave(node, behaviour, scope.names_sequencers());
             }
         }
     }
@@ -258,8 +259,8 @@ impl<D: Dissemination> World<D> {
 
     // --- execution -------------------------------------------------------------------------------------
 
-    fn change_execution(&mut self, of: Scope, change: impl Fn(&mut Settings)) {
-        let selected = self.fabric.select(of);
+    fn change_execution(&mut self, scope: Scope, change: impl Fn(&mut Settings)) {
+        let selected = self.fabric.select(scope);
         let parents = self.levers.change(&mut self.fabric, &selected, change);
         self.slots().for_each(|slots| inherit_durations(slots, &parents));
         let mut events = self.fabric.scheduler.take_all();
@@ -399,7 +400,7 @@ impl<D: Dissemination> World<D> {
         self.resubmit_blobs();
     }
 
-    /// What becomes of a timer of a node that is back.
+    /// Reschedules or drops a timer of a node that has recovered.
     fn resumed(&mut self, mut event: Event, failed_ns: u64) -> Option<Event> {
         let now = self.now;
         if event.class() != class::TIMER {
@@ -420,7 +421,7 @@ impl<D: Dissemination> World<D> {
         Some(event)
     }
 
-    /// At the end: votes that nodes which are still down should have cast.
+    /// Counts the votes missed by nodes that are still down at the end.
     pub(super) fn count_missed_votes(&mut self) {
         let end_ns = self.now.0;
         self.slots().for_each(|slots| slots.settle_duty_at(end_ns));
@@ -440,7 +441,7 @@ fn inherit_durations(slots: &mut Slots, parents: &[usize]) {
         let block = slots.ledger.get_mut(ix);
         let earlier = block.earlier_ns.iter_mut().map(|(_, durations)| durations);
         // The genesis has none.
-        for durations in earlier.chain([&mut block.durations_ns]).filter(|own| !own.is_empty()) {
+        for durations in earlier.chain([&mut block.durations_ns]).filter(|durations| !durations.is_empty()) {
             parents.iter().for_each(|parent| durations.push(durations[*parent]));
         }
     }
@@ -450,7 +451,7 @@ fn is_blob_transaction(event: &Event) -> bool {
     Timer::of(event) == Some(Timer::Chain(ChainTimer::BlobTransaction))
 }
 
-/// The timer ends an execution, or a build.
+/// Whether the timer ends an execution or a build.
 fn is_work(event: &Event) -> bool {
     matches!(Timer::of(event), Some(Timer::Chain(ChainTimer::Verified | ChainTimer::Propose)))
 }
