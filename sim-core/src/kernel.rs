@@ -1,4 +1,4 @@
-//! The ground everything else stands on: time, identities, the event queue, random draws,
+//! The foundations of the simulator: time, identities, the event queue, random draws,
 //! portable mathematics, digests and atomic file writes.
 //!
 //! | file | job |
