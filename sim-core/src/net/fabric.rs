@@ -1,15 +1,15 @@
-//! The moving of bits: access links, connections, latency, and the events that messages cost.
+//! Data transfer: access links, connections, latency, and the events that messages cost.
 //!
 //! **Captures.** Each node has one uplink and one downlink of finite rate, shared by all its connections. A message is
 //! a stream over both at once: its last bit arrives one latency after the slower of the two has carried it, so that
-//! equal lines count once. What others get of a line meanwhile is the discipline's:
+//! equal links count once. The discipline decides how a link is shared meanwhile:
 //! * [`LinkDiscipline::Fifo`]: one message after another at the full rate;
 //! * [`LinkDiscipline::FairShare`]: all busy connections share the uplink equally ([`fair_share`]);
 //! * [`LinkDiscipline::MaxMin`]: streams share the links at both ends ([`max_min`]);
 //! * `MaxMin` with a [`TransportPlan`]: the same under congestion control ([`super::transport`]).
 //!
 //! Under all but the first, messages of a packet or less pass between the packets of streams. What a connection adds to the
-//! lines (windows, slow start, loss, headers): [`super::connections`]. Messages on a connection stay in order. Bytes
+//! links (windows, slow start, loss, headers): [`super::connections`]. Messages on a connection stay in order. Bytes
 //! are conserved and accounted by kind.
 //!
 //! **Leaves out.** Packets; cross traffic other than the simulation's own; congestion inside the network.
@@ -82,7 +82,7 @@ const AHEAD: usize = 8;
 /// A smaller network stays in the cache, and the steps would only cost time.
 const STEPPED_NODES_MIN: u32 = 400;
 
-/// What every message touches: one cache line a node.
+/// What every message touches: one cache line per node.
 #[derive(Clone, Default)]
 #[repr(C, align(64))]
 struct HotNode {
@@ -93,7 +93,7 @@ struct HotNode {
     digest: NodeDigest,
     /// Seen bits of the first [`INLINE_SLOTS`] item slots: a copy is complete.
     seen: u64,
-    /// Bytes received of kind `run_kind` that the books do not have yet.
+    /// Bytes received of kind `run_kind` that the traffic counters do not have yet.
     run_bytes: u64,
     /// Complete copies of items.
     copies: u32,
@@ -107,7 +107,7 @@ struct HotNode {
 const _: () = assert!(size_of::<HotNode>() == 64);
 
 impl HotNode {
-    /// Books received bytes: runs of one kind stay in the hot line.
+    /// Counts received bytes; runs of one kind stay in the hot cache line.
     #[inline(always)]
     fn receive(&mut self, books: &mut Books, node: usize, kind: MessageKind, bytes: u64) {
         if self.run_kind != kind as u8 {
@@ -138,7 +138,7 @@ pub struct Fabric {
     /// Pending events.
     pub scheduler: Scheduler,
     nodes: Vec<HotNode>,
-    /// What the nodes' downlinks remember beside their hot lines.
+    /// The state of the nodes' downlinks outside their hot cache lines.
     idle: Vec<Earlier>,
     /// The row of `latency` for each node, apart from the rest: it is read for every neighbour of a sender. It is the node's
     /// region, unless the node has a latency factor of its own.
@@ -154,7 +154,7 @@ pub struct Fabric {
     list_free: Vec<u32>,
     seed: u64,
     node_count: u32,
-    /// Streams on their way out, where they share lines.
+    /// Outgoing streams, if they share links.
     sharing: Option<Sharing>,
     /// What connections add, if anything.
     connections: Option<Box<Connections>>,
@@ -175,9 +175,9 @@ pub struct Fabric {
     mute: Vec<bool>,
     /// Copies that have expired in send queues since [`Fabric::take_expired`].
     expired: u64,
-    /// Who carries what only some carry.
+    /// The members of each subnet, if there are any.
     subnets: Option<Arc<Subnets>>,
-    /// Control messages' times on the lines of each link class, ns.
+    /// Control messages' times on the links of each link class, ns.
     control_ns: Vec<[u64; 2]>,
     /// Scratch: what has just left a node.
     ended: Vec<(outgoing::Outgoing, u64)>,
@@ -187,7 +187,7 @@ pub struct Fabric {
     changes: Option<Box<changes::Changes>>,
     /// By node: its earlier rates, oldest first, while transfers from that time are in flight.
     history: SortedMap<u32, Vec<history::Period>>,
-    /// Items that travel in parts.
+    /// Items that are sent in chunks.
     parts: parts::Parts,
     /// Stake by node.
     stakes: Arc<[u64]>,
@@ -207,7 +207,7 @@ pub struct Fabric {
 
 type DelaysByEnds = SortedMap<(u32, u32), [u64; 2]>;
 
-/// Streams that share lines.
+/// Streams that share links.
 #[derive(Clone)]
 enum Sharing {
     Uplinks(Box<FairShare>),
@@ -244,7 +244,7 @@ impl Fabric {
             topology,
             latency,
             items: Items::new(node_count, rates.len()),
-            control_ns: rates.iter().map(|own| own.transfer_ns(CONTROL_BYTES)).collect(),
+            control_ns: rates.iter().map(|link| link.transfer_ns(CONTROL_BYTES)).collect(),
             rates,
             direct: Vec::new(),
             direct_free: Vec::new(),
@@ -278,14 +278,14 @@ impl Fabric {
         }
     }
 
-    /// The same network whose nodes have other stakes than all the same.
+    /// Sets the nodes' stakes, which are otherwise equal.
     pub fn with_stakes(mut self, stakes: Arc<[u64]>) -> Self {
         self.stakes = stakes;
         self
     }
 
     /// The same network, whose last `count` nodes are outside the overlay. They have links and take direct messages, but hold
-    /// no items and do not count as nodes. Before anything is sent.
+    /// no items and do not count as nodes. Call it before anything is sent.
     pub(crate) fn with_outsiders(mut self, count: u32) -> Self {
         if count > 0 {
             self.node_count -= count;
@@ -309,7 +309,7 @@ impl Fabric {
     pub(crate) fn with_hosts(mut self, model: &HostModel, hardware: &[&HardwareClass]) -> Self {
         if !model.is_ideal() {
             let classes = self.nodes.iter().map(|node| usize::from(node.class));
-            let hosts = Hosts::new(self.seed, model, (hardware, classes), |of| self.select(of));
+            let hosts = Hosts::new(self.seed, model, (hardware, classes), |scope| self.select(scope));
             self.inboxes = Some(Box::new(inboxes::Inboxes::new(hosts, self.nodes.len())));
         }
         self
@@ -317,23 +317,23 @@ impl Fabric {
 
     /// See [`Hosts::execution_ns`].
     pub(crate) fn execution_ns(&mut self, at: (NodeId, u64), key: (u32, u64), ns: u64, threads: u32) -> u64 {
-        self.inboxes.as_mut().map_or(ns, |own| own.hosts.execution_ns(at, key, ns, threads))
+        self.inboxes.as_mut().map_or(ns, |inboxes| inboxes.hosts.execution_ns(at, key, ns, threads))
     }
 
     /// The mean time that a node's host takes for an execution of `ns` on an ideal machine, without its work on messages.
     pub(crate) fn mean_execution_ns(&self, node: NodeId, ns: u64) -> u64 {
         self.inboxes
             .as_ref()
-            .map_or(ns, |own| (ns as f64 * own.hosts.mean_execution_factor(node)).round() as u64)
+            .map_or(ns, |inboxes| (ns as f64 * inboxes.hosts.mean_execution_factor(node)).round() as u64)
     }
 
     /// The longest time for which a message has waited for a core, ns.
     pub(crate) fn longest_wait_for_cores_ns(&self) -> u64 {
-        self.inboxes.as_ref().map_or(0, |own| own.hosts.longest_wait_ns)
+        self.inboxes.as_ref().map_or(0, |inboxes| inboxes.hosts.longest_wait_ns)
     }
 
     /// By node, those outside the overlay included: whether a scope selects it.
-    pub(crate) fn select(&self, of: Scope) -> Vec<bool> {
+    pub(crate) fn select(&self, scope: Scope) -> Vec<bool> {
         let candidate = |node: NodeId| Candidate {
             region: self.region(node),
             class: self.class(node),
@@ -341,7 +341,7 @@ impl Fabric {
             roles: self.roles.get(node.index()).copied().unwrap_or_default(),
         };
         let nodes: Vec<Candidate> = (0..self.machine_count()).map(NodeId).map(candidate).collect();
-        Selector::from(of).select(self.seed, &self.labels, &nodes)
+        Selector::from(scope).select(self.seed, &self.labels, &nodes)
     }
 
     /// Stake by node.
@@ -349,7 +349,7 @@ impl Fabric {
         &self.stakes
     }
 
-    /// Under `MaxMin`, a link is shared anew only when its load is this far from its rate.
+    /// Under `MaxMin`, a link is shared again only when its load is this far from its rate.
     pub(crate) fn with_sharing_tolerance(mut self, ppm: u64) -> Self {
         if let Some(Sharing::Ends(links)) = &mut self.sharing {
             links.load_tolerance = ppm as f64 / 1e6;
@@ -373,8 +373,8 @@ impl Fabric {
         self.held_back = transport.map(|_| SortedMap::new());
         let mut all = Connections::new(connections, self.nodes.len());
         all.transport = transport;
-        for own in transport.iter().flat_map(|transport| transport.class_loss).flatten() {
-            all.set_link_loss(&self.select(Scope::Hardware(own.class.into())), own.loss_ppm);
+        for loss in transport.iter().flat_map(|transport| transport.class_loss).flatten() {
+            all.set_link_loss(&self.select(Scope::Hardware(loss.class.into())), loss.loss_ppm);
         }
         self.is_lossy = all.is_lossy();
         self.connections = (!connections.is_plain() || self.held_back.is_some()).then(|| Box::new(all));
@@ -382,11 +382,11 @@ impl Fabric {
             LinkDiscipline::Fifo => None,
             LinkDiscipline::FairShare => Some(Sharing::Uplinks(Box::new(FairShare::new(self.nodes.len())))),
             _ => {
-                // Streams feel each other across the whole network at once: there is no lookahead.
+                // Streams affect each other across the whole network at once: there is no lookahead.
                 self.scheduler = Scheduler::new(self.node_count, 1, self.latency.least_ns());
                 let rates = self.nodes.iter().map(|node| self.rates[node.class as usize]);
-                let rates = rates.map(|own| [own.up_bps, own.down_bps]);
-                let windows = |plan| windows::Windows::new(plan, self.seed, self.nodes.len());
+                let rates = rates.map(|link| [link.up_bps, link.down_bps]);
+                let windows = |transport| windows::Windows::new(transport, self.seed, self.nodes.len());
                 Some(Sharing::Ends(Box::new(MaxMin::new(rates).with_windows(transport.map(windows)))))
             }
         };
@@ -400,7 +400,8 @@ impl Fabric {
 
     /// The time for validating a block that grows with its size, ns. Other items take none.
     pub(crate) fn validation_ns(&self, slot: Slot) -> u64 {
-        let (item, per_mb_ns) = (self.item(slot), self.transport().map_or(0, |own| own.validation_ns_per_mb));
+        let (item, per_mb_ns) =
+            (self.item(slot), self.transport().map_or(0, |transport| transport.validation_ns_per_mb));
         if per_mb_ns == 0 || item.kind != MessageKind::Block {
             return 0;
         }
@@ -519,7 +520,7 @@ impl Fabric {
         hot.sequence
     }
 
-    /// A new item exists at its producer: it has it, and nobody else.
+    /// Creates an item that only its producer has.
     #[allow(clippy::too_many_arguments, reason = "the fields of an item, given once")]
     pub fn create_item(
         &mut self,
@@ -539,9 +540,9 @@ impl Fabric {
         let first = self.mark_seen(producer, slot);
         debug_assert!(first, "a fresh slot was already seen");
         self.items.get_mut(slot).holders = 1;
-        let mut own = Arrival::at(now.time.0, producer, false);
-        (own.delivered_ns, own.down_start_ns) = (now.time.0, now.time.0);
-        self.items.note_arrival(slot, producer.index(), own);
+        let mut arrival = Arrival::at(now.time.0, producer, false);
+        (arrival.delivered_ns, arrival.down_start_ns) = (now.time.0, now.time.0);
+        self.items.note_arrival(slot, producer.index(), arrival);
         slot
     }
 
@@ -612,7 +613,7 @@ impl Fabric {
         self.direct_free.push(index);
     }
 
-    /// Notes that a node passes an item on from now (for protocols that choose targets later).
+    /// Notes that a node forwards an item from now on (for protocols that choose targets later).
     #[inline]
     pub fn note_forwarded(&mut self, node: NodeId, slot: Slot, now: Moment) {
         self.items.note_forwarded(slot, node.index(), now.time.0);
@@ -637,7 +638,7 @@ impl Fabric {
         self.nodes.iter().map(|n| n.digest)
     }
 
-    /// Forgets items published before `before_ns` that are no longer under way and that `keep` lets go.
+    /// Forgets items published before `before_ns` that are no longer in flight and that `keep` does not retain.
     pub fn retire(&mut self, before_ns: u64, keep: impl Fn(Slot, &Item) -> bool) {
         self.write_off(before_ns);
         self.forget_history(before_ns);
@@ -655,7 +656,7 @@ impl Fabric {
             }
             self.forget_part(slot);
             self.held_back.iter_mut().for_each(|all| drop(all.remove(&slot.0)));
-            self.inboxes.iter_mut().for_each(|own| own.forget(slot));
+            self.inboxes.iter_mut().for_each(|inboxes| inboxes.forget(slot));
             self.items.retire(slot);
         }
         if inline != 0 {
@@ -686,7 +687,7 @@ impl Fabric {
         })
     }
 
-    /// Prefetches what the next events will touch beside their nodes' hot cache lines, and tells `expect` of nodes that will get
+    /// Prefetches what the next events will touch besides their nodes' hot cache lines, and calls `expect` for nodes that will get
     /// something new. Call it after each event.
     #[inline(always)]
     pub fn look_ahead(&self, expect: impl Fn(NodeId)) {
@@ -726,7 +727,7 @@ impl Fabric {
         (self.counts_redundant && !self.was_split_since(u64::MAX - 1)).then_some(Redundancy(self))
     }
 
-    /// Closes the books, so that [`Fabric::traffic`] is cheap.
+    /// Sums up the traffic counters, so that [`Fabric::traffic`] is cheap.
     pub fn post_books(&mut self) {
         self.books.post();
     }
@@ -754,7 +755,7 @@ impl Fabric {
             + self.direct.capacity() * size_of::<Direct>()
             + self.scheduler.heap_bytes()
             + self.parts.heap_bytes()
-            + self.inboxes.as_ref().map_or(0, |own| own.heap_bytes())
+            + self.inboxes.as_ref().map_or(0, |inboxes| inboxes.heap_bytes())
             + match &self.sharing {
                 None => 0,
                 Some(Sharing::Uplinks(uplinks)) => uplinks.heap_bytes(),

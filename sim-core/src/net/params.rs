@@ -1,4 +1,4 @@
-//! Parameters of the network: plain data, as a resolved plan carries them.
+//! Parameters of the network: plain data, as a model carries them.
 
 pub use super::selection::{Role, Selector, ShareOf};
 use super::transport::Stack;
@@ -24,9 +24,9 @@ pub enum Scope {
         /// Parts per million.
         share_ppm: u64,
     },
-    /// The nodes that run an execution client, by its index in the plan's `nodes.clients`.
+    /// The nodes that run an execution client, by its index in the model's `nodes.clients`.
     Client(usize),
-    /// The nodes of a hardware class, whatever their client, by an index in the plan's `nodes.hardware`.
+    /// The nodes of a hardware class, whatever their client, by an index in the model's `nodes.hardware`.
     Hardware(usize),
     /// Any selector.
     Where(Selector),
@@ -84,11 +84,11 @@ pub struct JitterPlan {
 /// Queueing discipline of the shared access links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LinkDiscipline {
-    /// One message after another, each at the full rate of its sender's line.
+    /// One message after another, each at the full rate of its sender's link.
     Fifo,
     /// All connections on which a node is sending share its uplink equally.
     FairShare,
-    /// Streams share the lines at both ends, as equal connections do.
+    /// Streams share the links at both ends, as equal connections do.
     MaxMin,
 }
 
@@ -213,24 +213,24 @@ pub struct HardwareClass {
 pub struct TopologyStats {
     /// Undirected edges.
     pub edges: u64,
-    /// Least degree.
+    /// Minimum degree.
     pub degree_min: u32,
     /// Mean degree.
     pub degree_mean: f64,
-    /// Greatest degree.
+    /// Maximum degree.
     pub degree_max: u32,
-    /// Greatest shortest-path length found, in hops (exact up to 2,000 nodes, a lower bound above).
+    /// Longest shortest path found, in hops (exact up to 2,000 nodes, a lower bound above).
     pub diameter_hops: u32,
     /// Global clustering coefficient (sampled above 2,000 nodes).
     pub clustering: f64,
 }
 
-/// What and where the machines of one role are.
+/// The hardware and regions of the machines of one role.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct MachinesPlan {
-    /// Their class, which the plan's `nodes.hardware` must list under the same name; `None`: as nodes of the L1.
+    /// Their class, which the model's `nodes.hardware` must list under the same name; `None`: as nodes of the L1.
     pub hardware: Option<HardwareClass>,
     /// Their regions in turn, as positions in the latency table; empty: as nodes of the L1.
     pub regions: Vec<u16>,

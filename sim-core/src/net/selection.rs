@@ -15,9 +15,9 @@ use serde::{Deserialize, Serialize};
 pub struct Selector {
     /// A position in the latency table.
     pub region: Option<usize>,
-    /// A position in the plan's `nodes.hardware`. It stands for that machine with every client.
+    /// A position in the model's `nodes.hardware`. It stands for that machine with every client.
     pub hardware: Option<usize>,
-    /// A position in the plan's `nodes.clients`.
+    /// A position in the model's `nodes.clients`.
     pub client: Option<usize>,
     /// A role that the nodes have, among others.
     pub role: Option<Role>,
@@ -26,7 +26,7 @@ pub struct Selector {
     /// The share of the matching nodes to take, in parts per million of what it measures. They are taken in an order drawn
     /// from the seed, so a larger share contains a smaller one.
     pub share: Option<(ShareOf, u64)>,
-    /// The share that is passed over before that one is taken, parts per million. The two have no node in common.
+    /// The share that is skipped before that one is taken, parts per million. The two have no node in common.
     #[serde(skip_serializing_if = "crate::kernel::encode::is_default")]
     pub after_ppm: u64,
 }
@@ -132,9 +132,9 @@ pub(crate) struct Candidate {
 }
 
 impl From<Scope> for Selector {
-    fn from(of: Scope) -> Self {
+    fn from(scope: Scope) -> Self {
         let all = Self::default();
-        match of {
+        match scope {
             Scope::All => all,
             Scope::Region(region) => Self { region: Some(region), ..all },
             Scope::Node(node) => Self { node: Some(node), ..all },
@@ -164,7 +164,7 @@ impl From<Selector> for Scope {
         short
             .into_iter()
             .flatten()
-            .find(|of| Selector::from(*of) == selector)
+            .find(|scope| Selector::from(*scope) == selector)
             .unwrap_or(Self::Where(selector))
     }
 }
@@ -216,7 +216,9 @@ impl Selector {
     /// that it comes after.
     pub(crate) fn select(&self, seed: u64, labels: &[ClassLabel], nodes: &[Candidate]) -> Vec<bool> {
         let weights = self.weights(labels, nodes);
-        let Some((_, share_ppm)) = self.share else { return weights.iter().map(|own| *own > 0).collect() };
+        let Some((_, share_ppm)) = self.share else {
+            return weights.iter().map(|weight| *weight > 0).collect();
+        };
         let roles = |node: usize| if self.spares_services() { nodes[node].roles } else { Roles::default() };
         let mut order: Vec<usize> =
             (0..nodes.len()).filter(|node| weights[*node] > 0 && !roles(*node).is_service()).collect();

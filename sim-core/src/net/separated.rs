@@ -1,7 +1,7 @@
 //! Tables as text, as spreadsheets, graph libraries and people write them.
 //!
-//! One row a line, cells between commas, semicolons, tabs or blanks: whichever the file uses. Cells may stand in
-//! quotes. Empty rows and lines that begin with `#` or `%` are skipped. Not the `csv` crate: it neither finds the
+//! One row per line, cells between commas, semicolons, tabs or blanks: whichever the file uses. Cells may be
+//! quoted. Empty rows and lines that begin with `#` or `%` are skipped. Not the `csv` crate: it neither finds the
 //! separator nor takes runs of blanks for one, and a message about a cell needs its line and column.
 
 pub mod heading;
@@ -21,7 +21,7 @@ pub struct ParseError {
     pub problem: String,
 }
 
-/// What stands between two cells.
+/// The separator between two cells.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Separator {
     /// `,`
@@ -55,7 +55,7 @@ pub struct Cell<'t> {
 }
 
 impl Cell<'_> {
-    /// Nothing in it.
+    /// Whether it is empty.
     pub fn is_empty(&self) -> bool {
         self.text.is_empty()
     }
@@ -71,14 +71,14 @@ pub struct Rows<'t> {
     pub comments_in_rows: bool,
 }
 
-/// Lines that are looked at to find the separator.
+/// Lines that are sampled to find the separator.
 const SAMPLE: usize = 50;
 
 impl<'t> Rows<'t> {
     /// Finds out what separates the cells.
     pub fn new(text: &'t str) -> Self {
         let mut rows = Self { text, at: 0, separator: Separator::Blanks, comments_in_rows: false };
-        // A line for Excel: it is no row, and says what separates.
+        // Excel's `sep=` line is not a row, but names the separator.
         let told = rows.line().trim_matches('"').strip_prefix("sep=").and_then(|told| told.chars().next());
         let known = [Separator::Comma, Separator::Semicolon, Separator::Tab];
         match known.into_iter().find(|separator| told.is_some_and(|c| separator.is(c))) {
@@ -91,7 +91,7 @@ impl<'t> Rows<'t> {
         rows
     }
 
-    /// What stands between the cells.
+    /// The separator between the cells.
     pub fn separator(&self) -> Separator {
         self.separator
     }
@@ -108,7 +108,7 @@ impl<'t> Rows<'t> {
         self.at
     }
 
-    /// Nothing is left.
+    /// Whether the whole text has been read.
     pub fn is_done(&self) -> bool {
         self.at >= self.text.len()
     }
@@ -125,7 +125,7 @@ impl<'t> Rows<'t> {
         self.at = self.text[self.at..].find('\n').map_or(self.text.len(), |end| self.at + end + 1);
     }
 
-    /// An error about what stands at a byte of the text.
+    /// An error at a byte offset of the text.
     pub fn error(&self, at: usize, problem: impl Into<String>) -> ParseError {
         error_at(self.text, at, problem)
     }
@@ -220,7 +220,7 @@ impl<'t> Rows<'t> {
     }
 }
 
-/// An error about what stands at a byte of a text.
+/// An error at a byte offset of a text.
 pub fn error_at(text: &str, at: usize, problem: impl Into<String>) -> ParseError {
     let before = &text[..at.min(text.len())];
     let line_start = before.rfind('\n').map_or(0, |end| end + 1);
@@ -241,7 +241,7 @@ fn holds_row(line: &str) -> bool {
         || ERROR_CELLS.iter().any(|cell| line.starts_with(cell))
 }
 
-/// The separator that at least half of the first lines have: commas may stand in cells of all others.
+/// The separator that at least half of the first lines have: with any other, cells may contain commas.
 fn detect(text: &str) -> Separator {
     let lines: Vec<&str> = text.lines().filter(|line| holds_row(line)).take(SAMPLE).collect();
     let common = |separator: &Separator| {
@@ -252,7 +252,7 @@ fn detect(text: &str) -> Separator {
     candidates.into_iter().find(common).unwrap_or(Separator::Blanks)
 }
 
-/// Whether a separator stands in a line outside of quotes, attributes and comments.
+/// Whether a separator occurs in a line outside of quotes, attributes and comments.
 fn separates(line: &str, separator: Separator) -> bool {
     let mut quoted = false;
     for c in line.trim().chars() {

@@ -1,6 +1,6 @@
-//! What the headings of a table's columns mean: spellings differ, words do not.
+//! Recognises the headings of a table's columns by their words, whatever their spelling.
 
-/// A heading without capitals, blanks and marks.
+/// A heading without capitals, blanks and punctuation.
 pub fn plain(heading: &str) -> String {
     heading.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
@@ -22,7 +22,7 @@ pub fn words(heading: &str) -> Vec<String> {
     words
 }
 
-/// Names of the two ends of a connection, without what they are ends of.
+/// Names of the two ends of a connection, without the words of [`THINGS`].
 const ENDS: [(&str, &[&str]); 8] = [
     ("source", &["target", "destination", "dest"]),
     ("from", &["to"]),
@@ -33,7 +33,7 @@ const ENDS: [(&str, &[&str]); 8] = [
     ("i", &["j"]),
     ("1", &["2"]),
 ];
-/// What stands at the ends.
+/// Words for the things that a connection joins.
 const THINGS: [&str; 11] =
     ["node", "vertex", "peer", "region", "city", "cty", "country", "site", "location", "place", "id"];
 
@@ -43,7 +43,7 @@ pub fn ends<S: AsRef<str>>(headings: &[S]) -> Option<(usize, usize)> {
         .iter()
         .map(|heading| THINGS.iter().fold(plain(heading.as_ref()), |name, thing| name.replace(thing, "")))
         .collect();
-    let column = |name: &str| bare.iter().position(|found| found == name);
+    let column = |name: &str| bare.iter().position(|heading| heading == name);
     ENDS.iter().find_map(|(one, others)| {
         let from = column(one)?;
         others.iter().find_map(|other| column(other)).map(|to| (from, to))

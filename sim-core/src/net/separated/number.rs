@@ -1,8 +1,8 @@
-//! Numbers in the cells of a table. What can be read in two ways is refused, with both.
+//! Numbers in the cells of a table. An ambiguous number is refused with both readings.
 
 use super::Separator;
 
-/// Reads the numbers of one table: what a comma means is a matter of the whole file.
+/// Reads the numbers of one table: the meaning of a comma depends on the whole file.
 #[derive(Clone, Debug)]
 pub struct Numbers {
     separator: Separator,
@@ -13,15 +13,15 @@ pub struct Numbers {
 }
 
 impl Numbers {
-    /// For a table whose cells are separated so.
+    /// Creates a reader for a table with this separator.
     pub fn new(separator: Separator) -> Self {
         Self { separator, comma: None, point: None }
     }
 
-    /// A number, with a decimal point, or a decimal comma where that leaves no doubt.
+    /// A number, with a decimal point, or a decimal comma where that is unambiguous.
     ///
     /// # Errors
-    /// In words: no number, a thousands separator, or a comma that may be one.
+    /// A message if the text is no number, or has a thousands separator or a comma that may be one.
     pub fn read(&mut self, text: &str) -> Result<f64, String> {
         let digits = text.trim_start_matches(['+', '-']);
         let plain = |c: char| c.is_ascii_digit() || matches!(c, '.' | ',' | 'e' | 'E' | '+' | '-');
@@ -56,15 +56,15 @@ impl Numbers {
         number.filter(|n| n.is_finite()).ok_or_else(|| format!("`{}` is not a number", excerpt(text)))
     }
 
-    /// A whole number, 0 or more; programs that know only fractions write it as `3.0` or `3e0`.
+    /// A whole number, 0 or more; programs that have only floats write it as `3.0` or `3e0`.
     ///
     /// # Errors
-    /// In words, as [`Numbers::read`].
+    /// As [`Numbers::read`].
     pub fn read_whole(&mut self, text: &str) -> Result<u64, String> {
         if let Ok(number) = text.parse() {
             return Ok(number);
         }
-        /// Beyond it a fraction's whole numbers have gaps.
+        /// Above this, an `f64` cannot hold every integer.
         const EXACT: f64 = 9_007_199_254_740_992.0;
         let number = self.read(text)?;
         let three = |mark| text.rsplit_once(mark).is_some_and(|(_, rest): (&str, &str)| rest.len() == 3);
@@ -78,14 +78,14 @@ impl Numbers {
     }
 }
 
-/// Three digits behind up to three, the first of them not 0: this is how a thousand is written.
+/// Whether `mark` could separate thousands: three digits follow up to three, the first of which is not 0.
 pub(crate) fn is_grouped(digits: &str, mark: char) -> bool {
     digits.split_once(mark).is_some_and(|(whole, rest)| {
         (1..=3).contains(&whole.len()) && !whole.starts_with('0') && rest.len() == 3
     })
 }
 
-/// The mark that separates thousands in a number, if that is beyond doubt: as in `1,200.5`, `1.200,5` and `1,200,000`.
+/// The mark that separates thousands in a number, if that is unambiguous, as in `1,200.5`, `1.200,5` and `1,200,000`.
 pub(crate) fn thousands_mark(text: &str) -> Option<char> {
     let mark = text.chars().find(|c| matches!(c, ',' | '.'))?;
     (text.matches([',', '.']).count() > 1 && without_thousands(text, mark).is_some()).then_some(mark)
@@ -115,7 +115,7 @@ pub fn is_word(text: &str) -> bool {
     text.starts_with(char::is_alphabetic) && as_digits(text).parse::<f64>().is_err()
 }
 
-/// With the digits that some letters look like.
+/// Replaces letters that look like digits by those digits.
 pub fn as_digits(text: &str) -> String {
     text.replace(['O', 'o'], "0").replace(['l', 'I'], "1")
 }
