@@ -1,22 +1,22 @@
-//! Parameters of dissemination, as a resolved plan carries them, and what it leaves in the record: plain data.
+//! Parameters of dissemination, as a model carries them, and its statistics in the record: plain data.
 
 use crate::net::message::Topic;
 use serde::{Deserialize, Serialize};
 
-/// How items spread over the topology.
+/// How items propagate over the topology.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum GossipPlan {
     /// Push to every neighbour but the one it came from.
     Flood,
     /// libp2p gossipsub v1.1/v1.2.
     Gossipsub(GossipsubPlan),
-    /// Coded parts, each over a tree of its own.
+    /// Erasure-coded chunks, each over a tree of its own.
     Coded(CodedPlan),
     /// The publisher sends to everybody itself.
     Direct,
     /// Announced first, sent on request.
     Announce(AnnouncePlan),
-    /// Cut into chunks, which spread one by one.
+    /// Cut into chunks, which propagate one by one.
     Chunks(ChunksPlan),
     /// Cut into columns, of which nodes keep some.
     Columns(ColumnsPlan),
@@ -30,9 +30,9 @@ impl GossipPlan {
     /// The protocol that carries the items, or their parts.
     pub fn carrier(&self) -> &Self {
         match self {
-            Self::Chunks(own) | Self::Segments(own, _) => &own.over,
-            Self::Columns(own) => &own.over,
-            own => own,
+            Self::Chunks(chunks) | Self::Segments(chunks, _) => &chunks.over,
+            Self::Columns(columns) => &columns.over,
+            protocol => protocol,
         }
     }
 
@@ -43,7 +43,9 @@ impl GossipPlan {
             Self::Coded(_) | Self::Direct | Self::Chunks(_) | Self::Segments(..) | Self::Columns(_) => 1,
             // An announcement to each neighbour, a request, an answer and a timer.
             Self::Announce(_) | Self::External(_) => degree + 3,
-            Self::Gossipsub(own) => u128::from(own.mesh).min(degree) * (1 + u128::from(own.idontwant)),
+            Self::Gossipsub(gossipsub) => {
+                u128::from(gossipsub.mesh).min(degree) * (1 + u128::from(gossipsub.idontwant))
+            }
         }
     }
 
@@ -62,38 +64,38 @@ impl GossipPlan {
 
     /// The protocol of a topic, where this one is the default.
     pub(crate) fn or_of<'a>(&'a self, topic: Topic, others: &'a [(Topic, Self)]) -> &'a Self {
-        others.iter().find(|(other, _)| *other == topic).map_or(self, |(_, plan)| plan)
+        others.iter().find(|(other, _)| *other == topic).map_or(self, |(_, protocol)| protocol)
     }
 
     /// The parameters of the first protocol that uses columns, beginning with this one.
     pub(crate) fn columns_among<'a>(&'a self, others: &'a [(Topic, Self)]) -> Option<&'a ColumnsPlan> {
-        let mut all = std::iter::once(self).chain(others.iter().map(|(_, plan)| plan));
-        all.find_map(|plan| if let Self::Columns(columns) = plan { Some(columns) } else { None })
+        let mut all = std::iter::once(self).chain(others.iter().map(|(_, protocol)| protocol));
+        all.find_map(|protocol| if let Self::Columns(columns) = protocol { Some(columns) } else { None })
     }
 
     /// Parameters of the mesh, if there is one.
     pub fn mesh(&self) -> Option<&GossipsubPlan> {
-        if let Self::Gossipsub(own) = self.carrier() { Some(own) } else { None }
+        if let Self::Gossipsub(gossipsub) = self.carrier() { Some(gossipsub) } else { None }
     }
 }
 
 /// Parameters of announcements.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct AnnouncePlan {
-    /// Who gets an item without being told of it first.
+    /// The neighbours to which an item is pushed unannounced.
     pub push: Unasked,
-    /// After so long without an answer another neighbour is asked, ns.
+    /// After this long without an answer, another neighbour is asked, ns.
     pub timeout_ns: u64,
     /// Blocks go without the transactions that the receiver has.
     pub compact: Option<CompactPlan>,
 }
 
-/// Neighbours that get an item without being told of it first.
+/// Neighbours that get an item without an announcement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Unasked {
     /// The square root of their number, drawn for each item.
     SquareRoot,
-    /// So many, and always the same: each node chooses who does so for it.
+    /// A fixed set of this size: each node chooses the neighbours that push to it.
     Chosen(u32),
 }
 
@@ -115,7 +117,7 @@ pub struct ChunksPlan {
     pub chunks: u32,
     /// Chunks that are enough for the whole.
     pub needed: u32,
-    /// How they spread.
+    /// How they propagate.
     pub over: Box<GossipPlan>,
 }
 
@@ -124,7 +126,7 @@ pub struct ChunksPlan {
 pub struct Pushing {
     /// The number of mesh peers, less those that are known to have the chunk.
     pub peers: u32,
-    /// After so long without an answer, a node requests the chunk from another peer, ns.
+    /// After this long without an answer, a node requests the chunk from another peer, ns.
     pub timeout_ns: u64,
 }
 
@@ -135,26 +137,26 @@ pub struct ColumnsPlan {
     pub columns: u32,
     /// Columns that a node keeps.
     pub custody: u32,
-    /// How they spread within their subnets.
+    /// How they propagate within their subnets.
     pub over: Box<GossipPlan>,
 }
 
-/// Parameters of coded parts.
+/// Parameters of erasure-coded chunks.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct CodedPlan {
-    /// All parts together, as a multiple of the item, parts per million.
+    /// All chunks together, as a multiple of the item, parts per million.
     pub redundancy_ppm: u64,
-    /// Nodes pass on parts in proportion to their stake, not all as many.
+    /// Whether nodes forward chunks in proportion to their stake instead of equally.
     pub by_stake: bool,
-    /// So many parts of data, with their redundancy, are a set that is put together by itself; 0: the whole item is one.
+    /// This many data chunks, with their redundancy, form a set that is decoded separately; 0: the whole item is one.
     pub set: u32,
-    /// Size of a part where that does not make too many, bytes.
+    /// Size of a chunk where that does not make too many, bytes.
     pub part_bytes: u64,
-    /// To how many nodes a node sends a part; 0: to all.
+    /// To how many nodes a node sends a chunk; 0: to all.
     pub fan_out: u32,
-    /// After so long a node asks for the parts it lacks, ns; 0: never.
+    /// After this long a node requests the chunks it lacks, ns; 0: never.
     pub repair_ns: u64,
-    /// Putting together a megabyte, ns.
+    /// Time to decode a megabyte, ns.
     pub decode_ns_a_mb: u64,
 }
 
@@ -167,7 +169,7 @@ pub struct GossipsubPlan {
     pub mesh_low: u32,
     /// Upper bound, D_high.
     pub mesh_high: u32,
-    /// Peers told of recent items at each heartbeat, D_lazy.
+    /// Peers to which recent items are announced at each heartbeat, D_lazy.
     pub lazy: u32,
     /// Heartbeat interval, ns.
     pub heartbeat_ns: u64,
@@ -177,13 +179,13 @@ pub struct GossipsubPlan {
     pub history_length: u32,
     /// Tell the mesh not to send an item just received (v1.2).
     pub idontwant: bool,
-    /// Least size of an item for IDONTWANT to be sent, bytes.
+    /// Minimum size of an item for IDONTWANT to be sent, bytes.
     pub idontwant_threshold_bytes: u64,
     /// The publisher pushes its own items to all neighbours, not only to its mesh.
     pub flood_publish: bool,
 }
 
-/// What happens between the arrival of a block and passing it on.
+/// What happens between the arrival of a block and forwarding it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ForwardRule {
     /// After a check of the header and the proposer's signature that takes this long.
@@ -197,13 +199,13 @@ pub enum ForwardRule {
 
 /// What a mesh did with copies of items: sums over all nodes and the whole run.
 ///
-/// Each node that passes an item on sends it to its mesh, except where it came from, so that of F first
-/// arrivals (each passed on) `degree_sum - F + from_beyond + to_beyond - cancelled` copies are sent, and what
+/// Each node that forwards an item sends it to its mesh, except where it came from, so that of F first
+/// arrivals (each forwarded) `degree_sum - F + from_beyond + to_beyond - cancelled` copies are sent, and what
 /// of them is not one of the F is a duplicate. With nothing beyond the mesh and nothing cancelled, that is
-/// D - 2 + 2/N a node and item, D the mean degree and N the nodes.
+/// D - 2 + 2/N per node and item, D the mean degree and N the nodes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MeshRecord {
-    /// Times a node passed an item on: its own, or one it had received.
+    /// Times a node forwarded an item: its own, or one it had received.
     pub passed_on: u64,
     /// Sum of the node's mesh degree at these times.
     pub degree_sum: u64,
@@ -216,7 +218,7 @@ pub struct MeshRecord {
 }
 
 impl MeshRecord {
-    /// Neighbours in a node's mesh when it passes an item on, mean; `None` if nothing was passed on.
+    /// Neighbours in a node's mesh when it forwards an item, mean; `None` if nothing was forwarded.
     pub fn mean_degree(&self) -> Option<f64> {
         (self.passed_on > 0).then(|| self.degree_sum as f64 / self.passed_on as f64)
     }

@@ -1,5 +1,5 @@
 //! All protocols, and the choice of one per topic. A new one is a module of `gossip`, a variant of [`Protocol`], a line in
-//! `of!` and one in [`Protocol::new`].
+//! `dispatch!` and one in [`Protocol::new`].
 
 use super::announce::Announce;
 use super::coded::Coded;
@@ -32,7 +32,7 @@ enum Cutter {
     Columns(Columns),
 }
 
-macro_rules! of {
+macro_rules! dispatch {
     ($protocol:expr, $inner:ident => $answer:expr) => {
         match $protocol {
             Protocol::Flood($inner) => $answer,
@@ -171,15 +171,15 @@ impl ByTopic {
 
 impl Dissemination for ByTopic {
     fn start(&mut self, fabric: &mut Fabric) {
-        self.protocols.iter_mut().for_each(|protocol| of!(protocol, inner => inner.start(fabric)));
+        self.protocols.iter_mut().for_each(|protocol| dispatch!(protocol, inner => inner.start(fabric)));
     }
 
     fn prefetch(&self, node: NodeId) {
-        of!(self.meshed(), inner => inner.prefetch(node));
+        dispatch!(self.meshed(), inner => inner.prefetch(node));
     }
 
     fn prefetch_step(&self, node: NodeId, may_send: bool, step: Step) {
-        of!(self.meshed(), inner => inner.prefetch_step(node, may_send, step));
+        dispatch!(self.meshed(), inner => inner.prefetch_step(node, may_send, step));
     }
 
     fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
@@ -190,12 +190,12 @@ impl Dissemination for ByTopic {
             Some(cutter) if item.subnet.is_none() => cutter.cut(fabric, now, node, slot),
             _ => vec![slot],
         };
-        of!(self.at_mut(fabric, slot), inner => inner.publish_parts(fabric, now, node, &parts));
+        dispatch!(self.at_mut(fabric, slot), inner => inner.publish_parts(fabric, now, node, &parts));
     }
 
     fn identified(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
         if !self.is_cut(fabric, slot) {
-            of!(self.at_mut(fabric, slot), inner => inner.identified(fabric, now, node, slot, from));
+            dispatch!(self.at_mut(fabric, slot), inner => inner.identified(fabric, now, node, slot, from));
         }
     }
 
@@ -203,18 +203,18 @@ impl Dissemination for ByTopic {
         if self.is_cut(fabric, slot) {
             return;
         }
-        of!(self.at_mut(fabric, slot), inner => inner.received(fabric, now, node, slot, from));
+        dispatch!(self.at_mut(fabric, slot), inner => inner.received(fabric, now, node, slot, from));
     }
 
     fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
-        of!(self.at_mut(fabric, slot), inner => inner.duplicate(fabric, now, node, slot, from));
+        dispatch!(self.at_mut(fabric, slot), inner => inner.duplicate(fabric, now, node, slot, from));
     }
 
     fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
         if self.is_cut(fabric, slot) {
             return;
         }
-        of!(self.at_mut(fabric, slot), inner => inner.forward(fabric, now, node, slot, from));
+        dispatch!(self.at_mut(fabric, slot), inner => inner.forward(fabric, now, node, slot, from));
     }
 
     fn part(
@@ -225,44 +225,44 @@ impl Dissemination for ByTopic {
         part: Slot,
         arrival: (NodeId, bool),
     ) -> bool {
-        of!(self.at_mut(fabric, part), inner => inner.part(fabric, now, node, part, arrival))
+        dispatch!(self.at_mut(fabric, part), inner => inner.part(fabric, now, node, part, arrival))
     }
 
     fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
-        of!(self.at_mut(fabric, slot), inner => inner.look_after(fabric, now, node, slot));
+        dispatch!(self.at_mut(fabric, slot), inner => inner.look_after(fabric, now, node, slot));
     }
 
     fn control(&mut self, fabric: &mut Fabric, event: &Event) {
         let names_item = (wire::ITEM_CONTROL..wire::LIST).contains(&event.aux());
         let protocol = if names_item { self.at_mut(fabric, Slot(event.payload)) } else { self.meshed_mut() };
-        of!(protocol, inner => inner.control(fabric, event));
+        dispatch!(protocol, inner => inner.control(fabric, event));
     }
 
     fn timer(&mut self, fabric: &mut Fabric, event: &Event) {
-        of!(self.meshed_mut(), inner => inner.timer(fabric, event));
+        dispatch!(self.meshed_mut(), inner => inner.timer(fabric, event));
     }
 
     fn uplink(&mut self, fabric: &mut Fabric, event: &Event) {
-        of!(self.meshed_mut(), inner => inner.uplink(fabric, event));
+        dispatch!(self.meshed_mut(), inner => inner.uplink(fabric, event));
     }
 
     fn mesh(&self) -> Option<MeshRecord> {
-        of!(self.meshed(), inner => inner.mesh())
+        dispatch!(self.meshed(), inner => inner.mesh())
     }
 
     fn waiting(&self, fabric: &Fabric, node: NodeId, f: &mut dyn FnMut(u32, Slot)) {
-        of!(self.meshed(), inner => inner.waiting(fabric, node, f));
+        dispatch!(self.meshed(), inner => inner.waiting(fabric, node, f));
     }
 
     fn mesh_of(&self, node: NodeId, f: &mut dyn FnMut(u32)) {
-        of!(self.meshed(), inner => inner.mesh_of(node, f));
+        dispatch!(self.meshed(), inner => inner.mesh_of(node, f));
     }
 
     fn fault(&self) -> Option<&str> {
-        self.protocols.iter().find_map(|protocol| of!(protocol, inner => inner.fault()))
+        self.protocols.iter().find_map(|protocol| dispatch!(protocol, inner => inner.fault()))
     }
 
     fn keeps(&self, now_ns: u64, slot: Slot, item: &Item) -> bool {
-        of!(self.at(item.topic), inner => inner.keeps(now_ns, slot, item))
+        dispatch!(self.at(item.topic), inner => inner.keeps(now_ns, slot, item))
     }
 }

@@ -99,8 +99,8 @@ impl Client {
 
 /// The clients of a network, and by node its index among them.
 pub(super) fn of(plan: &GossipsubPlan, fabric: &Fabric) -> (Vec<Client>, Vec<u32>) {
-    let mix = fabric.transport().map(|own| own.clients).unwrap_or_default();
-    let stacks = fabric.transport().map(|own| Stacks::new(own, fabric.seed()));
+    let mix = fabric.transport().map(|transport| transport.clients).unwrap_or_default();
+    let stacks = fabric.transport().map(|transport| Stacks::new(transport, fabric.seed()));
     let all = [
         (Client::go(plan), mix.go),
         (Client::rust(plan, stacks), mix.rust),
