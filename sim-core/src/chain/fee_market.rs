@@ -4,7 +4,7 @@
 //! it *admits* a transaction into a block, given what the block already holds; and it *updates* its prices from
 //! what the block used. All of it is integer arithmetic with a stated rounding.
 //!
-//! A price has two parts. The **base fee** is the same for everybody; it stands in the header and in the EVM's
+//! A price has two parts. The **base fee** is the same for everybody; it appears in the header and in the EVM's
 //! block environment. On top of it comes a **surcharge** for what the transaction touches. Both are burnt; what
 //! the user offers beyond them is the tip. The EVM knows one price per gas: the builder hands it a priority fee
 //! of surcharge + tip, so that balance checks, refunds and the `GASPRICE` opcode are those of a transaction that
@@ -14,7 +14,7 @@
 //! A surcharge needs to know what a transaction touches before it runs, and the EVM does not. [`KeyedBy`] says
 //! which answer a chain gives.
 //!
-//! Prices that hold after a block travel beside its state, so that every fork has its own.
+//! Prices that hold after a block are stored with its state, so that every fork has its own.
 //!
 //! May import what `chain` may. Must never be true: that a price depends on anything but the blocks below it.
 
@@ -53,7 +53,7 @@ pub trait FeeMarket {
         Quote { base_fee_wei: state.base_fee_wei, ..Quote::default() }
     }
 
-    /// Whether a block that already holds `used` may take this as well. Its gas limit is the caller's business.
+    /// Whether a block that already holds `used` may take this as well. Its gas limit is checked by the caller.
     fn admit(&self, used: &BlockUse, ask: &Ask<'_>) -> bool {
         let _ = (used, ask);
         true
@@ -115,7 +115,7 @@ pub enum KeyedBy {
     AccessList,
     /// The accounts whose storage it wrote or whose balance it raised, as the executor reports them. Exact, and
     /// known only after execution: a builder that finds out that a transaction cannot pay for what it touched, or
-    /// touched an account that is full, leaves it out and has executed it in vain.
+    /// touched an account that is full, leaves it out after a wasted execution.
     WriteSet,
 }
 
@@ -257,7 +257,7 @@ pub struct FeeRecord {
     pub hot_gas: u64,
     /// What calling it costs beyond the base fee, wei per gas.
     pub hot_surcharge_wei: u64,
-    /// Transactions the proposer executed in vain, because of what they turned out to touch.
+    /// Transactions that the proposer executed and left out, because of what they turned out to touch.
     pub turned_away: u32,
 }
 
