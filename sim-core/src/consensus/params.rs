@@ -1,4 +1,4 @@
-//! Parameters of consensus: plain data, as a resolved plan carries them.
+//! Parameters of consensus: plain data, as a model carries them.
 
 use crate::kernel::ExtensionPlan;
 use crate::net::message::Topic;
@@ -45,7 +45,7 @@ impl ConsensusPlan {
         if let Self::Slots(slots) = self { Some(slots) } else { None }
     }
 
-    /// The same, to change them.
+    /// The parameters of `Slots`, mutably.
     pub fn slots_mut(&mut self) -> Option<&mut SlotsPlan> {
         if let Self::Slots(slots) = self { Some(slots) } else { None }
     }
@@ -95,26 +95,26 @@ impl ConsensusPlan {
             | Self::External(ExternalPlan { pace_ns, timeout_ns, .. }) => {
                 pace_ns * DRAIN_INTERVALS + 2 * timeout_ns
             }
-            Self::Nakamoto(own) => own.interval_ns * (DRAIN_INTERVALS + u64::from(own.confirmations)),
+            Self::Nakamoto(mining) => {
+                mining.interval_ns * (DRAIN_INTERVALS + u64::from(mining.confirmations))
+            }
         }
     }
 
     /// For mined blocks, the number of confirmations needed for finality.
     pub(crate) fn confirmations(&self) -> Option<u32> {
-        if let Self::Nakamoto(own) = self { Some(own.confirmations) } else { None }
+        if let Self::Nakamoto(mining) = self { Some(mining.confirmations) } else { None }
     }
 
     /// Applies `scale` to the block interval and to the deadlines within a slot.
     pub(crate) fn scale_times(&mut self, scale: impl Fn(u64) -> u64) {
         let times = match self {
-            Self::Slots(own) => {
-                let mut times = vec![&mut own.slot_ns, &mut own.attest_by_ns, &mut own.aggregate_by_ns];
-                times.extend(
-                    own.payload
-                        .iter_mut()
-                        .flat_map(|own| [&mut own.reveal_ns, &mut own.due_ns, &mut own.votes_ns]),
-                );
-                times.extend(own.inclusion_lists.iter_mut().map(|lists| &mut lists.due_ns));
+            Self::Slots(slots) => {
+                let mut times = vec![&mut slots.slot_ns, &mut slots.attest_by_ns, &mut slots.aggregate_by_ns];
+                times.extend(slots.payload.iter_mut().flat_map(|payload| {
+                    [&mut payload.reveal_ns, &mut payload.due_ns, &mut payload.votes_ns]
+                }));
+                times.extend(slots.inclusion_lists.iter_mut().map(|lists| &mut lists.due_ns));
                 times
             }
             Self::Broadcast(BroadcastPlan { interval_ns, .. })
@@ -209,8 +209,9 @@ impl ConsensusPlan {
             }
             Self::Nakamoto(nakamoto) => nakamoto.interval_ns = interval_ns,
             // Its timeout is one of its own parameters, which cannot be changed here.
-            Self::External(own) => {
-                own.pace_ns = interval_ns.min(own.timeout_ns / 2).max(own.pace_ns.min(interval_ns))
+            Self::External(external) => {
+                external.pace_ns =
+                    interval_ns.min(external.timeout_ns / 2).max(external.pace_ns.min(interval_ns))
             }
         }
         paced
