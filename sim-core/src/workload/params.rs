@@ -1,4 +1,4 @@
-//! Parameters of workloads: plain data, as a resolved plan carries them.
+//! Parameters of workloads: plain data, as a model carries them.
 
 use crate::chain::limits::BlockLimits;
 use crate::kernel::math;
@@ -94,7 +94,7 @@ pub enum FillPlan {
     Overwrites,
     /// Incompressible calldata, in transactions that spend the gas of the calldata floor on this work.
     CalldataWith(FillWork),
-    /// Whichever of the others is slowest on the plan's network and machines.
+    /// Whichever of the others is slowest on the model's network and machines.
     Worst,
 }
 
