@@ -1,7 +1,8 @@
 //! A fleet: many rollups of one kind as one entry of the event loop.
 //!
-//! [`Fleet`] routes timers, messages and notices of the L1 to its venues and their markets, and tells the users and bridges above
-//! them: its own at once, and an economy's after the event. The order of these calls is part of the result, because it is the order of a node's timers and messages.
+//! [`Fleet`] routes timers, messages and notices of the L1 to its venues and their markets, and notifies the users and bridges above
+//! them: its own at once, and an economy's after the event. The order of these calls is part of the result, because it is the order
+//! of a node's timers and messages.
 //!
 //! **Captures.** Rollups share code, contracts and genesis, by reference; a rollup's own state is a persistent diff
 //! over them. What every rollup has is two dense arrays: its share of the demand and its place among the active,
@@ -60,7 +61,7 @@ use std::sync::Arc;
 
 /// What a fleet is made of.
 pub struct FleetSetup {
-    /// Number among the simulation's chains; the plan's own chains come first.
+    /// Number among the simulation's chains; the model's own chains come first.
     pub chain: u32,
     /// Root seed.
     pub seed: u64,
@@ -70,7 +71,7 @@ pub struct FleetSetup {
     pub genesis: WorldState,
     /// Executes blocks.
     pub executor: BlockExecutor,
-    /// Prices them.
+    /// The cost model of their execution.
     pub pricing: Pricing,
     /// RPC nodes with their regions and relative numbers of users.
     pub gateways: Vec<(NodeId, u32, u64)>,
@@ -80,7 +81,7 @@ pub struct FleetSetup {
     pub arbitrageurs: Vec<(NodeId, u32)>,
     /// Nodes of searchers with their regions.
     pub searchers: Vec<(NodeId, u32)>,
-    /// Nodes of those who act for bridges with their regions, taken in turn.
+    /// Nodes of bridge operators with their regions, taken in turn.
     pub bridges: Vec<(NodeId, u32)>,
     /// Who proposes on the L1.
     pub schedule: Schedule,
@@ -126,37 +127,38 @@ impl Fleet {
         snapshot::machines(self, region)
     }
 
-    /// What the fleet looks like now; what is followed is described too.
+    /// A snapshot of the fleet, with the details of what `follow` selects.
     pub fn look(&self, l1: &impl L1View, follow: Option<Followed>) -> FleetView {
         snapshot::fleet_view(self, l1, follow)
     }
 
     /// A fleet that has not started, with these nodes as its followers.
     pub(crate) fn of(
-        plan: FleetModel,
+        model: FleetModel,
         setup: FleetSetup,
         followers: Range<u32>,
         membership: Option<Membership>,
         l1_fork: Fork,
     ) -> Result<Self, WeightsError> {
         let FleetSetup { chain, seed, economy, genesis, slot_ns, last_ns, .. } = setup;
-        let shares = Shares::new(&plan.shares, plan.count)?;
-        let liquidity = plan.liquidity.as_ref().map(|shares| Shares::new(shares, plan.count)).transpose()?;
-        let samplers = Samplers::new(&plan.demand, &economy)?;
-        let (l1, hosts) = (plan.l1, setup.sequencers);
+        let shares = Shares::new(&model.shares, model.count)?;
+        let liquidity =
+            model.liquidity.as_ref().map(|shares| Shares::new(shares, model.count)).transpose()?;
+        let samplers = Samplers::new(&model.demand, &economy)?;
+        let (l1, hosts) = (model.l1, setup.sequencers);
         let is_closed = membership.is_none();
         let closed = || Membership {
             starts: Vec::new(),
-            bridges: plan.bridges.clone(),
-            travellers: plan.travellers.clone(),
+            bridges: model.bridges.clone(),
+            travellers: model.travellers.clone(),
         };
         let Membership { starts, bridges, travellers } = membership.unwrap_or_else(closed);
-        Weighted::new(plan.demand.mix.iter().map(|(_, weight)| *weight))?;
+        Weighted::new(model.demand.mix.iter().map(|(_, weight)| *weight))?;
         let mut config = Config {
             chain,
-            limits: plan.limits(),
-            fee_market: plan.fee_market(),
-            plan,
+            limits: model.limits(),
+            fee_market: model.fee_market(),
+            plan: model,
             seed,
             economy,
             genesis,
@@ -235,7 +237,7 @@ impl Fleet {
         }
     }
 
-    /// Reads them.
+    /// Reads its own users and bridges, if it has some.
     fn of_demand<T>(&self, read: impl FnOnce(&Demand, &View<'_>) -> T) -> Option<T> {
         Some(read(
             self.demand.as_ref()?,
@@ -243,7 +245,7 @@ impl Fleet {
         ))
     }
 
-    /// Tells the users and bridges above it.
+    /// Notifies the users and bridges above it.
     fn emit(&mut self, host: &mut dyn Machines, now: Moment, event: Event) {
         let directory = Directory::Closed(self.model().count);
         let Some(demand) = &mut self.demand else { return self.events.push(event) };
@@ -359,7 +361,7 @@ impl Fleet {
         self.emit(host, now, Event::Executed(Box::new(block)));
     }
 
-    /// Tells bridges, senders and traders of a venue's new head. No other block has had the `new` ones among its transactions.
+    /// Notifies bridges, senders and traders of a venue's new head. No other block has had the `new` ones among its transactions.
     fn announce(&mut self, host: &mut dyn Machines, now: Moment, place: usize, txs: &[u32], new: Vec<u32>) {
         let rollup = self.site.rollups.core.active[place].number;
         self.emit(host, now, Event::Sealed { rollup, txs: new });
@@ -407,7 +409,7 @@ impl Fleet {
                 let (rollup, height, state) = (head.number, head.totals.blocks, head.state.id());
                 let (txs, durations) = (
                     block.txs.clone(),
-                    block.stages.iter().map(|own| own.pace_ns(cx.core.pricing.backlog())).collect(),
+                    block.stages.iter().map(|stages| stages.pace_ns(cx.core.pricing.backlog())).collect(),
                 );
                 self.site.rollups.derivation.add_block(Block { rollup, txs, durations, height, state });
             }
@@ -474,12 +476,12 @@ impl Fleet {
         }
     }
 
-    /// Prices blocks built from now on in another way.
+    /// Replaces the cost model for blocks built from now on.
     pub fn set_pricing(&mut self, pricing: Pricing) {
         self.site.rollups.core.pricing = pricing;
     }
 
-    /// From `at_ns` on users send `factor_ppm` times what the plan says.
+    /// From `at_ns` on users send `factor_ppm` times the model's rate.
     pub fn set_load(&mut self, at_ns: u64, factor_ppm: u64) {
         self.set_load_at(at_ns, |_| true, factor_ppm);
     }
@@ -491,7 +493,7 @@ impl Fleet {
         }
     }
 
-    /// Everything before `now_ns` has happened, and nothing of it: takes a sample if one is due.
+    /// Takes a sample if one is due. All events before `now_ns` have been handled, and none at it.
     pub fn sample(&mut self, now_ns: u64) {
         self.samples.take(&self.site.rollups.core, &self.site.rollups.sequencing, now_ns);
     }
@@ -499,7 +501,7 @@ impl Fleet {
     /// Accounts for everything on all rollups and bridges, at the end of a run.
     ///
     /// # Errors
-    /// When something is there that was not at genesis, or is missing and was not burnt.
+    /// If funds have appeared since genesis, or are missing without having been burnt.
     pub fn audit(&mut self) -> Result<(), RunError> {
         let Core { config, active, auditor, .. } = &mut self.site.rollups.core;
         active.iter().try_for_each(|r| auditor.check_state(config, r.number, &r.state, r.burnt_wei))?;

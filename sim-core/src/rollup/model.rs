@@ -77,7 +77,7 @@ pub struct FleetModel {
     /// The DA footprint's gas per estimated compressed byte; 0 means no such limit, and `None` the preset's.
     #[serde(default)]
     pub da_footprint: Option<u64>,
-    /// The most bytes of signed transactions in a block; 0 means no such limit, and `None` the preset's.
+    /// The maximum bytes of signed transactions in a block; 0 means no such limit, and `None` the preset's.
     #[serde(default)]
     pub block_size_bytes: Option<u64>,
     /// The users' median tip, wei per gas; `None` means the minimum base fee.
@@ -152,7 +152,7 @@ impl FleetModel {
         self.data_layer.map_or(on_l1, |layer| layer.batch_bytes)
     }
 
-    /// The most compressed bytes of a batch.
+    /// The maximum compressed bytes of a batch.
     pub(crate) fn batch_capacity_bytes(&self) -> u64 {
         self.data_layer.map_or_else(|| self.batcher.capacity_bytes(), |layer| layer.batch_bytes)
     }
@@ -199,7 +199,7 @@ impl FleetModel {
     /// Whether some of its contracts are WASM programs.
     pub(crate) fn has_programs(&self) -> bool {
         !self.demand.wasm.is_empty()
-            || self.options.application.as_ref().is_some_and(|own| own.has_programs())
+            || self.options.application.as_ref().is_some_and(|application| application.has_programs())
     }
 
     /// Whether the L1's proposers sequence it.
@@ -252,7 +252,7 @@ impl FleetModel {
         if let Metering::Cap { cap_ppm, .. } = self.metering? { Some(cap_ppm) } else { None }
     }
 
-    /// What one key may use of so much gas.
+    /// The part of `gas` that one key may use.
     pub(crate) fn key_cap(&self, gas: u64) -> Option<u64> {
         self.key_cap_ppm().map(|ppm| (u128::from(gas) * u128::from(ppm) / 1_000_000) as u64)
     }
@@ -269,8 +269,10 @@ impl FleetModel {
 
     /// The other rollups whose blocks the machines of a rollup must execute, because a verifying interop bridge connects them.
     pub(crate) fn dependencies(&self, rollup: u32) -> Vec<u32> {
-        let bridges =
-            self.bridges.iter().filter(|own| own.kind == BridgeKind::VerifiedInterop && own.serves(rollup));
+        let bridges = self
+            .bridges
+            .iter()
+            .filter(|bridge| bridge.kind == BridgeKind::VerifiedInterop && bridge.serves(rollup));
         let all = |bridge: &BridgePlan| bridge.between.clone().unwrap_or_else(|| (0..self.count).collect());
         let others: SortedSet<u32> = bridges.flat_map(all).filter(|other| *other != rollup).collect();
         others.into_iter().collect()

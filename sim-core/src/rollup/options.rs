@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// Batches of a rollup that may be pending on the L1, unless the options say otherwise (Nitro's `MaxMempoolTransactions`).
 pub const IN_FLIGHT: u32 = 18;
-/// The most follower machines that a fleet has.
+/// The maximum number of follower machines of a fleet.
 pub const FOLLOWER_MACHINES_MAX: u32 = 10_000;
 
 /// Further settings of a fleet. Start from the default and assign to the fields.
@@ -16,9 +16,9 @@ pub const FOLLOWER_MACHINES_MAX: u32 = 10_000;
 pub struct FleetOptions {
     /// What a second of waiting costs a user, wei.
     pub waiting_wei_per_s: u64,
-    /// What the reserve of one token in a pool with all liquidity is worth, thousandths of an ether, where no market says it.
+    /// What the reserve of one token in a pool with all liquidity is worth, thousandths of an ether, if no market sets it.
     pub worth_milli_eth: Option<u64>,
-    /// The most batches of a rollup that are sent and not yet included; `None`: [`IN_FLIGHT`].
+    /// The maximum number of a rollup's batches that are sent and not yet included; `None`: [`IN_FLIGHT`].
     pub in_flight: Option<u32>,
     /// The machines of sequencers.
     pub sequencer: MachinesPlan,
