@@ -12,14 +12,14 @@ use crate::observe::metrics as registry;
 use crate::observe::precision::{Bounds, Observation};
 use std::fmt;
 
-/// Groups that many values of an axis are put into, of about equal size.
+/// The number of bins, of about equal size, for an axis with many values.
 const BINS: usize = 4;
 
 /// The values of an axis in the design, in the order of their sizes or of the design; ranges of values where there are
 /// more than can be shown.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Levels {
-    /// What they are called.
+    /// Their names.
     pub names: Vec<String>,
     /// Their sizes in the axis's unit; `None` for ranges and for what is not a number.
     pub sizes: Vec<Option<f64>>,
@@ -33,28 +33,29 @@ impl Levels {
     /// The values of an axis, or [`BINS`] ranges of them where there are more than `most` and all are numbers.
     pub fn new(sweep: &Sweep, axis: usize, most: usize) -> Self {
         let mut positions: SortedMap<&str, usize> = SortedMap::new();
-        let mut found: Vec<(&str, Option<f64>, Option<f64>)> = Vec::new();
+        let mut distinct: Vec<(&str, Option<f64>, Option<f64>)> = Vec::new();
         let mut of_point = Vec::with_capacity(sweep.points.len());
         for point in &sweep.points {
             of_point.push(point.values[axis].as_ref().map(|value| {
                 *positions.entry(&value.label).or_insert_with(|| {
-                    found.push((&value.label, value.number, sweep.axes[axis].size(value)));
-                    found.len() - 1
+                    distinct.push((&value.label, value.number, sweep.axes[axis].size(value)));
+                    distinct.len() - 1
                 })
             }));
         }
-        let numbers = found.iter().all(|(_, number, _)| number.is_some());
-        let mut order: Vec<usize> = (0..found.len()).collect();
+        let numbers = distinct.iter().all(|(_, number, _)| number.is_some());
+        let mut order: Vec<usize> = (0..distinct.len()).collect();
         if numbers {
-            order.cold_sort_by(|a, b| found[*a].1.unwrap_or(0.0).total_cmp(&found[*b].1.unwrap_or(0.0)));
+            order
+                .cold_sort_by(|a, b| distinct[*a].1.unwrap_or(0.0).total_cmp(&distinct[*b].1.unwrap_or(0.0)));
         }
-        let binned = numbers && found.len() > most;
-        let each = if binned { found.len().div_ceil(BINS) } else { 1 };
-        let mut level = vec![0; found.len()];
+        let binned = numbers && distinct.len() > most;
+        let each = if binned { distinct.len().div_ceil(BINS) } else { 1 };
+        let mut level = vec![0; distinct.len()];
         let (mut names, mut sizes) = (Vec::new(), Vec::new());
         for (n, chunk) in order.chunks(each.max(1)).enumerate() {
             chunk.iter().for_each(|value| level[*value] = n);
-            let (first, last) = (found[chunk[0]], found[chunk[chunk.len() - 1]]);
+            let (first, last) = (distinct[chunk[0]], distinct[chunk[chunk.len() - 1]]);
             let alone = chunk.len() == 1;
             names.push(if alone { first.0.to_owned() } else { format!("{} to {}", first.0, last.0) });
             sizes.push(first.2.filter(|_| alone));
@@ -76,9 +77,9 @@ pub enum Over {
     Nothing,
     /// Combinations of the other axes that every group has, and how many there are in all.
     Shared {
-        /// Taken.
+        /// The number used.
         taken: usize,
-        /// In the design.
+        /// The number in the design.
         all: usize,
     },
     /// One combination of the other axes, because no combination is there for every group.
@@ -88,7 +89,7 @@ pub enum Over {
 }
 
 impl Over {
-    /// What a mean is over, in words; `replicated`: some point has been run more than once.
+    /// Describes what a mean is taken over; `replicated`: some point has been run more than once.
     pub fn told(&self, replicated: bool) -> String {
         let others = match self {
             Self::Nothing if replicated => return "Mean over replications".to_owned(),
@@ -129,7 +130,7 @@ impl fmt::Display for Over {
 pub struct Alike<I = Interval> {
     /// Mean and interval of each group; `None` where nothing comparable is there.
     pub intervals: Vec<Option<I>>,
-    /// Points behind each.
+    /// The number of points in each.
     pub points: Vec<usize>,
     /// What they were averaged over.
     pub over: Over,
@@ -152,7 +153,11 @@ pub fn alike(
     intervals: &mut Intervals,
 ) -> Alike {
     let Alike { intervals, points, over } = alike_bounds(sweep, groups, varied, metric, intervals);
-    Alike { intervals: intervals.into_iter().map(|own| own.map(|own| own.student())).collect(), points, over }
+    Alike {
+        intervals: intervals.into_iter().map(|bounds| bounds.map(|bounds| bounds.student())).collect(),
+        points,
+        over,
+    }
 }
 
 /// Averages a metric over groups of points. `varied` are the axes that tell the groups apart. Intervals are over the
@@ -165,8 +170,10 @@ pub fn alike_bounds(
     intervals: &mut Intervals,
 ) -> Alike<Bounds> {
     let Alike { intervals: seeds, points, over } = alike_seeds(sweep, groups, varied, metric);
-    let intervals =
-        seeds.into_iter().map(|own| Bounds::of(registry::get(metric)?, &own?, intervals)).collect();
+    let intervals = seeds
+        .into_iter()
+        .map(|observations| Bounds::of(registry::get(metric)?, &observations?, intervals))
+        .collect();
     Alike { intervals, points, over }
 }
 
@@ -203,7 +210,7 @@ pub(super) fn alike_seeds(
         let averaged =
             |r: &usize| Observation::averaged(&runs.iter().filter_map(|p| p[*r]).collect::<Vec<_>>());
         let seeds: Vec<Observation> = match (runs.as_slice(), &over) {
-            ([own], Over::Nothing) => own.iter().copied().flatten().collect(),
+            ([only_point], Over::Nothing) => only_point.iter().copied().flatten().collect(),
             _ => complete.iter().filter_map(averaged).collect(),
         };
         (!seeds.is_empty()).then_some(seeds)
@@ -218,13 +225,13 @@ pub fn grouped(
     groups: usize,
     group: impl Fn(usize) -> Option<usize>,
 ) -> Vec<Vec<&PointRuns>> {
-    let mut found = vec![Vec::new(); groups];
+    let mut members = vec![Vec::new(); groups];
     for runs in &merged.points {
         if let Some(n) = group(runs.point) {
-            found[n].push(runs);
+            members[n].push(runs);
         }
     }
-    found
+    members
 }
 
 fn in_words(axes: &[Axis], others: &[usize], key: &[Option<&str>]) -> String {
@@ -244,9 +251,9 @@ enum Kept<'k, K> {
     All,
 }
 
-/// Of the points by group, those that count: whose combination of the other axes every group (with any result) has. Where
-/// no combination is shared: in a design that crosses its axes the one that most groups have, the earliest of equals;
-/// in others, which do not mean to repeat combinations, all.
+/// Keeps the points of each group whose combination of the other axes occurs in every group with a result. If none is
+/// shared, a design that crosses its axes keeps the combination that most groups have, the earliest on a tie. Other
+/// designs, which do not repeat combinations, keep all points.
 fn balanced<P: Copy, K: Ord>(groups: &[Vec<(P, K)>], crossed: bool) -> (Vec<Vec<P>>, Kept<'_, K>) {
     // How many groups have a combination, and how early it comes.
     let mut having: SortedMap<&K, (usize, usize)> = SortedMap::new();
@@ -258,8 +265,9 @@ fn balanced<P: Copy, K: Ord>(groups: &[Vec<(P, K)>], crossed: bool) -> (Vec<Vec<
     }
     let there = groups.iter().filter(|group| !group.is_empty()).count();
     let pick = |wanted: &dyn Fn(&K) -> bool| -> Vec<Vec<P>> {
-        let of = |group: &Vec<(P, K)>| group.iter().filter(|(_, key)| wanted(key)).map(|(p, _)| *p).collect();
-        groups.iter().map(of).collect()
+        let picked_from =
+            |group: &Vec<(P, K)>| group.iter().filter(|(_, key)| wanted(key)).map(|(p, _)| *p).collect();
+        groups.iter().map(picked_from).collect()
     };
     let taken = having.values().filter(|(n, _)| *n == there).count();
     if taken > 0 {
@@ -283,7 +291,7 @@ mod tests {
         let shared = Kept::Shared { taken: 2, all: 3 };
         let groups = [one.clone(), four.clone()];
         assert_eq!(balanced(&groups, true), (vec![vec![10, 11], vec![20, 21]], shared));
-        // A group without any result takes nothing from the others.
+        // A group without any result excludes nothing from the others.
         let shared = Kept::Shared { taken: 2, all: 3 };
         assert_eq!(balanced(&[one, vec![], four], true), (vec![vec![10, 11], vec![], vec![20, 21]], shared));
     }

@@ -1,15 +1,15 @@
-//! What a run was asked for, in the words of its files: the name by which another engine finds it again.
+//! A name for a run that is derived from its input files, by which another engine finds it again.
 //!
-//! A run file is named by its resolved plan ([`run_key`](super::run::run_key)), and a later engine resolves the same files
-//! to another plan. What the files say stays. The name holds everything that decides which run it is: the scenario without
-//! comments, what is changed in it, the seed.
+//! A run file is named by its resolved model ([`run_key`](super::run::run_key)), and a later engine resolves the same files
+//! to another model, whereas the files stay the same. The name covers everything that identifies the run: the scenario without
+//! comments, its overrides, and the seed.
 
 use super::load::Sweep;
 use super::store::hash;
 use crate::scenario::reader;
 use crate::scenario::tree::{Node, Value};
 
-/// Fields of a scenario that decide nothing in a sweep: its runs have seeds and arms of their own.
+/// Fields of a scenario that have no effect in a sweep, whose runs have seeds and arms of their own.
 const IDLE: [&str; 3] = ["version", "seed", "compare"];
 
 /// A hash of a scenario's text and of what a sweep changes in it at every point.
@@ -26,7 +26,7 @@ pub(super) fn common(scenario: &str, set: Option<&Node>, outside: &[String], pin
 }
 
 impl Sweep {
-    /// Name of a run by what was asked for.
+    /// The name of a run by its inputs.
     #[doc(hidden)]
     pub fn asked(&self, point: usize, replication: u32) -> String {
         let point = &self.points[point];

@@ -9,9 +9,9 @@ use crate::scenario::explain::{self, NumberKind};
 use crate::scenario::overrides::Override;
 use crate::scenario::tree::{Node, Sources, Span, Value};
 
-/// Values an axis takes from a range if it does not say.
+/// The default number of values that an axis takes from a range.
 const STEPS: u64 = 5;
-/// Most values of one axis.
+/// Maximum number of values of one axis.
 const VALUES_MAX: u64 = 1_000;
 
 /// One value of an axis.
@@ -28,7 +28,7 @@ pub struct AxisValue {
 /// A field that is varied.
 #[derive(Clone, Debug)]
 pub struct Axis {
-    /// What it is called.
+    /// Its name.
     pub name: String,
     /// The field's path; `None` for levels.
     pub path: Option<String>,
@@ -159,11 +159,11 @@ impl Axis {
             return Err(refuse.at(self.span, problem));
         };
         let end = |key: &str| -> Result<(u64, Span), ScenarioError> {
-            let Some(found) = node.get(key) else {
+            let Some(bound) = node.get(key) else {
                 return Err(refuse.at(node.span, format!("the range has no `{key}`")));
             };
-            let value = kind.parse(found).map_err(|problem| refuse.at(found.span, problem))?;
-            Ok((value, found.span))
+            let value = kind.parse(bound).map_err(|problem| refuse.at(bound.span, problem))?;
+            Ok((value, bound.span))
         };
         let ((from, from_span), (to, _)) = (end("from")?, end("to")?);
         if from >= to {
@@ -219,7 +219,7 @@ impl Axis {
         self.kind.is_some() && self.kind == other.kind
     }
 
-    /// Chooses the unit that sizes are told in: the largest of which every value is at least 1, or the smallest.
+    /// Chooses the display unit: the largest of which every value is at least 1, or the smallest.
     fn set_unit(&mut self) {
         let Some(kind) = self.kind else { return };
         let least = self.values.iter().filter_map(|v| v.number).filter(|n| *n > 0.0).fold(f64::MAX, f64::min);
@@ -245,7 +245,7 @@ impl Axis {
     }
 }
 
-/// So many significant digits for what is divisible, a whole number for what is not.
+/// Rounds to `digits` significant digits, or to a whole number for an indivisible quantity.
 pub(super) fn rounded(exact: f64, kind: NumberKind, digits: u32) -> u64 {
     if kind == NumberKind::Whole {
         return exact.round() as u64;

@@ -8,50 +8,50 @@ use crate::scenario::ScenarioError;
 use crate::scenario::settings::different_settings;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Differences of one kind that are told one by one.
+/// The maximum number of differences of one kind that are listed.
 const LISTED: usize = 4;
 
-/// What `here` asks for differently than `there`, in words; empty where both ask for the same runs, but for how often.
+/// How `here` differs from `there`, in words; empty if both specify the same runs, apart from replications.
 ///
 /// # Errors
 /// A base scenario cannot be resolved any more.
 pub fn differences(there: &Sweep, here: &Sweep) -> Result<Vec<String>, ScenarioError> {
-    let mut found = changed_files(there, here)?;
-    if !found.is_empty() {
-        return Ok(found);
+    let mut reasons = changed_files(there, here)?;
+    if !reasons.is_empty() {
+        return Ok(reasons);
     }
-    // Seeds of runs come from the sweep: the scenario's own decides nothing but the default of that.
+    // Seeds of runs come from the sweep; the scenario's seed is only its default.
     let base = |sweep: &Sweep| sweep.plan_with(&[], 0);
     let changed = different_settings(&base(there)?, &base(here)?);
     for change in changed.iter().take(LISTED) {
-        found.push(format!("{} was {}, now {}", change.path, change.a, change.b));
+        reasons.push(format!("{} was {}, now {}", change.path, change.a, change.b));
     }
     if changed.len() > LISTED {
-        found.push(format!("and {} more values of the scenario", changed.len() - LISTED));
+        reasons.push(format!("and {} more values of the scenario", changed.len() - LISTED));
     }
-    axes(there, here, &mut found);
+    axes(there, here, &mut reasons);
     if there.design != here.design {
-        found.push(format!("the design was {:?}, now {:?}", there.design, here.design));
+        reasons.push(format!("the design was {:?}, now {:?}", there.design, here.design));
     }
     let ids = |sweep: &Sweep| sweep.points.iter().map(|point| point.id).collect::<Vec<_>>();
     let (old, new) = (ids(there), ids(here));
-    if found.is_empty() && old != new {
+    if reasons.is_empty() && old != new {
         let (old, new): (BTreeSet<u64>, BTreeSet<u64>) =
             (old.into_iter().collect(), new.into_iter().collect());
-        found.push(match (new.difference(&old).count(), old.difference(&new).count()) {
+        reasons.push(match (new.difference(&old).count(), old.difference(&new).count()) {
             (0, 0) => "the points are the same in another order".to_owned(),
             (came, gone) => format!("{came} points are new, {gone} are gone"),
         });
     }
     let mut told = |name: &str, old: String, new: String| {
         if old != new {
-            found.push(format!("{name} was {old}, now {new}"));
+            reasons.push(format!("{name} was {old}, now {new}"));
         }
     };
     told("the seed", there.seed.to_string(), here.seed.to_string());
     told("random_numbers", format!("{:?}", there.random_numbers), format!("{:?}", here.random_numbers));
     told("pin_contents", there.pin_contents.to_string(), here.pin_contents.to_string());
-    Ok(found)
+    Ok(reasons)
 }
 
 /// The input files that differ, if that changes a run. A new comment or an ignored column does not.
@@ -60,8 +60,9 @@ fn changed_files(there: &Sweep, here: &Sweep) -> Result<Vec<String>, ScenarioErr
     if old == new {
         return Ok(Vec::new());
     }
-    let key =
-        |sweep: &Sweep, point: &Point| sweep.plan_with(&point.changes(), 0).map(|plan| run_key(&plan, None));
+    let key = |sweep: &Sweep, point: &Point| {
+        sweep.plan_with(&point.changes(), 0).map(|model| run_key(&model, None))
+    };
     for (old_point, new_point) in there.points.iter().zip(&here.points) {
         if key(there, old_point)? != key(here, new_point)? {
             let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
@@ -77,7 +78,7 @@ fn changed_files(there: &Sweep, here: &Sweep) -> Result<Vec<String>, ScenarioErr
     Ok(Vec::new())
 }
 
-fn axes(there: &Sweep, here: &Sweep, found: &mut Vec<String>) {
+fn axes(there: &Sweep, here: &Sweep, reasons: &mut Vec<String>) {
     let named = |sweep: &'_ Sweep| -> BTreeMap<String, Vec<String>> {
         let written =
             |axis: &super::axis::Axis| (axis.name.clone(), axis.values.iter().map(written).collect());
@@ -86,19 +87,19 @@ fn axes(there: &Sweep, here: &Sweep, found: &mut Vec<String>) {
     let (old, new) = (named(there), named(here));
     for (name, values) in &old {
         match new.get(name) {
-            None => found.push(format!("the axis {name} is gone")),
+            None => reasons.push(format!("the axis {name} is gone")),
             Some(now) if now != values => {
-                found.push(format!("the axis {name} was {}, now {}", values.join(", "), now.join(", ")));
+                reasons.push(format!("the axis {name} was {}, now {}", values.join(", "), now.join(", ")));
             }
             Some(_) => {}
         }
     }
     for name in new.keys().filter(|name| !old.contains_key(*name)) {
-        found.push(format!("the axis {name} is new"));
+        reasons.push(format!("the axis {name} is new"));
     }
     let order = |sweep: &Sweep| sweep.axes.iter().map(|axis| axis.name.clone()).collect::<Vec<_>>();
-    if found.is_empty() && order(there) != order(here) {
-        found.push("the axes stand in another order".to_owned());
+    if reasons.is_empty() && order(there) != order(here) {
+        reasons.push("the axes stand in another order".to_owned());
     }
 }
 

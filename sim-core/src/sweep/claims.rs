@@ -1,17 +1,17 @@
-//! Who makes which run, so that several calls on one folder share the work instead of doing it twice, on one machine or
+//! Assigns runs to calls, so that several calls on one folder share the work instead of doing it twice, on one machine or
 //! on many that see the folder over a network.
 //!
 //! ```text
-//! DIR/claims/ENGINE/WORKER.worker   a call at work; it holds a lock on this file and writes to it again and again
-//! DIR/claims/ENGINE/NAME.N          names the call that makes NAME; N counts the calls that broke off before it
+//! DIR/claims/ENGINE/WORKER.worker   an active call; it locks this file and writes its heartbeat to it
+//! DIR/claims/ENGINE/NAME.N          names the call that makes NAME; N counts the calls that died before it
 //! ```
 //!
-//! A claim is taken by creating its file, which one of several calls can do, on network file systems too. A call that
-//! broke off is noticed at once on its own machine, where its lock is free, and elsewhere by its silence: some clusters
-//! keep locks to one machine. Nothing is ever taken from a call that is at work.
+//! A claim is taken by creating its file, which only one call can do, on network file systems too. A call that died
+//! is noticed at once on its own machine, where its lock is free, and elsewhere by its missing heartbeat: some clusters
+//! have only local locks. An active call never loses a claim.
 //!
 //! Must never be true: that a result depends on a claim. If two calls made the same run after all, they would write the
-//! same.
+//! same result.
 
 use super::store::{StoreError, io_error};
 use super::workers::lock;
@@ -28,22 +28,22 @@ use std::time::Duration;
 /// Windows' error code for reading a file that another process has locked.
 const ERROR_LOCK_VIOLATION: i32 = 33;
 
-/// Ending of the files that stand for calls.
+/// Extension of the files that represent calls.
 const WORKER: &str = "worker";
 
-/// How long is waited for whom. Time is counted in ticks of this process: clocks of other machines do not matter.
+/// Heartbeat and timeout, counted in ticks of this process, so that other machines' clocks do not matter.
 #[derive(Clone, Copy)]
 struct Patience {
     tick: Duration,
-    /// A call writes a sign of life every so many ticks.
+    /// The interval between heartbeats, ticks.
     beat: u64,
-    /// A call on another machine is given up after so many ticks without one.
+    /// A remote call counts as dead after this many ticks without one.
     silence: u64,
 }
 
 const PATIENCE: Patience = Patience { tick: Duration::from_secs(1), beat: 5, silence: 60 };
 
-/// This call among those at work on a folder.
+/// This call's claims in a folder.
 pub(super) struct Claims {
     dir: PathBuf,
     machine: String,
@@ -52,7 +52,7 @@ pub(super) struct Claims {
     file: Mutex<File>,
     /// By name, the number of its claim.
     held: Mutex<SortedMap<String, u32>>,
-    /// The last signs of life of others, and when they were first seen.
+    /// The latest heartbeats of other calls, and when they were first seen.
     signs: Mutex<SortedMap<String, (Vec<u8>, u64)>>,
     ticks: AtomicU64,
     patience: Patience,
@@ -60,7 +60,7 @@ pub(super) struct Claims {
     ended: Condvar,
 }
 
-/// A claim of this call, given back when it is dropped.
+/// A claim of this call, released when it is dropped.
 pub(super) struct Claim<'a> {
     claims: &'a Claims,
     name: &'a str,
@@ -73,7 +73,7 @@ impl Drop for Claim<'_> {
 }
 
 impl Claims {
-    /// Joins those at work in `dir`.
+    /// Joins the active calls in `dir`.
     ///
     /// # Errors
     /// The folder cannot be written.
@@ -97,7 +97,7 @@ impl Claims {
                 }
                 Err(e) => return Err(io_error("write", &path)(e)),
             };
-            // Where there are no locks, signs of life have to do.
+            // Without locks, the heartbeat suffices.
             let _ = file.try_lock();
             return Ok(Self {
                 dir,
@@ -132,7 +132,7 @@ impl Claims {
             let tick = self.ticks.fetch_add(1, Ordering::Relaxed);
             if tick.is_multiple_of(self.patience.beat) {
                 let mut file = lock(&self.file);
-                // A full disk is noticed where it matters: by the run that cannot be kept.
+                // A full disk is noticed later, when a run cannot be stored.
                 let _ = file.rewind().and_then(|()| file.write_all(tick.to_string().as_bytes()));
                 let _ = file.sync_data();
             }
@@ -148,15 +148,15 @@ impl Claims {
         find: impl Fn() -> Result<Option<T>, StoreError>,
         make: impl FnOnce() -> Result<T, StoreError>,
     ) -> Result<Option<T>, StoreError> {
-        if let Some(found) = find()? {
-            return Ok(Some(found));
+        if let Some(existing) = find()? {
+            return Ok(Some(existing));
         }
         let Some(_claim) = self.claim(name)? else { return Ok(None) };
-        // The previous holder may have finished between the first look and the claim.
+        // The previous holder may have finished between the first lookup and the claim.
         find()?.map_or_else(make, Ok).map(Some)
     }
 
-    /// Claims `name`; `None` if a call that is at work has it.
+    /// Claims `name`; `None` if an active call has it.
     pub(super) fn claim<'a>(&'a self, name: &'a str) -> Result<Option<Claim<'a>>, StoreError> {
         Ok(self.take(name)?.then(|| Claim { claims: self, name }))
     }
@@ -185,23 +185,23 @@ impl Claims {
         Ok(false)
     }
 
-    /// Gives `name` back: what it stands for is there, or will not be made by this call.
+    /// Releases `name`: its result exists, or will not be made by this call.
     fn release(&self, name: &str) {
         let number = lock(&self.held).remove(name);
-        // The lowest first: whoever comes now begins to count there.
+        // The lowest first, because a new claimant starts counting there.
         for number in number.map_or(0..0, |last| 0..last + 1) {
             let _ = fs::remove_file(self.dir.join(format!("{name}.{number}")));
         }
     }
 
-    /// Whether the call that a claim names is at work.
+    /// Whether the call that a claim names is active.
     fn is_held(&self, claim: &Path) -> bool {
         match fs::read_to_string(claim) {
             Ok(worker) if worker == self.worker => true,
             Ok(worker) if worker.ends_with(WORKER) => self.is_at_work(&worker),
-            // Half written: by a call that goes on in a moment, or that broke off there.
+            // Half written, by a call that is about to continue or has died.
             Ok(_) => !self.is_silent(&claim.to_string_lossy(), Vec::new(), self.patience.beat),
-            // Given back a moment ago; the next look tells.
+            // Released a moment ago; the next poll will notice.
             Err(_) => true,
         }
     }
@@ -226,7 +226,7 @@ impl Claims {
         }
     }
 
-    /// Whether `sign` has been the latest of `whose` for `ticks`.
+    /// Whether `sign` has been the latest heartbeat of `whose` for `ticks`.
     fn is_silent(&self, whose: &str, sign: Vec<u8>, ticks: u64) -> bool {
         let now = self.ticks.load(Ordering::Relaxed);
         let mut signs = lock(&self.signs);
@@ -237,7 +237,7 @@ impl Claims {
         now - *since >= ticks
     }
 
-    /// Leaves, and clears away what calls that broke off have left; `is_made` says which claims are of no use any more.
+    /// Leaves, and removes the files of dead calls; `is_made` identifies obsolete claims.
     pub(super) fn leave(self, is_made: impl Fn(&str) -> bool) {
         let held: Vec<String> = lock(&self.held).keys().cloned().collect();
         held.iter().for_each(|name| self.release(name));
@@ -253,12 +253,12 @@ impl Claims {
                 let _ = fs::remove_file(entry.path());
             }
         }
-        // Stays where others are at work.
+        // The folder stays if other calls are active.
         let _ = fs::remove_dir(&self.dir);
     }
 }
 
-/// What tells this machine from others as long as it runs: a call's lock can be asked about here. Without `/proc`, that is its
+/// An id of this machine until it restarts, which shows whether a call's lock can be queried here. Without `/proc`, it is the
 /// host name. Without one, every other call counts as remote, so its claims are kept until its heartbeat stops.
 fn machine() -> String {
     let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
@@ -306,7 +306,7 @@ mod tests {
         let a = joined(&dir);
         assert!(a.take("x").expect("written"));
 
-        // Another machine's call: no lock to ask about, and no further sign of life.
+        // A remote call: its lock cannot be queried, and its heartbeat has stopped.
         fs::write(dir.join("elsewhere-1-0.worker"), "7").expect("written");
         fs::write(dir.join("z.0"), "elsewhere-1-0.worker").expect("written");
         fs::write(dir.join("half.0"), "").expect("written");
@@ -316,7 +316,7 @@ mod tests {
         assert!(!a.take("z").expect("written") && a.take("half").expect("written"));
         pass(1);
         assert!(a.take("z").expect("written"));
-        // One that goes on is left alone, however long it takes.
+        // A live call keeps its claim, however long it takes.
         fs::write(dir.join("w.0"), "elsewhere-2-0.worker").expect("written");
         for beat in 0..10 {
             fs::write(dir.join("elsewhere-2-0.worker"), beat.to_string()).expect("written");

@@ -6,10 +6,10 @@ use crate::scenario::error::{ScenarioError, closest};
 use crate::scenario::tree::{Node, Sources, Span};
 use std::collections::BTreeSet;
 
-/// Values that are listed where one is not taken.
+/// The maximum number of values listed in the error about an unused one.
 const LISTED: usize = 24;
 
-/// What may not go together, with axes as positions.
+/// A forbidden combination, with axes as positions.
 #[derive(Clone, Debug)]
 pub(super) enum Constraint {
     AtMost { left: usize, right: usize, factor: f64 },

@@ -22,7 +22,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
 const FORMAT: &str = "lightcone-contents/1";
-/// What names of claims on contents begin with.
+/// The prefix of claims on contents.
 const CLAIM: &str = "contents-";
 
 type Shared = Arc<Vec<Arc<Pinned>>>;
@@ -101,7 +101,7 @@ fn path(store: &Store, key: &str) -> PathBuf {
     store.dir.join("contents").join(ENGINE).join(key)
 }
 
-/// Whether what a claim is about is there: a run or contents.
+/// Whether the subject of a claim exists: a run or contents.
 pub(super) fn is_made(store: &Store, claim: &str) -> bool {
     claim.strip_prefix(CLAIM).map_or_else(|| store.run_path(claim), |key| path(store, key)).is_file()
 }
@@ -117,18 +117,18 @@ pub(super) struct Recipe {
 impl Recipe {
     /// Resolves a point.
     pub(super) fn new(sweep: &Sweep, point: usize) -> Result<Self, ScenarioError> {
-        let plan = sweep.plan(point, 0)?;
-        Ok(Self { point, source: source_of(sweep, point, &plan)?, plan })
+        let model = sweep.plan(point, 0)?;
+        Ok(Self { point, source: source_of(sweep, point, &model)?, plan: model })
     }
 
-    /// A replication's plan, and the plan of the run whose contents it repeats.
+    /// A replication's model, and the model of the run whose contents it repeats.
     pub(super) fn at(&self, sweep: &Sweep, replication: u32) -> (Model, Option<Model>) {
         let seed = sweep.seed_of(&sweep.points[self.point], replication);
-        let with_seed = |plan: &Model| Model { seed, ..plan.clone() };
+        let with_seed = |model: &Model| Model { seed, ..model.clone() };
         (with_seed(&self.plan), self.source.as_ref().map(with_seed))
     }
 
-    /// It is that of this point.
+    /// Whether it belongs to this point.
     pub(super) fn is_of(&self, point: usize) -> bool {
         self.point == point
     }
@@ -138,33 +138,33 @@ impl Recipe {
 /// that makes its own.
 ///
 /// # Errors
-/// A plan cannot be made.
+/// A model cannot be made.
 pub fn repeated(sweep: &Sweep) -> Result<Vec<Option<usize>>, ScenarioError> {
     let mut first: BTreeMap<String, usize> = BTreeMap::new();
-    let of = |point: usize| -> Result<Option<usize>, ScenarioError> {
+    let source_point = |point: usize| -> Result<Option<usize>, ScenarioError> {
         if !sweep.pin_contents {
             return Ok(None);
         }
         let source = Recipe::new(sweep, point)?.source;
         Ok(source.map(|source| *first.entry(run_key(&source, None)).or_insert(point)))
     };
-    (0..sweep.points.len()).map(of).collect()
+    (0..sweep.points.len()).map(source_point).collect()
 }
 
 /// The run whose contents a run of a sweep repeats; `None` if it makes its own.
-fn source_of(sweep: &Sweep, point: usize, plan: &Model) -> Result<Option<Model>, ScenarioError> {
-    let users = plan.chains.iter().any(|c| c.workload.users().is_some());
+fn source_of(sweep: &Sweep, point: usize, model: &Model) -> Result<Option<Model>, ScenarioError> {
+    let users = model.chains.iter().any(|c| c.workload.users().is_some());
     if !sweep.pin_contents || !users {
         return Ok(None);
     }
-    let base = sweep.plan_with(&[], plan.seed)?;
+    let base = sweep.plan_with(&[], model.seed)?;
     let mut changes: Vec<Override> = Vec::new();
     for value in sweep.points[point].values.iter().flatten() {
-        if !same_contents(&base, &sweep.plan_with(&value.changes, plan.seed)?) {
+        if !same_contents(&base, &sweep.plan_with(&value.changes, model.seed)?) {
             changes.extend(value.changes.iter().cloned());
         }
     }
-    let source = sweep.plan_with(&changes, plan.seed)?;
+    let source = sweep.plan_with(&changes, model.seed)?;
     // Axes may change the workload together though none does alone.
-    Ok(same_contents(&source, plan).then_some(source))
+    Ok(same_contents(&source, model).then_some(source))
 }

@@ -52,10 +52,10 @@ pub fn bounded_effects(
         // Where the design changes one axis at a time, points that leave this axis alone are in none of its groups.
         let levels = Levels::new(sweep, axis, VALUES_SHOWN);
         let groups = grouped(merged, levels.names.len(), |point| levels.of(point));
-        let found = alike_bounds(sweep, &groups, &[axis], metric, intervals);
+        let alike = alike_bounds(sweep, &groups, &[axis], metric, intervals);
         for (level, name) in levels.names.into_iter().enumerate() {
-            if let Some(interval) = found.intervals[level] {
-                effects.push(Effect { axis, level: name, points: found.points[level], interval });
+            if let Some(interval) = alike.intervals[level] {
+                effects.push(Effect { axis, level: name, points: alike.points[level], interval });
             }
         }
     }
@@ -75,13 +75,13 @@ pub fn difference(
         return None;
     }
     let (runs, metric) =
-        ([first, point].map(|own| own.observations(metric).into_iter()), registry::at(metric));
+        ([first, point].map(|point_runs| point_runs.observations(metric).into_iter()), registry::at(metric));
     if sweep.random_numbers == RandomNumbers::Common {
         let [before, after] = runs;
         let (before, after): (Vec<_>, Vec<_>) = before.zip(after).filter_map(|(a, b)| a.zip(b)).unzip();
         return Pairs { metric, before: &before, after: &after }.difference(intervals);
     }
-    let [before, after]: [Vec<Observation>; 2] = runs.map(|own| own.flatten().collect());
+    let [before, after]: [Vec<Observation>; 2] = runs.map(|observations| observations.flatten().collect());
     unpaired_difference(metric, [&before, &after], intervals)
 }
 
@@ -167,8 +167,10 @@ mod tests {
             math::sin(x[0]) + 7.0 * sine * sine + 0.1 * x[2] * x[2] * x[2] * x[2] * math::sin(x[0])
         };
         let values: Vec<f64> = design::sobol_indices(base, 3).iter().map(f).collect();
-        let found = indices(&values, base as usize, 3, 1);
-        for (index, (first, total)) in found.iter().zip([(0.3139, 0.5576), (0.4424, 0.4424), (0.0, 0.2437)]) {
+        let estimated = indices(&values, base as usize, 3, 1);
+        for (index, (first, total)) in
+            estimated.iter().zip([(0.3139, 0.5576), (0.4424, 0.4424), (0.0, 0.2437)])
+        {
             // The error of 2,048 rows of a Sobol sequence, well below that of random ones (about 0.03).
             assert!((index.first - first).abs() < 0.02 && (index.total - total).abs() < 0.02, "{index:?}");
             assert!(index.first_interval.0 <= first + 0.02 && index.first_interval.1 >= first - 0.02);
@@ -177,7 +179,7 @@ mod tests {
 
     #[test]
     fn a_constant_has_no_indices() {
-        let found = indices(&[3.0; 16 * 4], 16, 2, 1);
-        assert!(found.iter().all(|i| i.first == 0.0 && i.total == 0.0));
+        let estimated = indices(&[3.0; 16 * 4], 16, 2, 1);
+        assert!(estimated.iter().all(|i| i.first == 0.0 && i.total == 0.0));
     }
 }

@@ -1,11 +1,11 @@
 //! Runs that other engines have left in a sweep's folder.
 //!
-//! An engine names a run by its resolved plan, and a later one resolves the same files to another plan: it cannot tell the
-//! names of earlier runs. They are found by what was asked for ([`Sweep::asked`]); those of the first release, which did
-//! not write that down, by the tables of their folder, by a seed that no other point has, or by a plan that is still the
+//! An engine names a run by its resolved model, and a later one resolves the same files to another model, so it cannot derive the
+//! names of earlier runs. They are found by their inputs ([`Sweep::asked`]); those of the first release, which did
+//! not store these, by the tables of their folder, by a seed that no other point has, or by a model that is still the
 //! same.
 //!
-//! Must never be true: that runs of two engines stand in one table; that a run counts for a point that it may not be of.
+//! Must never be true: that a table mixes runs of two engines; that a run counts for a point that it may not belong to.
 
 use super::contents::Recipe;
 use super::load::Sweep;
@@ -35,7 +35,7 @@ impl Maker {
         Self { engine: ENGINE.to_owned(), version: Some(env!("CARGO_PKG_VERSION").to_owned()) }
     }
 
-    /// It is this engine.
+    /// Whether it is this engine.
     pub fn is_this(&self) -> bool {
         self.engine == ENGINE
     }
@@ -48,13 +48,13 @@ impl std::fmt::Display for Maker {
     }
 }
 
-/// Whose runs of a sweep are looked at.
+/// Selects the engine whose runs are used.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Whose {
-    /// This engine's where all are there, otherwise those of the engine that has the most.
+    /// This engine if its runs are complete, otherwise the engine that has the most.
     #[default]
     MostComplete,
-    /// Those of the engine whose hash begins so.
+    /// The engine whose hash has this prefix.
     Of(String),
 }
 
@@ -75,13 +75,13 @@ impl Store {
     }
 }
 
-/// The runs of another engine in one folder, and what they can be found by.
+/// The runs of another engine in one folder, with indices to look them up.
 struct Shelf<'s> {
     store: &'s Store,
     runs: Vec<StoredRun>,
     by_asked: BTreeMap<String, usize>,
     by_key: BTreeMap<String, usize>,
-    /// Where exactly one run has the seed and does not say what it was asked for.
+    /// Set if exactly one run has the seed and does not record its inputs.
     by_seed: BTreeMap<u64, Option<usize>>,
     /// Names by point and replication, from tables that the folder has.
     listed: BTreeMap<(usize, u32), String>,
@@ -112,7 +112,7 @@ impl<'s> Shelf<'s> {
         Ok(Self { store, runs, by_asked, by_key, by_seed, listed })
     }
 
-    /// Where the run of a point is, if it is there.
+    /// The position of a point's run, if it exists.
     fn find(
         &self,
         sweep: &Sweep,
@@ -120,16 +120,17 @@ impl<'s> Shelf<'s> {
         replication: u32,
         key: &dyn Fn() -> Option<String>,
     ) -> Option<usize> {
-        if let Some(found) = self.by_asked.get(&sweep.asked(point, replication)) {
-            return Some(*found);
+        if let Some(position) = self.by_asked.get(&sweep.asked(point, replication)) {
+            return Some(*position);
         }
         let seed = sweep.seed_of(&sweep.points[point], replication);
-        // None of those that do not say what they were asked for has its seed.
+        // Ends the lookup if no run without recorded inputs has this seed.
         let only = *self.by_seed.get(&seed)?;
         let named = self.listed.get(&(point, replication)).and_then(|key| self.by_key.get(key)).copied();
         let alone = sweep.random_numbers == RandomNumbers::Independent || sweep.points.len() == 1;
-        let found = named.or_else(|| only.filter(|_| alone)).or_else(|| self.by_key.get(&key()?).copied())?;
-        (self.runs[found].run.seed == seed).then_some(found)
+        let position =
+            named.or_else(|| only.filter(|_| alone)).or_else(|| self.by_key.get(&key()?).copied())?;
+        (self.runs[position].run.seed == seed).then_some(position)
     }
 }
 
@@ -151,12 +152,12 @@ fn listed(store: &Store, engine: &str) -> BTreeMap<(usize, u32), String> {
         }
         Ok(())
     });
-    // A table that cannot be read tells nothing.
+    // An unreadable table counts as empty.
     read.map_or_else(|_| BTreeMap::new(), |()| listed)
 }
 
-/// Puts the table of another engine's runs beside these, before it is replaced by one of this engine's: it may be all that
-/// tells which run is whose.
+/// Saves the table of another engine's runs next to them before this engine's table replaces it. It may be the only
+/// record of which run belongs to which point.
 pub(super) fn keep_list(dir: &Path) -> Result<(), StoreError> {
     let store = Store { dir: dir.to_owned() };
     for (engine, _) in store.other_engines() {
@@ -194,15 +195,15 @@ impl Finder for Others<'_> {
         replication: u32,
         merged: &mut Merged,
     ) -> Result<Option<RunFile>, MergeError> {
-        // Resolved only for a run that nothing else tells.
+        // Resolved only for a run that nothing else identifies.
         let key = || {
-            let (plan, source) = Recipe::new(self.sweep, point).ok()?.at(self.sweep, replication);
-            Some(run_key(&plan, source.as_ref()))
+            let (model, source) = Recipe::new(self.sweep, point).ok()?.at(self.sweep, replication);
+            Some(run_key(&model, source.as_ref()))
         };
         let mut first: Option<(&RunFile, &Store)> = None;
         for shelf in &self.shelves {
-            let Some(found) = shelf.find(self.sweep, point, replication, &key) else { continue };
-            let run = &shelf.runs[found].run;
+            let Some(position) = shelf.find(self.sweep, point, replication, &key) else { continue };
+            let run = &shelf.runs[position].run;
             match first {
                 None => first = Some((run, shelf.store)),
                 Some((known, _)) if known.same_result(run) => merged.repeated += 1,

@@ -69,9 +69,9 @@ pub(crate) fn write_files(dir: &Path, figures: &[Figure], plain: bool) -> Result
     files.try_for_each(|(name, text)| write_whole(&plots.join(name), text.as_bytes()))
 }
 
-/// Most values along the lines.
+/// Maximum number of values along the lines.
 const ALONG_MAX: usize = 200;
-/// Most lines of parallel coordinates.
+/// Maximum number of lines in parallel coordinates.
 const LINES_MAX: usize = 2_000;
 
 /// All figures of a sweep, metric by metric in the order it asks for.
@@ -100,14 +100,14 @@ pub(super) fn chosen<'a>(sweep: &Sweep, merged: &Merged, figures: &'a [Figure]) 
     sweep.ranked().filter_map(of_metric).take(FIGURES_MAX).collect()
 }
 
-/// The figure that says most about a metric.
+/// The most informative figure of a metric.
 pub fn best<'a>(sweep: &Sweep, metric: usize, figures: &'a [Figure]) -> Option<&'a Figure> {
     let kinds = match sweep.axes.len() {
         ..=2 => ["indices", "heat", "lines", "differences"],
         _ => ["indices", "effects", "tornado", "differences"],
     };
     let name = &metrics::metric(metric).name;
-    kinds.into_iter().find_map(|kind| figures.iter().find(|own| own.name == format!("{kind}-{name}")))
+    kinds.into_iter().find_map(|kind| figures.iter().find(|figure| figure.name == format!("{kind}-{name}")))
 }
 
 /// A metric's name in words.
@@ -120,7 +120,7 @@ fn unit_of(metric: usize, values: impl IntoIterator<Item = f64>) -> Scaled {
     registry::at(metric).scaled(values.into_iter().map(f64::abs).fold(0.0, f64::max))
 }
 
-/// A caption with what it says of intervals, or that there are none.
+/// A caption with a note on the intervals, or on their absence.
 fn with_intervals(caption: &str, intervals: &str, replicated: bool) -> String {
     format!("{caption}{}", if replicated { intervals } else { "; no intervals: one replication" })
 }
@@ -156,7 +156,7 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Interval
     };
     let groups = grouped(merged, names.len() * width, place);
     let varied: Vec<usize> = series_axis.into_iter().chain([x_axis]).collect();
-    let found = alike_bounds(sweep, &groups, &varied, metric, intervals);
+    let alike = alike_bounds(sweep, &groups, &varied, metric, intervals);
     let mut drawn: Vec<Vec<Option<(f64, Bounds)>>> = Vec::new();
     let series_name = series_axis.map_or_else(|| "series".to_owned(), |a| sweep.axes[a].name.clone());
     let mut table = DataTable::new([
@@ -172,11 +172,11 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Interval
     for (n, label) in names.iter().enumerate() {
         let mut line = Vec::new();
         for (at, x) in xs.iter().enumerate() {
-            let interval = found.intervals[n * width + at];
+            let interval = alike.intervals[n * width + at];
             if let Some(i) = interval {
                 let label = Cell::Text(label.cloned().unwrap_or_default());
                 let (low, high) = (Cell::maybe(i.low()), Cell::maybe(i.high()));
-                let counts = [i.n, found.points[n * width + at]].map(|n| Cell::Int(n as u64));
+                let counts = [i.n, alike.points[n * width + at]].map(|n| Cell::Int(n as u64));
                 table.push(
                     [label, Cell::Num(*x), Cell::Num(i.mean), low, high].into_iter().chain(counts).collect(),
                 );
@@ -199,7 +199,7 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Interval
     let title = format!("The {} along {}", label(metric), sweep.axes[x_axis].name);
     let unit = unit_of(metric, [lowest, highest]);
     let replicated = merged.is_replicated();
-    let averaged = found.over.told(replicated);
+    let averaged = alike.over.told(replicated);
     let mut canvas =
         Canvas::column(&title, &with_intervals(&averaged, ", with 95 % confidence intervals", replicated));
     let legend: Vec<LegendItem> = names
@@ -249,11 +249,11 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Interval
 }
 
 /// Draws a mean at `x` with its confidence interval, in a panel whose vertical axis has this unit.
-pub(super) fn estimate(svg: &mut Svg, panel: &Panel, x: f64, own: &Bounds, unit: &Scaled, colour: &str) {
-    if let Some(ends) = own.ends {
+pub(super) fn estimate(svg: &mut Svg, panel: &Panel, x: f64, bounds: &Bounds, unit: &Scaled, colour: &str) {
+    if let Some(ends) = bounds.ends {
         panel.interval_up(svg, panel.px(x), ends.map(|end| end / unit.size), colour);
     }
-    svg.circle((panel.px(x), panel.py(own.mean / unit.size)), 3.5, colour, 1.0, &unit.text(own.mean));
+    svg.circle((panel.px(x), panel.py(bounds.mean / unit.size)), 3.5, colour, 1.0, &unit.text(bounds.mean));
 }
 
 /// Main effects of all axes, one panel each.
@@ -269,13 +269,18 @@ fn multiples(sweep: &Sweep, merged: &Merged, metric: usize, effects: &[Effect<Bo
     for row in axes.chunks(2) {
         let panels = Panel::row(&mut canvas, 2, 110.0, Scale::Linear { low: -0.5, high: 0.5 }, y);
         for (axis, panel) in row.iter().zip(panels) {
-            let own: Vec<&Effect<Bounds>> = effects.iter().filter(|e| e.axis == *axis).collect();
-            let panel = Panel { x: Scale::Linear { low: -0.5, high: own.len() as f64 - 0.5 }, ..panel };
+            let axis_effects: Vec<&Effect<Bounds>> = effects.iter().filter(|e| e.axis == *axis).collect();
+            let panel =
+                Panel { x: Scale::Linear { low: -0.5, high: axis_effects.len() as f64 - 0.5 }, ..panel };
             panel.draw_y(&mut canvas.svg, &unit.symbol);
             panel.draw_floor(&mut canvas.svg, &sweep.axes[*axis].name);
             // The last value is named before those in between, which may find no room.
-            for (n, effect) in
-                own.iter().enumerate().cycle().skip(own.len().saturating_sub(1)).take(own.len())
+            for (n, effect) in axis_effects
+                .iter()
+                .enumerate()
+                .cycle()
+                .skip(axis_effects.len().saturating_sub(1))
+                .take(axis_effects.len())
             {
                 estimate(
                     &mut canvas.svg,
@@ -355,7 +360,7 @@ fn tornado(sweep: &Sweep, metric: usize, effects: &[Effect<Bounds>]) -> Figure {
     }
 }
 
-/// One line a point over all axes and the metric; for three axes and more.
+/// One line per point over all axes and the metric; for three axes and more.
 fn parallel(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
     let lines: Vec<(usize, f64)> =
         merged.points.iter().filter_map(|p| Some((p.point, mean(&p.values(metric))?))).collect();
@@ -388,8 +393,9 @@ fn parallel(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
         table.push(row);
         canvas.svg.polyline(&path, &theme::sequential(share(*value)), 1.2, "");
     }
-    let ends =
-        |own: &Levels| [own.names.first(), own.names.last()].map(|name| name.cloned().unwrap_or_default());
+    let ends = |levels: &Levels| {
+        [levels.names.first(), levels.names.last()].map(|name| name.cloned().unwrap_or_default())
+    };
     let of_metric = (label(metric), [low, high].map(|value| metrics::written(metric, value)));
     let axes = sweep.axes.iter().map(|axis| axis.name.as_str()).zip(all.iter().map(ends)).chain([of_metric]);
     for (axis, (name, ends)) in axes.enumerate() {

@@ -1,4 +1,4 @@
-//! A metric over the values of the first two axes: what a heat map shows, whoever draws it.
+//! A metric over the values of the first two axes: the data of a heat map.
 
 use super::alike::{Levels, Over, alike_bounds, grouped};
 use super::load::Sweep;
@@ -7,7 +7,7 @@ use super::stats::{Interval, Intervals};
 use super::tables::CONFIDENCE;
 use crate::observe::precision::Bounds;
 
-/// Most values of an axis that have a row or a column each; more numbers are put into ranges.
+/// The maximum number of rows or columns; more numbers are binned.
 pub const NAMES_MAX: usize = 24;
 
 /// One field of the grid.
@@ -59,11 +59,11 @@ impl Grid {
         let names = rows.as_ref().map_or_else(|| vec![String::new()], |rows| rows.names.clone());
         let groups = grouped(merged, names.len() * width, place);
         let varied: &[usize] = if two { &[0, 1] } else { &[0] };
-        let found = alike_bounds(sweep, &groups, varied, metric, &mut Intervals::new(CONFIDENCE));
-        let mut fields: Vec<Field> = found
+        let alike = alike_bounds(sweep, &groups, varied, metric, &mut Intervals::new(CONFIDENCE));
+        let mut fields: Vec<Field> = alike
             .intervals
             .iter()
-            .map(|own| Field { interval: own.map(|own| own.student()), points: Vec::new() })
+            .map(|bounds| Field { interval: bounds.map(|bounds| bounds.student()), points: Vec::new() })
             .collect();
         for point in 0..sweep.points.len() {
             if let Some(field) = place(point) {
@@ -71,10 +71,10 @@ impl Grid {
             }
         }
         let fields = fields.chunks(width.max(1)).map(<[Field]>::to_vec).collect();
-        (Self { rows: names, columns: columns.names, fields, over: found.over }, found.intervals)
+        (Self { rows: names, columns: columns.names, fields, over: alike.over }, alike.intervals)
     }
 
-    /// Least and greatest mean; `None` where no field has one.
+    /// Minimum and maximum mean; `None` if no field has one.
     pub fn ends(&self) -> Option<(f64, f64)> {
         let known = || self.fields.iter().flatten().filter_map(Field::mean);
         known().next()?;

@@ -1,5 +1,5 @@
-//! Reads a sweep file, validates it and expands it into points. Loading resolves every point's plan once, so input errors
-//! cannot occur later. A stored sweep also loads if its plans no longer resolve, because its runs are still valid.
+//! Reads a sweep file, validates it and expands it into points. Loading resolves every point's model once, so input errors
+//! cannot occur later. A stored sweep also loads if its models no longer resolve, because its runs are still valid.
 
 mod reading;
 
@@ -175,7 +175,7 @@ pub struct Sweep {
     pub(super) common: String,
     /// The checksums of the files that its points read.
     pub(super) input_checksums: BTreeMap<String, String>,
-    /// Why a stored sweep has no plans, if it has none.
+    /// Why a stored sweep has no models, if it has none.
     unresolved: Option<ScenarioError>,
 }
 
@@ -204,9 +204,9 @@ impl Sweep {
     /// # Errors
     /// Any problem in either file, with its location.
     pub fn load(path: &Path, changes: &SweepChanges) -> Result<Self, ScenarioError> {
-        let found = shipped::find(Kind::Sweep, path)?;
-        let scenario = if found.is_shipped { Start::Shipped } else { Start::File };
-        Self::read(found.text, &found.path, scenario, changes)
+        let sweep_file = shipped::find(Kind::Sweep, path)?;
+        let scenario = if sweep_file.is_shipped { Start::Shipped } else { Start::File };
+        Self::read(sweep_file.text, &sweep_file.path, scenario, changes)
     }
 
     /// Rebuilds a folder's sweep from the texts stored in its manifest, and the copies in `dir`,
@@ -245,14 +245,14 @@ impl Sweep {
         let shadowed = matches!(start, Start::File)
             .then(|| shipped::shadowed_from(folder, Kind::Scenario, written).map(told))
             .flatten();
-        let found = match start {
+        let scenario_file = match start {
             Start::Stored { manifest, .. } => {
                 Ok(Found { path: folder.join(written), text: manifest.scenario.clone(), is_shipped: false })
             }
             Start::Shipped => shipped::beside(written),
             Start::File => shipped::find_from(folder, Kind::Scenario, written),
         };
-        let Found { path: scenario, text: scenario_text, .. } = found.map_err(|error| {
+        let Found { path: scenario, text: scenario_text, .. } = scenario_file.map_err(|error| {
             if folder.join(written).exists() {
                 return error;
             }
@@ -373,7 +373,7 @@ impl Sweep {
         Ok(sweep)
     }
 
-    /// Resolves every point, and fills in what depends on the plans. Some point must have each `required` metric, or the
+    /// Resolves every point, and fills in what depends on the models. Some point must have each `required` metric, or the
     /// error is at the place that comes with it.
     fn resolve_points(
         &mut self,
@@ -388,13 +388,13 @@ impl Sweep {
         let mut lacking: Vec<_> =
             required.into_iter().map(|(metric, at)| (metric, at, String::new())).collect();
         for point in &self.points {
-            let (plan, point_warnings) = self.template.resolve("base", &point.changes())?;
-            self.estimates.push(estimate(&plan));
+            let (model, point_warnings) = self.template.resolve("base", &point.changes())?;
+            self.estimates.push(estimate(&model));
             lacking.retain_mut(|(metric, _, why)| {
-                let applies = check_applies(&super::metrics::metric(*metric).name, [&plan]);
+                let applies = check_applies(&super::metrics::metric(*metric).name, [&model]);
                 applies.map_err(|reason| *why = reason).is_err()
             });
-            // What has an effect at one point was not written in vain.
+            // A setting that has an effect at any point needs no warning.
             warnings.retain(|warning| point_warnings.contains(warning));
         }
         if let Some((_, at, why)) = lacking.into_iter().next() {
@@ -406,7 +406,7 @@ impl Sweep {
         Ok(())
     }
 
-    /// Checks that its points have plans. Without them, its stored runs can be read, but no further ones made.
+    /// Checks that its points have models. Without them, its stored runs can be read, but no further ones made.
     ///
     /// # Errors
     /// The sweep comes from a folder, and its input files are missing or its scenario is no longer valid.
@@ -440,7 +440,7 @@ impl Sweep {
         &self.scenario_text
     }
 
-    /// The plan of one run.
+    /// The model of one run.
     ///
     /// # Errors
     /// As [`Sweep::check_resolved`].
@@ -449,12 +449,12 @@ impl Sweep {
         self.plan_with(&point.changes(), self.seed_of(point, replication))
     }
 
-    /// The scenario's plan with a subset of a point's overrides.
+    /// The scenario's model with a subset of a point's overrides.
     pub(super) fn plan_with(&self, changes: &[Override], seed: u64) -> Result<Model, ScenarioError> {
         self.check_resolved()?;
-        let mut plan = self.template.resolve("base", changes)?.0;
-        plan.seed = seed;
-        Ok(plan)
+        let mut model = self.template.resolve("base", changes)?.0;
+        model.seed = seed;
+        Ok(model)
     }
 
     /// The seed of a run; with common random numbers, it does not depend on the point.
@@ -479,10 +479,10 @@ pub fn replication_seed(root: u64, point: u64, replication: u32) -> u64 {
 
 /// Distinct points in the order of their first row, and the rows as positions among them.
 fn distinct(axes: &[Axis], rows: Vec<Row>) -> (Vec<Point>, Vec<usize>) {
-    let (mut points, mut found, mut positions) = (Vec::new(), BTreeMap::new(), Vec::new());
+    let (mut points, mut position_by_id, mut positions) = (Vec::new(), BTreeMap::new(), Vec::new());
     for values in rows {
         let point = Point::new(axes, values);
-        let position = *found.entry(point.id).or_insert(points.len());
+        let position = *position_by_id.entry(point.id).or_insert(points.len());
         if position == points.len() {
             points.push(point);
         }

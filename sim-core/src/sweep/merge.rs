@@ -34,7 +34,7 @@ impl PointRuns {
 
     /// A metric by replication; `None` if the run has no value.
     pub fn paired(&self, metric: usize) -> Vec<Option<f64>> {
-        self.observations(metric).into_iter().map(|own| Some(own?.value)).collect()
+        self.observations(metric).into_iter().map(|observation| Some(observation?.value)).collect()
     }
 
     /// A metric with its sample size by replication; `None` if the run has no value.
@@ -66,7 +66,7 @@ impl PointRuns {
 
     /// The mean of a metric with its plain t interval. Prefer [`PointRuns::bounds`], which also holds for rare events and tails.
     pub fn interval(&self, metric: usize, intervals: &mut Intervals) -> Option<Interval> {
-        self.bounds(metric, intervals).map(|own| own.student())
+        self.bounds(metric, intervals).map(|bounds| bounds.student())
     }
 }
 
@@ -155,7 +155,7 @@ impl Merged {
 /// Runs cannot be merged.
 #[derive(Debug, thiserror::Error)]
 pub enum MergeError {
-    /// A point's plan cannot be resolved.
+    /// A point's model cannot be resolved.
     #[error(transparent)]
     Scenario(#[from] ScenarioError),
     /// A folder cannot be read.
@@ -205,10 +205,10 @@ pub(super) trait Finder {
 pub fn merge(sweep: &Sweep, stores: &[Store]) -> Result<Merged, MergeError> {
     let begun = stores.first().map_or(Cow::Borrowed(sweep), |store| store.begun(sweep));
     if begun.check_resolved().is_err() {
-        // Without plans the runs have no names, and are found like those of another engine.
+        // Without models the runs have no names, and are found like those of another engine.
         return gather(&begun, &mut Others::new(&begun, stores, ENGINE)?);
     }
-    gather(&begun, &mut Own { sweep: &begun, stores, recipe: None })
+    gather(&begun, &mut ThisEngine { sweep: &begun, stores, recipe: None })
 }
 
 /// Merges one engine's runs from `stores`. Runs of different engines are never mixed.
@@ -223,7 +223,7 @@ pub fn merge_of(sweep: &Sweep, stores: &[Store], whose: &Whose) -> Result<Merged
             makers.push(maker);
         }
     }
-    let of = |maker: &Maker| -> Result<Merged, MergeError> {
+    let merged_of = |maker: &Maker| -> Result<Merged, MergeError> {
         if maker.is_this() {
             return merge(&begun, stores);
         }
@@ -232,10 +232,10 @@ pub fn merge_of(sweep: &Sweep, stores: &[Store], whose: &Whose) -> Result<Merged
         Ok(merged)
     };
     if let Whose::Of(wanted) = whose {
-        let found =
+        let matching =
             makers.iter().find(|maker| !wanted.is_empty() && maker.engine.starts_with(wanted.as_str()));
-        return match found {
-            Some(maker) => of(maker),
+        return match matching {
+            Some(maker) => merged_of(maker),
             None => Err(MergeError::NoMaker { wanted: wanted.clone(), makers }),
         };
     }
@@ -244,7 +244,7 @@ pub fn merge_of(sweep: &Sweep, stores: &[Store], whose: &Whose) -> Result<Merged
         if best.is_complete() {
             break;
         }
-        let merged = of(maker)?;
+        let merged = merged_of(maker)?;
         if merged.runs() > best.runs() {
             best = merged;
         }
@@ -278,13 +278,13 @@ fn gather(sweep: &Sweep, finder: &mut dyn Finder) -> Result<Merged, MergeError> 
 }
 
 /// This engine's runs, by their names.
-struct Own<'s> {
+struct ThisEngine<'s> {
     sweep: &'s Sweep,
     stores: &'s [Store],
     recipe: Option<Recipe>,
 }
 
-impl Finder for Own<'_> {
+impl Finder for ThisEngine<'_> {
     fn find(
         &mut self,
         point: usize,
@@ -295,9 +295,9 @@ impl Finder for Own<'_> {
             Some(recipe) => recipe,
             None => Recipe::new(self.sweep, point)?,
         };
-        let (plan, source) = recipe.at(self.sweep, replication);
+        let (model, source) = recipe.at(self.sweep, replication);
         self.recipe = Some(recipe);
-        find(self.stores, &run_key(&plan, source.as_ref()), merged)
+        find(self.stores, &run_key(&model, source.as_ref()), merged)
     }
 }
 
@@ -376,8 +376,9 @@ pub(super) fn is_settled(rule: &Replications, so_far: &[Number]) -> bool {
         return false;
     }
     let runs: Vec<Observation> = so_far.iter().filter_map(|number| number.value()).collect();
-    Bounds::of(registry::at(metric), &runs, &mut Intervals::new(confidence))
-        .is_none_or(|own| own.ends.is_some_and(|[low, high]| (high - low) / 2.0 <= relative * own.mean.abs()))
+    Bounds::of(registry::at(metric), &runs, &mut Intervals::new(confidence)).is_none_or(|bounds| {
+        bounds.ends.is_some_and(|[low, high]| (high - low) / 2.0 <= relative * bounds.mean.abs())
+    })
 }
 
 #[cfg(test)]

@@ -9,14 +9,14 @@ use crate::scenario::metrics::MetricDefinition;
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 
-/// A number of a run.
+/// A metric of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Metric {
     /// Name of the column; ends in the unit where there is one.
     pub name: String,
     /// Unit, or `-`.
     pub unit: &'static str,
-    /// What it is.
+    /// Its description.
     pub meaning: String,
 }
 
@@ -40,10 +40,10 @@ pub fn position(name: &str) -> Option<usize> {
     REGISTRY.iter().position(|metric| metric.name == name)
 }
 
-/// Position of a built-in metric by its name as people write it, such as `p95_final`.
+/// Position of a built-in metric by its name as users write it, such as `p95_final`.
 ///
 /// # Errors
-/// There is none: what there is, in words.
+/// There is none; the message lists the available names.
 pub fn named(name: &str) -> Result<usize, String> {
     named_among(name, &[])
 }
@@ -74,7 +74,7 @@ pub(crate) fn describes_rollups(position: usize) -> bool {
     metrics::at(position).scope == Scope::Fleet
 }
 
-/// A number of a metric with its unit.
+/// A value of a metric with its unit.
 pub fn written(position: usize, value: f64) -> String {
     metrics::at(position).format(value)
 }
@@ -82,14 +82,14 @@ pub fn written(position: usize, value: f64) -> String {
 /// The metric at a position.
 pub fn metric(position: usize) -> &'static Metric {
     static COLUMNS: Mutex<BTreeMap<usize, &'static Metric>> = Mutex::new(BTreeMap::new());
-    let own = metrics::at(position);
+    let registered = metrics::at(position);
     super::workers::lock(&COLUMNS).entry(position).or_insert_with(|| {
-        let (name, meaning) = (own.name.to_owned(), own.meaning.to_owned());
-        Box::leak(Box::new(Metric { name, unit: own.unit.symbol(), meaning }))
+        let (name, meaning) = (registered.name.to_owned(), registered.meaning.to_owned());
+        Box::leak(Box::new(Metric { name, unit: registered.unit.symbol(), meaning }))
     })
 }
 
-/// All metrics of a run by position; `None` where there is no such number.
+/// All metrics of a run by position; `None` if a metric has no value.
 pub fn of(summary: &ArmSummary) -> Vec<Option<f64>> {
     metrics::by_position(summary).into_iter().map(metrics::Value::number).collect()
 }

@@ -7,14 +7,14 @@
 //! * [`spec`]: the file format. [`load`]: parsing, validation and expansion into points.
 //! * [`axis`], [`design`]: the varied parameters and their combinations. [`changed`]: whether two files specify the same runs.
 //! * [`metrics`]: the values stored per run. [`store`]: the folder. [`run`]: selects a sweep's runs.
-//! * `runner`: turns plans into stored runs. `workers`: its threads. `claims`: assigns runs to calls.
+//! * `runner`: turns models into stored runs. `workers`: its threads. `claims`: assigns runs to calls.
 //! * [`replicated`]: a scenario over several seeds, with its bottleneck probes.
 //! * [`engines`], `asked`: runs of other engine versions. `pairing`: common random numbers.
 //! * [`find`]: a parameter's maximum or minimum under conditions. [`sensitivity`]: a metric's sensitivity and uncertainty.
 //! * [`merge`](mod@merge): selects the runs that count. [`alike`]: selects comparable runs.
 //! * [`stats`], [`effects`], [`grid`], [`tables`], [`figures`], [`sentence()`], [`report`]: analysis and output.
 //!
-//! Sweeps, `find`, `sensitivity` and `compare` only choose plans, and leave the runs to `runner`. The bottleneck's probes are run
+//! Sweeps, `find`, `sensitivity` and `compare` only choose models, and leave the runs to `runner`. The bottleneck's probes are run
 //! by `replicated` for `lightcone run` and the GUI, and by `sensitivity` and `find` for themselves.
 //!
 //! | file | job |
@@ -30,7 +30,7 @@
 //! processes or threads, other files in the folder, or host time; a run file is never overwritten by another result; no partly
 //! written file has its final name.
 //!
-//! A folder holds one sweep. A run file is named by its resolved plan and by a hash of the engine's sources. Merging decides which
+//! A folder holds one sweep. A run file is named by its resolved model and by a hash of the engine's sources. Merging decides which
 //! replications count, in replication order. Averages are compared over the same combinations and replications, or are marked
 //! otherwise.
 

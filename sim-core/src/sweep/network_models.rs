@@ -33,12 +33,18 @@ enum Change {
     Validation(u64),
 }
 
-/// The variants of congestion control that are tried beside the scenario's own model.
+/// The variants of congestion control that are tried in addition to the scenario's own model.
 pub const ASSUMPTIONS: [Assumption; 5] = [
-    Assumption { name: "56 % TCP", change: Change::Transport(|own| own.tcp_ppm = 560_000) },
-    Assumption { name: "quic-go", change: Change::Transport(|own| own.stack = Stack::QuicGo) },
-    Assumption { name: "buffers of 30 ms", change: Change::Transport(|own| own.buffer_ns = 30_000_000) },
-    Assumption { name: "buffers of 300 ms", change: Change::Transport(|own| own.buffer_ns = 300_000_000) },
+    Assumption { name: "56 % TCP", change: Change::Transport(|transport| transport.tcp_ppm = 560_000) },
+    Assumption { name: "quic-go", change: Change::Transport(|transport| transport.stack = Stack::QuicGo) },
+    Assumption {
+        name: "buffers of 30 ms",
+        change: Change::Transport(|transport| transport.buffer_ns = 30_000_000),
+    },
+    Assumption {
+        name: "buffers of 300 ms",
+        change: Change::Transport(|transport| transport.buffer_ns = 300_000_000),
+    },
     Assumption { name: "validation of 100 ms per MB", change: Change::Validation(100_000_000) },
 ];
 
@@ -46,36 +52,40 @@ pub const ASSUMPTIONS: [Assumption; 5] = [
 const OF_HOSTS: [Assumption; 4] = [
     Assumption {
         name: "mainnet's pauses",
-        change: Change::Hosts(|own| {
-            (own.all.pause_ns, own.all.pause_p90_ppm, own.all.pause_every_ns) =
+        change: Change::Hosts(|hosts| {
+            (hosts.all.pause_ns, hosts.all.pause_p90_ppm, hosts.all.pause_every_ns) =
                 (10_000_000, 6_000_000, 200_000_000);
         }),
     },
     Assumption {
         name: "execution with a p90 of 2",
-        change: Change::Hosts(|own| own.all.execution_p90_ppm = 2_000_000),
+        change: Change::Hosts(|hosts| hosts.all.execution_p90_ppm = 2_000_000),
     },
     Assumption { name: "execution with a p90 of 3", change: Change::Hosts(HostModel::widen_execution) },
-    Assumption { name: "ideal hosts", change: Change::Hosts(|own| *own = HostModel::default()) },
+    Assumption { name: "ideal hosts", change: Change::Hosts(|hosts| *hosts = HostModel::default()) },
 ];
 
-/// The assumptions that change one of these plans, and keep the differences between them.
-fn assumptions(plans: &[Model]) -> Vec<Assumption> {
+/// The assumptions that change one of these models, and keep the differences between them.
+fn assumptions(models: &[Model]) -> Vec<Assumption> {
     let varied = |model: &Model| (model.host.clone(), model.network.transport);
-    // One plan for each combination of the values that an assumption can change.
+    // One model for each combination of the values that an assumption can change.
     let mut kinds: Vec<(&Model, _)> = Vec::new();
-    for (plan, values) in plans.iter().map(|plan| (plan, varied(plan))) {
+    for (model, values) in models.iter().map(|model| (model, varied(model))) {
         if kinds.iter().all(|(_, known)| *known != values) {
-            kinds.push((plan, values));
+            kinds.push((model, values));
         }
     }
-    let applies = |own: &Assumption| {
-        let mut after = Vec::from_iter(kinds.iter().map(|(plan, _)| varied(&own.applied((*plan).clone()))));
+    let applies = |assumption: &Assumption| {
+        let mut after =
+            Vec::from_iter(kinds.iter().map(|(model, _)| varied(&assumption.applied((*model).clone()))));
         let is_other = after.iter().zip(&kinds).any(|(after, (_, before))| after != before);
-        if let Change::Validation(_) = own.change {
-            // It gives all hosts the same time per MB in all.
+        if let Change::Validation(_) = assumption.change {
+            // It gives all hosts the same total time per MB.
             after.iter_mut().for_each(|(host, _)| host.all.per_mb_ns = 0);
-            after.iter_mut().flat_map(|(_, own)| own).for_each(|own| own.validation_ns_per_mb = 0);
+            after
+                .iter_mut()
+                .flat_map(|(_, transport)| transport)
+                .for_each(|transport| transport.validation_ns_per_mb = 0);
         }
         is_other && (1..after.len()).all(|at| !after[..at].contains(&after[at]))
     };
@@ -86,18 +96,22 @@ fn assumptions(plans: &[Model]) -> Vec<Assumption> {
 const OWN: &str = "the scenario's own";
 
 impl Assumption {
-    /// A plan under this assumption. A variant of congestion control leaves a plan without that as it is.
-    pub fn applied(&self, mut plan: Model) -> Model {
+    /// A model under this assumption. A variant of congestion control leaves a model without that as it is.
+    pub fn applied(&self, mut model: Model) -> Model {
         match self.change {
-            Change::Transport(change) => plan.network.transport.iter_mut().for_each(change),
-            Change::Hosts(change) => change(&mut plan.host),
+            Change::Transport(change) => model.network.transport.iter_mut().for_each(change),
+            Change::Hosts(change) => change(&mut model.host),
             Change::Validation(ns) => {
-                let further_ns = ns.saturating_sub(plan.host.all.per_mb_ns);
-                plan.network.transport.iter_mut().for_each(|own| own.validation_ns_per_mb = further_ns);
+                let further_ns = ns.saturating_sub(model.host.all.per_mb_ns);
+                model
+                    .network
+                    .transport
+                    .iter_mut()
+                    .for_each(|transport| transport.validation_ns_per_mb = further_ns);
             }
         }
-        plan.origin = plan.origin.take().map(|base| Box::new(self.applied(*base)));
-        plan
+        model.origin = model.origin.take().map(|base| Box::new(self.applied(*base)));
+        model
     }
 }
 
@@ -116,19 +130,22 @@ pub struct Found {
 impl Found {
     /// Whether its model is a variant of congestion control.
     fn varies_transport(&self) -> bool {
-        ASSUMPTIONS.iter().any(|own| own.name == self.model && matches!(own.change, Change::Transport(_)))
+        ASSUMPTIONS.iter().any(|assumption| {
+            assumption.name == self.model && matches!(assumption.change, Change::Transport(_))
+        })
     }
 }
 
 /// The range of the answers under all models, as a sentence about `subject`.
-pub fn sentence(subject: &str, found: &[Found]) -> String {
-    let (mut valued, open): (Vec<&Found>, Vec<&Found>) = found.iter().partition(|own| own.value.is_some());
+pub fn sentence(subject: &str, answers: &[Found]) -> String {
+    let (mut valued, open): (Vec<&Found>, Vec<&Found>) =
+        answers.iter().partition(|answer| answer.value.is_some());
     valued.cold_sort_by(|a, b| a.value.partial_cmp(&b.value).expect("a value is a number"));
     let range = match valued[..] {
         [low, .., high] if low.value < high.value => {
             // Of equal answers the first is named, which is the scenario's own if a model changes nothing.
             let [low, high] =
-                [low, high].map(|end| found.iter().find(|own| own.value == end.value).unwrap_or(end));
+                [low, high].map(|end| answers.iter().find(|answer| answer.value == end.value).unwrap_or(end));
             format!("ranges from {} with {} to {} with {}", low.text, low.model, high.text, high.model)
         }
         [only, ..] => format!("is {}", only.text),
@@ -137,17 +154,18 @@ pub fn sentence(subject: &str, found: &[Found]) -> String {
     let open: String = open
         .iter()
         .filter(|_| !valued.is_empty())
-        .map(|own| format!(" With {}: {}.", own.model, own.text))
+        .map(|answer| format!(" With {}: {}.", answer.model, answer.text))
         .collect();
-    if let [_] = found {
+    if let [_] = answers {
         return format!("No other network model applies, and {subject} {range}.");
     }
-    format!("Over {} network models, {subject} {range}.{open}", found.len())
+    format!("Over {} network models, {subject} {range}.{open}", answers.len())
 }
 
 /// The answer under each model, as a sentence. `None` if [`sentence`] already names them all.
-pub fn by_model(found: &[Found]) -> Option<String> {
-    let each: Vec<String> = found.iter().map(|own| format!("{}: {}", own.model, own.text)).collect();
+pub fn by_model(answers: &[Found]) -> Option<String> {
+    let each: Vec<String> =
+        answers.iter().map(|answer| format!("{}: {}", answer.model, answer.text)).collect();
     (each.len() > 2).then(|| format!("By model, {}.", each.join("; ")))
 }
 
@@ -157,26 +175,26 @@ pub fn by_model(found: &[Found]) -> Option<String> {
 /// As [`replicated::run`].
 pub fn of_runs(
     scenario: &Scenario,
-    own: &Replicated,
+    baseline: &Replicated,
     hosting: &Hosting,
     monitor: &Monitor,
 ) -> Result<Vec<Vec<Found>>, ExperimentError> {
     let metric = metric_of(scenario.answer, &scenario.base);
-    let mut found = vec![Vec::new(); own.arms.len()];
+    let mut by_arm = vec![Vec::new(); baseline.arms.len()];
     let mut add = |model: &'static str, runs: &Replicated| {
-        for (found, (_, runs)) in found.iter_mut().zip(&runs.arms) {
+        for (answers, (_, runs)) in by_arm.iter_mut().zip(&runs.arms) {
             let estimate = Estimate::of(metric, runs, None);
-            found.push(Found { model, value: estimate.mean, text: estimate.text(metric) });
+            answers.push(Found { model, value: estimate.mean, text: estimate.text(metric) });
         }
     };
-    add(OWN, own);
+    add(OWN, baseline);
     for assumption in assumptions(&scenario.plans().cloned().collect::<Vec<_>>()) {
-        let arms = scenario.arms.iter().map(|plan| assumption.applied(plan.clone())).collect();
+        let arms = scenario.arms.iter().map(|arm| assumption.applied(arm.clone())).collect();
         let varied = Scenario { base: assumption.applied(scenario.base.clone()), arms, ..scenario.clone() };
         let whole = Hosting { keeps_partial: false, ..hosting.clone() };
         add(assumption.name, &replicated::run_hosted(&varied, Probing::Never, &whole, monitor)?);
     }
-    Ok(found)
+    Ok(by_arm)
 }
 
 /// Searches for the limits of a question again under each assumption. Returns them by cell and model.
@@ -185,17 +203,17 @@ pub fn of_runs(
 /// As [`super::find::answer_with`].
 pub fn of_limits(
     question: &Question,
-    own: &[Answer],
+    baseline: &[Answer],
     runs: (&Store, &RunOptions<'_>, &Progress),
 ) -> Result<Vec<Vec<Found>>, FindError> {
-    of_chosen(question, own, (runs, None), |_| true)
+    of_chosen(question, baseline, runs, None, |_| true)
 }
 
 /// Which limits get a range over network models.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Scope {
-    /// Those that rest on a tail: a percentile from the 90th on, or a share of late votes or lost blocks.
+    /// Those that rest on a tail: a percentile from the 90th on, or a share of late votes or stale blocks.
     Tails,
     /// All of them. Their notes also list the limit under each model.
     All,
@@ -214,21 +232,21 @@ pub fn add_ranges(
 ) -> Result<(), FindError> {
     let rests_on_tail = |limit: &Limit| is_tail(metrics::at(question.until[limit.condition].metric));
     let is_chosen = |answer: &Answer| scope == Scope::All || answer.limit.as_ref().is_ok_and(rests_on_tail);
-    let ranges = of_chosen(question, answers, (runs, cancel), is_chosen)?;
+    let ranges = of_chosen(question, answers, runs, cancel, is_chosen)?;
     let is_about_size = |note: &String| {
         RunWarning::from_tagged(note).is_some_and(|warning| warning.kind == RunWarningKind::LargeMessages)
     };
-    for (answer, found) in answers.iter_mut().zip(ranges) {
-        // That no other model applies is only said if the range was asked for.
-        if scope == Scope::Tails && found.len() < 2 {
+    for (answer, alternatives) in answers.iter_mut().zip(ranges) {
+        // That no other model applies is only reported if the range was requested.
+        if scope == Scope::Tails && alternatives.len() < 2 {
             continue;
         }
-        // The range says by how much the warning about large messages matters.
-        if found.iter().any(Found::varies_transport) {
+        // The range quantifies the warning about large messages.
+        if alternatives.iter().any(Found::varies_transport) {
             answer.notes.retain(|note| !is_about_size(note));
         }
-        let each = by_model(&found).filter(|_| scope == Scope::All);
-        answer.notes.splice(..0, [sentence("the limit", &found)].into_iter().chain(each));
+        let each = by_model(&alternatives).filter(|_| scope == Scope::All);
+        answer.notes.splice(..0, [sentence("the limit", &alternatives)].into_iter().chain(each));
     }
     Ok(())
 }
@@ -243,7 +261,7 @@ fn is_tail(metric: &Metric) -> bool {
         "stale_share",
         "uncle_share",
     ];
-    match metric.definition().map(|own| own.statistic) {
+    match metric.definition().map(|definition| definition.statistic) {
         Some(Statistic::Percentile(share)) => share.0 >= 900_000,
         Some(statistic) => statistic == Statistic::Max,
         None => metric.name.contains("_p9") || OF_DEADLINES.contains(&metric.name),
@@ -252,26 +270,27 @@ fn is_tail(metric: &Metric) -> bool {
 
 fn of_chosen(
     question: &Question,
-    own: &[Answer],
-    (runs, cancel): ((&Store, &RunOptions<'_>, &Progress), Option<&AtomicBool>),
+    baseline: &[Answer],
+    runs: (&Store, &RunOptions<'_>, &Progress),
+    cancel: Option<&AtomicBool>,
     is_chosen: impl Fn(&Answer) -> bool,
 ) -> Result<Vec<Vec<Found>>, FindError> {
-    let mut found = vec![Vec::new(); own.len()];
-    let chosen: Vec<&Answer> = own.iter().filter(|answer| is_chosen(answer)).collect();
+    let mut by_cell = vec![Vec::new(); baseline.len()];
+    let chosen: Vec<&Answer> = baseline.iter().filter(|answer| is_chosen(answer)).collect();
     let mut add = |model: &'static str, answers: &[Answer]| {
-        let places = found.iter_mut().zip(own).filter(|(_, answer)| is_chosen(answer));
-        for ((found, _), answer) in places.zip(answers) {
+        let places = by_cell.iter_mut().zip(baseline).filter(|(_, answer)| is_chosen(answer));
+        for ((alternatives, _), answer) in places.zip(answers) {
             let (value, text) = match &answer.limit {
                 Ok(limit) => (Some(limit.ends().0), in_words(question, limit)),
                 Err(open) => (None, open_in_words(question, open)),
             };
             let doubt = if answer.is_in_doubt() { "; the runs were too short" } else { "" };
-            found.push(Found { model, value, text: text + doubt });
+            alternatives.push(Found { model, value, text: text + doubt });
         }
     };
     add(OWN, &chosen.iter().copied().cloned().collect::<Vec<_>>());
     // Two values of the searched key show whether a variant would overwrite it.
-    let ends = own.iter().filter(|_| !chosen.is_empty()).flat_map(|answer| {
+    let ends = baseline.iter().filter(|_| !chosen.is_empty()).flat_map(|answer| {
         let values = || answer.tried.iter().map(|(value, _)| *value);
         let ends = [values().min(), values().max()].into_iter().flatten();
         ends.filter_map(|value| question.plan(&answer.cell, value, None, 0).ok())
@@ -279,7 +298,7 @@ fn of_chosen(
     for assumption in assumptions(&ends.collect::<Vec<_>>()) {
         add(assumption.name, &answer_again(&question.assuming(assumption), &chosen, runs, cancel)?);
     }
-    Ok(found)
+    Ok(by_cell)
 }
 
 #[cfg(test)]
@@ -288,12 +307,12 @@ mod tests {
 
     #[test]
     fn a_model_that_changes_nothing_is_not_named_as_an_end_of_the_range() {
-        let found = [(OWN, 5.0), ("idle", 5.0), ("faster", 3.0)].map(|(model, value)| Found {
+        let answers = [(OWN, 5.0), ("idle", 5.0), ("faster", 3.0)].map(|(model, value)| Found {
             model,
             value: Some(value),
             text: value.to_string(),
         });
         let expected = "Over 3 network models, it ranges from 3 with faster to 5 with the scenario's own.";
-        assert_eq!(sentence("it", &found), expected);
+        assert_eq!(sentence("it", &answers), expected);
     }
 }

@@ -33,20 +33,20 @@ pub enum Probing {
     Never,
 }
 
-/// Whether the probes of a base are cheap over this many seeds. It depends on the plan alone, not on the machine.
+/// Whether the probes of a base are cheap over this many seeds. It depends on the model alone, not on the machine.
 pub fn is_cheap(base: &Model, seeds: u32) -> bool {
     probes_cpu_s(base) * f64::from(seeds) <= CHEAP_S
 }
 
-fn shares_blocks(plan: &Model) -> bool {
-    plan.rollups.is_empty() && plan.chains.iter().all(|chain| chain.workload.users().is_some())
+fn shares_blocks(model: &Model) -> bool {
+    model.rollups.is_empty() && model.chains.iter().all(|chain| chain.workload.users().is_some())
 }
 
 fn probes_cpu_s(base: &Model) -> f64 {
     cpu_s(base, shares_blocks(base)) * bottleneck::first_probes(base).len() as f64
 }
 
-/// A rough estimate of the CPU time of a scenario's arms and seeds, with the probes that run unasked, s. It depends on the plans alone.
+/// A rough estimate of the CPU time of a scenario's arms and seeds, with the probes that run unasked, s. It depends on the models alone.
 pub fn estimated_cpu_s(scenario: &Scenario) -> f64 {
     let arms: f64 = scenario.arms.iter().map(|arm| cpu_s(arm, shares_blocks(arm))).sum();
     let probes =
@@ -82,7 +82,7 @@ pub fn run(
     run_hosted(scenario, probing, &threads.into(), monitor)
 }
 
-/// Like [`run`], with a say in how the machine is used.
+/// Like [`run`], with control over how the machine is used.
 ///
 /// # Errors
 /// As [`run`]. Where partial results are wanted, it is cancelled only if no block has been measured yet.
@@ -107,10 +107,10 @@ pub fn run_reporting(
     monitor: &Monitor,
     so_far: Option<&dyn Fn(&Outcome)>,
 ) -> Result<Replicated, ExperimentError> {
-    run_watched(scenario, probing, (hosting, monitor), so_far, None)
+    run_watched(scenario, probing, hosting, monitor, so_far, None)
 }
 
-/// Like [`run_reporting`], but `so_far` is also called while the base runs. It is told in words what each table rests on, such as
+/// Like [`run_reporting`], but `so_far` is also called while the base runs. It gets a description of each table's basis, such as
 /// "2 of 20 slots of the base".
 ///
 /// # Errors
@@ -124,7 +124,7 @@ pub fn run_previewing(
 ) -> Result<Replicated, ExperimentError> {
     let of_seeds =
         |table: &Outcome| so_far(table, &format!("{} of {} seeds", table.seeds.len(), scenario.replications));
-    run_watched(scenario, probing, (hosting, monitor), Some(&of_seeds), Some(so_far))
+    run_watched(scenario, probing, hosting, monitor, Some(&of_seeds), Some(so_far))
 }
 
 type Preview<'a> = &'a dyn Fn(&Outcome, &str);
@@ -132,7 +132,8 @@ type Preview<'a> = &'a dyn Fn(&Outcome, &str);
 fn run_watched(
     scenario: &Scenario,
     probing: Probing,
-    (hosting, monitor): (&Hosting, &Monitor),
+    hosting: &Hosting,
+    monitor: &Monitor,
     so_far: Option<&dyn Fn(&Outcome)>,
     preview: Option<Preview<'_>>,
 ) -> Result<Replicated, ExperimentError> {
@@ -164,10 +165,10 @@ fn run_watched(
         so_far(&of_base(&record));
     }
     let mut records = vec![record];
-    for (plan, outcome) in scenario.arms.iter().zip(base.each_arm(&scenario.arms, threads, monitor)) {
+    for (model, outcome) in scenario.arms.iter().zip(base.each_arm(&scenario.arms, threads, monitor)) {
         match outcome {
             Err(ExperimentError::Cancelled) if hosting.keeps_partial => {
-                missing.push(format!("the arm `{}` is missing", plan.name));
+                missing.push(format!("the arm `{}` is missing", model.name));
             }
             outcome => records.push(outcome?),
         }
@@ -179,17 +180,17 @@ fn run_watched(
     let mut runs = records.len();
 
     // An arm that is the same run as a probe is not made twice.
-    let mut values = |base: &Base, plans: &[Model], known: &[(&Model, &Values)]| {
-        let made = |plan: &Model| {
-            known.iter().find(|(arm, _)| is_same_run(arm, plan)).map(|(_, own)| (*own).clone())
+    let mut values = |base: &Base, models: &[Model], known: &[(&Model, &Values)]| {
+        let made = |model: &Model| {
+            known.iter().find(|(arm, _)| is_same_run(arm, model)).map(|(_, values)| (*values).clone())
         };
-        let new: Vec<Model> = plans.iter().filter(|plan| made(plan).is_none()).cloned().collect();
+        let new: Vec<Model> = models.iter().filter(|model| made(model).is_none()).cloned().collect();
         runs += new.len();
         let mut new = base.map(&new, threads, &monitor.cancel, |record| measured(&record))?.into_iter();
         Ok::<Vec<Measured>, ExperimentError>(
-            plans
+            models
                 .iter()
-                .filter_map(|plan| made(plan).map(|own| (own, Vec::new())).or_else(|| new.next()))
+                .filter_map(|model| made(model).map(|values| (values, Vec::new())).or_else(|| new.next()))
                 .collect(),
         )
     };
@@ -199,17 +200,17 @@ fn run_watched(
         probes = Err(ExperimentError::Cancelled);
     } else if is_probed {
         let known: Vec<_> = scenario.plans().zip(arms.iter().map(|(_, runs)| &runs[0])).collect();
-        probes = bottleneck::probe(&scenario.base, metric, &arms[0].1, |plans| {
+        probes = bottleneck::probe(&scenario.base, metric, &arms[0].1, |models| {
             Ok::<_, ExperimentError>(
-                values(&base, plans, &known)?.into_iter().map(|(own, _)| vec![own]).collect(),
+                values(&base, models, &known)?.into_iter().map(|(values, _)| vec![values]).collect(),
             )
         });
     }
     drop(base);
     let whole = Hosting { keeps_partial: false, ..hosting.clone() };
     let base_of = |replication| {
-        let plan = seeded(&scenario.base, replication);
-        Base::hosted(&plan, (&whole, &shared), is_repeated, &Progress::default(), &monitor.cancel)
+        let model = seeded(&scenario.base, replication);
+        Base::hosted(&model, (&whole, &shared), is_repeated, &Progress::default(), &monitor.cancel)
     };
     // A probe that equals an arm costs nothing, so it gets all seeds.
     let chosen = probes.as_deref().map_or_else(
@@ -222,30 +223,31 @@ fn run_watched(
     );
     let further = if missing.is_empty() { 1..scenario.replications } else { 0..0 };
     for replication in further {
-        let plans: Vec<Model> = scenario.plans().map(|plan| seeded(plan, replication)).collect();
+        let models: Vec<Model> = scenario.plans().map(|model| seeded(model, replication)).collect();
         let made = base_of(replication).and_then(|(record, base)| {
-            let mut own = vec![measured(&record)];
+            let mut arm_runs = vec![measured(&record)];
             drop(record);
-            own.extend(values(&base, &plans[1..], &[])?);
-            Ok((base, own))
+            arm_runs.extend(values(&base, &models[1..], &[])?);
+            Ok((base, arm_runs))
         });
-        let (base, own) = match made {
+        let (base, arm_runs) = match made {
             Err(ExperimentError::Cancelled) if hosting.keeps_partial => break,
             made => made?,
         };
-        let (own, warnings): (Vec<Values>, Vec<_>) = own.into_iter().unzip();
-        for ((arm, plan), warnings) in analysis.arms.iter_mut().zip(&plans).zip(warnings) {
+        let (arm_values, warnings): (Vec<Values>, Vec<_>) = arm_runs.into_iter().unzip();
+        for ((arm, model), warnings) in analysis.arms.iter_mut().zip(&models).zip(warnings) {
             let known = arm.metrics.warning_kinds.clone();
             for RunWarning { kind, message } in warnings {
                 if kind.is_serious() && !known.contains(&kind) {
-                    warn(arm, kind, format!("With seed {}: {message}", plan.seed));
+                    warn(arm, kind, format!("With seed {}: {message}", model.seed));
                 }
             }
         }
-        let known: Vec<_> = plans.iter().zip(&own).collect();
-        probes = probes
-            .and_then(|probes| add_seed(probes, &chosen, replication, |plans| values(&base, plans, &known)));
-        arms.iter_mut().zip(own).for_each(|((_, runs), values)| runs.push(values));
+        let known: Vec<_> = models.iter().zip(&arm_values).collect();
+        probes = probes.and_then(|probes| {
+            add_seed(probes, &chosen, replication, |models| values(&base, models, &known))
+        });
+        arms.iter_mut().zip(arm_values).for_each(|((_, runs), values)| runs.push(values));
         so_far.inspect(|so_far| so_far(&table(&arms)));
     }
     let reopened = probes
@@ -255,7 +257,7 @@ fn run_watched(
     let again = if reopened.is_empty() { 0..0 } else { 1..arms[0].1.len() as u32 };
     for replication in again.clone() {
         probes = probes.and_then(|probes| {
-            add_seed(probes, &reopened, replication, |plans| values(&base_of(replication)?.1, plans, &[]))
+            add_seed(probes, &reopened, replication, |models| values(&base_of(replication)?.1, models, &[]))
         });
     }
     runs += again.len();
@@ -263,7 +265,7 @@ fn run_watched(
     if seeds < scenario.replications as usize {
         missing.push(format!("the results have {seeds} of {} seeds", scenario.replications));
     }
-    let found = match probes {
+    let bottleneck = match probes {
         Ok(probes) if is_probed => Bottleneck::measured(metric, &arms[0].1, &probes),
         unmeasured => {
             match unmeasured {
@@ -283,7 +285,7 @@ fn run_watched(
             Bottleneck::estimated(metric, &scenario.base, &analysis.arms[0])
         }
     };
-    analysis.conclude(table(&arms), found);
+    analysis.conclude(table(&arms), bottleneck);
     let partial = (!missing.is_empty()).then(|| format!("This result is partial: {}.", missing.join("; ")));
     Ok(Replicated { records, analysis, arms, runs: runs + seeds.saturating_sub(1), partial })
 }
@@ -295,8 +297,8 @@ fn add_seed(
     replication: u32,
     run: impl FnOnce(&[Model]) -> Result<Vec<Measured>, ExperimentError>,
 ) -> Result<Vec<Probe>, ExperimentError> {
-    let plans: Vec<Model> = chosen.iter().map(|at| seeded(&probes[*at].plan, replication)).collect();
-    chosen.iter().zip(run(&plans)?).for_each(|(at, (values, _))| probes[*at].runs.push(values));
+    let models: Vec<Model> = chosen.iter().map(|at| seeded(&probes[*at].plan, replication)).collect();
+    chosen.iter().zip(run(&models)?).for_each(|(at, (values, _))| probes[*at].runs.push(values));
     Ok(probes)
 }
 
@@ -322,19 +324,19 @@ fn measured_part(record: &RunRecord) -> Option<String> {
     ))
 }
 
-/// The slots that such a run has measured, and those that it was to; `None` if it has no measured block.
+/// The measured and the planned slots of such a run; `None` if it has no measured block.
 fn measured_slots(record: &RunRecord) -> Option<[u32; 2]> {
     record.blocks.iter().find(|block| block.measured)?;
     let measured = record.measurement(0);
     Some([measured.last_slot + 1 - measured.first_slot, record.model.slots_of(&record.model.chains[0]).1])
 }
 
-fn seed_of(plan: &Model, replication: u32) -> u64 {
-    if replication == 0 { plan.seed } else { replication_seed(plan.seed, 0, replication) }
+fn seed_of(model: &Model, replication: u32) -> u64 {
+    if replication == 0 { model.seed } else { replication_seed(model.seed, 0, replication) }
 }
 
-fn seeded(plan: &Model, replication: u32) -> Model {
-    Model { seed: seed_of(plan, replication), ..plan.clone() }
+fn seeded(model: &Model, replication: u32) -> Model {
+    Model { seed: seed_of(model, replication), ..model.clone() }
 }
 
 fn is_same_run(a: &Model, b: &Model) -> bool {

@@ -37,7 +37,7 @@ pub fn write_plots(sweep: &Sweep, merged: &Merged, store: &Store, plain: bool) -
     let sentence =
         main_metric(sweep, merged).map(|metric| sentence(sweep, merged, metric)).unwrap_or_default();
     let shown: Vec<&str> =
-        figures::chosen(sweep, merged, &figures).iter().map(|own| own.name.as_str()).collect();
+        figures::chosen(sweep, merged, &figures).iter().map(|figure| figure.name.as_str()).collect();
     let summary = serde_json::json!({ "shown": { "sentence": sentence, "figures": shown } });
     let mut basis = merged.run_names();
     basis.insert(outputs::plot_style(plain));
@@ -53,8 +53,8 @@ fn html(sweep: &Sweep, merged: &Merged, store: &Store, sentence: &str, figures: 
     let Notes { question, paragraphs } = Notes::of(&sweep.comment.join("\n"));
     let (failed, shown) = (merged.failed(), figures::chosen(sweep, merged, figures));
     let (remarks, warnings): (Vec<_>, Vec<_>) =
-        super::warnings::of_sweep(sweep, merged).into_iter().partition(|own| own.kind.is_remark());
-    let others = figures.iter().filter(|own| shown.iter().all(|figure| figure.name != own.name));
+        super::warnings::of_sweep(sweep, merged).into_iter().partition(|warning| warning.kind.is_remark());
+    let others = figures.iter().filter(|other| shown.iter().all(|figure| figure.name != other.name));
     let body = html! {
         h1 { @if question.is_empty() { "Sweep " (sweep.name) } @else { (question) } }
         p.answer { (prose(sentence)) }
@@ -66,10 +66,10 @@ fn html(sweep: &Sweep, merged: &Merged, store: &Store, sentence: &str, figures: 
         (warnings::markup(&warnings))
         @for note in notes(sweep, merged) { p.detail { (prose(&note)) } }
         (section::numbered(shown.iter().copied(), &format!("Sweep {}, seed {}.", sweep.name, sweep.seed)))
-        (section::links(others.map(|own| (own.name.as_str(), own.title.as_str()))))
+        (section::links(others.map(|other| (other.name.as_str(), other.title.as_str()))))
         @if !paragraphs.is_empty() || !remarks.is_empty() {
             h2 { "Notes" }
-            @for text in paragraphs.into_iter().chain(remarks.into_iter().map(|own| own.message)) { p.note { (text) } }
+            @for text in paragraphs.into_iter().chain(remarks.into_iter().map(|remark| remark.message)) { p.note { (text) } }
         }
         @if matches!(sweep.design, Design::SobolIndices(_)) {
             @for &metric in sweep.drawn.iter().filter(|metric| sobol_indices(sweep, merged, **metric).is_empty()) {
@@ -88,8 +88,8 @@ fn html(sweep: &Sweep, merged: &Merged, store: &Store, sentence: &str, figures: 
     document(&name, &name, body)
 }
 
-/// What to know before the numbers are believed: another engine, the warnings of the scenario, and what the numbers
-/// themselves do not say.
+/// Caveats to read before trusting the numbers: another engine, the warnings of the scenario, and the notes on the
+/// numbers themselves.
 fn notes(sweep: &Sweep, merged: &Merged) -> Vec<String> {
     let mut notes = Vec::new();
     if let Some(maker) = &merged.maker {
@@ -100,7 +100,7 @@ fn notes(sweep: &Sweep, merged: &Merged) -> Vec<String> {
     notes
 }
 
-/// That there are no intervals, and where metrics that are drawn have no mean.
+/// Notes on missing intervals, and on plotted metrics without a mean.
 pub fn notes_on_numbers(sweep: &Sweep, merged: &Merged) -> Vec<String> {
     let mut notes = Vec::new();
     if !merged.is_replicated() {

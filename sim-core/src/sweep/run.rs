@@ -34,9 +34,10 @@ impl Shard {
     /// A message that describes the problem.
     pub fn parse(text: &str) -> Result<Self, String> {
         let form = || format!("`{text}` is not a shard; write i/n with i from 1 to n, such as 2/8");
-        let (index, of) = text.split_once('/').ok_or_else(form)?;
-        let (index, of) = (index.trim().parse().map_err(|_| form())?, of.trim().parse().map_err(|_| form())?);
-        if index == 0 || index > of { Err(form()) } else { Ok(Self { index, of }) }
+        let (index, count) = text.split_once('/').ok_or_else(form)?;
+        let (index, count) =
+            (index.trim().parse().map_err(|_| form())?, count.trim().parse().map_err(|_| form())?);
+        if index == 0 || index > count { Err(form()) } else { Ok(Self { index, of: count }) }
     }
 
     /// Whether a point belongs to it.
@@ -111,7 +112,7 @@ pub struct RunSummary {
 /// A sweep could not continue.
 #[derive(Debug, thiserror::Error)]
 pub enum SweepError {
-    /// A point's plan cannot be resolved; see [`Sweep::check_resolved`].
+    /// A point's model cannot be resolved; see [`Sweep::check_resolved`].
     #[error(transparent)]
     Scenario(#[from] ScenarioError),
     /// The folder cannot be used.
@@ -166,13 +167,13 @@ pub fn run(
     let request = |&Job { point, replication }: &Job| -> Result<Request, SweepError> {
         let kept = lock(&latest).clone().filter(|recipe| recipe.is_of(point));
         let recipe = kept.map_or_else(|| Recipe::new(sweep, point).map(Arc::new), Ok)?;
-        let (plan, source) = recipe.at(sweep, replication);
+        let (model, source) = recipe.at(sweep, replication);
         *lock(&latest) = Some(recipe);
-        Ok(Request { plan, source, asked: Some(sweep.asked(point, replication)) })
+        Ok(Request { plan: model, source, asked: Some(sweep.asked(point, replication)) })
     };
-    let (made, found) = (&progress.made, &progress.skipped);
-    Call { store, options, made, found, name: &sweep.name, comment: &sweep.comment, pair_steps: None }.run(
-        |runner| {
+    let (made, reused) = (&progress.made, &progress.skipped);
+    Call { store, options, made, found: reused, name: &sweep.name, comment: &sweep.comment, pair_steps: None }
+        .run(|runner| {
             runner.run_jobs(jobs, &should_stop, request, |job, run| {
                 let mut tally = lock(&tally);
                 let Some((stored, origin)) = run else {
@@ -191,8 +192,7 @@ pub fn run(
                 executions_saved: executions.stats().1,
                 ..summary
             })
-        },
-    )
+        })
 }
 
 impl Tally<'_> {
@@ -240,9 +240,12 @@ mod tests {
 
     #[test]
     fn every_point_is_in_one_shard() {
-        for of in 1..9 {
+        for count in 1..9 {
             for point in 0..100 {
-                assert_eq!((1..=of).filter(|index| Shard { index: *index, of }.holds(point)).count(), 1);
+                assert_eq!(
+                    (1..=count).filter(|index| Shard { index: *index, of: count }.holds(point)).count(),
+                    1
+                );
             }
         }
         for wrong in ["0/3", "4/3", "1", "a/b", "1/0", "-1/2"] {

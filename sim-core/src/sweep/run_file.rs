@@ -107,7 +107,9 @@ pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
             for metric in registry::of_runs([&values[..]]) {
                 let at = metric.position();
                 metrics.extend(values.get(at).map(|value| (metric.name.to_owned(), *value)));
-                defined.extend(metric.definition().and_then(|own| Some((own.clone(), values[at + 1]?))));
+                defined.extend(
+                    metric.definition().and_then(|definition| Some((definition.clone(), values[at + 1]?))),
+                );
             }
             StoredOutcome::Done { digest, metrics, warnings }
         }

@@ -1,4 +1,4 @@
-//! Turns plans into stored runs. Sweeps, `find`, `sensitivity` and `compare` choose the plans; the runner looks for each in
+//! Turns models into stored runs. Sweeps, `find`, `sensitivity` and `compare` choose the models; the runner looks for each in
 //! the folder, claims it, simulates it and stores it.
 //!
 //! A run that fails or panics is stored with its error. A folder that cannot be written ends the call. A run that another
@@ -44,7 +44,7 @@ pub(crate) struct Call<'a> {
     pub name: &'a str,
     /// The question in these reports, by line.
     pub comment: &'a [String],
-    /// The runs come in pairs that follow each other on a thread. They hand on contents and executions in memory, and each
+    /// The runs come in pairs that follow each other on a thread. They share contents and executions in memory, and each
     /// stores the distribution of the time until verified in this many steps.
     pub pair_steps: Option<usize>,
 }
@@ -80,7 +80,7 @@ pub(crate) struct Runner<'a> {
 }
 
 impl Call<'_> {
-    /// Joins the calls at work on the folder, does `work`, and leaves.
+    /// Joins the active calls on the folder, does `work`, and leaves.
     pub(crate) fn run<T, E: From<StoreError>>(
         &self,
         work: impl FnOnce(&Runner<'_>) -> Result<T, E>,
@@ -106,9 +106,9 @@ impl Runner<'_> {
         self.call.store
     }
 
-    /// The runs of `plans`, in their order.
-    pub(super) fn run_plans(&self, plans: Vec<Model>) -> Result<Vec<StoredRun>, StoreError> {
-        let requests = plans.into_iter().map(|plan| Request { plan, source: None, asked: None });
+    /// The runs of `models`, in their order.
+    pub(super) fn run_plans(&self, models: Vec<Model>) -> Result<Vec<StoredRun>, StoreError> {
+        let requests = models.into_iter().map(|model| Request { plan: model, source: None, asked: None });
         workers::map(requests, self.call.options.jobs, |request, postponed| {
             Ok(self.attempt(request, postponed, &|| false)?.flatten().map(|(stored, _)| stored))
         })
@@ -133,7 +133,7 @@ impl Runner<'_> {
         workers::map(jobs, self.call.options.jobs, attempt).map(drop)
     }
 
-    /// The results of numbered searches that choose their own plans, side by side. A search that another call has begun comes
+    /// The results of numbered, concurrent searches that choose their own models. A search that another call has begun comes
     /// last, when most of its runs are there.
     pub(super) fn run_searches<R: Send>(
         &self,
@@ -154,7 +154,7 @@ impl Runner<'_> {
         postponed: bool,
         should_stop: &dyn Fn() -> bool,
     ) -> Result<Option<Option<(StoredRun, Origin)>>, StoreError> {
-        let Call { store, options, made, found, .. } = self.call;
+        let Call { store, options, made, found: reused, .. } = self.call;
         let key = run_key(&request.plan, request.source.as_ref());
         let is_wanted_again = |run: &RunFile| match run.outcome {
             Outcome::Failed { .. } => options.retry_failed,
@@ -163,7 +163,7 @@ impl Runner<'_> {
         let damaged = Cell::new(false);
         let find = || match store.find_stored(&key)? {
             Ok(stored) if !is_wanted_again(&stored.run) => {
-                found.fetch_add(1, Ordering::Relaxed);
+                reused.fetch_add(1, Ordering::Relaxed);
                 Ok(Some(Some((stored, if postponed { Origin::Shared } else { Origin::Found }))))
             }
             other => {
@@ -186,18 +186,18 @@ impl Runner<'_> {
     }
 
     fn make(&self, request: &Request, key: &str) -> Result<StoredRun, StoreError> {
-        let Request { plan, source, asked } = request;
+        let Request { plan: model, source, asked } = request;
         let clock_s = self.call.options.clock_s;
         let started_s = clock_s();
         let contents = source.as_ref().map(|source| self.contents.get(source)).transpose()?.transpose();
         let (outcome, missing, verified_ms) = contents
             .map_err(|error| format!("the run whose blocks it repeats: {error}"))
-            .and_then(|pinned| self.measure(plan, &Resources { pinned, ..self.resources.clone() }, key))
+            .and_then(|pinned| self.measure(model, &Resources { pinned, ..self.resources.clone() }, key))
             .unwrap_or_else(|error| (Outcome::Failed { error }, BTreeMap::new(), Vec::new()));
         let run = RunFile {
             key: key.to_owned(),
             engine: ENGINE.to_owned(),
-            seed: plan.seed,
+            seed: model.seed,
             pinned: source.is_some(),
             outcome,
             wall_seconds: clock_s() - started_s,
@@ -205,8 +205,8 @@ impl Runner<'_> {
         Ok(StoredRun { run, asked: asked.clone(), missing, verified_ms })
     }
 
-    fn measure(&self, plan: &Model, resources: &Resources, key: &str) -> Result<Measured, String> {
-        let record = simulate(plan, resources, Some(&self.call.store.dir), |simulation| {
+    fn measure(&self, model: &Model, resources: &Resources, key: &str) -> Result<Measured, String> {
+        let record = simulate(model, resources, Some(&self.call.store.dir), |simulation| {
             if self.call.pair_steps.is_some() && resources.pinned.is_none() {
                 self.contents.offer(key, simulation.contents());
             }
@@ -234,7 +234,7 @@ impl Runner<'_> {
     }
 }
 
-/// The outcome of a plan, why some of its metrics have no value, and [`StoredRun::verified_ms`].
+/// The outcome of a model, why some of its metrics have no value, and [`StoredRun::verified_ms`].
 type Measured = (Outcome, BTreeMap<String, Missing>, Vec<f64>);
 
 /// Quantiles at 0, 1/`steps`, ... 1; none if no block was verified.
@@ -246,7 +246,7 @@ fn verified_quantiles_ms(record: &RunRecord, steps: usize) -> Vec<f64> {
     (0..=steps).map(|step| times[step * last / steps] as f64 / 1e6).collect()
 }
 
-/// A semaphore: searches side by side must not make more than [`RunOptions::jobs`] runs at a time between them.
+/// A semaphore: concurrent searches must not make more than [`RunOptions::jobs`] runs at a time between them.
 struct Slots {
     free: Mutex<usize>,
     freed: Condvar,
@@ -271,17 +271,17 @@ impl Drop for Slot<'_> {
     }
 }
 
-/// Runs a plan to its end and `read`s the simulation. A long run streams to the folder `spool`.
+/// Runs a model to its end and `read`s the simulation. A long run streams to the folder `spool`.
 pub(super) fn simulate<T>(
-    plan: &Model,
+    model: &Model,
     resources: &Resources,
     spool: Option<&Path>,
     read: impl FnOnce(Simulation) -> T,
 ) -> Result<T, String> {
     guarded(|| {
         let mut simulation =
-            Simulation::with_resources(plan.clone(), resources).map_err(|e| e.to_string())?;
-        if let Some(folder) = spool.filter(|_| is_long(plan)) {
+            Simulation::with_resources(model.clone(), resources).map_err(|e| e.to_string())?;
+        if let Some(folder) = spool.filter(|_| is_long(model)) {
             simulation.stream_to(folder, resources.pinned.is_none());
         }
         spool.into_iter().for_each(|folder| simulation.stream_rollups_to(folder));
@@ -299,18 +299,18 @@ fn guarded<T>(f: impl FnOnce() -> Result<T, String>) -> Result<T, String> {
     })
 }
 
-/// Name of a run: a hash of what decides its result, the engine apart.
-pub fn run_key(plan: &Model, source: Option<&Model>) -> String {
-    let mut plan = Cow::Borrowed(plan);
-    // Recorded blocks count by their contents, so that a folder finds its runs wherever the files lie.
-    if plan.chains.iter().any(|chain| chain.workload.recorded().is_some()) {
-        for chain in &mut plan.to_mut().chains {
+/// Name of a run: a hash of what determines its result, except for the engine.
+pub fn run_key(model: &Model, source: Option<&Model>) -> String {
+    let mut model = Cow::Borrowed(model);
+    // Recorded blocks count by their contents, so that a folder finds its runs wherever the files are.
+    if model.chains.iter().any(|chain| chain.workload.recorded().is_some()) {
+        for chain in &mut model.to_mut().chains {
             if let WorkloadPlan::Blocks(recorded) | WorkloadPlan::Fused(recorded) = &mut chain.workload {
                 recorded.files.iter_mut().for_each(|file| *file = file_hash(Path::new(file)));
             }
         }
     }
-    let mut text = encode::json(&*plan).unwrap_or_default();
+    let mut text = encode::json(&*model).unwrap_or_default();
     if let Some(source) = source {
         text.push_str("\npinned ");
         text.push_str(&run_key(source, None));
@@ -318,7 +318,7 @@ pub fn run_key(plan: &Model, source: Option<&Model>) -> String {
     hash(text.as_bytes())
 }
 
-/// Hash of a file's bytes, remembered; of its absence where it cannot be read.
+/// The cached hash of a file's bytes, or of its absence if it cannot be read.
 fn file_hash(path: &Path) -> String {
     static KNOWN: Mutex<BTreeMap<PathBuf, String>> = Mutex::new(BTreeMap::new());
     let mut known = lock(&KNOWN);

@@ -21,14 +21,19 @@ const ALIKE: f64 = 2.0;
 
 /// The means of the points that have the metric.
 fn means(merged: &Merged, metric: usize) -> Vec<f64> {
-    merged.points.iter().filter(|own| own.has(metric)).filter_map(|own| mean(&own.values(metric))).collect()
+    merged
+        .points
+        .iter()
+        .filter(|point| point.has(metric))
+        .filter_map(|point| mean(&point.values(metric)))
+        .collect()
 }
 
 /// Whether a metric differs between points, or has a value at only some of those that were run.
 pub(super) fn varies(merged: &Merged, metric: usize) -> bool {
     let means = means(merged, metric);
-    let run = merged.points.iter().filter(|own| !own.runs.is_empty()).count();
-    means.iter().any(|own| *own != means[0]) || (1..run).contains(&means.len())
+    let run = merged.points.iter().filter(|point| !point.runs.is_empty()).count();
+    means.iter().any(|mean| *mean != means[0]) || (1..run).contains(&means.len())
 }
 
 /// The metric that a sweep is about: its scenario's `answer` if that has a value, or else the first drawn one that varies or has one.
@@ -50,21 +55,25 @@ pub fn sentence(sweep: &Sweep, merged: &Merged, metric: usize) -> String {
 }
 
 fn of_metric(sweep: &Sweep, merged: &Merged, metric: usize) -> String {
-    let (own, means, points) = (registry::at(metric), means(merged, metric), sweep.points.len());
+    let (registered, means, points) = (registry::at(metric), means(merged, metric), sweep.points.len());
     let (Some(low), Some(high)) =
         (means.iter().copied().reduce(f64::min), means.iter().copied().reduce(f64::max))
     else {
-        return format!("The {} has no value at any point.", own.label);
+        return format!("The {} has no value at any point.", registered.label);
     };
     let among = match means.len() {
         known if known < points => format!("the {known} of {points} points at which it has a value"),
         _ => format!("all {points} points"),
     };
-    if own.format(low) == own.format(high) {
-        return format!("The {} is {} at {among}.", own.label, own.format(low));
+    if registered.format(low) == registered.format(high) {
+        return format!("The {} is {} at {among}.", registered.label, registered.format(low));
     }
-    let range =
-        format!("The {} ranges from {} to {} over {among}", own.label, own.format(low), own.format(high));
+    let range = format!(
+        "The {} ranges from {} to {} over {among}",
+        registered.label,
+        registered.format(low),
+        registered.format(high)
+    );
     let effects: Option<Vec<_>> =
         (0..sweep.axes.len()).map(|axis| effect(sweep, merged, metric, axis)).collect();
     let Some(mut effects) = effects else {
@@ -80,7 +89,7 @@ fn of_metric(sweep: &Sweep, merged: &Merged, metric: usize) -> String {
 
 /// The size of an axis's effect, and a clause that states it; `None` if the other axes would be mistaken for it.
 fn effect(sweep: &Sweep, merged: &Merged, metric: usize, axis: usize) -> Option<(f64, String)> {
-    let (own, name) = (registry::at(metric), visible(&sweep.axes[axis].name));
+    let (registered, name) = (registry::at(metric), visible(&sweep.axes[axis].name));
     let levels = Levels::new(sweep, axis, VALUES_SHOWN);
     // The first group has the points that leave the axis alone. It is the base where one axis changes at a time.
     let unchanged = (sweep.design == Design::OneAtATime).then_some(0);
@@ -116,15 +125,17 @@ fn effect(sweep: &Sweep, merged: &Merged, metric: usize, axis: usize) -> Option<
     };
     let estimates = others.iter().map(|(to, group, after)| (to, group, paired(metric, before, after)));
     let varying = |group: &[&PointRuns]| {
-        if levels.binned { None } else { spread(sweep, (metric, axis), [first, group]) }
+        if levels.binned { None } else { spread(sweep, metric, axis, [first, group]) }
     };
     let words = |(_, range): (f64, String)| format!(" on average ({range}, depending on the other axes)");
     Some(match largest(estimates, |(_, _, estimate)| estimate) {
-        Some((to, group, found)) => {
+        Some((to, group, estimate)) => {
             let (from, to, spread) = (level(from), level(to), varying(group).map(words).unwrap_or_default());
-            let clause =
-                format!("{name} from {from} to {to} changes it by {}{spread}{within}", by(&found, own));
-            (found.difference.map_or(0.0, f64::abs), clause)
+            let clause = format!(
+                "{name} from {from} to {to} changes it by {}{spread}{within}",
+                by(&estimate, registered)
+            );
+            (estimate.difference.map_or(0.0, f64::abs), clause)
         }
         None if others.is_empty() => (-1.0, format!("{name} has no comparable points")),
         None => {
@@ -149,26 +160,27 @@ fn paired(metric: usize, before: &[Observation], after: &[Observation]) -> Estim
 /// axes. `None` if an average describes them: they have one sign and are within a factor of [`ALIKE`], or none is significant.
 fn spread(
     sweep: &Sweep,
-    (metric, axis): (usize, usize),
+    metric: usize,
+    axis: usize,
     [from, to]: [&[&PointRuns]; 2],
 ) -> Option<(f64, String)> {
     let others: Vec<usize> = (0..sweep.axes.len()).filter(|other| *other != axis).collect();
     let starts: SortedMap<_, _> =
-        from.iter().map(|own| (combination(sweep, own.point, &others), *own)).collect();
+        from.iter().map(|start| (combination(sweep, start.point, &others), *start)).collect();
     let change = |end: &&PointRuns| {
         let start = *starts.get(&combination(sweep, end.point, &others))?;
         let seeds = alike_seeds(sweep, &[vec![start], vec![*end]], &[axis], metric).intervals;
-        let found = paired(metric, seeds[0].as_deref()?, seeds[1].as_deref()?);
-        Some((found.change(registry::at(metric))?, found))
+        let estimate = paired(metric, seeds[0].as_deref()?, seeds[1].as_deref()?);
+        Some((estimate.change(registry::at(metric))?, estimate))
     };
     let changes: Vec<_> = to.iter().filter_map(change).collect();
-    let (_, most) = largest(changes.iter(), |(_, found)| found)?;
+    let (_, most) = largest(changes.iter(), |(_, estimate)| estimate)?;
     let low = changes.iter().min_by(|a, b| a.0.size.total_cmp(&b.0.size))?;
     let high = changes.iter().max_by(|a, b| a.0.size.total_cmp(&b.0.size))?;
     let is_alike = (1.0 / ALIKE..=ALIKE).contains(&(low.0.size / high.0.size));
-    let [low, high] = [low, high].map(|(change, found)| match change.size {
+    let [low, high] = [low, high].map(|(change, estimate)| match change.size {
         0.0 => "no change".to_owned(),
-        _ => found.without_interval().change_text(registry::at(metric)),
+        _ => estimate.without_interval().change_text(registry::at(metric)),
     });
     (!is_alike).then(|| (most.difference.map_or(0.0, f64::abs), format!("{low} to {high}")))
 }

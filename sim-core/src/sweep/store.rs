@@ -4,11 +4,11 @@
 //! DIR/sweep.json            what is being swept, and by which engine
 //! DIR/inputs/               copies of the files that the scenario reads
 //! DIR/earlier/              files that new tables or reports displaced
-//! DIR/runs/ENGINE/KEY.ron   one finished run; KEY hashes the resolved plan and what was pinned
+//! DIR/runs/ENGINE/KEY.ron   one finished run; KEY hashes the resolved model and what was pinned
 //! DIR/contents/ENGINE/KEY   block contents that runs repeat
 //! DIR/executions/ENGINE/..  executed blocks by content
 //! DIR/reports/KEY/          a run's own report, where it was asked for
-//! DIR/claims/ENGINE/        who is making what, while calls are at work
+//! DIR/claims/ENGINE/        the claims of active calls
 //! ```
 //!
 //! A file is written under a temporary name and renamed. Its first line holds a hash of the rest, so a file damaged by a full
@@ -104,7 +104,7 @@ pub(crate) fn io_error<'a>(
 /// A finished run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunFile {
-    /// Its name: a hash of the resolved plan and the pinned contents.
+    /// Its name: a hash of the resolved model and the pinned contents.
     pub key: String,
     /// The engine that ran it.
     pub engine: String,
@@ -138,7 +138,7 @@ pub enum Outcome {
         /// Warnings to check before trusting them, each followed by its kind; see [`RunFile::warnings`].
         warnings: Vec<String>,
     },
-    /// The plan could not be simulated, or the run failed.
+    /// The model could not be simulated, or the run failed.
     Failed {
         /// The error message.
         error: String,
@@ -219,14 +219,14 @@ impl Store {
         let sweep = &*store.begun(sweep);
         let (mut engines, mut unedited) = (BTreeMap::new(), None);
         match store.manifest() {
-            Ok(found) => {
-                store.check_same(&found, sweep)?;
-                if store.has_more_replications(&found, sweep) {
+            Ok(existing) => {
+                store.check_same(&existing, sweep)?;
+                if store.has_more_replications(&existing, sweep) {
                     return Ok(store);
                 }
-                unedited = found.json().ok();
-                engines = found.engines;
-                engines.insert(found.engine, found.version);
+                unedited = existing.json().ok();
+                engines = existing.engines;
+                engines.insert(existing.engine, existing.version);
             }
             Err(StoreError::Absent { .. }) => {
                 // A call killed before its first manifest leaves `runs` or a temporary file.
@@ -290,19 +290,19 @@ impl Store {
     }
 
     /// Rejects a folder that holds another sweep or specifies different runs.
-    fn check_same(&self, found: &SweepManifest, sweep: &Sweep) -> Result<(), StoreError> {
+    fn check_same(&self, existing: &SweepManifest, sweep: &Sweep) -> Result<(), StoreError> {
         let path = self.dir.clone();
-        if found.name != sweep.name {
+        if existing.name != sweep.name {
             let wanted = sweep.name.clone();
-            return Err(StoreError::OtherSweep { path, found: found.name.clone(), wanted });
+            return Err(StoreError::OtherSweep { path, found: existing.name.clone(), wanted });
         }
         let now = (&sweep.text, sweep.scenario_text(), &sweep.changes.set);
-        let same_numbers = pairing::of_folder(found) == Some(sweep.random_numbers);
-        let same_inputs = found.inputs.is_empty() || found.inputs == sweep.input_checksums;
-        if (&found.text, found.scenario.as_str(), &found.set) == now && same_numbers && same_inputs {
+        let same_numbers = pairing::of_folder(existing) == Some(sweep.random_numbers);
+        let same_inputs = existing.inputs.is_empty() || existing.inputs == sweep.input_checksums;
+        if (&existing.text, existing.scenario.as_str(), &existing.set) == now && same_numbers && same_inputs {
             return Ok(());
         }
-        let differences = match Sweep::of_manifest(found, &self.dir) {
+        let differences = match Sweep::of_manifest(existing, &self.dir) {
             Ok(there) => differences(&there, sweep),
             Err(error) => Err(error),
         };
@@ -356,11 +356,12 @@ impl Store {
 
     /// The sweep, with settings that its file leaves open taken from the existing runs.
     pub(super) fn begun<'s>(&self, sweep: &'s Sweep) -> Cow<'s, Sweep> {
-        let other =
-            |found: &SweepManifest| pairing::of_folder(found).is_some_and(|n| n != sweep.random_numbers);
+        let other = |existing: &SweepManifest| {
+            pairing::of_folder(existing).is_some_and(|n| n != sweep.random_numbers)
+        };
         match self.manifest() {
-            Ok(found) if !sweep.numbers_settled && other(&found) => {
-                Cow::Owned(sweep.clone().continuing(&found))
+            Ok(existing) if !sweep.numbers_settled && other(&existing) => {
+                Cow::Owned(sweep.clone().continuing(&existing))
             }
             _ => Cow::Borrowed(sweep),
         }
@@ -458,23 +459,23 @@ impl Store {
 
     /// The other engines with runs in this folder, each with its number of run files.
     pub fn other_engines(&self) -> Vec<(String, usize)> {
-        let mut found = Vec::new();
+        let mut engines = Vec::new();
         for entry in fs::read_dir(self.dir.join("runs")).into_iter().flatten().flatten() {
             let engine = entry.file_name().to_string_lossy().into_owned();
             let count = self.files_of(&engine).count();
             if engine != ENGINE && count > 0 {
-                found.push((engine, count));
+                engines.push((engine, count));
             }
         }
-        found.cold_sort();
-        found
+        engines.cold_sort();
+        engines
     }
 
     /// An engine's run files, in no order.
     pub(super) fn files_of(&self, engine: &str) -> impl Iterator<Item = PathBuf> + use<> {
         let files =
             fs::read_dir(self.runs_of(engine)).into_iter().flatten().flatten().map(|entry| entry.path());
-        // What a killed call has left half written begins with a dot.
+        // Half-written files of a killed call begin with a dot.
         let whole =
             |path: &PathBuf| !path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'));
         files.filter(|path| path.extension().is_some_and(|extension| extension == "ron")).filter(whole)

@@ -42,7 +42,7 @@ pub struct PointRow {
     metric: usize,
     runs: usize,
     values: Vec<f64>,
-    /// Runs that went through and do not have the metric.
+    /// Successful runs that do not have the metric.
     without: usize,
     mean: Option<f64>,
     ends: Option<[f64; 2]>,
@@ -58,7 +58,7 @@ fn cells(sweep: &Sweep, point: usize) -> Vec<AxisCell> {
         .collect()
 }
 
-/// Two columns an axis: the value as written, and its size where it is a number.
+/// Two columns per axis: the value as written, and its size where it is a number.
 fn axis_columns<R>(
     sweep: &Sweep,
     text: fn(&R, usize) -> Option<String>,

@@ -1,4 +1,4 @@
-//! The warnings of stored runs, on their way into the answers that rest on them.
+//! Collects the warnings of stored runs for the answers that rest on them.
 
 use super::load::Sweep;
 use super::merge::Merged;
@@ -34,9 +34,9 @@ pub fn of_sweep(sweep: &Sweep, merged: &Merged) -> Vec<RunWarning> {
     of_runs(&runs.collect::<Vec<_>>())
 }
 
-/// The warnings of a plan's stored run, under a name; `None` if the folder lacks the run.
-pub(crate) fn stored(store: &Store, name: &str, plan: &Model, source: Option<&Model>) -> Option<Warned> {
-    let Ok(Found::Run(run)) = store.find(&run_key(plan, source)) else { return None };
+/// The warnings of a model's stored run, under a name; `None` if the folder lacks the run.
+pub(crate) fn stored(store: &Store, name: &str, model: &Model, source: Option<&Model>) -> Option<Warned> {
+    let Ok(Found::Run(run)) = store.find(&run_key(model, source)) else { return None };
     Some((name.to_owned(), run.warnings()))
 }
 

@@ -6,10 +6,10 @@ use std::num::NonZeroUsize;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// Between two attempts at jobs that other calls have claimed.
+/// The time between two attempts at jobs that other calls have claimed.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Locks a mutex even if a thread panicked with it: that panic is passed on when the thread is joined.
+/// Locks a mutex even if it is poisoned: the panic propagates when its thread is joined.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,4 +1,4 @@
-//! What each point does to a metric, against the first point of the design.
+//! Each point's difference in a metric from the first point of the design.
 
 use super::{Figure, label, unit_of, with_intervals};
 use crate::kernel::cold_sort::ColdSort;
@@ -103,7 +103,7 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Int
     })
 }
 
-/// The interval leaves zero out.
+/// Whether the confidence interval excludes zero.
 fn is_clear(d: &Difference) -> bool {
     matches!((d.interval.low(), d.interval.high()), (Some(low), Some(high)) if low > 0.0 || high < 0.0)
 }

@@ -48,40 +48,41 @@ pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure>
     let bottom = top + height * rows.len() as f64;
     let centre = |(column, row): (f64, f64)| (left + width * (column + 0.5), bottom - height * (row + 0.5));
     let cells = || (0..rows.len()).flat_map(|row| (0..columns.len()).map(move |column| (row, column)));
-    let known = || cells().zip(&bounds).filter_map(|((row, column), own)| Some((row, column, (*own)?)));
-    let share = |own: &Bounds| if high > low { scale.position(own.mean / unit.size) } else { 0.5 };
-    for (row, column, own) in known() {
+    let known =
+        || cells().zip(&bounds).filter_map(|((row, column), estimate)| Some((row, column, (*estimate)?)));
+    let share = |estimate: &Bounds| if high > low { scale.position(estimate.mean / unit.size) } else { 0.5 };
+    for (row, column, estimate) in known() {
         let (x, y) = centre((column as f64, row as f64));
-        let tip = format!("{}, {}: {}", rows[row], columns[column], metrics::written(metric, own.mean));
+        let tip = format!("{}, {}: {}", rows[row], columns[column], metrics::written(metric, estimate.mean));
         canvas.svg.rect(
             (x - width / 2.0, y - height / 2.0, width, height),
-            &theme::sequential(share(&own)),
+            &theme::sequential(share(&estimate)),
             &tip,
         );
     }
     let mut shares = vec![vec![None; columns.len()]; rows.len()];
-    known().for_each(|(row, column, own)| shares[row][column] = Some(share(&own)));
-    // Nothing lies between two names.
+    known().for_each(|(row, column, estimate)| shares[row][column] = Some(share(&estimate)));
+    // Contours cannot be interpolated between names.
     let is_numeric = sweep
         .points
         .iter()
         .flat_map(|point| point.values[..2].iter().flatten())
-        .all(|own| own.number.is_some());
+        .all(|value| value.number.is_some());
     let contours =
         if is_numeric { draw_contours(&mut canvas.svg, &shares, scale, &unit, &centre) } else { Vec::new() };
     let middle = TextStyle::LABEL.at(Anchor::Middle);
-    for (row, column, own) in known() {
+    for (row, column, estimate) in known() {
         let (x, y) = centre((column as f64, row as f64));
-        let texts = [unit.text(own.mean), unit.number(own.mean)];
+        let texts = [unit.text(estimate.mean), unit.number(estimate.mean)];
         if let Some(text) = texts.iter().find(|text| theme::text_width(text, middle.size) < width - 4.0) {
             // A patch of the cell's colour keeps contour lines out of the number.
             let half = theme::text_width(text, middle.size) / 2.0 + 1.0;
-            canvas.svg.rect((x - half, y - 8.0, 2.0 * half, 16.0), &theme::sequential(share(&own)), "");
-            let ink = if share(&own) < 0.5 { theme::BACKGROUND } else { theme::INK };
+            canvas.svg.rect((x - half, y - 8.0, 2.0 * half, 16.0), &theme::sequential(share(&estimate)), "");
+            let ink = if share(&estimate) < 0.5 { theme::BACKGROUND } else { theme::INK };
             canvas.svg.text((x, y + 4.0), middle.colour(ink), text);
         }
     }
-    for ((row, column), _) in cells().zip(&bounds).filter(|(_, own)| own.is_none()) {
+    for ((row, column), _) in cells().zip(&bounds).filter(|(_, estimate)| estimate.is_none()) {
         let (x, y) = centre((column as f64, row as f64));
         canvas.svg.optional_text((x, y + 4.0), TextStyle::NOTE.at(Anchor::Middle), "no value");
     }
@@ -116,15 +117,17 @@ pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure>
 
     let mut table =
         DataTable::new([&up.name, &across.name, &named(metric), "low", "high", "replications", "points"]);
-    for ((row, column), own) in cells().zip(&bounds) {
+    for ((row, column), estimate) in cells().zip(&bounds) {
         let names = [&rows[row], &columns[column]].map(|name| Cell::Text(name.clone()));
-        let values = own.map_or([None; 3], |own| [Some(own.mean), own.low(), own.high()]).map(Cell::maybe);
+        let values = estimate
+            .map_or([None; 3], |estimate| [Some(estimate.mean), estimate.low(), estimate.high()])
+            .map(Cell::maybe);
         let points = Cell::Int(grid.fields[row][column].points.len() as u64);
         table.push(
             names
                 .into_iter()
                 .chain(values)
-                .chain([own.map_or(Cell::Empty, |own| Cell::Int(own.n as u64)), points])
+                .chain([estimate.map_or(Cell::Empty, |estimate| Cell::Int(estimate.n as u64)), points])
                 .collect(),
         );
     }
@@ -140,7 +143,7 @@ pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure>
 }
 
 /// Draws a contour line at each round value. `shares` are the cells' positions on the `scale`. Returns the label of each line, and
-/// the places where it could stand.
+/// its possible positions.
 fn draw_contours(
     svg: &mut Svg,
     shares: &[Vec<Option<f64>>],

@@ -14,8 +14,8 @@ use crate::sweep::metrics;
 /// Both indices of every axis with their intervals; `None` for designs that are not made for them, and where a point has
 /// no value.
 pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
-    let found = sobol_indices(sweep, merged, metric);
-    if found.is_empty() {
+    let indices = sobol_indices(sweep, merged, metric);
+    if indices.is_empty() {
         return None;
     }
     let title = format!("Sobol indices of the {}", label(metric));
@@ -26,17 +26,17 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
         LegendItem::new("first order: this axis alone", first, Swatch::Dot),
         LegendItem::new("total: including interactions", total, Swatch::Dot),
     ]);
-    let ends = found.iter().flat_map(|i| [i.first_interval, i.total_interval]);
+    let ends = indices.iter().flat_map(|i| [i.first_interval, i.total_interval]);
     let (low, high) = ends.fold((0.0_f64, 1.0_f64), |(l, h), (a, b)| (l.min(a), h.max(b)));
     let scale = Scale::Linear { low: low - 0.02, high: high + 0.02 };
-    let labels: Vec<String> = found.iter().map(|i| sweep.axes[i.axis].name.clone()).collect();
+    let labels: Vec<String> = indices.iter().map(|i| sweep.axes[i.axis].name.clone()).collect();
     let rows = Rows::new(&mut canvas, &labels, 40.0, scale, "share of the variance");
     for share in [0.0, 1.0] {
         rows.rule(&mut canvas.svg, share, theme::GRID);
     }
     let mut table =
         DataTable::new(["axis", "first", "low", "high", "total", "low of total", "high of total"]);
-    for (n, i) in found.iter().enumerate() {
+    for (n, i) in indices.iter().enumerate() {
         rows.estimate(&mut canvas.svg, rows.middle(n) - 7.0, i.first, Some(i.first_interval), first);
         rows.estimate(&mut canvas.svg, rows.middle(n) + 7.0, i.total, Some(i.total_interval), total);
         let (f, t) = (i.first_interval, i.total_interval);

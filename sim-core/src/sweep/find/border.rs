@@ -1,6 +1,6 @@
-//! Where something stops to hold, on a line of steps: first by doubling the distance, then by halving what is left.
+//! Finds the step at which a condition stops holding: first by doubling the distance, then by bisection.
 //!
-//! Pure: what holds is asked of the caller, never twice for one step.
+//! Pure: the caller evaluates the condition, never twice for one step.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ pub struct Border {
     pub fails: i32,
 }
 
-/// What was found.
+/// The result of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Found {
     /// One border.
@@ -22,18 +22,18 @@ pub enum Found {
     Everywhere,
     /// It holds at none.
     Nowhere,
-    /// It begins or ends to hold more than once; these are the steps asked.
+    /// The outcome changes more than once; these are the evaluated steps.
     Several(BTreeMap<i32, bool>),
 }
 
-/// Where to look.
+/// The range of steps to search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Line {
     /// The first step.
     pub first: i32,
     /// The last one.
     pub last: i32,
-    /// Where to begin, if all of the line is not to be looked over.
+    /// Where to begin, unless the whole range is to be scanned.
     pub start: Option<i32>,
     /// The first distance from there.
     pub stride: i32,
@@ -55,7 +55,7 @@ pub fn search<E>(line: Line, holds: impl FnMut(i32) -> Result<bool, E>) -> Resul
     search_from(line, line.quarters(), holds)
 }
 
-/// As [`search`]. A line without a start is first looked over at the steps `scan`.
+/// As [`search`]. A line without a start is first scanned at the steps `scan`.
 pub(super) fn search_from<E>(
     line: Line,
     scan: [i32; 5],
@@ -63,7 +63,7 @@ pub(super) fn search_from<E>(
 ) -> Result<Found, E> {
     let mut border = match enclose(line, scan, &mut holds)? {
         Ok(gap) => gap,
-        Err(found) => return Ok(found),
+        Err(outcome) => return Ok(outcome),
     };
     while (border.fails - border.holds).abs() > 1 {
         let middle = (border.holds + border.fails).div_euclid(2);
@@ -132,12 +132,12 @@ mod tests {
 
     fn found(line: Line, holds: impl Fn(i32) -> bool) -> (Found, usize) {
         let mut asked = Vec::new();
-        let found = search(line, |step| {
+        let outcome = search(line, |step| {
             assert!((line.first..=line.last).contains(&step) && !asked.contains(&step), "{step}");
             asked.push(step);
             Ok::<_, Infallible>(holds(step))
         });
-        (found.expect("nothing fails"), asked.len())
+        (outcome.expect("nothing fails"), asked.len())
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! What has to hold: a metric and its limit, as people write them.
+//! A condition: a metric and its limit, as users write them.
 
 use crate::observe::metrics::{self as registry, Metric};
 use crate::scenario::metrics::{MetricDefinition, Statistic};
@@ -10,7 +10,7 @@ use crate::sweep::metrics;
 pub struct Condition {
     /// Position of the metric.
     pub metric: usize,
-    /// Whether the limit is the most that is allowed; otherwise it is the least.
+    /// Whether the limit is a maximum; otherwise it is a minimum.
     pub is_most: bool,
     /// The limit, in the metric's unit.
     pub limit: f64,
@@ -20,10 +20,10 @@ pub struct Condition {
 
 impl Condition {
     /// Reads `missed_votes <= 1 %` or `p95_final <= 2 s`. Names are those of the tables; the order of their parts does not
-    /// matter, nor do the endings that tell a unit.
+    /// matter, nor do unit suffixes.
     ///
     /// # Errors
-    /// What is wrong, in words.
+    /// A message that describes the problem.
     pub fn parse(text: &str) -> Result<Self, String> {
         Self::parse_among(text, &[])
     }
@@ -35,8 +35,8 @@ impl Condition {
     pub fn parse_among(text: &str, defined: &[MetricDefinition]) -> Result<Self, String> {
         const SIGNS: [(&str, bool); 6] =
             [("<=", true), (">=", false), ("≤", true), ("≥", false), ("<", true), (">", false)];
-        let found = SIGNS.iter().find_map(|(sign, is_most)| Some((text.split_once(sign)?, *is_most)));
-        let Some(((name, value), is_most)) = found else {
+        let parts = SIGNS.iter().find_map(|(sign, is_most)| Some((text.split_once(sign)?, *is_most)));
+        let Some(((name, value), is_most)) = parts else {
             return Err(format!("`{text}` is not a condition; write it as 'missed_votes <= 1 %'"));
         };
         let metric = metrics::named_among(name.trim(), defined)?;
@@ -67,7 +67,7 @@ impl Condition {
         metrics::in_words(self.metric)
     }
 
-    /// What is the case where it does not hold.
+    /// Describes its violation.
     pub fn broken(&self) -> String {
         format!(
             "{} {} {}",

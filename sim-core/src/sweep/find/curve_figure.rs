@@ -53,9 +53,9 @@ pub(super) fn figure(question: &Question, answers: &[Answer], condition: usize) 
             .iter()
             .map(|(value, readings)| Some((*value as f64 / x_scale, readings[condition].bounds?)));
         let means: Vec<_> =
-            points.clone().map(|point| point.map(|(x, own)| (x, own.mean / unit.size))).collect();
+            points.clone().map(|point| point.map(|(x, bounds)| (x, bounds.mean / unit.size))).collect();
         line::draw(&mut canvas.svg, &panel, &means, colour, 2.0, theme::series_dash(n));
-        points.flatten().for_each(|(x, own)| estimate(&mut canvas.svg, &panel, x, &own, &unit, colour));
+        points.flatten().for_each(|(x, bounds)| estimate(&mut canvas.svg, &panel, x, &bounds, &unit, colour));
         if let Ok(limit) = &answer.limit {
             let x = panel.px(question.ends(limit).0 / x_scale);
             canvas.svg.line((x, panel.top), (x, panel.bottom()), colour, 1.2, "2 3");

@@ -33,7 +33,7 @@ pub fn binding(limit: &Limit) -> &'static str {
 /// One clause that names a limit's bottleneck and its sensitivity to each resource.
 pub fn bottleneck_in_words(limit: &Limit) -> String {
     match limit.of_rollups {
-        Some(own) => format!("bottleneck: {}", own.name()),
+        Some(rollup_bottleneck) => format!("bottleneck: {}", rollup_bottleneck.name()),
         None if limit.gains == [None; 3] => format!("bottleneck: {}", limit.bottleneck_name()),
         None => format!(
             "bottleneck: {} (a 10 % improvement moves the limit: {})",
@@ -197,7 +197,9 @@ pub fn figure(question: &Question, answers: &[Answer]) -> Figure {
 pub fn axis(unit: &str, values: impl Iterator<Item = f64>) -> Scale {
     let values: Vec<f64> = values.collect();
     match Scale::spanning(values.iter().copied()) {
-        Scale::Log { low, high } if unit.is_empty() && low < 1.0 && values.iter().all(|own| *own >= 1.0) => {
+        Scale::Log { low, high }
+            if unit.is_empty() && low < 1.0 && values.iter().all(|value| *value >= 1.0) =>
+        {
             Scale::Log { low: 0.8, high }
         }
         // A narrow logarithmic axis has hardly any ticks.
@@ -362,7 +364,7 @@ fn maps(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
                 canvas.svg.centred_paragraph((x + width / 2.0, y + ROW / 2.0), style, &label, width - 4.0);
             }
         }
-        // Where what binds changes.
+        // Marks where the bottleneck changes.
         for row in 0..rows {
             for column in 0..columns {
                 let (x, y) = at(row, column);
@@ -395,7 +397,7 @@ fn maps(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
     }
 }
 
-/// What an answer says before anything else if the calls in its runs revert; empty otherwise.
+/// The prefix of an answer if the calls in its runs revert; empty otherwise.
 pub(super) fn caveat(notes: &[String]) -> &'static str {
     let reverts = super::warnings(notes).any(|warning| warning.kind == RunWarningKind::Reverts);
     if reverts { "calls revert in these runs, so this does not hold for successful calls: " } else { "" }

@@ -13,13 +13,15 @@ use crate::observe::metrics::Value;
 pub(super) fn gain(
     search: &Search<'_>,
     cell: &Cell,
-    (curve, border, trend): (&Curve<'_>, Border, Trend),
+    curve: &Curve<'_>,
+    border: Border,
+    trend: Trend,
     push: Push,
 ) -> Result<Option<f64>, FindError> {
     let (question, ground) = (curve.question, curve.ground);
     let mut pushed = Curve::new(question, ground);
     let approach = Approach { first: ground.first, last: ground.last, octave: question.octave(), trend };
-    let found = approach.border(&[border.fails], |step| {
+    let pushed_border = approach.border(&[border.fails], |step| {
         // A border that stays between the same two steps needs runs at only one of them.
         let scaled = pushed.steps.get(&border.fails).filter(|_| step == border.holds);
         let runs = match scaled.and_then(|beyond| scaled_to_holds(curve, border, beyond)) {
@@ -28,7 +30,7 @@ pub(super) fn gain(
         };
         Ok(sample(question, pushed.steps.entry(step).or_insert(runs)))
     });
-    let moved = match found {
+    let moved = match pushed_border {
         Ok(Some(moved)) => moved,
         Ok(None) | Err(FindError::Scenario(_)) => return Ok(None),
         Err(error) => return Err(error),
@@ -41,10 +43,10 @@ pub(super) fn gain(
 /// border. `None` unless all have such a factor and the conditions then still hold.
 fn scaled_to_holds(curve: &Curve<'_>, border: Border, beyond: &Runset) -> Option<Runset> {
     let mut values = curve.steps[&border.holds][0].clone();
-    for own in &curve.question.until {
-        let before = curve.mean(border.fails, own, None).filter(|mean| *mean > 0.0)?;
-        let factor = mean(beyond, own.metric, None)? / before;
-        values[own.metric] = Value::Number(curve.mean(border.holds, own, None)? * factor);
+    for condition in &curve.question.until {
+        let before = curve.mean(border.fails, condition, None).filter(|mean| *mean > 0.0)?;
+        let factor = mean(beyond, condition.metric, None)? / before;
+        values[condition.metric] = Value::Number(curve.mean(border.holds, condition, None)? * factor);
     }
     Some(vec![values]).filter(|runs| sample(curve.question, runs).holds)
 }

@@ -1,4 +1,4 @@
-//! Answers as they are kept beside their page, for whoever shows them again: what was found where, and the scenario at each limit.
+//! Answers as they are stored next to their page for later display: the result of each cell, and the scenario at each limit.
 
 use super::figures::{asked, bottleneck_in_words, caveat, in_words, open_in_words};
 use super::question::{Cell, Push, Question};
@@ -30,13 +30,13 @@ pub struct Kept {
     /// The answer in one sentence; empty in the folders of release 0.4.0 and earlier.
     #[serde(default)]
     pub sentence: String,
-    /// Fields along which the limit was looked for.
+    /// Fields along which the limit was searched.
     pub along: Vec<String>,
-    /// What was found, arm by arm; the last field varies fastest.
+    /// The results, arm by arm; the last field varies fastest.
     pub places: Vec<Place>,
 }
 
-/// What was found in a place.
+/// The result for one cell.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Place {
     /// The arm.
@@ -45,13 +45,13 @@ pub struct Place {
     pub values: Vec<String>,
     /// The limit with its unit; `None` where there is none.
     pub limit: Option<String>,
-    /// The same with its interval and what a tenth more buys, or why there is no limit.
+    /// The limit with its interval and the gains from a 10 % improvement, or why there is no limit.
     pub told: String,
-    /// What binds.
+    /// The bottleneck.
     pub binds: Option<Resource>,
     /// The scenario at the limit, a file beside this one.
     pub scenario: Option<String>,
-    /// Why no file can say the scenario at the limit.
+    /// Why the scenario at the limit cannot be written as a file.
     pub unwritten: Option<String>,
 }
 
@@ -65,7 +65,7 @@ pub fn resource(limit: &Limit) -> Resource {
     }
 }
 
-/// What a limit or an optimum came to in a cell.
+/// The limit or optimum of a cell.
 pub(super) struct Found<'a> {
     pub cell: &'a Cell,
     /// In smallest units.
@@ -83,7 +83,8 @@ impl<'a> Found<'a> {
             Err(open) => open_in_words(question, open),
         };
         let limit = answer.limit.as_ref().ok();
-        let (value, shown) = (limit.map(|own| own.ends().0 as u64), limit.map_or(&[][..], |own| &own.shown));
+        let (value, shown) =
+            (limit.map(|limit| limit.ends().0 as u64), limit.map_or(&[][..], |limit| &limit.shown));
         let is_bound =
             |limit: &&Limit| limit.of_rollups != Some(RollupBottleneck::Nothing) && !limit.is_unresolved();
         Self {
@@ -124,7 +125,7 @@ pub(super) fn write<'a>(
             scenario: None,
             unwritten: None,
         };
-        if let Some((Ok(plan), value)) = value
+        if let Some((Ok(model), value)) = value
             .map(|value| question.with_length(Length::in_notes(notes)).plan(cell, value, None, 0))
             .zip(place.limit.clone())
         {
@@ -133,8 +134,8 @@ pub(super) fn write<'a>(
             let head = format!("{}: {value} in {}", asked(question), place.name(&question.along_names()));
             let head: String = head.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
             let path = dir.join(&name);
-            let is_fitted = plan.clone().inherits_appeal();
-            match scenario_text(question, &Model { name: "base".to_owned(), ..plan }, &head, &path) {
+            let is_fitted = model.clone().inherits_appeal();
+            match scenario_text(question, &Model { name: "base".to_owned(), ..model }, &head, &path) {
                 _ if is_fitted => {
                     place.unwritten =
                         Some("its appeals are fitted to the base; run the limit with `--vs`".to_owned())
@@ -147,8 +148,9 @@ pub(super) fn write<'a>(
             }
         }
         let name = place.name(&question.along_names());
-        warnings
-            .extend(super::warnings(notes).map(|own| RunWarning::new(own.kind, format!("{name}: {own}"))));
+        warnings.extend(
+            super::warnings(notes).map(|warning| RunWarning::new(warning.kind, format!("{name}: {warning}"))),
+        );
         places.push(place);
     }
     warnings.cold_sort_by_key(|warning| warning.kind);
@@ -165,18 +167,18 @@ pub(super) fn write<'a>(
     Ok(kept.places)
 }
 
-/// A scenario file for `plan` that can be run at `path`, without the keys that have no effect in it.
+/// A scenario file for `model` that can be run at `path`, without the keys that have no effect in it.
 ///
 /// # Errors
 /// A preset may have values that a file cannot state.
 fn scenario_text(
     question: &Question,
-    plan: &Model,
+    model: &Model,
     head: &str,
     path: &Path,
 ) -> Result<String, ScenarioError> {
     let without = |keys: &[&str]| {
-        let mut text = format!("// Question: {head}\n{}", written::file_without(plan, keys));
+        let mut text = format!("// Question: {head}\n{}", written::file_without(model, keys));
         for (copy, file) in question.input_files().all() {
             let quoted = [file.name, format!("../{}/{copy}", inputs::FOLDER)].map(|name| format!("{name:?}"));
             // A class of a hardware table follows the file's name, as in `machines.csv#fast`.
@@ -209,7 +211,7 @@ impl Kept {
     /// Reads the answers in the folder of a question.
     ///
     /// # Errors
-    /// It is none, in words.
+    /// A message if it is not such a folder.
     pub fn read(dir: &Path) -> Result<Self, String> {
         let refuse = |why: &str| format!("{} is not the folder of an answer of `find`: {why}", dir.display());
         let text = fs::read_to_string(dir.join(FILE)).map_err(|error| refuse(&error.to_string()))?;

@@ -1,7 +1,7 @@
 //! Finds a cell's border with few runs. *Previews* come first: runs of the first seed, with fewer blocks where that is likely to
 //! show the same. All seeds are then run near the border that the previews suggest.
 //!
-//! A shortened run has a plan of its own, and hence its own name in the folder.
+//! A shortened run has a model of its own, and hence its own name in the folder.
 //!
 //! Must never be true: that a preview's result is reported, or enters a limit or its interval. Previews only choose the values to run.
 
@@ -32,26 +32,25 @@ pub(super) struct Previous {
 
 /// The conditions in these runs.
 pub(super) fn sample(question: &Question, runs: &Runset) -> Sample {
-    let means = || question.until.iter().map(|own| (own, mean(runs, own.metric, None)));
-    let excess = means().try_fold(f64::MIN, |most, (own, mean)| {
-        let ratio = mean.filter(|mean| *mean > 0.0 && own.limit > 0.0)? / own.limit;
-        Some(most.max(if own.is_most { math::ln(ratio) } else { -math::ln(ratio) }))
+    let means = || question.until.iter().map(|condition| (condition, mean(runs, condition.metric, None)));
+    let excess = means().try_fold(f64::MIN, |most, (condition, mean)| {
+        let ratio = mean.filter(|mean| *mean > 0.0 && condition.limit > 0.0)? / condition.limit;
+        Some(most.max(if condition.is_most { math::ln(ratio) } else { -math::ln(ratio) }))
     });
-    Sample { holds: means().all(|(own, mean)| own.holds(mean)), excess }
+    Sample { holds: means().all(|(condition, mean)| condition.holds(mean)), excess }
 }
 
-/// The beginning of a run, if it costs at most half as much and nothing in the plan needs the rest.
-fn shortened(question: &Question, plan: &Model) -> Option<Model> {
-    let model = plan;
+/// The beginning of a run, if it costs at most half as much and nothing in the model needs the rest.
+fn shortened(question: &Question, model: &Model) -> Option<Model> {
     // Runs with epochs go on until finality anyway, and the queues of rollups take long to fill.
     let takes_time = |chain: &ChainModel| {
-        chain.beacon.as_ref().is_some_and(|own| own.epochs.is_some())
+        chain.beacon.as_ref().is_some_and(|beacon| beacon.epochs.is_some())
             || chain.workload.users().is_some_and(|users| users.burst.is_some())
     };
     if !model.interventions.is_empty() || !model.rollups.is_empty() || model.chains.iter().any(takes_time) {
         return None;
     }
-    let blocks = question.deciding().try_fold(plan.run.blocks / SHORTER_BY, |blocks, metric| {
+    let blocks = question.deciding().try_fold(model.run.blocks / SHORTER_BY, |blocks, metric| {
         match registry::at(metric).unit {
             // It may be a count, which grows with the run.
             Unit::Number => None,
@@ -59,11 +58,11 @@ fn shortened(question: &Question, plan: &Model) -> Option<Model> {
             _ => Some(blocks.max(BLOCKS_MIN)),
         }
     })?;
-    let slots = |blocks: u32| u64::from(plan.run.warm_up) + u64::from(blocks);
-    (2 * slots(blocks) <= slots(plan.run.blocks) && question.path != "run.blocks").then(|| {
-        let mut plan = plan.clone();
-        plan.run.blocks = blocks;
-        plan
+    let slots = |blocks: u32| u64::from(model.run.warm_up) + u64::from(blocks);
+    (2 * slots(blocks) <= slots(model.run.blocks) && question.path != "run.blocks").then(|| {
+        let mut short = model.clone();
+        short.run.blocks = blocks;
+        short
     })
 }
 
@@ -79,8 +78,8 @@ impl Locator<'_, '_> {
     pub fn locate(&mut self, previous: Option<Previous>) -> Result<(Found, Option<Trend>), FindError> {
         let (question, ground) = (self.search.question, self.curve.ground);
         let (first, last, octave) = (ground.first, ground.last, question.octave());
-        let near = previous.map(|own| question.nearest(ground, own.value));
-        if let Some((near, trend)) = near.zip(previous.and_then(|own| own.trend))
+        let near = previous.map(|previous| question.nearest(ground, previous.value));
+        if let Some((near, trend)) = near.zip(previous.and_then(|previous| previous.trend))
             && let Some(border) = self.approach(Approach { first, last, octave, trend }, &[near])?
         {
             return Ok((Found::Border(border), Some(trend)));
@@ -105,9 +104,9 @@ impl Locator<'_, '_> {
                     return Ok((Found::Border(border), Some(trend)));
                 }
             }
-            Err(found @ (Found::Everywhere | Found::Nowhere)) if !is_scanned => {
-                if self.is_uniform(found == Found::Everywhere)? {
-                    return Ok((found, None));
+            Err(uniform @ (Found::Everywhere | Found::Nowhere)) if !is_scanned => {
+                if self.is_uniform(uniform == Found::Everywhere)? {
+                    return Ok((uniform, None));
                 }
             }
             Err(_) => {}
@@ -139,19 +138,19 @@ impl Locator<'_, '_> {
 
     /// The search with all seeds at every step, for when previews find no single border or have misled.
     fn without_previews(&mut self, line: Line, scan: [i32; 5]) -> Result<(Found, Option<Trend>), FindError> {
-        let found = border::search_from(line, scan, |step| self.whole(step).map(|own| own.holds))?;
+        let located = border::search_from(line, scan, |step| self.whole(step).map(|sample| sample.holds))?;
         let outcomes = || self.curve.steps.keys().map(|step| (*step, self.curve.holds(*step, None)));
-        Ok(match found {
+        Ok(match located {
             Found::Border(Border { holds, fails }) => {
-                (found, Some(Trend::between((holds, self.whole(holds)?), (fails, self.whole(fails)?))))
+                (located, Some(Trend::between((holds, self.whole(holds)?), (fails, self.whole(fails)?))))
             }
             // The steps that previews led to count as well.
             Found::Everywhere | Found::Nowhere
-                if outcomes().any(|own| own.1 != (found == Found::Everywhere)) =>
+                if outcomes().any(|outcome| outcome.1 != (located == Found::Everywhere)) =>
             {
                 (Found::Several(outcomes().collect()), None)
             }
-            found => (found, None),
+            located => (located, None),
         })
     }
 
@@ -193,16 +192,16 @@ impl Locator<'_, '_> {
         if let Some(runs) = self.curve.steps.get(&step).or_else(|| self.curve.previews.get(&step)) {
             return Ok(sample(question, runs));
         }
-        let plan = question.plan(self.cell, question.value(self.curve.ground, step), None, 0)?;
+        let model = question.plan(self.cell, question.value(self.curve.ground, step), None, 0)?;
         let lacks =
             |runs: &Runset, reason| question.deciding().any(|metric| missing(runs, metric) == Some(reason));
-        let runs = match shortened(question, &plan).map(|short| self.search.measure(vec![short])) {
+        let runs = match shortened(question, &model).map(|short| self.search.measure(vec![short])) {
             Some(Ok(runs)) if !lacks(&runs, Missing::Censored) && !lacks(&runs, Missing::NotApplicable) => {
                 runs
             }
             Some(Err(error @ FindError::Store(_))) => return Err(error),
             // The whole run shows whether the shortening was at fault.
-            _ => self.search.measure(vec![plan])?,
+            _ => self.search.measure(vec![model])?,
         };
         if lacks(&runs, Missing::NotApplicable) {
             return self.whole(step);

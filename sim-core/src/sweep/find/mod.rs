@@ -165,14 +165,14 @@ impl Limit {
 
     /// Whether the seeds do not show what the bottleneck is.
     pub fn is_unresolved(&self) -> bool {
-        self.bottleneck.as_ref().is_some_and(|found| found.open_effect.is_some())
+        self.bottleneck.as_ref().is_some_and(|bottleneck| bottleneck.open_effect.is_some())
     }
 
     /// The bottleneck's name: a resource, a scenario key, two of them, `none` or `unresolved`.
     pub fn bottleneck_name(&self) -> String {
         match (&self.bottleneck, self.of_rollups) {
-            (Some(found), _) => found.name(),
-            (None, found) => found.map_or(bottleneck::NONE, RollupBottleneck::name).to_owned(),
+            (Some(bottleneck), _) => bottleneck.name(),
+            (None, of_rollups) => of_rollups.map_or(bottleneck::NONE, RollupBottleneck::name).to_owned(),
         }
     }
 }
@@ -295,7 +295,7 @@ pub(super) fn answer_again(
         let again = |at: usize| {
             let Answer { cell, limit, .. } = earlier[at];
             let mut before =
-                limit.as_ref().ok().map(|own| Previous { value: own.ends().0 as u64, trend: None });
+                limit.as_ref().ok().map(|limit| Previous { value: limit.ends().0 as u64, trend: None });
             let answer = search.steady_answer(cell, &mut before);
             progress.done.fetch_add(1, Ordering::Relaxed);
             answer
@@ -317,8 +317,8 @@ fn search_rows<T: Send>(
 ) -> Result<Vec<T>, FindError> {
     let cells = question.cells();
     let rows: Vec<&[Cell]> = cells.chunks(question.row_length()).collect();
-    let of = options.shard.of.min(rows.len());
-    let shard = Shard { index: (options.shard.index - 1) % of + 1, of };
+    let shards = options.shard.of.min(rows.len());
+    let shard = Shard { index: (options.shard.index - 1) % shards + 1, of: shards };
     let chosen: Vec<usize> = (0..rows.len()).filter(|row| shard.holds(*row)).collect();
     progress.wanted.store(chosen.len() * question.row_length(), Ordering::Relaxed);
     let answers = progress.call(store, options, &question.path, &question.comment).run(|runner| {
@@ -331,11 +331,11 @@ fn search_rows<T: Send>(
     Ok(answers.into_iter().flatten().collect())
 }
 
-/// The values of all metrics for each plan, or the first failure once all have been run. A run in which one of the `deciding`
+/// The values of all metrics for each model, or the first failure once all have been run. A run in which one of the `deciding`
 /// metrics is undefined is an error, because it says nothing about the question.
 pub(in crate::sweep) fn measure(
     runner: &Runner<'_>,
-    plans: Vec<Model>,
+    models: Vec<Model>,
     deciding: &[usize],
 ) -> Result<Runset, FindError> {
     let values = |stored: &StoredRun| {
@@ -348,7 +348,7 @@ pub(in crate::sweep) fn measure(
         let reasons: Vec<String> = reasons.into_iter().map(|warning| warning.message).collect();
         Err(FindError::Undefined(format!("{} (with seed {})", reasons.join("; "), stored.run.seed)))
     };
-    runner.run_plans(plans)?.iter().map(values).collect()
+    runner.run_plans(models)?.iter().map(values).collect()
 }
 
 struct Search<'a> {
@@ -359,11 +359,11 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    fn measure(&self, plans: Vec<Model>) -> Result<Runset, FindError> {
+    fn measure(&self, models: Vec<Model>) -> Result<Runset, FindError> {
         if self.cancel.is_some_and(|cancel| cancel.load(Ordering::Relaxed)) {
             return Err(FindError::Run(CANCELLED.to_owned()));
         }
-        measure(self.runner, plans, &self.question.deciding().collect::<Vec<_>>())
+        measure(self.runner, models, &self.question.deciding().collect::<Vec<_>>())
     }
 
     fn row(&self, cells: &[Cell]) -> Result<Vec<Answer>, FindError> {
@@ -390,11 +390,11 @@ impl Search<'_> {
             };
             let Findings { mut notes, tried, beyond } = findings;
             if let Some((doubt, value)) = search.doubt(cell, &limit, &beyond) {
-                let plan = question.plan(cell, value, None, 0)?;
+                let model = question.plan(cell, value, None, 0)?;
                 let (length, longer_by) =
-                    (Length::of(&plan), question.longer_by.unwrap_or(steady::LONGER_BY));
+                    (Length::of(&model), question.longer_by.unwrap_or(steady::LONGER_BY));
                 let longer = length.lengthened(doubt, *first.get_or_insert(length), longer_by);
-                if let Some(longer) = longer.filter(|_| steady::can_be_lengthened(question, &plan, doubt)) {
+                if let Some(longer) = longer.filter(|_| steady::can_be_lengthened(question, &model, doubt)) {
                     lengthened = Some((longer, doubt));
                     continue;
                 }
@@ -414,20 +414,20 @@ impl Search<'_> {
     fn add_warnings(&self, cell: &Cell, values: impl Iterator<Item = u64>, notes: &mut Vec<String>) {
         let (question, mut runs) = (self.question, Vec::new());
         for value in values {
-            let Ok((plan, of_scenario)) = question.resolve(cell, value, None) else { continue };
+            let Ok((model, of_scenario)) = question.resolve(cell, value, None) else { continue };
             for replication in 0..question.replications {
-                let plan = Model { seed: question.seed_of(replication), ..plan.clone() };
+                let model = Model { seed: question.seed_of(replication), ..model.clone() };
                 let stored = super::warnings::stored(
                     self.runner.store(),
                     &question.written(value as f64),
-                    &plan,
+                    &model,
                     None,
                 );
-                runs.extend(stored.map(|(name, own)| (name, [own, of_scenario.clone()].concat())));
+                runs.extend(stored.map(|(name, of_run)| (name, [of_run, of_scenario.clone()].concat())));
             }
         }
         let (serious, others): (Vec<_>, Vec<_>) =
-            of_runs(&runs).into_iter().partition(|own| own.kind.is_serious());
+            of_runs(&runs).into_iter().partition(|warning| warning.kind.is_serious());
         notes.splice(0..0, serious.iter().map(RunWarning::tagged));
         notes.extend(others.iter().map(RunWarning::tagged));
     }
@@ -443,24 +443,24 @@ impl Search<'_> {
         let (ground, beyond) = question.ground(cell)?;
         let mut curve = Curve::new(question, &ground);
         let mut locator = Locator { search: self, cell, curve: &mut curve };
-        let (found, trend) = locator.locate(*before)?;
+        let (located, trend) = locator.locate(*before)?;
         locator.curve.check_numbers()?;
-        let border = if let Found::Border(border) = found { Some(border) } else { None };
+        let border = if let Found::Border(border) = located { Some(border) } else { None };
         // A logarithm cannot say where between zero and the first step the limit lies, or how far it moves.
         let is_zero = |step| question.value(&ground, step) == 0;
-        let is_beside_zero = border.is_some_and(|own| is_zero(own.holds) || is_zero(own.fails));
+        let is_beside_zero = border.is_some_and(|border| is_zero(border.holds) || is_zero(border.fails));
         border.filter(|_| !is_beside_zero).map(|border| locator.widen(border)).transpose()?;
         *tried = curve.readings();
         notes.extend(self.l1_notes(cell, ground.from)?);
         notes.extend(curve.missing_values(|value| question.plan(cell, value, None, 0).ok()));
-        if found == Found::Nowhere
+        if located == Found::Nowhere
             && question.deciding().any(metrics::describes_rollups)
             && let Some((step, runs)) = curve.steps.last_key_value()
         {
             let greatest = question.written(question.value(&ground, *step) as f64);
             notes.push(format!("With {greatest}, {}.", reading::cause(runs)));
         }
-        let border = match found {
+        let border = match located {
             Found::Border(border) => border,
             Found::Everywhere if question.counts_rollups() && question.value(&ground, ground.first) == 1 => {
                 *before = Some(Previous { value: 1, trend: None });
@@ -468,7 +468,7 @@ impl Search<'_> {
                 notes.push(format!("The conditions hold with every value that was tried, up to {most}."));
                 return Ok(Ok(curve.one_rollup()));
             }
-            found => return Ok(Err(curve.open(found, beyond))),
+            located => return Ok(Err(curve.open(located, beyond))),
         };
         *before = Some(Previous { value: question.value(&ground, border.holds), trend });
         let (log, condition) = curve.crossing(border, None);
@@ -484,9 +484,9 @@ impl Search<'_> {
         let holds = question.value(&ground, border.holds);
         let metric = question.until[condition].metric;
         let mut bottleneck = (!is_count && question.wants_bottleneck())
-            .then(|| self.bottleneck(cell, (fails, failing), metric))
+            .then(|| self.bottleneck(cell, fails, failing, metric))
             .transpose()?;
-        let is_tied = bottleneck.as_ref().is_some_and(|own| own.second_resource.is_some());
+        let is_tied = bottleneck.as_ref().is_some_and(|bottleneck| bottleneck.second_resource.is_some());
         let mut gains = [None; 3];
         if let Some(trend) =
             trend.filter(|_| !is_count && !is_beside_zero && (is_tied || !question.skips_gains))
@@ -494,10 +494,10 @@ impl Search<'_> {
             for (gain, push) in
                 gains.iter_mut().zip(Push::ALL).filter(|(_, push)| push.path() != question.path)
             {
-                *gain = gains::gain(self, cell, (&curve, border, trend), push)?;
+                *gain = gains::gain(self, cell, &curve, border, trend, push)?;
             }
         }
-        bottleneck.iter_mut().for_each(|found| order_by_gain(found, gains));
+        bottleneck.iter_mut().for_each(|bottleneck| order_by_gain(bottleneck, gains));
         notes.extend(bottleneck.as_ref().and_then(Bottleneck::doubt));
         let confirmed = match is_beside_zero {
             true => Confirmed { value: holds, runs: curve.steps[&border.holds].clone(), slack: 0.0 },
@@ -534,13 +534,15 @@ impl Search<'_> {
     fn bottleneck(
         &self,
         cell: &Cell,
-        (value, runs): (u64, &Runset),
+        value: u64,
+        runs: &Runset,
         metric: usize,
     ) -> Result<Bottleneck, FindError> {
         let question = self.question;
-        let run = |plans: &[Model], seeds: Range<usize>| {
-            let seeded = |plan: &Model, n: usize| Model { seed: question.seed_of(n as u32), ..plan.clone() };
-            let all = plans.iter().flat_map(|plan| seeds.clone().map(|n| seeded(plan, n)));
+        let run = |models: &[Model], seeds: Range<usize>| {
+            let seeded =
+                |model: &Model, n: usize| Model { seed: question.seed_of(n as u32), ..model.clone() };
+            let all = models.iter().flat_map(|model| seeds.clone().map(|n| seeded(model, n)));
             Ok::<_, FindError>(self.measure(all.collect())?.chunks(seeds.len()).map(<[_]>::to_vec).collect())
         };
         let (base, metric) = (question.plan(cell, value, None, 0)?, registry::at(metric));
@@ -558,22 +560,25 @@ impl Search<'_> {
     ) -> Result<RollupBottleneck, FindError> {
         let (question, read) = (self.question, reading::means(runs));
         let (written, saturated) = (question.written(value as f64), reading::exhausted(runs));
-        let holds = |runs: &Runset, own: &Condition| own.holds(mean(runs, own.metric, None));
-        let is_hardware = saturated.is_some_and(|own| own.resource() != Resource::Protocol);
+        let holds =
+            |runs: &Runset, condition: &Condition| condition.holds(mean(runs, condition.metric, None));
+        let is_hardware = saturated.is_some_and(|bottleneck| bottleneck.resource() != Resource::Protocol);
         for push in Push::ALL.into_iter().filter(|_| !is_hardware) {
-            let plan = |replication| question.plan_with(cell, value, Some((push, 2.0)), replication);
-            let Ok(plans) = (0..question.replications).map(plan).collect() else { continue };
-            let probed = self.measure(plans)?;
-            if !question.until.iter().all(|own| holds(&probed, own)) {
+            let pushed_model = |replication| question.plan_with(cell, value, Some((push, 2.0)), replication);
+            let Ok(models) = (0..question.replications).map(pushed_model).collect() else { continue };
+            let probed = self.measure(models)?;
+            if !question.until.iter().all(|condition| holds(&probed, condition)) {
                 continue;
             }
-            let is_lag = |own: &Condition| {
-                registry::at(own.metric).built_in_name().is_some_and(|name| name.starts_with("follower"))
-                    && !holds(runs, own)
+            let is_lag = |condition: &Condition| {
+                registry::at(condition.metric)
+                    .built_in_name()
+                    .is_some_and(|name| name.starts_with("follower"))
+                    && !holds(runs, condition)
             };
             let are_followers_late = question.until.iter().any(is_lag);
             let are_followers_busier = read("follower_utilisation") > read("sequencer_utilisation");
-            let (found, change) = match push {
+            let (bottleneck, change) = match push {
                 Push::Execution if are_followers_busier && (are_followers_late || saturated.is_some()) => {
                     (RollupBottleneck::FollowerExecution, "twice the execution speed")
                 }
@@ -586,9 +591,9 @@ impl Search<'_> {
             };
             notes.push(format!(
                 "With {written}, the bottleneck is {}: the conditions hold with {change}.",
-                found.name()
+                bottleneck.name()
             ));
-            return Ok(found);
+            return Ok(bottleneck);
         }
         notes.push(format!("With {written}, {}.", reading::cause(runs)));
         Ok(saturated.unwrap_or(RollupBottleneck::Delay))
@@ -628,7 +633,12 @@ impl Search<'_> {
                 continue;
             }
             match self.runs_at(cell, near, None) {
-                Ok(runs) if question.until.iter().all(|own| own.holds(mean(&runs, own.metric, None))) => {
+                Ok(runs)
+                    if question
+                        .until
+                        .iter()
+                        .all(|condition| condition.holds(mean(&runs, condition.metric, None))) =>
+                {
                     return Ok(confirmed(near, runs, furthest));
                 }
                 Ok(_) => (fails, furthest) = (near, Some(if near > holds { near - 1 } else { near + 1 })),
@@ -651,12 +661,16 @@ impl Search<'_> {
         // The share that a value selects, in ppm, and the number of its nodes.
         let selected = |value: u64| {
             let of_seed = |replication| {
-                let plan = question.plan(cell, value, None, replication).ok()?;
-                let mut scopes = plan.interventions.iter().filter_map(|made| made.change.scope());
-                let of = scopes.find(|of| Selector::from(*of).share.is_some_and(|(_, ppm)| ppm == value))?;
-                let population = Population::of(&plan);
-                let nodes = population.select(of);
-                Some((population.share(&nodes, of.into()) * 1e6, nodes.iter().filter(|own| **own).count()))
+                let model = question.plan(cell, value, None, replication).ok()?;
+                let mut scopes = model.interventions.iter().filter_map(|made| made.change.scope());
+                let scope =
+                    scopes.find(|scope| Selector::from(*scope).share.is_some_and(|(_, ppm)| ppm == value))?;
+                let population = Population::of(&model);
+                let nodes = population.select(scope);
+                Some((
+                    population.share(&nodes, scope.into()) * 1e6,
+                    nodes.iter().filter(|is_selected| **is_selected).count(),
+                ))
             };
             let (shares, counts): (Vec<f64>, Vec<usize>) =
                 (0..question.replications).map(of_seed).collect::<Option<_>>()?;
@@ -671,15 +685,15 @@ impl Search<'_> {
             |runs: &Runset| question.until.iter().all(|until| until.holds(mean(runs, until.metric, None)));
         while held.1.abs_diff(failed.1) > 1 && holds.abs_diff(fails) > 1 {
             let middle = holds.midpoint(fails);
-            let Some(own) = selected(middle) else { return Ok(None) };
-            if own == held || own != failed && all_hold(&self.runs_at(cell, middle, None)?) {
-                (holds, held) = (middle, own);
+            let Some(selection) = selected(middle) else { return Ok(None) };
+            if selection == held || selection != failed && all_hold(&self.runs_at(cell, middle, None)?) {
+                (holds, held) = (middle, selection);
             } else {
-                (fails, failed) = (middle, own);
+                (fails, failed) = (middle, selection);
             }
         }
-        let (own, next) = (held.0, failed.0);
-        let value = question.rounded_towards(own, own as u64);
+        let (held_ppm, next) = (held.0, failed.0);
+        let value = question.rounded_towards(held_ppm, held_ppm as u64);
         let runs = self.runs_at(cell, value, None)?;
         if value == 0 || !all_hold(&runs) {
             return Ok(None);
@@ -695,23 +709,23 @@ impl Search<'_> {
         Ok(Some(Confirmed {
             value,
             runs,
-            slack: if is_in_doubt { math::ln(next.max(1.0) / own).abs() } else { 0.0 },
+            slack: if is_in_doubt { math::ln(next.max(1.0) / held_ppm).abs() } else { 0.0 },
         }))
     }
 
     fn runs_at(&self, cell: &Cell, value: u64, push: Option<Push>) -> Result<Runset, FindError> {
-        let plan = |replication| self.question.plan(cell, value, push, replication);
-        self.measure((0..self.question.replications).map(plan).collect::<Result<_, _>>()?)
+        let model_for = |replication| self.question.plan(cell, value, push, replication);
+        self.measure((0..self.question.replications).map(model_for).collect::<Result<_, _>>()?)
     }
 }
 
 /// If two resources help equally, puts the one with the larger of the `gains` first.
-fn order_by_gain(found: &mut Bottleneck, gains: [Option<f64>; 3]) {
+fn order_by_gain(bottleneck: &mut Bottleneck, gains: [Option<f64>; 3]) {
     let gain = |name: &str| Push::ALL.into_iter().zip(gains).find(|(push, _)| push.name() == name)?.1;
-    if let Some(second) = &mut found.second_resource
-        && gain(second).zip(gain(&found.resource)).is_some_and(|(second, first)| second > first)
+    if let Some(second) = &mut bottleneck.second_resource
+        && gain(second).zip(gain(&bottleneck.resource)).is_some_and(|(second, first)| second > first)
     {
-        std::mem::swap(second, &mut found.resource);
+        std::mem::swap(second, &mut bottleneck.resource);
     }
 }
 
@@ -767,8 +781,8 @@ pub(in crate::sweep) fn missing_in_words(reason: Missing) -> &'static str {
 }
 
 /// A note if the chain at a limit does not achieve its `chain.slot`.
-fn overrun(plan: &Model, runs: &Runset) -> Option<String> {
-    let consensus = &plan.chains.first()?.consensus;
+fn overrun(model: &Model, runs: &Runset) -> Option<String> {
+    let consensus = &model.chains.first()?.consensus;
     let achieved_ms = mean(runs, metrics::position("block_interval_ms")?, None)?;
     let achieved_ns = overrun_ns(consensus, achieved_ms * 1e6)?;
     Some(format!(
@@ -780,8 +794,8 @@ fn overrun(plan: &Model, runs: &Runset) -> Option<String> {
 }
 
 /// Rollup users stop before the run ends, so their censored latencies are at least as long as the rest of the run.
-fn exceeds_if_censored(condition: &Condition, plan: &Model) -> bool {
-    let drain_ms = plan.chains.first().map_or(0, |l1| l1.consensus.drain_ns()) as f64 / 1e6;
+fn exceeds_if_censored(condition: &Condition, model: &Model) -> bool {
+    let drain_ms = model.chains.first().map_or(0, |l1| l1.consensus.drain_ns()) as f64 / 1e6;
     let is_time =
         metrics::describes_rollups(condition.metric) && metrics::metric(condition.metric).unit == "ms";
     is_time && condition.metric < metrics::count() && condition.is_most && condition.limit < drain_ms
@@ -808,7 +822,7 @@ impl<'a> Curve<'a> {
     /// The conditions' metrics by value.
     fn readings(&self) -> Vec<(u64, Vec<Reading>)> {
         let of_step = |(step, runs): (&i32, &Runset)| {
-            let reading = |own: &Condition| Reading::of(runs, own.metric);
+            let reading = |condition: &Condition| Reading::of(runs, condition.metric);
             (self.question.value(self.ground, *step), self.question.until.iter().map(reading).collect())
         };
         self.steps.iter().map(of_step).collect()
@@ -839,7 +853,7 @@ impl<'a> Curve<'a> {
                     let is_unknown = reason == Missing::Censored
                         && !self.steps.keys().all(|step| {
                             plan_at(self.question.value(self.ground, *step))
-                                .is_some_and(|plan| exceeds_if_censored(condition, &plan))
+                                .is_some_and(|model| exceeds_if_censored(condition, &model))
                         });
                     let unknown = if is_unknown { ", although it may hold there" } else { "" };
                     notes.push(format!(
@@ -870,7 +884,7 @@ impl<'a> Curve<'a> {
             if condition.holds(to) {
                 return None;
             }
-            // What is never reached is beyond every limit, nobody knows how far.
+            // An unreached value exceeds every limit by an unknown amount.
             let share = match (from, to) {
                 (Some(from), Some(to)) if from != to => (condition.limit - from) / (to - from),
                 _ => 0.5,
@@ -903,7 +917,7 @@ impl<'a> Curve<'a> {
     }
 
     /// Whether a metric is still flat in the `runs` at a limit, and far beyond its bound at the neighbour that fails. It then
-    /// jumps somewhere between the two, and interpolation does not tell where.
+    /// jumps somewhere between the two, and interpolation cannot locate the jump.
     fn jumps_beyond(&self, border: Border, runs: &Runset, condition: &Condition) -> bool {
         let [from, to] = [border.holds, border.fails].map(|step| self.mean(step, condition, None));
         let bound = condition.limit;
@@ -984,12 +998,12 @@ impl<'a> Curve<'a> {
         }
     }
 
-    fn open(&self, found: Found, beyond: Vec<String>) -> Open {
+    fn open(&self, located: Found, beyond: Vec<String>) -> Open {
         let value = |step: &i32| self.question.value(self.ground, *step);
         let ends = self.steps.keys().next().zip(self.steps.keys().next_back());
         let (least, greatest) = ends.map_or((0, 0), |(first, last)| (value(first), value(last)));
         let tried = Tried { least, greatest, count: self.steps.len(), beyond };
-        match found {
+        match located {
             Found::Everywhere => Open::Everywhere(tried),
             Found::Several(answers) => {
                 Open::Several(answers.iter().map(|(step, holds)| (value(step), *holds)).collect())

@@ -1,4 +1,4 @@
-//! The value of a field with which a metric is least or greatest, among those with which the conditions hold.
+//! The value of a field that minimises or maximises a metric, among those with which the conditions hold.
 //!
 //! **Method.** [`COARSE`] values are spread evenly over the logarithm of the range, or over the range if it starts at zero. Then the gaps beside the best one are
 //! halved until its neighbours differ from it by the precision. All values share their seeds, so they are compared in pairs.
@@ -34,17 +34,17 @@ pub struct Candidate {
     pub may_be_best: bool,
 }
 
-/// What was found in a cell.
+/// The result for one cell.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Optimum {
-    /// Where.
+    /// The cell.
     pub cell: Cell,
     /// All values that were tried, ascending.
     pub candidates: Vec<Candidate>,
     /// The position of the best among them, or why there is none.
     pub best: Result<usize, String>,
-    /// What a reader must know before quoting it, a sentence each. They include the warnings of its runs; see [`super::warnings`].
+    /// Caveats to read before quoting it, one sentence each. They include the warnings of its runs; see [`super::warnings`].
     pub notes: Vec<String>,
 }
 
@@ -54,9 +54,10 @@ impl Optimum {
         self.candidates.get(*self.best.as_ref().ok()?)
     }
 
-    /// The least and the greatest value that may be the best.
+    /// The minimum and maximum of the values that may be the best.
     pub fn plausible(&self) -> Option<[u64; 2]> {
-        let mut values = self.candidates.iter().filter(|own| own.may_be_best).map(|own| own.value);
+        let mut values =
+            self.candidates.iter().filter(|candidate| candidate.may_be_best).map(|candidate| candidate.value);
         let least = values.next()?;
         Some([least, values.next_back().unwrap_or(least)])
     }
@@ -86,7 +87,7 @@ impl Optimum {
 /// Finds the optimum in each cell of a shard, as [`super::answer_with`] finds limits.
 ///
 /// # Errors
-/// A run broke, or the folder cannot be used.
+/// A run failed, or the folder cannot be used.
 ///
 /// # Panics
 /// If the question has no goal.
@@ -99,17 +100,17 @@ pub fn optimise(
     let goal = question.goal.expect("a question with a goal");
     search_rows(question, store, options, progress, |search, cells| {
         let of_cell = |cell: &Cell| {
-            let found = match optimum(search, cell, goal) {
+            let result = match optimum(search, cell, goal) {
                 Err(FindError::Scenario(error)) => Ok(Optimum {
                     cell: cell.clone(),
                     candidates: Vec::new(),
                     best: Err(error.to_string()),
                     notes: Vec::new(),
                 }),
-                found => found,
+                result => result,
             };
             progress.done.fetch_add(1, Ordering::Relaxed);
-            found
+            result
         };
         cells.iter().map(of_cell).collect()
     })
@@ -127,7 +128,8 @@ fn optimum(search: &Search<'_>, cell: &Cell, goal: Goal) -> Result<Optimum, Find
     values.dedup();
     // Lower is better.
     let score = |runs: &Runset| {
-        let holds = question.until.iter().all(|own| own.holds(mean(runs, own.metric, None)));
+        let holds =
+            question.until.iter().all(|condition| condition.holds(mean(runs, condition.metric, None)));
         mean(runs, goal.metric, None).filter(|_| holds).map(|mean| if goal.is_minimum { mean } else { -mean })
     };
     let (mut tried, mut best) = (SortedMap::<u64, Runset>::new(), None);
@@ -155,8 +157,9 @@ fn optimum(search: &Search<'_>, cell: &Cell, goal: Goal) -> Result<Optimum, Find
             goal: Reading::of(runs, goal.metric),
             shown: question.shown.iter().map(|metric| Reading::of(runs, *metric)).collect(),
             is_feasible: score(runs).is_some(),
-            may_be_best: difference
-                .is_some_and(|own| own.interval.mean.abs() <= own.interval.half.unwrap_or(0.0)),
+            may_be_best: difference.is_some_and(|difference| {
+                difference.interval.mean.abs() <= difference.interval.half.unwrap_or(0.0)
+            }),
         }
     };
     let candidates: Vec<Candidate> = tried.iter().map(candidate).collect();
@@ -166,7 +169,8 @@ fn optimum(search: &Search<'_>, cell: &Cell, goal: Goal) -> Result<Optimum, Find
         notes.push("The best value is an end of the range, so a better one may lie beyond it.".to_owned());
     }
     let is_missing_beside = |pair: &[Candidate]| {
-        pair.iter().any(|own| Some(own.value) == best) && pair.iter().any(|own| own.goal.value.is_err())
+        pair.iter().any(|candidate| Some(candidate.value) == best)
+            && pair.iter().any(|candidate| candidate.goal.value.is_err())
     };
     if candidates.windows(2).any(is_missing_beside) {
         notes.push(
@@ -188,7 +192,7 @@ fn optimum(search: &Search<'_>, cell: &Cell, goal: Goal) -> Result<Optimum, Find
     let decisive = tried.keys().copied().filter(|value| best.is_none_or(|best| best == *value));
     search.add_warnings(cell, decisive, &mut notes);
     let none = || format!("none of the {} values that were tried is feasible", candidates.len());
-    let best = candidates.iter().position(|own| Some(own.value) == best).ok_or_else(none);
+    let best = candidates.iter().position(|candidate| Some(candidate.value) == best).ok_or_else(none);
     Ok(Optimum { cell: cell.clone(), candidates, best, notes })
 }
 
@@ -202,14 +206,18 @@ fn middle(values: &[u64], a: u64, b: u64) -> Option<u64> {
 /// Notes on the values that were left out, by reason.
 fn excluded(question: &Question, candidates: &[Candidate]) -> Vec<String> {
     let mut by_reason: SortedMap<String, Vec<String>> = SortedMap::new();
-    for own in candidates.iter().filter(|own| !own.is_feasible) {
-        let reason = match own.goal.value {
+    for candidate in candidates.iter().filter(|candidate| !candidate.is_feasible) {
+        let reason = match candidate.goal.value {
             Ok(_) => "a condition fails".to_owned(),
             Err(reason) => {
-                format!("`{}` {}", metrics::metric(own.goal.metric).name, super::missing_in_words(reason))
+                format!(
+                    "`{}` {}",
+                    metrics::metric(candidate.goal.metric).name,
+                    super::missing_in_words(reason)
+                )
             }
         };
-        by_reason.entry(reason).or_default().push(question.written(own.value as f64));
+        by_reason.entry(reason).or_default().push(question.written(candidate.value as f64));
     }
     by_reason
         .into_iter()

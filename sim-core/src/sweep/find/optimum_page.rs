@@ -48,16 +48,16 @@ fn fill(
     write_files(dir, &figures, plain)?;
     page::write_table(dir, "values", &figures[0].table, question)?;
     page::write_table(dir, "limits", &best_table(question, optima), question)?;
-    let found = optima.iter().map(|own| Found {
-        cell: &own.cell,
-        value: own.winner().map(|best| best.value),
-        told: own.in_words(question),
-        shown: own.winner().map_or(&[], |best| &best.shown),
+    let findings = optima.iter().map(|optimum| Found {
+        cell: &optimum.cell,
+        value: optimum.winner().map(|best| best.value),
+        told: optimum.in_words(question),
+        shown: optimum.winner().map_or(&[], |best| &best.shown),
         binds: None,
-        notes: &own.notes,
+        notes: &optimum.notes,
     });
     let sentence = super::sentence::of_optima(question, optima);
-    let places = kept::write(dir, question, sentence.clone(), found)?;
+    let places = kept::write(dir, question, sentence.clone(), findings)?;
     page::write_question(dir, question, asked, command)?;
     let detail = format!(
         "{} runs per value, with the same seeds for all. The 95 % confidence intervals follow ± or stand in parentheses.",
@@ -78,26 +78,28 @@ fn goal_metric(question: &Question) -> usize {
     question.goal.expect("a question with a goal").metric
 }
 
-/// A table whose rows name a cell, then hold `own` columns, then the metrics of a candidate.
-fn table_with(question: &Question, own: impl IntoIterator<Item = String>) -> DataTable {
+/// A table whose rows name a cell, then hold `columns`, then the metrics of a candidate.
+fn table_with(question: &Question, columns: impl IntoIterator<Item = String>) -> DataTable {
     let readings = std::iter::once(goal_metric(question))
         .chain(question.shown.iter().copied())
         .flat_map(Reading::columns);
-    DataTable::new(std::iter::once("arm".to_owned()).chain(question.along_names()).chain(own).chain(readings))
+    DataTable::new(
+        std::iter::once("arm".to_owned()).chain(question.along_names()).chain(columns).chain(readings),
+    )
 }
 
 fn row(
     question: &Question,
     place: &Place,
-    own: impl IntoIterator<Item = Cell>,
+    cells: impl IntoIterator<Item = Cell>,
     candidate: Option<&Candidate>,
 ) -> Vec<Cell> {
-    let mut row: Vec<Cell> = names(question, place).map(Cell::Text).chain(own).collect();
+    let mut row: Vec<Cell> = names(question, place).map(Cell::Text).chain(cells).collect();
     let width = row.len() + 3 * (1 + question.shown.len());
     row.extend(
         candidate
             .into_iter()
-            .flat_map(|own| [&own.goal].into_iter().chain(&own.shown))
+            .flat_map(|candidate| [&candidate.goal].into_iter().chain(&candidate.shown))
             .flat_map(Reading::cells),
     );
     row.resize(width, Cell::Empty);
@@ -114,17 +116,17 @@ fn best_table(question: &Question, optima: &[Optimum]) -> DataTable {
     let (unit, scale) = figures::column_unit(question);
     let columns = ["best", "low", "high"].map(|name| format!("{name}{unit}"));
     let mut table = table_with(question, columns.into_iter().chain([figures::NOTES.to_owned()]));
-    for own in optima {
-        let [low, high] = own.plausible().map_or([None; 2], |ends| ends.map(Some));
-        let values = [own.winner().map(|best| best.value), low, high]
+    for optimum in optima {
+        let [low, high] = optimum.plausible().map_or([None; 2], |ends| ends.map(Some));
+        let values = [optimum.winner().map(|best| best.value), low, high]
             .map(|value| Cell::maybe(value.map(|value| value as f64 / scale)));
         let notes: Vec<String> =
-            own.best.clone().err().into_iter().chain(own.notes.iter().cloned()).collect();
+            optimum.best.clone().err().into_iter().chain(optimum.notes.iter().cloned()).collect();
         table.push(row(
             question,
-            &own.cell,
+            &optimum.cell,
             values.into_iter().chain([Cell::Text(notes.join(" "))]),
-            own.winner(),
+            optimum.winner(),
         ));
     }
     table
@@ -134,28 +136,36 @@ fn best_table(question: &Question, optima: &[Optimum]) -> DataTable {
 fn figure(question: &Question, optima: &[Optimum]) -> Figure {
     let (unit, scale) = figures::column_unit(question);
     let mut table = table_with(question, [format!("value{unit}"), "feasible".to_owned()]);
-    let least = optima.iter().flat_map(|own| &own.candidates).map(|own| own.value).min().unwrap_or(1);
+    let least = optima
+        .iter()
+        .flat_map(|optimum| &optimum.candidates)
+        .map(|candidate| candidate.value)
+        .min()
+        .unwrap_or(1);
     let (axis_unit, axis_scale) = question.unit_for(least as f64);
     let metric = registry::at(goal_metric(question));
-    let means =
-        optima.iter().flat_map(|own| &own.candidates).filter_map(|own| Some(own.goal.bounds?.mean.abs()));
+    let means = optima
+        .iter()
+        .flat_map(|optimum| &optimum.candidates)
+        .filter_map(|candidate| Some(candidate.goal.bounds?.mean.abs()));
     let (y_unit, mut series) = (metric.scaled(means.fold(0.0, f64::max)), Vec::new());
     for (n, optimum) in optima.iter().enumerate() {
-        let feasible = || optimum.candidates.iter().filter(|own| own.is_feasible);
-        let point =
-            |own: &Candidate| Some([own.value as f64 / axis_scale, own.goal.value.ok()?.mean / y_unit.size]);
-        let bar = |own: &Candidate| {
-            let ends = own.goal.bounds.map_or([None; 2], |interval| [interval.low(), interval.high()]);
-            let [low, high] = ends.map(|end| Some([own.value as f64 / axis_scale, end? / y_unit.size]));
+        let feasible = || optimum.candidates.iter().filter(|candidate| candidate.is_feasible);
+        let point = |candidate: &Candidate| {
+            Some([candidate.value as f64 / axis_scale, candidate.goal.value.ok()?.mean / y_unit.size])
+        };
+        let bar = |candidate: &Candidate| {
+            let ends = candidate.goal.bounds.map_or([None; 2], |interval| [interval.low(), interval.high()]);
+            let [low, high] = ends.map(|end| Some([candidate.value as f64 / axis_scale, end? / y_unit.size]));
             [low, high, None]
         };
         let name = names(question, &optimum.cell).collect::<Vec<_>>().join(", ");
         series.push(Series::line(n, feasible().map(point)).named(name));
         series.push(Series::line(n, feasible().flat_map(bar)).size(1.0));
         series.push(Series::new(Mark::Dots, Colour::Nth(n), optimum.winner().map(point)).size(6.0));
-        for own in &optimum.candidates {
-            let cells = [Cell::Num(own.value as f64 / scale), Cell::Int(own.is_feasible.into())];
-            table.push(row(question, &optimum.cell, cells, Some(own)));
+        for candidate in &optimum.candidates {
+            let cells = [Cell::Num(candidate.value as f64 / scale), Cell::Int(candidate.is_feasible.into())];
+            table.push(row(question, &optimum.cell, cells, Some(candidate)));
         }
     }
     let y = Axis::including_zero(y_unit.axis(metric.label), "");
@@ -163,7 +173,10 @@ fn figure(question: &Question, optima: &[Optimum]) -> Figure {
         if axis_unit.is_empty() { question.path.clone() } else { format!("{} ({axis_unit})", question.path) };
     let title = figures::asked(question);
     let subtitle = format!("Mean over {} seeds, with 95 % confidence intervals", question.replications);
-    let tried = optima.iter().flat_map(|own| &own.candidates).map(|own| own.value as f64 / axis_scale);
+    let tried = optima
+        .iter()
+        .flat_map(|optimum| &optimum.candidates)
+        .map(|candidate| candidate.value as f64 / axis_scale);
     let x = if least == 0 { Axis::fixed(x, "", Scale::spanning(tried)) } else { Axis::log(x, "") };
     let svg = Chart::new(x, y, series).svg(&title, &subtitle, 220.0);
     let see = "The dot is the best value. Values at which a condition fails, or the metric has no value, are only in the table.";

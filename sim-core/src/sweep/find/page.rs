@@ -26,7 +26,7 @@ use std::path::{Path, PathBuf};
 
 pub use super::optimum_page::write_optimum;
 
-/// What marks the folder.
+/// The file that marks the folder.
 const MARK: &str = "find.json";
 const FORMAT: &str = "lightcone-find/1";
 
@@ -149,7 +149,7 @@ pub(super) fn write_question(
 /// A table's texts and numbers as columns of a Parquet file.
 fn parquet(table: &DataTable, axes: usize) -> io::Result<Vec<u8>> {
     type Row = Vec<Cell>;
-    // The same types whatever was found.
+    // Column types do not depend on the results.
     let is_text = |n: usize| {
         let name = table.columns[n].as_str();
         n <= axes || [NOTES, BOTTLENECK].contains(&name) || WORDS.contains(&name)

@@ -158,8 +158,11 @@ impl Question {
         };
         check_replications(asked.replications)?;
         if !(1_000..=1_000_000).contains(&asked.precision_ppm) {
-            let found = Factor(asked.precision_ppm);
-            return refuse("--precision", format!("found {found}; allowed: 0.1 % to 100 %, as in \"5 %\""));
+            let precision = Factor(asked.precision_ppm);
+            return refuse(
+                "--precision",
+                format!("found {precision}; allowed: 0.1 % to 100 %, as in \"5 %\""),
+            );
         }
         if asked.along.len() > ALONG_MAX {
             return refuse("--along", format!("{} axes; at most {ALONG_MAX}", asked.along.len()));
@@ -235,7 +238,7 @@ impl Question {
         {
             return refuse("--along", format!("`{}` is given twice", first.name));
         }
-        let (plan, _) = template.resolve("base", &[])?;
+        let (model, _) = template.resolve("base", &[])?;
         let mut question = Self {
             shown,
             goal,
@@ -249,7 +252,7 @@ impl Question {
             arms,
             replications: asked.replications,
             comment: template.comment.clone(),
-            seed: plan.seed,
+            seed: model.seed,
             kind,
             ratio: 1.0 + asked.precision_ppm as f64 / 1e6,
             range,
@@ -291,11 +294,11 @@ impl Question {
             self.deciding().chain(self.shown.iter().copied()).any(metrics::describes_rollups);
         // The field itself may be what a metric needs, as with the number of followers.
         let at_end = |cell: &Cell| self.plan(cell, self.range?.1, None, 0).ok();
-        let plan = |cell: &Cell| {
+        let model_of = |cell: &Cell| {
             at_end(cell).or_else(|| Some(self.template.resolve("", &self.changes(cell)).ok()?.0))
         };
-        let plans: Vec<Model> = self.cells().iter().filter_map(plan).collect();
-        let applies = |metric: usize| check_applies(&metrics::metric(metric).name, &plans);
+        let models: Vec<Model> = self.cells().iter().filter_map(model_of).collect();
+        let applies = |metric: usize| check_applies(&metrics::metric(metric).name, &models);
         for metric in self.deciding().chain(self.shown.iter().copied()) {
             let place = Place::whole(metrics::metric(metric).name.clone());
             applies(metric).map_err(|problem| ScenarioError::new(place, "", problem))?;
@@ -303,7 +306,9 @@ impl Question {
         if self.shown.is_empty() && is_about_rollups {
             let usual = SHOWN_OF_ROLLUPS.into_iter().filter_map(metrics::position);
             self.shown = usual
-                .filter(|own| applies(*own).is_ok() && self.goal.is_none_or(|goal| goal.metric != *own))
+                .filter(|metric| {
+                    applies(*metric).is_ok() && self.goal.is_none_or(|goal| goal.metric != *metric)
+                })
                 .collect();
         }
         Ok(())
@@ -311,16 +316,16 @@ impl Question {
 
     /// Warnings to show before running, about conditions on block shares that the run has too few blocks to resolve.
     pub fn warnings(&self) -> Vec<String> {
-        let plan = |cell: &Cell| Some(self.template.resolve("", &self.changes(cell)).ok()?.0);
+        let model_of = |cell: &Cell| Some(self.template.resolve("", &self.changes(cell)).ok()?.0);
         let is_of_blocks = |condition: &&Condition| {
             let metric = registry::at(condition.metric);
             ["stale_share", "uncle_share", "empty_share"].contains(&metric.name)
-                || metric
-                    .definition()
-                    .is_some_and(|own| own.statistic == Statistic::Share && own.table == "blocks")
+                || metric.definition().is_some_and(|definition| {
+                    definition.statistic == Statistic::Share && definition.table == "blocks"
+                })
         };
         let warning = |condition: &Condition| {
-            let blocks = self.cells().iter().filter_map(plan).map(|plan| plan.run.blocks).min()?;
+            let blocks = self.cells().iter().filter_map(model_of).map(|model| model.run.blocks).min()?;
             // A lower bound allows for the blocks that lack the property.
             let is_of_others = !condition.is_most && condition.metric >= metrics::count();
             let allowed = if is_of_others { 1.0 - condition.limit } else { condition.limit };
@@ -399,8 +404,8 @@ impl Question {
                 Err(error) => Err(error),
             };
         }
-        let own = self.number(self.number_path(), &self.changes(cell))?.or_else(|| self.usual());
-        let Some(from) = own.filter(|own| *own > 0) else {
+        let configured = self.number(self.number_path(), &self.changes(cell))?.or_else(|| self.usual());
+        let Some(from) = configured.filter(|number| *number > 0) else {
             let problem = "the scenario does not set it to a number: give a range to search";
             let error = ScenarioError::new(Place::whole(self.path.clone()), "", problem);
             return Err(error.help(format!(
@@ -521,12 +526,12 @@ impl Question {
 
     /// A key that distinguishes this question from others about a scenario of the same name.
     pub fn identity(&self) -> String {
-        let plans = self.cells().into_iter().map(|cell| {
-            let plan = self.template.resolve("", &self.changes(&cell)).map(|(plan, _)| plan);
-            encode::json(&plan.ok()).unwrap_or_default()
+        let models = self.cells().into_iter().map(|cell| {
+            let model = self.template.resolve("", &self.changes(&cell)).map(|(model, _)| model);
+            encode::json(&model.ok()).unwrap_or_default()
         });
         let has_extras = !self.shown.is_empty() || self.goal.is_some();
-        plans
+        models
             .chain(has_extras.then(|| format!("{:?} {:?}", self.shown, self.goal)))
             .chain(self.skips_gains.then(|| "without gains".to_owned()))
             .chain(self.longer_by.map(|factor| format!("longer by {factor}")))
@@ -541,7 +546,7 @@ impl Question {
         (unit, scale as f64)
     }
 
-    /// The plan of one run: a cell with a value, and optionally a resource improved by 10 %. Dependent settings scale with the
+    /// The model of one run: a cell with a value, and optionally a resource improved by 10 %. Dependent settings scale with the
     /// value: the users' rate with the gas limit, sequencer nodes with the rollup count, and deadlines with the slot.
     ///
     /// # Errors
@@ -567,7 +572,7 @@ impl Question {
         Ok(Model { seed: self.seed_of(replication), ..self.resolve(cell, value, more)?.0 })
     }
 
-    /// The plan of [`Question::plan_with`] before it has its seed, and the scenario's warnings about it.
+    /// The model of [`Question::plan_with`] before it has its seed, and the scenario's warnings about it.
     pub(super) fn resolve(
         &self,
         cell: &Cell,
@@ -581,11 +586,11 @@ impl Question {
             span: self.span,
             value: kind.node(value, self.span),
         };
-        if let Some(own) = self.number(self.number_path(), &changes)?.filter(|own| *own > 0) {
+        if let Some(configured) = self.number(self.number_path(), &changes)?.filter(|number| *number > 0) {
             for path in self.companions(&changes)? {
                 let kind = explain::number_kind(&path).filter(|_| path != self.path);
                 if let (Some(kind), Some(other)) = (kind, self.number(&path, &changes)?) {
-                    let scaled = u128::from(other) * u128::from(value) / u128::from(own);
+                    let scaled = u128::from(other) * u128::from(value) / u128::from(configured);
                     changes.push(put(&path, kind, rounded(scaled as f64, kind, DIGITS).max(1)));
                 }
             }
@@ -594,36 +599,36 @@ impl Question {
         let counts = self
             .length
             .into_iter()
-            .flat_map(|own| [("run.warm_up", own.warm_up), ("run.blocks", own.blocks)]);
+            .flat_map(|length| [("run.warm_up", length.warm_up), ("run.blocks", length.blocks)]);
         changes.extend(counts.map(|(path, count)| put(path, NumberKind::Whole, count.into())));
         if let Some((push, factor)) = more {
             let path = if push == Push::Latency { "network.latency_scale" } else { push.path() };
             let kind = explain::number_kind(path).expect("a factor of every scenario");
-            let own = self.number(path, &changes)?.unwrap_or(1_000_000);
+            let scale_ppm = self.number(path, &changes)?.unwrap_or(1_000_000);
             let factor = if push == Push::Latency { 1.0 / factor } else { factor };
-            let pushed = |own: u64| (own as f64 * factor).round() as u64;
-            changes.push(put(path, kind, pushed(own)));
+            let pushed = |unpushed_ppm: u64| (unpushed_ppm as f64 * factor).round() as u64;
+            changes.push(put(path, kind, pushed(scale_ppm)));
             // A fleet with a speed of its own does not follow the scenario's.
             for fleet in (0..FLEETS_MAX).filter(|_| push == Push::Execution) {
                 let path = format!("rollups.{fleet}.execution.speed");
-                if let Some(own) = self.number(&path, &changes)?.filter(|_| path != self.path) {
-                    changes.push(put(&path, kind, pushed(own)));
+                if let Some(speed_ppm) = self.number(&path, &changes)?.filter(|_| path != self.path) {
+                    changes.push(put(&path, kind, pushed(speed_ppm)));
                 }
             }
         }
-        let (mut plan, warnings) = self.template.resolve(&self.arms[cell.arm].name, &changes)?;
+        let (mut model, warnings) = self.template.resolve(&self.arms[cell.arm].name, &changes)?;
         if let Some(assumption) = &self.assumption {
-            plan = assumption.applied(plan);
+            model = assumption.applied(model);
         }
         // By default more than eight rollups share eight nodes, and a ninth would add load without a machine.
         if let Some(index) = self.path.strip_prefix("rollups.").and_then(|rest| rest.strip_suffix(".count"))
             && self.number(&format!("rollups.{index}.sequencers"), &changes)?.is_none()
-            && let Some(fleet) = index.parse().ok().and_then(|index: usize| plan.rollups.get_mut(index))
+            && let Some(fleet) = index.parse().ok().and_then(|index: usize| model.rollups.get_mut(index))
             && fleet.rules.sequencing == SequencingPlan::Own
         {
-            fleet.sequencers = fleet.count.min(plan.nodes.count).min(SEQUENCERS_MAX as u32);
+            fleet.sequencers = fleet.count.min(model.nodes.count).min(SEQUENCERS_MAX as u32);
         }
-        if frontier::replaced_keys(&plan.clone()).any(|key| key == self.path) {
+        if frontier::replaced_keys(&model.clone()).any(|key| key == self.path) {
             let problem =
                 "`chain.frontier` moves it; search `chain.frontier.share`, or set `chain.frontier=None`";
             return Err(ScenarioError::new(Place::whole(self.path.clone()), "", problem.to_owned()));
@@ -633,10 +638,11 @@ impl Question {
             return Err(ScenarioError::new(Place::whole(self.path.clone()), "", idle.message.clone()));
         }
         // The user has not written the settings that follow the parameter.
-        let follows =
-            |path: &String| *path != self.path && changes[own_changes..].iter().any(|own| own.path == *path);
-        let warnings = warnings.iter().filter(|own| !is_note(own) && !follows(&own.path));
-        Ok((plan, warnings.map(RunWarning::of_scenario).collect()))
+        let follows = |path: &String| {
+            *path != self.path && changes[own_changes..].iter().any(|change| change.path == *path)
+        };
+        let warnings = warnings.iter().filter(|warning| !is_note(warning) && !follows(&warning.path));
+        Ok((model, warnings.map(RunWarning::of_scenario).collect()))
     }
 
     /// The settings of a cell that scale with the searched key.
@@ -653,13 +659,13 @@ impl Question {
         crate::sweep::load::replication_seed(self.seed, 0, replication)
     }
 
-    /// The plan of a cell at its limit.
+    /// The model of a cell at its limit.
     ///
     /// # Errors
     /// As [`Question::plan`].
     pub fn at(&self, cell: &Cell, limit: &super::Limit) -> Result<Model, ScenarioError> {
-        let plan = self.plan(cell, limit.ends().0 as u64, None, 0)?;
-        Ok(Model { name: "base".to_owned(), ..plan })
+        let model = self.plan(cell, limit.ends().0 as u64, None, 0)?;
+        Ok(Model { name: "base".to_owned(), ..model })
     }
 
     /// The value of a limit and the ends of its confidence interval, which stops at 100 % if the parameter is a share.
@@ -736,13 +742,13 @@ pub(in crate::sweep) fn check_replications(replications: u32) -> Result<(), Scen
 }
 
 /// Collects the paths of all leaf values in a group.
-fn fields(node: &Node, path: &str, found: &mut Vec<String>) {
+fn fields(node: &Node, path: &str, paths: &mut Vec<String>) {
     match &node.value {
-        Value::Variant(_, Some(inner)) => fields(inner, path, found),
+        Value::Variant(_, Some(inner)) => fields(inner, path, paths),
         Value::Map(entries) => {
-            entries.iter().for_each(|entry| fields(&entry.value, &format!("{path}.{}", entry.key), found));
+            entries.iter().for_each(|entry| fields(&entry.value, &format!("{path}.{}", entry.key), paths));
         }
-        _ => found.push(path.to_owned()),
+        _ => paths.push(path.to_owned()),
     }
 }
 
@@ -809,7 +815,7 @@ fn axis(option: &str, text: &str, sources: &mut Sources) -> Result<Axis, Scenari
     let Some((path, values)) = text.split_once('=') else {
         return refuse(sources, "there is no `=` with values after it");
     };
-    // A word or a number is what it says; the rest is a text.
+    // A word or a number is parsed as such; anything else is a string.
     let value = |text: &str| match reader::read(text.trim(), source) {
         Ok(Node { value: Value::Number(_) | Value::Variant(_, None), .. }) => text.trim().to_owned(),
         _ => format!("{:?}", text.trim()),
@@ -834,7 +840,7 @@ fn axis(option: &str, text: &str, sources: &mut Sources) -> Result<Axis, Scenari
     let node = reader::read(&format!("(path: {:?}, {written})", path.trim()), source)
         .map_err(|error| ScenarioError::at(sources, span, "", error.problem))?;
     let spec: AxisSpec = de::from_node(&node, sources, "")?;
-    // There are no axes in what was typed.
+    // The user's input has no `axes`.
     Axis::read(0, &spec, &node, sources).map_err(|error| {
         let details = error.details();
         let told = ScenarioError::new(details.place.clone(), "", details.problem.clone());

@@ -24,9 +24,9 @@ pub struct Reading {
 
 impl Reading {
     pub(in crate::sweep) fn of(runs: &[Vec<Value>], metric: usize) -> Self {
-        let own = registry::at(metric);
-        let bounds = Observation::of_runs(own, runs)
-            .and_then(|runs| Bounds::of(own, &runs, &mut Intervals::new(CONFIDENCE)));
+        let registered = registry::at(metric);
+        let bounds = Observation::of_runs(registered, runs)
+            .and_then(|runs| Bounds::of(registered, &runs, &mut Intervals::new(CONFIDENCE)));
         let value = bounds.map(Interval::from).ok_or(missing(runs, metric).unwrap_or(Missing::NotApplicable));
         Self { metric, value, bounds }
     }
@@ -38,7 +38,9 @@ impl Reading {
 
     /// The mean and the ends of its interval.
     pub(super) fn cells(&self) -> [Cell; 3] {
-        self.bounds.map_or([None; 3], |own| [Some(own.mean), own.low(), own.high()]).map(Cell::maybe)
+        self.bounds
+            .map_or([None; 3], |bounds| [Some(bounds.mean), bounds.low(), bounds.high()])
+            .map(Cell::maybe)
     }
 }
 
@@ -46,8 +48,8 @@ impl fmt::Display for Reading {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = &metrics::metric(self.metric).name;
         match (self.bounds, self.value) {
-            (Some(own), _) => {
-                write!(f, "{name} = {}", registry::at(self.metric).format_interval(own.mean, own.ends))
+            (Some(bounds), _) => {
+                write!(f, "{name} = {}", registry::at(self.metric).format_interval(bounds.mean, bounds.ends))
             }
             (None, value) => {
                 write!(

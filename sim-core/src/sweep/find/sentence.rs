@@ -11,10 +11,11 @@ use crate::observe::saturation::RollupBottleneck;
 
 /// The conditions of a question in words.
 fn conditions(question: &Question) -> String {
-    let condition = |own: &super::condition::Condition| {
-        let (metric, side) = (registry::at(own.metric), if own.is_most { "most" } else { "least" });
+    let condition = |condition: &super::condition::Condition| {
+        let (metric, side) =
+            (registry::at(condition.metric), if condition.is_most { "most" } else { "least" });
         // As it was typed, because a rounded bound would be another question.
-        let bound = own.text.rsplit(['=', '<', '>', '≤', '≥']).next().unwrap_or_default().trim();
+        let bound = condition.text.rsplit(['=', '<', '>', '≤', '≥']).next().unwrap_or_default().trim();
         format!("the {} is at {side} {bound}", metric.label)
     };
     question.until.iter().map(condition).collect::<Vec<_>>().join(" and ")
@@ -23,17 +24,19 @@ fn conditions(question: &Question) -> String {
 /// The limit with its interval and its bottleneck, or the lowest and the highest of several limits.
 pub fn of_limits(question: &Question, answers: &[Answer]) -> String {
     let subject = format!("{} with which {}", question.path, conditions(question));
-    let found: Vec<(&Answer, &Limit)> =
-        answers.iter().filter_map(|own| Some((own, own.limit.as_ref().ok()?))).collect();
-    let Some((_, limit)) = found.first() else {
-        let why = answers.first().and_then(|own| own.limit.as_ref().err()).filter(|_| answers.len() == 1);
+    let limits: Vec<(&Answer, &Limit)> =
+        answers.iter().filter_map(|answer| Some((answer, answer.limit.as_ref().ok()?))).collect();
+    let Some((_, limit)) = limits.first() else {
+        let why =
+            answers.first().and_then(|answer| answer.limit.as_ref().err()).filter(|_| answers.len() == 1);
         let why = why.map_or_else(String::new, |open| format!(": {}", open_in_words(question, open)));
         let clause = format!("the search found no limit of {subject}{}", why.trim_end_matches('.'));
         return with_caveats(&clause, answers.iter().flat_map(|answer| &answer.notes));
     };
     let (end, bottleneck) = (if limit.is_greatest { "highest" } else { "lowest" }, limit.bottleneck_name());
     let result = if answers.len() > 1 {
-        let values = found.iter().map(|(own, limit)| (limit.ends().0, &own.cell, in_words(question, limit)));
+        let values =
+            limits.iter().map(|(answer, limit)| (limit.ends().0, &answer.cell, in_words(question, limit)));
         among(question, values.collect()) + &without_limit(answers)
     } else if limit.of_rollups == Some(RollupBottleneck::Nothing) {
         "is 1".to_owned()
@@ -42,14 +45,17 @@ pub fn of_limits(question: &Question, answers: &[Answer]) -> String {
     } else {
         format!("is {}, and the bottleneck there is {bottleneck}", in_words(question, limit))
     };
-    let scaled = scaled(question, found.iter().map(|(own, _)| &own.cell));
-    with_caveats(&format!("the {end} {subject} {result}{scaled}"), answers.iter().flat_map(|own| &own.notes))
+    let scaled = scaled(question, limits.iter().map(|(answer, _)| &answer.cell));
+    with_caveats(
+        &format!("the {end} {subject} {result}{scaled}"),
+        answers.iter().flat_map(|answer| &answer.notes),
+    )
 }
 
 /// A clause on the searches that found no limit. Those in which the conditions always hold are the best ones, not the worst.
 fn without_limit(answers: &[Answer]) -> String {
-    let open = || answers.iter().filter_map(|own| own.limit.as_ref().err());
-    let always = open().filter(|own| matches!(own, Open::Everywhere(_))).count();
+    let open = || answers.iter().filter_map(|answer| answer.limit.as_ref().err());
+    let always = open().filter(|reason| matches!(reason, Open::Everywhere(_))).count();
     let holding = match always {
         0 => String::new(),
         _ => format!(
@@ -79,17 +85,19 @@ fn with_caveats<'a>(clause: &str, notes: impl Iterator<Item = &'a String>) -> St
 
 /// The best value, or the lowest and the highest of several.
 pub fn of_optima(question: &Question, optima: &[Optimum]) -> String {
-    let best = |own: &Optimum| own.winner().map(|best| best.value as f64);
-    let values: Vec<_> =
-        optima.iter().filter_map(|own| Some((best(own)?, &own.cell, question.written(best(own)?)))).collect();
+    let best = |optimum: &Optimum| optimum.winner().map(|best| best.value as f64);
+    let values: Vec<_> = optima
+        .iter()
+        .filter_map(|optimum| Some((best(optimum)?, &optimum.cell, question.written(best(optimum)?))))
+        .collect();
     let Some(goal) = question.goal else { return "The search had no metric to optimise.".to_owned() };
     let (metric, verb) = (registry::at(goal.metric), if goal.is_minimum { "minimises" } else { "maximises" });
     let under = if question.until.is_empty() { "" } else { " while " };
     let subject =
         format!("{} that {verb} the {}{under}{}", question.path, metric.label, conditions(question));
     let alone = |only: &Optimum| {
-        let (value, own) = (only.best_value(question)?, only.winner()?.goal.bounds?);
-        Some(format!("is {value}, which gives {}", metric.format_interval(own.mean, own.ends)))
+        let (value, bounds) = (only.best_value(question)?, only.winner()?.goal.bounds?);
+        Some(format!("is {value}, which gives {}", metric.format_interval(bounds.mean, bounds.ends)))
     };
     let result = match optima {
         _ if values.is_empty() => return format!("The search found no {subject}."),
@@ -99,16 +107,17 @@ pub fn of_optima(question: &Question, optima: &[Optimum]) -> String {
             among(question, values) + &open
         }
     };
-    let scaled = scaled(question, optima.iter().map(|own| &own.cell));
-    with_caveats(&format!("the {subject} {result}{scaled}"), optima.iter().flat_map(|own| &own.notes))
+    let scaled = scaled(question, optima.iter().map(|optimum| &optimum.cell));
+    with_caveats(&format!("the {subject} {result}{scaled}"), optima.iter().flat_map(|optimum| &optimum.notes))
 }
 
 /// The range of the values that searches found, each given with its cell and in words.
 fn among(question: &Question, values: Vec<(f64, &Cell, String)>) -> String {
     let low = values.iter().min_by(|a, b| a.0.total_cmp(&b.0));
     let high = values.iter().rev().max_by(|a, b| a.0.total_cmp(&b.0));
-    let [low, high] = [low, high].map(|own| {
-        own.map_or_else(String::new, |(_, cell, words)| format!("{words} for \"{}\"", question.place(cell)))
+    let [low, high] = [low, high].map(|extreme| {
+        extreme
+            .map_or_else(String::new, |(_, cell, words)| format!("{words} for \"{}\"", question.place(cell)))
     });
     match values.len() {
         1 => format!("is {low}"),

@@ -65,8 +65,8 @@ impl Answer {
 }
 
 impl Length {
-    pub fn of(plan: &Model) -> Self {
-        Self { warm_up: plan.run.warm_up, blocks: plan.run.blocks }
+    pub fn of(model: &Model) -> Self {
+        Self { warm_up: model.run.warm_up, blocks: model.run.blocks }
     }
 
     fn slots(self) -> u64 {
@@ -99,11 +99,11 @@ impl Length {
 }
 
 /// Whether longer runs would still answer the same question. Interventions have their times, and counts grow with the run.
-pub(super) fn can_be_lengthened(question: &Question, plan: &Model, doubt: Doubt) -> bool {
+pub(super) fn can_be_lengthened(question: &Question, model: &Model, doubt: Doubt) -> bool {
     let is_count = |metric: usize| registry::at(metric).unit == Unit::Number;
     !question.path.starts_with("run.")
-        && !plan.has_burst()
-        && plan.interventions.iter().all(|made| made.at_ns == 0)
+        && !model.has_burst()
+        && model.interventions.iter().all(|made| made.at_ns == 0)
         && (doubt != Doubt::OneBlock || !question.deciding().any(is_count))
 }
 
@@ -123,8 +123,8 @@ fn is_decided_by_one_block(condition: &Condition, runs: &Runset, blocks: u32) ->
 /// Whether the seeds of some runs differ, and leave open on which side of a condition's bound its metric is.
 pub(super) fn may_fail(condition: &Condition, runs: &Runset) -> bool {
     let metric = registry::at(condition.metric);
-    let seeds =
-        Observation::of_runs(metric, runs).filter(|all| all.iter().any(|own| own.value != all[0].value));
+    let seeds = Observation::of_runs(metric, runs)
+        .filter(|all| all.iter().any(|observation| observation.value != all[0].value));
     let ends =
         seeds.and_then(|seeds| Bounds::of(metric, &seeds, &mut Intervals::new(super::CONFIDENCE))?.ends);
     ends.is_some_and(|ends| !ends.iter().all(|end| condition.holds(Some(*end))))
@@ -160,7 +160,7 @@ impl Search<'_> {
     fn drifts(&self, cell: &Cell, value: u64) -> bool {
         (0..self.question.replications)
             .filter_map(|replication| self.question.plan(cell, value, None, replication).ok())
-            .filter_map(|plan| warnings::stored(self.runner.store(), "", &plan, None))
+            .filter_map(|model| warnings::stored(self.runner.store(), "", &model, None))
             .any(|(_, warnings)| warnings.iter().any(|warning| warning.kind == RunWarningKind::Drift))
     }
 }
@@ -173,9 +173,10 @@ mod tests {
     #[test]
     fn runs_grow_within_their_budget_and_their_note_gives_their_length() {
         let first = Length { warm_up: 1, blocks: 6 };
-        let lengths = |doubt| std::iter::successors(Some(first), move |own| own.lengthened(doubt, first, 4));
-        assert_eq!(lengths(Doubt::Drift).map(|own| own.warm_up).collect::<Vec<_>>(), [1, 8, 22]);
-        assert_eq!(lengths(Doubt::OneBlock).map(|own| own.blocks).collect::<Vec<_>>(), [6, 18, 27]);
+        let lengths =
+            |doubt| std::iter::successors(Some(first), move |length| length.lengthened(doubt, first, 4));
+        assert_eq!(lengths(Doubt::Drift).map(|length| length.warm_up).collect::<Vec<_>>(), [1, 8, 22]);
+        assert_eq!(lengths(Doubt::OneBlock).map(|length| length.blocks).collect::<Vec<_>>(), [6, 18, 27]);
         assert_eq!(first.lengthened(Doubt::Drift, first, 1), None);
         assert_eq!(Length::in_notes(&[Doubt::Drift.note(first), first.note(Doubt::Drift)]), Some(first));
     }

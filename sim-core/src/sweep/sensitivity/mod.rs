@@ -1,7 +1,7 @@
 //! Sensitivity and uncertainty analysis of a scenario's metric.
 //!
 //! ```text
-//! scenario --variations--> plans --runs, seeds shared--> differences from the base --figures--> page
+//! scenario --variations--> models --runs, seeds shared--> differences from the base --figures--> page
 //! ```
 //!
 //! **Captures** the effect on a metric of a 10 % change in each controllable parameter, alone and, for physical ones, in pairs;
@@ -91,9 +91,10 @@ impl Question {
         let mut template = inputs::load_template(scenario, Sources::default())?;
         template.change_from_outside(&asked.changes)?;
         let (base, warnings) = template.resolve("base", &[])?;
-        let warnings = warnings.iter().filter(|own| !is_note(own)).map(RunWarning::of_scenario).collect();
-        let own = template.answer()?;
-        let metric = match asked.metric.as_deref().or(own) {
+        let warnings =
+            warnings.iter().filter(|warning| !is_note(warning)).map(RunWarning::of_scenario).collect();
+        let default_metric = template.answer()?;
+        let metric = match asked.metric.as_deref().or(default_metric) {
             Some(name) => match metrics::named_among(name, &template.metrics()?) {
                 Ok(metric) => metric,
                 Err(problem) => return refuse(format!("--metric {name}"), problem),
@@ -112,21 +113,27 @@ impl Question {
 
     /// The warnings of the scenario and of its runs in a folder, the most serious first. Variations add only serious ones.
     pub fn warnings(&self, store: &Store) -> Vec<RunWarning> {
-        let of = |name: &str, plan: &Model| -> Vec<Warned> {
-            self.seeded(plan).iter().filter_map(|plan| warnings::stored(store, name, plan, None)).collect()
+        let stored_warnings = |name: &str, model: &Model| -> Vec<Warned> {
+            self.seeded(model).iter().filter_map(|model| warnings::stored(store, name, model, None)).collect()
         };
-        let mut all = [self.warnings.clone(), of_runs(&of("base", &self.base))].concat();
-        let varied: Vec<Warned> = self.variations.iter().flat_map(|own| of(&own.name, &own.plan)).collect();
+        let mut all = [self.warnings.clone(), of_runs(&stored_warnings("base", &self.base))].concat();
+        let varied: Vec<Warned> = self
+            .variations
+            .iter()
+            .flat_map(|variation| stored_warnings(&variation.name, &variation.plan))
+            .collect();
         let mut further = of_runs(&varied);
-        further.retain(|own| own.kind.is_serious() && all.iter().all(|known| known.kind != own.kind));
+        further.retain(|warning| {
+            warning.kind.is_serious() && all.iter().all(|known| known.kind != warning.kind)
+        });
         all.extend(further);
         all.cold_sort_by_key(|warning| warning.kind);
         all
     }
 
-    fn seeded(&self, plan: &Model) -> Vec<Model> {
+    fn seeded(&self, model: &Model) -> Vec<Model> {
         let seeds = (0..self.replications).map(|n| replication_seed(self.seed, 0, n));
-        seeds.map(|seed| Model { name: "base".to_owned(), seed, ..plan.clone() }).collect()
+        seeds.map(|seed| Model { name: "base".to_owned(), seed, ..model.clone() }).collect()
     }
 }
 
@@ -200,9 +207,10 @@ impl Sensitivity {
             .doubts(question)
             .filter_map(|(variation, effect)| Some((variation.subject, effect.change?.mean)))
             .collect();
-        for own in moved.chunk_by(|a, b| a.0 == b.0) {
-            let ends =
-                own.iter().fold([0.0_f64; 2], |[low, high], (_, mean)| [low.min(*mean), high.max(*mean)]);
+        for of_subject in moved.chunk_by(|a, b| a.0 == b.0) {
+            let ends = of_subject
+                .iter()
+                .fold([0.0_f64; 2], |[low, high], (_, mean)| [low.min(*mean), high.max(*mean)]);
             for (sum, end) in squares.iter_mut().zip(ends) {
                 *sum += end * end;
             }
@@ -242,8 +250,8 @@ pub fn answer(
     progress: &Progress,
     clock_s: &(dyn Fn() -> f64 + Sync),
 ) -> Result<Sensitivity, FindError> {
-    let found = answer_with(question, store, &RunOptions::new(jobs, clock_s), progress)?;
-    Ok(found.expect("all runs were asked for"))
+    let sensitivity = answer_with(question, store, &RunOptions::new(jobs, clock_s), progress)?;
+    Ok(sensitivity.expect("all runs were asked for"))
 }
 
 /// As [`answer`]. A shard other than [`Shard::ALL`] only performs its share of the runs, and returns `None`.
@@ -259,34 +267,34 @@ pub fn answer_with(
     let pairs = variations::pairs(&question.base);
     let varied = question.variations.iter().map(|variation| &variation.plan);
     let probes = bottleneck::first_probes(&question.base);
-    let plans =
-        [&question.base].into_iter().chain(varied).chain(pairs.iter().map(|(_, plan)| plan)).chain(&probes);
-    let seeded = |plan: &Model| question.seeded(plan);
-    let all = plans.flat_map(seeded);
+    let models =
+        [&question.base].into_iter().chain(varied).chain(pairs.iter().map(|(_, model)| model)).chain(&probes);
+    let seeded = |model: &Model| question.seeded(model);
+    let all = models.flat_map(seeded);
     let chosen: Vec<Model> =
-        all.enumerate().filter(|(at, _)| options.shard.holds(*at)).map(|(_, plan)| plan).collect();
+        all.enumerate().filter(|(at, _)| options.shard.holds(*at)).map(|(_, model)| model).collect();
     progress.wanted.store(chosen.len(), Ordering::Relaxed);
     progress.call(store, options, "sensitivity", &question.comment).run(|runner| {
         let numbers = measure(runner, chosen, &[question.metric])?;
         if options.shard != Shard::ALL {
             return Ok(None);
         }
-        let mut found = evaluate(question, &pairs, &numbers)?;
+        let mut sensitivity = evaluate(question, &pairs, &numbers)?;
         let (metric, seeds) = (registry::at(question.metric), question.replications as usize);
         let first_probes = numbers[numbers.len() - probes.len() * seeds..].chunks(seeds);
         let made: Vec<_> = probes.iter().zip(first_probes).collect();
-        let run = |plan: &Model| match made.iter().find(|(probe, _)| *probe == plan) {
+        let run = |model: &Model| match made.iter().find(|(probe, _)| *probe == model) {
             Some((_, runs)) => Ok(runs.to_vec()),
             None => {
                 progress.wanted.fetch_add(seeds, Ordering::Relaxed);
-                measure(runner, seeded(plan), &[question.metric])
+                measure(runner, seeded(model), &[question.metric])
             }
         };
         let base = &numbers[..seeds];
         let probes =
-            bottleneck::probe(&question.base, metric, base, |plans| plans.iter().map(run).collect())?;
-        found.bottleneck = Bottleneck::measured(metric, base, &probes);
-        Ok(Some(found))
+            bottleneck::probe(&question.base, metric, base, |models| models.iter().map(run).collect())?;
+        sensitivity.bottleneck = Bottleneck::measured(metric, base, &probes);
+        Ok(Some(sensitivity))
     })
 }
 
@@ -301,7 +309,7 @@ fn evaluate(
     let values = |at: usize| -> Option<Vec<f64>> {
         numbers[at].iter().map(|run| run[question.metric].number()).collect()
     };
-    let Some(own) = values(0) else {
+    let Some(base_values) = values(0) else {
         let name = metrics::metric(question.metric).name.clone();
         return Err(match missing(numbers[0], question.metric) {
             Some(reason @ (Missing::Censored | Missing::Failed)) => FindError::Missing(name, reason),
@@ -343,12 +351,12 @@ fn evaluate(
         let (Some(both), Some(a), Some(b)) = (values(at), lever(levers[0]), lever(levers[1])) else {
             continue;
         };
-        // (both - own) - (a - own) - (b - own).
+        // (both - base) - (a - base) - (b - base).
         let beyond: Vec<f64> = both
             .iter()
-            .zip(&own)
+            .zip(&base_values)
             .zip(a.iter().zip(&b))
-            .map(|((both, own), (a, b))| both + own - a - b)
+            .map(|((both, base), (a, b))| both + base - a - b)
             .collect();
         if let (Some(change), Some(beyond)) = (difference(at), Intervals::new(CONFIDENCE).of(&beyond)) {
             together.push(Pair { levers: *levers, change, beyond });

@@ -1,4 +1,4 @@
-//! What was found in words, and as a page with its pictures and numbers.
+//! The results as text, and as a page with figures and tables.
 
 use super::variations::{Kind, Variation};
 use super::{Asked, Effect, Pair, Question, Sensitivity, is_clear};
@@ -33,7 +33,7 @@ impl Question {
     }
 }
 
-/// An amount of the metric, without its sign: in points where it is a share, else as a part of the base where that is something.
+/// An unsigned amount of the metric: in points for a share, otherwise relative to the base unless that is zero.
 fn amount(question: &Question, base: f64, value: f64) -> String {
     let (value, part) = (value.abs(), (value / base).abs());
     let metric = registry::at(question.metric);
@@ -46,7 +46,7 @@ fn amount(question: &Question, base: f64, value: f64) -> String {
     }
 }
 
-/// The same with its sign; 0 where it rounds to that.
+/// As `amount`, with its sign; 0 if it rounds to zero.
 fn signed(question: &Question, base: f64, value: f64) -> String {
     let written = amount(question, base, value);
     if written == amount(question, base, 0.0) {
@@ -69,13 +69,13 @@ fn difference(question: &Question, base: f64, interval: &Interval) -> String {
     format!("{mean} ({low} to {high}){chance}")
 }
 
-/// All that was found, line by line.
-pub fn lines(question: &Question, found: &Sensitivity) -> Vec<String> {
-    let base = found.base.mean;
+/// All results, line by line.
+pub fn lines(question: &Question, sensitivity: &Sensitivity) -> Vec<String> {
+    let base = sensitivity.base.mean;
     let written = |value: f64| metrics::written(question.metric, value);
     let mut lines = vec![
         format!("{}: {}", question.subject(), written(base)),
-        format!("{} {}", found.bottleneck.verdict(), found.bottleneck.evidence()),
+        format!("{} {}", sensitivity.bottleneck.verdict(), sensitivity.bottleneck.evidence()),
         "Sensitivity to parameters:".to_owned(),
     ];
     let line = |effect: &Effect| {
@@ -83,29 +83,30 @@ pub fn lines(question: &Question, found: &Sensitivity) -> Vec<String> {
             Some(change) => difference(question, base, change),
             None => without_value(effect).to_owned(),
         };
-        let other = effect.binds.filter(|binds| Some(*binds) != found.binds);
+        let other = effect.binds.filter(|binds| Some(*binds) != sensitivity.binds);
         let other = other.map_or_else(String::new, |binds| {
             format!("; the largest part of the delay becomes {}", binds.name())
         });
         format!("  {}: {told}{other}", question.of(effect).name)
     };
-    let of = |kind: Kind| found.effects.iter().filter(move |effect| question.of(effect).kind == kind);
-    lines.extend(sorted(of(Kind::Lever)).into_iter().map(line));
-    for pair in found.pairs.iter().filter(|pair| pair.matters()) {
+    let effects_of =
+        |kind: Kind| sensitivity.effects.iter().filter(move |effect| question.of(effect).kind == kind);
+    lines.extend(sorted(effects_of(Kind::Lever)).into_iter().map(line));
+    for pair in sensitivity.pairs.iter().filter(|pair| pair.matters()) {
         lines.push(format!("  {}", in_words(question, base, pair)));
     }
     lines.push("Uncertainty:".to_owned());
-    let bounds = base_bounds(question, found);
+    let bounds = base_bounds(question, sensitivity);
     match (bounds.asymmetric_ends(), bounds.reach()) {
         (Some([low, high]), _) => lines.push(format!("  other seeds: {} to {}", written(low), written(high))),
         (None, half) => {
             lines.extend(half.map(|half| format!("  other seeds: ± {}", amount(question, base, half))))
         }
     }
-    lines.extend(of(Kind::Doubt).map(line));
+    lines.extend(effects_of(Kind::Doubt).map(line));
     lines.extend(question.untried.iter().map(|(name, why)| format!("  {name}: not tried, because {why}")));
-    let (low, high) = found.range(question);
-    let never = match of(Kind::Doubt).filter_map(|effect| effect.missing).max() {
+    let (low, high) = sensitivity.range(question);
+    let never = match effects_of(Kind::Doubt).filter_map(|effect| effect.missing).max() {
         Some(crate::observe::metrics::Missing::Failed) => ", or never",
         Some(_) => ", or not measured because the run ended first",
         None => "",
@@ -115,8 +116,9 @@ pub fn lines(question: &Question, found: &Sensitivity) -> Vec<String> {
         written(low),
         written(high)
     ));
-    lines
-        .extend((!metrics::describes_rollups(question.metric)).then(|| bottleneck_in_words(question, found)));
+    lines.extend(
+        (!metrics::describes_rollups(question.metric)).then(|| bottleneck_in_words(question, sensitivity)),
+    );
     lines
 }
 
@@ -125,8 +127,8 @@ fn change_bounds(question: &Question, base: f64, change: &Interval) -> Bounds {
     Bounds::from(*change).within(range(registry::at(question.metric)).map(|end| end - base))
 }
 
-fn base_bounds(question: &Question, found: &Sensitivity) -> Bounds {
-    Bounds::from(found.base).within(range(registry::at(question.metric)))
+fn base_bounds(question: &Question, sensitivity: &Sensitivity) -> Bounds {
+    Bounds::from(sensitivity.base).within(range(registry::at(question.metric)))
 }
 
 /// Why a variation has no difference.
@@ -134,14 +136,15 @@ fn without_value(effect: &Effect) -> &'static str {
     effect.missing.map_or("", |reason| crate::sweep::find::missing_in_words(reason).trim_start_matches("is "))
 }
 
-/// What binds, and what else could.
-fn bottleneck_in_words(question: &Question, found: &Sensitivity) -> String {
-    let Some(binds) = found.binds else {
+/// The bottleneck and its possible alternatives, in words.
+fn bottleneck_in_words(question: &Question, sensitivity: &Sensitivity) -> String {
+    let Some(binds) = sensitivity.binds else {
         return "No resource is clearly the largest part of the delay.".to_owned();
     };
-    let seeds = found.close.map(|close| format!("{} (other seeds)", close.name()));
-    let doubts =
-        found.flips(question).map(|(variation, binds)| format!("{} ({})", binds.name(), variation.name));
+    let seeds = sensitivity.close.map(|close| format!("{} (other seeds)", close.name()));
+    let doubts = sensitivity
+        .flips(question)
+        .map(|(variation, binds)| format!("{} ({})", binds.name(), variation.name));
     let others: Vec<String> = seeds.into_iter().chain(doubts).collect();
     if others.is_empty() {
         return format!("{} is the largest part of the delay in all of these cases.", capital(binds.name()));
@@ -156,7 +159,7 @@ fn in_words(question: &Question, base: f64, pair: &Pair) -> String {
     format!("{a} and {b} together: {both}; the separate effects add up to {alone}")
 }
 
-/// The largest first; what was never reached last.
+/// The largest first; unreached values last.
 fn sorted<'a>(effects: impl Iterator<Item = &'a Effect>) -> Vec<&'a Effect> {
     let size = |effect: &Effect| effect.change.map_or(-1.0, |change| change.mean.abs());
     let mut sorted: Vec<&Effect> = effects.collect();
@@ -164,9 +167,9 @@ fn sorted<'a>(effects: impl Iterator<Item = &'a Effect>) -> Vec<&'a Effect> {
     sorted
 }
 
-/// What variations of a kind do, a row each, around the base.
-fn tornado(question: &Question, found: &Sensitivity, kind: Kind) -> Figure {
-    let of_kind = found.effects.iter().filter(|effect| question.of(effect).kind == kind);
+/// The effects of one kind of variation, a row each, around the base.
+fn tornado(question: &Question, sensitivity: &Sensitivity, kind: Kind) -> Figure {
+    let of_kind = sensitivity.effects.iter().filter(|effect| question.of(effect).kind == kind);
     let rows = if kind == Kind::Lever { sorted(of_kind) } else { of_kind.collect() };
     let (name, title, see) = match kind {
         Kind::Lever => (
@@ -188,7 +191,7 @@ fn tornado(question: &Question, found: &Sensitivity, kind: Kind) -> Figure {
         LegendItem::new("clear", clear, Swatch::Dot),
         LegendItem::new("not significant", grey, Swatch::Dot),
     ]);
-    let bounds = |change: &Interval| change_bounds(question, found.base.mean, change);
+    let bounds = |change: &Interval| change_bounds(question, sensitivity.base.mean, change);
     let ends = |change: &Interval| bounds(change).ends.unwrap_or([change.mean; 2]);
     let all = rows.iter().filter_map(|effect| effect.change.as_ref()).flat_map(ends);
     let labels: Vec<String> = rows.iter().map(|effect| question.of(effect).name.clone()).collect();
@@ -213,14 +216,14 @@ fn tornado(question: &Question, found: &Sensitivity, kind: Kind) -> Figure {
     let bottleneck = |binds: Option<crate::observe::record::Resource>| {
         binds.map_or(Cell::Empty, |binds| Cell::Text(binds.name().to_owned()))
     };
-    let base = base_bounds(question, found);
+    let base = base_bounds(question, sensitivity);
     table.push(vec![
         Cell::Text("none: the base's own value".to_owned()),
         Cell::Num(base.mean),
         Cell::maybe(base.low()),
         Cell::maybe(base.high()),
         Cell::Num(1.0),
-        bottleneck(found.binds),
+        bottleneck(sensitivity.binds),
         Cell::Empty,
     ]);
     for (n, effect) in rows.iter().enumerate() {
@@ -257,14 +260,14 @@ pub fn write(
     store: &Store,
     question: &Question,
     asked: &Asked,
-    found: &Sensitivity,
+    sensitivity: &Sensitivity,
     command: &str,
     plain: bool,
 ) -> Result<PathBuf, FindError> {
     let told = format!("{asked:?} {}", encode::json(&question.base).unwrap_or_default());
     let metric = &metrics::metric(question.metric).name;
     let dir = store.dir.join("answers").join(format!("sensitivity-{metric}-{}", &hash(told.as_bytes())[..8]));
-    let figures = [Kind::Lever, Kind::Doubt].map(|kind| tornado(question, found, kind));
+    let figures = [Kind::Lever, Kind::Doubt].map(|kind| tornado(question, sensitivity, kind));
     let title = format!("Sensitivity and uncertainty of {}", question.subject());
     let asked_for = question.comment.iter().find(|line| line.starts_with("Question:"));
     let detail = format!(
@@ -276,7 +279,7 @@ pub fn write(
     let body = html! {
         (introduction(&title, detail.trim(), question.seed, command))
         (warnings::markup(&warnings))
-        pre { (lines(question, found).join("\n")) }
+        pre { (lines(question, sensitivity).join("\n")) }
         (sections(&figures, question.replications, question.seed))
     };
     write_answer(&dir, &question.input_files, |dir| {

@@ -1,4 +1,4 @@
-//! What is varied: what people could change about a chain, and what the model does not know for certain.
+//! The variations: a chain's design parameters, and the model's uncertain parameters.
 
 use crate::execution::params::Algorithm;
 use crate::execution::params::ExecutionPlan;
@@ -21,53 +21,53 @@ pub enum Kind {
 pub struct Variation {
     /// What is changed: `execution speed +10 %`.
     pub name: String,
-    /// Why.
+    /// Why it is varied.
     pub kind: Kind,
     /// Variations of one subject are not added up: `execution`.
     pub subject: &'static str,
-    /// Why this far; empty for levers.
+    /// The reason for this range; empty for levers.
     pub source: &'static str,
-    /// The changed run.
+    /// The changed model.
     pub plan: Model,
 }
 
-/// Changes a plan and says how; `None` where there is nothing to change.
+/// Changes a model and describes the change; `None` if there is nothing to change.
 type Change = fn(&mut Model) -> Option<String>;
 
 /// The first four are the physical ones; they are tried in pairs as well.
 pub const LEVERS: [(&str, Change); 8] = [
-    ("execution", |plan| {
-        speed(plan, 11, 10).then(|| frontier::follow(plan))?;
+    ("execution", |model| {
+        speed(model, 11, 10).then(|| frontier::follow(model))?;
         Some("execution speed +10 %".to_owned())
     }),
-    ("bandwidth", |plan| {
-        plan.network.bandwidth_scale_ppm = plan.network.bandwidth_scale_ppm * 11 / 10;
-        frontier::follow(plan);
+    ("bandwidth", |model| {
+        model.network.bandwidth_scale_ppm = model.network.bandwidth_scale_ppm * 11 / 10;
+        frontier::follow(model);
         Some("bandwidth +10 %".to_owned())
     }),
-    ("latency", |plan| {
-        plan.network.latency_scale_ppm = plan.network.latency_scale_ppm * 9 / 10;
+    ("latency", |model| {
+        model.network.latency_scale_ppm = model.network.latency_scale_ppm * 9 / 10;
         Some("latency -10 %".to_owned())
     }),
-    ("windows", |plan| {
-        let window = &mut plan.network.connections.window_bytes;
+    ("windows", |model| {
+        let window = &mut model.network.connections.window_bytes;
         *window = *window * 11 / 10;
         (*window > 0).then(|| "connection windows +10 %".to_owned())
     }),
     ("cores", more_cores),
-    ("neighbours", |plan| {
-        let GossipPlan::Gossipsub(gossip) = &mut plan.network.gossip else { return None };
+    ("neighbours", |model| {
+        let GossipPlan::Gossipsub(gossip) = &mut model.network.gossip else { return None };
         let fewer = gossip.mesh.checked_sub(1).filter(|mesh| *mesh > 1)?;
         let name = format!("{fewer} neighbours in the mesh instead of {}", gossip.mesh);
         (gossip.mesh, gossip.mesh_low) = (fewer, gossip.mesh_low.min(fewer));
         Some(name)
     }),
     ("slot", shorter_slots),
-    ("gas limit", |plan| {
-        if !plan.chains.iter().any(|chain| chain.consensus.executes()) {
+    ("gas limit", |model| {
+        if !model.chains.iter().any(|chain| chain.consensus.executes()) {
             return None;
         }
-        plan.chains.iter_mut().for_each(|chain| chain.gas_limit = chain.gas_limit * 9 / 10);
+        model.chains.iter_mut().for_each(|chain| chain.gas_limit = chain.gas_limit * 9 / 10);
         Some("gas limit -10 %".to_owned())
     }),
 ];
@@ -84,29 +84,29 @@ const SIZES: &str = "the real network may be larger or smaller than the simulate
 const HOSTS: &str = "hosts are fitted to Ethereum's nodes or assumed, and its clients' execution has a p90 of up to 2.7 times the median";
 
 const DOUBTS: [(&str, &str, Change); 7] = [
-    ("execution", PRICES, |plan| speed(plan, 100, 135).then(|| "execution cost +35 %".to_owned())),
-    ("execution", PRICES, |plan| speed(plan, 100, 65).then(|| "execution cost -35 %".to_owned())),
-    ("lines", LINES, |plan| slow_lines(plan, 5, 3).then(|| "slow links 1.67x faster".to_owned())),
-    ("lines", LINES, |plan| slow_lines(plan, 3, 5).then(|| "slow links 1.67x slower".to_owned())),
-    ("transport", STACKS, |plan| {
-        let stack = { Some(std::mem::replace(&mut plan.network.transport.as_mut()?.stack, Stack::Tcp)) }?;
+    ("execution", PRICES, |model| speed(model, 100, 135).then(|| "execution cost +35 %".to_owned())),
+    ("execution", PRICES, |model| speed(model, 100, 65).then(|| "execution cost -35 %".to_owned())),
+    ("lines", LINES, |model| scale_slow_links(model, 5, 3).then(|| "slow links 1.67x faster".to_owned())),
+    ("lines", LINES, |model| scale_slow_links(model, 3, 5).then(|| "slow links 1.67x slower".to_owned())),
+    ("transport", STACKS, |model| {
+        let stack = { Some(std::mem::replace(&mut model.network.transport.as_mut()?.stack, Stack::Tcp)) }?;
         (stack != Stack::Tcp).then(|| "TCP instead of QUIC".to_owned())
     }),
-    ("hosts", HOSTS, |plan| hosts(plan, |own| own.improve(2)).then(|| "host delays halved".to_owned())),
-    ("hosts", HOSTS, |plan| {
-        let executes = plan.chains.iter().any(|chain| chain.consensus.executes());
-        (executes && hosts(plan, HostModel::widen_execution)).then(|| "execution with a p90 of 3".to_owned())
+    ("hosts", HOSTS, |model| hosts(model, |host| host.improve(2)).then(|| "host delays halved".to_owned())),
+    ("hosts", HOSTS, |model| {
+        let executes = model.chains.iter().any(|chain| chain.consensus.executes());
+        (executes && hosts(model, HostModel::widen_execution)).then(|| "execution with a p90 of 3".to_owned())
     }),
 ];
 
-/// Whether a change has changed the hosts. Ideal ones are taken to be meant, and stay.
-fn hosts(plan: &mut Model, change: fn(&mut HostModel)) -> bool {
+/// Applies a change to the hosts and returns whether they changed. Ideal hosts count as intended, and stay.
+fn hosts(model: &mut Model, change: fn(&mut HostModel)) -> bool {
     {
-        let before = plan.host.clone();
+        let before = model.host.clone();
         if !before.is_ideal() {
-            change(&mut plan.host);
+            change(&mut model.host);
         }
-        plan.host != before
+        model.host != before
     }
 }
 
@@ -124,22 +124,22 @@ pub struct Variations {
 }
 
 impl Variations {
-    /// All variations of a scenario whose plan is `base`.
+    /// All variations of a scenario whose model is `base`.
     pub fn of(template: &Template, base: &Model) -> Self {
         let vary = |kind, subject, source, change: Change| {
-            let mut plan = base.clone();
-            let name = change(&mut plan)?;
+            let mut model = base.clone();
+            let name = change(&mut model)?;
             if kind == Kind::Lever {
-                plan.continue_from(base);
+                model.continue_from(base);
             }
-            Some(Variation { name, kind, subject, source, plan })
+            Some(Variation { name, kind, subject, source, plan: model })
         };
         let levers = LEVERS.iter().filter_map(|(subject, change)| vary(Kind::Lever, subject, "", *change));
-        let mut found = Self { all: levers.collect(), untried: Vec::new() };
+        let mut variations = Self { all: levers.collect(), untried: Vec::new() };
         let count = u64::from(base.nodes.count);
-        // Pairs of neighbours want an even number.
+        // Pairing neighbours needs an even number.
         for count in [count * 2, if count < 4 { count / 2 } else { count / 4 * 2 }] {
-            found.try_out(
+            variations.try_out(
                 template,
                 "number of nodes",
                 SIZES,
@@ -149,15 +149,21 @@ impl Variations {
         }
         let doubts =
             DOUBTS.iter().filter_map(|(subject, source, change)| vary(Kind::Doubt, subject, source, *change));
-        found.all.extend(doubts);
+        variations.all.extend(doubts);
         for table in TABLES.into_iter().filter(|table| *table != base.network.latency.name).take(1) {
             let change = format!("network.latency={table:?}");
-            found.try_out(template, "latencies", OTHER_TABLE, format!("latencies of `{table}`"), &change);
+            variations.try_out(
+                template,
+                "latencies",
+                OTHER_TABLE,
+                format!("latencies of `{table}`"),
+                &change,
+            );
         }
-        found
+        variations
     }
 
-    /// A doubt that is a value of the scenario: it may refuse it.
+    /// Adds a variation of an uncertain scenario value, unless the scenario rejects it.
     fn try_out(
         &mut self,
         template: &Template,
@@ -168,7 +174,9 @@ impl Variations {
     ) {
         let mut template = template.clone();
         match template.set(&name, change).and_then(|()| template.resolve("base", &[])) {
-            Ok((plan, _)) => self.all.push(Variation { name, kind: Kind::Doubt, subject, source, plan }),
+            Ok((model, _)) => {
+                self.all.push(Variation { name, kind: Kind::Doubt, subject, source, plan: model })
+            }
             Err(error) => self.untried.push((name, error.details().problem.clone())),
         }
     }
@@ -177,48 +185,50 @@ impl Variations {
 /// Two of the first [`LEVERS`] at once, by their positions.
 pub fn pairs(base: &Model) -> Vec<([usize; 2], Model)> {
     let both = |[a, b]: [usize; 2]| {
-        let mut plan = base.clone();
-        (LEVERS[a].1)(&mut plan)?;
-        (LEVERS[b].1)(&mut plan)?;
-        plan.continue_from(base);
-        Some(([a, b], plan))
+        let mut model = base.clone();
+        (LEVERS[a].1)(&mut model)?;
+        (LEVERS[b].1)(&mut model)?;
+        model.continue_from(base);
+        Some(([a, b], model))
     };
     (0..PAIRED).flat_map(|a| (a + 1..PAIRED).map(move |b| [a, b])).filter_map(both).collect()
 }
 
-fn speed(plan: &mut Model, times: u64, over: u64) -> bool {
-    executions(plan).map(|own| own.speed_ppm = own.speed_ppm * times / over).count() > 0
+fn speed(model: &mut Model, times: u64, over: u64) -> bool {
+    executions(model).map(|execution| execution.speed_ppm = execution.speed_ppm * times / over).count() > 0
 }
 
-/// Those of the chains that execute blocks, and of the rollups.
-fn executions(plan: &mut Model) -> impl Iterator<Item = &mut ExecutionPlan> {
-    let chains = plan.chains.iter_mut().filter(|chain| chain.consensus.executes());
-    chains.map(|chain| &mut chain.execution).chain(plan.rollups.iter_mut().map(|fleet| &mut fleet.execution))
+/// The execution settings of the chains that execute blocks, and of the rollups.
+fn executions(model: &mut Model) -> impl Iterator<Item = &mut ExecutionPlan> {
+    let chains = model.chains.iter_mut().filter(|chain| chain.consensus.executes());
+    chains.map(|chain| &mut chain.execution).chain(model.rollups.iter_mut().map(|fleet| &mut fleet.execution))
 }
 
-fn more_cores(plan: &mut Model) -> Option<String> {
-    let nodes = plan.nodes.clone();
-    if executions(plan).all(|own| own.algorithm == Algorithm::Serial && !nodes.run_clients(&own.profile)) {
+fn more_cores(model: &mut Model) -> Option<String> {
+    let nodes = model.nodes.clone();
+    if executions(model)
+        .all(|execution| execution.algorithm == Algorithm::Serial && !nodes.run_clients(&execution.profile))
+    {
         return None;
     }
     let more = |cores: u32| cores + (cores / 10).max(1);
-    let shown = plan.chains[0].execution.cores.unwrap_or(plan.nodes.hardware.first()?.0.cores);
-    for cores in executions(plan).filter_map(|own| own.cores.as_mut()) {
+    let shown = model.chains[0].execution.cores.unwrap_or(model.nodes.hardware.first()?.0.cores);
+    for cores in executions(model).filter_map(|execution| execution.cores.as_mut()) {
         *cores = more(*cores);
     }
-    plan.nodes.hardware.iter_mut().for_each(|(class, _)| class.cores = more(class.cores));
+    model.nodes.hardware.iter_mut().for_each(|(class, _)| class.cores = more(class.cores));
     Some(format!("{} cores instead of {shown}", more(shown)))
 }
 
-fn shorter_slots(plan: &mut Model) -> Option<String> {
-    plan.chains.iter_mut().for_each(|chain| chain.scale_times(|ns| ns * 9 / 10));
+fn shorter_slots(model: &mut Model) -> Option<String> {
+    model.chains.iter_mut().for_each(|chain| chain.scale_times(|ns| ns * 9 / 10));
     Some("block time -10 %".to_owned())
 }
 
 /// Residential links: those below 100 Mbit/s up.
-fn slow_lines(plan: &mut Model, times: u64, over: u64) -> bool {
+fn scale_slow_links(model: &mut Model, times: u64, over: u64) -> bool {
     const SLOW_BPS: u64 = 100_000_000;
-    let slow = plan.nodes.hardware.iter_mut().filter(|(class, _)| class.up_bps < SLOW_BPS);
+    let slow = model.nodes.hardware.iter_mut().filter(|(class, _)| class.up_bps < SLOW_BPS);
     slow.map(|(class, _)| {
         (class.up_bps, class.down_bps) = (class.up_bps * times / over, class.down_bps * times / over);
     })
