@@ -1,4 +1,4 @@
-//! Two runs made anew beside each other: where they part first, and what became different.
+//! Reruns two sides in lockstep, and reports their first divergence and the differences in their results.
 
 use super::inputs::{self, Changed};
 use super::side::{Side, SideError};
@@ -9,10 +9,10 @@ use crate::simulation::lockstep::{Lockstep, Parting};
 use crate::simulation::{Resources, Simulation};
 use crate::sweep::metrics;
 
-/// Simulated time after which digests are compared, before the moment is closed in on, ns.
+/// Simulated time between comparisons of digests, before the divergence is narrowed down, ns.
 const STRIDE_NS: u64 = 1_000_000_000;
 
-/// What became of one side.
+/// The result of one side.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Outcome {
     /// What it is called.
@@ -21,11 +21,11 @@ pub struct Outcome {
     pub digest: String,
     /// Its digest when it was run before.
     pub recorded: Option<String>,
-    /// Its numbers, by position; [`crate::observe::metrics::of_runs`] lists their metrics.
+    /// Its metrics, by position; [`crate::observe::metrics::of_runs`] lists them.
     pub metrics: Vec<Option<f64>>,
 }
 
-/// A node at which two runs part.
+/// A node at which two runs diverge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FirstNode {
     /// Its number.
@@ -39,19 +39,19 @@ pub struct FirstNode {
 /// How two runs differ.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Difference {
-    /// Values of the plans that differ.
+    /// Values of the models that differ.
     pub inputs: Vec<Changed>,
-    /// When they part and which nodes differ then; `None` if they never do.
+    /// When they diverge and which nodes differ then; `None` if they never do.
     pub parting: Option<Parting>,
-    /// The lowest of those nodes; `None` where the runs have different numbers of nodes, or never part.
+    /// The lowest of those nodes; `None` if the runs have different numbers of nodes, or never diverge.
     pub first: Option<FirstNode>,
-    /// Events that both had handled alike before.
+    /// Events that both had handled identically before.
     pub events_before: u64,
     /// Both sides.
     pub outcomes: [Outcome; 2],
 }
 
-/// Runs both sides beside each other and tells how they differ.
+/// Runs both sides in lockstep and reports how they differ.
 ///
 /// # Errors
 /// [`SideError`]: one of them cannot be run.
@@ -83,9 +83,9 @@ pub fn difference(a: &Side, b: &Side) -> Result<Difference, SideError> {
         let node = *p.nodes.first()?;
         let simulation = &pair.runs()[0];
         // Followers come after the nodes.
-        let plan = simulation.model();
-        let (region, class) = Population::of(plan).site(node)?;
-        let (region, class) = (plan.network.latency.regions.get(region)?, plan.nodes.hardware.get(class)?);
+        let model = simulation.model();
+        let (region, class) = Population::of(model).site(node)?;
+        let (region, class) = (model.network.latency.regions.get(region)?, model.nodes.hardware.get(class)?);
         Some(FirstNode { node, region: region.name.clone(), class: class.0.name.clone() })
     });
     let mut runs = pair.into_runs();
@@ -117,7 +117,7 @@ fn outcome(side: &Side, mut run: Simulation) -> Result<Outcome, SideError> {
 }
 
 impl Difference {
-    /// Both did the same at every node, all the time.
+    /// Whether the runs were identical at every node, at all times.
     pub fn is_none(&self) -> bool {
         self.parting.is_none() && self.outcomes[0].digest == self.outcomes[1].digest
     }

@@ -1,7 +1,7 @@
 //! Compares two runs or two scenarios.
 //!
-//! * [`side`]: one side of a comparison: a plan and how it is run.
-//! * [`inputs`]: the values in which two plans differ.
+//! * [`side`]: one side of a comparison: a model and how it is run.
+//! * [`inputs`]: the values in which two models differ.
 //! * [`difference`](mod@difference): runs both in lockstep, and reports changed inputs, changed outputs and the first divergence.
 //! * [`replications`]: repeats both with common random numbers, and reports differences with confidence intervals.
 //! * [`page`]: the results as one self-contained page with plots.

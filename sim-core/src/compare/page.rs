@@ -31,7 +31,7 @@ use std::path::{Path, PathBuf};
 const FORMAT: &str = "lightcone-compare/1";
 /// The name under which the checksums of the page and its files are stored.
 const REPORT: &str = "report";
-/// Changed inputs that are listed.
+/// The maximum number of changed inputs that are listed.
 const LISTED: usize = 200;
 /// Metrics of which the relative difference is drawn.
 const DRAWN: [&str; 19] = [
@@ -70,7 +70,7 @@ struct Manifest<'a> {
     plans: [&'a crate::scenario::model::Model; 2],
 }
 
-/// Says before the work whether a folder may be written: it does not exist, is empty, or holds a comparison.
+/// Checks in advance that a folder may be written: it does not exist, is empty, or holds a comparison.
 ///
 /// # Errors
 /// Something else is there.
@@ -96,20 +96,20 @@ pub fn open(dir: &Path, sides: [&Side; 2]) -> Result<(Store, Option<PathBuf>), S
     let seed = sides[0].plan().seed;
     let moved = make_room(dir, sides, seed)?;
     if !dir.join("compare.json").exists() {
-        let plans = encode::json_value(&sides.map(Side::plan)).expect("plans can be written");
-        let text = serde_json::json!({ "format": FORMAT, "seed": seed, "plans": plans });
+        let models = encode::json_value(&sides.map(Side::plan)).expect("plans can be written");
+        let text = serde_json::json!({ "format": FORMAT, "seed": seed, "plans": models });
         let mark = |staging: &Path| write_whole(&staging.join("compare.json"), text.to_string().as_bytes());
         outputs::update(dir, REPORT, BTreeSet::new(), mark)?;
     }
     Ok((Store { dir: dir.to_owned() }, moved))
 }
 
-/// Moves the comparison in a folder aside, unless it is of the same two plans and seed; returns where it is now.
+/// Moves the comparison in a folder aside, unless it is of the same two models and seed; returns where it is now.
 fn make_room(dir: &Path, sides: [&Side; 2], seed: u64) -> Result<Option<PathBuf>, StoreError> {
     let Ok(text) = fs::read_to_string(dir.join("compare.json")) else { return Ok(None) };
     let there: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
-    let plans = encode::json_value(&sides.map(Side::plan)).unwrap_or_default();
-    if there["plans"] == plans && there["seed"] == seed {
+    let models = encode::json_value(&sides.map(Side::plan)).unwrap_or_default();
+    if there["plans"] == models && there["seed"] == seed {
         return Ok(None);
     }
     move_aside(dir, dir).map_err(|error| io_error("move aside", dir)(io::Error::other(error)))
@@ -122,10 +122,10 @@ fn make_room(dir: &Path, sides: [&Side; 2], seed: u64) -> Result<Option<PathBuf>
 pub fn write(
     dir: &Path,
     sides: [&Side; 2],
-    found: &Replicated,
+    comparison: &Replicated,
     command: &str,
 ) -> Result<PathBuf, StoreError> {
-    write_plots(dir, sides, found, command, false)
+    write_plots(dir, sides, comparison, command, false)
 }
 
 /// Writes the folder with plots for a paper, without titles, or with them; returns the page's path.
@@ -135,44 +135,46 @@ pub fn write(
 pub fn write_plots(
     dir: &Path,
     sides: [&Side; 2],
-    found: &Replicated,
+    comparison: &Replicated,
     command: &str,
     plain: bool,
 ) -> Result<PathBuf, StoreError> {
-    write_about(dir, sides, (found, metric_of(None, sides[0].plan())), command, plain)
+    write_about(dir, sides, (comparison, metric_of(None, sides[0].plan())), command, plain)
         .map(|placed| placed.path.join("report.html"))
 }
 
 /// Like [`write_plots`], with the metric that the page's first sentence is about. Earlier files move aside if they were
-/// edited or show pairs that `found` lacks.
+/// edited or show pairs that `comparison` lacks.
 ///
 /// # Errors
 /// It cannot be written.
 pub fn write_about(
     dir: &Path,
     sides: [&Side; 2],
-    (found, metric): (&Replicated, &Metric),
+    (comparison, metric): (&Replicated, &Metric),
     command: &str,
     plain: bool,
 ) -> Result<Placed, StoreError> {
     check_destination(dir)?;
-    let figures = figures(found);
+    let figures = figures(comparison);
     let manifest = Manifest {
         format: FORMAT,
         version: env!("CARGO_PKG_VERSION"),
         engine: ENGINE,
         command,
-        labels: &found.labels,
-        seed: found.seed,
-        pinned: found.pinned,
-        seeds: found.pairs.iter().map(|p| p.seed).collect(),
-        digests: found.pairs.iter().map(|p| p.runs.each_ref().map(|r| r.digest.as_str())).collect(),
+        labels: &comparison.labels,
+        seed: comparison.seed,
+        pinned: comparison.pinned,
+        seeds: comparison.pairs.iter().map(|p| p.seed).collect(),
+        digests: comparison.pairs.iter().map(|p| p.runs.each_ref().map(|r| r.digest.as_str())).collect(),
         plans: sides.map(Side::plan),
     };
     let text = encode::pretty_json(&manifest).map_err(io::Error::other).map_err(io_error("write", dir))?;
-    let warnings = found.warnings(&Store { dir: dir.to_owned() }, sides);
-    let (sentence, names) = (found.sentence(metric), figures.iter().map(|own| &own.name).collect::<Vec<_>>());
-    let shown = serde_json::json!({ "sentence": sentence, "figures": names, "table": found.cells(metric) });
+    let warnings = comparison.warnings(&Store { dir: dir.to_owned() }, sides);
+    let (sentence, names) =
+        (comparison.sentence(metric), figures.iter().map(|figure| &figure.name).collect::<Vec<_>>());
+    let shown =
+        serde_json::json!({ "sentence": sentence, "figures": names, "table": comparison.cells(metric) });
     let summary = format!("{:#}\n", serde_json::json!({ "shown": shown }));
     let pairs = manifest.digests.iter().map(|[a, b]| format!("{ENGINE}/{a}/{b}"));
     let basis = pairs.chain([outputs::plot_style(plain), metric.name.to_owned()]).collect();
@@ -180,23 +182,23 @@ pub fn write_about(
         inputs::copy(&sides[0].input_files, dir, "a")?;
         inputs::copy(&sides[1].input_files, dir, "b")?;
         write_files(dir, &figures, plain)?;
-        write_whole(&dir.join("differences.csv"), table(&found.rows).csv().as_bytes())?;
+        write_whole(&dir.join("differences.csv"), table(&comparison.rows).csv().as_bytes())?;
         write_whole(&dir.join("compare.json"), text.as_bytes())?;
         crate::sweep::warnings::write(dir, &warnings)?;
         write_whole(&dir.join("summary.json"), summary.as_bytes())?;
-        let page = html(sides, (found, &sentence), &figures, &warnings, command);
+        let page = html(sides, comparison, &sentence, &figures, &warnings, command);
         write_whole(&dir.join("report.html"), page.as_bytes())
     })?;
     Ok(Placed { path: dir.to_owned(), moved: moved.into_iter().collect() })
 }
 
-fn figures(found: &Replicated) -> Vec<Figure> {
-    [relative(found), distributions(found), parts(found)].into_iter().flatten().collect()
+fn figures(comparison: &Replicated) -> Vec<Figure> {
+    [relative(comparison), distributions(comparison), parts(comparison)].into_iter().flatten().collect()
 }
 
-/// What a plot says of its intervals; one pair has none.
-fn intervals(found: &Replicated) -> &'static str {
-    if found.pairs.len() > 1 {
+/// A plot's note on its intervals; a single pair has none.
+fn intervals(comparison: &Replicated) -> &'static str {
+    if comparison.pairs.len() > 1 {
         ", with 95 % confidence intervals over the pairs"
     } else {
         "; one pair of runs, no intervals"
@@ -236,12 +238,12 @@ pub fn table(rows: &[Row]) -> DataTable {
 }
 
 /// Relative differences with their intervals, one below the other.
-fn relative(found: &Replicated) -> Option<Figure> {
+fn relative(comparison: &Replicated) -> Option<Figure> {
     let rows: Vec<(&Row, [Option<f64>; 3])> = DRAWN
         .iter()
-        .filter_map(|name| found.rows.iter().find(|row| metrics::metric(row.metric).name == **name))
-        .chain(found.rows.iter().filter(|row| row.metric >= metrics::count()))
-        .filter_map(|row| Some((row, found.relative(row)?)))
+        .filter_map(|name| comparison.rows.iter().find(|row| metrics::metric(row.metric).name == **name))
+        .chain(comparison.rows.iter().filter(|row| row.metric >= metrics::count()))
+        .filter_map(|row| Some((row, comparison.relative(row)?)))
         .collect();
     let percent = |share: f64| share * 100.0;
     let all = rows.iter().flat_map(|(_, r)| r.iter().flatten()).map(|share| percent(*share));
@@ -250,7 +252,7 @@ fn relative(found: &Replicated) -> Option<Figure> {
     }
     let title = "What changes, relative to A".to_owned();
     let mut canvas =
-        Canvas::column(&title, &format!("Mean paired difference over A's mean, %{}", intervals(found)));
+        Canvas::column(&title, &format!("Mean paired difference over A's mean, %{}", intervals(comparison)));
     let labels: Vec<String> =
         rows.iter().map(|(row, _)| crate::observe::metrics::at(row.metric).label.to_owned()).collect();
     let plot = Rows::around_zero(&mut canvas, &labels, all, 0.5, "difference (% of A)");
@@ -271,7 +273,7 @@ fn relative(found: &Replicated) -> Option<Figure> {
         name: "relative".to_owned(),
         svg: canvas.finish(8.0, &title),
         title,
-        see: if found.pairs.len() > 1 {
+        see: if comparison.pairs.len() > 1 {
             "Coloured differences are significant: their confidence interval excludes zero. Grey ones are not.".into()
         } else {
             "One pair does not say whether a difference is more than chance.".into()
@@ -280,18 +282,18 @@ fn relative(found: &Replicated) -> Option<Figure> {
     })
 }
 
-/// Both distributions of the time until verified over each other: every pair thin, the means over pairs thick.
-fn distributions(found: &Replicated) -> Option<Figure> {
-    let means = [0, 1].map(|side| mean_distribution(&found.pairs, side));
+/// Both distributions of the time until verified, overlaid: thin lines for pairs, thick lines for their means.
+fn distributions(comparison: &Replicated) -> Option<Figure> {
+    let means = [0, 1].map(|side| mean_distribution(&comparison.pairs, side));
     if means.iter().any(Vec::is_empty) {
         return None;
     }
-    let all = found.pairs.iter().flat_map(|p| p.runs.iter().flat_map(|r| r.verified_ms.iter().copied()));
+    let all = comparison.pairs.iter().flat_map(|p| p.runs.iter().flat_map(|r| r.verified_ms.iter().copied()));
     let title = "Time until verified, over nodes and blocks".to_owned();
     let mut canvas =
         Canvas::column(&title, "Thin: every pair's runs; thick: the mean of their quantiles over the pairs");
     let legend = [0, 1].map(|side| {
-        LegendItem::new(found.labels[side].clone(), theme::series_colour(side), Swatch::Line(""))
+        LegendItem::new(comparison.labels[side].clone(), theme::series_colour(side), Swatch::Line(""))
     });
     canvas.legend(&legend);
     let y = Scale::Linear { low: 0.0, high: 100.0 };
@@ -305,12 +307,12 @@ fn distributions(found: &Replicated) -> Option<Figure> {
     let mut table = DataTable::new(["run", "share_percent", "verified_ms"]);
     for (side, thick) in means.iter().enumerate() {
         let colour = theme::series_colour(side);
-        for pair in &found.pairs {
+        for pair in &comparison.pairs {
             line::draw(&mut canvas.svg, &panel, &curve(&pair.runs[side].verified_ms), colour, 0.5, "");
         }
         line::draw(&mut canvas.svg, &panel, &curve(thick), colour, 2.5, "");
         for (ms, share) in curve(thick).into_iter().flatten() {
-            table.push(vec![Cell::Text(found.labels[side].clone()), Cell::Num(share), Cell::Num(ms)]);
+            table.push(vec![Cell::Text(comparison.labels[side].clone()), Cell::Num(share), Cell::Num(ms)]);
         }
     }
     Some(Figure {
@@ -324,8 +326,8 @@ fn distributions(found: &Replicated) -> Option<Figure> {
 }
 
 /// Mean parts of the time until verified, both sides below each other, with intervals.
-fn parts(found: &Replicated) -> Option<Figure> {
-    let rows: Vec<&Row> = found
+fn parts(comparison: &Replicated) -> Option<Figure> {
+    let rows: Vec<&Row> = comparison
         .rows
         .iter()
         .filter(|row| row.metric < metrics::count() && metrics::metric(row.metric).name.starts_with("mean_"))
@@ -338,10 +340,11 @@ fn parts(found: &Replicated) -> Option<Figure> {
     let title = "Where the time until verified goes".to_owned();
     let mut canvas = Canvas::column(
         &title,
-        &format!("Mean of each part over nodes, blocks and pairs, ms{}", intervals(found)),
+        &format!("Mean of each part over nodes, blocks and pairs, ms{}", intervals(comparison)),
     );
-    let legend = [0, 1]
-        .map(|side| LegendItem::new(found.labels[side].clone(), theme::series_colour(side), Swatch::Square));
+    let legend = [0, 1].map(|side| {
+        LegendItem::new(comparison.labels[side].clone(), theme::series_colour(side), Swatch::Square)
+    });
     canvas.legend(&legend);
     let names: Vec<String> =
         rows.iter().map(|row| named(row.metric).trim_start_matches("mean ").to_owned()).collect();
@@ -353,7 +356,7 @@ fn parts(found: &Replicated) -> Option<Figure> {
         for (side, interval) in row.bounds().iter().enumerate() {
             let (y, colour) = (top + 13.0 * side as f64, theme::series_colour(side));
             let width = (panel.px(interval.mean) - panel.px(0.0)).max(0.5);
-            let tip = format!("{}: {} ms", found.labels[side], three_digits(interval.mean));
+            let tip = format!("{}: {} ms", comparison.labels[side], three_digits(interval.mean));
             canvas.svg.rect((panel.px(0.0), y, width, 11.0), colour, &tip);
             if let (Some(low), Some(high)) = (interval.low(), interval.high()) {
                 let middle = y + 5.5;
@@ -361,7 +364,7 @@ fn parts(found: &Replicated) -> Option<Figure> {
             }
             table.push(vec![
                 Cell::Text(name.clone()),
-                Cell::Text(found.labels[side].clone()),
+                Cell::Text(comparison.labels[side].clone()),
                 Cell::Num(interval.mean),
                 Cell::maybe(interval.low()),
                 Cell::maybe(interval.high()),
@@ -379,18 +382,19 @@ fn parts(found: &Replicated) -> Option<Figure> {
 
 fn html(
     sides: [&Side; 2],
-    (found, sentence): (&Replicated, &str),
+    comparison: &Replicated,
+    sentence: &str,
     figures: &[Figure],
     warnings: &[RunWarning],
     command: &str,
 ) -> String {
-    let [a, b] = &found.labels;
-    let contents = if found.pinned {
+    let [a, b] = &comparison.labels;
+    let contents = if comparison.pinned {
         "B repeats A's block contents, so that both execute the same blocks"
     } else {
         "the workloads differ, so that each makes its own blocks"
     };
-    let pairs = match found.pairs.len() {
+    let pairs = match comparison.pairs.len() {
         1 => "One pair of runs, and so no intervals".to_owned(),
         n => format!(
             "{n} pairs of runs; the intervals are 95 % confidence intervals of the mean paired difference"
@@ -399,21 +403,21 @@ fn html(
     let conditions = format!(
         "Lightcone {}. A: {a}; B: {b}. {} pairs of runs, seeds from {}.",
         env!("CARGO_PKG_VERSION"),
-        found.pairs.len(),
-        found.seed
+        comparison.pairs.len(),
+        comparison.seed
     );
     let body = html! {
         h1 { "A: " (a) span.rest { "B: " (b) } }
         p.answer { (sentence) }
         p.detail {
-            (pairs) ". Both runs of a pair draw from the same seed; " (contents) ". Engine " (ENGINE) ", seeds from " (found.seed) "."
+            (pairs) ". Both runs of a pair draw from the same seed; " (contents) ". Engine " (ENGINE) ", seeds from " (comparison.seed) "."
         }
         pre { (command) }
         (warnings::markup(warnings))
         (section::numbered(figures, &conditions))
         h2 { "All differences" }
         p { "B minus A. " a href="differences.csv" { "CSV" } }
-        (table(&found.rows).markup())
+        (table(&comparison.rows).markup())
         (changed_inputs(&different_settings(sides[0].plan(), sides[1].plan())))
     };
     document(&format!("{a} and {b}"), "comparison", body)

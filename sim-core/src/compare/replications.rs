@@ -24,7 +24,7 @@ use std::num::NonZeroUsize;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// Steps of a distribution that is drawn: from the least to the greatest value.
+/// Steps of a plotted distribution, from the minimum to the maximum.
 pub const STEPS: usize = 100;
 
 /// What is kept of one run.
@@ -77,7 +77,7 @@ impl Row {
 
     /// The means with their intervals, cut to the range of the metric.
     pub fn bounds(&self) -> [Bounds; 2] {
-        self.means.map(|own| Bounds::from(own).within(range(registry::at(self.metric))))
+        self.means.map(|mean| Bounds::from(mean).within(range(registry::at(self.metric))))
     }
 
     /// The difference with its interval, cut to what is possible.
@@ -85,7 +85,7 @@ impl Row {
         Bounds::of_difference(registry::at(self.metric), &self.difference.interval)
     }
 
-    /// The interval of the difference leaves zero out.
+    /// Whether the confidence interval of the difference excludes zero.
     pub fn is_clear(&self) -> bool {
         let i = &self.difference.interval;
         matches!((i.low(), i.high()), (Some(low), Some(high)) if low > 0.0 || high < 0.0)
@@ -95,7 +95,7 @@ impl Row {
 /// All pairs of a comparison.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Replicated {
-    /// What the two are called.
+    /// The names of the two sides.
     pub labels: [String; 2],
     /// Root of the seeds.
     pub seed: u64,
@@ -110,25 +110,25 @@ pub struct Replicated {
 impl Replicated {
     /// As [`Row::relative`], with Fieller's interval from the pairs.
     pub fn relative(&self, row: &Row) -> Option<[Option<f64>; 3]> {
-        let (metric, mut found) = (registry::at(row.metric), row.relative()?);
+        let (metric, mut relative) = (registry::at(row.metric), row.relative()?);
         let (before, after) = observations(&self.pairs, metric);
         let mut intervals = Intervals::new(crate::sweep::tables::CONFIDENCE);
         if let Some(ends) = (Pairs { metric, before: &before, after: &after }).relative_ends(&mut intervals) {
-            [found[1], found[2]] = ends.map(|end| end.is_finite().then_some(end));
+            [relative[1], relative[2]] = ends.map(|end| end.is_finite().then_some(end));
         }
-        Some(found)
+        Some(relative)
     }
 
     /// The estimates of a metric on both sides, over the pairs in which both have it. The second has the difference.
     fn estimates(&self, metric: &registry::Metric) -> [Estimate; 2] {
         let (before, after) = observations(&self.pairs, metric);
-        let of = |own, base| Estimate::of_observations(metric, Some(own), base);
-        [of(&before, None), of(&after, Some(&before))]
+        let estimate = |observed, base| Estimate::of_observations(metric, Some(observed), base);
+        [estimate(&before, None), estimate(&after, Some(&before))]
     }
 
     /// What the comparison says about a metric, in one sentence.
     pub fn sentence(&self, metric: &registry::Metric) -> String {
-        let ([a, b], label) = (self.labels.each_ref().map(|own| visible(own)), metric.label);
+        let ([a, b], label) = (self.labels.each_ref().map(|label| visible(label)), metric.label);
         let Some(row) = self.rows.iter().find(|row| row.metric == metric.position()) else {
             let has = |side: usize| {
                 self.pairs
@@ -146,8 +146,8 @@ impl Replicated {
         let change = match (after.significant, after.change_text(metric)) {
             (_, text) if text == "none" => format!("the same with \"{b}\""),
             (Some(false), _) => format!("\"{b}\" does not change it significantly"),
-            (found, text) => {
-                let doubt = if found.is_none() { " (one seed, so it may be noise)" } else { "" };
+            (significance, text) => {
+                let doubt = if significance.is_none() { " (one seed, so it may be noise)" } else { "" };
                 format!("the change is {text}, to {} with \"{b}\"{doubt}", metric.format(row.means[1].mean))
             }
         };
@@ -220,7 +220,7 @@ impl Replicated {
     }
 }
 
-/// A side's plan under its label, which errors name.
+/// A side's model under its label, which errors name.
 fn plan_of(side: &Side, seed: u64) -> Model {
     Model { name: side.label.clone(), seed, ..side.plan().clone() }
 }
@@ -238,16 +238,16 @@ pub fn replicate(
 ) -> Result<Replicated, ExperimentError> {
     let folder = tempfile::tempdir().map_err(io_error("create a folder in", &std::env::temp_dir()));
     let options = RunOptions::new(threads, &|| 0.0);
-    let found = folder.and_then(|folder| {
+    let comparison = folder.and_then(|folder| {
         replicate_in(&Store { dir: folder.path().to_owned() }, [a, b], count, &options, done)
     });
-    found.map_err(|error| ExperimentError::Setup {
+    comparison.map_err(|error| ExperimentError::Setup {
         arm: a.label.clone(),
         error: Box::new(SetupError::Plan(error.to_string())),
     })?
 }
 
-/// The same with the runs kept in `store`, where earlier calls may have left some.
+/// As [`replicate`], with the runs kept in `store`, where earlier calls may have left some.
 ///
 /// # Errors
 /// The outer one: the folder cannot be written. The inner one: the first failure of a run, by replication.
@@ -260,12 +260,12 @@ pub fn replicate_in(
 ) -> Result<Result<Replicated, ExperimentError>, StoreError> {
     let root = sides[0].plan().seed;
     let seed = |replication: u32| replication_seed(root, 0, replication);
-    let plan = |side: usize, seed| plan_of(sides[side], seed);
+    let model_for = |side: usize, seed| plan_of(sides[side], seed);
     let has_users = sides[0].plan().chains.iter().any(|c| c.workload.users().is_some());
-    let pinned = has_users && same_contents(&plan(0, root), &plan(1, root));
+    let pinned = has_users && same_contents(&model_for(0, root), &model_for(1, root));
     let request = |&(replication, side): &(u32, usize)| {
-        let source = (pinned && side == 1).then(|| plan(0, seed(replication)));
-        Ok::<_, StoreError>(Request { plan: plan(side, seed(replication)), source, asked: None })
+        let source = (pinned && side == 1).then(|| model_for(0, seed(replication)));
+        Ok::<_, StoreError>(Request { plan: model_for(side, seed(replication)), source, asked: None })
     };
     let (runs, counter) = (Mutex::new(BTreeMap::new()), AtomicUsize::new(0));
     let call = Call {
@@ -293,8 +293,9 @@ pub fn replicate_in(
         if let [Some(a), Some(b)] = [0, 1].map(|side| lock(&runs).remove(&(replication, side))) {
             return Ok(Pair { seed, runs: [a, b] });
         }
-        // A stored failure is only text. Repeating the pair tells what kind it is.
-        let repeated = run_models(&[plan(0, seed), plan(1, seed)], NonZeroUsize::MIN, &Monitor::new(2));
+        // A stored failure is only text. Repeating the pair recovers its kind.
+        let repeated =
+            run_models(&[model_for(0, seed), model_for(1, seed)], NonZeroUsize::MIN, &Monitor::new(2));
         let problem = "an earlier call failed where this one does not; choose another folder".to_owned();
         Err(repeated.err().unwrap_or(ExperimentError::Setup {
             arm: sides[0].label.clone(),

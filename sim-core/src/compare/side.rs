@@ -13,9 +13,9 @@ use thiserror::Error;
 /// A run to be compared: as it was made, or as it would be made.
 #[derive(Clone, Debug)]
 pub struct Side {
-    /// What it is called in messages: where it came from, and which arm.
+    /// Its name in messages: its source and its arm.
     pub label: String,
-    /// The base run it was made beside.
+    /// The base of its experiment.
     pub base: Model,
     /// The arm, if it is not the base itself.
     pub arm: Option<Model>,
@@ -37,7 +37,7 @@ pub struct NoArm {
 /// A side cannot be run.
 #[derive(Debug, Error)]
 pub enum SideError {
-    /// Its plan cannot be turned into a simulation.
+    /// Its model cannot be turned into a simulation.
     #[error("{label}: {source}")]
     Setup {
         /// Which side.
@@ -68,13 +68,13 @@ pub fn load_scenario(path: &Path, changes: &Changes) -> Result<(Scenario, InputF
 }
 
 impl Side {
-    /// The base or a named arm of an experiment; `runs` are its plans, the base first, each with the digest
+    /// The base or a named arm of an experiment; `runs` are its models, the base first, each with the digest
     /// it had where it was run before.
     ///
     /// # Errors
-    /// [`NoArm`]: none of the plans has that name.
+    /// [`NoArm`]: none of the models has that name.
     pub fn of(source: &str, runs: Vec<(Model, Option<String>)>, arm: Option<&str>) -> Result<Self, NoArm> {
-        let known: Vec<String> = runs.iter().map(|(plan, _)| plan.name.clone()).collect();
+        let known: Vec<String> = runs.iter().map(|(model, _)| model.name.clone()).collect();
         let at = match arm {
             None => Some(0).filter(|_| !runs.is_empty()),
             Some(name) => known.iter().position(|known| known == name),
@@ -85,12 +85,12 @@ impl Side {
         };
         let label = if at == 0 { source.to_owned() } else { format!("{source} ({})", known[at]) };
         let (chosen, recorded) = runs[at].clone();
-        let base = runs.into_iter().next().map(|(plan, _)| plan);
+        let base = runs.into_iter().next().map(|(model, _)| model);
         let arm = (at > 0).then(|| chosen.clone());
         Ok(Self { label, base: base.unwrap_or(chosen), arm, recorded, input_files: InputFiles::default() })
     }
 
-    /// The plan that is run.
+    /// The model that is run.
     pub fn plan(&self) -> &Model {
         self.arm.as_ref().unwrap_or(&self.base)
     }
@@ -102,8 +102,8 @@ impl Side {
     /// [`SideError`]: it cannot be set up, or its base cannot be run.
     pub fn simulation(&self, resources: &Resources) -> Result<Simulation, SideError> {
         let users = self.base.chains.iter().any(|c| c.workload.users().is_some());
-        let make = |plan: &Model, resources: &Resources| {
-            Simulation::with_resources(plan.clone(), resources)
+        let make = |model: &Model, resources: &Resources| {
+            Simulation::with_resources(model.clone(), resources)
                 .map_err(|e| SideError::Setup { label: self.label.clone(), source: Box::new(e) })
         };
         match &self.arm {
