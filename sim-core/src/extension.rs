@@ -10,7 +10,7 @@
 //! | `scenario/registry.rs`, `scenario/extensions.rs` | the registry; the reading of an extension's parameters |
 //! | `extension/conformance.rs` | the checks that every protocol and workload must pass |
 //!
-//! A plan names an extension with its version and parameters, so the plan still determines the result.
+//! A model names an extension with its version and parameters, so the model still determines the result.
 
 pub mod conformance;
 

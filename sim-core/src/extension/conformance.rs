@@ -111,14 +111,14 @@ fn ensure(holds: bool, violation: &str) -> Checked {
     if holds { Ok(()) } else { Err(violation.into()) }
 }
 
-/// Runs a scenario, and checks what holds for all of them and then `own`.
-fn check(sections: &str, own: impl Fn(&RunRecord) -> Checked) -> Result<(), String> {
+/// Runs a scenario, and applies the common checks and then `specific_check`.
+fn check(sections: &str, specific_check: impl Fn(&RunRecord) -> Checked) -> Result<(), String> {
     let text = format!("(version: 1, {sections})");
     let checked = || {
-        let plan =
+        let model =
             Scenario::parse(&text, Path::new("conformance.ron"), &Library::default(), &Changes::default())?
                 .base;
-        let record = repeatable_run(plan)?;
+        let record = repeatable_run(model)?;
         for row in &record.node_blocks {
             let start_ns = record.blocks[row.block as usize].slot_start_ns;
             let spans =
@@ -132,24 +132,24 @@ fn check(sections: &str, own: impl Fn(&RunRecord) -> Checked) -> Result<(), Stri
             };
             ensure(spans.into_iter().all(adds_up), "the parts of a delay do not add up")?;
         }
-        own(&record)
+        specific_check(&record)
     };
     checked().map_err(|violation| format!("{violation}\nin the scenario {text}"))
 }
 
-/// Runs a plan in one go, from a checkpoint, and in partitions. The last exposes state that nodes share.
-fn repeatable_run(mut plan: Model) -> Checked<RunRecord> {
+/// Runs a model in one go, from a checkpoint, and in partitions. The last exposes state that nodes share.
+fn repeatable_run(mut model: Model) -> Checked<RunRecord> {
     let finish = |mut simulation: Simulation| simulation.run().map(|()| simulation.finish());
-    let record = finish(Simulation::of(plan.clone())?)?;
-    let mut simulation = Simulation::of(plan.clone())?;
+    let record = finish(Simulation::of(model.clone())?)?;
+    let mut simulation = Simulation::of(model.clone())?;
     simulation.run_until(SimTime::MAX, record.events / 8)?;
     let saved = simulation.checkpoint();
     simulation.run()?;
     simulation.restore(&saved);
     ensure(finish(simulation)?.digest == record.digest, "a run from a checkpoint has another digest")?;
     for partitions in (2..=3).filter(|_| !record.model.network.links.shares_both_ends()) {
-        plan.run.partitions = partitions;
-        let split = finish(Simulation::of(plan.clone())?)?;
+        model.run.partitions = partitions;
+        let split = finish(Simulation::of(model.clone())?)?;
         let is_same = (&split.digest, &split.nodes, &split.node_blocks)
             == (&record.digest, &record.nodes, &record.node_blocks);
         ensure(is_same, "partitions change the result: do nodes share state?")?;
