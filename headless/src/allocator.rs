@@ -16,7 +16,7 @@ unsafe extern "C" {
 
 pub(crate) struct Allocator;
 
-// SAFETY: every method passes its arguments on to `MiMalloc` unchanged.
+// SAFETY: every method forwards its arguments to `MiMalloc` unchanged.
 unsafe impl GlobalAlloc for Allocator {
     #[inline(always)]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {

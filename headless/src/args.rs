@@ -373,7 +373,7 @@ fn command_line() -> String {
     let mut arguments = std::env::args_os().skip(1).peekable();
     // What precedes the command that `import-state` runs may hold a provider's key.
     if arguments.peek().is_some_and(|first| first == "import-state") {
-        arguments.find(|own| own == "--");
+        arguments.find(|argument| argument == "--");
     }
     let arguments = arguments.map(|a| quoted(&a.to_string_lossy()));
     std::iter::once("lightcone".to_owned()).chain(arguments).collect::<Vec<_>>().join(" ")

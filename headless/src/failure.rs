@@ -1,4 +1,4 @@
-//! Why a command did not do what it was asked, and the exit code that says so.
+//! Why a command failed, and the corresponding exit code.
 
 use sim_core::scenario::ScenarioError;
 use std::io;
@@ -15,13 +15,13 @@ pub enum Failure {
     /// The run, or writing its results, failed; exit code 1.
     #[error("{0}")]
     Failed(String),
-    /// A sweep went through and some of its runs failed; exit code 3.
+    /// A sweep finished, but some of its runs failed; exit code 3.
     #[error("{0}")]
     SomeRunsFailed(String),
     /// The user pressed Ctrl+C; exit code 130, as shells report it.
     #[error("{0}")]
     Interrupted(String),
-    /// Whoever read our output stopped, as `| head` does: not an error.
+    /// The reader closed the pipe, as `| head` does. This is not an error.
     #[error("the output pipe was closed")]
     ReaderGone,
 }

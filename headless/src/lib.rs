@@ -3,7 +3,7 @@
 //! Shape: `args` holds the arguments as typed, `task` what they mean; each command is a file in `commands`
 //! that writes to the output it is given and returns a [`Failure`] with one readable message.
 //!
-//! Exit codes: 0 fine, 1 a run or writing its results failed, 2 bad input, 3 a sweep went through and some of its runs
+//! Exit codes: 0 fine, 1 a run or writing its results failed, 2 bad input, 3 a sweep finished but some of its runs
 //! failed, 130 a run was interrupted.
 //!
 //! The program is called `lightcone`, and `headless` by its old name: two binaries that do nothing but call [`main`].
@@ -54,17 +54,17 @@ pub fn main(name: &str) -> ExitCode {
     match done {
         Ok(()) | Err(Failure::ReaderGone) => ExitCode::SUCCESS,
         Err(failure) => {
-            // If even that cannot be written, the exit code still tells.
+            // If even this cannot be written, the exit code still reports the failure.
             let _ = writeln!(terminal::stderr(), "error: {failure}");
             ExitCode::from(failure.exit_code())
         }
     }
 }
 
-/// Where the program lies, under its own name if it was called by the old one: for job files.
+/// The program's path for job files, with its current name if it was called by the old one.
 fn program() -> PathBuf {
-    let own = PathBuf::from("lightcone");
-    let Ok(called) = std::env::current_exe() else { return own };
+    let default_name = PathBuf::from("lightcone");
+    let Ok(called) = std::env::current_exe() else { return default_name };
     let beside = called.with_file_name("lightcone").with_extension(std::env::consts::EXE_EXTENSION);
     let has_old_name = called.file_stem().is_some_and(|name| name == "headless");
     if has_old_name && beside.is_file() { beside } else { called }

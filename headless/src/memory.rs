@@ -5,7 +5,7 @@ use sim_core::scenario::estimate::{self, MEMORY_VARIABLE};
 use std::io::Write;
 use std::sync::Once;
 
-/// The available memory, bytes. Where it is unknown, the first call says that nothing is checked.
+/// The available memory, bytes. If it is unknown, the first call warns that nothing is checked.
 pub fn available_bytes() -> Option<u64> {
     static NOTE: Once = Once::new();
     let available = estimate::available_bytes();

@@ -1,4 +1,4 @@
-//! Files that are written once and never over another.
+//! Files that are written once and never overwrite another.
 
 use crate::failure::Failure;
 use std::fs::{self, File};
@@ -10,7 +10,7 @@ fn taken(path: &Path) -> Failure {
     Failure::BadInput(format!("{}: {why}", path.display()))
 }
 
-/// Refuses a name that is taken, before the work that it is for.
+/// Refuses a name that is taken, before any work is done.
 pub fn check_free(path: &Path) -> Result<(), Failure> {
     if fs::symlink_metadata(path).is_ok() { Err(taken(path)) } else { Ok(()) }
 }

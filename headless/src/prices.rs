@@ -5,7 +5,7 @@ use sim_core::execution::params::CostProfile;
 use sim_core::scenario::Library;
 use std::path::Path;
 
-/// One that comes with lightcone, or a file in their form.
+/// A built-in profile, or a file in the same format.
 pub fn profile(name: &str) -> Result<CostProfile, Failure> {
     Library::of(Path::new(name).file_name().map_or(Path::new(""), Path::new)).client(name).map_err(
         |missing| {
@@ -19,7 +19,7 @@ pub fn profile(name: &str) -> Result<CostProfile, Failure> {
     )
 }
 
-/// Relative errors of what was predicted: the median one and that which nine of ten do not exceed, in words.
+/// The median and the p90 of the relative prediction errors, in words.
 pub fn errors_in_words(predicted_over_measured: &[f64]) -> String {
     let mut errors: Vec<f64> = predicted_over_measured.iter().map(|ratio| (ratio - 1.0).abs()).collect();
     errors.sort_by(f64::total_cmp);

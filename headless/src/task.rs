@@ -1,4 +1,4 @@
-//! The arguments as meant: what is to be done.
+//! The parsed arguments, as tasks.
 
 use crate::wrap;
 use sim_core::scenario::Changes;
@@ -22,7 +22,7 @@ pub enum Task {
     New {
         /// The file.
         file: Option<PathBuf>,
-        /// What it is a copy of, if it was said: a name of what comes with the program.
+        /// The name of the built-in file to copy, if specified.
         from: Option<String>,
     },
     /// Print a link to a scenario.
@@ -39,18 +39,18 @@ pub enum Task {
     },
     /// Print the JSON Schema.
     Schema,
-    /// List what there is.
+    /// List the available files and names.
     List {
         /// Folder with scenarios, if one was named.
         dir: Option<PathBuf>,
     },
     /// Find a limit.
     Find(FindTask),
-    /// Tell what moves a number.
+    /// Report a metric's sensitivity.
     Sensitivity(SensitivityTask),
     /// Do something with a sweep.
     Sweep(SweepTask),
-    /// Tell how two runs differ.
+    /// Report how two runs differ.
     Diff([SideTask; 2]),
     /// Compare two scenarios over replications.
     Compare(CompareTask),
@@ -68,13 +68,13 @@ pub enum Task {
     Completions {
         /// For this shell.
         shell: clap_complete::Shell,
-        /// What the program is called by.
+        /// The name by which the program was called.
         name: String,
     },
 }
 
 impl Task {
-    /// It leaves files behind, and so is done to the end whether anybody reads what it says or not.
+    /// Whether it writes files, and therefore finishes even if its output is no longer read.
     pub fn leaves_files(&self) -> bool {
         match self {
             Self::Run(_)
@@ -130,13 +130,13 @@ impl Task {
 pub struct RunTask {
     /// The file.
     pub file: PathBuf,
-    /// What is changed in it.
+    /// Overrides of the scenario.
     pub changes: Changes,
-    /// Where the results go, if it was said.
+    /// Where the results go, if specified.
     pub out: Option<PathBuf>,
-    /// Replace what is there.
+    /// Replace earlier results.
     pub overwrite: bool,
-    /// Leave where it is what is there.
+    /// Leave earlier results in place.
     pub keep: bool,
     /// Plots without titles.
     pub plain_plots: bool,
@@ -148,7 +148,7 @@ pub struct RunTask {
     pub network_models: bool,
     /// Print the long form of the answer too.
     pub details: bool,
-    /// Host threads, if it was said.
+    /// Host threads, if specified.
     pub threads: Option<NonZeroUsize>,
     /// No progress lines.
     pub quiet: bool,
@@ -161,7 +161,7 @@ pub struct RunTask {
 pub struct FindTask {
     /// The scenario.
     pub file: PathBuf,
-    /// What is asked.
+    /// The question.
     pub asked: Asked,
     /// Further metrics to report, or one to optimise.
     pub extras: Extras,
@@ -171,12 +171,12 @@ pub struct FindTask {
     pub runs: QuestionRuns,
 }
 
-/// Tell what moves a number, and how sure it is.
+/// Report a metric's sensitivity and uncertainty.
 #[derive(Debug)]
 pub struct SensitivityTask {
     /// The scenario.
     pub file: PathBuf,
-    /// What is asked.
+    /// The question.
     pub asked: sensitivity::Asked,
     /// How its runs are made.
     pub runs: QuestionRuns,
@@ -187,13 +187,13 @@ pub struct SensitivityTask {
 pub struct QuestionRuns {
     /// The part to run.
     pub shard: Shard,
-    /// Run again what failed.
+    /// Rerun failed runs.
     pub retry_failed: bool,
     /// Further folders whose runs are copied.
     pub from: Vec<PathBuf>,
     /// Print a job file for this engine and this many parts, instead of running.
     pub emit: Option<(Engine, NonZeroUsize)>,
-    /// Runs at a time, if it was said.
+    /// Runs at a time, if specified.
     pub jobs: Option<NonZeroUsize>,
     /// The folder of runs and answers.
     pub out: PathBuf,
@@ -210,9 +210,9 @@ pub struct QuestionRuns {
 pub struct CheckTask {
     /// The file.
     pub file: PathBuf,
-    /// What is changed in it.
+    /// Overrides of the scenario.
     pub changes: Changes,
-    /// Print the plan of this arm in this notation, instead of a report.
+    /// Print the model of this arm in this notation, instead of a report.
     pub resolved: Option<(Notation, String)>,
 }
 
@@ -221,15 +221,15 @@ pub struct CheckTask {
 pub struct ExecTask {
     /// The files.
     pub files: Vec<PathBuf>,
-    /// Threads of the parallel engine, if it was said.
+    /// Threads of the parallel engine, if specified.
     pub threads: Option<NonZeroUsize>,
-    /// What the virtual cores make of them, if that was asked.
+    /// Their simulation on virtual cores, if requested.
     pub virtual_cores: Option<VirtualCoresTask>,
     /// Whether contracts may be Stylus programs.
     pub stylus: bool,
     /// Whether their calls are charged as uncached.
     pub uncached: bool,
-    /// The form in which to print each block's access list, if that was asked.
+    /// The form in which to print each block's access list, if requested.
     pub access_list: Option<ListForm>,
 }
 
@@ -249,7 +249,7 @@ pub struct VirtualCoresTask {
     pub cores: Vec<u32>,
     /// The cost profile, by name or file.
     pub profile: String,
-    /// Where a plot goes, if it was said.
+    /// Where a plot goes, if specified.
     pub plot: Option<PathBuf>,
 }
 
@@ -260,15 +260,15 @@ pub struct CalibrateTask {
     pub files: Vec<PathBuf>,
     /// Where the cost profile goes.
     pub out: PathBuf,
-    /// The profile that says what is not measured.
+    /// The profile that supplies what is not measured.
     pub base: String,
-    /// Most threads, if it was said.
+    /// The maximum number of threads, if specified.
     pub threads: Option<NonZeroUsize>,
     /// The folder in which a database is measured.
     pub database: Option<PathBuf>,
 }
 
-/// Make block files from what a node tells.
+/// Make block files from a node's data.
 #[derive(Debug)]
 pub struct ImportTask {
     /// Address of the node, if there is one.
@@ -283,15 +283,15 @@ pub struct ImportTask {
     pub state_root: bool,
     /// The most calls in one request.
     pub batch_size: usize,
-    /// The rules, if it was said.
+    /// The rules, if specified.
     pub fork: Option<String>,
-    /// The update fraction of the blob base fee, if it was said.
+    /// The update fraction of the blob base fee, if specified.
     pub blob_fee_fraction: Option<u64>,
     /// Where the files go.
     pub dir: PathBuf,
-    /// For each answer of the node.
+    /// The timeout of each request.
     pub timeout: Duration,
-    /// For everything, if it was said.
+    /// The timeout of the whole import, if specified.
     pub total_timeout: Option<Duration>,
     /// Repetitions of a request that is not answered.
     pub retries: u32,
@@ -304,7 +304,7 @@ pub struct ImportTask {
 pub struct ImportStateTask {
     /// The scenario.
     pub file: PathBuf,
-    /// What is changed in it.
+    /// Overrides of the scenario.
     pub changes: Changes,
     /// The number of seeds, if it overrides the scenario's.
     pub replications: Option<u32>,
@@ -316,7 +316,7 @@ pub struct ImportStateTask {
     pub state: PathBuf,
     /// What else is done while the node is connected.
     pub then: Option<Box<Task>>,
-    /// For each answer of the node.
+    /// The timeout of each request.
     pub timeout: Duration,
     /// Repetitions of a request that is not answered.
     pub retries: u32,
@@ -327,18 +327,18 @@ pub struct ImportStateTask {
 pub struct ExportTask {
     /// The scenario.
     pub file: PathBuf,
-    /// What is changed in it.
+    /// Overrides of the scenario.
     pub changes: Changes,
 }
 
 /// Do something with a sweep.
 #[derive(Debug)]
 pub enum SweepTask {
-    /// Say what it would be.
+    /// Print its points and cost.
     Plan(SweepTarget),
-    /// Run what is missing.
+    /// Perform the missing runs.
     Run(SweepRunTask),
-    /// Say what is there.
+    /// Report its progress.
     Status(SweepTarget),
     /// Make tables.
     Merge(MergeTask),
@@ -385,9 +385,9 @@ pub struct SweepTarget {
     pub file: PathBuf,
     /// Its folder.
     pub out: PathBuf,
-    /// What is changed in it.
+    /// Overrides of the sweep.
     pub changes: SweepChanges,
-    /// Whose runs are looked at.
+    /// The engine whose runs are used.
     pub whose: Whose,
 }
 
@@ -396,11 +396,11 @@ pub struct SweepTarget {
 pub struct SweepRunTask {
     /// The sweep.
     pub target: SweepTarget,
-    /// Runs at a time, if it was said.
+    /// Runs at a time, if specified.
     pub jobs: Option<NonZeroUsize>,
     /// The part to run.
     pub shard: Shard,
-    /// Run again what failed.
+    /// Rerun failed runs.
     pub retry_failed: bool,
     /// A result folder for every run.
     pub reports: bool,
@@ -415,7 +415,7 @@ pub struct MergeTask {
     pub target: SweepTarget,
     /// Further folders.
     pub from: Vec<PathBuf>,
-    /// Although runs are missing.
+    /// Merge even if runs are missing.
     pub partial: bool,
 }
 
@@ -435,9 +435,9 @@ pub enum Engine {
 pub struct SideTask {
     /// A scenario file or a result folder.
     pub path: PathBuf,
-    /// Which run, if it was said.
+    /// Which run, if specified.
     pub arm: Option<String>,
-    /// What is changed in a scenario file.
+    /// Overrides of a scenario file.
     pub set: Vec<String>,
 }
 
@@ -448,7 +448,7 @@ pub struct CompareTask {
     pub sides: [SideTask; 2],
     /// Pairs of runs.
     pub replications: u32,
-    /// Pairs at a time, if it was said.
+    /// Pairs at a time, if specified.
     pub jobs: Option<NonZeroUsize>,
     /// Where the page goes.
     pub out: PathBuf,

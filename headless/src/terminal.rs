@@ -1,5 +1,5 @@
-//! What people see. Everything that the program writes to them passes here, progress included: text from files, nodes
-//! and arguments is shown, whatever it holds, and never steers the terminal.
+//! Terminal output. Everything that the program writes to users passes here, progress included: text from files, nodes
+//! and arguments is displayed literally, and never controls the terminal.
 
 use indicatif::{ProgressDrawTarget, TermLike};
 use std::borrow::Cow;
@@ -9,13 +9,13 @@ use std::sync::Mutex;
 
 /// Asks for progress as JSON, a line each time it is drawn: `{"progress":["...", ...]}`.
 const PROGRESS_VARIABLE: &str = "LIGHTCONE_PROGRESS";
-/// Such lines a second.
+/// Progress lines per second.
 const LINES_HZ: u8 = 5;
-/// Signs in such a line.
+/// Characters in such a line.
 const LINE_WIDTH: u16 = 120;
 
-/// A text with its control characters, and those that reorder what stands beside them, written as in JSON: `\u001b`.
-/// Ends of lines and tabs stay.
+/// A text with its control characters, including bidirectional ones, escaped as in JSON: `\u001b`.
+/// Newlines and tabs stay.
 pub fn shown(text: &str) -> Cow<'_, str> {
     let steers = |c: char| {
         (c.is_control() && c != '\n' && c != '\t')
@@ -35,15 +35,15 @@ pub fn shown(text: &str) -> Cow<'_, str> {
     Cow::Owned(out)
 }
 
-/// A writer to people: see [`shown`].
+/// A writer that escapes its text; see [`shown`].
 pub struct Shown<W> {
     inner: W,
-    /// Go on in silence once nobody reads any more.
+    /// Whether to continue silently after the pipe is closed.
     is_patient: bool,
 }
 
 impl<W: Write> Shown<W> {
-    /// Over `inner`. If `is_patient`, a reader who goes is no reason to stop.
+    /// Wraps `inner`. If `is_patient`, a closed pipe is not an error.
     pub fn new(inner: W, is_patient: bool) -> Self {
         Self { inner, is_patient }
     }
@@ -70,7 +70,7 @@ impl<W: Write> Write for Shown<W> {
     }
 }
 
-/// The standard error stream. What cannot be written there is lost: the exit code still tells.
+/// The standard error stream. What cannot be written there is lost, but the exit code remains.
 pub fn stderr() -> Shown<io::Stderr> {
     Shown::new(io::stderr(), true)
 }
@@ -82,7 +82,7 @@ pub fn progress(quiet: bool) -> ProgressDrawTarget {
     } else if is_json() {
         ProgressDrawTarget::term_like_with_hz(Box::new(Lines::default()), LINES_HZ)
     } else {
-        // Hidden where that is no terminal.
+        // Hidden if the stream is not a terminal.
         ProgressDrawTarget::stderr()
     }
 }
@@ -96,7 +96,7 @@ pub fn progress_width() -> usize {
     if is_json() { LINE_WIDTH } else { console::Term::stderr().size().1 }.into()
 }
 
-/// A terminal that writes each picture as a line of JSON.
+/// A terminal that writes each frame as a line of JSON.
 #[derive(Debug, Default)]
 struct Lines {
     picture: Mutex<Vec<String>>,

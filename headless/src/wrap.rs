@@ -46,14 +46,15 @@ impl<W: Write> Write for Wrapped<W> {
     }
 }
 
-/// A line within a width. It goes on below its second column, if it has one. Rows of wider tables and paths stay whole.
+/// Wraps a line. It continues below its second column, if it has one. Rows of wider tables and paths stay whole.
 fn wrapped(line: &str, width: usize) -> String {
     let text = line.trim_start();
-    let columns: Vec<&str> = text.split("  ").map(str::trim_start).filter(|own| !own.is_empty()).collect();
+    let columns: Vec<&str> =
+        text.split("  ").map(str::trim_start).filter(|column| !column.is_empty()).collect();
     if line.chars().count() <= width || columns.len() > 2 || line.starts_with("report ") {
         return line.to_owned();
     }
-    let second = columns.get(1).and_then(|own| line.rfind(own)).filter(|at| *at <= width / 2);
+    let second = columns.get(1).and_then(|column| line.rfind(column)).filter(|at| *at <= width / 2);
     let indent = " ".repeat(second.unwrap_or(line.len() - text.len() + 2));
     let options = textwrap::Options::new(width).subsequent_indent(&indent).break_words(false);
     let options = options.word_splitter(textwrap::WordSplitter::NoHyphenation);

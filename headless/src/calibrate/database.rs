@@ -15,7 +15,7 @@ use std::time::Instant;
 const VALUE_BYTES: usize = 150;
 /// The size of a page. It is fixed so that machines can be compared.
 const PAGE_BYTES: usize = 4_096;
-/// What a key takes in the file, with its value and its share of the tree, rounded up.
+/// The size of an entry in the file, with its value and its share of the tree, rounded up.
 const ENTRY_BYTES: u64 = 200;
 /// The file grows in steps of this size.
 const GROWTH_BYTES: u64 = 1 << 22;
@@ -32,7 +32,7 @@ const FIRST_COMMITS: u64 = 3;
 /// The file in which MDBX keeps its data.
 const DATA_FILE: &str = "mdbx.dat";
 
-/// What the database takes on this machine.
+/// The database's access times on this machine.
 #[derive(Clone, Copy, Debug)]
 pub struct Measured {
     /// A random read from the page cache, ps, in the fastest round.
@@ -108,7 +108,7 @@ fn run(folder: &Path, keys: u64, limit_bytes: u64) -> io::Result<Measured> {
     Ok(Measured { cached_read_ps, disk_read_ps, write_ps, bytes: file.metadata()?.len() })
 }
 
-/// MDBX passes on the system's errors as bare numbers.
+/// MDBX reports the system's errors as bare numbers.
 fn to_io(error: impl Into<ReadError>) -> io::Error {
     match error.into() {
         ReadError::Mdbx(MdbxError::MapFull) => ErrorKind::StorageFull.into(),
@@ -174,8 +174,8 @@ impl Store {
         let table = transaction.open_db(None).map_err(to_io)?.dbi();
         let started = Instant::now();
         for key in keys {
-            let found: Option<[u8; VALUE_BYTES]> = transaction.get(table, key.as_slice()).map_err(to_io)?;
-            black_box(found).ok_or_else(|| io::Error::other("a key that was written is missing"))?;
+            let stored: Option<[u8; VALUE_BYTES]> = transaction.get(table, key.as_slice()).map_err(to_io)?;
+            black_box(stored).ok_or_else(|| io::Error::other("a key that was written is missing"))?;
         }
         Ok(started.elapsed().as_secs_f64() * 1e12)
     }

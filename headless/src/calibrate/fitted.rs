@@ -1,28 +1,28 @@
-//! Prices from measurements.
+//! Fits costs to measurements.
 
 use super::Sample;
 use parallel_evm::{Precompile, WorkClass};
 use sim_core::execution::fit::{self, Row};
 use sim_core::execution::params::CostProfile;
 
-/// Pull towards the prices of the base, where a measurement has weight 1: they matter where measurements are silent.
+/// Weight of the prior, the base's costs, where a measurement has weight 1. It matters only for unmeasured classes.
 const BASE_WEIGHT: f64 = 0.001;
-/// Weight of a loop beside blocks: loops keep a class apart that blocks have only with others, and are like no block.
+/// Weight of a loop relative to a block. Loops separate classes that blocks have only together, but resemble no real block.
 const LOOP_WEIGHT: f64 = 0.03;
-/// No price is less than this times that of the base: every kind of work takes some time.
+/// No cost is less than this times that of the base: every kind of work takes some time.
 const LEAST: f64 = 0.1;
-/// Blocks that take less count for less, ps: what they take beside their work is no work.
+/// Faster blocks get less weight, because overhead dominates their time, ps.
 const WHOLE_PS: f64 = 5e8;
-/// Relative error beyond which a measurement counts by its distance, and no longer by the square of it.
+/// Relative error beyond which the loss is linear instead of quadratic.
 const OUTLYING: f64 = 0.1;
-/// Reweighting has converged when no price changes by more than this share.
+/// Reweighting has converged when no cost changes by more than this share.
 const SETTLED: f64 = 1e-6;
 /// Reweighting gives up after this many fits. It converges linearly, and needs thousands if most errors are outlying.
 const MAX_FITS: usize = 20_000;
 
 /// The result of a calibration.
 pub struct Costs {
-    /// Prices by class, ps, and what a unit of each precompile costs beyond its class.
+    /// Costs by class, ps, and what a unit of each precompile costs beyond its class.
     pub prices: Vec<f64>,
     /// Whether both the solver and the reweighting converged.
     pub converged: bool,
@@ -34,7 +34,7 @@ pub struct Costs {
 pub fn costs<'s>(loops: &[Sample], blocks: impl Iterator<Item = &'s Sample>, base: &CostProfile) -> Costs {
     let prior = WorkClass::names().map(|class| base.unit_ps.get(class).map_or(1.0, |ps| (*ps).max(1) as f64));
     let (special, plain): (Vec<&Sample>, Vec<&Sample>) = loops.iter().partition(|one| calls_precompiles(one));
-    // Precompiles of one class take unlike times: what each takes is known before the rest is fitted.
+    // Precompiles of one class differ in cost, so each is determined before the rest is fitted.
     let without: Vec<Row> = plain.iter().map(|one| row(one, 1.0, &[])).collect();
     let first = huber_fit(&without, &prior);
     let precompiles_ps = of_precompiles(&special, &first.prices);
@@ -59,7 +59,7 @@ pub fn costs<'s>(loops: &[Sample], blocks: impl Iterator<Item = &'s Sample>, bas
 }
 
 /// Minimises Huber's loss by iteratively reweighted least squares. A block that is one tight loop runs twice as fast as usual
-/// code, and would otherwise lower the prices of all others.
+/// code, and would otherwise lower the costs of all others.
 fn huber_fit(rows: &[Row], prior: &[f64]) -> Costs {
     let mut weighted = rows.to_vec();
     let (mut prices, mut converged) = (vec![f64::INFINITY; prior.len()], false);
@@ -85,20 +85,20 @@ fn calls_precompiles(sample: &Sample) -> bool {
     sample.units[WorkClass::COUNT..].iter().any(|units| *units > 0.0)
 }
 
-/// What a unit of each precompile takes, ps, by a loop that calls it; `None`: there is no such loop.
+/// The cost per unit of each precompile, ps, from a loop that calls it; `None` if there is no such loop.
 fn of_precompiles(loops: &[&Sample], prices: &[f64]) -> Vec<Option<f64>> {
     let price = |(at, precompile): (usize, &Precompile)| {
         let units = |one: &Sample| one.units[WorkClass::COUNT + at];
         let one = loops.iter().find(|one| units(one) > 0.0)?;
-        let own = precompile.class() as usize;
-        let others = one.units.iter().zip(prices).enumerate().filter(|(class, _)| *class != own);
+        let precompile_class = precompile.class() as usize;
+        let others = one.units.iter().zip(prices).enumerate().filter(|(class, _)| *class != precompile_class);
         let others_ps: f64 = others.map(|(_, (units, price))| units * price).sum();
         Some(((one.time_ps - others_ps) / units(one)).max(1.0))
     };
     Precompile::ALL.iter().enumerate().map(price).collect()
 }
 
-/// What a measurement says of the classes, less the precompiles whose prices are known.
+/// A measurement as a row of the fit, excluding the precompiles whose costs are known.
 fn row(sample: &Sample, weight: f64, precompiles_ps: &[Option<f64>]) -> Row {
     let (classes, precompiles) = sample.units.split_at(WorkClass::COUNT);
     let (mut units, mut time) = (classes.to_vec(), sample.time_ps);
@@ -108,13 +108,13 @@ fn row(sample: &Sample, weight: f64, precompiles_ps: &[Option<f64>]) -> Row {
         *left = (*left - count).max(0.0);
         time -= count * ps;
     }
-    // Where they take nearly all of the time, the rest is what measuring leaves.
+    // If they take nearly all of the time, the remainder is measurement noise.
     let time = time.max(sample.time_ps / 10.0);
     Row { units, time, weight: weight * (sample.time_ps / WHOLE_PS).min(1.0) }
 }
 
-/// What each block takes over what it took, by prices in which its half of the blocks had no part.
-pub fn held_back(loops: &[Sample], blocks: &[Sample], base: &CostProfile) -> Vec<f64> {
+/// Two-fold cross-validation: each block's predicted over measured time, with costs fitted without its half.
+pub fn cross_validated(loops: &[Sample], blocks: &[Sample], base: &CostProfile) -> Vec<f64> {
     let fitted_without = |half: usize| {
         let others = blocks.iter().enumerate().filter(|(at, _)| at % 2 != half).map(|(_, block)| block);
         costs(loops, others, base).prices
@@ -128,7 +128,7 @@ mod tests {
     use super::*;
     use sim_core::execution::profile;
 
-    /// Takes what `price_ps` says of opcodes and hashes.
+    /// A sample whose opcodes and hashes cost `price_ps`.
     fn sample(simple: f64, hashes: f64, price_ps: [f64; 2]) -> Sample {
         let mut units = vec![0.0; WorkClass::COUNT + Precompile::ALL.len()];
         (units[WorkClass::Simple as usize], units[WorkClass::HashCall as usize]) = (simple, hashes);
@@ -141,10 +141,18 @@ mod tests {
         let base = profile::named("revm43-memory-2026").unwrap();
         let loops = [sample(1e6, 0.0, [7_000.0, 9e5]), sample(1e6, 1e5, [7_000.0, 9e5])];
         let prices = costs(&loops, [].iter(), &base).prices;
-        let of = |class: WorkClass| prices[class as usize];
-        assert!((of(WorkClass::Simple) / 7_000.0 - 1.0).abs() < 0.02, "{}", of(WorkClass::Simple));
-        assert!((of(WorkClass::HashCall) / 9e5 - 1.0).abs() < 0.02, "{}", of(WorkClass::HashCall));
-        assert!((of(WorkClass::Create) / base.unit_ps["create"] as f64 - 1.0).abs() < 1e-6);
+        let price_ps = |class: WorkClass| prices[class as usize];
+        assert!(
+            (price_ps(WorkClass::Simple) / 7_000.0 - 1.0).abs() < 0.02,
+            "{}",
+            price_ps(WorkClass::Simple)
+        );
+        assert!(
+            (price_ps(WorkClass::HashCall) / 9e5 - 1.0).abs() < 0.02,
+            "{}",
+            price_ps(WorkClass::HashCall)
+        );
+        assert!((price_ps(WorkClass::Create) / base.unit_ps["create"] as f64 - 1.0).abs() < 1e-6);
     }
 
     #[test]
@@ -173,8 +181,8 @@ mod tests {
         let block = |n| sample(1e6, 0.0, [if n == 0 { 2_000.0 } else { 4_000.0 }, 0.0]);
         let blocks: Vec<Sample> = (0..11).map(block).collect();
         // Ten errors of 2 % balance the odd one's 2 * `OUTLYING`. Plain least squares would give 12 / 14.
-        let found = blocks[1].predicted(&costs(&[], blocks.iter(), &base).prices);
-        assert!((found - 0.98).abs() < 1e-3, "{found}");
+        let predicted = blocks[1].predicted(&costs(&[], blocks.iter(), &base).prices);
+        assert!((predicted - 0.98).abs() < 1e-3, "{predicted}");
     }
 
     #[test]
@@ -200,9 +208,9 @@ mod tests {
         let base = profile::named("revm43-memory-2026").unwrap();
         // The second block and the fourth take twice as long as the others for the same work.
         let blocks = [1.0, 2.0, 1.0, 2.0].map(|slow| sample(1e6, 0.0, [slow * 4_000.0, 0.0]));
-        let found = held_back(&[], &blocks, &base);
+        let ratios = cross_validated(&[], &blocks, &base);
         for (at, expected) in [2.0, 0.5, 2.0, 0.5].into_iter().enumerate() {
-            assert!((found[at] / expected - 1.0).abs() < 0.02, "{found:?}");
+            assert!((ratios[at] / expected - 1.0).abs() < 0.02, "{ratios:?}");
         }
     }
 }

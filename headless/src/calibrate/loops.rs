@@ -1,4 +1,4 @@
-//! Blocks that do one kind of work, again and again.
+//! Blocks that repeat one kind of work.
 
 use super::Work;
 use alloy_primitives::{Bytes, hex, keccak256};
@@ -11,7 +11,7 @@ use sim_core::workload::params::FillPlan;
 
 /// A block and the state before it.
 pub struct Loop {
-    /// The work that it is for.
+    /// The class of work that it measures.
     pub class: WorkClass,
     /// What it does.
     pub name: &'static str,
@@ -22,7 +22,7 @@ pub struct Loop {
 }
 
 impl Loop {
-    /// What there is to execute.
+    /// The work to execute.
     pub fn work<'a>(&'a self, reported: &'a BlockOutput) -> Work<'a> {
         let name = format!("{}: {}", self.class.name(), self.name);
         Work { name, block: &self.block, state: &self.state, reported }
@@ -31,9 +31,9 @@ impl Loop {
 
 /// Accounts and slots in the state.
 const KNOWN: u32 = 4_000;
-/// Accounts that loops look at: this number and those after it.
+/// The first of the consecutive accounts that loops read.
 const FIRST: u32 = 0x0100_0000;
-/// What a transaction may use. There is no limit by transaction before Osaka.
+/// The gas limit of a transaction. There is no cap per transaction before Osaka.
 const GAS: u64 = 1_000_000_000;
 
 fn account(number: u32) -> Address {
@@ -48,8 +48,8 @@ fn contract() -> Address {
     Address::repeat_byte(0xcc)
 }
 
-/// The body so many times. It begins and ends with a counter on the stack, which falls from `times` to 1. The transaction's
-/// input lies in memory.
+/// Repeats the body. It begins and ends with a counter on the stack, which falls from `times` to 1. The transaction's
+/// input is in memory.
 fn looped(times: u32, body: &[u8]) -> Vec<u8> {
     // CALLDATACOPY(0, 0, CALLDATASIZE); PUSH4 times; JUMPDEST
     let head = [&hex!("365f5f3763")[..], &times.to_be_bytes(), &hex!("5b")].concat();
@@ -78,7 +78,7 @@ fn transaction(from: u32, to: Address, data: Bytes) -> TxEnv {
     TxEnv { caller: payer(from), kind, data, gas_limit, gas_price: 1, chain_id: Some(1), ..TxEnv::default() }
 }
 
-/// One call of a contract that does `body` so many times, with `input` in memory.
+/// One call of a contract that repeats `body`, with `input` in memory.
 fn called(class: WorkClass, name: &'static str, times: u32, body: &[u8], input: &[u8]) -> Loop {
     let mut state = state();
     state.insert_contract(contract(), Bytecode::new_legacy(looped(times, body).into()));
@@ -105,7 +105,7 @@ fn transfers() -> Loop {
     Loop { class, name, block: block((0..KNOWN).map(one).collect()), state: state() }
 }
 
-/// Inputs that nobody reads.
+/// Calldata that is never read.
 fn inputs() -> Loop {
     let one = |n| transaction(n, account(FIRST + n), vec![1; 100_000].into());
     let (class, name) = (WorkClass::CalldataByte, "inputs of 100 kB");

@@ -12,11 +12,11 @@ pub mod wasm;
 use parallel_evm::{Block, BlockOutput, ExecuteError, Executor, MemoryState, Precompile, WorkClass};
 use std::time::{Duration, Instant};
 
-/// Executions of a block in a row; the fastest of all counts: what else the machine does only adds to it.
+/// Consecutive executions of a block. The fastest counts, because other load only adds time.
 const REPETITIONS: usize = 2;
 /// Passes over all blocks on threads: a shared machine can be slow for seconds.
 const PASSES: usize = 20;
-/// Rounds over all that prices are fitted to.
+/// Rounds over all samples of the fit.
 const ROUNDS: usize = 27;
 
 /// A measured block.
@@ -31,7 +31,7 @@ pub struct Sample {
     pub spread: f64,
 }
 
-/// What is executed.
+/// A block to execute.
 pub struct Work<'a> {
     /// Name of the block or loop.
     pub name: String,
@@ -48,7 +48,7 @@ fn as_revm(executor: Executor) -> Executor {
     executor.with_reports(false).with_revm_only(true)
 }
 
-/// Executes all of it several times, in turn: a machine that is slow for a while is so for all alike.
+/// Executes all blocks several times, interleaved, so that a slow period affects them equally.
 pub fn measured(works: &[Work<'_>]) -> Result<Vec<Sample>, ExecuteError> {
     let serial = as_revm(Executor::serial());
     let mut times = vec![Vec::with_capacity(ROUNDS); works.len()];
@@ -74,7 +74,7 @@ impl Sample {
         Self { name: work.name.clone(), units, time_ps: least * 1e12, spread: median / least.max(1e-9) }
     }
 
-    /// Time by some prices over the measured time. Those of single precompiles are what they cost beyond their class.
+    /// Predicted over measured time. The costs of single precompiles are in addition to that of their class.
     pub fn predicted(&self, prices_ps: &[f64]) -> f64 {
         self.units.iter().zip(prices_ps).map(|(units, price)| units * price).sum::<f64>() / self.time_ps
     }

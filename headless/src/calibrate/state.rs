@@ -6,10 +6,10 @@ use sim_core::execution::profile::{CLIENT_BLOCK, TrieCosts};
 use std::io::Write;
 use std::path::Path;
 
-/// What was measured of the state.
+/// The measured costs of state access.
 pub struct Measured {
     costs: TrieCosts,
-    /// What the database showed, as a line of the output.
+    /// The database's results, as a line of the output.
     of_database: Option<String>,
 }
 
@@ -25,14 +25,15 @@ pub fn measure(base: &CostProfile, folder: Option<&Path>) -> Result<Option<Measu
 #[cfg(feature = "mdbx")]
 fn database(folder: &Path, costs: &mut TrieCosts) -> Result<String, Failure> {
     const KEYS: u64 = 1_000_000;
-    let own = super::database::measure(folder, KEYS).map_err(Failure::BadInput)?;
-    (costs.read_ps, costs.write_ps) = (own.cached_read_ps.round() as u64, own.write_ps.round() as u64);
-    let disk = own.disk_read_ps.map_or_else(
+    let timings = super::database::measure(folder, KEYS).map_err(Failure::BadInput)?;
+    (costs.read_ps, costs.write_ps) =
+        (timings.cached_read_ps.round() as u64, timings.write_ps.round() as u64);
+    let disk = timings.disk_read_ps.map_or_else(
         || "reads from the disk could not be measured".to_owned(),
         |ps| format!("for this disk, set `execution.disk.latency` to \"{:.0} us\"", ps / 1e6),
     );
     let (megabytes, read_us, write_us) =
-        (own.bytes / 1_000_000, own.cached_read_ps / 1e6, own.write_ps / 1e6);
+        (timings.bytes / 1_000_000, timings.cached_read_ps / 1e6, timings.write_ps / 1e6);
     Ok(format!(
         "MDBX ({megabytes} MB): {read_us:.2} us per cached read, {write_us:.1} us per durable write; {disk}"
     ))
@@ -47,7 +48,7 @@ fn database(_: &Path, _: &mut TrieCosts) -> Result<String, Failure> {
 }
 
 impl Measured {
-    /// Makes a profile follow the trie at these costs, and prints them. Returns what its source says of them.
+    /// Makes a profile follow the trie at these costs, and prints them. Returns the text for its source.
     pub fn put_into(
         &self,
         made: &mut CostProfile,
@@ -79,10 +80,11 @@ mod tests {
         let [mut made, base] = ["revm43-memory-2026", "trie-2026"].map(|name| named(name).unwrap());
         assert!(measure(&made, None).unwrap().is_none());
         measure(&base, None).unwrap().unwrap().put_into(&mut made, &base, &mut Vec::new()).unwrap();
-        let [mut own, known] = [&parse(&write(&made)).unwrap(), &base].map(|own| TrieCosts::of(own).unwrap());
-        assert!(![0, known.node_ps].contains(&std::mem::replace(&mut own.node_ps, known.node_ps)));
-        assert_ne!(std::mem::replace(&mut own.child_ps, known.child_ps), known.child_ps);
-        assert_eq!((own, made.unit_ps[CLIENT_BLOCK]), (known, base.unit_ps[CLIENT_BLOCK]));
+        let [mut measured, known] =
+            [&parse(&write(&made)).unwrap(), &base].map(|profile| TrieCosts::of(profile).unwrap());
+        assert!(![0, known.node_ps].contains(&std::mem::replace(&mut measured.node_ps, known.node_ps)));
+        assert_ne!(std::mem::replace(&mut measured.child_ps, known.child_ps), known.child_ps);
+        assert_eq!((measured, made.unit_ps[CLIENT_BLOCK]), (known, base.unit_ps[CLIENT_BLOCK]));
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! What several threads cost each other, and what it costs to schedule transactions on them.
+//! Measures contention between threads, and the cost of scheduling transactions on them.
 
 use super::{PASSES, REPETITIONS, as_revm, timed};
 use crate::failure::Failure;
@@ -12,7 +12,7 @@ use std::num::NonZeroUsize;
 use std::sync::Barrier;
 use std::time::Duration;
 
-/// What a block took, the fastest of several executions each, ps.
+/// A block's execution times, each the fastest of several, ps.
 pub struct Took {
     /// By the serial engine.
     pub serial_ps: f64,
@@ -22,13 +22,13 @@ pub struct Took {
     pub listed_ps: f64,
 }
 
-/// Measures a block on one thread and on several, in turn.
+/// Measures a block on one thread and on several, alternately.
 fn took(loaded: &LoadedBlock, threads: NonZeroUsize) -> Result<Took, ExecuteError> {
     let (block, state) = (&loaded.block, &loaded.pre_state);
     let serial = as_revm(Executor::serial());
     let parallel = as_revm(Executor::parallel(threads));
     let list = parallel_evm::access_list(block, state)?;
-    // We have just made it.
+    // The list has just been built.
     let list = BlockAccessList::decode(&list).expect("a list that can be read");
     let mut least = [Duration::MAX; 3];
     for _ in 0..REPETITIONS {
@@ -41,7 +41,7 @@ fn took(loaded: &LoadedBlock, threads: NonZeroUsize) -> Result<Took, ExecuteErro
     Ok(Took { serial_ps, block_stm_ps: is_parallel.then_some(block_stm_ps), listed_ps })
 }
 
-/// The same for many blocks, in several passes: a machine may be slow for longer than all executions of one block take.
+/// As `took` for many blocks, in several passes: a machine may be slow for longer than all executions of one block take.
 pub fn all_took(blocks: &[&LoadedBlock], threads: NonZeroUsize) -> Result<Vec<Took>, Failure> {
     let one = |loaded: &LoadedBlock| {
         took(loaded, threads).map_err(|error| Failure::Failed(format!("{}: {error}", loaded.name)))
@@ -58,13 +58,13 @@ pub fn all_took(blocks: &[&LoadedBlock], threads: NonZeroUsize) -> Result<Vec<To
     Ok(least)
 }
 
-/// What the virtual cores make of a block, ps: the transactions alone.
+/// The time of a block's transactions alone on virtual cores, ps.
 pub fn predicted_ps(trace: &BlockTrace, algorithm: Algorithm, cores: u32, rates: &Rates) -> u64 {
     replay(&trace.work(rates), algorithm, cores, &rates.costs).total_ps
         + rates.serial_overhead_ps(trace, algorithm, cores)
 }
 
-/// Speed of each of several threads that execute the same blocks at once, by that of one thread alone.
+/// Speed of each of several threads that execute the same blocks concurrently, relative to a single thread.
 pub fn efficiency(blocks: &[&LoadedBlock], threads: usize) -> f64 {
     let serial = as_revm(Executor::serial());
     let at_once = |loaded: &LoadedBlock, threads: usize| {
@@ -91,7 +91,7 @@ pub fn efficiency(blocks: &[&LoadedBlock], threads: usize) -> f64 {
     speeds.get(speeds.len() / 2).map_or(1.0, |median| median.clamp(0.01, 1.0))
 }
 
-/// The costs of scheduling, a number of times what they are.
+/// The costs of scheduling, multiplied by a factor.
 pub fn scaled(costs: &Costs, times: f64) -> Costs {
     let scale = |ps: u64| (ps as f64 * times).round() as u64;
     Costs {

@@ -1,4 +1,4 @@
-//! What programs in WASM cost beside the EVM's classes of work: steps, and starting one.
+//! The costs of WASM programs in addition to the EVM's classes of work: steps and start-up.
 
 use super::{ROUNDS, timed};
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
@@ -7,12 +7,12 @@ use parallel_evm::{
     Block, BlockEnv, BlockOutput, Bytecode, ExecuteError, Executor, MemoryState, SpecId, TxEnv, TxKind,
 };
 
-/// Calls of a program that does next to nothing, and of one that computes.
+/// Calls of a trivial program, and of one that computes.
 const CALLS: [u32; 2] = [400, 40];
-/// Ink to a unit of gas.
+/// Ink per unit of gas.
 const INK_PER_GAS: f64 = 1e4;
 
-/// Prices, ps: of the steps for a unit of gas, and of starting a program. `unit_ps`: those of the EVM's classes.
+/// Costs, ps: of the steps for a unit of gas, and of starting a program. `unit_ps`: those of the EVM's classes.
 ///
 /// # Errors
 /// The programs cannot be executed.
@@ -30,30 +30,30 @@ pub fn prices(unit_ps: &[f64]) -> Result<[f64; 2], ExecuteError> {
     Ok(solve([&idle?, &busy?], unit_ps, least_ps))
 }
 
-/// A block of calls that do next to nothing, and one of calls that compute.
+/// A block of trivial calls, and one of calls that compute.
 fn blocks() -> [(Block, MemoryState); 2] {
     let idle = erc20::balance_of(Address::ZERO);
     let busy = compute::mulmod_loop(1_000, U256::from_be_bytes(B256::repeat_byte(0x5a).0));
     [called(CALLS[0], programs::erc20(), &idle), called(CALLS[1], programs::compute(), &busy)]
 }
 
-/// The two prices with which the blocks take the measured times.
+/// The two costs with which the blocks take the measured times.
 fn solve(outputs: [&BlockOutput; 2], unit_ps: &[f64], times_ps: [f64; 2]) -> [f64; 2] {
-    let [[a, b, r], [c, d, s]] = [0, 1].map(|at| beside(outputs[at], unit_ps, times_ps[at]));
+    let [[a, b, r], [c, d, s]] = [0, 1].map(|at| wasm_totals(outputs[at], unit_ps, times_ps[at]));
     let determinant = a * d - b * c;
     [(r * d - b * s) / determinant, (a * s - r * c) / determinant]
 }
 
 /// Units of gas for steps, programs started, and the time that the EVM's classes leave for both, ps.
-fn beside(output: &BlockOutput, unit_ps: &[f64], time_ps: f64) -> [f64; 3] {
-    let mut found = [0.0, 0.0, time_ps];
+fn wasm_totals(output: &BlockOutput, unit_ps: &[f64], time_ps: f64) -> [f64; 3] {
+    let mut totals = [0.0, 0.0, time_ps];
     for tx in &output.transactions {
         let evm = tx.work.counts().iter().zip(unit_ps).map(|(units, ps)| f64::from(*units) * ps);
-        found[2] -= evm.sum::<f64>();
-        found[0] += tx.work.wasm().ink as f64 / INK_PER_GAS;
-        found[1] += f64::from(tx.work.wasm().calls);
+        totals[2] -= evm.sum::<f64>();
+        totals[0] += tx.work.wasm().ink as f64 / INK_PER_GAS;
+        totals[1] += f64::from(tx.work.wasm().calls);
     }
-    found
+    totals
 }
 
 fn called(calls: u32, code: Bytecode, data: &Bytes) -> (Block, MemoryState) {
@@ -92,10 +92,10 @@ mod tests {
             3.0 * units + gas_ps * wasm.ink as f64 / INK_PER_GAS + call_ps * f64::from(wasm.calls)
         };
         let times_ps = outputs.each_ref().map(|output| output.transactions.iter().map(time_ps).sum());
-        let found = solve(outputs.each_ref(), &unit_ps, times_ps);
+        let costs_ps = solve(outputs.each_ref(), &unit_ps, times_ps);
         assert!(
-            (found[0] / gas_ps - 1.0).abs() < 1e-6 && (found[1] / call_ps - 1.0).abs() < 1e-6,
-            "{found:?}"
+            (costs_ps[0] / gas_ps - 1.0).abs() < 1e-6 && (costs_ps[1] / call_ps - 1.0).abs() < 1e-6,
+            "{costs_ps:?}"
         );
     }
 }

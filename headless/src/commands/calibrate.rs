@@ -1,4 +1,4 @@
-//! `calibrate`: measures what work costs on this machine, and writes it down as a cost profile.
+//! `calibrate`: measures what work costs on this machine, and writes a cost profile.
 
 use crate::calibrate::threads::{self, Took};
 use crate::calibrate::{self, Sample, Work, fitted, loops, state, wasm};
@@ -16,20 +16,20 @@ use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
-/// Blocks that take less are no measure of errors, ps.
-const TELLING_PS: f64 = 5e8;
-/// So much longer than the fastest execution takes the median one on a busy machine.
+/// Faster blocks are left out of the error statistics, ps.
+const SIGNIFICANT_PS: f64 = 5e8;
+/// The ratio of the median to the fastest execution that indicates a busy machine.
 const BUSY: f64 = 1.1;
 /// Speed of each of two threads below which they do not have a core each.
 const CROWDED: f64 = 0.75;
 /// Blocks that threads execute at once.
 const AT_ONCE: usize = 8;
-/// Blocks that run in parallel from which on they tell what scheduling costs.
+/// The minimum number of parallel blocks needed to fit the costs of scheduling.
 const ENOUGH: usize = 10;
 /// Factors on the costs of scheduling that are tried.
 const FACTORS: [f64; 12] = [0.0, 0.25, 0.5, 0.75, 1.0, 1.5, 2.0, 3.0, 4.0, 6.0, 8.0, 12.0];
 
-/// A recorded block and how it runs.
+/// A recorded block and its execution.
 struct Recorded {
     loaded: LoadedBlock,
     reported: BlockOutput,
@@ -75,7 +75,7 @@ pub fn calibrate(task: &CalibrateTask, out: &mut dyn Write) -> Result<(), Failur
     };
     told_prices(&base, prices, &loops, out)?;
     writeln!(out, "{}", diagnosis(&costs, &base.name))?;
-    // The nodes of a chain run machine code: what an interpreter takes tells nothing about them.
+    // Real nodes run machine code, so an interpreter's times do not apply to them.
     if cfg!(feature = "wasm-compiled") {
         let [gas_ps, call_ps] = wasm::prices(prices).map_err(|error| Failure::Failed(error.to_string()))?;
         writeln!(
@@ -100,7 +100,7 @@ pub fn calibrate(task: &CalibrateTask, out: &mut dyn Write) -> Result<(), Failur
         )?;
         format!("threading overheads as in {}", base.name)
     } else {
-        told_errors(&fitted::held_back(&loops, &blocks, &base), &blocks, out)?;
+        print_errors(&fitted::cross_validated(&loops, &blocks, &base), &blocks, out)?;
         of_threads(&mut made, &recorded, &blocks, task.threads, out)?
     };
     let by_state = match of_state {
@@ -155,7 +155,7 @@ fn by_precompile(prices: &[f64]) -> impl Iterator<Item = (Precompile, f64)> + '_
     Precompile::ALL.iter().zip(beyond).map(|(one, beyond)| (*one, prices[one.class() as usize] + beyond))
 }
 
-/// Measures the loops and the blocks, all in turn.
+/// Measures the loops and the blocks, interleaved.
 fn measure(recorded: &[Recorded]) -> Result<(Vec<Sample>, Vec<Sample>), ExecuteError> {
     let loops = loops::all();
     let reported = loops.iter().map(|one| Executor::serial().execute(&one.block, &one.state));
@@ -242,26 +242,26 @@ fn diagnosis(costs: &fitted::Costs, base: &str) -> String {
     text
 }
 
-fn told_errors(held_back: &[f64], blocks: &[Sample], out: &mut dyn Write) -> Result<(), Failure> {
+fn print_errors(validated_ratios: &[f64], blocks: &[Sample], out: &mut dyn Write) -> Result<(), Failure> {
     writeln!(out, "{:<46} {:>10} {:>20}", "held-out block", "ms", "predicted / measured")?;
-    for (sample, ratio) in blocks.iter().zip(held_back) {
+    for (sample, ratio) in blocks.iter().zip(validated_ratios) {
         writeln!(out, "{:<46} {:>10.3} {ratio:>20.2}", sample.name, sample.time_ps / 1e9)?;
     }
-    let telling: Vec<f64> = blocks
+    let significant: Vec<f64> = blocks
         .iter()
-        .zip(held_back)
-        .filter(|(block, _)| block.time_ps >= TELLING_PS)
+        .zip(validated_ratios)
+        .filter(|(block, _)| block.time_ps >= SIGNIFICANT_PS)
         .map(|(_, ratio)| *ratio)
         .collect();
     Ok(writeln!(
         out,
         "{} blocks of at least 0.5 ms, 2-fold cross-validation: {}\n",
-        telling.len(),
-        errors_in_words(&telling)
+        significant.len(),
+        errors_in_words(&significant)
     )?)
 }
 
-/// Measures what threads cost each other and puts it into the profile; says what was measured.
+/// Measures contention between threads and stores it in the profile. Returns a description.
 fn of_threads(
     made: &mut CostProfile,
     recorded: &[Recorded],
@@ -275,21 +275,25 @@ fn of_threads(
     let at_once: Vec<&LoadedBlock> = largest.iter().take(AT_ONCE).map(|at| &recorded[*at].loaded).collect();
     let mut efficiency = vec![1_000_000];
     while efficiency.len() < most.get() {
-        // Every number up to 4, then the doubles; between them in a straight line.
+        // Every number up to 4, then doublings, with linear interpolation between them.
         let (known, last) = (efficiency.len(), efficiency[efficiency.len() - 1] as f64);
         let next = if known < 4 { known + 1 } else { (2 * known).min(most.get()) };
-        let found = threads::efficiency(&at_once, next) * 1e6;
-        let step = (found - last) / (next - known) as f64;
+        let efficiency_ppm = threads::efficiency(&at_once, next) * 1e6;
+        let step = (efficiency_ppm - last) / (next - known) as f64;
         efficiency.extend((1..=next - known).map(|n| (last + step * n as f64).round().max(1.0) as u64));
-        writeln!(out, "{next} threads at once: each at {:.0} % of the speed of one alone", found / 1e4)?;
-        if next == 2 && found < CROWDED * 1e6 {
+        writeln!(
+            out,
+            "{next} threads at once: each at {:.0} % of the speed of one alone",
+            efficiency_ppm / 1e4
+        )?;
+        if next == 2 && efficiency_ppm < CROWDED * 1e6 {
             writeln!(
                 terminal::stderr(),
                 "warning: two threads slow each other down: the machine is busy, or they share a core"
             )?;
         }
     }
-    // Beyond what was measured it falls as it does in the base.
+    // Beyond the measured range, efficiency falls as in the base.
     let (measured, last) = (efficiency.len(), efficiency[efficiency.len() - 1]);
     if let Some(at_last) = made.core_efficiency_ppm.get(measured - 1).copied() {
         let beyond =
@@ -301,26 +305,26 @@ fn of_threads(
     if most.get() == 1 {
         return Ok("scheduling not measured on one core".to_owned());
     }
-    let measured = recorded.iter().zip(blocks).filter(|(_, block)| block.time_ps >= TELLING_PS);
+    let measured = recorded.iter().zip(blocks).filter(|(_, block)| block.time_ps >= SIGNIFICANT_PS);
     let (traces, loaded): (Vec<_>, Vec<_>) = measured.map(|(one, _)| (&one.trace, &one.loaded)).unzip();
     let took = threads::all_took(&loaded, most)?;
     let measured: Vec<(&BlockTrace, Took)> = traces.into_iter().zip(took).collect();
     let rates = Rates::new(made).map_err(|error| Failure::Failed(error.to_string()))?;
-    // Predicted over measured, both as shares of the serial time: an error in the prices is none of the scheduling.
+    // Predicted over measured, both as shares of the serial time, so that errors of the cost model cancel.
     let ratios = |factor: f64, algorithm: Algorithm| -> Vec<f64> {
         let mut rates = rates.clone();
         rates.costs = threads::scaled(&rates.costs, factor);
         let predicted = |trace: &BlockTrace, algorithm, cores| {
             threads::predicted_ps(trace, algorithm, cores, &rates) as f64
         };
-        let of = |(trace, took): &(&BlockTrace, Took)| {
+        let ratio = |(trace, took): &(&BlockTrace, Took)| {
             let measured_ps =
                 if algorithm == Algorithm::BlockStm { took.block_stm_ps? } else { took.listed_ps };
             let share =
                 predicted(trace, algorithm, most.get() as u32) / predicted(trace, Algorithm::Serial, 1);
             Some(share * took.serial_ps / measured_ps)
         };
-        measured.iter().filter_map(of).collect()
+        measured.iter().filter_map(ratio).collect()
     };
     let error =
         |factor: f64| ratios(factor, Algorithm::BlockStm).iter().map(|ratio| ratio.ln().abs()).sum::<f64>();
@@ -351,7 +355,7 @@ fn of_threads(
     Ok(format!("scheduling costs scaled by {factor}, fitted on {most} threads"))
 }
 
-/// What this runs on.
+/// A description of this machine.
 fn machine() -> String {
     let cores = std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let info = std::fs::read_to_string("/proc/cpuinfo").unwrap_or_default();

@@ -1,4 +1,4 @@
-//! `check`: what was understood, warnings, and what all of it will cost on this machine.
+//! `check`: the scenario as parsed, its warnings, and its cost on this machine.
 
 use super::run::failure;
 use crate::failure::Failure;
@@ -29,7 +29,7 @@ pub fn check(task: &CheckTask, out: &mut dyn Write) -> Result<(), Failure> {
         template.change_from_outside(&task.changes)?;
         return report(&scenario, &template.dormant_keys()?, out);
     };
-    let Some(plan) = scenario.plans().find(|p| p.name == *arm) else {
+    let Some(model) = scenario.plans().find(|p| p.name == *arm) else {
         let names: Vec<String> = scenario.plans().map(|p| p.name.clone()).collect();
         let meant =
             error::closest(arm, &names).map_or_else(String::new, |n| format!("; did you mean `{n}`?"));
@@ -37,7 +37,7 @@ pub fn check(task: &CheckTask, out: &mut dyn Write) -> Result<(), Failure> {
             format!("{}: there is no arm `{arm}`{meant} allowed: {}", task.file.display(), names.join(", "));
         return Err(Failure::BadInput(message));
     };
-    let text = write_plan(plan, *notation).map_err(Failure::Failed)?;
+    let text = write_plan(model, *notation).map_err(Failure::Failed)?;
     Ok(writeln!(out, "{text}")?)
 }
 
@@ -66,7 +66,7 @@ fn report(scenario: &Scenario, dormant: &[Warning], out: &mut dyn Write) -> Resu
         }
     }
     line("size", &size(&scenario.base))?;
-    // What is refused is refused last, so that what was understood can be read above it.
+    // A refusal comes last, so that the parsed scenario can be read above it.
     let cost = cost_of(scenario, None);
     if let Ok(cost) = &cost {
         line("cost", &in_words(cost))?;
@@ -95,9 +95,9 @@ fn report(scenario: &Scenario, dormant: &[Warning], out: &mut dyn Write) -> Resu
     Ok(writeln!(out, "{verdict}")?)
 }
 
-/// What the base consists of.
-fn size(plan: &Model) -> String {
-    let Estimate { nodes, edges, transactions, simulated_ns, .. } = estimate(plan);
+/// The size of the base, in words.
+fn size(model: &Model) -> String {
+    let Estimate { nodes, edges, transactions, simulated_ns, .. } = estimate(model);
     format!(
         "{} nodes, {} connections, {} transactions, {} simulated",
         thousands(nodes),
@@ -107,11 +107,11 @@ fn size(plan: &Model) -> String {
     )
 }
 
-/// What `run` will do on this machine, all arms included, on so many threads or as many as it takes by itself.
+/// The cost of `run` on this machine, all arms included, on the given or the default number of threads.
 fn cost_of(scenario: &Scenario, threads: Option<NonZeroUsize>) -> Result<ExperimentCost, Failure> {
-    // What is out of all proportion is refused before anything is tried out.
+    // An excessive scenario is refused before any trial run.
     within_limits(scenario)?;
-    // A graph that falls apart is refused as `run` refuses it.
+    // A disconnected graph is refused, as in `run`.
     graph::check(scenario.plans()).map_err(failure)?;
     let threads = threads.or_else(|| thread::available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN);
     let start = Instant::now();
@@ -136,18 +136,18 @@ fn refused(scenario: &Scenario, why: &impl std::fmt::Display) -> Failure {
 fn within_limits(scenario: &Scenario) -> Result<(), Failure> {
     scenario
         .plans()
-        .try_for_each(|plan| estimate(plan).check(&plan.name, None))
+        .try_for_each(|model| estimate(model).check(&model.name, None))
         .map_err(|e| refused(scenario, &e))
 }
 
-/// Refuses a scenario that cannot be run on this machine, on so many threads if it was said.
+/// Refuses a scenario that cannot be run on this machine, with `threads` if specified.
 pub fn affordable(scenario: &Scenario, threads: Option<NonZeroUsize>) -> Result<(), Failure> {
     within_limits(scenario)?;
     let Some(available) = memory::available_bytes() else { return Ok(()) };
-    // Trying out takes longer than a small run: only where memory may be short.
-    let roughly = scenario.plans().map(|plan| estimate(plan).memory_bytes).fold(0, u64::saturating_add);
+    // A trial takes longer than a small run, so it is made only if memory may be short.
+    let roughly = scenario.plans().map(|model| estimate(model).memory_bytes).fold(0, u64::saturating_add);
     // What fused blocks need depends on their files, which only the full estimate reads.
-    let mut chains = scenario.plans().flat_map(|plan| &plan.chains);
+    let mut chains = scenario.plans().flat_map(|model| &model.chains);
     let is_fused = chains.any(|chain| matches!(chain.workload, WorkloadPlan::Fused(_)));
     if !is_fused && roughly.saturating_mul(ROUGH) < available {
         return Ok(());
@@ -156,5 +156,5 @@ pub fn affordable(scenario: &Scenario, threads: Option<NonZeroUsize>) -> Result<
     Ok(())
 }
 
-/// The estimate by the plan alone may be so many times too low.
+/// The estimate from the model alone may be too low by this factor.
 const ROUGH: u64 = 6;

@@ -34,17 +34,17 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
     };
     let options = RunOptions { retry_failed: true, ..RunOptions::new(jobs_or_cores(task.jobs), &|| 0.0) };
     let work = || replicate_in(&store, [&a, &b], task.replications, &options, &done);
-    let found = with_progress("pairs, about {eta} left", task.quiet, redraw, work)
+    let outcome = with_progress("pairs, about {eta} left", task.quiet, redraw, work)
         .map_err(|_| Failure::Failed("the simulator panicked, which is a bug".to_owned()))?;
-    let found = found.map_err(|e| of_folder(&e))?.map_err(|error| match error {
+    let comparison = outcome.map_err(|e| of_folder(&e))?.map_err(|error| match error {
         ExperimentError::Setup { .. } => Failure::BadInput(error.to_string()),
         _ => Failure::Failed(error.to_string()),
     })?;
-    writeln!(out, "{}\n", found.sentence(metric))?;
-    table(&found, out)?;
-    super::warn(&found.warnings(&store, [&a, &b]), out)?;
+    writeln!(out, "{}\n", comparison.sentence(metric))?;
+    table(&comparison, out)?;
+    super::warn(&comparison.warnings(&store, [&a, &b]), out)?;
     let placed =
-        page::write_about(&task.out, [&a, &b], (&found, metric), &task.command_line, task.plain_plots)
+        page::write_about(&task.out, [&a, &b], (&comparison, metric), &task.command_line, task.plain_plots)
             .map_err(|e| of_folder(&e))?;
     super::note_moved(&task.out, &placed.moved, out)?;
     Ok(writeln!(out, "report {}", placed.path.join("report.html").display())?)
@@ -60,18 +60,22 @@ fn of_folder(error: &StoreError) -> Failure {
     }
 }
 
-fn table(found: &Replicated, out: &mut dyn Write) -> Result<(), Failure> {
-    let [a, b] = found.labels.each_ref().map(|label| visible(label));
-    let contents = if found.pinned { "with equal block contents" } else { "with different block contents" };
-    let pairs = match found.pairs.len() {
+fn table(comparison: &Replicated, out: &mut dyn Write) -> Result<(), Failure> {
+    let [a, b] = comparison.labels.each_ref().map(|label| visible(label));
+    let contents =
+        if comparison.pinned { "with equal block contents" } else { "with different block contents" };
+    let pairs = match comparison.pairs.len() {
         1 => "1 pair, so no confidence intervals".to_owned(),
         n => format!("{n} pairs"),
     };
     writeln!(out, "{pairs}, {contents}; a = {a}, b = {b}")?;
-    let (equal, rest): (Vec<&Row>, Vec<&Row>) =
-        found.rows.iter().partition(|r| r.difference.interval.mean == 0.0 && r.difference.effect.is_none());
+    let (equal, rest): (Vec<&Row>, Vec<&Row>) = comparison
+        .rows
+        .iter()
+        .partition(|r| r.difference.interval.mean == 0.0 && r.difference.effect.is_none());
     let widest = rest.iter().map(|r| metrics::metric(r.metric).name.len()).max().unwrap_or(0);
-    let last = if found.pairs.len() > 1 { "95 % confidence interval of b - a; * significant" } else { "" };
+    let last =
+        if comparison.pairs.len() > 1 { "95 % confidence interval of b - a; * significant" } else { "" };
     writeln!(
         out,
         "{}",

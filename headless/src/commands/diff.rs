@@ -1,5 +1,5 @@
-//! `diff`: two runs made again beside each other: what changed going in, what came out differently, and the first
-//! node and moment at which they part.
+//! `diff`: reruns two sides in lockstep, and reports changed inputs, changed outputs, and the node and time of the
+//! first divergence.
 
 use super::side;
 use crate::failure::Failure;
@@ -19,8 +19,8 @@ pub fn diff(sides: &[SideTask; 2], out: &mut dyn Write) -> Result<(), Failure> {
     let [a, b] = [side::load(&sides[0], out)?, side::load(&sides[1], out)?];
     side::affordable(&a)?;
     side::affordable(&b)?;
-    let found = difference(&a, &b).map_err(side::failure)?;
-    for (letter, outcome) in ["a", "b"].into_iter().zip(&found.outcomes) {
+    let diff = difference(&a, &b).map_err(side::failure)?;
+    for (letter, outcome) in ["a", "b"].into_iter().zip(&diff.outcomes) {
         writeln!(
             out,
             "{letter}  {}, digest {}{}",
@@ -30,11 +30,11 @@ pub fn diff(sides: &[SideTask; 2], out: &mut dyn Write) -> Result<(), Failure> {
         )?;
     }
     going_in(&different_settings(a.plan(), b.plan()), out)?;
-    parting(&found, out)?;
-    coming_out(&found, out)
+    parting(&diff, out)?;
+    print_outputs(&diff, out)
 }
 
-/// Whether it still does what was recorded.
+/// Whether the run reproduces its recorded digest.
 fn reproduced(outcome: &Outcome) -> String {
     match &outcome.recorded {
         None => String::new(),
@@ -63,12 +63,12 @@ fn going_in(inputs: &[Changed], out: &mut dyn Write) -> Result<(), Failure> {
     Ok(())
 }
 
-fn parting(found: &Difference, out: &mut dyn Write) -> Result<(), Failure> {
-    let Some(parting) = &found.parting else {
+fn parting(diff: &Difference, out: &mut dyn Write) -> Result<(), Failure> {
+    let Some(parting) = &diff.parting else {
         return Ok(writeln!(out, "histories: equal at every node, to the end")?);
     };
     let (seconds, ns) = (parting.at_ns / 1_000_000_000, parting.at_ns % 1_000_000_000);
-    let Some(first) = &found.first else {
+    let Some(first) = &diff.first else {
         let line = "histories: not comparable node by node: the numbers of nodes differ";
         return Ok(writeln!(out, "{line}")?);
     };
@@ -84,15 +84,15 @@ fn parting(found: &Difference, out: &mut dyn Write) -> Result<(), Failure> {
         visible(&first.region),
         visible(&first.class)
     )?;
-    Ok(writeln!(out, "  equal until then, over at least {} events", found.events_before)?)
+    Ok(writeln!(out, "  equal until then, over at least {} events", diff.events_before)?)
 }
 
-fn coming_out(found: &Difference, out: &mut dyn Write) -> Result<(), Failure> {
-    let [a, b] = &found.outcomes;
+fn print_outputs(diff: &Difference, out: &mut dyn Write) -> Result<(), Failure> {
+    let [a, b] = &diff.outcomes;
     let numbers = |at: usize| [a, b].map(|side| side.metrics.get(at).copied().flatten()).into();
     let all = of_runs([&a.metrics[..], &b.metrics[..]])
         .into_iter()
-        .map(|own| (own.position(), numbers(own.position())));
+        .map(|metric| (metric.position(), numbers(metric.position())));
     let pairs = all.filter(|(_, (x, y)): &(usize, (Option<f64>, Option<f64>))| x.is_some() || y.is_some());
     let (different, equal): (Vec<_>, Vec<_>) = pairs.partition(|(_, (x, y))| x != y);
     writeln!(out, "outcomes: {} differ, {} are equal", different.len(), equal.len())?;

@@ -21,23 +21,23 @@ const REPETITIONS: usize = 5;
 /// How the code of a Stylus program begins, and that of its parts.
 const STYLUS_PREFIX: [u8; 2] = [0xef, 0xf0];
 
-/// How it ended with a block.
+/// The outcome for a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
-    /// As its header says.
+    /// It matches its header.
     Verified,
-    /// There is no header, but it came out as the file expects.
+    /// There is no header, but it matches the file's expectations.
     AsExpected,
     /// There is nothing to compare it with; the engines agree.
     Agreed,
-    /// Not as its file says, or one engine is not as the other.
+    /// It differs from its file, or the engines disagree.
     Differs,
     /// It cannot be executed.
     Failed,
 }
 
 impl End {
-    /// How a block ends that does not differ.
+    /// The outcome for a block without mismatches.
     fn of_sound(loaded: &LoadedBlock) -> Self {
         let expected = &loaded.expected;
         let known = expected.gas_used.is_some()
@@ -62,9 +62,9 @@ impl End {
     }
 }
 
-/// What became of one file.
+/// The result for one file.
 struct Row {
-    /// `None` of a block that was not executed or holds nothing.
+    /// `None` for a block that was not executed or is empty.
     speed_up: Option<f64>,
     end: End,
     /// What `--access-list` prints.
@@ -215,7 +215,7 @@ fn block(
     let run = || -> Result<_, ExecuteError> {
         let reported = reporting.execute(block, state)?;
         let mut listed = (!task.stylus).then(|| Listed::new(loaded)).transpose()?;
-        // In turn, so that what else the machine does hits all alike.
+        // Interleaved, so that other load affects all engines equally.
         let mut measured = Vec::new();
         for _ in 0..REPETITIONS {
             let started = Instant::now();
@@ -244,10 +244,12 @@ fn block(
     let wrong = wrong.or_else(|| listed.as_ref()?.wrong.clone());
     let (root, wrong_root) = match (state_root(loaded, &reported), loaded.expected.state_root) {
         (Ok(None), _) => (None, None),
-        (Ok(Some(found)), None) => (Some(Root::New(format!("{}: state root {found}", loaded.name))), None),
-        (Ok(Some(found)), Some(expected)) if found == expected => (Some(Root::Verified), None),
-        (Ok(Some(found)), Some(expected)) => {
-            (None, Some(format!("state root is {found}, expected {expected}")))
+        (Ok(Some(computed)), None) => {
+            (Some(Root::New(format!("{}: state root {computed}", loaded.name))), None)
+        }
+        (Ok(Some(computed)), Some(expected)) if computed == expected => (Some(Root::Verified), None),
+        (Ok(Some(computed)), Some(expected)) => {
+            (None, Some(format!("state root is {computed}, expected {expected}")))
         }
         (Err(error), _) => (None, Some(format!("no state root: {error}"))),
     };
@@ -294,8 +296,8 @@ fn difference(output: &BlockOutput, serial: &BlockOutput) -> Option<String> {
     (!same).then(|| "the engines differ".to_owned())
 }
 
-fn median<M>(measured: &[M], of: impl Fn(&M) -> Duration) -> Duration {
-    let mut times: Vec<Duration> = measured.iter().map(of).collect();
+fn median<M>(measured: &[M], duration_of: impl Fn(&M) -> Duration) -> Duration {
+    let mut times: Vec<Duration> = measured.iter().map(duration_of).collect();
     times.sort_unstable();
     times[times.len() / 2]
 }

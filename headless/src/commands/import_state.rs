@@ -47,7 +47,7 @@ fn run(task: &ImportStateTask, fork: &Fork) -> Result<(), Failure> {
     if !models
         .iter()
         .flat_map(|model| model.applications())
-        .any(|own| own.forked_from == Some(fork.block_hash()))
+        .any(|application| application.forked_from == Some(fork.block_hash()))
     {
         let (file, state) = (task.file.display(), task.state.display());
         return Err(Failure::BadInput(format!("{file}: no application has {state} as its `state`")));

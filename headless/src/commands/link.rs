@@ -7,11 +7,11 @@ use std::io::Write;
 use std::path::Path;
 
 pub fn link(file: &Path, site: &str, out: &mut dyn Write) -> Result<(), Failure> {
-    let found = shipped::find(shipped::Kind::Scenario, file)?;
-    let name = found.path.file_stem().unwrap_or_default().to_string_lossy();
-    let url = Link::new(&name, &found.text).url(site);
-    let url = url.map_err(|error| Failure::BadInput(format!("{}: {error}", found.path.display())))?;
+    let scenario = shipped::find(shipped::Kind::Scenario, file)?;
+    let name = scenario.path.file_stem().unwrap_or_default().to_string_lossy();
+    let url = Link::new(&name, &scenario.text).url(site);
+    let url = url.map_err(|error| Failure::BadInput(format!("{}: {error}", scenario.path.display())))?;
     // A mistake is reported to the author, and not to those who get the link.
-    Scenario::parse(&found.text, &found.path, &Library::of(&found.path), &Changes::default())?;
+    Scenario::parse(&scenario.text, &scenario.path, &Library::of(&scenario.path), &Changes::default())?;
     Ok(writeln!(out, "{url}")?)
 }

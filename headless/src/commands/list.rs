@@ -1,4 +1,4 @@
-//! `list`: the scenarios and sweeps that come with the program, those of a folder, and what a scenario can name.
+//! `list`: the built-in scenarios and sweeps, those of a folder, and what a scenario can name.
 
 use crate::failure::Failure;
 use sim_core::execution::profile;
@@ -59,7 +59,7 @@ pub fn list(dir: Option<&Path>, out: &mut dyn Write) -> Result<(), Failure> {
     Ok(())
 }
 
-/// What comes with the program, each with its question.
+/// The built-in files, each with its question.
 fn shipped(listed: &[Shipped], out: &mut dyn Write) -> io::Result<()> {
     let widest = listed.iter().map(|shipped| shipped.name.len()).max().unwrap_or(0);
     for shipped in listed {

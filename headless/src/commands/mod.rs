@@ -1,4 +1,4 @@
-//! One file a command.
+//! One file per command.
 
 mod calibrate;
 mod check;
@@ -27,9 +27,9 @@ use sim_core::scenario::shipped;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-/// Does a task, writing what it has to say to `out`.
+/// Performs a task and writes its output to `out`.
 pub fn execute(task: Task, out: &mut dyn Write) -> Result<(), Failure> {
-    // Beside the output, which another program may read.
+    // Kept out of the standard output, which another program may read.
     for note in task.inputs().into_iter().filter_map(|(kind, written)| shipped::shadowed(kind, written)) {
         let _ = writeln!(terminal::stderr(), "note: {note}");
     }
@@ -65,7 +65,7 @@ const WARNINGS_SHOWN: usize = 5;
 
 /// Prints the first of some warnings about runs. Remarks are left to the report.
 fn warn(warnings: &[RunWarning], out: &mut dyn Write) -> std::io::Result<()> {
-    let warnings: Vec<&RunWarning> = warnings.iter().filter(|own| !own.kind.is_remark()).collect();
+    let warnings: Vec<&RunWarning> = warnings.iter().filter(|warning| !warning.kind.is_remark()).collect();
     warnings.iter().take(WARNINGS_SHOWN).try_for_each(|warning| writeln!(out, "warning: {warning}"))?;
     if warnings.len() > WARNINGS_SHOWN {
         writeln!(out, "The report has all {} warnings.", warnings.len())?;
@@ -73,7 +73,7 @@ fn warn(warnings: &[RunWarning], out: &mut dyn Write) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Says where the files are that a new result displaced from `dir`.
+/// Reports where the files are that a new result displaced from `dir`.
 fn note_moved(dir: &Path, moved: &[PathBuf], out: &mut dyn Write) -> std::io::Result<()> {
     moved.iter().try_for_each(|moved| {
         writeln!(

@@ -20,7 +20,7 @@ pub fn new(file: Option<&Path>, from: Option<&str>, out: &mut dyn Write) -> Resu
         out.write_all(text.as_bytes())?;
         if from.is_none() {
             out.flush()?;
-            // Beside the text, which may go into a file.
+            // Kept out of the text, which may go into a file.
             let hint = "This is the commented template. `--from NAME` copies a scenario or sweep of `lightcone list` instead.";
             writeln!(terminal::stderr(), "\n{hint}")?;
         }
@@ -41,13 +41,14 @@ fn linked(url: &str) -> Result<String, Failure> {
     Ok(link.text().to_owned())
 }
 
-/// What comes with the program under that name.
+/// The built-in file with this name.
 fn named(name: &str) -> Result<(Kind, Shipped), Failure> {
     let name = name.strip_suffix(".ron").unwrap_or(name);
     let kinds = [Kind::Scenario, Kind::Sweep];
-    let found = kinds.into_iter().find_map(|kind| Some((kind, kind.named(name)?)));
-    let found = found.or_else(|| presets::named(name).map(|own| (Kind::Scenario, own.scenario())));
-    found.ok_or_else(|| {
+    let shipped_file = kinds.into_iter().find_map(|kind| Some((kind, kind.named(name)?)));
+    let starting_point =
+        shipped_file.or_else(|| presets::named(name).map(|preset| (Kind::Scenario, preset.scenario())));
+    starting_point.ok_or_else(|| {
         let names: Vec<String> =
             kinds.iter().flat_map(|kind| kind.shipped()).map(|shipped| shipped.name.to_owned()).collect();
         let meant = error::closest(name, &names).map_or_else(String::new, |n| format!("; did you mean `{n}`?"));

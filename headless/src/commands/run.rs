@@ -53,7 +53,7 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
         Some(_) => Earlier::Refuse,
         None => Earlier::MoveAside,
     };
-    // Before the work, not after it.
+    // Checked first, so that no work is wasted.
     check_place(&destination, earlier).map_err(|e| refused(&e, task))?;
 
     let threads = task.threads.or_else(|| thread::available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN);
@@ -107,7 +107,7 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     for line in records.iter().filter(|_| task.details).flat_map(rollups::lines) {
         writeln!(out, "{line}")?;
     }
-    told(&destination, &placed, earlier == Earlier::Keep, out)?;
+    print_placement(&destination, &placed, earlier == Earlier::Keep, out)?;
     writeln!(out, "digest {}", records[0].digest)?;
     writeln!(out, "report {}", placed.path.join("report.html").display())?;
     report.partial.map_or(Ok(()), |partial| Err(Failure::Interrupted(format!("interrupted. {partial}"))))
@@ -115,7 +115,7 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
 
 /// A flag that the first Ctrl+C sets. A later one ends the process.
 fn on_interrupt() -> Result<Arc<AtomicBool>, Failure> {
-    let [flag, is_armed] = [false; 2].map(|own| Arc::new(AtomicBool::new(own)));
+    let [flag, is_armed] = [false; 2].map(|is_set| Arc::new(AtomicBool::new(is_set)));
     signal_hook::flag::register_conditional_default(SIGINT, Arc::clone(&is_armed))
         .and_then(|_| signal_hook::flag::register(SIGINT, Arc::clone(&flag)))
         .map_err(|error| Failure::Failed(format!("cannot handle Ctrl+C: {error}")))?;
@@ -159,14 +159,14 @@ fn answer(
     if !slots.is_empty() {
         let seed = if table.seeds.len() > 1 { ", with the first seed" } else { "" };
         writeln!(out, "The slots of the base{seed}. Times count from the slot's start.")?;
-        let width = slots.iter().map(|own| own.label.chars().count()).max().unwrap_or(0);
-        for own in slots {
+        let width = slots.iter().map(|row| row.label.chars().count()).max().unwrap_or(0);
+        for row in slots {
             writeln!(
                 out,
                 "  {:6}  {:width$}  {}",
-                if own.is_input { "input" } else { "result" },
-                own.label,
-                own.value
+                if row.is_input { "input" } else { "result" },
+                row.label,
+                row.value
             )?;
         }
         writeln!(out)?;
@@ -214,8 +214,8 @@ pub(super) fn columns(scenario: &Scenario) -> Result<Vec<String>, Failure> {
         .map_err(|missing| Failure::BadInput(missing.problem))
 }
 
-/// Says what somebody has to know who looks for results at `wanted`.
-fn told(wanted: &Path, placed: &Placed, keep: bool, out: &mut dyn Write) -> Result<(), Failure> {
+/// Prints notes for a user who looks for results at `wanted`.
+fn print_placement(wanted: &Path, placed: &Placed, keep: bool, out: &mut dyn Write) -> Result<(), Failure> {
     let shown = wanted.display();
     super::note_moved(wanted, &placed.moved, out)?;
     if placed.path != wanted && !keep {
@@ -224,7 +224,7 @@ fn told(wanted: &Path, placed: &Placed, keep: bool, out: &mut dyn Write) -> Resu
     Ok(())
 }
 
-/// The results cannot go where they are to go.
+/// The failure for an unusable destination.
 fn refused(error: &OutputError, task: &RunTask) -> Failure {
     let help = match task.out {
         None => "\n  help: use `--out DIR` to choose another folder for the results",
@@ -255,7 +255,7 @@ fn default_destination(file: &Path) -> PathBuf {
 
 pub(super) fn failure(error: ExperimentError) -> Failure {
     match error {
-        // A plan that cannot be set up, or names files that cannot be read, is bad input.
+        // A model that cannot be set up, or names files that cannot be read, is bad input.
         ExperimentError::Setup { .. } => Failure::BadInput(error.to_string()),
         ExperimentError::Run { .. } => Failure::Failed(error.to_string()),
         ExperimentError::Cancelled => {
@@ -282,7 +282,7 @@ impl Watched<'_> {
     /// `interim` is where the table so far is drawn, if anywhere.
     fn work(&self, hosting: &Hosting, interim: Option<&ProgressBar>) -> Outcome {
         let (scenario, probing, monitor) = (self.scenario, self.probing, self.monitor);
-        let mut own = match interim {
+        let mut runs = match interim {
             None => replicated::run_hosted(scenario, probing, hosting, monitor)?,
             Some(bar) => replicated::run_previewing(scenario, probing, hosting, monitor, &|table, basis| {
                 let width = terminal::progress_width();
@@ -291,29 +291,29 @@ impl Watched<'_> {
                 );
             })?,
         };
-        if !self.varies || own.partial.is_some() {
-            return Ok((own, Vec::new()));
+        if !self.varies || runs.partial.is_some() {
+            return Ok((runs, Vec::new()));
         }
-        let found = match network_models::of_runs(self.scenario, &own, hosting, self.monitor) {
+        let alternatives = match network_models::of_runs(self.scenario, &runs, hosting, self.monitor) {
             Err(ExperimentError::Cancelled) => {
-                own.partial =
+                runs.partial =
                     Some("This result is partial: the other network models are missing.".to_owned());
                 Vec::new()
             }
-            found => found?,
+            result => result?,
         };
-        let metric = own.analysis.table.metrics[0];
-        let ranges = own.arms.iter().zip(&found);
+        let metric = runs.analysis.table.metrics[0];
+        let ranges = runs.arms.iter().zip(&alternatives);
         let ranges = ranges
-            .flat_map(|((arm, _), found)| {
-                let range = network_models::sentence(&format!("{metric} of `{arm}`"), found);
-                [range].into_iter().chain(network_models::by_model(found))
+            .flat_map(|((arm, _), answers)| {
+                let range = network_models::sentence(&format!("{metric} of `{arm}`"), answers);
+                [range].into_iter().chain(network_models::by_model(answers))
             })
             .collect();
-        Ok((own, ranges))
+        Ok((runs, ranges))
     }
 
-    /// Runs the experiment beside its progress lines; also the wall time of each run, s.
+    /// Runs the experiment with progress lines. Also returns the wall time of each run, s.
     fn run(&self, hosting: &Hosting) -> (Outcome, Vec<f64>) {
         let (bars, interim) = self.bars().unzip();
         let bars = bars.unwrap_or_default();
@@ -342,7 +342,7 @@ impl Watched<'_> {
         })
     }
 
-    /// A progress line for each arm, and below them the place of the table so far; `None` if nobody sees them.
+    /// A progress line for each arm, and below them the place of the table so far; `None` if they are hidden.
     fn bars(&self) -> Option<(Vec<ProgressBar>, ProgressBar)> {
         let target = terminal::progress(self.quiet);
         if target.is_hidden() {
@@ -352,10 +352,10 @@ impl Watched<'_> {
         let width = self.scenario.plans().map(|p| p.name.chars().count()).max().unwrap_or(4);
         let style = ProgressStyle::with_template(&format!("{{prefix:{width}}} {{bar:28}} {{wide_msg}}"))
             .unwrap_or_else(|_| ProgressStyle::default_bar());
-        let bar = |plan: &Model| {
+        let bar = |model: &Model| {
             let bar = group.add(ProgressBar::new(STEPS).with_style(style.clone()));
-            bar.set_prefix(terminal::shown(&plan.name).into_owned());
-            bar.set_message(if has_recorded(plan) { "reading and executing blocks" } else { "waiting" });
+            bar.set_prefix(terminal::shown(&model.name).into_owned());
+            bar.set_message(if has_recorded(model) { "reading and executing blocks" } else { "waiting" });
             bar
         };
         let bars = self.scenario.plans().map(bar).collect();
@@ -388,8 +388,8 @@ impl Watched<'_> {
     }
 }
 
-fn has_recorded(plan: &Model) -> bool {
-    plan.chains.iter().any(|c| c.workload.recorded().is_some())
+fn has_recorded(model: &Model) -> bool {
+    model.chains.iter().any(|c| c.workload.recorded().is_some())
 }
 
 /// Wall time of one run.

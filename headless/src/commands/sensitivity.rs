@@ -1,4 +1,4 @@
-//! `sensitivity`: what moves a number, and how sure it is.
+//! `sensitivity`: a metric's sensitivity and uncertainty.
 
 use super::find::runs::{Finished, Unit, failure};
 use super::sweep::emit::repeated;
@@ -15,17 +15,17 @@ pub fn sensitivity(task: &SensitivityTask, out: &mut dyn Write) -> Result<(), Fa
         arguments.extend(repeated("--metric", &asked.metric));
         arguments.extend(repeated("--replications", [asked.replications]));
         let size = format!("The runs of {} variations", question.variations.len());
-        return runs.emit(emit, arguments, (file, &asked.changes), size, out);
+        return runs.emit(emit, arguments, file, &asked.changes, size, out);
     }
     let finished = runs
         .make(Unit::Runs, out, |store, options, progress| answer_with(&question, store, options, progress))?;
-    let Some(Finished { store, answer: Some(found), counts }) = finished else { return Ok(()) };
+    let Some(Finished { store, answer: Some(sensitivity), counts }) = finished else { return Ok(()) };
     super::warn(&question.warnings(&store), out)?;
-    for line in page::lines(&question, &found) {
+    for line in page::lines(&question, &sensitivity) {
         writeln!(out, "{line}")?;
     }
     writeln!(out, "{counts}")?;
-    let page = page::write(&store, &question, asked, &found, &runs.command_line, runs.plain_plots);
+    let page = page::write(&store, &question, asked, &sensitivity, &runs.command_line, runs.plain_plots);
     writeln!(out, "report {}", page.map_err(failure)?.display())?;
     Ok(())
 }

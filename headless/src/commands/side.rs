@@ -44,7 +44,7 @@ pub fn load_with_metric(task: &SideTask, out: &mut dyn Write) -> Result<(Side, &
             writeln!(out, "warning: {source}: {warning}")?;
         }
         answer = scenario.answer;
-        std::iter::once(scenario.base).chain(scenario.arms).map(|plan| (plan, None)).collect()
+        std::iter::once(scenario.base).chain(scenario.arms).map(|model| (model, None)).collect()
     };
     let side = Side::of(&source, runs, task.arm.as_deref()).map_err(|e| Failure::BadInput(e.to_string()))?;
     let metric = metric_of(answer, side.plan());
@@ -58,7 +58,7 @@ pub fn affordable(side: &Side) -> Result<(), Failure> {
         .map_err(|e| Failure::BadInput(e.to_string()))
 }
 
-/// A plan that cannot be set up is bad input; a run that breaks is a failure.
+/// A model that cannot be set up is bad input; a run that fails is a failure.
 pub fn failure(error: SideError) -> Failure {
     match error {
         SideError::Setup { .. } => Failure::BadInput(error.to_string()),

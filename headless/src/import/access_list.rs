@@ -22,19 +22,19 @@ pub fn find(
     number: u64,
     hash: B256,
 ) -> Result<Result<Bytes, String>, RpcError> {
-    let mut found = match given {
+    let mut verified = match given {
         Some(list) => proven(client, list, hash).map_err(|what| format!("the list in the file {what}")),
         None if client.host().is_none() => Err("the file has none".to_owned()),
         None => Err(format!("the node offers none through {}", METHODS.join(" or "))),
     };
     for method in METHODS {
-        if found.is_err()
+        if verified.is_err()
             && let Some(list) = client.shortcut(method, &json!([format!("{number:#x}")]))?
         {
-            found = proven(client, &list, hash).map_err(|what| format!("the result of {method} {what}"));
+            verified = proven(client, &list, hash).map_err(|what| format!("the result of {method} {what}"));
         }
     }
-    Ok(found)
+    Ok(verified)
 }
 
 fn proven(client: &Client<'_>, json: &Value, hash: B256) -> Result<Bytes, String> {
@@ -47,7 +47,7 @@ fn proven(client: &Client<'_>, json: &Value, hash: B256) -> Result<Bytes, String
     };
     let encoded = encoded.map_err(|error| format!("cannot be read: {}", client.legible(error)))?;
     match keccak256(&encoded) {
-        found if found == hash => Ok(encoded),
-        found => Err(format!("hashes to {found}, not to {hash} as in the header")),
+        computed if computed == hash => Ok(encoded),
+        computed => Err(format!("hashes to {computed}, not to {hash} as in the header")),
     }
 }

@@ -1,4 +1,4 @@
-//! A block as nodes tell it, and as block files hold it.
+//! A block as nodes return it, and as block files hold it.
 
 use super::body::Body;
 use super::client::Client;
@@ -11,7 +11,7 @@ use alloy_consensus::proofs::calculate_transaction_root;
 use parallel_evm::B256;
 use serde_json::{Value, json};
 
-/// A block with its transactions and whatever else of it the hash of its header proves; nothing that it does not.
+/// A block with its transactions and exactly those other parts that its header's hash proves.
 pub struct RpcBlock {
     pub hash: B256,
     pub header: alloy_consensus::Header,

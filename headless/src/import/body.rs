@@ -11,10 +11,10 @@ use parallel_evm::B256;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// More uncles no block can have.
+/// The maximum number of uncles in a block.
 const UNCLES_MAX: usize = 2;
 
-/// Each part: none if the node does not tell enough to prove it.
+/// Each part is none if the node does not return enough to prove it.
 pub struct Body {
     pub withdrawals: Option<Vec<Withdrawal>>,
     pub uncles: Option<Vec<Header>>,
@@ -23,10 +23,10 @@ pub struct Body {
 }
 
 impl Body {
-    /// Checks what the node tells in `raw` against the header.
+    /// Checks the node's response `raw` against the header.
     ///
     /// # Errors
-    /// The header says otherwise.
+    /// It contradicts the header.
     pub fn prove(
         client: &Client<'_>,
         raw: &Value,
@@ -65,9 +65,11 @@ fn withdrawals(
         };
     };
     let Some(list) = told else { return Ok(None) };
-    let found = calculate_withdrawals_root(&list);
-    if found != root {
-        return Err(inconsistent(format!("the withdrawals' root is {found}, not {root} as in the header")));
+    let computed = calculate_withdrawals_root(&list);
+    if computed != root {
+        return Err(inconsistent(format!(
+            "the withdrawals' root is {computed}, not {root} as in the header"
+        )));
     }
     Ok(Some(list))
 }
@@ -97,10 +99,10 @@ fn uncles(
         }
         headers.push(uncle.fields);
     }
-    let found = calculate_ommers_root(&headers);
-    if found != header.ommers_hash {
+    let computed = calculate_ommers_root(&headers);
+    if computed != header.ommers_hash {
         return Err(inconsistent(format!(
-            "the uncles hash to {found}, not to {} as in the header",
+            "the uncles hash to {computed}, not to {} as in the header",
             header.ommers_hash
         )));
     }

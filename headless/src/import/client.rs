@@ -22,14 +22,14 @@ const FIRST_RATE_LIMIT_PAUSE: Duration = Duration::from_secs(1);
 /// The longest `Retry-After` that is waited for.
 const MAX_WAIT: Duration = Duration::from_secs(600);
 
-/// How patient to be with a node.
+/// Timeouts and retries for a node.
 #[derive(Clone, Copy, Debug)]
 pub struct Patience {
     /// For a whole request, from connecting to the last byte.
     pub timeout: Duration,
     /// How often a request is repeated after no answer, a server error or a rate limit.
     pub retries: u32,
-    /// Nothing is asked after this.
+    /// No request is sent after this time.
     pub until: Option<Instant>,
 }
 

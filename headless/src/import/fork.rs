@@ -1,6 +1,6 @@
 //! Forks a node's state at a block: fetches the accounts and slots that runs read, and stores them in a file.
 //!
-//! The values are taken as the node tells them, without proofs. The file holds nothing of the node's URL.
+//! The node's values are accepted without proofs. The file holds nothing of the node's URL.
 
 use super::client::Client;
 use super::{Activity, ImportError, Patience, batch};
@@ -98,9 +98,9 @@ impl Fork {
             accounts: BTreeMap::new(),
         });
         if file.block.hash != block.hash {
-            let (own, chain) = (file.block.number, file.config.chain_id);
+            let (forked_number, chain) = (file.block.number, file.config.chain_id);
             return Err(refused(format!(
-                "it forks block {own} of chain {chain}, and the node's block {} is another; delete the file to fork that one",
+                "it forks block {forked_number} of chain {chain}, and the node's block {} is another; delete the file to fork that one",
                 block.number
             )));
         }

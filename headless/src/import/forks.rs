@@ -1,4 +1,4 @@
-//! Which rules hold at which block of the Ethereum main net.
+//! The rules at each block of Ethereum mainnet.
 
 /// First block of each fork (source: EIP-2982 and the clients' chain configurations).
 const BY_NUMBER: [(u64, &str); 10] = [
@@ -23,13 +23,13 @@ const BY_TIME: [(u64, &str); 4] = [
 ];
 
 /// First second of each fork that changes nothing but blobs (EIP-7892), Unix time, with the update fraction of the
-/// blob base fee from then on (EIP-8134, EIP-8135). Before, the fork's own holds.
+/// blob base fee from then on (EIP-8134, EIP-8135). Before, the fork's default applies.
 const BLOB_FEES_BY_TIME: [(u64, u64); 2] = [(1_765_290_071, 8_346_193), (1_767_747_671, 11_684_671)];
 
 /// The fork after Osaka. It has no time on mainnet here; its blocks are recognised by their headers.
 pub const AMSTERDAM: &str = "AMSTERDAM";
 
-/// The block at which the DAO's ether was moved, by no transaction.
+/// The block at which the DAO's ether was moved without a transaction.
 pub const DAO_BLOCK: u64 = 1_920_000;
 
 /// The rules of a block.
@@ -41,8 +41,8 @@ pub struct Rules {
     pub blob_fee_fraction: Option<u64>,
 }
 
-/// The rules of a main-net block; of another chain, what to do.
-pub fn main_net(chain_id: u64, number: u64, timestamp: u64) -> Result<Rules, String> {
+/// The rules of a mainnet block; for another chain, advice on what to do.
+pub fn mainnet(chain_id: u64, number: u64, timestamp: u64) -> Result<Rules, String> {
     if chain_id != 1 {
         return Err(format!(
             "the fork schedule of chain {chain_id} is unknown: specify the fork with --fork, \
@@ -68,7 +68,7 @@ pub fn has_state_roots_in_receipts(spec: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::main_net;
+    use super::mainnet;
 
     #[test]
     fn forks_begin_where_they_began() {
@@ -82,7 +82,7 @@ mod tests {
             (19_426_587, 1_710_338_135, "CANCUN"),
         ];
         for (number, timestamp, fork) in early {
-            let rules = main_net(1, number, timestamp).unwrap();
+            let rules = mainnet(1, number, timestamp).unwrap();
             assert_eq!((rules.spec.as_str(), rules.blob_fee_fraction), (fork, None), "{number}");
         }
         // The last slot before each fork and its first, 12 s later; numbers no longer matter.
@@ -95,13 +95,13 @@ mod tests {
         for (from, before, fraction_before, after, fraction_after) in late {
             // Slots are 12 s from 1 December 2020, 12:00:23 UTC.
             assert_eq!((from - 1_606_824_023) % 12, 0, "{from} is no slot");
-            let rules = |timestamp| main_net(1, 30_000_000, timestamp).unwrap();
+            let rules = |timestamp| mainnet(1, 30_000_000, timestamp).unwrap();
             assert_eq!(
                 (rules(from - 12).spec.as_str(), rules(from - 12).blob_fee_fraction),
                 (before, fraction_before)
             );
             assert_eq!((rules(from).spec.as_str(), rules(from).blob_fee_fraction), (after, fraction_after));
         }
-        assert!(main_net(5, 1, 1).unwrap_err().contains("--fork"));
+        assert!(mainnet(5, 1, 1).unwrap_err().contains("--fork"));
     }
 }

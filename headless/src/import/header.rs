@@ -33,14 +33,14 @@ impl Header {
     /// The header, if it has the hash that it states.
     ///
     /// # Errors
-    /// What it does hash to, in words.
+    /// A message with its actual hash.
     pub fn checked(self) -> Result<Self, String> {
-        let found = self.fields.hash_slow();
-        if found == self.hash || self.hash.is_zero() {
-            return Ok(Self { hash: found, ..self });
+        let computed = self.fields.hash_slow();
+        if computed == self.hash || self.hash.is_zero() {
+            return Ok(Self { hash: computed, ..self });
         }
         Err(format!(
-            "the header of block {} hashes to {found}, not to {} (or has unknown fields)",
+            "the header of block {} hashes to {computed}, not to {} (or has unknown fields)",
             self.fields.number, self.hash
         ))
     }

@@ -96,10 +96,10 @@ pub struct Imported {
 /// Why a block cannot be imported.
 #[derive(Debug, thiserror::Error)]
 pub enum ImportError {
-    /// The request makes no sense, or is not supported.
+    /// The request is invalid or unsupported.
     #[error("{0}")]
     Usage(String),
-    /// The node does not answer, or not as it must.
+    /// The node does not answer, or answers incorrectly.
     #[error(transparent)]
     Rpc(#[from] RpcError),
     /// The block lacks or mistypes a field.
@@ -114,16 +114,16 @@ pub enum ImportError {
     /// The witness lacks something, and there is no node.
     #[error("the witness lacks {0}; with --rpc, a node supplies what is missing")]
     Incomplete(String),
-    /// The state root was asked for, and cannot be had.
+    /// The state root was requested, but is unavailable.
     #[error("the state root cannot be verified: {0}; without --state-root, the block is imported without it")]
     Root(String),
     /// The block cannot be executed over the state the node gives.
     #[error("the block cannot be executed over its pre-state: {0}")]
     Execution(#[from] ExecuteError),
-    /// The execution does not yield what the header says.
+    /// The execution does not match the header.
     #[error("the execution does not yield the header: {0}")]
     Header(#[from] Mismatch),
-    /// What was put together is no block file.
+    /// The result is not a valid block file.
     #[error(transparent)]
     File(#[from] BlockFileError),
     /// The file cannot be written.
@@ -236,7 +236,7 @@ impl<'a> Importer<'a> {
         let fetched = if given.is_none() { self.fetch_witness(&block, &mut warnings)? } else { None };
         let witness = given.map(|file| &file.witness).or(fetched.as_ref());
         let headers =
-            Headers::below(client, number, block.header.parent_hash, witness.map(|own| &own.headers));
+            Headers::below(client, number, block.header.parent_hash, witness.map(|witness| &witness.headers));
         let state = self.execute(&block, &rules, &empty, &headers, witness)?;
         let mut unproven = self.prove(&empty, &state)?;
         let without_code = state.complete_codes()?;
@@ -259,7 +259,7 @@ impl<'a> Importer<'a> {
             }
         }
         let (accounts, slots) = state.write_to(&mut file);
-        // Once more, from what the file will hold.
+        // Verifies again, from the file's future contents.
         let loaded = parse(path, &file)?;
         verify(&loaded, serial().execute(&loaded.block, &loaded.pre_state)).map_err(|error| {
             // The hash of omitted code can matter, although the code does not.
@@ -274,7 +274,7 @@ impl<'a> Importer<'a> {
                 witness,
                 parent_root: headers.parent_state_root()?,
             };
-            root::add((&mut file, path), (&block, &loaded), &state, &sources).map_err(|error| {
+            root::add(&mut file, path, &block, &loaded, &state, &sources).map_err(|error| {
                 // An account's leaf holds the hash of its code.
                 without_code
                     .first()
@@ -362,7 +362,7 @@ impl<'a> Importer<'a> {
         let state = new_state();
         let is_traced = witness.is_none() && state.trace(block)?;
         match complete(state) {
-            // Tracers differ in what they list: once more without.
+            // Tracers differ in what they list, so retry without the trace.
             Err(ImportError::Execution(_) | ImportError::Header(_)) if is_traced => complete(new_state()),
             outcome => outcome,
         }
@@ -397,7 +397,7 @@ fn rules(source: &Source<'_>, chain_id: u64, block: &RpcBlock) -> Result<Rules, 
     }
     let mut rules = match source.fork {
         Some(name) => Rules { spec: name.to_owned(), blob_fee_fraction: None },
-        None => forks::main_net(chain_id, block.header.number, block.header.timestamp)
+        None => forks::mainnet(chain_id, block.header.number, block.header.timestamp)
             .map_err(ImportError::Usage)?,
     };
     match (block.header.slot_number.is_some(), source.fork) {
@@ -441,7 +441,7 @@ const fn serial() -> Executor {
 fn over(loaded: &LoadedBlock, state: &RemoteState<'_>) -> Result<(), ImportError> {
     state.forget_reads();
     let verified = verify(loaded, serial().execute(&loaded.block, state));
-    // A failure to fetch is the cause, whatever came of it.
+    // A failure to fetch takes precedence over its consequences.
     state.take_failure().map_or(verified, Err)
 }
 
@@ -449,7 +449,7 @@ fn verify(loaded: &LoadedBlock, output: Result<BlockOutput, ExecuteError>) -> Re
     Ok(evm_block::verify(loaded, &output?)?)
 }
 
-/// Writes all of the file or nothing: under another name first.
+/// Writes the file atomically, under a temporary name first.
 fn write(path: &Path, file: &Value) -> Result<(), ImportError> {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
     encoder.write_all(file.to_string().as_bytes())?;

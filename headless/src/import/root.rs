@@ -33,10 +33,12 @@ fn failed(why: impl std::fmt::Display) -> ImportError {
 /// Adds `state_trie` to a block file, with the nodes that it needs.
 ///
 /// # Errors
-/// Some nodes are not to be had, or they do not lead to the header's root.
+/// Some nodes are unavailable, or they do not lead to the header's root.
 pub fn add(
-    (file, path): (&mut Value, &Path),
-    (block, loaded): (&RpcBlock, &LoadedBlock),
+    file: &mut Value,
+    path: &Path,
+    block: &RpcBlock,
+    loaded: &LoadedBlock,
     state: &RemoteState<'_>,
     sources: &Sources<'_>,
 ) -> Result<(), ImportError> {
@@ -60,18 +62,18 @@ pub fn add(
         }))
     };
     let mut nodes: Vec<Bytes> = sources.witness.into_iter().flat_map(Witness::nodes).cloned().collect();
-    let mut found = attempt(&nodes)?;
-    if found.is_err() && sources.client.host().is_some() {
+    let mut outcome = attempt(&nodes)?;
+    if outcome.is_err() && sources.client.host().is_some() {
         nodes.extend(sources.proofs(block.header.number - 1, parent_root, keys)?);
-        found = attempt(&nodes)?;
+        outcome = attempt(&nodes)?;
     }
-    if found.is_err() && sources.client.host().is_some() {
+    if outcome.is_err() && sources.client.host().is_some() {
         // A proof does not include the neighbour of a deleted key, but the key's proof after the block ends at that neighbour.
         let later = sources.proofs(block.header.number, block.header.state_root, deleted(&output, &after))?;
         nodes.extend(later.iter().flat_map(before_merging).chain(later.iter().cloned()));
-        found = attempt(&nodes)?;
+        outcome = attempt(&nodes)?;
     }
-    let (root, used) = found.map_err(failed)?;
+    let (root, used) = outcome.map_err(failed)?;
     if root != block.header.state_root {
         return Err(failed(format!(
             "it comes out as {root}, and the header has {}; the chain may have other rewards or system calls than Ethereum, or keep empty accounts and slots in its trie as anvil does",
@@ -111,11 +113,11 @@ fn before_merging(node: &Bytes) -> Vec<Bytes> {
         Bytes::from(bytes)
     };
     match alloy_rlp::decode_exact(node) {
-        Ok(TrieNode::Leaf(own)) => (1..=own.key.len())
-            .map(|cut| encoded(&LeafNode::new(own.key.slice(cut..), own.value.clone())))
+        Ok(TrieNode::Leaf(leaf)) => (1..=leaf.key.len())
+            .map(|cut| encoded(&LeafNode::new(leaf.key.slice(cut..), leaf.value.clone())))
             .collect(),
-        Ok(TrieNode::Extension(own)) => (1..own.key.len())
-            .map(|cut| encoded(&ExtensionNode::new(own.key.slice(cut..), own.child.clone())))
+        Ok(TrieNode::Extension(extension)) => (1..extension.key.len())
+            .map(|cut| encoded(&ExtensionNode::new(extension.key.slice(cut..), extension.child.clone())))
             .collect(),
         _ => Vec::new(),
     }

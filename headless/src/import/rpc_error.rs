@@ -102,7 +102,7 @@ impl Cause {
     }
 }
 
-/// Whether a JSON-RPC error may pass. Behind a load balancer, one server can lack the newest block that another has.
+/// Whether a JSON-RPC error may be transient. Behind a load balancer, one server can lack the newest block that another has.
 pub fn is_unavailable(code: i64, message: &str) -> bool {
     code == UPSTREAM || message.to_lowercase().contains("header not found")
 }

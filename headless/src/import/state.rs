@@ -176,7 +176,7 @@ impl<'c> RemoteState<'c> {
         Ok(self.client.typed(calls[index].0, &calls[index].1, results[index].take())?)
     }
 
-    /// Only a proof can tell. Without a valid one the account counts as absent, as most are; `prove` reports why.
+    /// Only a proof can decide. Without a valid one the account counts as absent, as most are; `prove` reports why.
     fn exists_although_empty(&self, address: Address) -> Result<bool, ImportError> {
         let Some(root) = self.headers.parent_state_root()? else { return Ok(false) };
         match self.prover.prove(self.client, &self.at, root, [(address, Vec::new())].into()) {

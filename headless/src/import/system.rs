@@ -64,7 +64,8 @@ pub fn writes_around(
     let mut before = Writes::new();
     for ((contract, slot), value) in &state.system {
         // A failure to fetch is kept by the state.
-        if state.account(*contract).is_ok_and(|account| account.is_some_and(|own| !own.code_hash.is_zero())) {
+        if state.account(*contract).is_ok_and(|account| account.is_some_and(|info| !info.code_hash.is_zero()))
+        {
             before.entry(*contract).or_default().insert(*slot, *value);
         }
     }
@@ -102,10 +103,10 @@ impl PreState for After<'_> {
         match self.changes.accounts.get(&address).map(|change| change.info) {
             _ if address == SYSTEM => Ok(None),
             Some(AccountChange::Deleted) => Ok(None),
-            Some(AccountChange::Updated(own)) => Ok(Some(AccountInfo {
-                balance: own.balance,
-                nonce: own.nonce,
-                code_hash: own.code_hash,
+            Some(AccountChange::Updated(updated)) => Ok(Some(AccountInfo {
+                balance: updated.balance,
+                nonce: updated.nonce,
+                code_hash: updated.code_hash,
                 code: None,
                 account_id: None,
             })),
@@ -115,8 +116,9 @@ impl PreState for After<'_> {
 
     fn storage(&self, address: Address, slot: U256) -> Result<U256, StateError> {
         let change = self.changes.accounts.get(&address);
-        let written = change
-            .and_then(|own| own.storage.get(&slot).copied().or(own.storage_cleared.then_some(U256::ZERO)));
+        let written = change.and_then(|change| {
+            change.storage.get(&slot).copied().or(change.storage_cleared.then_some(U256::ZERO))
+        });
         written.map_or_else(|| self.state.storage(address, slot), Ok)
     }
 

@@ -1,4 +1,4 @@
-//! `exec --virtual-cores`: what the simulator's virtual cores make of the blocks, beside measured times.
+//! `exec --virtual-cores`: the blocks' times on the simulator's virtual cores, compared with measured times.
 
 use crate::calibrate::threads::{Took, all_took, predicted_ps};
 use crate::failure::Failure;
@@ -18,9 +18,9 @@ use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::Path;
 
-/// Blocks that take less are no measure of errors, ps.
-const TELLING_PS: f64 = 5e8;
-/// Blocks that are kept in memory to be measured in turn.
+/// Faster blocks are left out of the error statistics, ps.
+const SIGNIFICANT_PS: f64 = 5e8;
+/// Blocks that are kept in memory for interleaved measurement.
 const TOGETHER: usize = 128;
 const ALGORITHMS: [(Algorithm, &str); 2] =
     [(Algorithm::BlockStm, "Block-STM"), (Algorithm::AccessList, "access list")];
@@ -29,7 +29,7 @@ const ALGORITHMS: [(Algorithm, &str); 2] =
 pub struct VirtualCores<'t> {
     task: &'t VirtualCoresTask,
     name: String,
-    /// Where its prices come from, those taken from a base too.
+    /// The source of its costs, including those taken from a base.
     source: String,
     rates: Rates,
     threads: NonZeroUsize,
@@ -44,11 +44,11 @@ struct Row {
     algorithm: usize,
     /// By number of cores, ps.
     times_ps: Vec<u64>,
-    /// On one core, one transaction after the other, ps.
+    /// The serial time on one core, ps.
     serial_ps: u64,
-    /// Predicted over measured: the serial engine, and this algorithm on the threads there are.
+    /// Predicted over measured: the serial engine, and this algorithm on the available threads.
     over_measured: (f64, Option<f64>),
-    is_telling: bool,
+    is_significant: bool,
 }
 
 impl<'t> VirtualCores<'t> {
@@ -56,7 +56,7 @@ impl<'t> VirtualCores<'t> {
         task.plot.as_deref().map_or(Ok(()), new_file::check_free)?;
         let profile = profile(&task.profile)?;
         let rates = Rates::new(&profile).map_err(|error| Failure::BadInput(error.to_string()))?;
-        // As scenarios have it.
+        // The same default as in scenarios.
         let rates = rates.with_cached(&profile, CACHED_PPM);
         Ok(Self {
             task,
@@ -69,7 +69,7 @@ impl<'t> VirtualCores<'t> {
         })
     }
 
-    /// Takes a block that can be executed.
+    /// Adds a block that can be executed.
     pub fn add(&mut self, loaded: LoadedBlock) -> Result<(), Failure> {
         if !loaded.block.transactions.is_empty() {
             self.waiting.push(loaded);
@@ -99,7 +99,7 @@ impl<'t> VirtualCores<'t> {
                 times_ps: self.task.cores.iter().map(|cores| time(*cores)).collect(),
                 serial_ps,
                 over_measured: (serial_ps as f64 / measured.serial_ps, over_threads),
-                is_telling: measured.serial_ps >= TELLING_PS,
+                is_significant: measured.serial_ps >= SIGNIFICANT_PS,
             });
         }
         Ok(())
@@ -152,9 +152,9 @@ impl<'t> VirtualCores<'t> {
         if self.rows.iter().any(|row| row.over_measured.1.is_none()) {
             writeln!(out, "- small blocks are executed serially here")?;
         }
-        let telling = || self.rows.iter().filter(|row| row.is_telling);
+        let significant = || self.rows.iter().filter(|row| row.is_significant);
         let serial: Vec<f64> =
-            telling().filter(|row| row.algorithm == 0).map(|row| row.over_measured.0).collect();
+            significant().filter(|row| row.algorithm == 0).map(|row| row.over_measured.0).collect();
         writeln!(
             out,
             "{} blocks of at least 0.5 ms, serial time: {}",
@@ -162,17 +162,18 @@ impl<'t> VirtualCores<'t> {
             errors_in_words(&serial)
         )?;
         for (at, (_, name)) in ALGORITHMS.into_iter().enumerate() {
-            // An error in the prices is none of the scheduling.
+            // Errors of the cost model cancel in this ratio.
             let speed_up = |row: &Row| Some(row.over_measured.1? / row.over_measured.0);
-            let ratios: Vec<f64> = telling().filter(|row| row.algorithm == at).filter_map(speed_up).collect();
+            let ratios: Vec<f64> =
+                significant().filter(|row| row.algorithm == at).filter_map(speed_up).collect();
             writeln!(
                 out,
                 "{} of them, speed-up by {name} on {threads} threads: {}",
                 ratios.len(),
                 errors_in_words(&ratios)
             )?;
-            let own = telling().filter(|row| row.algorithm == at);
-            let times: Vec<f64> = own.filter_map(|row| row.over_measured.1).collect();
+            let of_algorithm = significant().filter(|row| row.algorithm == at);
+            let times: Vec<f64> = of_algorithm.filter_map(|row| row.over_measured.1).collect();
             writeln!(out, "  and their time: {}", errors_in_words(&times))?;
         }
         self.task.plot.as_deref().map_or(Ok(()), |path| self.plot(path, out))
@@ -182,7 +183,7 @@ impl<'t> VirtualCores<'t> {
         cores > self.rates.measured_cores
     }
 
-    /// Over the serial time, geometric means by number of cores.
+    /// Geometric means of the speed-up over serial execution, by number of cores.
     fn speed_ups(&self, algorithm: usize) -> Vec<f64> {
         let rows: Vec<&Row> = self.rows.iter().filter(|row| row.algorithm == algorithm).collect();
         let mean = |at: usize| {

@@ -45,7 +45,7 @@ pub fn explain(key: Option<&str>, out: &mut dyn Write) -> Result<(), Failure> {
 fn overview(out: &mut dyn Write) -> std::io::Result<()> {
     writeln!(out, "A scenario has these sections:")?;
     for key in explain::keys().iter().filter(|key| !key.contains('.')) {
-        let meaning = explain::explain(key).map(|found| found.meaning).unwrap_or_default();
+        let meaning = explain::explain(key).map(|explanation| explanation.meaning).unwrap_or_default();
         let sentence = meaning.split(". ").next().unwrap_or_default().trim_end_matches('.');
         writeln!(out, "  {key:14} {sentence}.")?;
     }

@@ -58,7 +58,8 @@ fn mentions(text: &str, term: &str) -> bool {
 fn hit(name: &str, own_name: &str, description: &str, term: &str) -> Option<Hit> {
     let sentences = || description.split_inclusive(". ").map(str::trim);
     let is_named = mentions(own_name, term);
-    let sentence = if is_named { sentences().next() } else { sentences().find(|own| mentions(own, term)) };
+    let sentence =
+        if is_named { sentences().next() } else { sentences().find(|sentence| mentions(sentence, term)) };
     Some(Hit { name: name.to_owned(), sentence: sentence?.to_owned(), is_named })
 }
 
@@ -67,14 +68,15 @@ fn keys(term: &str) -> Vec<Hit> {
     // A group that several sections share is shown once, at its shortest path.
     keys.sort_by_key(|key| key.matches('.').count());
     let mut hits: Vec<(String, Hit)> = Vec::new();
-    for found in keys.iter().filter_map(|key| explain::explain(key).ok()) {
-        let last = found.path.rsplit('.').next().unwrap_or_default();
-        let own = hit(&found.path, last, &found.meaning, term).map(|hit| (last.to_owned(), hit));
-        let choices = found.choices.iter().filter_map(|(choice, meaning)| {
+    for explanation in keys.iter().filter_map(|key| explain::explain(key).ok()) {
+        let last = explanation.path.rsplit('.').next().unwrap_or_default();
+        let key_hit =
+            hit(&explanation.path, last, &explanation.meaning, term).map(|hit| (last.to_owned(), hit));
+        let choices = explanation.choices.iter().filter_map(|(choice, meaning)| {
             let choice = choice.split('(').next().unwrap_or_default();
-            Some((choice.to_owned(), hit(&format!("{}: {choice}", found.path), choice, meaning, term)?))
+            Some((choice.to_owned(), hit(&format!("{}: {choice}", explanation.path), choice, meaning, term)?))
         });
-        for (name, hit) in own.into_iter().chain(choices) {
+        for (name, hit) in key_hit.into_iter().chain(choices) {
             if hits.iter().all(|(known, other)| (known, &other.sentence) != (&name, &hit.sentence)) {
                 hits.push((name, hit));
             }
@@ -85,11 +87,14 @@ fn keys(term: &str) -> Vec<Hit> {
 
 /// Searches the names and the descriptions; `None` if nothing mentions the term.
 pub fn search(term: &str) -> Option<Results> {
-    let metrics = metrics::REGISTRY.iter().filter_map(|own| hit(own.name, own.name, own.meaning, term));
-    let presets = presets::all().filter_map(|own| hit(own.name, own.name, &own.description(), term));
-    let scenarios = Shipped::all().filter_map(|own| {
-        let found = hit(own.name, own.name, &reader::head_comment(own.text).join(" "), term)?;
-        Some(Hit { sentence: own.question()?, ..found })
+    let metrics =
+        metrics::REGISTRY.iter().filter_map(|metric| hit(metric.name, metric.name, metric.meaning, term));
+    let presets =
+        presets::all().filter_map(|preset| hit(preset.name, preset.name, &preset.description(), term));
+    let scenarios = Shipped::all().filter_map(|scenario| {
+        let matched =
+            hit(scenario.name, scenario.name, &reader::head_comment(scenario.text).join(" "), term)?;
+        Some(Hit { sentence: scenario.question()?, ..matched })
     });
     let mut kinds = vec![
         ("Keys", keys(term)),

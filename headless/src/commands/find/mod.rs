@@ -1,4 +1,4 @@
-//! `find`: how far a value can go.
+//! `find`: the limit of a parameter.
 
 pub(super) mod runs;
 
@@ -21,7 +21,7 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
     if let Some(emit) = runs.emit {
         let rows = question.cells().len() / question.row_length();
         let size = format!("{rows} rows of limits, each with {} parallel runs,", question.replications);
-        return runs.emit(emit, arguments(task), (&task.file, &task.asked.changes), size, out);
+        return runs.emit(emit, arguments(task), &task.file, &task.asked.changes, size, out);
     }
     for warning in question.warnings() {
         writeln!(out, "warning: {warning}")?;
@@ -78,15 +78,15 @@ fn optimum(task: &FindTask, question: &Question, out: &mut dyn Write) -> Result<
         .make(Unit::Limits, out, |store, options, progress| optimise(question, store, options, progress))?;
     let Some(Finished { store, answer: optima, counts }) = finished else { return Ok(()) };
     writeln!(out, "{}\n\n{}", sentence::of_optima(question, &optima), asked(question))?;
-    for own in &optima {
-        writeln!(out, "  {}: {}", question.place(&own.cell), own.in_words(question))?;
-        details(own.winner().map_or(&[], |best| &best.shown), &own.notes, optima.len(), out)?;
+    for optimum in &optima {
+        writeln!(out, "  {}: {}", question.place(&optimum.cell), optimum.in_words(question))?;
+        details(optimum.winner().map_or(&[], |best| &best.shown), &optimum.notes, optima.len(), out)?;
     }
     writeln!(out, "{counts}")?;
     let page =
         page::write_optimum(&store, question, &task.asked, &optima, &runs.command_line, runs.plain_plots);
     writeln!(out, "report {}", page.map_err(failure)?.display())?;
-    match optima.first().filter(|_| optima.iter().all(|own| own.best.is_err())) {
+    match optima.first().filter(|_| optima.iter().all(|optimum| optimum.best.is_err())) {
         Some(first) => {
             Err(Failure::BadInput(format!("there is no {}: {}", asked(question), first.in_words(question))))
         }

@@ -22,7 +22,7 @@ pub enum Unit {
     Runs,
 }
 
-/// What a call found.
+/// The result of a call.
 pub struct Finished<T> {
     pub store: Store,
     pub answer: T,
@@ -106,7 +106,8 @@ impl QuestionRuns {
         &self,
         (engine, shards): (Engine, NonZeroUsize),
         mut question: Vec<String>,
-        (file, changes): (&Path, &Changes),
+        file: &Path,
+        changes: &Changes,
         size: String,
         out: &mut dyn Write,
     ) -> Result<(), Failure> {

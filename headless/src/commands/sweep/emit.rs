@@ -21,7 +21,7 @@ pub fn emit(
     let sweep = load(target, &mut std::io::sink())?;
     sweep.check_resolved()?;
     let source = if target.file.is_dir() { &target.file } else { &sweep.path };
-    // What comes with the program has a name and no place.
+    // A built-in sweep has a name but no path.
     let file = if source.is_file() || target.file.is_dir() {
         absolute(source)
     } else {
@@ -42,7 +42,7 @@ pub fn emit(
     job.write(engine, shards, jobs, out)
 }
 
-/// A path that holds in any working directory.
+/// A path that is valid in any working directory.
 pub fn absolute(path: &Path) -> String {
     std::path::absolute(path).as_deref().unwrap_or(path).display().to_string()
 }
@@ -66,7 +66,7 @@ pub struct JobFile {
     pub size: String,
     /// The command of a part, without `--jobs` and `--shard`.
     pub part: String,
-    /// The command that brings the parts together.
+    /// The command that merges the parts.
     pub afterwards: String,
     /// The exit code of a part in which runs failed.
     pub failure_code: u8,

@@ -34,7 +34,7 @@ fn load(target: &SweepTarget, out: &mut dyn Write) -> Result<Sweep, Failure> {
     load_for(target, &[], out)
 }
 
-/// Reads a sweep file, or what a sweep's folder holds of it; `parts` are further folders with its runs.
+/// Reads a sweep file, or the sweep stored in a folder; `parts` are further folders with its runs.
 fn load_for(target: &SweepTarget, parts: &[PathBuf], out: &mut dyn Write) -> Result<Sweep, Failure> {
     let manifest = |dir: &Path| Store { dir: dir.to_owned() }.manifest();
     let mut sweep = if target.file.is_dir() {
@@ -61,7 +61,7 @@ fn load_for(target: &SweepTarget, parts: &[PathBuf], out: &mut dyn Write) -> Res
     Ok(sweep)
 }
 
-/// What is in the way of a folder is bad input; what the system refuses is a failure.
+/// A conflicting folder is bad input; an I/O error is a failure.
 fn of_store(error: StoreError) -> Failure {
     match error {
         StoreError::Io { .. } => Failure::Failed(error.to_string()),
@@ -77,7 +77,7 @@ pub(super) fn of_merge(error: MergeError) -> Failure {
     }
 }
 
-/// The runs of one engine, told where it is not this one.
+/// The runs of one engine, with a note if it is not this one.
 fn merged(
     sweep: &Sweep,
     stores: &[Store],
@@ -114,7 +114,7 @@ fn status(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
     failures(&sweep, &merged.failed(), out)
 }
 
-/// Runs in a folder that are not looked at, because another engine made them.
+/// Reports the runs in a folder that are ignored because another engine made them.
 fn other_engines(store: &Store, shown: &Maker, out: &mut dyn Write) -> Result<(), Failure> {
     for (maker, count) in store.makers().iter().filter(|(maker, _)| maker != shown) {
         let engine = &maker.engine;
@@ -176,7 +176,7 @@ fn merge_runs(task: &MergeTask, out: &mut dyn Write) -> Result<(), Failure> {
         writeln!(out, "{} runs are in more than one folder, with identical results", merged.repeated)?;
     }
     failures(&sweep, &merged.failed(), out)?;
-    tell_notes(&sweep, &merged, out)?;
+    print_notes(&sweep, &merged, out)?;
     Ok(writeln!(out, "tables {}, described in SCHEMA.md", target.out.join("*.parquet").display())?)
 }
 
@@ -191,8 +191,8 @@ fn require_runs(merged: &Merged, target: &SweepTarget) -> Result<(), Failure> {
     )))
 }
 
-/// What the numbers themselves do not say: one replication, values that were never reached, the warnings of runs.
-fn tell_notes(sweep: &Sweep, merged: &Merged, out: &mut dyn Write) -> Result<(), Failure> {
+/// Prints caveats: a single replication, values that were never reached, the warnings of runs.
+fn print_notes(sweep: &Sweep, merged: &Merged, out: &mut dyn Write) -> Result<(), Failure> {
     for note in report::notes_on_numbers(sweep, merged) {
         writeln!(out, "note: {note}")?;
     }
@@ -215,7 +215,7 @@ fn write_report(task: &SweepReportTask, out: &mut dyn Write) -> Result<(), Failu
             merged.missing.len()
         )?;
     }
-    tell_notes(&sweep, &merged, out)?;
+    print_notes(&sweep, &merged, out)?;
     let placed = report::write_plots(&sweep, &merged, &store, task.plain_plots).map_err(of_store)?;
     super::note_moved(&target.out, &placed.moved, out)?;
     Ok(writeln!(out, "report {}", placed.path.join("report.html").display())?)

@@ -17,7 +17,7 @@ use std::thread;
 
 /// Points listed one by one.
 const LISTED: usize = 40;
-/// Time of a run beside the run itself: its plan, its name, its file; s.
+/// Overhead of a run for its model, its name and its file, s.
 const FILE_S: f64 = 0.000_3;
 
 pub fn plan(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
@@ -58,7 +58,7 @@ pub fn plan(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
         "about {} on {cores} cores, set-up and execution of blocks included",
         duration(seconds(&sweep)? * f64::from(min) / cores as f64)
     );
-    // What was measured beats what is estimated.
+    // Measured times take precedence over estimates.
     let store = Store::open_for(&target.out, &sweep);
     if let Err(error @ (StoreError::Changed { .. } | StoreError::OtherSweep { .. })) = &store {
         writeln!(out, "  note         {error}")?;
@@ -85,7 +85,7 @@ pub fn plan(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Refuses a sweep of which a point cannot be run on this machine. Tells the events of one replication of every point.
+/// Refuses a sweep with a point that this machine cannot run. Returns the events of one replication of every point.
 pub fn affordable(sweep: &Sweep) -> Result<u64, Failure> {
     sweep.check_resolved()?;
     let available = memory::available_bytes();

@@ -1,4 +1,4 @@
-//! `sweep run`: what is missing, on all cores.
+//! `sweep run`: performs the missing runs on all cores.
 
 use super::progress::{jobs_or_cores, time_left, with_progress};
 use super::{LISTED, load, of_store, other_engines, plan};
