@@ -1,4 +1,4 @@
-//! What a run will cost, known before it starts.
+//! The cost of a run, estimated before it starts.
 //!
 //! There is one cost model (`run`). [`estimate`] evaluates it at once, with guesses about the protocols, and is right within a
 //! factor of a few. [`simulation::cost`](crate::simulation::cost) evaluates it with short trials, for a whole experiment on
@@ -25,7 +25,7 @@ pub(crate) use beacon::mean_other_blobs;
 use run::whole;
 use std::fmt;
 
-/// What a plan will cost.
+/// The estimated cost of running a model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Estimate {
     /// Nodes.
@@ -46,20 +46,20 @@ pub struct Estimate {
     pub simulated_ns: u64,
 }
 
-/// Why a plan is refused before it is run.
+/// Why a model is refused before it is run.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TooLarge {
-    /// More memory than there is.
+    /// It needs more memory than is available.
     #[error(
         "arm `{arm}` needs about {} of memory, and {} are available; reduce nodes.count, the degree, \
          run.blocks, chain.gas_limit, the number of parts, rollups' count or the rates of demand", gib(*.needed_bytes), gib(*.available_bytes)
     )]
     Memory {
-        /// Name of the plan.
+        /// Name of the model.
         arm: String,
         /// Estimated need, bytes.
         needed_bytes: u64,
-        /// What there is, bytes.
+        /// Available memory, bytes.
         available_bytes: u64,
     },
     /// More events than anyone would wait for.
@@ -68,7 +68,7 @@ pub enum TooLarge {
          workload.rate", thousands(*.events), thousands(limits::EVENTS_MAX)
     )]
     Events {
-        /// Name of the plan.
+        /// Name of the model.
         arm: String,
         /// Estimated events.
         events: u64,
@@ -76,9 +76,9 @@ pub enum TooLarge {
 }
 
 /// Mean number of neighbours.
-pub(crate) fn degree(plan: &Model) -> f64 {
-    let nodes = f64::from(plan.nodes.count);
-    match &plan.network.topology {
+pub(crate) fn degree(model: &Model) -> f64 {
+    let nodes = f64::from(model.nodes.count);
+    match &model.network.topology {
         TopologyPlan::RandomRegular { degree } => f64::from(*degree),
         TopologyPlan::ErdosRenyi { mean_degree_milli } => *mean_degree_milli as f64 / 1e3,
         TopologyPlan::FullMesh => nodes - 1.0,
@@ -93,17 +93,17 @@ pub(crate) fn entries(users: &UsersPlan) -> f64 {
     (f64::from(users.accounts) + f64::from(comers)) * (1.0 + 3.0 * f64::from(instances))
 }
 
-/// Mean of what interventions make of people's demand.
-pub(crate) fn load_factor(plan: &Model) -> f64 {
-    let blocks = f64::from(plan.run.blocks) + f64::from(plan.run.warm_up);
-    let span_ns = blocks * plan.chains.first().map_or(0, |chain| views::interval_ns(plan, chain)) as f64;
+/// The mean factor that interventions apply to the users' demand.
+pub(crate) fn load_factor(model: &Model) -> f64 {
+    let blocks = f64::from(model.run.blocks) + f64::from(model.run.warm_up);
+    let span_ns = blocks * model.chains.first().map_or(0, |chain| views::interval_ns(model, chain)) as f64;
     let (mut at_ns, mut factor, mut sum) = (0.0, 1.0, 0.0);
-    let population = std::cell::LazyCell::new(|| Population::of(plan));
-    for intervention in &plan.interventions {
+    let population = std::cell::LazyCell::new(|| Population::of(model));
+    for intervention in &model.interventions {
         if let Change::Load { factor_ppm } = *intervention.change.unscoped() {
-            // Every RPC node is taken to serve as many users.
-            let share = intervention.change.scope().map_or(1.0, |of| {
-                let (hit, all) = population.with_role(Role::Rpc, &population.select(of));
+            // Every RPC node is assumed to serve equally many users.
+            let share = intervention.change.scope().map_or(1.0, |scope| {
+                let (hit, all) = population.with_role(Role::Rpc, &population.select(scope));
                 hit as f64 / all.max(1) as f64
             });
             let next_ns = (intervention.at_ns as f64).min(span_ns);
@@ -115,13 +115,13 @@ pub(crate) fn load_factor(plan: &Model) -> f64 {
 }
 
 /// Peak memory of a chain's messages in a graph of this mean degree, bytes.
-pub(crate) fn messages_bytes(plan: &Model, chain: &ChainModel, degree: f64) -> f64 {
-    let parts: f64 = parts::parted(plan, chain).iter().map(|parted| parted.memory_bytes(plan, chain)).sum();
+pub(crate) fn messages_bytes(model: &Model, chain: &ChainModel, degree: f64) -> f64 {
+    let parts: f64 = parts::parted(model, chain).iter().map(|parted| parted.memory_bytes(model, chain)).sum();
     parts
-        + parts::whole_memory_bytes(plan, chain)
-        + beacon::memory_bytes(plan, chain, degree)
-        + views::memory_bytes(plan, chain)
-        + views::backlog_bytes(plan, chain)
+        + parts::whole_memory_bytes(model, chain)
+        + beacon::memory_bytes(model, chain, degree)
+        + views::memory_bytes(model, chain)
+        + views::backlog_bytes(model, chain)
 }
 
 fn gib(bytes: u64) -> String {
@@ -130,36 +130,39 @@ fn gib(bytes: u64) -> String {
 }
 
 /// Estimates what a run will cost.
-pub fn estimate(plan: &Model) -> Estimate {
-    let totals = run::guessed(plan, false);
+pub fn estimate(model: &Model) -> Estimate {
+    let totals = run::guessed(model, false);
     let accounts = |users: &UsersPlan| {
         u64::from(users.accounts) + users.burst.as_ref().map_or(0, |burst| u64::from(burst.accounts))
     };
     let simulated_ns = |chain: &ChainModel| {
-        views::interval_ns(plan, chain)
-            .saturating_mul((plan.last_slot_of(chain) + chain.slots_until_final()).into())
+        views::interval_ns(model, chain)
+            .saturating_mul((model.last_slot_of(chain) + chain.slots_until_final()).into())
     };
     Estimate {
-        nodes: plan.nodes.count.into(),
-        edges: whole((f64::from(plan.nodes.count) * degree(plan)).round() / 2.0),
+        nodes: model.nodes.count.into(),
+        edges: whole((f64::from(model.nodes.count) * degree(model)).round() / 2.0),
         transactions: whole(totals.transactions.round()),
         gas: whole(totals.gas),
-        accounts: memory::people_of(plan).map(accounts).sum(),
+        accounts: memory::people_of(model).map(accounts).sum(),
         events: whole(totals.events),
-        memory_bytes: whole(memory::of_process(totals.memory.running() + memory::shared([plan].into_iter()))),
-        simulated_ns: plan.chains.iter().map(simulated_ns).max().unwrap_or(0),
+        memory_bytes: whole(memory::of_process(
+            totals.memory.running() + memory::shared([model].into_iter()),
+        )),
+        simulated_ns: model.chains.iter().map(simulated_ns).max().unwrap_or(0),
     }
 }
 
-/// Estimates the CPU time of a run on one core of the reference machine, s. A run that `repeats_blocks` finds its accounts made
-/// and its blocks executed.
-pub fn cpu_s(plan: &Model, repeats_blocks: bool) -> f64 {
-    let genesis_ns = memory::people_of(plan).filter(|_| !repeats_blocks).map(people::genesis_ns).sum::<f64>();
-    (run::guessed(plan, repeats_blocks).reference_ns + genesis_ns) / 1e9
+/// Estimates the CPU time of a run on one core of the reference machine, s. A run that `repeats_blocks` reuses accounts
+/// and executed blocks.
+pub fn cpu_s(model: &Model, repeats_blocks: bool) -> f64 {
+    let genesis_ns =
+        memory::people_of(model).filter(|_| !repeats_blocks).map(people::genesis_ns).sum::<f64>();
+    (run::guessed(model, repeats_blocks).reference_ns + genesis_ns) / 1e9
 }
 
 impl Estimate {
-    /// Refuses what cannot be run: over the events limit, or over the memory there is (if known).
+    /// Refuses a run that exceeds the event limit or the available memory (if known).
     ///
     /// # Errors
     /// [`TooLarge`], with the number.
@@ -193,7 +196,7 @@ impl fmt::Display for Estimate {
     }
 }
 
-/// Memory as people say it.
+/// A human-readable memory size.
 pub(crate) fn size(bytes: u64) -> String {
     if bytes >= 1 << 30 { gib(bytes) } else { format!("{} MiB", bytes >> 20) }
 }

@@ -5,12 +5,12 @@ use std::path::Path;
 /// The variable that sets the available memory in MiB, in place of what the system reports.
 pub const MEMORY_VARIABLE: &str = "LIGHTCONE_MEMORY_MIB";
 
-/// What a run may take in a browser, bytes. A module can address 4 GiB, but its memory fragments and never shrinks.
+/// The memory available to a run in a browser, bytes. A module can address 4 GiB, but its memory fragments and never shrinks.
 const BROWSER_BYTES: u64 = 2 << 30;
 /// Limits of a process that make allocations fail: those of `ulimit -v` and `ulimit -d`.
 const LIMITS: [&str; 2] = ["Max address space", "Max data size"];
 
-/// Returns the memory that can be had without swapping and within the limits of this process, bytes. It is `None` on a system
+/// Returns the memory available without swapping and within the limits of this process, bytes. It is `None` on a system
 /// without `/proc`, unless [`MEMORY_VARIABLE`] is a number.
 pub fn available_bytes() -> Option<u64> {
     if cfg!(target_family = "wasm") {

@@ -35,16 +35,17 @@ pub(crate) fn direct_committees(chain: &ChainModel) -> u32 {
 
 /// The mean number of blobs per block from parties that are not simulated.
 pub(crate) fn mean_other_blobs(chain: &ChainModel) -> f64 {
-    let drawn = chain.beacon.as_ref().and_then(|own| own.blob_pool.as_ref()?.blobs.as_ref());
-    let replayed = chain.beacon.as_ref().and_then(|own| own.replayed()).filter(|own| own.sets_blobs);
-    let replayed = replayed.map(|own| {
-        own.rows.iter().filter_map(|row| row.blobs).map(f64::from).sum::<f64>() / own.rows.len() as f64
+    let drawn = chain.beacon.as_ref().and_then(|beacon| beacon.blob_pool.as_ref()?.blobs.as_ref());
+    let replayed =
+        chain.beacon.as_ref().and_then(|beacon| beacon.replayed()).filter(|replay| replay.sets_blobs);
+    let replayed = replayed.map(|replay| {
+        replay.rows.iter().filter_map(|row| row.blobs).map(f64::from).sum::<f64>() / replay.rows.len() as f64
     });
-    let of = |rules: &crate::scenario::plan::BlobPlan| {
-        let mean = replayed.or(drawn.map(|own| own.mean() / 1e6));
+    let mean_under = |rules: &crate::scenario::plan::BlobPlan| {
+        let mean = replayed.or(drawn.map(|distribution| distribution.mean() / 1e6));
         mean.map_or(rules.others.into(), |mean| mean.min(rules.max_blobs().into()))
     };
-    chain.blobs.as_ref().map_or(0.0, of)
+    chain.blobs.as_ref().map_or(0.0, mean_under)
 }
 
 /// The same, rounded up.
@@ -54,8 +55,8 @@ pub(crate) fn other_blobs(chain: &ChainModel) -> u32 {
 
 /// The same for those that propagate in columns; cell messages leave out the public ones.
 pub(crate) fn blobs_in_columns(chain: &ChainModel) -> u32 {
-    let pool = chain.beacon.as_ref().and_then(|own| own.blob_pool.as_ref()).filter(|own| own.cells);
-    (f64::from(other_blobs(chain)) * pool.map_or(1.0, |own| own.private_ppm as f64 / 1e6)).round() as u32
+    let pool = chain.beacon.as_ref().and_then(|beacon| beacon.blob_pool.as_ref()).filter(|pool| pool.cells);
+    (f64::from(other_blobs(chain)) * pool.map_or(1.0, |pool| pool.private_ppm as f64 / 1e6)).round() as u32
 }
 
 /// Events per node and slot.
@@ -76,34 +77,34 @@ struct Messages {
 }
 
 /// The attestations and the aggregates of a slot.
-fn attestations(plan: &Model, chain: &ChainModel) -> Option<[Messages; 2]> {
-    let (layout, own) = (chain.layout()?, &chain.epochs()?.attestations);
-    let mean = |of: &dyn Fn(&HardwareClass) -> f64| {
-        let classes = || plan.nodes.hardware.iter().map(|(class, share)| (of(class), *share as f64));
+fn attestations(model: &Model, chain: &ChainModel) -> Option<[Messages; 2]> {
+    let (layout, rules) = (chain.layout()?, &chain.epochs()?.attestations);
+    let mean = |property: &dyn Fn(&HardwareClass) -> f64| {
+        let classes = || model.nodes.hardware.iter().map(|(class, share)| (property(class), *share as f64));
         classes().map(|(value, share)| value * share).sum::<f64>()
             / classes().map(|(_, share)| share).sum::<f64>().max(1.0)
     };
     let cores = mean(&|class| f64::from((class.cores / 2).max(1)) * class.speed_ppm as f64 / 1e6);
-    // A node takes a backlog of one slot, and more while it works on that.
+    // A node accepts a backlog of one slot, and more while it processes that.
     let budget_ns = 1.5 * chain.consensus.interval_ns() as f64 * cores;
     let messages = |count: u32, share: f64, verifying_ns: f64, bytes: u64| {
         let received = f64::from(count) * share;
         let verified = received * (budget_ns / (verifying_ns * share).max(1.0)).min(1.0);
         Messages { count: count.into(), received, verified, is_small: bytes <= PACKET_BYTES }
     };
-    let share = f64::from(layout.subnets_per_node(own, plan.nodes.count)) / f64::from(layout.subnets);
+    let share = f64::from(layout.subnets_per_node(rules, model.nodes.count)) / f64::from(layout.subnets);
     let aggregates = f64::from(layout.subnets) * f64::from(layout.aggregators);
     Some([
         messages(
             layout.vote_messages,
             share,
-            f64::from(layout.votes) * own.verify_ns as f64,
+            f64::from(layout.votes) * rules.verify_ns as f64,
             chain.consensus.clock().vote_bytes,
         ),
         messages(
             layout.subnets * layout.aggregate_messages,
             1.0,
-            aggregates * own.verify_aggregate_ns as f64,
+            aggregates * rules.verify_aggregate_ns as f64,
             layout.aggregate_bytes,
         ),
     ])
@@ -111,27 +112,30 @@ fn attestations(plan: &Model, chain: &ChainModel) -> Option<[Messages; 2]> {
 
 /// The blob transactions of a slot.
 fn blob_transactions(chain: &ChainModel) -> f64 {
-    let pool = chain.beacon.as_ref().and_then(|own| own.blob_pool.as_ref());
-    pool.map_or(0.0, |own| f64::from(other_blobs(chain)) / f64::from(own.per_transaction.max(1)))
+    let pool = chain.beacon.as_ref().and_then(|beacon| beacon.blob_pool.as_ref());
+    pool.map_or(0.0, |pool| f64::from(other_blobs(chain)) / f64::from(pool.per_transaction.max(1)))
 }
 
 /// The events for attestations, blob transactions and sidecars, in a graph of this mean degree.
-pub(crate) fn events(plan: &Model, chain: &ChainModel, degree: f64) -> Events {
-    let (nodes, copies) =
-        (f64::from(plan.nodes.count), plan.network.gossip.carrier().messages_per_node(degree as u128) as f64);
-    let sidecars: f64 = chain.sidecars().map(|own| f64::from(own.rule.from.count()) * copies * LARGE).sum();
-    let announcements = degree / 2.0 * SMALL * if plan.network.counts_redundant { NOT_COUNTED } else { 1.0 };
+pub(crate) fn events(model: &Model, chain: &ChainModel, degree: f64) -> Events {
+    let (nodes, copies) = (
+        f64::from(model.nodes.count),
+        model.network.gossip.carrier().messages_per_node(degree as u128) as f64,
+    );
+    let sidecars: f64 =
+        chain.sidecars().map(|sidecar| f64::from(sidecar.rule.from.count()) * copies * LARGE).sum();
+    let announcements = degree / 2.0 * SMALL * if model.network.counts_redundant { NOT_COUNTED } else { 1.0 };
     let mut events =
         Events { all: sidecars + blob_transactions(chain) * (announcements + FETCH), small: 0.0 };
-    if let Some([votes, aggregates]) = attestations(plan, chain) {
+    if let Some([votes, aggregates]) = attestations(model, chain) {
         let peers = (votes.received / votes.count * nodes).min(MESH);
         // Small messages cause no IDONTWANT.
-        let mesh = plan.network.gossip.mesh().filter(|_| aggregates.is_small);
-        let copies = mesh.map_or(copies, |own| f64::from(own.mesh).min(degree));
-        for (own, copies) in [(votes, peers), (aggregates, copies)] {
-            let sent = (own.verified + own.count / nodes).min(own.received) * copies;
-            events.all += sent * if own.is_small { SMALL } else { LARGE };
-            events.small += if own.is_small { sent * SMALL } else { 0.0 };
+        let mesh = model.network.gossip.mesh().filter(|_| aggregates.is_small);
+        let copies = mesh.map_or(copies, |gossipsub| f64::from(gossipsub.mesh).min(degree));
+        for (messages, copies) in [(votes, peers), (aggregates, copies)] {
+            let sent = (messages.verified + messages.count / nodes).min(messages.received) * copies;
+            events.all += sent * if messages.is_small { SMALL } else { LARGE };
+            events.small += if messages.is_small { sent * SMALL } else { 0.0 };
         }
     }
     events
@@ -139,16 +143,16 @@ pub(crate) fn events(plan: &Model, chain: &ChainModel, degree: f64) -> Events {
 
 /// Memory of the blocks that stay open until their epoch is final, of attestations in flight and of the blobpools, in a graph
 /// of this mean degree, bytes.
-pub(crate) fn memory_bytes(plan: &Model, chain: &ChainModel, degree: f64) -> f64 {
+pub(crate) fn memory_bytes(model: &Model, chain: &ChainModel, degree: f64) -> f64 {
     let (nodes, slots) =
-        (f64::from(plan.nodes.count), f64::from(plan.last_slot_of(chain) + chain.slots_until_final()));
-    let open = chain.epochs().map_or(0.0, |own| slots.min(own.finality_slots().into()));
-    let in_flight = |own: Messages| {
-        own.count * (MESSAGE_BYTES + nodes * SEEN_BYTES) + nodes * own.verified * VERIFIED_BYTES
+        (f64::from(model.nodes.count), f64::from(model.last_slot_of(chain) + chain.slots_until_final()));
+    let open = chain.epochs().map_or(0.0, |epochs| slots.min(epochs.finality_slots().into()));
+    let in_flight = |messages: Messages| {
+        messages.count * (MESSAGE_BYTES + nodes * SEEN_BYTES) + nodes * messages.verified * VERIFIED_BYTES
     };
-    let attestations: f64 = attestations(plan, chain).into_iter().flatten().map(in_flight).sum();
+    let attestations: f64 = attestations(model, chain).into_iter().flatten().map(in_flight).sum();
     // Transactions are submitted during the slot before theirs, and an unmeasured slot follows the last.
     let pooled = (slots + 1.0).min(POOL_SLOTS) * (POOLED_BYTES + degree) + FETCH_BYTES;
     nodes * (open * OPEN_BYTES + blob_transactions(chain) * pooled)
-        + attestations * slots_remembered(plan, chain)
+        + attestations * slots_remembered(model, chain)
 }

@@ -1,4 +1,4 @@
-//! How much the largest block of a chain holds, from the plan alone.
+//! How much the largest block of a chain holds, from the model alone.
 
 use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::{Algorithm, Change, ConsensusPlan, FillPlan, UsersPlan, WorkloadPlan};
@@ -8,13 +8,13 @@ use crate::workload::volume::Volume;
 /// A mean transaction of recorded mainnet blocks.
 const RECORDED: Volume =
     Volume { transactions: 1.0, gas: 100_000.0, bytes: 550.0, wire_bytes: 300.0, accesses: 15.0 };
-/// A light transaction of users, so that as many are counted as a block may have room for.
+/// A light user transaction, which gives an upper bound on the number that fit into a block.
 const USER: Volume =
     Volume { transactions: 1.0, gas: 30_000.0, bytes: 160.0, wire_bytes: 110.0, accesses: 6.0 };
 
 /// The highest gas limit that a chain has during the run.
-pub(crate) fn peak_gas_limit(plan: &Model, chain: &ChainModel) -> u64 {
-    later_gas_limits(plan).fold(chain.gas_limit, u64::max)
+pub(crate) fn peak_gas_limit(model: &Model, chain: &ChainModel) -> u64 {
+    later_gas_limits(model).fold(chain.gas_limit, u64::max)
 }
 
 /// The gas that a serial builder executes within the build time; no limit otherwise.
@@ -25,8 +25,8 @@ fn buildable_gas(chain: &ChainModel) -> u64 {
     time_ns.map_or(u64::MAX, |ns| (ns as f64 * GAS_PER_NS * chain.execution.speed_ppm as f64 / 1e6) as u64)
 }
 
-fn later_gas_limits(plan: &Model) -> impl Iterator<Item = u64> {
-    plan.interventions.iter().filter_map(|made| match *made.change.unscoped() {
+fn later_gas_limits(model: &Model) -> impl Iterator<Item = u64> {
+    model.interventions.iter().filter_map(|made| match *made.change.unscoped() {
         Change::GasLimit { gas } => Some(gas),
         _ => None,
     })
@@ -43,31 +43,31 @@ pub(super) fn sent(users: &UsersPlan, span_ns: f64) -> Volume {
 }
 
 /// The largest block of a chain.
-pub(crate) fn largest_block(plan: &Model, chain: &ChainModel) -> Volume {
-    block_after(plan, chain, super::views::interval_ns(plan, chain) as f64 * super::load_factor(plan))
+pub(crate) fn largest_block(model: &Model, chain: &ChainModel) -> Volume {
+    block_after(model, chain, super::views::interval_ns(model, chain) as f64 * super::load_factor(model))
 }
 
 /// Roughly what an expression sees of such a block: an access takes 30 B of an access list, and a unit of gas 1 ns.
 pub(crate) fn facts(chain: &ChainModel, block: Volume) -> crate::consensus::formula::Facts {
     let [bytes, count, gas, keys] =
-        [block.wire_bytes, block.transactions, block.gas, block.accesses].map(|own| own.ceil() as u64);
+        [block.wire_bytes, block.transactions, block.gas, block.accesses].map(|amount| amount.ceil() as u64);
     let list_bytes = if chain.has_access_lists() { (30 * keys).min(bytes / 2) } else { 0 };
     [list_bytes, bytes.max(1), count, gas, chain.gas_limit, 1, gas, keys, keys.div_ceil(2), 2 * keys]
 }
 
 /// The block that follows when users have sent at their usual rate for a span of time.
-pub(super) fn block_after(plan: &Model, chain: &ChainModel, span_ns: f64) -> Volume {
+pub(super) fn block_after(model: &Model, chain: &ChainModel, span_ns: f64) -> Volume {
     if let ConsensusPlan::Broadcast(broadcast) = &chain.consensus {
         return Volume { wire_bytes: broadcast.payload_bytes as f64, ..Volume::default() };
     }
     let (gas_limit, room) =
-        (peak_gas_limit(plan, chain).min(buildable_gas(chain)), chain.block_limits().room());
+        (peak_gas_limit(model, chain).min(buildable_gas(chain)), chain.block_limits().room());
     match &chain.workload {
         WorkloadPlan::Empty => Volume::default(),
         WorkloadPlan::Opaque(_) if chain.building.batches.is_some() => Volume::default(),
-        WorkloadPlan::Opaque(own) => {
-            let bytes =
-                (own.rate_milli_tps as f64 / 1e12 * span_ns * own.size_bytes as f64).min(room.bytes as f64);
+        WorkloadPlan::Opaque(opaque) => {
+            let bytes = (opaque.rate_milli_tps as f64 / 1e12 * span_ns * opaque.size_bytes as f64)
+                .min(room.bytes as f64);
             Volume { wire_bytes: bytes, ..Volume::default() }
         }
         WorkloadPlan::Blocks(_) => RECORDED.filling(30_000_000, room),
@@ -94,20 +94,20 @@ pub(super) fn block_after(plan: &Model, chain: &ChainModel, span_ns: f64) -> Vol
     }
 }
 
-/// How many different full blocks `Fill` or `Fused` makes in a run; 0 for other workloads.
-pub(crate) fn full_blocks_made(plan: &Model, chain: &ChainModel) -> f64 {
-    let blocks = f64::from(plan.last_slot_of(chain));
+/// How many different full blocks `Fill` or `Fused` builds in a run; 0 for other workloads.
+pub(crate) fn full_blocks_made(model: &Model, chain: &ChainModel) -> f64 {
+    let blocks = f64::from(model.last_slot_of(chain));
     let variants = match chain.workload {
         _ if !chain.consensus.executes() => return 0.0,
-        WorkloadPlan::Fill(kind) => fill::variants(kind, peak_gas_limit(plan, chain)),
+        WorkloadPlan::Fill(kind) => fill::variants(kind, peak_gas_limit(model, chain)),
         WorkloadPlan::External(_) => return blocks,
         WorkloadPlan::Fused(_) => crate::workload::fused::VARIANTS,
         _ => return 0.0,
     };
     // Batches of rollups leave a different amount of gas in every block.
-    if !plan.rollups.is_empty() {
+    if !model.rollups.is_empty() {
         return blocks;
     }
-    let all_gas = later_gas_limits(plan).map(|gas| gas as f64).sum::<f64>() + chain.gas_limit as f64;
-    (f64::from(variants) * all_gas / peak_gas_limit(plan, chain) as f64).min(blocks)
+    let all_gas = later_gas_limits(model).map(|gas| gas as f64).sum::<f64>() + chain.gas_limit as f64;
+    (f64::from(variants) * all_gas / peak_gas_limit(model, chain) as f64).min(blocks)
 }

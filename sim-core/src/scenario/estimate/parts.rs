@@ -33,7 +33,7 @@ const REMEMBERED_COPY_BYTES: f64 = 16.0;
 /// How long nodes remember a message, ns.
 const REMEMBERED_NS: f64 = 5e9;
 
-/// Messages of one topic that travel in parts.
+/// Messages of one topic that are sent in chunks.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Parted<'a> {
     pub topic: Topic,
@@ -47,52 +47,52 @@ pub(crate) struct Parted<'a> {
 }
 
 /// The messages of a chain that are cut into parts.
-pub(crate) fn parted<'a>(plan: &'a Model, chain: &ChainModel) -> Vec<Parted<'a>> {
+pub(crate) fn parted<'a>(model: &'a Model, chain: &ChainModel) -> Vec<Parted<'a>> {
     let cut = |(topic, messages, bytes)| {
-        let gossip = plan.network.gossip_of(topic);
-        Parted { topic, gossip, messages, bytes, parts: parts(gossip, topic, bytes, plan) }
+        let gossip = model.network.gossip_of(topic);
+        Parted { topic, gossip, messages, bytes, parts: parts(gossip, topic, bytes, model) }
     };
-    messages(plan, chain).into_iter().map(cut).filter(|cut| cut.parts > 1.0 && cut.messages > 0.0).collect()
+    messages(model, chain).into_iter().map(cut).filter(|cut| cut.parts > 1.0 && cut.messages > 0.0).collect()
 }
 
 /// The messages of a chain that travel whole: their protocol, and their bytes per block.
-pub(crate) fn whole<'a>(plan: &'a Model, chain: &ChainModel) -> Vec<(&'a GossipPlan, f64)> {
+pub(crate) fn whole<'a>(model: &'a Model, chain: &ChainModel) -> Vec<(&'a GossipPlan, f64)> {
     let uncut = |(topic, messages, bytes): (Topic, f64, f64)| {
-        let gossip = plan.network.gossip_of(topic);
-        (parts(gossip, topic, bytes, plan) <= 1.0).then_some((gossip, messages * bytes))
+        let gossip = model.network.gossip_of(topic);
+        (parts(gossip, topic, bytes, model) <= 1.0).then_some((gossip, messages * bytes))
     };
-    messages(plan, chain).into_iter().filter_map(uncut).collect()
+    messages(model, chain).into_iter().filter_map(uncut).collect()
 }
 
 /// The slots whose messages the nodes remember at a time; at least one.
-pub(super) fn slots_remembered(plan: &Model, chain: &ChainModel) -> f64 {
-    (REMEMBERED_NS / views::interval_ns(plan, chain) as f64).min(plan.last_slot_of(chain).into()).max(1.0)
+pub(super) fn slots_remembered(model: &Model, chain: &ChainModel) -> f64 {
+    (REMEMBERED_NS / views::interval_ns(model, chain) as f64).min(model.last_slot_of(chain).into()).max(1.0)
 }
 
 /// Peak memory of the whole messages of which a block has many, bytes. A node's own memory covers one of each topic, and
 /// [`beacon`](super::beacon) counts the aggregates of epochs.
-pub(crate) fn whole_memory_bytes(plan: &Model, chain: &ChainModel) -> f64 {
-    let remembered = REMEMBERED_COPY_BYTES * slots_remembered(plan, chain);
+pub(crate) fn whole_memory_bytes(model: &Model, chain: &ChainModel) -> f64 {
+    let remembered = REMEMBERED_COPY_BYTES * slots_remembered(model, chain);
     let of_node = |(topic, messages, bytes): (Topic, f64, f64)| {
-        let is_cut = parts(plan.network.gossip_of(topic), topic, bytes, plan) > 1.0;
+        let is_cut = parts(model.network.gossip_of(topic), topic, bytes, model) > 1.0;
         let copy_bytes = match topic {
             _ if is_cut => 0.0,
             Topic::Votes if chain.epochs().is_some() => 0.0,
             // Bundles are spread over the slot.
             Topic::Transactions => {
-                remembered * (REMEMBERED_NS / views::interval_ns(plan, chain) as f64).min(1.0)
+                remembered * (REMEMBERED_NS / views::interval_ns(model, chain) as f64).min(1.0)
             }
             _ if bytes >= QUEUED_MIN_BYTES => GOSSIPED_COPY_BYTES,
             _ => remembered,
         };
         (messages - 1.0).max(0.0) * copy_bytes
     };
-    f64::from(plan.nodes.count) * messages(plan, chain).into_iter().map(of_node).sum::<f64>()
+    f64::from(model.nodes.count) * messages(model, chain).into_iter().map(of_node).sum::<f64>()
 }
 
 /// What a chain sends to all nodes: the topic, messages per block, and the size of each in bytes.
-fn messages(plan: &Model, chain: &ChainModel) -> Vec<(Topic, f64, f64)> {
-    let block = largest_block(plan, chain);
+fn messages(model: &Model, chain: &ChainModel) -> Vec<(Topic, f64, f64)> {
+    let block = largest_block(model, chain);
     if !chain.consensus.executes() {
         return vec![(Topic::Block, 1.0, block.wire_bytes)];
     }
@@ -103,15 +103,16 @@ fn messages(plan: &Model, chain: &ChainModel) -> Vec<(Topic, f64, f64)> {
     all.push((chain.consensus.contents_topic(), slices, block_bytes / slices));
     all.push(chain.layout().map_or(
         (Topic::Votes, clock.committees.into(), clock.aggregate_bytes as f64),
-        |own| {
-            let bytes =
-                own.aggregate_bytes as f64 * f64::from(own.aggregators) / f64::from(own.aggregate_messages);
-            (Topic::Votes, (own.subnets * own.aggregate_messages).into(), bytes)
+        |layout| {
+            let bytes = layout.aggregate_bytes as f64 * f64::from(layout.aggregators)
+                / f64::from(layout.aggregate_messages);
+            (Topic::Votes, (layout.subnets * layout.aggregate_messages).into(), bytes)
         },
     ));
-    all.extend(chain.sidecars().filter_map(|own| {
-        let bytes = Measure::Size.parse(&own.size).ok()?.value(&super::contents::facts(chain, block)).ok()?;
-        Some((own.rule.topic.on_the_wire(), own.rule.from.count().into(), bytes.max(1) as f64))
+    all.extend(chain.sidecars().filter_map(|sidecar| {
+        let bytes =
+            Measure::Size.parse(&sidecar.size).ok()?.value(&super::contents::facts(chain, block)).ok()?;
+        Some((sidecar.rule.topic.on_the_wire(), sidecar.rule.from.count().into(), bytes.max(1) as f64))
     }));
     if let Some(lists) = &clock.inclusion_lists {
         all.push((Topic::InclusionList, lists.committee.into(), lists.list_bytes as f64));
@@ -126,10 +127,10 @@ fn messages(plan: &Model, chain: &ChainModel) -> Vec<(Topic, f64, f64)> {
         && users.delivery == Delivery::Gossip
         && chain.building.batches.is_none()
     {
-        let rpc_nodes = plan.nodes.region_weights.len() as f64 * f64::from(users.rpc_nodes_per_region);
-        let interval_ns = views::interval_ns(plan, chain) as f64;
-        let sent = sent(users, interval_ns * load_factor(plan));
-        let closings = rpc_nodes.min(plan.nodes.count.into()) * interval_ns / users.bundle_ns as f64;
+        let rpc_nodes = model.nodes.region_weights.len() as f64 * f64::from(users.rpc_nodes_per_region);
+        let interval_ns = views::interval_ns(model, chain) as f64;
+        let sent = sent(users, interval_ns * load_factor(model));
+        let closings = rpc_nodes.min(model.nodes.count.into()) * interval_ns / users.bundle_ns as f64;
         let bundles = closings.min(sent.transactions);
         all.push((Topic::Transactions, bundles, sent.wire_bytes / bundles));
     }
@@ -137,14 +138,15 @@ fn messages(plan: &Model, chain: &ChainModel) -> Vec<(Topic, f64, f64)> {
 }
 
 /// Parts of one message that a node receives.
-fn parts(gossip: &GossipPlan, topic: Topic, bytes: f64, plan: &Model) -> f64 {
+fn parts(gossip: &GossipPlan, topic: Topic, bytes: f64, model: &Model) -> f64 {
     match gossip {
         GossipPlan::Coded(coded) => {
             let (data, redundancy) = (bytes / coded.part_bytes as f64, coded.redundancy_ppm as f64 / 1e6);
             if coded.set == 0 {
-                let others = f64::from(plan.nodes.count) - 1.0;
+                let others = f64::from(model.nodes.count) - 1.0;
                 let count = (data * redundancy).ceil();
-                if plan.network.loses_blocks(Topic::Payload, &plan.host) && count > others.max(STAKE_PARTS) {
+                if model.network.loses_blocks(Topic::Payload, &model.host) && count > others.max(STAKE_PARTS)
+                {
                     return count.min(LOSSY_PARTS);
                 }
                 if !coded.by_stake {
@@ -165,7 +167,7 @@ fn parts(gossip: &GossipPlan, topic: Topic, bytes: f64, plan: &Model) -> f64 {
         GossipPlan::Columns(columns) if matches!(topic, Topic::Block | Topic::Payload) => {
             columns.custody.into()
         }
-        GossipPlan::External(own) => coded_chunks(own).map_or(1.0, |[_, sent]| sent.into()),
+        GossipPlan::External(extension) => coded_chunks(extension).map_or(1.0, |[_, sent]| sent.into()),
         _ => 1.0,
     }
 }
@@ -180,11 +182,11 @@ impl Parted<'_> {
     }
 
     /// Peak memory of the parts in flight, bytes. Those of several blocks pile up if the links cannot keep up.
-    pub fn memory_bytes(&self, plan: &Model, chain: &ChainModel) -> f64 {
-        let nodes = f64::from(plan.nodes.count);
+    pub fn memory_bytes(&self, model: &Model, chain: &ChainModel) -> f64 {
+        let nodes = f64::from(model.nodes.count);
         let (copy_bytes, sent_times, kept_ns) = match self.gossip {
-            GossipPlan::External(own)
-                if let Some([needed, sent]) = coded_chunks(own).map(|own| own.map(f64::from)) =>
+            GossipPlan::External(extension)
+                if let Some([needed, sent]) = coded_chunks(extension).map(|counts| counts.map(f64::from)) =>
             {
                 // Every node makes a part for each chunk that it gets, and a part has a bit for every node.
                 let of_node = needed * (PART_BYTES + nodes / 8.0 + 8.0 * needed);
@@ -196,11 +198,11 @@ impl Parted<'_> {
             }
             gossiped => (GOSSIPED_COPY_BYTES, gossiped.mesh().map_or(8.0, |mesh| mesh.mesh.into()), 0.0),
         };
-        let slowest_bps = plan.nodes.drawn_classes().map(|class| class.up_bps).min().unwrap_or(1);
-        let slowest_bps = slowest_bps as f64 * plan.network.bandwidth_scale_ppm as f64 / 1e6;
+        let slowest_bps = model.nodes.drawn_classes().map(|class| class.up_bps).min().unwrap_or(1);
+        let slowest_bps = slowest_bps as f64 * model.network.bandwidth_scale_ppm as f64 / 1e6;
         let sending_ns = self.messages * self.bytes * sent_times * 8e9 / slowest_bps;
-        let interval_ns = views::interval_ns(plan, chain) as f64;
-        let blocks = f64::from(plan.last_slot_of(chain));
+        let interval_ns = views::interval_ns(model, chain) as f64;
+        let blocks = f64::from(model.last_slot_of(chain));
         let backlog = blocks * (1.0 - interval_ns / sending_ns).max(0.0);
         let (in_flight, kept) =
             ((1.0 + backlog).min(blocks), (1.0 + backlog + kept_ns / interval_ns).min(blocks));

@@ -1,8 +1,8 @@
-//! What people send on a chain itself, and how much of it is included.
+//! What users send on a chain itself, and how much of it is included.
 //!
-//! The fee market is followed slot by slot with means instead of draws: in each slot so many come, spread over what
-//! they are ready to pay as the plan says; the block takes the best paying of those who wait, and its gas sets the next
-//! price.
+//! The fee market is followed slot by slot with means instead of draws: in each slot the mean number arrives, with the
+//! model's distribution of willingness to pay; the block takes the highest pending bids, and its gas sets the next
+//! base fee.
 
 use super::contents::{peak_gas_limit, user_capacity};
 use super::trials::Rhythm;
@@ -12,8 +12,8 @@ use crate::kernel::math;
 use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::{Delivery, TxKind, UsersPlan};
 
-/// What a transaction costs: gas it uses, and ns on the reference machine. Calls of `compute` come to a turn of their loop
-/// more for every iteration.
+/// The cost of a transaction: its gas, and ns on the reference machine. Calls of `compute` add the cost of their loop
+/// body for every iteration.
 const COSTS: [(TxKind, f64, f64); 8] = [
     (TxKind::Transfer, 21_000.0, 11_000.0),
     (TxKind::Erc20, 34_000.0, 22_000.0),
@@ -22,7 +22,7 @@ const COSTS: [(TxKind, f64, f64); 8] = [
     (TxKind::Compute, 22_000.0, 12_000.0),
     (TxKind::Mainnet, 81_000.0, 90_000.0),
     (TxKind::Rollup, 200_000.0, 150_000.0),
-    // A guess: as a swap.
+    // A guess: the same as a swap.
     (TxKind::Application, 82_000.0, 51_000.0),
 ];
 const TURN: (f64, f64) = (120.0, 385.0);
@@ -30,7 +30,7 @@ const TURN: (f64, f64) = (120.0, 385.0);
 const SUBMITTED_NS: f64 = 3_000.0;
 /// A transaction that waits while a block is built, ns on the reference machine.
 const WAITING_NS: f64 = 300.0;
-/// A state of more entries than this is slower: by so much of the time, times the logarithm of how many times more.
+/// A state with more entries is slower, by this fraction of the time multiplied by the logarithm of the size ratio.
 const SMALL_STATE: f64 = 50_000.0;
 const LARGE_STATE: f64 = 0.3;
 /// Share of blocks that an arm with the base's transactions executes itself.
@@ -39,24 +39,24 @@ const EXECUTED_AGAIN: f64 = 0.15;
 const ENTRY_NS: f64 = 1_500.0;
 /// A byte of a recorded block's compressed file, ns on the reference machine.
 const RECORDED_BYTE_NS: f64 = 280.0;
-/// Levels of what people are ready to pay, each as many of them.
+/// Levels of willingness to pay, each with equally many users.
 const LEVELS: usize = 64;
-/// Slots that are followed; a longer run goes on like the last.
+/// Slots that are followed; a longer run is extrapolated from the last.
 const SLOTS: u32 = 20_000;
 
-/// How long people send, ns.
-pub(crate) fn span_ns(plan: &Model, chain: &ChainModel) -> f64 {
-    f64::from(plan.last_slot_of(chain)) * views::interval_ns(plan, chain) as f64
+/// How long users send, ns.
+pub(crate) fn span_ns(model: &Model, chain: &ChainModel) -> f64 {
+    f64::from(model.last_slot_of(chain)) * views::interval_ns(model, chain) as f64
 }
 
-/// Time to set people up, ns on the reference machine.
+/// Time to create the users' accounts, ns on the reference machine.
 pub(crate) fn genesis_ns(users: &UsersPlan) -> f64 {
     entries(users) * ENTRY_NS
 }
 
 /// Time to read and execute recorded blocks, ns on the reference machine.
-pub(crate) fn reading_ns(plan: &Model) -> f64 {
-    let recorded = plan.chains.iter().filter_map(|chain| chain.workload.recorded());
+pub(crate) fn reading_ns(model: &Model) -> f64 {
+    let recorded = model.chains.iter().filter_map(|chain| chain.workload.recorded());
     let bytes = recorded
         .flat_map(|blocks| &blocks.files)
         .map(|file| std::fs::metadata(file).map_or(0, |about| about.len()));
@@ -78,16 +78,16 @@ pub(crate) fn mean(users: &UsersPlan) -> (f64, f64) {
     (gas / all, ns / all)
 }
 
-/// Transactions of a chain's people over a run.
+/// Transactions of a chain's users over a run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Load {
     pub submitted: f64,
     pub included: f64,
-    /// Slots that each waited, summed over all.
+    /// Slots spent waiting, summed over all transactions.
     waited: f64,
-    /// Bundles with something in them.
+    /// Non-empty bundles.
     bundles: f64,
-    /// Times that an RPC node closes one.
+    /// How often an RPC node closes a bundle.
     closings: f64,
     /// RPC nodes times slots.
     leftovers: f64,
@@ -95,22 +95,22 @@ pub(crate) struct Load {
 }
 
 impl Load {
-    pub fn new(plan: &Model, chain: &ChainModel, users: &UsersPlan, load: f64) -> Self {
-        let span_ns = span_ns(plan, chain);
-        let slots = f64::from(plan.last_slot_of(chain)).max(1.0);
+    pub fn new(model: &Model, chain: &ChainModel, users: &UsersPlan, load: f64) -> Self {
+        let span_ns = span_ns(model, chain);
+        let slots = f64::from(model.last_slot_of(chain)).max(1.0);
         let usual = users.rate_milli_tps as f64 / 1e12 * span_ns * load;
         let submitted = usual + burst(users, usual / span_ns, span_ns);
         let (mut bundles, mut rpcs) = (0.0, 0.0);
-        let all: f64 = plan.nodes.region_weights.iter().map(|(_, w)| *w as f64).sum();
+        let all: f64 = model.nodes.region_weights.iter().map(|(_, w)| *w as f64).sum();
         let bundle_ns = users.bundle_ns as f64;
-        for (_, weight) in &plan.nodes.region_weights {
+        for (_, weight) in &model.nodes.region_weights {
             let share = *weight as f64 / all;
-            let here = (f64::from(plan.nodes.count) * share).min(f64::from(users.rpc_nodes_per_region));
+            let here = (f64::from(model.nodes.count) * share).min(f64::from(users.rpc_nodes_per_region));
             let mean = submitted / span_ns * bundle_ns * share / here.max(1.0);
             bundles += here * span_ns / bundle_ns * (1.0 - math::exp(-mean));
             rpcs += here;
         }
-        let (included, waited) = included(plan, chain, users, submitted / slots, slots);
+        let (included, waited) = included(model, chain, users, submitted / slots, slots);
         let closings = rpcs * span_ns / bundle_ns;
         Self {
             submitted,
@@ -123,7 +123,7 @@ impl Load {
         }
     }
 
-    /// Queue events of all this.
+    /// Queue events that this load causes.
     pub fn events(&self, nodes: f64, rhythm: &Rhythm) -> f64 {
         self.closings
             + match self.delivery {
@@ -132,31 +132,31 @@ impl Load {
             }
     }
 
-    /// Processor time beside the events, ns on the reference machine. What was executed in another run is there.
+    /// CPU time in addition to the events, ns on the reference machine. Executions of another run are reused.
     pub fn work_ns(&self, users: &UsersPlan, shared: bool) -> f64 {
         let included_ns =
             mean(users).1 * (1.0 + LARGE_STATE * math::ln((entries(users) / SMALL_STATE).max(1.0)));
         let sent_ns = self.submitted * SUBMITTED_NS;
         if shared {
-            // What is in blocks is known, and executed again only after a fork.
+            // The contents of blocks are known, and are executed again only after a fork.
             return sent_ns + self.included * included_ns * EXECUTED_AGAIN;
         }
         sent_ns + self.included * included_ns + self.waited * WAITING_NS
     }
 }
 
-/// What an application in demand adds.
+/// The transactions that a burst in demand adds.
 pub(super) fn burst(users: &UsersPlan, rate: f64, span_ns: f64) -> f64 {
     let Some(burst) = &users.burst else { return 0.0 };
     let all: f64 = users.mix.iter().map(|(_, weight)| *weight as f64).sum();
-    let own: f64 =
+    let burst_weight: f64 =
         users.mix.iter().filter(|(kind, _)| *kind == burst.kind).map(|(_, weight)| *weight as f64).sum();
     let one = if users.zipf_ppm == 0 { 1.0 / f64::from(users.instances.max(1)) } else { zipf_share(users) };
     let lasts_ns = (burst.until_ns as f64).min(span_ns) - (burst.from_ns as f64).min(span_ns);
-    rate * lasts_ns * own / all * one * burst.factor_ppm as f64 / 1e6
+    rate * lasts_ns * burst_weight / all * one * burst.factor_ppm as f64 / 1e6
 }
 
-/// Share of the instance in demand under Zipf's law.
+/// Share of the most popular instance under Zipf's law.
 fn zipf_share(users: &UsersPlan) -> f64 {
     let rank = |r: u32| math::pow(f64::from(r), -(users.zipf_ppm as f64) / 1e6);
     let all: f64 = (1..=users.instances.min(10_000)).map(rank).sum();
@@ -164,9 +164,9 @@ fn zipf_share(users: &UsersPlan) -> f64 {
 }
 
 /// Transactions that get into a block, and slots that transactions waited.
-fn included(plan: &Model, chain: &ChainModel, users: &UsersPlan, a_slot: f64, slots: f64) -> (f64, f64) {
+fn included(model: &Model, chain: &ChainModel, users: &UsersPlan, per_slot: f64, slots: f64) -> (f64, f64) {
     let (gas, _) = mean(users);
-    let room = peak_gas_limit(plan, chain) as f64 / gas;
+    let room = peak_gas_limit(model, chain) as f64 / gas;
     let sigma = math::ln(users.max_fee_p90_ppm as f64 / 1e6) / math::normal_quantile(0.9);
     let pays = |level: usize| {
         let quantile = math::normal_quantile((level as f64 + 0.5) / LEVELS as f64);
@@ -184,7 +184,7 @@ fn included(plan: &Model, chain: &ChainModel, users: &UsersPlan, a_slot: f64, sl
     let (mut included, mut waited, mut last) = (0.0, 0.0, 0.0);
     let followed = slots.min(f64::from(SLOTS)) as u32;
     for _ in 0..followed {
-        waiting.iter_mut().for_each(|level| *level += a_slot / LEVELS as f64);
+        waiting.iter_mut().for_each(|level| *level += per_slot / LEVELS as f64);
         let mut left = room;
         for level in (0..LEVELS).rev().take_while(|level| pays[*level] >= fee) {
             let taken = waiting[level].min(left);
