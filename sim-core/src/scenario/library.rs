@@ -1,6 +1,6 @@
 //! What resolving reads besides the scenario: built-in tables and profiles, files beside it, the data folder.
 //!
-//! A name with the ending of a file stands for a file; every other one for something built in. Files of people go
+//! A name with a file extension refers to a file; any other to something built in. Users' files go
 //! through [`super::text_file`], tables among them through [`sheet`].
 
 mod artifacts;
@@ -52,17 +52,17 @@ use std::path::{Path, PathBuf};
 /// Variable naming the folder with recorded blocks.
 pub const DATA_VARIABLE: &str = "LIGHTCONE_DATA";
 
-/// The longest table that is read, other than an edge list: a thousand regions, every pair on a line of its own.
+/// The longest table that is read, other than an edge list: 1,000 regions with one line per pair.
 const TABLE_MAX_BYTES: u64 = 64 << 20;
 
-/// Why something could not be had. `allowed` is filled when a name is unknown.
+/// Why something could not be loaded. `allowed` is filled when a name is unknown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Missing {
     /// What is wrong.
     pub problem: String,
     /// Names that exist.
     pub allowed: Vec<String>,
-    /// What to do.
+    /// How to fix it.
     pub help: Option<String>,
 }
 
@@ -71,12 +71,16 @@ impl Missing {
         Self { problem: problem.into(), allowed: Vec::new(), help: None }
     }
 
-    fn name(what: &str, found: &str, allowed: Vec<&'static str>) -> Self {
+    fn name(what: &str, written: &str, allowed: Vec<&'static str>) -> Self {
         let allowed = allowed.into_iter().map(str::to_owned).collect();
-        Self { problem: format!("there is no {what} `{}`", super::tree::shorten(found)), allowed, help: None }
+        Self {
+            problem: format!("there is no {what} `{}`", super::tree::shorten(written)),
+            allowed,
+            help: None,
+        }
     }
 
-    /// Something wrong in a file, at its place.
+    /// An error in a file, with its location.
     fn in_file(name: &str, error: &ParseError) -> Self {
         Self::new(format!("{name}:{error}"))
     }
@@ -91,7 +95,7 @@ const NO_FOLDER: &str = "\0";
 /// The beginning of a refusal by [`Library::without_files`].
 pub(super) const FILE_REFUSED: &str = "there are no files here, and so no `";
 
-/// The surroundings of a scenario.
+/// The environment of a scenario.
 #[derive(Clone, Debug, Default)]
 pub struct Library {
     /// Folder relative paths start from.
@@ -103,7 +107,7 @@ pub struct Library {
 }
 
 impl Library {
-    /// Surroundings of the scenario file at `path`, with the data folder from the environment.
+    /// The environment of the scenario file at `path`, with the data folder from `LIGHTCONE_DATA`.
     pub fn of(path: &Path) -> Self {
         let folder = path.parent().map(Path::to_path_buf).unwrap_or_default();
         let data = std::env::var_os(DATA_VARIABLE).filter(|v| !v.is_empty()).map(PathBuf::from);
@@ -120,7 +124,7 @@ impl Library {
         self.inputs.clone().unwrap_or_default()
     }
 
-    /// Surroundings without any file. A scenario that names one is refused with [`FILE_REFUSED`], its name and a backtick.
+    /// An environment without files. A scenario that names one is refused with [`FILE_REFUSED`], its name and a backtick.
     pub(super) fn without_files() -> Self {
         Self { folder: NO_FOLDER.into(), ..Self::default() }
     }
@@ -145,32 +149,32 @@ impl Library {
         }
     }
 
-    /// Which columns of the plans' node tables, topology files and distributions are read as what, and which are ignored: a
-    /// line for each file. Plans do not record this, so the files are read again.
-    pub fn columns<'p>(&self, plans: impl IntoIterator<Item = &'p Model>) -> Result<Vec<String>, Missing> {
+    /// Which columns of the models' node tables, topology files and distributions are read as what, and which are ignored: a
+    /// line for each file. Models do not record this, so the files are read again.
+    pub fn columns<'p>(&self, models: impl IntoIterator<Item = &'p Model>) -> Result<Vec<String>, Missing> {
         let (mut lines, mut seen) = (Vec::new(), BTreeSet::new());
         let mut distributions = BTreeSet::new();
-        for plan in plans {
-            let table = plan.nodes.placed.as_ref().map(|placed| placed.file.as_str());
+        for model in models {
+            let table = model.nodes.placed.as_ref().map(|placed| placed.file.as_str());
             if let Some(file) = table.filter(|_| seen.insert((table, None))) {
                 let latencies =
-                    Latencies::of_plan(&plan.network.latency).map_err(|e| Missing::new(e.to_string()))?;
+                    Latencies::of_plan(&model.network.latency).map_err(|e| Missing::new(e.to_string()))?;
                 lines.push(format!("{file}: {}", self.read_nodes(file, &latencies)?.summary));
             }
-            if let TopologyPlan::Given { name, edges } = &plan.network.topology
+            if let TopologyPlan::Given { name, edges } = &model.network.topology
                 && seen.insert((table, Some(name)))
             {
                 lines.push(format!(
                     "{name}: {}",
-                    self.edge_columns(name, plan.nodes.count.into(), table, edges)?
+                    self.edge_columns(name, model.nodes.count.into(), table, edges)?
                 ));
             }
-            for table in plan.chains.iter().filter_map(|chain| chain.beacon.as_ref()?.replayed()) {
+            for table in model.chains.iter().filter_map(|chain| chain.beacon.as_ref()?.replayed()) {
                 if seen.insert((None, Some(&table.name))) {
                     lines.push(format!("{}: {}", table.name, slots(self, &table.name)?.summary));
                 }
             }
-            for (name, quantity) in plan.chains.iter().flat_map(distribution::files_of) {
+            for (name, quantity) in model.chains.iter().flat_map(distribution::files_of) {
                 if distributions.insert((name, quantity)) {
                     lines.push(format!("{name}: {}", distribution(self, name, quantity)?.summary));
                 }
@@ -193,12 +197,12 @@ impl Library {
         profile::named(name).ok_or_else(|| Missing::name("cost profile", name, profile::names()))
     }
 
-    /// What work costs a client: "geth" is the latest profile whose name begins so.
+    /// A client's cost profile: "geth" is the latest profile with that prefix.
     pub fn client(&self, name: &str) -> Result<CostProfile, Missing> {
         self.cost_profile(profile::latest(name))
     }
 
-    /// Puts in `${LIGHTCONE_DATA}` and makes the path start from the scenario's folder.
+    /// Substitutes `${LIGHTCONE_DATA}` and resolves the path against the scenario's folder.
     fn expand(&self, written: &str) -> Result<PathBuf, Missing> {
         if self.folder == Path::new(NO_FOLDER) {
             return Err(Missing::new(format!("{FILE_REFUSED}{}`", super::tree::shorten(written))));
@@ -271,21 +275,21 @@ fn known<T, E: fmt::Display>(
     })
 }
 
-/// Endings of files that hold a table, or that people take for one and then read how to save it.
+/// Extensions of table files, including unsupported ones, whose error explains how to save them.
 const ENDINGS: [&str; 10] = ["gz", "ron", "csv", "tsv", "txt", "dat", "json", "xlsx", "xls", "ods"];
 
-/// Whether a name stands for a file; nothing built in has an ending.
+/// Whether a name refers to a file; nothing built in has an extension.
 pub(super) fn is_file_name(name: &str) -> bool {
     let ending = name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase());
     ending.is_some_and(|ending| ENDINGS.contains(&ending.as_str()))
 }
 
-/// Whether a table is written as the built-in ones are, and not as a spreadsheet saves it.
+/// Whether a table is in RON like the built-in ones, and not a spreadsheet export.
 fn is_ron(name: &str) -> bool {
     name.to_ascii_lowercase().trim_end_matches(".gz").ends_with(".ron")
 }
 
-/// A duration in the words of the scenario format, for messages.
+/// A duration in scenario syntax, for messages.
 pub(super) fn duration(ns: u64) -> String {
     Duration(ns).to_string()
 }

@@ -32,7 +32,7 @@ pub(in crate::scenario) struct Artifact {
     pub abi: Option<JsonAbi>,
     /// Creation code with zeros in place of libraries, or the module. Empty for an interface.
     pub code: Bytes,
-    /// The contract that it says it is.
+    /// The contract that it declares itself to be.
     pub identity: Option<Qualified>,
     /// Offsets in the code and the libraries whose addresses belong there.
     pub libraries: Vec<(usize, Qualified)>,
@@ -83,8 +83,9 @@ fn from_json(root: &Value) -> Result<Artifact, String> {
         });
     let mut libraries = Vec::new();
     let files = references.and_then(Value::as_object).into_iter().flatten();
-    let named =
-        files.filter_map(|(file, own)| Some(own.as_object()?.iter().map(move |library| (file, library))));
+    let named = files.filter_map(|(file, libraries)| {
+        Some(libraries.as_object()?.iter().map(move |library| (file, library)))
+    });
     for (file, (library, places)) in named.flatten() {
         for start in places.as_array().into_iter().flatten().filter_map(|place| place.get("start")?.as_u64())
         {
@@ -99,7 +100,7 @@ fn from_json(root: &Value) -> Result<Artifact, String> {
     // Truffle and old versions of solc write the name into the placeholder, and newer ones a hash.
     while let Some(at) = digits.iter().position(|digit| *digit == b'_')
         && let Some(placeholder) =
-            digits.get_mut(at..at + PLACEHOLDER_CHARS).filter(|own| !own.starts_with(b"__$"))
+            digits.get_mut(at..at + PLACEHOLDER_CHARS).filter(|chars| !chars.starts_with(b"__$"))
     {
         let text = String::from_utf8_lossy(placeholder).trim_matches('_').to_owned();
         let (file, name) =
@@ -131,8 +132,9 @@ fn from_json(root: &Value) -> Result<Artifact, String> {
 /// As Foundry's metadata, Hardhat or Truffle state it.
 fn identity(root: &Value) -> Option<Qualified> {
     let text = |value: &Value| value.as_str().map(str::to_owned);
-    if let Some((file, name)) =
-        root["metadata"]["settings"]["compilationTarget"].as_object().and_then(|own| own.iter().next())
+    if let Some((file, name)) = root["metadata"]["settings"]["compilationTarget"]
+        .as_object()
+        .and_then(|targets| targets.iter().next())
     {
         return Some(Qualified { file: Some(file.clone()), name: text(name)? });
     }

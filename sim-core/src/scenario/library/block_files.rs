@@ -5,7 +5,7 @@ use crate::scenario::limits;
 use std::path::{Path, PathBuf};
 
 impl Library {
-    /// The files a path, folder or pattern stands for, in the order of the numbers in their names.
+    /// The files that a path, folder or pattern matches, in the order of the numbers in their names.
     pub fn block_files(&self, written: &str) -> Result<Vec<String>, Missing> {
         let path = self.expand(written)?;
         let name = path.file_name().map(|n| n.to_string_lossy().into_owned()).unwrap_or_default();
@@ -46,7 +46,7 @@ impl Library {
 }
 
 impl Missing {
-    /// Says how to get recorded data, if that is what the path was about.
+    /// Adds advice on getting recorded data, if the path refers to that.
     pub(super) fn or_data_help(mut self, written: &str) -> Self {
         if written.contains(DATA_VARIABLE) {
             self.help = Some(format!(
@@ -58,7 +58,7 @@ impl Missing {
     }
 }
 
-/// An I/O error without the number the system gives it.
+/// An I/O error without its OS error code.
 fn plain(error: &std::io::Error) -> String {
     match error.kind() {
         std::io::ErrorKind::NotFound => "it does not exist".into(),

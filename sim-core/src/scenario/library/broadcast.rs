@@ -90,7 +90,7 @@ impl Authorization {
         let Self { chain_id, address, nonce, y_parity, r, s } = *self;
         let hash = eip7702::Authorization { chain_id, address, nonce: nonce.to() }.signature_hash();
         let signature = Signature::from_scalars(r.to_be_bytes::<32>(), s.to_be_bytes::<32>()).ok()?;
-        let parity = RecoveryId::new(Some(y_parity.to::<u64>()).filter(|own| *own <= 1)? == 1, false);
+        let parity = RecoveryId::new(Some(y_parity.to::<u64>()).filter(|parity| *parity <= 1)? == 1, false);
         let key = VerifyingKey::recover_from_prehash(hash.as_slice(), &signature, parity).ok()?;
         let account = Address::from_raw_public_key(&key.to_encoded_point(false).as_bytes()[1..]);
         (chain_id.is_zero() || chain_id == U256::from(chain)).then_some(account)
@@ -112,10 +112,11 @@ impl Broadcast {
         for (number, entry) in file.transactions.into_iter().enumerate() {
             let Sent { from, to, value, input, data, nonce, authorization_list } = entry.transaction;
             // A sender's nonce has risen by the time that its own authorisation is checked.
-            let delegated = |own: &Authorization| {
-                let account =
-                    own.authority(file.chain).filter(|account| *account != from || own.nonce > nonce)?;
-                Some((account, own.address))
+            let delegated = |authorization: &Authorization| {
+                let account = authorization
+                    .authority(file.chain)
+                    .filter(|account| *account != from || authorization.nonce > nonce)?;
+                Some((account, authorization.address))
             };
             let delegations = authorization_list.iter().flatten().map(delegated).collect::<Option<_>>().ok_or_else(|| {
                 Missing::new(format!(
@@ -133,11 +134,11 @@ impl Broadcast {
             let further = entry
                 .additional_contracts
                 .into_iter()
-                .filter_map(|own| Some((own.contract_name?, own.address)));
+                .filter_map(|contract| Some((contract.contract_name?, contract.address)));
             contracts.extend(created.into_iter().chain(further).filter(|(name, _)| !name.is_empty()));
         }
         let timestamp_s = file.timestamp.map(|time| if time > SECONDS_MAX { time / 1_000 } else { time });
-        let block_number = file.receipts.iter().filter_map(|own| Some(own.block_number?.to())).max();
+        let block_number = file.receipts.iter().filter_map(|receipt| Some(receipt.block_number?.to())).max();
         Ok(Self { chain_id: file.chain, timestamp_s, block_number, transactions, contracts })
     }
 }
@@ -151,7 +152,7 @@ pub(in crate::scenario) fn artifact_beside(
     let project = Path::new(broadcast).ancestors().find(|folder| folder.ends_with("broadcast"))?.parent()?;
     let (out, file) = (project.join("out"), format!("{contract}.json"));
     let folders = std::fs::read_dir(library.expand(out.to_str()?).ok()?).ok()?.flatten();
-    let mut found = folders.filter(|folder| folder.path().join(&file).is_file());
-    let only = found.next().filter(|_| found.next().is_none())?;
+    let mut candidates = folders.filter(|folder| folder.path().join(&file).is_file());
+    let only = candidates.next().filter(|_| candidates.next().is_none())?;
     out.join(only.file_name()).join(&file).to_str().map(str::to_owned)
 }

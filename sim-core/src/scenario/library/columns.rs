@@ -11,9 +11,9 @@ pub(super) struct Role {
     pub what: &'static str,
     /// Words that name it, in groups of synonyms. A later group counts only if no heading has a word of an earlier one.
     pub names: &'static [&'static str],
-    /// Words beside the name that leave its meaning unchanged.
+    /// Words next to the name that leave its meaning unchanged.
     pub qualifiers: &'static str,
-    /// Words beside the name that make it something else, as in `up_time`.
+    /// Words next to the name that change its meaning, as in `up_time`.
     pub vetoes: &'static str,
 }
 
@@ -31,7 +31,7 @@ enum Fit {
     Synonym,
     Qualified,
     Relative,
-    /// The name beside a word that we do not know.
+    /// The name next to an unknown word.
     Doubtful,
 }
 
@@ -85,7 +85,7 @@ impl Role {
         terms.iter().map(fit).max()
     }
 
-    /// Whether a heading names this role beyond doubt.
+    /// Whether a heading names this role unambiguously.
     pub fn is_named_by(&self, heading: &str) -> bool {
         let terms = terms(heading);
         self.names.iter().any(|names| self.fit(names, &terms).is_some_and(|fit| fit < Fit::Doubtful))
@@ -93,29 +93,29 @@ impl Role {
 }
 
 impl Sheet<'_> {
-    /// The column for a role, among those that `admits` lets through. An exact heading wins.
+    /// The column for a role, among those that `admits` accepts. An exact heading wins.
     ///
     /// # Errors
     /// Several headings fit and none is exact.
     pub fn find(&self, role: &Role, admits: impl Fn(usize) -> bool) -> Result<Option<usize>, ParseError> {
-        let mut found: Vec<(Fit, usize)> = Vec::new();
+        let mut candidates: Vec<(Fit, usize)> = Vec::new();
         for names in role.names {
             let columns = (0..self.headings.len()).filter(|column| admits(*column));
             let fits = columns.filter_map(|c| Some((role.fit(names, &terms(&self.headings[c]))?, c)));
             // A fallback such as `weight` does not overrule `stake_2025`, nor the other way round.
-            let best = if found.is_empty() { Fit::Exact } else { Fit::Doubtful };
-            let fits: Vec<_> = fits.filter(|(_, c)| found.iter().all(|(_, known)| known != c)).collect();
-            found.extend(fits.into_iter().map(|(fit, column)| (fit.max(best), column)));
-            if found.iter().any(|(fit, _)| *fit < Fit::Doubtful) {
+            let best = if candidates.is_empty() { Fit::Exact } else { Fit::Doubtful };
+            let fits: Vec<_> = fits.filter(|(_, c)| candidates.iter().all(|(_, known)| known != c)).collect();
+            candidates.extend(fits.into_iter().map(|(fit, column)| (fit.max(best), column)));
+            if candidates.iter().any(|(fit, _)| *fit < Fit::Doubtful) {
                 break;
             }
         }
-        let Some((best, column)) = found.iter().min().copied() else { return Ok(None) };
-        found.retain(|(fit, _)| *fit == best || (best > Fit::Synonym && *fit != Fit::Relative));
-        if found.len() == 1 {
+        let Some((best, column)) = candidates.iter().min().copied() else { return Ok(None) };
+        candidates.retain(|(fit, _)| *fit == best || (best > Fit::Synonym && *fit != Fit::Relative));
+        if candidates.len() == 1 {
             return Ok(Some(column));
         }
-        let rivals = self.quoted(found.iter().map(|(_, column)| *column));
+        let rivals = self.quoted(candidates.iter().map(|(_, column)| *column));
         let name = role.name();
         Err(self.heading_error(format!(
             "the columns {rivals} are ambiguous: each could be the {}; call exactly one `{name}`, or remove the others",
@@ -125,12 +125,12 @@ impl Sheet<'_> {
 
     /// The column that `FILE#COLUMN` names.
     pub fn named(&self, wanted: &str, numeric: &[usize]) -> Result<usize, ParseError> {
-        let mut found: Vec<usize> = (0..self.headings.len()).collect();
-        found.retain(|at| self.headings[*at].eq_ignore_ascii_case(wanted));
-        if found.iter().any(|at| self.headings[*at] == wanted) {
-            found.retain(|at| self.headings[*at] == wanted);
+        let mut candidates: Vec<usize> = (0..self.headings.len()).collect();
+        candidates.retain(|at| self.headings[*at].eq_ignore_ascii_case(wanted));
+        if candidates.iter().any(|at| self.headings[*at] == wanted) {
+            candidates.retain(|at| self.headings[*at] == wanted);
         }
-        let problem = match found[..] {
+        let problem = match candidates[..] {
             [column] => return Ok(column),
             [] => format!(
                 "there is no column `{wanted}`; those with numbers are {}",

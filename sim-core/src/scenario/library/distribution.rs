@@ -24,7 +24,7 @@ const MILLION: u64 = 1_000_000;
 /// Above every time in ns and every count in millionths that makes sense.
 const VALUE_MAX: f64 = 1e18;
 
-/// What a distribution is of.
+/// The quantity that a distribution describes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::scenario) enum Quantity {
     /// Publication times of builders' blocks, ns.
@@ -91,20 +91,20 @@ pub(super) fn percentiles_of(text: &str, column: &str) -> Empirical {
 /// The names of the distributions that a chain has from files.
 pub(super) fn files_of(chain: &ChainModel) -> Vec<(&str, Quantity)> {
     let Some(beacon) = chain.beacon.as_ref() else { return Vec::new() };
-    let times = beacon.publication.as_ref().and_then(|own| match &own.time {
+    let times = beacon.publication.as_ref().and_then(|publication| match &publication.time {
         PublicationTime::Measured { relayed, .. } => Some(relayed),
         _ => None,
     });
-    let blobs = beacon.blob_pool.as_ref().and_then(|own| own.blobs.as_ref());
+    let blobs = beacon.blob_pool.as_ref().and_then(|pool| pool.blobs.as_ref());
     [(times, Quantity::Relayed), (blobs, Quantity::Blobs), (beacon.demand.as_ref(), Quantity::Demand)]
         .into_iter()
-        .filter_map(|(own, quantity)| Some((own?.name.as_str(), quantity)))
+        .filter_map(|(distribution, quantity)| Some((distribution?.name.as_str(), quantity)))
         .filter(|(name, _)| *name != MAINNET)
         .collect()
 }
 
 /// A single column has no separator, so the blank in a heading such as `time (ms)` would be taken for one. Nor does its width
-/// tell a title from the heading: an empty line or a comment between them does.
+/// distinguish a title from the heading: an empty line or a comment between them does.
 pub(super) fn with_quoted_heading(text: &str) -> Option<String> {
     let lines: Vec<&str> = text.lines().map(str::trim).collect();
     let is_empty = |line: &str| line.trim_matches('"').is_empty() || line.starts_with('#');
@@ -181,7 +181,7 @@ fn values(sheet: &mut Sheet<'_>, column: usize, quantity: Quantity) -> Result<Ve
     let cells: Vec<_> = (0..sheet.rows.len()).map(|row| sheet.cell(row, column)).collect::<Result<_, _>>()?;
     let numbers: Vec<f64> = cells.iter().map(|cell| sheet.number(cell)).collect::<Result<_, _>>()?;
     let (what, scale) = match quantity {
-        Quantity::Blobs if sheet.headings.get(column).is_some_and(|own| unit::names_a_time(own)) => {
+        Quantity::Blobs if sheet.headings.get(column).is_some_and(|heading| unit::names_a_time(heading)) => {
             return Err(sheet.heading_error("the values are times, not numbers of blobs"));
         }
         Quantity::Blobs => ("blobs per block".to_owned(), MILLION as f64),

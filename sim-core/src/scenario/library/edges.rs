@@ -10,7 +10,7 @@ use crate::net::topology::edge_list::{Edge, each_edge_with_headings};
 use crate::scenario::limits;
 use std::collections::BTreeMap;
 
-/// The longest edge list that is read: as many edges as may be, on ordinary lines.
+/// The longest edge list that is read: the maximum number of edges, on ordinary lines.
 const EDGES_MAX_BYTES: u64 = 4 << 30;
 
 /// The connections of a file.
@@ -97,7 +97,7 @@ impl Library {
             .or_else(|error| by_number.ok().filter(|_| !is_named).ok_or_else(|| in_file(error)))
     }
 
-    /// How the file of a plan with these edges was read.
+    /// How the file of a model with these edges was read.
     pub(super) fn edge_columns(
         &self,
         name: &str,
@@ -108,7 +108,7 @@ impl Library {
         if let Some(same) = self.connections(name, nodes, 0, table).ok().filter(|read| read.edges == edges) {
             return Ok(same.summary);
         }
-        // The scenario gave `first_node`, which the plan does not keep.
+        // The scenario gave `first_node`, which the model does not keep.
         let headings = each_edge_with_headings(&self.text_up_to(name, EDGES_MAX_BYTES)?, |_| Ok(()));
         let headings = headings.map_err(|error| Missing::in_file(name, &error))?;
         Ok(format!("{}; nodes are counted from `first_node`", named_edges::columns(headings.as_ref())))
@@ -128,7 +128,7 @@ fn numbered(name: &str, text: &str, nodes: u64, first: u64) -> Result<Connection
         }
         let (low, high) = (u64::from(a.min(b)), u64::from(a.max(b)));
         (least, most) = (least.min(low), most.max(high));
-        // Which way out there is depends on the rest of the file.
+        // The remedy depends on the rest of the file.
         if beyond.is_none() && (low < first || high >= nodes + first) {
             beyond = Some((at, if low < first { low } else { high }));
         }
@@ -139,7 +139,7 @@ fn numbered(name: &str, text: &str, nodes: u64, first: u64) -> Result<Connection
     if edges.is_empty() {
         return Err(Missing::new(format!("`{name}` holds no connection")));
     }
-    // Such a file can only be meant otherwise: node 0 would be alone.
+    // Such a file must count from 1: node 0 would be isolated.
     let from_one = first == 0 && least == 1 && most <= nodes;
     if beyond.is_some() || from_one {
         let problem = match beyond {
@@ -175,10 +175,10 @@ fn identified(
     if graph.edges.is_empty() {
         return Err(graph.nodes.error(None, "the graph holds no connection"));
     }
-    let own = NodeIds::read(&mut graph.nodes)?;
-    let count = own.rows.len();
-    let cell = |node: usize| graph.nodes.rows[own.rows[node]].first();
-    let matched = table.map(|table| matched(&own, table)).transpose();
+    let graph_ids = NodeIds::read(&mut graph.nodes)?;
+    let count = graph_ids.rows.len();
+    let cell = |node: usize| graph.nodes.rows[graph_ids.rows[node]].first();
+    let matched = table.map(|table| matched(&graph_ids, table)).transpose();
     let (numbers, how) = match matched
         .map_err(|(node, problem)| graph.nodes.error(cell(node), problem))?
         .flatten()
@@ -192,12 +192,16 @@ fn identified(
             return Err(graph.nodes.error(None, problem));
         }
         None => {
-            let order = if own.first.is_some() { &own.columns[0].heading } else { "their first appearance" };
+            let order = if graph_ids.first.is_some() {
+                &graph_ids.columns[0].heading
+            } else {
+                "their first appearance"
+            };
             ((0..count as u32).collect(), format!("nodes are in the order of {order}"))
         }
     };
     let mut of_row = vec![0; count];
-    for (row, number) in own.rows.iter().zip(numbers) {
+    for (row, number) in graph_ids.rows.iter().zip(numbers) {
         of_row[*row] = number;
     }
     let ends = graph.edges.iter().map(|(a, b)| (of_row[*a as usize], of_row[*b as usize]));
@@ -217,11 +221,11 @@ fn identified(
 type Unmatched = (usize, String);
 
 /// The table's number for each node of a graph, and how it was found; `None` if both simply count their nodes.
-fn matched(own: &NodeIds, table: &Table<'_>) -> Result<Option<(Vec<u32>, String)>, Unmatched> {
+fn matched(graph_ids: &NodeIds, table: &Table<'_>) -> Result<Option<(Vec<u32>, String)>, Unmatched> {
     let mut failure: Option<(usize, Unmatched)> = None;
-    // Names come first: numbers beside them are often only positions in the file.
+    // Names come first: accompanying numbers are often only positions in the file.
     for by_number in [false, true] {
-        for ours in own.columns.iter().filter(|column| column.is_numeric == by_number) {
+        for ours in graph_ids.columns.iter().filter(|column| column.is_numeric == by_number) {
             for theirs in &table.ids.columns {
                 match look_up(ours, theirs, table.file) {
                     Ok(numbers) => {
@@ -230,22 +234,26 @@ fn matched(own: &NodeIds, table: &Table<'_>) -> Result<Option<(Vec<u32>, String)
                             format!("nodes are matched with {} of {}", theirs.heading, table.file),
                         )));
                     }
-                    Err((found, why)) if failure.as_ref().is_none_or(|(most, _)| found > *most) => {
-                        failure = Some((found, why))
+                    Err((known_count, why))
+                        if failure.as_ref().is_none_or(|(most, _)| known_count > *most) =>
+                    {
+                        failure = Some((known_count, why))
                     }
                     Err(_) => {}
                 }
             }
         }
         // Some ids are in the table and some are not: the files do not belong together.
-        if let Some((_, why)) = failure.take_if(|(found, _)| (1..own.rows.len()).contains(found)) {
+        if let Some((_, why)) =
+            failure.take_if(|(known_count, _)| (1..graph_ids.rows.len()).contains(known_count))
+        {
             return Err(why);
         }
     }
     // igraph calls its nodes `n0`, `n1` and so on.
     let counts =
         |column: &IdColumn| column.values.iter().enumerate().all(|(node, id)| *id == format!("n{node}"));
-    if own.first.is_some() || own.columns.iter().all(counts) {
+    if graph_ids.first.is_some() || graph_ids.columns.iter().all(counts) {
         return Ok(None);
     }
     let no_ids = || {
@@ -260,14 +268,14 @@ fn look_up(ours: &IdColumn, theirs: &IdColumn, file: &str) -> Result<Vec<u32>, (
     for (node, id) in (0..).zip(&theirs.values) {
         nodes.entry(id).and_modify(|node| *node = None).or_insert(Some(node));
     }
-    let found = ours.values.iter().filter(|id| nodes.contains_key(id.as_str())).count();
+    let known_count = ours.values.iter().filter(|id| nodes.contains_key(id.as_str())).count();
     let number = |(node, id): (usize, &String)| {
         let problem = match nodes.get_mut(id.as_str()).map(Option::take) {
             Some(Some(number)) => return Ok(number),
             Some(None) => "does not identify a single node in",
             None => "is not in",
         };
-        Err((found, (node, format!("`{}` {problem} {} of {file}", excerpt(id), theirs.heading))))
+        Err((known_count, (node, format!("`{}` {problem} {} of {file}", excerpt(id), theirs.heading))))
     };
     ours.values.iter().enumerate().map(number).collect()
 }

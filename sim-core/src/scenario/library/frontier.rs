@@ -11,7 +11,7 @@ use crate::scenario::units::{Dimension, Factor, GasAmount, Real};
 
 /// Written by the study `mainnet-frontier`.
 const MAINNET: &str = include_str!("../../../data/mainnet/frontier.csv");
-/// Every plan holds the whole table.
+/// Every model holds the whole table.
 const ROWS_MAX: usize = 2_000;
 /// The headings of each column, as words.
 const SPEED: &[&str] = &["execution speed", "speed"];
@@ -23,7 +23,7 @@ const GAS: &[&str] = &["limit gas", "gas limit", "chain gas limit", "gas limit m
 pub(in crate::scenario) struct Table {
     /// One for every combination of its speeds and bandwidths.
     pub curves: Vec<Curve>,
-    /// The limits that their search says not to quote.
+    /// The number of limits that their search marks as unreliable.
     pub doubtful: usize,
 }
 
@@ -37,11 +37,11 @@ fn column(sheet: &Sheet<'_>, names: &[&str]) -> Result<Option<usize>, ParseError
     let named = |name: &&str| -> Vec<usize> {
         (0..sheet.headings.len()).filter(|at| terms(&sheet.headings[*at]).join(" ") == *name).collect()
     };
-    match names.iter().map(named).find(|found| !found.is_empty()) {
-        Some(found) if found.len() > 1 => {
-            Err(sheet.heading_error(format!("the columns {} mean the same", sheet.quoted(found))))
+    match names.iter().map(named).find(|columns| !columns.is_empty()) {
+        Some(columns) if columns.len() > 1 => {
+            Err(sheet.heading_error(format!("the columns {} mean the same", sheet.quoted(columns))))
         }
-        found => Ok(found.map(|found| found[0])),
+        columns => Ok(columns.map(|columns| columns[0])),
     }
 }
 
@@ -49,7 +49,8 @@ fn column(sheet: &Sheet<'_>, names: &[&str]) -> Result<Option<usize>, ParseError
 fn quantity(
     sheet: &mut Sheet<'_>,
     (row, column): (usize, usize),
-    (dimension, scale): (&Dimension, f64),
+    dimension: &Dimension,
+    scale: f64,
     (low, high): (u64, u64),
 ) -> Result<u64, ParseError> {
     let cell = sheet.cell(row, column)?;
@@ -88,7 +89,7 @@ fn parse(text: &str) -> Result<Table, ParseError> {
     for row in 0..sheet.rows.len() {
         let mut factor = |axis: Option<usize>| {
             axis.map_or(Ok(1_000_000), |axis| {
-                quantity(&mut sheet, (row, axis), (Factor::DIMENSION, 1e6), SCALE_PPM)
+                quantity(&mut sheet, (row, axis), Factor::DIMENSION, 1e6, SCALE_PPM)
             })
         };
         let at = [factor(axes[0])?, factor(axes[1])?];
@@ -109,9 +110,9 @@ fn parse(text: &str) -> Result<Table, ParseError> {
         let note = notes.and_then(|notes| sheet.value(row, notes));
         doubtful += usize::from(note.is_some_and(|cell| cell.text.to_lowercase().contains("do not quote")));
         let count =
-            |blobs| quantity(&mut sheet, (row, blobs), (Real::DIMENSION, 1e6), (0, BLOBS_MAX * 1_000_000));
+            |blobs| quantity(&mut sheet, (row, blobs), Real::DIMENSION, 1e6, (0, BLOBS_MAX * 1_000_000));
         let milli_blobs = blobs.map_or(Ok(0), count)? / 1_000;
-        let gas = quantity(&mut sheet, (row, gas), (GasAmount::DIMENSION, gas_scale), GAS_LIMIT)?;
+        let gas = quantity(&mut sheet, (row, gas), GasAmount::DIMENSION, gas_scale, GAS_LIMIT)?;
         let points = &mut curves[index].points;
         let Err(place) = points.binary_search_by_key(&milli_blobs, |point| point.milli_blobs) else {
             let hint = if blobs.is_none() { "; `find --show blobs_per_block` adds their column" } else { "" };

@@ -104,7 +104,7 @@ const RATES: [(&str, f64); 10] = [
 ];
 
 impl Library {
-    /// All classes of a file with their relative shares; without a column of shares all are as common.
+    /// All classes of a file with their relative shares, which are equal without a column of shares.
     pub fn hardware_mix(&self, file: &str) -> Result<Vec<(HardwareClass, u64)>, Missing> {
         self.read_hardware(file, &mut Vec::new())
     }
@@ -148,15 +148,15 @@ impl Library {
                 format!("which class of {file}? Name it behind a `#`, as in `{file}#{}`", classes[0].0.name);
             return Err(Missing { allowed: names, ..Missing::new(problem) });
         }
-        let found = classes.into_iter().find(|(class, _)| class.name == name);
-        found.map(|(class, _)| class).ok_or_else(|| Missing {
+        let named = classes.into_iter().find(|(class, _)| class.name == name);
+        named.map(|(class, _)| class).ok_or_else(|| Missing {
             allowed: names,
             ..Missing::new(format!("{file} has no class `{}`", crate::scenario::tree::shorten(name)))
         })
     }
 }
 
-/// What is out of its bounds.
+/// Describes a value that is out of bounds.
 fn problem_of(class: &HardwareClass) -> Option<String> {
     let outside = |value: u64, (low, high): (u64, u64)| !(low..=high).contains(&value);
     let rates = (limits::RATE_MIN_BPS, limits::RATE_MAX_BPS);
@@ -251,7 +251,7 @@ pub(super) fn rate(sheet: &mut Sheet<'_>, row: usize, column: usize) -> Result<u
             .map_err(|e| sheet.error(Some(&cell), e.to_string()));
     }
     let written = sheet.headings[column].to_string();
-    // In capitals throughout, the case says nothing.
+    // If it is all capitals, case carries no information.
     let cased = written.chars().any(char::is_lowercase);
     if cased && ["kB", "KB", "MB", "GB"].iter().any(|bytes| written.contains(bytes)) {
         let problem = format!(

@@ -23,7 +23,7 @@ pub struct InputFiles {
 /// A file that was read.
 #[derive(Clone, Debug)]
 pub(crate) struct InputFile {
-    /// What a plan calls it.
+    /// What a model calls it.
     pub name: String,
     /// `None` for a recorded block. Those are too many to hold in memory, and their name is their path.
     contents: Option<Arc<[u8]>>,

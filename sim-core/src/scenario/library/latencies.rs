@@ -2,7 +2,7 @@
 //!
 //! Measurements are a matrix with the regions' names in the first row and column, or a list of pairs
 //! (`from,to,ms`), or cloudping's JSON.
-//! Whether they are round trips or one-way delays is not to be seen from them: the scenario says it.
+//! The values do not show whether they are round trips or one-way delays: the scenario specifies it.
 
 use super::measured::Measured;
 use super::one_way::one_way;
@@ -11,14 +11,14 @@ use crate::net::data::{self, DataError};
 use crate::scenario::plan::LatencyTable;
 use crate::scenario::spec::LatencySpec;
 
-/// A latency table with what region mixes need of it, and what its user should know.
+/// A latency table, with the data that region mixes need and notes for the user.
 #[derive(Clone, Debug)]
 pub struct Latencies {
     /// The table.
     pub table: LatencyTable,
     /// Areas of the world that each region serves.
     pub(super) served: Vec<Vec<String>>,
-    /// The first region whose place is not known.
+    /// The first region whose location is unknown.
     pub(super) unplaced: Option<String>,
     /// Things to check before trusting a result.
     pub notes: Vec<String>,
@@ -31,7 +31,7 @@ impl Latencies {
         Ok(Self { table, served, unplaced: None, notes: Vec::new() })
     }
 
-    /// The table of a plan, in which a measured region without a known place lies at 0, 0.
+    /// The table of a model, in which a measured region without a known location lies at 0, 0.
     pub(super) fn of_plan(table: &LatencyTable) -> Result<Self, DataError> {
         let is_measured = table.source.starts_with(&format!("{}: ", table.name));
         let unplaced =
@@ -39,7 +39,7 @@ impl Latencies {
         Ok(Self { unplaced: unplaced.map(|region| region.name.clone()), ..Self::of(table.clone())? })
     }
 
-    /// Areas of the world that each region serves, or the region whose place is not known.
+    /// Areas of the world that each region serves, or the region whose location is unknown.
     pub(super) fn served(&self) -> Result<&[Vec<String>], &str> {
         self.unplaced.as_deref().map_or(Ok(&self.served), Err)
     }

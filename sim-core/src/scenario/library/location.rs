@@ -1,4 +1,4 @@
-//! From what a row says about its location to regions of the latency table.
+//! Maps the location in a row to regions of the latency table.
 
 use super::Latencies;
 use super::columns::{Role, has};
@@ -63,7 +63,7 @@ fn continent(name: &str) -> Option<&'static str> {
     CONTINENTS.iter().find(|(names, _)| has(names, &plain(name))).map(|(_, areas)| *areas)
 }
 
-/// A column with names of places, and what its cells tell about codes with two meanings.
+/// A column with place names, and what its cells imply about ambiguous codes.
 struct Column {
     index: usize,
     kind: Kind,
@@ -185,11 +185,11 @@ pub(super) fn locate(
 }
 
 fn name_columns(sheet: &Sheet<'_>, also: Option<usize>) -> Result<Vec<Column>, ParseError> {
-    let mut found: Vec<(usize, Kind)> = Vec::new();
+    let mut named_columns: Vec<(usize, Kind)> = Vec::new();
     // From the last: `location_country` is a country.
     for (kind, role) in NAMES.iter().rev() {
-        let is_free = |column| found.iter().all(|(known, _)| *known != column);
-        // Exports often have both `country_code` and `country_name`, which say the same.
+        let is_free = |column| named_columns.iter().all(|(known, _)| *known != column);
+        // Exports often have both `country_code` and `country_name`, which are equivalent.
         let is_duplicate = |column: usize| {
             let country = |row, column| sheet.value(row, column).map(|cell| data::country(&cell.text));
             let agrees = |other| {
@@ -202,10 +202,11 @@ fn name_columns(sheet: &Sheet<'_>, also: Option<usize>) -> Result<Vec<Column>, P
         };
         let column =
             sheet.find(role, is_free).or_else(|_| sheet.find(role, |c| is_free(c) && !is_duplicate(c)))?;
-        found.extend(column.map(|column| (column, *kind)));
+        named_columns.extend(column.map(|column| (column, *kind)));
     }
-    let also = also.filter(|also| found.iter().all(|(known, kind)| known != also && *kind != Kind::Any));
-    found.extend(also.map(|column| (column, Kind::Any)));
+    let also =
+        also.filter(|also| named_columns.iter().all(|(known, kind)| known != also && *kind != Kind::Any));
+    named_columns.extend(also.map(|column| (column, Kind::Any)));
     let column = |(index, kind)| {
         let cells = (0..sheet.rows.len()).filter_map(|row| sheet.value(row, index));
         let names: BTreeSet<&str> = cells.map(|cell| &*cell.text).collect();
@@ -221,7 +222,7 @@ fn name_columns(sheet: &Sheet<'_>, also: Option<usize>) -> Result<Vec<Column>, P
             has_alpha2: names.iter().all(|name| name.len() == 2),
         }
     };
-    Ok(found.into_iter().rev().map(column).collect())
+    Ok(named_columns.into_iter().rev().map(column).collect())
 }
 
 fn is_only_continent(name: &str) -> bool {
@@ -257,14 +258,14 @@ impl<'a> Locator<'a> {
     /// The first of: a region of the latency table or an area, coordinates, a city, a country, a continent.
     fn row(&self, names: &Names<'_>, at: Option<Point>) -> Result<Location, String> {
         let regions = &self.latencies.table.regions;
-        let found = |by, column: &Column, regions| Ok(Location { regions, by, column: Some(column.index) });
+        let located = |by, column: &Column, regions| Ok(Location { regions, by, column: Some(column.index) });
         let local = || names.iter().filter(|(column, _)| matches!(column.kind, Kind::Any | Kind::City));
         for (column, cell) in local() {
             if let Some(region) = regions.iter().position(|region| region.name == cell.text) {
-                return found(By::Region, column, vec![region]);
+                return located(By::Region, column, vec![region]);
             }
             if let Some((area, ..)) = AREAS.iter().find(|(area, ..)| plain(area) == plain(&cell.text)) {
-                return found(By::Area, column, self.serving(area, at)?);
+                return located(By::Area, column, self.serving(area, at)?);
             }
         }
         let country = names.iter().find(|(column, _)| column.kind == Kind::Country);
@@ -275,33 +276,33 @@ impl<'a> Locator<'a> {
             return Ok(Location { regions: self.nearest(at)?, by: By::Point, column: None });
         }
         let alike = |name: &str| regions.iter().position(|region| plain(&region.name) == plain(name));
-        // The city comes first: beside it, the `region` Washington is a state.
+        // The city comes first: next to it, the `region` Washington is a state.
         let mut names = names.to_vec();
         names.cold_sort_by_key(|(column, _)| column.kind);
         for (column, cell) in names.iter().filter(|(column, _)| matches!(column.kind, Kind::Any | Kind::City))
         {
             if let Some(region) = alike(&cell.text) {
-                return found(By::Point, column, vec![region]);
+                return located(By::Point, column, vec![region]);
             }
             let Some((code, at)) = data::place_in_country(&cell.text).filter(|_| uses_points) else {
                 continue;
             };
             // There is a London in Canada, but only one `eu-west-3`.
             if country.is_none_or(|country| country.code == code) || cell.text.ends_with(char::is_numeric) {
-                return found(By::Point, column, self.nearest(at)?);
+                return located(By::Point, column, self.nearest(at)?);
             }
         }
         for (column, cell) in &names {
             if let Some(country) = country_of(column, &cell.text)? {
-                return found(By::Country, column, self.of_country(country)?);
+                return located(By::Country, column, self.of_country(country)?);
             }
         }
         for (column, cell) in &names {
             if let Some(region) = alike(&cell.text) {
-                return found(By::Continent, column, vec![region]);
+                return located(By::Continent, column, vec![region]);
             }
             if let Some(areas) = continent(&cell.text) {
-                return found(By::Continent, column, self.serving(areas, None)?);
+                return located(By::Continent, column, self.serving(areas, None)?);
             }
         }
         Err(self.unknown(&names))

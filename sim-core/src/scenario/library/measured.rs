@@ -1,4 +1,4 @@
-//! Latencies as somebody measured them: a matrix with the regions' names in the first row and column, or pairs.
+//! Measured latencies: a matrix with the regions' names in the first row and column, or pairs.
 
 use super::cloudping;
 use super::columns::Role;
@@ -9,9 +9,9 @@ use crate::net::separated::{Cell, ParseError, error_at, heading};
 use crate::scenario::error::closest;
 use std::collections::BTreeMap;
 
-/// Most regions of a table: a million pairs.
+/// Maximum regions of a table: a million pairs.
 const REGIONS_MAX: usize = 1_000;
-/// What a cell says that holds no measurement.
+/// The texts of cells without a measurement.
 const NOTHING: [&str; 11] =
     ["", "-", "\u{2013}", "\u{2014}", "*", "na", "n/a", "nan", "null", "none", "timeout"];
 
@@ -22,18 +22,18 @@ const LATENCY: Role = Role {
     vetoes: "min max jitter std stddev stdev mdev count cnt loss p10 p25 p75 p90 p95 p98 p99",
 };
 
-/// A measurement: nanoseconds, and where it stands, a byte of the text.
+/// A measurement: nanoseconds, and its byte offset in the text.
 pub(super) type Value = (u64, usize);
 
 /// What a file holds, as it is written.
 pub(super) struct Measured<'t> {
     pub text: &'t str,
     pub names: Vec<String>,
-    /// Thousandths of a degree north and east, where the file says it.
+    /// Thousandths of a degree north and east, if the file gives them.
     pub places: Vec<Option<(i32, i32)>>,
     /// By row and column.
     pub values: Vec<Vec<Option<Value>>>,
-    /// What the heading of the values says they are.
+    /// The words in the heading of the values.
     pub said: Vec<String>,
     /// What was assumed or ignored.
     pub warnings: Vec<String>,
@@ -53,7 +53,7 @@ impl<'t> Measured<'t> {
         let named = |row: &Vec<Cell<'_>>, column: usize| {
             row.get(column).is_some_and(|cell| !cell.is_empty() && cell.text.parse::<f64>().is_err())
         };
-        // The headings of a matrix may be called so as well, but numbers stand below them.
+        // A matrix may have such headings too, but with numbers below them.
         match heading::ends(&sheet.headings)
             .filter(|(a, b)| named(&sheet.rows[0], *a) && named(&sheet.rows[0], *b))
         {
@@ -91,7 +91,7 @@ fn matrix(mut sheet: Sheet<'_>) -> Result<Measured<'_>, ParseError> {
     let corner = if no_corner { String::new() } else { first };
     let mut measured = Measured::empty(sheet.text, names, heading::words(&corner));
     let unit = unit(&measured.said);
-    // Lower triangles leave out what the rows above have said, in the other direction.
+    // Lower triangles omit what the rows above give for the other direction.
     let triangle =
         sheet.rows.iter().enumerate().all(|(index, row)| (index + 1..=index + 2).contains(&width(row)));
     let mut seen = vec![false; columns.len()];
@@ -101,10 +101,10 @@ fn matrix(mut sheet: Sheet<'_>) -> Result<Measured<'_>, ParseError> {
         if std::mem::replace(&mut seen[region], true) {
             return Err(sheet.error(Some(&cells[0]), format!("a second row for `{}`", cells[0].text)));
         }
-        let (found, wanted) = (cells.len() - 1, sheet.headings.len() - 1 + shift);
-        if (found < wanted && !triangle) || width(&cells) > wanted + 1 {
+        let (count, wanted) = (cells.len() - 1, sheet.headings.len() - 1 + shift);
+        if (count < wanted && !triangle) || width(&cells) > wanted + 1 {
             let problem = format!(
-                "{found} values in the row of `{}`, {wanted} columns in the first row; leave a cell empty where nothing \
+                "{count} values in the row of `{}`, {wanted} columns in the first row; leave a cell empty where nothing \
                  was measured",
                 cells[0].text
             );
@@ -143,7 +143,7 @@ fn pairs<'t>(file: &str, mut sheet: Sheet<'t>, from: usize, to: usize) -> Result
     };
     let mut numbers_of: BTreeMap<String, usize> = BTreeMap::new();
     let mut names: Vec<String> = Vec::new();
-    let mut found = Vec::new();
+    let mut measurements = Vec::new();
     let said = heading::words(&sheet.headings[column]);
     let unit = unit(&said);
     for row in 0..sheet.rows.len() {
@@ -157,14 +157,14 @@ fn pairs<'t>(file: &str, mut sheet: Sheet<'t>, from: usize, to: usize) -> Result
             return Err(too_many(&sheet));
         }
         let cell = sheet.cell(row, column)?;
-        found.push((ends, value(&mut sheet, &cell, unit)?));
+        measurements.push((ends, value(&mut sheet, &cell, unit)?));
     }
     let mut measured = Measured::empty(sheet.text, names, said);
     sheet.taken.extend(
         [(from, "source"), (to, "destination"), (column, "latency")].map(|(c, what)| (c, what.to_owned())),
     );
     measured.warnings = sheet.warnings_with_ignored(file);
-    for ([from, to], value) in found {
+    for ([from, to], value) in measurements {
         let known = &mut measured.values[from][to];
         if let (Some((_, first)), Some((_, again))) = (*known, value) {
             let line = error_at(sheet.text, first, "").line;
@@ -223,7 +223,7 @@ fn unit(words: &[String]) -> f64 {
     units.into_iter().find(|(name, _)| words.iter().any(|word| word == name)).map_or(1e6, |(_, ns)| ns)
 }
 
-/// What a cell says, ns; a unit behind the number counts more than that of the heading.
+/// The value of a cell, ns; a unit after the number overrides that of the heading.
 fn value(sheet: &mut Sheet<'_>, cell: &Cell<'_>, unit: f64) -> Result<Option<Value>, ParseError> {
     if NOTHING.contains(&cell.text.to_lowercase().as_str()) {
         return Ok(None);

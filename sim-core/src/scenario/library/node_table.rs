@@ -23,10 +23,10 @@ const STAKE: Role = Role {
     qualifiers: "active activated effective total amount weight n num number of count",
     vetoes: "rank account accounts address pool key pubkey id name type status date change cumulative is",
 };
-/// Most nodes of a table.
+/// Maximum nodes of a table.
 const ROWS_MAX: usize = 1_000_000;
 
-/// What a table says of a node's machine; what it does not say is the scenario's.
+/// A node's machine as a table gives it; missing values come from the scenario.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Machine {
     /// Uplink, bit/s.

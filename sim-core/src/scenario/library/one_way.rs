@@ -1,5 +1,5 @@
-//! From measurements to a table of one-way latencies: round trips halved, gaps filled where another number says what
-//! belongs there, numbers refused that cannot be, and a word about those that are odd.
+//! From measurements to a table of one-way latencies: halves round trips, fills gaps that other values determine,
+//! refuses impossible values, and warns of unusual ones.
 
 use super::measured::{Measured, Value};
 use super::{Latencies, Missing};
@@ -12,22 +12,22 @@ use crate::scenario::units::Duration;
 
 /// Data centres lie this far around the city they are named after, metres.
 const AROUND_CITY_M: u64 = 50_000;
-/// Measurements of the two directions of a pair that differ by more are told, percent.
+/// A larger difference between the two directions of a pair is reported, percent.
 const ASYMMETRY_PERCENT: u64 = 25;
-/// Light in fibre to a place 1,000 km away, ns: over shorter ways detours count for more.
+/// Light in fibre over 1,000 km, ns: at shorter distances, detours weigh more.
 const FAR_NS: u64 = 5_000_000;
-/// One-way latencies are told whose median over that of light in fibre is more, percent. Between data centres it is
+/// One-way latencies are reported if their median ratio to light in fibre exceeds this, percent. Between data centres it is
 /// 180, for round trips 360.
 const SLOW_PERCENT: u64 = 300;
 
-/// What a table's source says after the name of its file.
+/// The text that follows the file name in a table's source.
 const ROUND_TRIPS: &str = "round trips, halved";
 const ONE_WAY: &str = "one-way delays";
 
-/// Whether a table was read from round trips or from one-way delays; `None` if it is no file of measurements.
+/// Whether a table was read from round trips or from one-way delays; `None` if it is not a measurement file.
 pub(in crate::scenario) fn measured_round_trips(table: &LatencyTable) -> Option<bool> {
     let what = table.source.strip_prefix(&table.name)?.strip_prefix(": ")?;
-    [ROUND_TRIPS, ONE_WAY].into_iter().find(|own| what.starts_with(own)).map(|own| own == ROUND_TRIPS)
+    [ROUND_TRIPS, ONE_WAY].into_iter().find(|label| what.starts_with(label)).map(|label| label == ROUND_TRIPS)
 }
 
 /// The one-way latencies of a file, which holds round trips or one-way delays.
@@ -94,7 +94,7 @@ pub(super) fn one_way(measured: &Measured<'_>, file: &str, round_trips: bool) ->
     })
 }
 
-/// Latency between two nodes of a region whose table does not say it: the median of the measured regions, ns.
+/// Latency within a region if its table gives none: the median of the measured regions, ns.
 fn inside_a_region_ns() -> u64 {
     let table = data::latency_table("aws-2026").map(|table| table.one_way_ns).unwrap_or_default();
     let mut inside: Vec<u64> = table.iter().enumerate().map(|(i, row)| row[i]).collect();
@@ -102,7 +102,7 @@ fn inside_a_region_ns() -> u64 {
     inside.get(inside.len() / 2).copied().unwrap_or_default()
 }
 
-/// What is read, and what the scenario says of it.
+/// The file being read, and how the scenario declares it.
 struct File<'a> {
     measured: &'a Measured<'a>,
     file: &'a str,
@@ -117,7 +117,7 @@ impl File<'_> {
         self.measured.values[i][j].map(|(ns, at)| (if self.round_trips { ns / 2 } else { ns }, at))
     }
 
-    /// What light in fibre needs at least between two regions that lie apart, ns, if their places are known.
+    /// The minimum time of light in fibre between two separate regions, ns, if their locations are known.
     fn light_ns(&self, i: usize, j: usize) -> Option<u64> {
         (self.places[i].is_some() && self.places[j].is_some())
             .then(|| great_circle_m(&self.regions[i], &self.regions[j]).saturating_sub(AROUND_CITY_M))
@@ -125,7 +125,7 @@ impl File<'_> {
             .filter(|ns| *ns > 0)
     }
 
-    /// The latency between two different regions, if it can be.
+    /// The latency between two different regions, if it is possible.
     fn between(&self, i: usize, j: usize, value: Option<Value>) -> Result<u64, Missing> {
         let (from, to) = (&self.regions[i].name, &self.regions[j].name);
         let Some((ns, at)) = value else {
@@ -151,7 +151,7 @@ impl File<'_> {
         }))
     }
 
-    /// Where the file's words, or the size of its numbers, say other than the scenario.
+    /// Warnings if the file's headings, or the size of its numbers, contradict the scenario.
     fn contradiction(&self, slowness_percent: u64) -> Vec<String> {
         let (file, round_trips) = (self.file, self.round_trips);
         let said = |names: &[&str]| self.measured.said.iter().any(|word| names.contains(&word.as_str()));
@@ -167,7 +167,7 @@ impl File<'_> {
         vec![format!("{file} {note}")]
     }
 
-    /// What was taken for nodes of the same region, where the file says nothing or 0: regions, and whether it says 0.
+    /// A note on the latency assumed within regions where the file gives none or 0: regions, and whether it gives 0.
     fn note_inside(&self, inside: &[(usize, bool)]) -> Option<String> {
         let (_, zero) = inside.first()?;
         let names = inside.iter().take(3).map(|(i, _)| format!("`{}`", self.regions[*i].name));

@@ -34,7 +34,7 @@ impl Library {
                 let weights = data::named_weights(name, table, served);
                 known("region mix", name, data::region_mix_names(), weights)
             };
-            // All regions alike: wherever they are.
+            // Equal weights need no locations.
             return if name == "even" {
                 Ok((0..table.regions.len()).map(|r| (r, 1)).collect())
             } else {

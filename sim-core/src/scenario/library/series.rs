@@ -24,7 +24,7 @@ const RATES: [&str; 5] = [
     "per count value",
 ];
 const FACTOR: &str = "factor multiplier";
-/// Words that make a column something else than demand, as in `base_fee_per_gas`.
+/// Words that make a column something other than demand, as in `base_fee_per_gas`.
 const VETOES: &str =
     "fee fees price limit target height index hash cumulative failure failures error errors wei gwei";
 /// Words of a column that is the demand only if there is no other, as in `Total Request Count`.
@@ -112,7 +112,7 @@ fn parse(text: &str, wanted: &str) -> Result<Series, ParseError> {
     })
 }
 
-/// The one of some columns that holds the rate.
+/// The column among `columns` that holds the rate.
 fn rate_column(sheet: &Sheet<'_>, columns: &[usize]) -> Result<usize, ParseError> {
     let is_position = |at: usize| terms(&sheet.headings[at]).iter().all(|word| has(POSITION, word));
     let is_vetoed = |at: usize| {
@@ -121,7 +121,7 @@ fn rate_column(sheet: &Sheet<'_>, columns: &[usize]) -> Result<usize, ParseError
     };
     let possible: Vec<usize> =
         columns.iter().copied().filter(|at| !is_vetoed(*at) && !is_position(*at)).collect();
-    // A word that is not known may make it something else, as in `success_rate`.
+    // An unknown word may change the meaning, as in `success_rate`.
     let is_known = |word: &String| {
         RATES
             .iter()
@@ -138,11 +138,12 @@ fn rate_column(sheet: &Sheet<'_>, columns: &[usize]) -> Result<usize, ParseError
             let fits = |at: &usize| says(sheet, *at, list) && says(sheet, *at, LAST_RESORT) == is_last_resort;
             plain.iter().copied().filter(fits).collect::<Vec<_>>()
         });
-    let found = named.into_iter().find(|found| !found.is_empty()).unwrap_or_else(|| possible.clone());
-    if let [column] = found[..] {
+    let candidates =
+        named.into_iter().find(|matching| !matching.is_empty()).unwrap_or_else(|| possible.clone());
+    if let [column] = candidates[..] {
         return Ok(column);
     }
-    let rivals = if found.is_empty() { columns } else { &found };
+    let rivals = if candidates.is_empty() { columns } else { &candidates };
     Err(sheet.heading_error(format!(
         "which column holds the rate? Name one of {}, as in `FILE#{}`",
         sheet.quoted(rivals.iter().copied()),
@@ -150,15 +151,15 @@ fn rate_column(sheet: &Sheet<'_>, columns: &[usize]) -> Result<usize, ParseError
     )))
 }
 
-/// The one of some columns that holds times in rising or falling order, and these times, s. Several must agree.
+/// The column among `columns` that holds times in rising or falling order, and these times, s. Several must agree.
 fn time_column(sheet: &mut Sheet<'_>, columns: &[usize]) -> Result<(usize, Vec<f64>), ParseError> {
-    let (mut found, mut error): (Option<(usize, Vec<f64>)>, _) = (None, None);
+    let (mut chosen, mut error): (Option<(usize, Vec<f64>)>, _) = (None, None);
     for &column in columns {
-        match (times(sheet, column), &found) {
-            (Err(own), _) => error = error.or(Some(own)),
-            (Ok(own), None) => found = Some((column, own)),
-            (Ok(own), Some((first, known))) => {
-                if own.iter().zip(known).any(|(a, b)| ((a - own[0]) - (b - known[0])).abs() >= 1.0) {
+        match (times(sheet, column), &chosen) {
+            (Err(failure), _) => error = error.or(Some(failure)),
+            (Ok(times_s), None) => chosen = Some((column, times_s)),
+            (Ok(times_s), Some((first, known))) => {
+                if times_s.iter().zip(known).any(|(a, b)| ((a - times_s[0]) - (b - known[0])).abs() >= 1.0) {
                     let rivals = sheet.quoted([*first, column]);
                     return Err(sheet.heading_error(format!(
                         "which column holds the time? {rivals} disagree; remove one"
@@ -167,7 +168,7 @@ fn time_column(sheet: &mut Sheet<'_>, columns: &[usize]) -> Result<(usize, Vec<f
             }
         }
     }
-    found.ok_or_else(|| error.unwrap_or_else(|| sheet.heading_error("no other column holds times")))
+    chosen.ok_or_else(|| error.unwrap_or_else(|| sheet.heading_error("no other column holds times")))
 }
 
 fn times(sheet: &mut Sheet<'_>, column: usize) -> Result<Vec<f64>, ParseError> {
@@ -180,15 +181,15 @@ fn times(sheet: &mut Sheet<'_>, column: usize) -> Result<Vec<f64>, ParseError> {
     let mut all: Vec<f64> = Vec::new();
     for row in 0..sheet.rows.len() {
         let cell = sheet.cell(row, column)?;
-        let own = seconds(sheet, &cell, unit_s)?;
-        // Times of day that fall have passed midnight.
+        let time_s = seconds(sheet, &cell, unit_s)?;
+        // Decreasing times of day have passed midnight.
         let has_date = !cell.text.contains(':') || cell.text.trim().len() > "00:00:00.000000".len();
-        let falls = has_date && all.first().is_some_and(|first| all.get(1).unwrap_or(&own) < first);
-        if all.last().is_some_and(|before| if falls { own >= *before } else { own <= *before }) {
+        let falls = has_date && all.first().is_some_and(|first| all.get(1).unwrap_or(&time_s) < first);
+        if all.last().is_some_and(|before| if falls { time_s >= *before } else { time_s <= *before }) {
             let order = if falls { "earlier" } else { "later" };
             return Err(sheet.error(Some(&cell), format!("this time is not {order} than the one above it")));
         }
-        all.push(own);
+        all.push(time_s);
     }
     Ok(all)
 }
@@ -235,7 +236,7 @@ fn seconds(sheet: &mut Sheet<'_>, cell: &Cell<'_>, unit_s: Option<f64>) -> Resul
     unit_s.or(of_unix_time).map(|unit_s| number * unit_s).ok_or_else(no_unit)
 }
 
-/// A time without an ending such as `+01:00`, `+0100` or `+01`, and that offset, s.
+/// A time without a suffix such as `+01:00`, `+0100` or `+01`, and that offset, s.
 fn without_offset(text: &str) -> (&str, f64) {
     let split = text.rfind(['+', '-']).filter(|at| text[..*at].contains(':')).and_then(|at| {
         let offset = &text[at + 1..];
@@ -298,7 +299,7 @@ mod tests {
         ];
         for text in texts {
             assert_eq!(
-                parse(text, "").map(|own| own.rows),
+                parse(text, "").map(|series| series.rows),
                 Ok(vec![(0, 1.0), (90_000_000_000, 2.5)]),
                 "{text}"
             );
@@ -333,7 +334,8 @@ mod tests {
     #[test]
     fn counts_over_uneven_times_are_told_from_rates() {
         let is_uneven = |heading: &str| {
-            parse(&format!("time_s,{heading}\n0,120\n12,120\n36,240\n"), "").map(|own| own.has_uneven_counts)
+            parse(&format!("time_s,{heading}\n0,120\n12,120\n36,240\n"), "")
+                .map(|series| series.has_uneven_counts)
         };
         assert_eq!(["transaction_count", "tps", "tx/s"].map(is_uneven), [Ok(true), Ok(false), Ok(false)]);
     }

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 /// What exports write for a missing value.
 const MISSING: &str = "- ? na n/a #n/a nan null none unknown \\n";
 
-/// A table that was read, with the text for places in messages.
+/// A parsed table, with its text for locations in messages.
 pub(super) struct Sheet<'t> {
     pub text: &'t str,
     /// Names of the columns; none if the first row holds values already.
@@ -71,7 +71,7 @@ impl<'t> Sheet<'t> {
             rows.push(row.clone());
         }
         let words = |row: &Vec<Cell<'_>>| row.iter().all(|cell| cell.is_empty() || is_word(&cell.text));
-        // A title stands above headings and has fewer cells than they.
+        // A title is above the headings and has fewer cells.
         let is_title =
             |pair: &&[Vec<Cell<'_>>]| words(&pair[0]) && words(&pair[1]) && width(&pair[0]) < width(&pair[1]);
         let titles = rows.windows(2).take_while(is_title).count();
@@ -149,7 +149,7 @@ impl<'t> Sheet<'t> {
         self.rows[row].get(column).filter(|cell| !cell.is_empty() && !has(MISSING, &cell.text.to_lowercase()))
     }
 
-    /// A cell that must be there, of a row.
+    /// A required cell of a row.
     pub fn cell(&self, row: usize, column: usize) -> Result<Cell<'t>, ParseError> {
         let cells = &self.rows[row];
         cells.get(column).filter(|cell| !cell.is_empty()).cloned().ok_or_else(|| {
@@ -160,7 +160,7 @@ impl<'t> Sheet<'t> {
         })
     }
 
-    /// The number in a cell; a percent sign behind it changes nothing.
+    /// The number in a cell; a trailing percent sign is ignored.
     pub fn number(&mut self, cell: &Cell<'_>) -> Result<f64, ParseError> {
         let number = self.small_number(cell)?;
         if self.points_may_group && is_grouped(&cell.text, '.') {

@@ -114,7 +114,7 @@ fn read(text: &str, wanted: &str) -> Result<ReadSlots, ParseError> {
             rows.push(ReplayedSlot {
                 slot,
                 published_ns: times_ns[row],
-                blobs: blobs.map(|own| own as u32),
+                blobs: blobs.map(|count| count as u32),
                 is_relayed,
             });
         }
@@ -169,7 +169,7 @@ fn are_missed(sheet: &mut Sheet<'_>, column: Option<usize>) -> Result<Vec<bool>,
             |row| sheet.value(row, column).is_some_and(|cell| cell.text.eq_ignore_ascii_case("missed"));
         (column, rows.clone().map(says_so).collect::<Vec<_>>())
     };
-    let Some((column, marks)) = (0..sheet.headings.len()).map(marks).find(|(_, own)| own.contains(&true))
+    let Some((column, marks)) = (0..sheet.headings.len()).map(marks).find(|(_, marks)| marks.contains(&true))
     else {
         return Ok(vec![false; rows.len()]);
     };
@@ -214,7 +214,7 @@ fn times_ns(sheet: &mut Sheet<'_>, column: usize) -> Result<Vec<Option<u64>>, Pa
     let (symbol, unit_ns) =
         unit::of_column(sheet, column, numbers.iter().flatten().copied().fold(0.0, f64::max))?;
     sheet.taken.insert(column, format!("publication time in {symbol}"));
-    let scaled = |(number, cell): (&Option<f64>, &Option<_>)| match number.map(|own| own * unit_ns) {
+    let scaled = |(number, cell): (&Option<f64>, &Option<_>)| match number.map(|time| time * unit_ns) {
         Some(ns) if !(0.0..=TIME_MAX_NS).contains(&ns) => Err(sheet.error(
             cell.as_ref(),
             "the time is negative or too large; times count from the start of their slot",
@@ -233,7 +233,7 @@ fn whole(sheet: &mut Sheet<'_>, row: usize, column: usize, most: f64) -> Result<
     }
 }
 
-/// The rows with their slots, and by these if a column has those, and otherwise as they stand.
+/// The rows with their slots: sorted by slot if a column gives it, and otherwise in file order.
 fn order(sheet: &mut Sheet<'_>, column: Option<usize>) -> Result<Vec<(Option<u64>, usize)>, ParseError> {
     let Some(column) = column else { return Ok((0..sheet.rows.len()).map(|row| (None, row)).collect()) };
     let slots = (0..sheet.rows.len()).map(|row| Ok((whole(sheet, row, column, 1e15)?, row)));
@@ -274,7 +274,7 @@ fn relayed(sheet: &mut Sheet<'_>, column: usize, blocks: &[usize]) -> Result<Vec
             return marks;
         }
     }
-    // Beside empty cells, 0 and 1 under `relay` number two relays.
+    // Together with empty cells, 0 and 1 under `relay` number two relays.
     let is_numeric = sheet.has_numbers(column);
     let are_numbered = is_numeric && blocks.iter().any(|row| sheet.value(*row, column).is_none());
     match marks {
@@ -306,7 +306,8 @@ mod tests {
         let (slots, grid) = (mainnet_slots(), || (0..200).map(|step| step * 5_000 + 2_500));
         let all = grid().flat_map(|time| grid().map(move |blobs| [time, blobs])).enumerate();
         let drawn = all.map(|(at, ppm)| slots.draw(ppm, at % 19 > 0, is_first));
-        let mut times: Vec<u64> = drawn.filter(|(_, own)| blobs.contains(own)).map(|(ns, _)| ns).collect();
+        let mut times: Vec<u64> =
+            drawn.filter(|(_, count)| blobs.contains(count)).map(|(ns, _)| ns).collect();
         times.cold_sort();
         times[times.len() / 2] / 1_000_000
     }

@@ -19,7 +19,7 @@ pub(super) const SHARE: &str = "share probability prob p percent percentage pct 
 /// Words for the slot or block that a row describes, and for its time.
 const BLOCK: &str = "slot block height blocknumber blockheight slotnumber";
 const TIME: &str = "epoch timestamp ts date datetime day";
-/// These tell when a row was recorded only if the values are not times themselves.
+/// These give the time of a row only if the values are not times themselves.
 const CLOCK: &str = "time t minute hour week month";
 /// Last words of headings of identifiers.
 const IDENTIFIER: &str = "index idx id row i no nr seq rank hash root unnamed";
@@ -65,7 +65,7 @@ fn kind(heading: &str, quantity: Quantity) -> Kind {
     }
 }
 
-/// The numbers of a column, as far as they can be read; reading them for good reports the others.
+/// The numbers of a column that can be parsed; the final read reports the others.
 fn numbers(sheet: &Sheet<'_>, column: usize) -> Vec<f64> {
     let number = |text: &str| text.trim_matches(['%', ' ', 'p', 'P']).replace(',', ".").parse().ok();
     (0..sheet.rows.len()).filter_map(|row| number(&sheet.value(row, column)?.text)).collect()
@@ -78,7 +78,8 @@ fn has_repeats(sheet: &Sheet<'_>, column: usize) -> bool {
 
 /// Whether numbers go up or down in steps of one.
 fn is_consecutive(numbers: &[f64]) -> bool {
-    numbers.len() > 2 && [1.0, -1.0].iter().any(|step| numbers.windows(2).all(|own| own[1] - own[0] == *step))
+    numbers.len() > 2
+        && [1.0, -1.0].iter().any(|step| numbers.windows(2).all(|pair| pair[1] - pair[0] == *step))
 }
 
 /// Whether numbers look like those of slots or blocks: large, different and within 10 % of each other.
@@ -86,7 +87,7 @@ fn is_serial(numbers: &[f64]) -> bool {
     let mut sorted = numbers.to_vec();
     sorted.cold_sort_by(f64::total_cmp);
     matches!(sorted[..], [first, .., last] if first >= SERIAL_MIN && last < first * 1.1)
-        && sorted.windows(2).all(|own| own[0] < own[1])
+        && sorted.windows(2).all(|pair| pair[0] < pair[1])
 }
 
 /// The first of columns that give the same probabilities, as a count and a rounded share do.
@@ -115,13 +116,15 @@ fn agreed(sheet: &Sheet<'_>, columns: &[usize], what: &str) -> Result<Option<usi
 
 /// Whether a column with the heading of a weight numbers the rows instead.
 fn numbers_rows(sheet: &Sheet<'_>, (column, kind): (usize, Kind), value: usize) -> Result<bool, ParseError> {
-    let own = numbers(sheet, column);
-    let is_rising = own.len() > 1 && own.windows(2).all(|pair| pair[0] < pair[1]);
+    let column_numbers = numbers(sheet, column);
+    let is_rising = column_numbers.len() > 1 && column_numbers.windows(2).all(|pair| pair[0] < pair[1]);
     // A histogram lists each value once.
     let is_listed_once = !has_repeats(sheet, value);
     let is_doubtful = match kind {
-        Kind::Number => is_consecutive(&own) || is_serial(&own) || is_rising && column < value,
-        _ => is_serial(&own) && is_consecutive(&own),
+        Kind::Number => {
+            is_consecutive(&column_numbers) || is_serial(&column_numbers) || is_rising && column < value
+        }
+        _ => is_serial(&column_numbers) && is_consecutive(&column_numbers),
     };
     if is_doubtful && is_listed_once {
         let heading = sheet.quoted([column]);
@@ -150,16 +153,17 @@ impl Layout {
         }
         let numeric: Vec<usize> =
             (0..kinds.len()).filter(|at| sheet.has_numbers(*at) || !numbers(sheet, *at).is_empty()).collect();
-        let of = |wanted: &[Kind]| -> Vec<usize> {
+        let columns_of = |wanted: &[Kind]| -> Vec<usize> {
             numeric.iter().copied().filter(|at| wanted.contains(&kinds[*at])).collect()
         };
-        // A table with a row for each slot or block is a list of samples, and its counts are no weights.
+        // A table with a row for each slot or block is a list of samples, and its counts are not weights.
         let is_series = (0..kinds.len()).any(|at| kinds[at] == Kind::Position && !has_repeats(sheet, at));
         let value = match wanted {
-            "" => values(sheet, &of, is_series, quantity)?,
+            "" => values(sheet, &columns_of, is_series, quantity)?,
             _ => sheet.named(wanted, &numeric)?,
         };
-        let beside = |kinds: &[Kind]| of(kinds).into_iter().filter(|at| *at != value).collect::<Vec<_>>();
+        let beside =
+            |kinds: &[Kind]| columns_of(kinds).into_iter().filter(|at| *at != value).collect::<Vec<_>>();
         let cumulative = agreed(sheet, &beside(&[Kind::Cumulative]), "percentiles")?;
         if cumulative.is_some_and(|at| terms(&headings[at]).iter().any(|term| has(COMPLEMENTARY, term))) {
             let problem = "a complementary CDF cannot be read; give the share up to each value, as `cdf`";
@@ -196,20 +200,22 @@ pub(super) fn has_percentile_labels(sheet: &Sheet<'_>, column: usize) -> bool {
     (0..sheet.rows.len()).all(|row| sheet.value(row, column).is_some_and(|cell| is_label(&cell.text)))
 }
 
-/// The only column that can hold the values. `of` gives the numeric columns of some kinds.
+/// The only column that can hold the values. `columns_of` gives the numeric columns of some kinds.
 fn values(
     sheet: &Sheet<'_>,
-    of: &dyn Fn(&[Kind]) -> Vec<usize>,
+    columns_of: &dyn Fn(&[Kind]) -> Vec<usize>,
     is_series: bool,
     quantity: Quantity,
 ) -> Result<usize, ParseError> {
-    let (others, with_counts) = (of(&[Kind::Other]), of(&[Kind::Other, Kind::Weight, Kind::Number]));
-    // Beside a count, these may be the values of a histogram or the positions in a series.
+    let (others, with_counts) =
+        (columns_of(&[Kind::Other]), columns_of(&[Kind::Other, Kind::Weight, Kind::Number]));
+    // Next to a count, these may be the values of a histogram or the positions in a series.
     let may_be_position = |column: &usize| {
         let is_time = names_a_time(&sheet.headings[*column]);
         if is_time { quantity == Quantity::Demand } else { is_serial(&numbers(sheet, *column)) }
     };
-    let has_no_weights = is_series || sheet.headings.len() == 1 || !of(&[Kind::Cumulative]).is_empty();
+    let has_no_weights =
+        is_series || sheet.headings.len() == 1 || !columns_of(&[Kind::Cumulative]).is_empty();
     let is_clear = !has_no_weights && !others.is_empty() && !others.iter().any(may_be_position);
     let candidates = if is_clear { others.clone() } else { with_counts };
     let problem = match candidates[..] {

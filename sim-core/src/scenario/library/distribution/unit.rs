@@ -26,10 +26,14 @@ fn units(heading: &str) -> Vec<(Unit, bool)> {
         let (_, unit) = UNITS.into_iter().find(|(names, _)| has(names, word))?;
         Some((unit, at + 1 == words.len(), at > 0 && words[at - 1].parse::<u64>().is_ok()))
     };
-    let found: Vec<_> = words.iter().enumerate().filter_map(unit).collect();
+    let mentions: Vec<_> = words.iter().enumerate().filter_map(unit).collect();
     // In `time_ms (12 s slots)`, the second unit belongs to its number.
-    let has_own = found.iter().any(|(.., follows_number)| !follows_number);
-    found.into_iter().filter(|own| !(has_own && own.2)).map(|(unit, is_last, _)| (unit, is_last)).collect()
+    let has_own = mentions.iter().any(|(.., follows_number)| !follows_number);
+    mentions
+        .into_iter()
+        .filter(|mention| !(has_own && mention.2))
+        .map(|(unit, is_last, _)| (unit, is_last))
+        .collect()
 }
 
 /// Whether a heading has a unit of time, other than that of a rate.
@@ -46,23 +50,26 @@ pub(in super::super) fn of_column(
     largest: f64,
 ) -> Result<Unit, ParseError> {
     let heading = sheet.headings.get(column).map_or("", String::as_str);
-    let (found, own) = (units(heading), words(heading));
-    let problem = match found.last() {
-        Some((unit, is_last)) if *is_last || found.iter().all(|(other, _)| other == unit) => {
+    let (named_units, heading_words) = (units(heading), words(heading));
+    let problem = match named_units.last() {
+        Some((unit, is_last)) if *is_last || named_units.iter().all(|(other, _)| other == unit) => {
             return Ok(*unit);
         }
         Some(_) => format!("`{heading}` has several units; put that of the times at its end"),
-        None if own.iter().any(|word| word == "us") => {
+        None if heading_words.iter().any(|word| word == "us") => {
             // As `time_eu` is to `time_us`.
             let is_sibling = |other: &String| {
                 let words = words(other);
-                words != own
-                    && words.split_last().map(|(_, stem)| stem) == own.split_last().map(|(_, stem)| stem)
+                words != heading_words
+                    && words.split_last().map(|(_, stem)| stem)
+                        == heading_words.split_last().map(|(_, stem)| stem)
                     && units(other).is_empty()
             };
             let siblings = sheet.headings.iter().enumerate().filter(|(at, _)| !sheet.taken.contains_key(at));
             let has_sibling = siblings.map(|(_, other)| other).any(is_sibling);
-            if largest >= MICROSECONDS_MIN || own.last().is_some_and(|last| last == "us") && !has_sibling {
+            if largest >= MICROSECONDS_MIN
+                || heading_words.last().is_some_and(|last| last == "us") && !has_sibling
+            {
                 return Ok(MICROSECONDS);
             }
             format!(

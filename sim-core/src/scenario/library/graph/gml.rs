@@ -117,8 +117,8 @@ fn only<'a, 't>(
     key: &str,
     at: usize,
 ) -> Result<&'a Entry<'t>, ParseError> {
-    let mut found = entries.iter().filter(|entry| entry.key == key);
-    match (found.next(), found.next()) {
+    let mut matching = entries.iter().filter(|entry| entry.key == key);
+    match (matching.next(), matching.next()) {
         (Some(entry), None) => Ok(entry),
         (_, Some(again)) => Err(error_at(text, again.at, format!("`{key}` is given twice"))),
         (None, None) => Err(error_at(text, at, format!("this GML list has no `{key}`"))),

@@ -72,10 +72,10 @@ pub(in crate::scenario::library) fn read(text: &str) -> Result<Graph<'_>, ParseE
     let mut expected = headings.as_ref().map(|(names, ..)| names.len());
     while rows.next_row(&mut cells)? {
         cells.truncate(width(&cells));
-        let (at, found, expected) = (cells[0].at, cells.len(), *expected.get_or_insert(cells.len()));
-        if found > expected || (found < expected && headings.is_none()) {
+        let (at, count, expected) = (cells[0].at, cells.len(), *expected.get_or_insert(cells.len()));
+        if count > expected || (count < expected && headings.is_none()) {
             return Err(
-                rows.error(at, format!("the lines above have {expected} values, and this one has {found}"))
+                rows.error(at, format!("the lines above have {expected} values, and this one has {count}"))
             );
         }
         if headings.is_none() {
