@@ -93,11 +93,11 @@ impl Model {
         let reads_builder = |chain: &ChainModel| {
             let (slots, beacon) = (chain.consensus.slots(), chain.beacon.as_ref());
             let has_builders = chain.building.bids.is_some()
-                || slots.is_some_and(|own| own.payload.is_some())
-                || beacon.is_some_and(|own| own.relays.is_some());
+                || slots.is_some_and(|slots| slots.payload.is_some())
+                || beacon.is_some_and(|beacon| beacon.relays.is_some());
             has_builders
-                && (slots.is_some_and(|own| own.inclusion_lists.is_some()) && chain.workload.has_users()
-                    || beacon.is_some_and(|own| own.blob_pool.is_some()))
+                && (slots.is_some_and(|slots| slots.inclusion_lists.is_some()) && chain.workload.has_users()
+                    || beacon.is_some_and(|beacon| beacon.blob_pool.is_some()))
         };
         if self.applications().any(ApplicationPlan::reads_state) {
             Some("wallets share what they learn")
@@ -138,8 +138,12 @@ impl Model {
     /// together are more than 75 % of the nodes.
     pub(crate) fn unstakes(&self, fleet: &FleetModel) -> bool {
         let is_wanted = |fleet: &FleetModel| !fleet.is_based() && !fleet.options.sequencers_have_stake;
-        let all: u64 =
-            self.rollups.iter().filter(|own| is_wanted(own)).map(|own| u64::from(own.sequencers)).sum();
+        let all: u64 = self
+            .rollups
+            .iter()
+            .filter(|other| is_wanted(other))
+            .map(|other| u64::from(other.sequencers))
+            .sum();
         is_wanted(fleet) && all * 4 <= u64::from(self.nodes.count) * 3
     }
 

@@ -65,11 +65,11 @@ pub struct ChainModel {
 
 impl ChainModel {
     pub(super) fn check(&self) -> Result<(), String> {
-        let needs_clock = |own: &BeaconPlan| {
-            own.epochs.is_some()
-                || own.blob_pool.is_some()
-                || own.data_columns.is_some()
-                || own.demand.is_some()
+        let needs_clock = |beacon: &BeaconPlan| {
+            beacon.epochs.is_some()
+                || beacon.blob_pool.is_some()
+                || beacon.data_columns.is_some()
+                || beacon.demand.is_some()
                 || !self.consensus.executes()
         };
         let problem = if self.beacon.as_ref().is_some_and(needs_clock) && self.consensus.slots().is_none() {
@@ -79,10 +79,10 @@ impl ChainModel {
         } else if let Some((_, why)) = building::contradiction(self) {
             why
         } else if let Some(rules) = &self.voting {
-            let ConsensusPlan::Bft(own) = &self.consensus else {
+            let ConsensusPlan::Bft(bft) = &self.consensus else {
                 return Err(format!("chain `{}`: `voting` needs the consensus `Bft`", self.name));
             };
-            let Some((_, why)) = voting::contradiction(rules, own) else { return Ok(()) };
+            let Some((_, why)) = voting::contradiction(rules, bft) else { return Ok(()) };
             why
         } else {
             return Ok(());
@@ -122,29 +122,32 @@ impl ChainModel {
     /// Whether others build blocks or payloads for its proposers.
     pub(crate) fn has_builders(&self) -> bool {
         self.building.bids.is_some()
-            || self.beacon.as_ref().is_some_and(|own| own.relays.is_some())
-            || self.consensus.clock().payload.is_some_and(|own| own.builders > 0)
+            || self.beacon.as_ref().is_some_and(|beacon| beacon.relays.is_some())
+            || self.consensus.clock().payload.is_some_and(|payload| payload.builders > 0)
     }
 
     /// The declared sidecars, and then that of `chain.proofs`, whose committee stands for the provers.
     pub(crate) fn sidecars(&self) -> impl Iterator<Item = SidecarModel> {
-        let proofs = self.beacon.as_ref().and_then(|own| own.proofs.as_ref()).map(|own| {
-            let (needed, awaited_by) = match own.needed {
+        let proofs = self.beacon.as_ref().and_then(|beacon| beacon.proofs.as_ref()).map(|proofs| {
+            let (needed, awaited_by) = match proofs.needed {
                 needed if self.path.has_class(Validation::Proof) => (needed.max(1), AwaitedBy::Nothing),
-                0 => (own.provers, AwaitedBy::Nothing),
+                0 => (proofs.provers, AwaitedBy::Nothing),
                 needed => (needed, AwaitedBy::Verification),
             };
             SidecarModel {
                 name: String::new(),
                 rule: SidecarRule {
-                    from: SidecarSender::Committee(own.provers),
+                    from: SidecarSender::Committee(proofs.provers),
                     needed,
                     awaited_by,
                     ..SidecarRule::of(SidecarContents::Proof)
                 },
-                size: format!("{} B", own.bytes),
-                delay: format!("min(24 h, {} ns + {} ns * gas_used / 1 Mgas)", own.delay_ns, own.per_mgas_ns),
-                verify: format!("{} ns", own.verify_ns),
+                size: format!("{} B", proofs.bytes),
+                delay: format!(
+                    "min(24 h, {} ns + {} ns * gas_used / 1 Mgas)",
+                    proofs.delay_ns, proofs.per_mgas_ns
+                ),
+                verify: format!("{} ns", proofs.verify_ns),
                 due: None,
             }
         });
@@ -197,7 +200,7 @@ impl ChainModel {
     pub(crate) fn mean_slots_to_finality(&self) -> f64 {
         match (self.epochs(), &self.consensus) {
             (Some(epochs), _) => 2.5 * f64::from(epochs.slots),
-            (_, ConsensusPlan::Nakamoto(plan)) => plan.confirmations.into(),
+            (_, ConsensusPlan::Nakamoto(nakamoto)) => nakamoto.confirmations.into(),
             _ => 2.0,
         }
     }
@@ -217,7 +220,7 @@ impl ChainModel {
             publication.time.scale(&scale);
         }
         self.building.build_time_ns = self.building.build_time_ns.map(&scale);
-        let deadlines = self.path.sidecars.iter_mut().map(|own| &mut own.due);
+        let deadlines = self.path.sidecars.iter_mut().map(|sidecar| &mut sidecar.due);
         for text in deadlines.chain([&mut self.path.reveal_at, &mut self.path.due_at]).flatten() {
             *text = format!("({text}) * {} / 1e9", scale(1_000_000_000));
         }

@@ -39,7 +39,7 @@ pub struct FrontierModel {
     pub(in crate::scenario) rule: FrontierRule,
     pub(in crate::scenario) share_ppm: u64,
     pub(in crate::scenario) curves: Vec<Curve>,
-    /// What the scenario says, and the rule scales.
+    /// The limits that the scenario specifies, which the rule scales.
     pub(in crate::scenario) given: Capacity,
 }
 
@@ -67,7 +67,10 @@ pub(in crate::scenario) struct Capacity {
 
 impl Capacity {
     pub fn new(gas_limit: u64, blobs: Option<&BlobPlan>) -> Self {
-        Self { gas_limit, blobs: blobs.map(|plan| (plan.schedule.clone(), plan.market, plan.initial_excess)) }
+        Self {
+            gas_limit,
+            blobs: blobs.map(|rules| (rules.schedule.clone(), rules.market, rules.initial_excess)),
+        }
     }
 
     pub fn max_blobs(&self) -> u64 {
@@ -76,8 +79,8 @@ impl Capacity {
 
     pub fn apply(self, gas_limit: &mut u64, blobs: Option<&mut BlobPlan>) {
         *gas_limit = self.gas_limit;
-        if let Some((plan, settings)) = blobs.zip(self.blobs) {
-            (plan.schedule, plan.market, plan.initial_excess) = settings;
+        if let Some((rules, settings)) = blobs.zip(self.blobs) {
+            (rules.schedule, rules.market, rules.initial_excess) = settings;
         }
     }
 
@@ -134,7 +137,7 @@ impl FrontierModel {
         holds(low).then_some(low)
     }
 
-    /// The least and the greatest value of an axis.
+    /// The minimum and the maximum of an axis.
     pub(in crate::scenario) fn range(&self, axis: usize) -> [u64; 2] {
         let values = self.curves.iter().map(|curve| curve.at[axis]);
         [values.clone().min(), values.max()].map(Option::unwrap_or_default)
@@ -205,7 +208,7 @@ impl FrontierModel {
     }
 }
 
-/// To three digits.
+/// Rounds to three significant digits.
 pub(in crate::scenario) fn rounded(gas: u64) -> GasAmount {
     let unit = 10_u64.pow(gas.max(100).ilog10() - 2);
     GasAmount((gas + unit / 2) / unit * unit)
@@ -232,7 +235,7 @@ impl ChainModel {
     /// The chain with the limits that its frontier has replaced; `None` if its limits are not those of a frontier.
     pub(in crate::scenario) fn before_frontier(&self, bandwidth_ppm: u64) -> Option<Self> {
         self.frontier_capacity(bandwidth_ppm)
-            .filter(|found| *found == Capacity::new(self.gas_limit, self.blobs.as_ref()))?;
+            .filter(|capacity| *capacity == Capacity::new(self.gas_limit, self.blobs.as_ref()))?;
         let mut chain = self.clone();
         self.frontier.as_ref()?.given.clone().apply(&mut chain.gas_limit, chain.blobs.as_mut());
         Some(chain)
@@ -253,8 +256,9 @@ pub(crate) fn follow(model: &mut Model) {
     for chain in &mut model.chains {
         // Sampling error can make a table fall, and what was checked against the former limits has to stay valid.
         let before = Capacity::new(chain.gas_limit, chain.blobs.as_ref());
-        let is_larger =
-            |found: &Capacity| found.gas_limit >= before.gas_limit && found.max_blobs() >= before.max_blobs();
+        let is_larger = |capacity: &Capacity| {
+            capacity.gas_limit >= before.gas_limit && capacity.max_blobs() >= before.max_blobs()
+        };
         if let Some(capacity) = chain.frontier_capacity(model.network.bandwidth_scale_ppm).filter(is_larger) {
             capacity.apply(&mut chain.gas_limit, chain.blobs.as_mut());
         }

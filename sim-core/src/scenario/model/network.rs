@@ -39,7 +39,7 @@ pub struct NetworkModel {
     /// Whether messages that their receivers do not need are counted instead of delivered. This needs `MaxMin` too.
     #[serde(default)]
     pub counts_redundant: bool,
-    /// Under `MaxMin`: how far a link's load may be from its rate before it is shared anew, parts per million.
+    /// Under `MaxMin`: how far a link's load may be from its rate before it is shared again, parts per million.
     #[serde(default)]
     pub sharing_tolerance_ppm: u64,
 }
@@ -68,7 +68,8 @@ impl NetworkModel {
     /// Whether a block may never reach a node although no node fails: its packets can be lost, an extension carries it, or a
     /// host that pauses requests its chunks after the peers' caches have dropped them.
     pub(crate) fn loses_blocks(&self, contents: Topic, host: &HostModel) -> bool {
-        let has_class_loss = self.transport.is_some_and(|own| own.class_loss.iter().any(Option::is_some));
+        let has_class_loss =
+            self.transport.is_some_and(|transport| transport.class_loss.iter().any(Option::is_some));
         let is_lossy = self.connections.loss_ppm > 0 || has_class_loss;
         [Topic::Block, contents].into_iter().any(|topic| match self.gossip_of(topic) {
             GossipPlan::Coded(_) => is_lossy,
@@ -79,12 +80,12 @@ impl NetworkModel {
 
     /// Whether the protocols of all topics meet a condition.
     pub(crate) fn all_protocols(&self, are: fn(&GossipPlan) -> bool) -> bool {
-        self.protocols.iter().map(|(_, own)| own).chain([&self.gossip]).all(are)
+        self.protocols.iter().map(|(_, protocol)| protocol).chain([&self.gossip]).all(are)
     }
 
     /// Whether every protocol sends to any node instead of to neighbours, so that no node forwards a whole block.
     pub(crate) fn skips_neighbours(&self) -> bool {
-        self.all_protocols(|own| matches!(own, GossipPlan::Direct | GossipPlan::Coded(_)))
+        self.all_protocols(|protocol| matches!(protocol, GossipPlan::Direct | GossipPlan::Coded(_)))
     }
 
     /// The rule that a run follows. Where nothing is forwarded, no timer waits for a check.

@@ -105,7 +105,11 @@ impl NodesModel {
         });
         Self {
             hardware: hardware.map(|(class, weight)| (class.clone(), weight / first)).collect(),
-            hardware_by_region: self.hardware_by_region.iter().map(|(r, own)| (*r, weights(own))).collect(),
+            hardware_by_region: self
+                .hardware_by_region
+                .iter()
+                .map(|(r, classes)| (*r, weights(classes)))
+                .collect(),
             placed,
             clients: Vec::new(),
             client_of: Vec::new(),

@@ -53,7 +53,7 @@ impl Model {
         }
     }
 
-    /// Whether its appeals are fitted to another model, which no scenario file of its own values can say.
+    /// Whether its appeals are fitted to another model, which a scenario file with its values cannot express.
     pub(crate) fn inherits_appeal(&self) -> bool {
         self.fits_appeal() && self.origin().is_some_and(|base| base.fits_appeal())
     }
