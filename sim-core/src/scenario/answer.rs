@@ -1,4 +1,4 @@
-//! The number that a scenario is about: `answer: "final_p95_ms"`.
+//! The main metric of a scenario: `answer: "final_p95_ms"`.
 
 use super::error::{ScenarioError, closest};
 use super::metric_table::metric_table;
@@ -45,7 +45,7 @@ const OF_ECONOMY: [&str; 8] = [
 
 /// Whether a metric describes rollups and not the chain.
 pub(crate) fn describes_rollups(name: &str) -> bool {
-    NAMES.iter().zip(OF_ROLLUPS).any(|(own, is_of_rollups)| *own == name && *is_of_rollups)
+    NAMES.iter().zip(OF_ROLLUPS).any(|(metric, is_of_rollups)| *metric == name && *is_of_rollups)
 }
 
 /// Whether a metric has a value only once blocks are final.
@@ -58,38 +58,38 @@ pub(crate) fn needs_finality(name: &str, defined: &[MetricDefinition]) -> bool {
     }
 }
 
-/// Refuses a metric that none of these plans can give, with the reason.
+/// Refuses a metric that none of these models can give, with the reason.
 pub(crate) fn check_applies<'m>(
     name: &str,
     models: impl IntoIterator<Item = &'m Model>,
 ) -> Result<(), String> {
-    let plans: Vec<Model> = models.into_iter().cloned().collect();
-    let defined = plans.first().map_or(&[][..], |plan| &plan.metrics);
+    let models: Vec<Model> = models.into_iter().cloned().collect();
+    let defined = models.first().map_or(&[][..], |model| &model.metrics);
     // A table has rows where a built-in metric that is computed from it has a value.
     let lacking = match defined.iter().find(|definition| definition.name == name) {
         Some(definition) => match definition.table.as_str() {
-            "transactions" => lacking_in_chains("user_included_share", &plans),
-            "slots" => lacking_in_chains("received_per_slot_bytes", &plans)
+            "transactions" => lacking_in_chains("user_included_share", &models),
+            "slots" => lacking_in_chains("received_per_slot_bytes", &models)
                 .map(|_| "mechanism of the preset `mainnet`"),
             "sightings" => {
-                let mut chains = plans.iter().flat_map(|plan| &plan.chains);
+                let mut chains = models.iter().flat_map(|model| &model.chains);
                 chains
-                    .all(|own| own.observers().is_none())
+                    .all(|chain| chain.observers().is_none())
                     .then_some("observers; see `chain.data_columns.observers`")
             }
-            "venues" | "demand" => lacking_in_rollups("effective_venues", &plans),
-            "equilibria" => lacking_in_rollups("equilibrium_residual", &plans),
-            "trips" => lacking_in_rollups("journeys_ended", &plans),
-            _ if definition.describes_rollups() => lacking_in_rollups("soft_p95_ms", &plans),
+            "venues" | "demand" => lacking_in_rollups("effective_venues", &models),
+            "equilibria" => lacking_in_rollups("equilibrium_residual", &models),
+            "trips" => lacking_in_rollups("journeys_ended", &models),
+            _ if definition.describes_rollups() => lacking_in_rollups("soft_p95_ms", &models),
             _ => None,
         },
-        None if describes_rollups(name) => lacking_in_rollups(name, &plans),
-        None => lacking_in_chains(name, &plans),
+        None if describes_rollups(name) => lacking_in_rollups(name, &models),
+        None => lacking_in_chains(name, &models),
     };
     lacking.map_or(Ok(()), |lacks| Err(format!("`{name}` has no value, because the scenario has no {lacks}")))
 }
 
-fn lacking_in_chains(name: &str, plans: &[Model]) -> Option<&'static str> {
+fn lacking_in_chains(name: &str, models: &[Model]) -> Option<&'static str> {
     let (has, lacks): (fn(&ChainModel) -> bool, _) = match name {
         _ if name.starts_with("user_") => {
             (|chain| chain.workload.has_users(), "users; set `workload: Users()`")
@@ -106,11 +106,11 @@ fn lacking_in_chains(name: &str, plans: &[Model]) -> Option<&'static str> {
             "votes; see `consensus`",
         ),
         "relayed_share" => (
-            |chain| chain.beacon.as_ref().is_some_and(|own| own.relays.is_some()),
+            |chain| chain.beacon.as_ref().is_some_and(|beacon| beacon.relays.is_some()),
             "relays; see `chain.relays`",
         ),
         "pool_miss_share" => (
-            |chain| chain.beacon.as_ref().is_some_and(|own| own.blob_pool.is_some()),
+            |chain| chain.beacon.as_ref().is_some_and(|beacon| beacon.blob_pool.is_some()),
             "blobpool; see `chain.blob_pool`",
         ),
         "columns_p95_ms" => {
@@ -120,7 +120,7 @@ fn lacking_in_chains(name: &str, plans: &[Model]) -> Option<&'static str> {
             (|chain| chain.beacon.is_some(), "mechanism of the preset `mainnet`; use `received_bps`")
         }
         "proofs_p95_ms" => (
-            |chain| chain.beacon.as_ref().is_some_and(|own| own.proofs.is_some()),
+            |chain| chain.beacon.as_ref().is_some_and(|beacon| beacon.proofs.is_some()),
             "proofs; see `chain.proofs`",
         ),
         "attested_p50_ms"
@@ -134,17 +134,18 @@ fn lacking_in_chains(name: &str, plans: &[Model]) -> Option<&'static str> {
         }
         _ => return None,
     };
-    (!plans.is_empty() && !plans.iter().flat_map(|plan| &plan.chains).any(has)).then_some(lacks)
+    (!models.is_empty() && !models.iter().flat_map(|model| &model.chains).any(has)).then_some(lacks)
 }
 
-fn lacking_in_rollups(name: &str, plans: &[Model]) -> Option<&'static str> {
-    let fleets: Vec<&FleetModel> = plans.iter().flat_map(|plan| &plan.rollups).collect();
-    let is_solved = |plan: &Model| plan.economy.as_ref().is_some_and(|own| own.equilibrium.is_some());
+fn lacking_in_rollups(name: &str, models: &[Model]) -> Option<&'static str> {
+    let fleets: Vec<&FleetModel> = models.iter().flat_map(|model| &model.rollups).collect();
+    let is_solved =
+        |model: &Model| model.economy.as_ref().is_some_and(|economy| economy.equilibrium.is_some());
     let trades = |fleet: &FleetModel| fleet.demand.trade.is_some() || !fleet.travellers.is_empty();
     let (has, lacks): (&dyn Fn(&FleetModel) -> bool, _) = match name {
         _ if fleets.is_empty() => (&|_| false, "rollups; add some with `rollups: [Fleet()]`"),
         _ if name.starts_with("equilibrium_") => {
-            (&|_| plans.iter().any(is_solved), "equilibrium; see `economy.equilibrium`")
+            (&|_| models.iter().any(is_solved), "equilibrium; see `economy.equilibrium`")
         }
         _ if OF_ECONOMY.contains(&name) => (&|fleet| fleet.venue.is_some(), "economy; see `economy`"),
         "data_layer_load" => {
@@ -165,9 +166,9 @@ fn lacking_in_rollups(name: &str, plans: &[Model]) -> Option<&'static str> {
         _ if name.starts_with("journey") => (
             &|fleet| {
                 !fleet.travellers.is_empty()
-                    || plans
+                    || models
                         .iter()
-                        .flat_map(|plan| &plan.economy)
+                        .flat_map(|model| &model.economy)
                         .any(|economy| !economy.travellers.is_empty())
             },
             "travellers; see `rollups.travellers`",
@@ -176,7 +177,7 @@ fn lacking_in_rollups(name: &str, plans: &[Model]) -> Option<&'static str> {
             (&|fleet| fleet.demand.trade.is_some(), "sizes of swaps; see `rollups.demand.trade`")
         }
         "spam_share" => (
-            &|fleet| fleet.demand.trade.is_some_and(|own| own.searchers > 0),
+            &|fleet| fleet.demand.trade.is_some_and(|trade| trade.searchers > 0),
             "searchers; see `rollups.market.searchers`",
         ),
         "action_cost_gwei" | "action_slippage_cost_gwei" => (
@@ -200,7 +201,7 @@ pub const METRICS: [&str; 50] = *NAMES.first_chunk().expect("released metrics st
 /// Parts of names that may be left out.
 pub const UNSAID: [&str; 3] = ["ms", "bps", "share"];
 
-/// The words of a name that tell it from others, in no order.
+/// The distinguishing words of a name, regardless of their order.
 fn words(name: &str) -> Vec<String> {
     let lower = name.to_lowercase();
     let mut words: Vec<String> = lower
@@ -212,10 +213,10 @@ fn words(name: &str) -> Vec<String> {
     words
 }
 
-/// The built-in metric that people mean by `p95_final`: the order of the words does not matter, nor do endings that tell a unit.
+/// The built-in metric that a user means by `p95_final`: word order and unit suffixes do not matter.
 ///
 /// # Errors
-/// There is none: what there is, in words.
+/// No metric matches; the message names those that exist.
 pub fn named(name: &str) -> Result<&'static str, String> {
     named_among(name, &[])
 }
@@ -226,7 +227,7 @@ pub(super) fn built_in(name: &str) -> Option<&'static str> {
         LazyLock::new(|| NAMES.iter().map(|metric| words(metric)).collect());
     let wanted = words(name);
     let exact = NAMES.iter().position(|metric| *metric == name);
-    Some(NAMES[exact.or_else(|| WORDS.iter().position(|own| *own == wanted))?])
+    Some(NAMES[exact.or_else(|| WORDS.iter().position(|metric_words| *metric_words == wanted))?])
 }
 
 /// Like [`named`], among the built-in metrics and the `defined` ones.
@@ -234,14 +235,15 @@ pub(super) fn built_in(name: &str) -> Option<&'static str> {
 /// # Errors
 /// As [`named`], or the name fits two defined metrics.
 pub fn named_among(name: &str, defined: &[MetricDefinition]) -> Result<&'static str, String> {
-    let own: Vec<&'static str> = defined.iter().map(|definition| interned(&definition.name)).collect();
-    let (names, wanted) = ([NAMES, &own].concat(), words(name));
+    let defined_names: Vec<&'static str> =
+        defined.iter().map(|definition| interned(&definition.name)).collect();
+    let (names, wanted) = ([NAMES, &defined_names].concat(), words(name));
     let alike: Vec<&str> = names.iter().copied().filter(|metric| words(metric) == wanted).collect();
     match (alike.iter().find(|metric| **metric == name), &alike[..]) {
-        (None, [first, second, ..]) if own.contains(first) => {
+        (None, [first, second, ..]) if defined_names.contains(first) => {
             Err(format!("`{name}` could be `{first}` or `{second}`"))
         }
-        (Some(found), _) | (None, [found, ..]) => Ok(found),
+        (Some(metric), _) | (None, [metric, ..]) => Ok(metric),
         (None, []) => {
             let keys: Vec<String> = names.iter().map(|metric| words(metric).join(" ")).collect();
             let near =
@@ -269,7 +271,7 @@ pub(crate) fn interned(text: &str) -> &'static str {
 /// The metric that a scenario names, if it does.
 ///
 /// # Errors
-/// It is no metric.
+/// The name is not a metric.
 pub fn of(tree: &Node, sources: &Sources) -> Result<Option<&'static str>, ScenarioError> {
     let Some(node) = tree.get("answer") else { return Ok(None) };
     let refuse = |problem: String| Err(ScenarioError::at(sources, node.span, "answer", problem));

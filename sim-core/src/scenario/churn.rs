@@ -1,4 +1,4 @@
-//! Random churn: nodes go offline and return, each on its own, after times that are drawn from distributions.
+//! Random churn: nodes go offline and return independently, after times that are drawn from distributions.
 
 use crate::kernel::math;
 use crate::kernel::random::{Purpose, draw, exponential, log_normal, unit_f64};
@@ -30,7 +30,7 @@ pub enum Times {
         /// The p90, ns.
         p90_ns: u64,
     },
-    /// Without end. Nodes that are online for so long have no churn.
+    /// Infinite. Nodes that are online forever have no churn.
     Forever,
 }
 
@@ -61,7 +61,7 @@ impl Times {
         }
     }
 
-    /// What is left of the period in which a random moment falls: a uniform part of one that is drawn in proportion to its length.
+    /// The residual time of the period in which a random moment falls: a uniform fraction of a length-biased sample.
     fn residual_ns(self, [length, part]: [u64; 2]) -> f64 {
         match self {
             Self::Fixed { ns } => ns as f64 * unit_f64(part),

@@ -9,20 +9,20 @@ pub fn described(model: &Model) -> Vec<String> {
     let chains = model
         .chains
         .iter()
-        .map(|own| (&own.name, own.application.as_ref(), own.workload.users(), own.site()));
+        .map(|chain| (&chain.name, chain.application.as_ref(), chain.workload.users(), chain.site()));
     let fleets = model
         .rollups
         .iter()
-        .map(|own| (&own.name, own.options.application.as_ref(), Some(&own.demand), own.site()));
-    let deployed = chains
-        .chain(fleets)
-        .filter_map(|(name, plan, users, site)| Some((name, Deployed::of(plan?, users?, site).ok()?)));
+        .map(|fleet| (&fleet.name, fleet.options.application.as_ref(), Some(&fleet.demand), fleet.site()));
+    let deployed = chains.chain(fleets).filter_map(|(name, application, users, site)| {
+        Some((name, Deployed::of(application?, users?, site).ok()?))
+    });
     let mut lines = Vec::new();
     for (place, application) in deployed {
-        let own = application.environment();
+        let environment = application.environment();
         lines.push(format!(
             "on `{place}`: chain id {}, set-up in block {} at UNIX time {}",
-            own.chain_id, own.block_number, own.timestamp_s
+            environment.chain_id, environment.block_number, environment.timestamp_s
         ));
         for (name, address, is_per_user) in application.addresses() {
             lines.push(format!("{address} {name}{}", if is_per_user { " of user 0" } else { "" }));

@@ -1,8 +1,8 @@
-//! Values that contradict each other: said before a run wastes time on them.
+//! Values that contradict each other, reported before a run wastes time on them.
 //!
-//! Every rule is about something of which nothing can come, whatever the draws: a transaction that no block has room
-//! for, people who give up before it is their turn. What merely goes badly is a result and not warned about. A
-//! message says what becomes of it, with the numbers, and then the way out.
+//! Every rule is about something that cannot succeed with any seed: a transaction that fits into no block, or users
+//! who give up before their turn. Poor performance is a result and draws no warning. A message states the
+//! consequence, with the numbers, and then the remedy.
 
 use super::estimate::{load_factor, people, views};
 use super::plan::{
@@ -21,69 +21,69 @@ use crate::workload::economy::{Economy, EconomyPlan};
 use crate::workload::fill::Layout;
 use std::cell::RefCell;
 
-/// Most gas a transaction may ask for since Osaka (EIP-7825).
+/// Maximum gas limit of a transaction since Osaka (EIP-7825).
 const TRANSACTION_GAS_MAX: u64 = 1 << 24;
-/// More than any call needs that neither loops nor crosses a range of prices.
+/// Upper bound on the gas of a call that neither loops nor crosses a price range.
 const PLAIN_CALL_GAS: u64 = 400_000;
-/// More than a turn of the loop of `compute`, or an edge of a range, costs.
+/// Upper bound on the gas of an iteration of `compute`, or of crossing a range boundary.
 const TURN_GAS: u64 = 400;
 const EDGE_GAS: u64 = 60_000;
-/// So many standard deviations above the median are the best paying of a thousand people.
+/// Standard deviations above the median of the highest bidder among 1,000 users.
 const BEST_OF_A_THOUSAND: f64 = 3.090;
-/// The least that a transaction counts towards a throttle.
+/// The minimum size that a transaction counts towards a throttle.
 const TRANSACTION_BYTES: u64 = 100;
 
-/// Adds the warnings about one resolved plan.
-pub(super) fn look_over(context: &Context<'_>, plan: &Model) {
-    let main = &plan.chains[0];
+/// Adds the warnings about one resolved model.
+pub(super) fn look_over(context: &Context<'_>, model: &Model) {
+    let main = &model.chains[0];
     match &main.consensus {
         ConsensusPlan::Broadcast(broadcast) => {
-            uplinks(context, plan, broadcast.payload_bytes, broadcast.interval_ns);
+            uplinks(context, model, broadcast.payload_bytes, broadcast.interval_ns);
         }
         consensus => {
             if let Some(votes_by_ns) = consensus.votes_by_ns() {
-                votes(context, plan, votes_by_ns);
+                votes(context, model, votes_by_ns);
             }
             if let WorkloadPlan::Fill(with) = main.workload {
                 full(context, main, with);
                 if let FillPlan::Precompile(precompile) = with.work() {
-                    unpriced(context, plan, main, precompile.name());
+                    unpriced(context, model, main, precompile.name());
                 }
             }
-            if let Some(users) = main.workload.users().filter(|_| plan.l1_venue().is_none()) {
-                people(context, plan, main, users);
+            if let Some(users) = main.workload.users().filter(|_| model.l1_venue().is_none()) {
+                chain_users(context, model, main, users);
             }
         }
     }
-    for (index, fleet) in plan.rollups.iter().enumerate() {
-        let one = One { context, fleet, section: format!("rollups.{index}"), span_ns: span_ns(plan) };
-        one.blocks(shortest_interval_ns(&plan.nodes, fleet));
+    for (index, fleet) in model.rollups.iter().enumerate() {
+        let one = FleetCheck { context, fleet, section: format!("rollups.{index}"), span_ns: span_ns(model) };
+        one.blocks(shortest_interval_ns(&model.nodes, fleet));
         one.fees();
         one.market();
         one.bridges(|number| format!("travellers.{number}.policy"));
     }
-    if let Some(economy) = plan.economy.as_ref().filter(|economy| !economy.travellers.is_empty()) {
-        let fleet = &economy.as_fleet(&plan.venues());
+    if let Some(economy) = model.economy.as_ref().filter(|economy| !economy.travellers.is_empty()) {
+        let fleet = &economy.as_fleet(&model.venues());
         let class = |number| {
             economy.classes.iter().take_while(|class| class.policy.travellers() != Some(number)).count()
         };
-        One { context, fleet, section: "economy.classes".to_owned(), span_ns: span_ns(plan) }
+        FleetCheck { context, fleet, section: "economy.classes".to_owned(), span_ns: span_ns(model) }
             .bridges(|number| format!("{}.policy", class(number)));
     }
 }
 
-/// Until when anybody sends something, ns.
-fn span_ns(plan: &Model) -> u64 {
-    let slots = u64::from(plan.last_slot_of(&plan.chains[0]));
-    slots.saturating_mul(plan.chains[0].consensus.interval_ns())
+/// The time until which anything is sent, ns.
+fn span_ns(model: &Model) -> u64 {
+    let slots = u64::from(model.last_slot_of(&model.chains[0]));
+    slots.saturating_mul(model.chains[0].consensus.interval_ns())
 }
 
-/// Blocks that cannot reach anybody before the votes are due.
-fn votes(context: &Context<'_>, plan: &Model, attest_by_ns: u64) {
+/// Warns of blocks that cannot reach any node before the votes are due.
+fn votes(context: &Context<'_>, model: &Model, attest_by_ns: u64) {
     let deadline = Duration(attest_by_ns);
-    let has_slots = plan.chains[0].consensus.slots().is_some();
+    let has_slots = model.chains[0].consensus.slots().is_some();
     let key = if has_slots { "chain.attest_by" } else { "consensus.timeout" };
-    if let ForwardRule::AfterHeaderCheck { check_ns } = plan.network.forward
+    if let ForwardRule::AfterHeaderCheck { check_ns } = model.network.forward
         && check_ns >= attest_by_ns
     {
         let check = Duration(check_ns);
@@ -93,7 +93,7 @@ fn votes(context: &Context<'_>, plan: &Model, attest_by_ns: u64) {
         );
         context.warn("network.forward", message);
     }
-    let half_ns = median_latency_ns(plan);
+    let half_ns = median_latency_ns(model);
     if half_ns >= attest_by_ns {
         let message = format!(
             "votes are due after {deadline}, and half of all nodes are {} or more from a proposer: most vote \
@@ -105,9 +105,9 @@ fn votes(context: &Context<'_>, plan: &Model, attest_by_ns: u64) {
     }
 }
 
-/// One-way latency that half of all pairs of nodes have at least, without jitter, ns.
-fn median_latency_ns(plan: &Model) -> u64 {
-    let (weights, latency) = (&plan.nodes.region_weights, &plan.network.latency);
+/// The median one-way latency over all pairs of nodes, without jitter, ns.
+fn median_latency_ns(model: &Model) -> u64 {
+    let (weights, latency) = (&model.nodes.region_weights, &model.network.latency);
     let mut pairs: Vec<(u64, u128)> = Vec::with_capacity(weights.len() * weights.len());
     for &(from, a) in weights {
         let row = latency.one_way_ns.get(from);
@@ -124,18 +124,18 @@ fn median_latency_ns(plan: &Model) -> u64 {
         before += weight;
         before * 2 >= total
     });
-    let scaled = median.map_or(0, |(ns, _)| u128::from(*ns) * u128::from(plan.network.latency_scale_ppm));
+    let scaled = median.map_or(0, |(ns, _)| u128::from(*ns) * u128::from(model.network.latency_scale_ppm));
     u64::try_from(scaled / 1_000_000).unwrap_or(u64::MAX)
 }
 
-/// A payload that all uplinks together cannot carry to everybody before the next one is sent.
-fn uplinks(context: &Context<'_>, plan: &Model, payload_bytes: u64, interval_ns: u64) {
-    let nodes = u128::from(plan.nodes.count);
-    let weights: u128 = plan.nodes.hardware.iter().map(|(_, weight)| u128::from(*weight)).sum();
-    let rates = plan.nodes.hardware.iter().map(|(class, w)| u128::from(class.up_bps) * u128::from(*w));
+/// Warns of a payload that all uplinks together cannot deliver to every node before the next is sent.
+fn uplinks(context: &Context<'_>, model: &Model, payload_bytes: u64, interval_ns: u64) {
+    let nodes = u128::from(model.nodes.count);
+    let weights: u128 = model.nodes.hardware.iter().map(|(_, weight)| u128::from(*weight)).sum();
+    let rates = model.nodes.hardware.iter().map(|(class, w)| u128::from(class.up_bps) * u128::from(*w));
     let mean_bps =
-        rates.sum::<u128>() / weights.max(1) * u128::from(plan.network.bandwidth_scale_ppm) / 1_000_000;
-    // Everybody but the sender receives it once at least.
+        rates.sum::<u128>() / weights.max(1) * u128::from(model.network.bandwidth_scale_ppm) / 1_000_000;
+    // Every node but the sender receives it at least once.
     let least_ns = u128::from(payload_bytes) * 8_000_000_000 * (nodes - 1) / (nodes * mean_bps.max(1));
     if least_ns > u128::from(interval_ns) {
         let message = format!(
@@ -149,7 +149,7 @@ fn uplinks(context: &Context<'_>, plan: &Model, payload_bytes: u64, interval_ns:
     }
 }
 
-/// Blocks that are to be full and cannot be.
+/// Warns of blocks that should be full and cannot be.
 fn full(context: &Context<'_>, chain: &ChainModel, with: FillPlan) {
     let layout = Layout::new(
         (with, chain.limits.fork),
@@ -173,11 +173,12 @@ fn full(context: &Context<'_>, chain: &ChainModel, with: FillPlan) {
     context.warn("chain.gas_limit", WarningKind::Unreachable.message(&message));
 }
 
-/// Blocks full of a precompile whose price nobody knows.
-fn unpriced(context: &Context<'_>, plan: &Model, chain: &ChainModel, precompile: &str) {
-    let clients = plan.nodes.clients.iter().map(|(client, _)| &client.profile);
-    let own = std::iter::once(&chain.execution.profile).filter(|_| plan.nodes.clients.is_empty());
-    let without = clients.chain(own).filter(|profile| !profile.precompile_ps.contains_key(precompile));
+/// Warns of blocks full of a precompile whose cost is unknown.
+fn unpriced(context: &Context<'_>, model: &Model, chain: &ChainModel, precompile: &str) {
+    let clients = model.nodes.clients.iter().map(|(client, _)| &client.profile);
+    let chain_profile = std::iter::once(&chain.execution.profile).filter(|_| model.nodes.clients.is_empty());
+    let without =
+        clients.chain(chain_profile).filter(|profile| !profile.precompile_ps.contains_key(precompile));
     let names: Vec<&str> = without.map(|profile| profile.name.as_str()).collect();
     if !names.is_empty() {
         let message = format!(
@@ -188,11 +189,11 @@ fn unpriced(context: &Context<'_>, plan: &Model, chain: &ChainModel, precompile:
     }
 }
 
-/// People of a chain itself.
-fn people(context: &Context<'_>, plan: &Model, chain: &ChainModel, users: &UsersPlan) {
-    room(context, users, ("workload", "chain.gas_limit"), (chain.gas_limit, chain.limits.fork));
-    anybody(context, users, "workload", span_ns(plan));
-    let blocks = f64::from(plan.last_slot_of(chain));
+/// Checks the users of a chain itself.
+fn chain_users(context: &Context<'_>, model: &Model, chain: &ChainModel, users: &UsersPlan) {
+    oversized_calls(context, users, "workload", "chain.gas_limit", chain.gas_limit, chain.limits.fork);
+    no_demand(context, users, "workload", span_ns(model));
+    let blocks = f64::from(model.last_slot_of(chain));
     let (first, last, at) = match &chain.fee_market {
         FeeMarketPlan::Windows(windows) => (windows.floor_wei, windows.floor_wei, "chain.fee_market"),
         FeeMarketPlan::Eip1559(rule) => {
@@ -209,7 +210,7 @@ fn people(context: &Context<'_>, plan: &Model, chain: &ChainModel, users: &Users
         context.warn("workload.max_fee", message);
     }
     if first <= most {
-        falling_fee(context, plan, chain, users);
+        falling_fee(context, model, chain, users);
     }
     if last > most {
         let falls =
@@ -224,22 +225,22 @@ fn people(context: &Context<'_>, plan: &Model, chain: &ChainModel, users: &Users
     }
 }
 
-/// The most gas that a transaction may ask for (EIP-7825).
+/// The maximum gas limit of a transaction (EIP-7825).
 const LARGE_CALL_GAS: u128 = 1 << 24;
 
-/// A base fee that the scenario states, and that its users' demand cannot hold.
-fn falling_fee(context: &Context<'_>, plan: &Model, chain: &ChainModel, users: &UsersPlan) {
+/// Warns of a configured base fee that the users' demand cannot sustain.
+fn falling_fee(context: &Context<'_>, model: &Model, chain: &ChainModel, users: &UsersPlan) {
     let FeeMarketPlan::Eip1559(rule) = &chain.fee_market else { return };
     let per_block =
-        users.rate_milli_tps as f64 / 1e12 * views::interval_ns(plan, chain) as f64 * load_factor(plan);
+        users.rate_milli_tps as f64 / 1e12 * views::interval_ns(model, chain) as f64 * load_factor(model);
     let load = per_block * people::mean(users).0 * rule.elasticity as f64 / chain.gas_limit as f64;
     let step = 1.0 - (1.0 - load).max(0.0) / rule.change_denominator.max(1) as f64;
-    let left = math::pow(step, plan.last_slot_of(chain).into());
+    let left = math::pow(step, model.last_slot_of(chain).into());
     // A run with rollups has a warning of its own.
     if left < 0.5
         && chain.initial_base_fee_wei > 0
         && context.written("chain.base_fee")
-        && plan.rollups.is_empty()
+        && model.rollups.is_empty()
     {
         let message = format!(
             "the base fee only starts at {}: users fill about {:.0} % of the blocks' target, so it falls by about {:.0} % during \
@@ -252,14 +253,14 @@ fn falling_fee(context: &Context<'_>, plan: &Model, chain: &ChainModel, users: &
     }
 }
 
-/// What the best paying of a thousand people pay, wei per gas.
+/// The highest bid among 1,000 users, wei per gas.
 fn most_paid_wei(users: &UsersPlan) -> u64 {
     let sigma = math::ln(users.max_fee_p90_ppm as f64 / 1e6) / math::normal_quantile(0.9);
     (users.max_fee_median_wei as f64 * math::exp(sigma * BEST_OF_A_THOUSAND)) as u64
 }
 
-/// Whether somebody sends something at all.
-fn anybody(context: &Context<'_>, users: &UsersPlan, section: &str, span_ns: u64) {
+/// Warns if no transaction is sent at all.
+fn no_demand(context: &Context<'_>, users: &UsersPlan, section: &str, span_ns: u64) {
     if u128::from(users.rate_milli_tps) * u128::from(span_ns) < 1_000_000_000_000 {
         let message = format!(
             "{} gives less than one transaction in the {} in which users send: there is probably none; raise it, or run longer",
@@ -270,12 +271,14 @@ fn anybody(context: &Context<'_>, users: &UsersPlan, section: &str, span_ns: u64
     }
 }
 
-/// Calls that no block has room for, or that no block may hold.
-fn room(
+/// Warns of calls that fit into no block, or that no block may hold.
+fn oversized_calls(
     context: &Context<'_>,
     users: &UsersPlan,
-    (section, field): (&str, &str),
-    (gas_limit, fork): (u64, Fork),
+    section: &str,
+    field: &str,
+    gas_limit: u64,
+    fork: Fork,
 ) {
     let loops = users.mix.iter().any(|(kind, _)| *kind == TxKind::Compute);
     let edges = match users.trade.map(|trade| trade.pools) {
@@ -286,7 +289,7 @@ fn room(
     let has_mainnet = users.mix.iter().any(|(kind, _)| kind.is_fitted_mix());
     let plain = if has_mainnet { crate::workload::mainnet::GAS_MAX } else { PLAIN_CALL_GAS };
     let most = plain + turns.saturating_mul(TURN_GAS) + edges * EDGE_GAS;
-    // Trying the calls out takes milliseconds: only where one might not fit.
+    // Executing the calls takes milliseconds, so only do it if one might not fit.
     if most <= gas_limit.min(TRANSACTION_GAS_MAX) {
         return;
     }
@@ -307,8 +310,8 @@ fn room(
                  executed; lower `{section}.compute_iterations`",
                 thousands(TRANSACTION_GAS_MAX)
             );
-            let own = format!("{section}.compute_iterations");
-            context.warn(if *kind == TxKind::Compute { &own } else { &mix }, message);
+            let iterations_path = format!("{section}.compute_iterations");
+            context.warn(if *kind == TxKind::Compute { &iterations_path } else { &mix }, message);
         } else if needs > gas_limit {
             let (some, outcome) = match kind {
                 _ if kind.is_fitted_mix() => ("up to ", "the largest are never executed"),
@@ -326,7 +329,7 @@ fn room(
 }
 
 /// The highest gas limit of each kind of the mix; none if its contracts cannot be deployed. Arms and the points of a sweep mostly
-/// repeat a plan, so the latest ones are remembered.
+/// repeat an economy, so the latest results are cached.
 fn most_gas(plan: EconomyPlan) -> Vec<u64> {
     const REMEMBERED: usize = 32;
     thread_local!(static KNOWN: RefCell<Vec<(EconomyPlan, Vec<u64>)>> = const { RefCell::new(Vec::new()) });
@@ -345,14 +348,14 @@ fn most_gas(plan: EconomyPlan) -> Vec<u64> {
 }
 
 /// A fleet of rollups.
-struct One<'a> {
+struct FleetCheck<'a> {
     context: &'a Context<'a>,
     fleet: &'a FleetModel,
     section: String,
     span_ns: u64,
 }
 
-impl One<'_> {
+impl FleetCheck<'_> {
     fn path(&self, field: &str) -> String {
         format!("{}.{field}", self.section)
     }
@@ -362,12 +365,19 @@ impl One<'_> {
         self.context.warn(&if is_common { format!("economy.{field}") } else { self.path(field) }, message);
     }
 
-    /// What never gets into a block, if one begins every `interval_ns`.
+    /// Warns of what never gets into a block, if one begins every `interval_ns`.
     fn blocks(&self, interval_ns: u64) {
         let FleetModel { rules, demand, .. } = self.fleet;
         let section = self.path("demand");
-        room(self.context, demand, (&section, &self.path("gas_limit")), (rules.gas_limit, self.fleet.fork));
-        anybody(self.context, demand, &section, self.span_ns);
+        oversized_calls(
+            self.context,
+            demand,
+            &section,
+            &self.path("gas_limit"),
+            rules.gas_limit,
+            self.fleet.fork,
+        );
+        no_demand(self.context, demand, &section, self.span_ns);
         let timeout = Duration(rules.timeout_ns);
         if matches!(rules.sequencing, SequencingPlan::Based { .. }) {
             return;
@@ -407,7 +417,7 @@ impl One<'_> {
         }
     }
 
-    /// A least base fee that nobody pays.
+    /// Warns of a minimum base fee that no user pays.
     fn fees(&self) {
         let (least, most) = (self.fleet.rules.base_fee_min_wei, most_paid_wei(&self.fleet.demand));
         if least > most {
@@ -427,7 +437,7 @@ impl One<'_> {
         }
     }
 
-    /// Traders who never act.
+    /// Warns of traders who never act.
     fn market(&self) {
         let Some(market) = &self.fleet.market else { return };
         let span = Duration(self.span_ns);
@@ -447,7 +457,7 @@ impl One<'_> {
         }
     }
 
-    /// Crossings that do not end in the run.
+    /// Warns of bridge transfers that do not end in the run.
     fn bridges(&self, policy_key: impl Fn(usize) -> String) {
         for (number, travellers) in self.fleet.travellers.iter().enumerate() {
             let Some(bridge) = travellers.policy.bridge() else { continue };

@@ -1,6 +1,6 @@
-//! Tree to types: a serde deserialiser whose errors know the place and the path of what they refuse.
+//! Tree to types: a serde deserialiser whose errors carry the location and the path of the rejected value.
 //!
-//! Its generic functions are compiled again for each of the scenario's types, so they leave all they can to plain ones.
+//! Its generic functions are monomorphised for each scenario type, so they delegate all they can to non-generic ones.
 
 use super::error::ScenarioError;
 use super::tree::{Entry, Node, Sources, Span, Value, shorten};
@@ -18,7 +18,7 @@ pub fn from_node<T: DeserializeOwned>(
     T::deserialize(De(node)).map_err(|e| e.located(node.span, sources, prefix))
 }
 
-/// What went wrong, where, on the way out of the tree. It is boxed, because every result of serde's code holds one.
+/// An error and its location, propagating up the tree. It is boxed, because every result of serde's code holds one.
 #[derive(Debug)]
 struct DeError(Box<Details>);
 
@@ -39,8 +39,8 @@ impl DeError {
 
     /// An error that suggests the names in `allowed` that resemble `found`.
     #[inline(never)]
-    fn among(problem: String, found: &str, allowed: &'static [&'static str]) -> Self {
-        Self(Box::new(Details { span: None, path: Vec::new(), problem, found: found.to_owned(), allowed }))
+    fn among(problem: String, name: &str, allowed: &'static [&'static str]) -> Self {
+        Self(Box::new(Details { span: None, path: Vec::new(), problem, found: name.to_owned(), allowed }))
     }
 
     #[inline(never)]
@@ -77,32 +77,32 @@ impl de::Error for DeError {
         Self::plain(message.to_string())
     }
 
-    fn invalid_type(found: de::Unexpected<'_>, expected: &dyn de::Expected) -> Self {
-        let lacks_index = found == de::Unexpected::Map && expected.to_string() == "a sequence";
+    fn invalid_type(unexpected: de::Unexpected<'_>, expected: &dyn de::Expected) -> Self {
+        let lacks_index = unexpected == de::Unexpected::Map && expected.to_string() == "a sequence";
         let hint = if lacks_index { "; in a key, `.0` names its first entry" } else { "" };
         Self::plain(format!(
             "found {}, expected {}{hint}",
-            found_in_words(&found),
+            found_in_words(&unexpected),
             expected_in_words(expected)
         ))
     }
 
-    fn invalid_value(found: de::Unexpected<'_>, expected: &dyn de::Expected) -> Self {
-        Self::invalid_type(found, expected)
+    fn invalid_value(unexpected: de::Unexpected<'_>, expected: &dyn de::Expected) -> Self {
+        Self::invalid_type(unexpected, expected)
     }
 
-    fn invalid_length(found: usize, expected: &dyn de::Expected) -> Self {
-        Self::plain(format!("found {found} values, expected {}", expected_in_words(expected)))
+    fn invalid_length(length: usize, expected: &dyn de::Expected) -> Self {
+        Self::plain(format!("found {length} values, expected {}", expected_in_words(expected)))
     }
 
-    fn unknown_field(found: &str, allowed: &'static [&'static str]) -> Self {
-        let problem = format!("there is no field `{}` here", shorten(found));
-        Self::among(problem, found, allowed)
+    fn unknown_field(field: &str, allowed: &'static [&'static str]) -> Self {
+        let problem = format!("there is no field `{}` here", shorten(field));
+        Self::among(problem, field, allowed)
     }
 
-    fn unknown_variant(found: &str, allowed: &'static [&'static str]) -> Self {
-        let problem = format!("`{}` is not one of the choices", shorten(found));
-        Self::among(problem, found, allowed)
+    fn unknown_variant(variant: &str, allowed: &'static [&'static str]) -> Self {
+        let problem = format!("`{}` is not one of the choices", shorten(variant));
+        Self::among(problem, variant, allowed)
     }
 
     fn missing_field(field: &'static str) -> Self {
@@ -114,8 +114,8 @@ impl de::Error for DeError {
     }
 }
 
-fn found_in_words(found: &de::Unexpected<'_>) -> String {
-    match found {
+fn found_in_words(unexpected: &de::Unexpected<'_>) -> String {
+    match unexpected {
         de::Unexpected::Unsigned(n) => format!("the number {n}"),
         de::Unexpected::Signed(n) => format!("the number {n}"),
         de::Unexpected::Float(n) => format!("the number {n}"),
@@ -158,8 +158,8 @@ impl<'t> De<'t> {
             Value::Null => return Ok(Map::of(&[])),
             Value::Variant(written, Some(inner)) if written == name => inner,
             Value::Variant(..) => {
-                let found = self.0.describe();
-                let problem = format!("found {found}, expected a group of fields: (field: value, ...)");
+                let actual = self.0.describe();
+                let problem = format!("found {actual}, expected a group of fields: (field: value, ...)");
                 return Err(DeError::plain(problem).or_at(self.0.span));
             }
             _ => self.0,
@@ -195,7 +195,7 @@ impl<'t> De<'t> {
             return visitor.visit_i64(n);
         }
         let float: f64 = text.parse().map_err(|_| DeError::plain(format!("`{text}` is not a number")))?;
-        // "1e12" is a whole number too; say so instead of complaining about a fraction.
+        // "1e12" is a whole number too, so do not report it as a fraction.
         if (0.0..9.0e15).contains(&float) && float.fract() == 0.0 && !text.contains('.') {
             return visitor.visit_u64(float as u64);
         }
@@ -343,7 +343,7 @@ impl<'de> de::MapAccess<'de> for Map<'_> {
     }
 }
 
-/// `Name(..)` read by something that does not expect an enum: JSON's form of it.
+/// `Name(..)` in its JSON form, for a visitor that does not expect an enum.
 struct OneEntry<'t> {
     name: &'t str,
     inner: Option<&'t Node>,
@@ -401,7 +401,7 @@ impl<'de> de::VariantAccess<'de> for Choice<'_> {
             Some(node) if matches!(node.value, Value::Null) || is_empty_map(node) => Ok(()),
             Some(node) => {
                 Err(match node.entries() {
-                    // Perhaps an arm's change of a field of the choice that stood here before.
+                    // Perhaps an arm overrides a field of the choice that was here before.
                     [first, ..] => DeError::plain(format!("`{}` has no field `{}`", self.name, first.key))
                         .or_at(first.span),
                     [] => DeError::plain(format!("`{}` takes nothing in parentheses", self.name))

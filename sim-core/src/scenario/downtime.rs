@@ -35,7 +35,7 @@ impl Churning {
 pub(crate) struct Downtime {
     /// By the selector of a `Kill`: the nodes that it still holds.
     kills: SortedMap<Selector, Vec<u32>>,
-    /// By node: the number of those that hold it.
+    /// By node: the number of `Kill`s that hold it.
     holds: Vec<u32>,
     churning: SortedMap<u32, Churning>,
     /// When each churning node next fails or returns, ns.
@@ -43,12 +43,12 @@ pub(crate) struct Downtime {
 }
 
 impl Downtime {
-    /// Whether a change is one for [`Downtime::change`].
+    /// Whether [`Downtime::change`] handles a change.
     pub fn concerns(change: &Change) -> bool {
         matches!(change, Change::Kill { .. } | Change::Restore { .. } | Change::Churn { .. })
     }
 
-    /// Takes a change into account, given by node whether it is `selected`. Only those nodes can fail or return by it.
+    /// Applies a change; `selected` is indexed by node. Only selected nodes can fail or return because of it.
     pub fn change(&mut self, seed: u64, at_ns: u64, change: &Change, selected: &[bool]) {
         let nodes = || (0..).zip(selected).filter(|(_, is_selected)| **is_selected).map(|(node, _)| node);
         let is_selected = |node: &u32| selected.get(*node as usize) == Some(&true);
@@ -61,9 +61,9 @@ impl Downtime {
                 earlier.into_iter().for_each(|node| holds[node as usize] -= 1);
             }
             Change::Restore { of } => {
-                let own = self.kills.remove(&of.into());
-                own.iter().flatten().for_each(|node| holds[*node as usize] -= 1);
-                for held in self.kills.values_mut().filter(|_| own.is_none() || of == Scope::All) {
+                let killed_nodes = self.kills.remove(&of.into());
+                killed_nodes.iter().flatten().for_each(|node| holds[*node as usize] -= 1);
+                for held in self.kills.values_mut().filter(|_| killed_nodes.is_none() || of == Scope::All) {
                     held.extract_if(.., |node| is_selected(node)).for_each(|node| holds[node as usize] -= 1);
                 }
                 self.kills.retain(|_, held| !held.is_empty());
@@ -75,9 +75,9 @@ impl Downtime {
                     }
                     let mut later = churn.outages(seed, node, at_ns);
                     if let Some(outage) = later.next() {
-                        let own = Churning { outage, is_down: outage[0] == at_ns, later };
-                        self.due.insert((own.next_ns(), node));
-                        self.churning.insert(node, own);
+                        let churning = Churning { outage, is_down: outage[0] == at_ns, later };
+                        self.due.insert((churning.next_ns(), node));
+                        self.churning.insert(node, churning);
                     }
                 }
             }
@@ -93,12 +93,12 @@ impl Downtime {
     /// Lets the next outage of the churn begin or end, if that is before `until_ns`. Returns when, in ns, and at which node.
     pub fn advance(&mut self, until_ns: u64) -> Option<(u64, u32)> {
         let (at_ns, node) = (self.next_ns() < until_ns).then(|| self.due.pop_first())??;
-        let own = self.churning.get_mut(&node).expect("only churning nodes are due");
-        if own.is_down {
-            own.outage = own.later.next().expect("churn that has begun goes on");
+        let churning = self.churning.get_mut(&node).expect("only churning nodes are due");
+        if churning.is_down {
+            churning.outage = churning.later.next().expect("churn that has begun goes on");
         }
-        own.is_down = !own.is_down;
-        self.due.insert((own.next_ns(), node));
+        churning.is_down = !churning.is_down;
+        self.due.insert((churning.next_ns(), node));
         Some((at_ns, node))
     }
 
@@ -111,19 +111,19 @@ impl Downtime {
     }
 
     pub fn is_down(&self, node: u32) -> bool {
-        self.is_killed(node) || self.churning.get(&node).is_some_and(|own| own.is_down)
+        self.is_killed(node) || self.churning.get(&node).is_some_and(|churning| churning.is_down)
     }
 }
 
-/// The number of outages that the churn of a plan is expected to cause until its planned end.
-pub(crate) fn expected_outages(plan: &Model, changes: &[super::plan::Intervention]) -> f64 {
+/// The number of outages that the churn of a model is expected to cause until its planned end.
+pub(crate) fn expected_outages(model: &Model, changes: &[super::plan::Intervention]) -> f64 {
     let (population, end_ns) =
-        (LazyCell::new(|| Population::of(plan)), plan.end_ns().unwrap_or_else(|| plan.latest_end_ns()));
+        (LazyCell::new(|| Population::of(model)), model.end_ns().unwrap_or_else(|| model.latest_end_ns()));
     // By node: when a later churn takes over, ns.
     let (mut until_ns, mut outages) = (Vec::new(), 0.0);
     for made in changes.iter().rev().filter(|made| made.at_ns < end_ns) {
-        let Change::Churn { of, churn } = made.change else { continue };
-        let selected = population.select(of);
+        let Change::Churn { of: scope, churn } = made.change else { continue };
+        let selected = population.select(scope);
         until_ns.resize(selected.len(), end_ns);
         for (until_ns, _) in until_ns.iter_mut().zip(selected).filter(|(_, is_selected)| *is_selected) {
             let span_ns = std::mem::replace(until_ns, made.at_ns).saturating_sub(made.at_ns);
@@ -146,7 +146,7 @@ mod tests {
             let selected = [0, 1, 2, 3].map(|node| match change.scope() {
                 Some(Scope::Region(_)) => node < 2,
                 Some(Scope::Client(_)) => node == 1 || node == 2,
-                Some(Scope::Node(own)) => own == node,
+                Some(Scope::Node(selected)) => selected == node,
                 _ => true,
             });
             downtime.change(1, 0, change, &selected);
@@ -156,7 +156,7 @@ mod tests {
 
     #[test]
     fn a_node_is_up_when_all_causes_have_ended() {
-        let (kill, restore) = (|of| Change::Kill { of }, |of| Change::Restore { of });
+        let (kill, restore) = (|scope| Change::Kill { of: scope }, |scope| Change::Restore { of: scope });
         let (region, client) = (Scope::Region(0), Scope::Client(0));
         assert_eq!(down_after(&[kill(region), kill(client), restore(region)]), [false, true, true, false]);
         assert_eq!(down_after(&[kill(region), kill(client), restore(region), restore(client)]), [false; 4]);
@@ -169,7 +169,7 @@ mod tests {
             [true, false, false, false]
         );
         assert_eq!(down_after(&[kill(region), kill(Scope::All), restore(Scope::All)]), [false; 4]);
-        let churn = |of, online, offline| Change::Churn { of, churn: Churn::new(online, offline) };
+        let churn = |scope, online, offline| Change::Churn { of: scope, churn: Churn::new(online, offline) };
         let away = churn(client, Times::Fixed { ns: 1 }, Times::Fixed { ns: 1 << 60 });
         let stop = churn(Scope::All, Times::Forever, Times::Forever);
         assert_eq!(

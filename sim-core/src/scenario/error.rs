@@ -80,16 +80,16 @@ impl ScenarioError {
 
     /// Adds the allowed values, and suggests the one closest to `found`.
     #[must_use]
-    pub fn allowed<S: AsRef<str>>(self, found: &str, allowed: impl IntoIterator<Item = S>) -> Self {
-        self.with_allowed(found, allowed.into_iter().map(|s| s.as_ref().to_owned()).collect())
+    pub fn allowed<S: AsRef<str>>(self, written: &str, allowed: impl IntoIterator<Item = S>) -> Self {
+        self.with_allowed(written, allowed.into_iter().map(|s| s.as_ref().to_owned()).collect())
     }
 
     /// The part of [`Self::allowed`] that is compiled once.
-    fn with_allowed(mut self, found: &str, allowed: Vec<String>) -> Self {
+    fn with_allowed(mut self, written: &str, allowed: Vec<String>) -> Self {
         self.0.allowed = allowed;
-        let elsewhere = ELSEWHERE.iter().find(|(name, _)| name.eq_ignore_ascii_case(found));
+        let elsewhere = ELSEWHERE.iter().find(|(name, _)| name.eq_ignore_ascii_case(written));
         let same = elsewhere.map(|(_, here)| (*here).to_owned()).filter(|here| self.0.allowed.contains(here));
-        self.0.suggestion = same.or_else(|| closest(found, &self.0.allowed));
+        self.0.suggestion = same.or_else(|| closest(written, &self.0.allowed));
         self
     }
 
@@ -151,8 +151,8 @@ fn write_excerpt(f: &mut fmt::Formatter<'_>, place: &Place) -> fmt::Result {
 }
 
 /// The allowed name closest to `found`, if `found` could be a typo of it.
-pub fn closest(found: &str, allowed: &[String]) -> Option<String> {
-    let wanted = found.to_lowercase();
+pub fn closest(written: &str, allowed: &[String]) -> Option<String> {
+    let wanted = written.to_lowercase();
     let likeness = |name: &String| strsim::jaro_winkler(&wanted, &name.to_lowercase());
     allowed
         .iter()

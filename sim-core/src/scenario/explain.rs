@@ -23,7 +23,7 @@ pub fn schema() -> Value {
 pub struct Explanation {
     /// Dotted path.
     pub path: String,
-    /// What it is for, bounds and source included.
+    /// Its purpose, including bounds and source.
     pub meaning: String,
     /// What may be written: a kind of value and its units.
     pub form: String,
@@ -35,11 +35,11 @@ pub struct Explanation {
     pub fields: Vec<(String, String)>,
 }
 
-/// A key that is not a field, and those that look like it.
+/// An unknown key, and the fields that resemble it.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("there is no field `{key}`{}", near(.nearest))]
 pub struct UnknownKey {
-    /// What was asked for.
+    /// The requested key.
     pub key: String,
     /// Fields it may have meant.
     pub nearest: Vec<String>,
@@ -52,7 +52,7 @@ fn near(nearest: &[String]) -> String {
 /// Explains a field, given by its dotted path or, where that is unambiguous, by its name alone.
 ///
 /// # Errors
-/// [`UnknownKey`] with the fields that look like it.
+/// [`UnknownKey`] with the fields that resemble it.
 pub fn explain(key: &str) -> Result<Explanation, UnknownKey> {
     let schema = super::extensions::schema();
     let key = key.trim().trim_matches('.');
@@ -93,7 +93,7 @@ pub fn explain(key: &str) -> Result<Explanation, UnknownKey> {
     Err(UnknownKey { key: super::tree::shorten(key), nearest })
 }
 
-/// What numbers a field takes.
+/// The kind of number that a field takes.
 #[derive(Clone, Copy, Debug)]
 pub enum NumberKind {
     /// A quantity with a unit.
@@ -116,7 +116,7 @@ impl NumberKind {
     /// Reads a written value into smallest units (ns, bit/s, bytes, ppm), exactly.
     ///
     /// # Errors
-    /// What is wrong with it, in words.
+    /// A description of the problem.
     pub fn parse(self, node: &Node) -> Result<u64, String> {
         match (self, &node.value) {
             (Self::Quantity(dimension), Written::Text(text) | Written::Number(text)) => {
@@ -159,7 +159,7 @@ impl NumberKind {
     }
 }
 
-/// What numbers the field at a dotted path takes; `None` if it is no field or does not take one number.
+/// The kind of number that the field at a dotted path takes; `None` if it is not a field or not a single number.
 pub fn number_kind(path: &str) -> Option<NumberKind> {
     let schema = super::extensions::schema();
     let mut nodes = vec![&*schema];
@@ -199,24 +199,24 @@ fn kind_of<'s>(schema: &'s Value, mut node: &'s Value) -> Option<NumberKind> {
     whole.then_some(NumberKind::Whole)
 }
 
-/// The paths of all fields, sorted. Fields of choices stand beside those of their alternatives.
+/// The paths of all fields, sorted. The fields of all alternatives of a choice are siblings.
 pub fn keys() -> Vec<String> {
     let schema = super::extensions::schema();
-    let mut found = Vec::new();
-    collect(&schema, &schema, "", 0, &mut found);
-    found.cold_sort();
-    found.dedup();
-    found
+    let mut paths = Vec::new();
+    collect(&schema, &schema, "", 0, &mut paths);
+    paths.cold_sort();
+    paths.dedup();
+    paths
 }
 
-fn collect(root: &Value, node: &Value, prefix: &str, depth: u32, found: &mut Vec<String>) {
+fn collect(root: &Value, node: &Value, prefix: &str, depth: u32, paths: &mut Vec<String>) {
     if depth > 6 {
         return;
     }
     for (name, field) in fields(root, node) {
         let path = if prefix.is_empty() { name } else { format!("{prefix}.{name}") };
-        found.push(path.clone());
-        collect(root, field, &path, depth + 1, found);
+        paths.push(path.clone());
+        collect(root, field, &path, depth + 1, paths);
     }
 }
 
@@ -230,15 +230,19 @@ fn at(schema: &Value, path: &str) -> Option<Explanation> {
         node = step(schema, node, key)?;
     }
     let target = resolve(schema, node);
-    // A choice within another does not say what the outer one does.
-    let own = text(variant.filter(|_| !variants(target).is_empty()).unwrap_or(node), "description");
-    let meaning = if own.is_empty() { text(target, "description") } else { own };
+    // A nested choice does not describe the outer one.
+    let description = text(variant.filter(|_| !variants(target).is_empty()).unwrap_or(node), "description");
+    let meaning = if description.is_empty() { text(target, "description") } else { description };
     let choices = choices(schema, target);
     let mut fields: Vec<(String, String)> = fields(schema, node)
         .into_iter()
         .map(|(name, field)| {
-            let own = text(field, "description");
-            let text = if own.is_empty() { text(resolve(schema, field), "description") } else { own };
+            let description = text(field, "description");
+            let text = if description.is_empty() {
+                text(resolve(schema, field), "description")
+            } else {
+                description
+            };
             (name, format!("{}{}", first_sentence(&text), owner(schema, target, field)))
         })
         .collect();
@@ -250,9 +254,12 @@ fn at(schema: &Value, path: &str) -> Option<Explanation> {
 
 /// The choices that have a field, as a remark after its description; empty in a group.
 fn owner(root: &Value, target: &Value, field: &Value) -> String {
-    let payloads = variants(target).into_iter().filter_map(|own| own["properties"].as_object()).flatten();
+    let payloads =
+        variants(target).into_iter().filter_map(|variant| variant["properties"].as_object()).flatten();
     let owners: Vec<&str> = payloads
-        .filter(|(_, payload)| fields(root, payload).iter().any(|(_, own)| std::ptr::eq(*own, field)))
+        .filter(|(_, payload)| {
+            fields(root, payload).iter().any(|(_, candidate)| std::ptr::eq(*candidate, field))
+        })
         .map(|(name, _)| name.as_str())
         .collect();
     if owners.is_empty() { String::new() } else { format!(" (in {})", owners.join(", ")) }
@@ -306,44 +313,44 @@ fn variants(target: &Value) -> Vec<&Value> {
 /// Fields of a group, of a list's items, and of all alternatives of a choice.
 fn fields<'s>(root: &'s Value, node: &'s Value) -> Vec<(String, &'s Value)> {
     let target = resolve(root, node);
-    let mut found: Vec<(String, &Value)> = Vec::new();
+    let mut named_fields: Vec<(String, &Value)> = Vec::new();
     if let Some(properties) = target.get("properties").and_then(Value::as_object) {
-        found.extend(properties.iter().map(|(name, field)| (name.clone(), field)));
+        named_fields.extend(properties.iter().map(|(name, field)| (name.clone(), field)));
     }
     for variant in variants(target) {
         for payload in
             variant.get("properties").and_then(Value::as_object).into_iter().flat_map(|p| p.values())
         {
-            found.extend(fields(root, payload));
+            named_fields.extend(fields(root, payload));
         }
     }
     let items = target.get("items").filter(|i| !fields(root, i).is_empty());
     if let Some(items) = items {
-        found.extend(fields(root, items));
+        named_fields.extend(fields(root, items));
     }
     // Shares by class: the fields of a class described in place.
     let inline = target.get("anyOf").and_then(Value::as_array);
     for alternative in inline.into_iter().flatten() {
         if let Some(group) = resolve(root, alternative).get("properties").and_then(Value::as_object) {
-            // Names of choices stand beside fields.
+            // Names of choices are siblings of fields.
             let group = group.iter().filter(|(name, _)| !super::tree::starts_upper(name));
-            found.extend(group.map(|(name, field)| (name.clone(), field)));
+            named_fields.extend(group.map(|(name, field)| (name.clone(), field)));
         }
         if let Some(values) = alternative.get("additionalProperties").filter(|v| v.is_object()) {
             for option in resolve(root, values).get("anyOf").and_then(Value::as_array).into_iter().flatten() {
-                found.extend(fields(root, option));
+                named_fields.extend(fields(root, option));
             }
         }
     }
-    found
+    named_fields
 }
 
 fn choices(root: &Value, target: &Value) -> Vec<(String, String)> {
-    let mut found = Vec::new();
+    let mut options = Vec::new();
     for variant in variants(target) {
         let meaning = text(variant, "description");
         if let Some(name) = variant.get("const").and_then(Value::as_str) {
-            found.push((name.to_owned(), meaning));
+            options.push((name.to_owned(), meaning));
         } else if let Some((name, payload)) =
             variant.get("properties").and_then(Value::as_object).and_then(|p| p.iter().next())
         {
@@ -354,13 +361,13 @@ fn choices(root: &Value, target: &Value) -> Vec<(String, String)> {
                 let names: Vec<_> = inside.iter().map(|(field, _)| format!("{field}: ..")).collect();
                 format!("{name}({})", names.join(", "))
             };
-            found.push((shown, meaning));
+            options.push((shown, meaning));
         }
     }
     if let Some(list) = target.get("enum").and_then(Value::as_array) {
-        found.extend(list.iter().filter_map(Value::as_str).map(|name| (name.to_owned(), String::new())));
+        options.extend(list.iter().filter_map(Value::as_str).map(|name| (name.to_owned(), String::new())));
     }
-    found
+    options
 }
 
 fn form(target: &Value, choices: &[(String, String)], fields: &[(String, String)]) -> String {

@@ -15,7 +15,7 @@ use serde_json::json;
 use std::sync::{Arc, Mutex, PoisonError};
 
 impl Kind {
-    /// The kind of extension that may stand at a path.
+    /// The kind of extension that is allowed at a path.
     fn at(path: &str) -> Option<Self> {
         match path.split('.').collect::<Vec<_>>()[..] {
             ["consensus"] | ["chains", _, "consensus"] => Some(Self::Consensus),
@@ -43,7 +43,7 @@ pub(super) fn is_built_in(kind: Kind, name: &str) -> bool {
 
 /// The schema of scenarios, with the registered extensions among the choices.
 pub(super) fn schema() -> Arc<serde_json::Value> {
-    // `find` asks for it several times per run. Extensions are only ever added, so their number says whether it is current.
+    // `find` asks for it several times per run. Extensions are only ever added, so their number shows whether it is current.
     static LATEST: Mutex<Option<(usize, Arc<serde_json::Value>)>> = Mutex::new(None);
     let (registered, mut latest) =
         (registry::registered(), LATEST.lock().unwrap_or_else(PoisonError::into_inner));
@@ -91,8 +91,8 @@ fn hide(entries: &[Entry], path: &str, node: &mut Node) {
     }
     let below = |key: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
     match &mut node.value {
-        Value::Map(own) => {
-            own.iter_mut().for_each(|entry| hide(entries, &below(&entry.key), &mut entry.value))
+        Value::Map(children) => {
+            children.iter_mut().for_each(|entry| hide(entries, &below(&entry.key), &mut entry.value))
         }
         Value::List(items) => {
             items.iter_mut().enumerate().for_each(|(at, item)| hide(entries, &below(&at.to_string()), item))
@@ -131,7 +131,7 @@ pub(super) fn resolve(context: &Context<'_>, path: &str) -> Result<Option<Extens
     let Some(node) = context.tree.find(path) else { return Ok(None) };
     let Some((entry, parameters)) = named(&registry::entries(), path, node) else { return Ok(None) };
     let none = Node::new(Value::Map(Vec::new()), node.span);
-    let parameters = parameters.filter(|own| own.value != Value::Null).unwrap_or(&none);
+    let parameters = parameters.filter(|given| given.value != Value::Null).unwrap_or(&none);
     let parameters = (entry.read)(parameters, context.sources, &context.full(path))?;
     (entry.make)(&parameters, 0)
         .map_err(|problem| context.error(path, format!("{}: {problem}", entry.name)))?;
@@ -139,7 +139,7 @@ pub(super) fn resolve(context: &Context<'_>, path: &str) -> Result<Option<Extens
 }
 
 /// An extension as a scenario writes it.
-pub(super) fn written(plan: &ExtensionPlan) -> Node {
-    let parameters = super::reader::read(&plan.parameters.to_string(), 0);
-    with(&plan.name, parameters.unwrap_or_else(|_| Node::new(Value::Null, Span::default())))
+pub(super) fn written(extension: &ExtensionPlan) -> Node {
+    let parameters = super::reader::read(&extension.parameters.to_string(), 0);
+    with(&extension.name, parameters.unwrap_or_else(|_| Node::new(Value::Null, Span::default())))
 }

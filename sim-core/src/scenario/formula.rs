@@ -23,7 +23,7 @@ impl Measure {
             (in_base_units(text, dimension, marker)?, Columns::of("blocks")?);
         let help = Some(format!("an expression can use numbers with units, and {}", FACTS.join(", ")));
         let expression = Expression::parse(&plain, Type::Number, &mut columns)
-            .map_err(|own| Problem { help: help.clone(), ..own })?;
+            .map_err(|problem| Problem { help: help.clone(), ..problem })?;
         let refused = |text: String| Problem { text, suggestion: None, help: help.clone() };
         let position = |name: &str| {
             FACTS
@@ -45,17 +45,21 @@ impl Measure {
 
 /// The power of a unit in an expression, given the columns that have it; `None` if its terms differ in that.
 fn power(expression: &Expression, has_unit: &dyn Fn(usize) -> bool) -> Option<i32> {
-    let of = |operand: &Expression| power(operand, has_unit);
+    let power_of = |operand: &Expression| power(operand, has_unit);
     match expression {
         Expression::Column(column) => Some(has_unit(*column).into()),
-        Expression::Apply(Operation::Multiply, operands) => Some(of(&operands[0])? + of(&operands[1])?),
-        Expression::Apply(Operation::Divide, operands) => Some(of(&operands[0])? - of(&operands[1])?),
+        Expression::Apply(Operation::Multiply, operands) => {
+            Some(power_of(&operands[0])? + power_of(&operands[1])?)
+        }
+        Expression::Apply(Operation::Divide, operands) => {
+            Some(power_of(&operands[0])? - power_of(&operands[1])?)
+        }
         Expression::Apply(operation, operands) => {
             let terms = operands
                 .iter()
                 .skip((*operation == Operation::If).into())
-                .filter(|own| **own != Expression::Number(0.0));
-            terms.map(of).reduce(|a, b| a.filter(|_| a == b))?
+                .filter(|term| **term != Expression::Number(0.0));
+            terms.map(power_of).reduce(|a, b| a.filter(|_| a == b))?
         }
         _ => Some(0),
     }
@@ -77,11 +81,11 @@ fn in_base_units(text: &str, wanted: &Dimension, marker: &str) -> Result<[String
             && token.ends_with(char::is_alphabetic)
             && !(token.ends_with('e') && after.starts_with(['-', '+']))
         {
-            let own = wanted.parse(token);
-            marked += if own.is_ok() { marker } else { "slot" };
+            let in_wanted_unit = wanted.parse(token);
+            marked += if in_wanted_unit.is_ok() { marker } else { "slot" };
             let others = [Duration::DIMENSION, Size::DIMENSION, GasAmount::DIMENSION];
-            let value =
-                own.or_else(|error| others.iter().find_map(|other| other.parse(token).ok()).ok_or(error));
+            let value = in_wanted_unit
+                .or_else(|error| others.iter().find_map(|other| other.parse(token).ok()).ok_or(error));
             plain += &format!("{}.0", value.map_err(|error| error.to_string())?);
         } else {
             plain += token;
@@ -116,7 +120,7 @@ mod tests {
     proptest::proptest! {
         #[test]
         fn no_text_panics(text in "([-+*/(),. e_µ']|[0-9]{1,12}|s|MB|slot|min){0,12}") {
-            let value = Measure::Size.parse(&text).ok().and_then(|own| own.value(&[1; FACTS.len()]).ok());
+            let value = Measure::Size.parse(&text).ok().and_then(|formula| formula.value(&[1; FACTS.len()]).ok());
             proptest::prop_assert!(value <= Some(1_000_000_000));
         }
     }

@@ -1,19 +1,19 @@
-//! Which values of two plans differ, by path. Plans are compared as the data they are, so that whatever can change
+//! Which values of two models differ, by path. Models are compared as plain data, so that whatever can change
 //! a result is compared.
 
 use crate::kernel::encode;
 use crate::scenario::model::Model;
 use serde_json::Value;
 
-/// Numbers in a list of which single entries are told; longer lists (tables of latencies) are counted.
+/// The longest list whose entries are reported singly; longer lists (latency tables) are counted.
 const LISTED: usize = 8;
-/// Longest value that is told in full, characters.
+/// Longest value that is shown in full, characters.
 const VALUE_MAX: usize = 60;
 
 /// A value that differs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Changed {
-    /// Where in the plan, such as `network.gossip.mesh`.
+    /// Where in the model, such as `network.gossip.mesh`.
     pub path: String,
     /// In the first; `-` if it is not there.
     pub a: String,
@@ -21,21 +21,21 @@ pub struct Changed {
     pub b: String,
 }
 
-/// What differs between two plans, in the order of their fields. The name of an arm decides nothing and is left out.
+/// The differences between two models, in field order. The name of an arm has no effect and is left out.
 pub fn changed(a: &Model, b: &Model) -> Vec<Changed> {
-    let data = |plan: &Model| {
-        let mut value = encode::json_value(plan).unwrap_or_default();
+    let data = |model: &Model| {
+        let mut value = encode::json_value(model).unwrap_or_default();
         if let Some(fields) = value.as_object_mut() {
             fields.remove("name");
         }
         value
     };
-    let mut found = Vec::new();
-    walk("", &data(a), &data(b), &mut found);
-    found
+    let mut changes = Vec::new();
+    walk("", &data(a), &data(b), &mut changes);
+    changes
 }
 
-fn walk(path: &str, a: &Value, b: &Value, found: &mut Vec<Changed>) {
+fn walk(path: &str, a: &Value, b: &Value, changes: &mut Vec<Changed>) {
     if a == b {
         return;
     }
@@ -43,27 +43,34 @@ fn walk(path: &str, a: &Value, b: &Value, found: &mut Vec<Changed>) {
     match (a, b) {
         (Value::Object(x), Value::Object(y)) => {
             for (key, value) in x {
-                walk(&below(key), value, y.get(key).unwrap_or(&Value::Null), found);
+                walk(&below(key), value, y.get(key).unwrap_or(&Value::Null), changes);
             }
             for (key, value) in y.iter().filter(|(key, _)| !x.contains_key(*key)) {
-                walk(&below(key), &Value::Null, value, found);
+                walk(&below(key), &Value::Null, value, changes);
             }
         }
         (Value::Array(x), Value::Array(y)) if x.len() == y.len() && !is_table(x, y) => {
             for (n, (x, y)) in x.iter().zip(y).enumerate() {
-                walk(&below(&n.to_string()), x, y, found);
+                walk(&below(&n.to_string()), x, y, changes);
             }
         }
         (Value::Array(x), Value::Array(y)) if x.len() == y.len() => {
             let pairs = || x.iter().zip(y).filter(|(x, y)| x != y);
             let first = pairs().next();
             let side = |value: Option<&Value>| {
-                format!("{} of {} entries differ, the first: {}", pairs().count(), x.len(), told(value))
+                format!(
+                    "{} of {} entries differ, the first: {}",
+                    pairs().count(),
+                    x.len(),
+                    shown_value(value)
+                )
             };
-            let (a, b) = (side(first.map(|f| f.0)), told(first.map(|f| f.1)));
-            found.push(Changed { path: path.to_owned(), a, b });
+            let (a, b) = (side(first.map(|f| f.0)), shown_value(first.map(|f| f.1)));
+            changes.push(Changed { path: path.to_owned(), a, b });
         }
-        _ => found.push(Changed { path: path.to_owned(), a: told(Some(a)), b: told(Some(b)) }),
+        _ => {
+            changes.push(Changed { path: path.to_owned(), a: shown_value(Some(a)), b: shown_value(Some(b)) })
+        }
     }
 }
 
@@ -73,7 +80,7 @@ fn is_table(a: &[Value], b: &[Value]) -> bool {
     a.len() > LISTED && a.iter().chain(b).all(plain)
 }
 
-fn told(value: Option<&Value>) -> String {
+fn shown_value(value: Option<&Value>) -> String {
     let text = match value {
         None | Some(Value::Null) => "-".to_owned(),
         Some(Value::String(text)) => text.clone(),
@@ -92,9 +99,9 @@ mod tests {
     use serde_json::json;
 
     fn found(a: &Value, b: &Value) -> Vec<Changed> {
-        let mut found = Vec::new();
-        walk("", a, b, &mut found);
-        found
+        let mut changes = Vec::new();
+        walk("", a, b, &mut changes);
+        changes
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Interventions: timestamped changes of a running simulation, as plain data.
 //!
 //! An intervention takes effect before all other events of its instant. [`Change`] documents its effect on work in progress. A
-//! list of interventions gives the same digest whether it is in the plan or applied one by one in a live run.
+//! list of interventions gives the same digest whether it is in the model or applied one by one in a live run.
 
 use super::churn::Churn;
 use super::limits;
@@ -110,7 +110,7 @@ pub enum Change {
         /// How they behave.
         behaviour: Behaviour,
     },
-    /// Nodes fail and return at random, each on its own. It replaces their earlier churn.
+    /// Nodes fail and return at random, independently. It replaces their earlier churn.
     Churn {
         /// The affected nodes.
         of: Scope,
@@ -119,7 +119,7 @@ pub enum Change {
     },
 }
 
-/// Why a change is invalid for a plan.
+/// Why a change is invalid for a model.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ChangeError {
     /// There is no such region.
@@ -175,19 +175,19 @@ fn times(value: u64, factor_ppm: u64) -> u64 {
     u64::try_from(u128::from(value) * u128::from(factor_ppm) / 1_000_000).unwrap_or(u64::MAX)
 }
 
-/// The parameters of a plan's `Slots` chains.
-fn slots(plan: &Model) -> impl Iterator<Item = &SlotsPlan> {
-    plan.chains.iter().filter_map(|chain| chain.consensus.slots())
-}
-
-/// The plan with the deadlines that apply after the `earlier` interventions.
-pub fn in_force(plan: &Model, earlier: &[Intervention]) -> Model {
-    with_deadlines(plan.clone(), earlier)
+/// The parameters of a model's `Slots` chains.
+fn slots(model: &Model) -> impl Iterator<Item = &SlotsPlan> {
+    model.chains.iter().filter_map(|chain| chain.consensus.slots())
 }
 
 /// The model with the deadlines that apply after the `earlier` interventions.
-pub(crate) fn with_deadlines(mut plan: Model, earlier: &[Intervention]) -> Model {
-    for chain in &mut plan.chains {
+pub fn in_force(model: &Model, earlier: &[Intervention]) -> Model {
+    with_deadlines(model.clone(), earlier)
+}
+
+/// The model with the deadlines that apply after the `earlier` interventions.
+pub(crate) fn with_deadlines(mut model: Model, earlier: &[Intervention]) -> Model {
+    for chain in &mut model.chains {
         let Some(slots) = chain.consensus.slots_mut() else { continue };
         for made in earlier {
             match (&made.change, &mut slots.payload) {
@@ -197,23 +197,23 @@ pub(crate) fn with_deadlines(mut plan: Model, earlier: &[Intervention]) -> Model
             }
         }
     }
-    plan
+    model
 }
 
 impl Change {
-    /// This change for the nodes of `of`, in place of those that it has. [`Change::check`] says whether it can be limited to them.
+    /// This change for the nodes of `scope`, in place of its current ones. [`Change::check`] reports whether it can be limited to them.
     #[must_use]
-    pub fn only(self, of: Scope) -> Self {
+    pub fn only(self, scope: Scope) -> Self {
         match self {
-            Self::Bandwidth { factor_ppm, .. } => Self::Bandwidth { of, factor_ppm },
-            Self::Kill { .. } => Self::Kill { of },
-            Self::Restore { .. } => Self::Restore { of },
-            Self::Partition { .. } => Self::Partition { of },
-            Self::Behave { behaviour, .. } => Self::Behave { of, behaviour },
-            Self::Churn { churn, .. } => Self::Churn { of, churn },
-            Self::Only { change, .. } => change.only(of),
-            change if of == Scope::All => change,
-            change => Self::Only { of, change: Box::new(change) },
+            Self::Bandwidth { factor_ppm, .. } => Self::Bandwidth { of: scope, factor_ppm },
+            Self::Kill { .. } => Self::Kill { of: scope },
+            Self::Restore { .. } => Self::Restore { of: scope },
+            Self::Partition { .. } => Self::Partition { of: scope },
+            Self::Behave { behaviour, .. } => Self::Behave { of: scope, behaviour },
+            Self::Churn { churn, .. } => Self::Churn { of: scope, churn },
+            Self::Only { change, .. } => change.only(scope),
+            change if scope == Scope::All => change,
+            change => Self::Only { of: scope, change: Box::new(change) },
         }
     }
 
@@ -250,7 +250,7 @@ impl Change {
         }
     }
 
-    /// Whether it sets what the scenario has anyway, so that it can only undo other changes.
+    /// Whether it sets the scenario's original value, so that it can only undo other changes.
     pub(crate) fn restores_the_scenario(&self) -> bool {
         match *self.unscoped() {
             Self::Bandwidth { factor_ppm, .. }
@@ -269,7 +269,7 @@ impl Change {
         let undoes = |other: &Self| match (self.unscoped(), other.unscoped()) {
             (Self::Restore { .. }, Self::Kill { .. } | Self::Churn { .. })
             | (Self::Heal, Self::Partition { .. }) => true,
-            (own, other) => std::mem::discriminant(own) == std::mem::discriminant(other),
+            (change, other) => std::mem::discriminant(change) == std::mem::discriminant(other),
         };
         self.restores_the_scenario() && !earlier.any(|other| undoes(other) && !other.restores_the_scenario())
     }
@@ -279,13 +279,13 @@ impl Change {
         matches!(self, Self::VotesBy { .. } | Self::PayloadDue { .. })
     }
 
-    /// Checks that the change is valid in a run of `plan`.
+    /// Checks that the change is valid in a run of `model`.
     ///
     /// # Errors
     /// [`ChangeError`] if a region or node does not exist, a value is out of bounds, or the change takes no selector.
-    pub fn check(&self, plan: &Model) -> Result<(), ChangeError> {
-        if let Some(of) = self.scope() {
-            check_scope(of, plan)?;
+    pub fn check(&self, model: &Model) -> Result<(), ChangeError> {
+        if let Some(scope) = self.scope() {
+            check_scope(scope, model)?;
         }
         let factor = |ppm: u64| between(ppm, limits::SCALE_PPM, |v| Factor(v).to_string());
         let refuse =
@@ -293,9 +293,9 @@ impl Change {
         match *self {
             Self::Bandwidth { factor_ppm, .. } => {
                 factor(factor_ppm)?;
-                for (class, _) in &plan.nodes.hardware {
+                for (class, _) in &model.nodes.hardware {
                     for bps in [class.up_bps, class.down_bps] {
-                        let bps = times(times(bps, plan.network.bandwidth_scale_ppm), factor_ppm);
+                        let bps = times(times(bps, model.network.bandwidth_scale_ppm), factor_ppm);
                         let allowed = limits::RATE_MIN_BPS..=limits::RATE_MAX_BPS;
                         if !allowed.contains(&bps) {
                             let problem = format!(
@@ -313,11 +313,11 @@ impl Change {
             }
             Self::Latency { factor_ppm } => {
                 factor(factor_ppm)?;
-                let total = times(plan.network.latency_scale_ppm, factor_ppm);
+                let total = times(model.network.latency_scale_ppm, factor_ppm);
                 if total > limits::SCALE_PPM.1 {
-                    let own = Factor(plan.network.latency_scale_ppm);
+                    let scenario_scale = Factor(model.network.latency_scale_ppm);
                     let problem = format!(
-                        "of the scenario's {own} is {}; at most {}",
+                        "of the scenario's {scenario_scale} is {}; at most {}",
                         Factor(total),
                         Factor(limits::SCALE_PPM.1)
                     );
@@ -328,7 +328,7 @@ impl Change {
             Self::ExecutionSpeed { factor_ppm } => factor(factor_ppm),
             Self::Load { factor_ppm } => {
                 factor(factor_ppm)?;
-                for chain in &plan.chains {
+                for chain in &model.chains {
                     let Some(users) = chain.workload.users() else { continue };
                     let rate = times(users.rate_milli_tps, factor_ppm);
                     if rate > limits::TX_RATE_MAX_MILLI {
@@ -345,25 +345,25 @@ impl Change {
                 if let Pipeline::Deferred { blocks } = pipeline {
                     between(blocks.into(), (1, 16), |v| format!("{v} blocks"))?;
                 }
-                if !plan.rollups.is_empty() {
+                if !model.rollups.is_empty() {
                     return Err(ChangeError::Contradiction("rollups need blocks executed before the vote"));
                 }
-                if slots(plan).any(|own| own.payload.is_some()) {
+                if slots(model).any(|clock| clock.payload.is_some()) {
                     let why = "payloads follow their blocks here: they are executed after the vote";
                     return Err(ChangeError::Contradiction(why));
                 }
                 Ok(())
             }
-            Self::VotesBy { ns } => slots(plan)
-                .try_for_each(|own| between(ns, own.votes_by_range_ns(), |v| Duration(v).to_string())),
-            Self::PayloadDue { ns } => slots(plan)
+            Self::VotesBy { ns } => slots(model)
+                .try_for_each(|clock| between(ns, clock.votes_by_range_ns(), |v| Duration(v).to_string())),
+            Self::PayloadDue { ns } => slots(model)
                 .filter_map(SlotsPlan::payload_due_range_ns)
                 .try_for_each(|allowed| between(ns, allowed, |v| Duration(v).to_string())),
             Self::Partition { of: Scope::All } => Err(ChangeError::Contradiction(
                 "a partition needs two sides, and `All` leaves no node for the other",
             )),
-            Self::Behave { ref behaviour, of } => {
-                super::sections::interventions::contradiction(behaviour, of, plan)
+            Self::Behave { ref behaviour, of: scope } => {
+                super::sections::interventions::contradiction(behaviour, scope, model)
                     .map_or(Ok(()), |(_, why)| Err(ChangeError::Contradiction(why)))
             }
             Self::Algorithm(_)
@@ -374,7 +374,7 @@ impl Change {
             | Self::Heal => Ok(()),
             Self::Only { ref change, .. } => match change.why_for_all() {
                 Some(why) => Err(ChangeError::Contradiction(why)),
-                None => change.check(plan),
+                None => change.check(model),
             },
         }
     }
@@ -382,13 +382,13 @@ impl Change {
     /// The affected nodes, if the change has a scope.
     pub fn scope(&self) -> Option<Scope> {
         match self {
-            Self::Bandwidth { of, .. }
-            | Self::Kill { of }
-            | Self::Restore { of }
-            | Self::Partition { of }
-            | Self::Behave { of, .. }
-            | Self::Churn { of, .. }
-            | Self::Only { of, .. } => Some(*of),
+            Self::Bandwidth { of: scope, .. }
+            | Self::Kill { of: scope }
+            | Self::Restore { of: scope }
+            | Self::Partition { of: scope }
+            | Self::Behave { of: scope, .. }
+            | Self::Churn { of: scope, .. }
+            | Self::Only { of: scope, .. } => Some(*scope),
             _ => None,
         }
     }
@@ -408,34 +408,34 @@ impl Change {
         )
     }
 
-    /// The reason why the change has no effect in a run of `plan`, regardless of earlier changes; `None` if it may have one.
-    pub fn without_effect(&self, plan: &Model) -> Option<&'static str> {
-        let chains = || plan.chains.iter();
+    /// The reason why the change has no effect in a run of `model`, regardless of earlier changes; `None` if it may have one.
+    pub fn without_effect(&self, model: &Model) -> Option<&'static str> {
+        let chains = || model.chains.iter();
         let blocks = || chains().filter(|c| c.consensus.executes());
         let users = || blocks().any(|c| c.workload.has_users());
-        let rollups = || !plan.rollups.is_empty();
+        let rollups = || !model.rollups.is_empty();
         let executed = || {
             rollups()
                 || blocks().any(|c| !matches!(c.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_)))
         };
-        let region = self.scope().and_then(|of| Selector::from(of).region);
+        let region = self.scope().and_then(|scope| Selector::from(scope).region);
         match self.unscoped() {
-            _ if region.is_some_and(|region| !plan.has_machines_in(region)) => {
+            _ if region.is_some_and(|region| !model.has_machines_in(region)) => {
                 Some("no node is in this region")
             }
             // Clients have a fixed cost for every block, even an empty one.
             Self::ExecutionSpeed { .. }
-                if blocks().any(|own| plan.nodes.runs(&own.execution.profile, has_fixed_cost)) =>
+                if blocks().any(|chain| model.nodes.runs(&chain.execution.profile, has_fixed_cost)) =>
             {
                 None
             }
             Self::ExecutionSpeed { .. } | Self::Cores { .. } | Self::Algorithm(_) if !executed() => {
                 Some("nothing is executed in this scenario")
             }
-            Self::VotesBy { .. } if slots(plan).next().is_none() => {
+            Self::VotesBy { .. } if slots(model).next().is_none() => {
                 Some("this scenario has no vote deadline")
             }
-            Self::PayloadDue { .. } if slots(plan).all(|own| own.payload.is_none()) => {
+            Self::PayloadDue { .. } if slots(model).all(|clock| clock.payload.is_none()) => {
                 Some("blocks come whole in this scenario")
             }
             Self::GasLimit { .. } | Self::Pipeline(_) if blocks().next().is_none() => {
@@ -447,22 +447,22 @@ impl Change {
     }
 
     /// The change in scenario syntax.
-    pub fn to_ron(&self, plan: &Model) -> String {
-        super::sections::interventions::written_change(self, plan).to_ron()
+    pub fn to_ron(&self, model: &Model) -> String {
+        super::sections::interventions::written_change(self, model).to_ron()
     }
 }
 
-fn check_scope(of: Scope, plan: &Model) -> Result<(), ChangeError> {
-    let (regions, count) = (plan.network.latency.regions.len(), plan.nodes.count);
-    match Selector::from(of) {
+fn check_scope(scope: Scope, model: &Model) -> Result<(), ChangeError> {
+    let (regions, count) = (model.network.latency.regions.len(), model.nodes.count);
+    match Selector::from(scope) {
         Selector { region: Some(region), .. } if region >= regions => {
             Err(ChangeError::Region { region, regions })
         }
         Selector { node: Some(node), .. } if node >= count => Err(ChangeError::Node { node, count }),
-        Selector { client: Some(client), .. } if client >= plan.nodes.clients.len() => {
+        Selector { client: Some(client), .. } if client >= model.nodes.clients.len() => {
             Err(ChangeError::Contradiction("`nodes.clients` has no client with this index"))
         }
-        Selector { hardware: Some(class), .. } if class >= plan.nodes.hardware.len() => {
+        Selector { hardware: Some(class), .. } if class >= model.nodes.hardware.len() => {
             Err(ChangeError::Contradiction("`nodes.hardware` has no class with this index"))
         }
         Selector { share: Some((_, ppm)), after_ppm, .. } => {
@@ -473,13 +473,13 @@ fn check_scope(of: Scope, plan: &Model) -> Result<(), ChangeError> {
 }
 
 impl Model {
-    /// For each node, whether a scope selects it in a run of this plan. `nodes` gives every node's region, hardware class and
+    /// For each node, whether a scope selects it in a run of this model. `nodes` gives every node's region, hardware class and
     /// stake, from the run's placement or record. [`Population`] needs no run.
-    pub fn select(&self, of: Scope, nodes: impl Iterator<Item = (usize, usize, u64)>) -> Vec<bool> {
+    pub fn select(&self, scope: Scope, nodes: impl Iterator<Item = (usize, usize, u64)>) -> Vec<bool> {
         let nodes: Vec<_> = nodes.collect();
-        let needs_roles = Selector::from(of).depends_on_roles();
+        let needs_roles = Selector::from(scope).depends_on_roles();
         let population = if needs_roles { Population::of(self) } else { Population::empty(self) };
-        let mut selected = population.with_nodes(&nodes).select(of);
+        let mut selected = population.with_nodes(&nodes).select(scope);
         selected.truncate(nodes.len());
         selected
     }
@@ -495,18 +495,18 @@ impl Model {
                 (fleet.follower_machines(), options.follower.clone()),
             ]
         });
-        let is_there = |own: &u16| usize::from(*own) == region;
-        self.nodes.region_weights.iter().any(|(own, weight)| *own == region && *weight > 0)
+        let is_there = |index: &u16| usize::from(*index) == region;
+        self.nodes.region_weights.iter().any(|(index, weight)| *index == region && *weight > 0)
             || self.nodes.placed.iter().any(|placed| placed.regions.iter().any(is_there))
             || services
                 .chain(of_fleets)
-                .any(|(count, own)| own.regions.iter().take(count as usize).any(is_there))
+                .any(|(count, machines)| machines.regions.iter().take(count as usize).any(is_there))
     }
 
     /// Warnings about scopes that select no node or miss their share, and about the roles that outages hit. `nodes` are as in
     /// [`Model::select`].
     pub(crate) fn selection_warnings(&self, nodes: &[(usize, usize, u64)]) -> Vec<String> {
-        if self.interventions.iter().all(|made| made.change.scope().is_none_or(|of| of == Scope::All)) {
+        if self.interventions.iter().all(|made| made.change.scope().is_none_or(|scope| scope == Scope::All)) {
             return Vec::new();
         }
         Population::of(self).with_nodes(nodes).warnings(self)
@@ -515,18 +515,18 @@ impl Model {
 
 impl Intervention {
     /// The intervention in scenario syntax.
-    pub fn to_ron(&self, plan: &Model) -> String {
-        format!("(at: \"{}\", change: {})", Duration(self.at_ns), self.change.to_ron(plan))
+    pub fn to_ron(&self, model: &Model) -> String {
+        format!("(at: \"{}\", change: {})", Duration(self.at_ns), self.change.to_ron(model))
     }
 }
 
-/// A plan's interventions as the value of `interventions` in a scenario file, which then reproduces the run.
-pub fn to_ron(plan: &Model) -> String {
+/// A model's interventions as the value of `interventions` in a scenario file, which then reproduces the run.
+pub fn to_ron(model: &Model) -> String {
     struct Entries<'a>(&'a Model);
     impl fmt::Display for Entries<'_> {
         fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
             self.0.interventions.iter().try_for_each(|i| write!(f, "\n    {},", i.to_ron(self.0)))
         }
     }
-    if plan.interventions.is_empty() { "[]".to_owned() } else { format!("[{}\n  ]", Entries(plan)) }
+    if model.interventions.is_empty() { "[]".to_owned() } else { format!("[{}\n  ]", Entries(model)) }
 }

@@ -173,7 +173,7 @@ mod tests {
         for Shipped { name, text } in Shipped::all() {
             match Link::new(name, text).url(LOCAL_SITE) {
                 Ok(url) => {
-                    assert!(!text.contains("${") && Link::parse(&url).is_ok_and(|own| own.text == text))
+                    assert!(!text.contains("${") && Link::parse(&url).is_ok_and(|link| link.text == text))
                 }
                 Err(error) => assert!(text.contains("${"), "{name}: {error}"),
             }

@@ -12,7 +12,7 @@ const REQUIRED_SECTIONS: [&str; 5] = ["run", "nodes", "network", "chain", "execu
 /// The keys whose value divides a whole among names. A name that is left out has no share.
 const MIXES: [&str; 5] = ["regions", "hardware", "stake", "clients", "mix"];
 
-/// Fields of a group that say the same thing in different ways, so that setting one removes the others.
+/// Fields of a group that are alternative ways to specify one thing, so that setting one removes the others.
 const ALTERNATIVES: [(&str, &[&str]); 4] = [
     ("publication", &["measured", "slots", "at", "margin"]),
     ("payload", &["due", "due_at"]),
@@ -82,7 +82,7 @@ fn remove_alternatives(group: &mut Node, key: &str, field: &str) {
     for (_, fields) in ALTERNATIVES.iter().filter(|(name, fields)| *name == key && fields.contains(&field)) {
         fields.iter().for_each(|other| _ = take(group, other));
     }
-    // Under a mix without a share for it, nobody would call the application.
+    // Under a mix without a share for it, no user would call the application.
     if field == "application" && group.find("mix.application").is_none() {
         take(group, "mix");
     }
@@ -120,7 +120,7 @@ fn choice<'n>(node: &'n Node, key: &str) -> Option<(&'n str, Option<&'n Node>)> 
     starts_upper(name).then_some((name, payload.filter(|payload| payload.value != Value::Null)))
 }
 
-/// Whether a change names a choice anew, so that it starts from the preset's fields and not from those in `tree`. One without
+/// Whether a change restarts a choice, so that it starts from the preset's fields and not from those in `tree`. One without
 /// fields does, because it could otherwise never change anything.
 pub(super) fn begins_choice(tree: &Node, path: &str, change: &Node) -> bool {
     let key = path.rsplit('.').next().unwrap_or(path);
@@ -193,7 +193,7 @@ pub fn take(node: &mut Node, key: &str) -> Option<Entry> {
 pub(super) fn is_scale(node: &Node) -> bool {
     match &node.value {
         Value::Number(_) => true,
-        // "-2x" is a scale too: a refused one.
+        // "-2x" is a scale too, though an invalid one.
         Value::Text(text) => Factor::parse(text.trim().trim_start_matches('-')).is_ok(),
         _ => false,
     }

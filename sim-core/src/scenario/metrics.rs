@@ -122,7 +122,7 @@ impl Formula {
     pub fn needs_finality(&self) -> bool {
         let is_of_finality =
             |column: &Column| column.name.starts_with("final_") || column.name == "proven_ns";
-        let mut compared = self.expressions().flat_map(|(_, own)| own.compared_texts());
+        let mut compared = self.expressions().flat_map(|(_, expression)| expression.compared_texts());
         self.columns.used.iter().any(is_of_finality)
             || compared.any(|(column, text)| (self.columns.used[column].name, text) == ("milestone", "final"))
     }
@@ -168,15 +168,15 @@ impl MetricDefinition {
     /// The definition in words.
     pub fn meaning(&self) -> String {
         let Self { table, value, .. } = self;
-        let of = |statistic: &str| format!("{statistic} of `{value}` over the rows of `{table}`");
+        let phrase = |statistic: &str| format!("{statistic} of `{value}` over the rows of `{table}`");
         let mut text = match self.statistic {
             Statistic::Share => format!("share with `{value}` among the rows of `{table}`"),
-            Statistic::Mean => of("mean"),
-            Statistic::Sum => of("sum"),
-            Statistic::Rate => of("sum per second"),
-            Statistic::Percentile(share) => of(&format!("p{}", share.0 as f64 / 1e4)),
-            Statistic::Min => of("minimum"),
-            Statistic::Max => of("maximum"),
+            Statistic::Mean => phrase("mean"),
+            Statistic::Sum => phrase("sum"),
+            Statistic::Rate => phrase("sum per second"),
+            Statistic::Percentile(share) => phrase(&format!("p{}", share.0 as f64 / 1e4)),
+            Statistic::Min => phrase("minimum"),
+            Statistic::Max => phrase("maximum"),
         };
         text.extend(self.filter.iter().map(|filter| format!(" with `{filter}`")));
         text.extend(self.weight.iter().map(|weight| format!(", weighted by `{weight}`")));

@@ -14,8 +14,8 @@
 //! * [`shipped`]: built-in files, and the lookup of paths and names. [`link`]: a scenario in a URL.
 //! * [`answer`]: the main metric. [`metrics`]: those that a scenario defines. [`notes`]: a file's question and notes.
 //! * [`save`]: writes interventions back into a file. [`tokens`]: the tokeniser.
-//! * [`describe`]: a plan as prose. [`written`]: a plan in scenario syntax.
-//! * [`settings`], [`inputs`]: differences between two plans, by scenario key and by plan field.
+//! * [`describe`]: a model as prose. [`written`]: a model in scenario syntax.
+//! * [`settings`], [`inputs`]: differences between two models, by scenario key and by model field.
 //! * [`estimate`]: a run's cost. [`explain`]: help on keys.
 //! * [`warnings`]: settings without effect. `contradictions`: incompatible settings.
 //!
@@ -23,7 +23,7 @@
 //! |---|---|
 //! | `sections.rs` | lists what each section's file holds: keys, defaults, bounds, description and warnings |
 //! | `sections/beacon.rs` | the keys of mainnet's mechanisms |
-//! | `model/origin.rs` | the plan of the base from whose equilibrium an arm continues, kept inside the arm's plan so that it is self-contained |
+//! | `model/origin.rs` | the model of the base from whose equilibrium an arm continues, kept inside the arm's model so that it is self-contained |
 //! | `model/frontier.rs` | limits a chain, while it is resolved, to what its validators sustain |
 //! | `placement.rs` | the regions, hardware and roles of nodes, including the machines of rollups; followers are nodes outside the overlay |
 //! | `population.rs` | evaluates selectors before a run |
@@ -36,7 +36,7 @@
 //! | `proposals.rs` | three dissemination protocols that are built-in extensions: `MeshAnnounce`, `Preamble` and `Rlnc` |
 //!
 //! May import all lower modules. Invariants: parsing reads no file or environment variable. Resolving does, and copies the data
-//! into the plan, so a plan is self-contained; it is stored with the results. No input causes a panic.
+//! into the model, so a model is self-contained; it is stored with the results. No input causes a panic.
 
 pub mod answer;
 pub(crate) mod churn;
@@ -142,8 +142,8 @@ impl Scenario {
     /// # Errors
     /// As [`Scenario::load`]; the error may be located in an override.
     pub fn load_with(path: impl AsRef<Path>, changes: &Changes) -> Result<Self, ScenarioError> {
-        let found = shipped::find(shipped::Kind::Scenario, path.as_ref())?;
-        Self::parse(&found.text, &found.path, &Library::of(&found.path), changes)
+        let file = shipped::find(shipped::Kind::Scenario, path.as_ref())?;
+        Self::parse(&file.text, &file.path, &Library::of(&file.path), changes)
     }
 
     /// Resolves a scenario's text; `path` is shown in messages, `library` is what relative paths and
@@ -163,8 +163,8 @@ impl Scenario {
 
         let answer = answer::of(&tree, &sources)?;
         let run = |name: &str, tree: tree::Node| {
-            resolve::model(name, &tree, &sources, library).map(|(plan, warnings)| Run {
-                plan,
+            resolve::model(name, &tree, &sources, library).map(|(model, warnings)| Run {
+                model,
                 tree,
                 warnings,
             })
@@ -177,16 +177,16 @@ impl Scenario {
                 sections::metrics::check_unchanged(change, &sources)?;
                 change.apply(&mut changed, &sources)?;
             }
-            let own = run(&arm.name, changed)?;
-            of_pairs.extend(warnings::arms::of_pair(&base.plan, &own.plan, arm, &sources));
-            runs.push(own);
+            let arm_run = run(&arm.name, changed)?;
+            of_pairs.extend(warnings::arms::of_pair(&base.model, &arm_run.model, arm, &sources));
+            runs.push(arm_run);
         }
         let warnings = [warnings::arms::of_all(&base, &runs), of_pairs].concat();
-        let Run { plan: base, tree, .. } = base;
-        let mut plans: Vec<Model> = runs.into_iter().map(|run| run.plan).collect();
-        plans.iter_mut().for_each(|plan| plan.set_origin(&base));
+        let Run { model: base, tree, .. } = base;
+        let mut models: Vec<Model> = runs.into_iter().map(|run| run.model).collect();
+        models.iter_mut().for_each(|model| model.set_origin(&base));
         if let Some(Err(problem)) =
-            answer.map(|name| answer::check_applies(name, plans.iter().chain([&base])))
+            answer.map(|name| answer::check_applies(name, models.iter().chain([&base])))
         {
             return Err(ScenarioError::at(&sources, tree.nearest("answer").span, "answer", problem));
         }
@@ -198,7 +198,7 @@ impl Scenario {
             comment,
             preset,
             base,
-            arms: plans,
+            arms: models,
             warnings,
             answer,
             replications,

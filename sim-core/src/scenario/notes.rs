@@ -1,6 +1,6 @@
-//! The question and the notes of a scenario file, as its head comment has them.
+//! The question and the notes of a scenario file, from its header comment.
 
-/// What a comment says.
+/// The contents of a comment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Notes {
     /// The question, whole, without the word `Question:`; empty if none is asked.
@@ -9,9 +9,9 @@ pub struct Notes {
     pub paragraphs: Vec<String>,
 }
 
-/// A line at least this long was broken for want of room, and the next one goes on with it, characters.
-const BROKEN: usize = 60;
-/// What paragraphs begin with, before a colon.
+/// A line at least this long was wrapped, and continues on the next, characters.
+const WRAPPED_MIN: usize = 60;
+/// Labels that begin a paragraph, before a colon.
 const LABELS: [&str; 10] =
     ["Question", "Prediction", "Found", "Answer", "Method", "Command", "Run time", "Needs", "Source", "Note"];
 
@@ -23,7 +23,7 @@ impl Notes {
         for line in comment.lines().map(str::trim) {
             let is_open = |last: &String| last.starts_with("Question:") && !last.ends_with('?');
             let ends_question = before > 0 && line.ends_with('?') && paragraphs.last().is_some_and(is_open);
-            let goes_on = (before >= BROKEN || ends_question) && !line.is_empty() && !begins(line);
+            let goes_on = (before >= WRAPPED_MIN || ends_question) && !line.is_empty() && !begins(line);
             before = line.chars().count();
             match paragraphs.last_mut() {
                 Some(last) if goes_on => {
@@ -43,7 +43,7 @@ impl Notes {
     }
 }
 
-/// The line begins a paragraph or an item of a list.
+/// Whether the line begins a paragraph or a list item.
 fn begins(line: &str) -> bool {
     let labelled =
         line.split_once(':').is_some_and(|(head, _)| LABELS.iter().any(|label| head.starts_with(label)));

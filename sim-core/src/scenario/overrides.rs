@@ -49,10 +49,10 @@ impl Override {
         }
         let bare = || Node::new(Value::Text(written.to_owned()), span);
         let value = match reader::read(written, source) {
-            // A single word is a name or a choice; which one, the field knows.
+            // A single word is a name or a choice, depending on the field.
             Ok(Node { value: Value::Variant(_, None), .. }) => bare(),
             Ok(node) => node,
-            // Something with brackets or quotes is meant as RON, so its error is worth telling.
+            // Something with brackets or quotes is meant as RON, so its error is reported.
             Err(e) if written.contains(['(', '[', '{', '"']) => {
                 return Err(ScenarioError::at(sources, span, path, e.problem));
             }
@@ -61,7 +61,7 @@ impl Override {
         Ok(Self { path: path.to_owned(), span, value })
     }
 
-    /// Makes the change.
+    /// Applies the change.
     pub fn apply(&self, tree: &mut Node, sources: &Sources) -> Result<(), ScenarioError> {
         let refuse = |problem: String| ScenarioError::at(sources, self.span, self.path.clone(), problem);
         let first = self.path.split('.').next().unwrap_or("");

@@ -1,4 +1,4 @@
-//! The nodes of a plan as selectors see them, which is known before a run.
+//! The nodes of a model as selectors see them, which is known before a run.
 
 use super::model::{ChainModel, Model, NodesModel};
 use super::placement::{Machines, place};
@@ -8,7 +8,7 @@ use crate::consensus::path::Validation;
 use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::net::selection::{Candidate, ClassLabel, Roles};
 
-/// The region, hardware class, stake and roles of every node of a plan, followed by those of the rollups' followers.
+/// The region, hardware class, stake and roles of every node of a model, followed by those of the rollups' followers.
 #[derive(Clone)]
 pub struct Population {
     seed: u64,
@@ -16,30 +16,38 @@ pub struct Population {
     nodes: Vec<Candidate>,
 }
 
-/// How each node validates the blocks of a chain; empty if the chain does not say.
-pub(crate) fn validation_classes(plan: &Model, chain: &ChainModel) -> Vec<Validation> {
+/// How each node validates the blocks of a chain; empty if the chain does not specify it.
+pub(crate) fn validation_classes(model: &Model, chain: &ChainModel) -> Vec<Validation> {
     if chain.path.validation.is_empty() {
         return Vec::new();
     }
     let (population, mut classes) =
-        (Population::of(plan), vec![Validation::Execution; plan.nodes.count as usize]);
+        (Population::of(model), vec![Validation::Execution; model.nodes.count as usize]);
     let services = [Role::Builder, Role::Relay, Role::Prover]
         .map(|role| Selector { role: Some(role), ..Selector::default() });
-    for (of, by) in
-        chain.path.validation.iter().copied().chain(services.map(|own| (own.into(), Validation::Execution)))
+    for (scope, by) in chain
+        .path
+        .validation
+        .iter()
+        .copied()
+        .chain(services.map(|selector| (selector.into(), Validation::Execution)))
     {
-        classes.iter_mut().zip(population.select(of)).filter(|own| own.1).for_each(|(class, _)| *class = by);
+        classes
+            .iter_mut()
+            .zip(population.select(scope))
+            .filter(|selection| selection.1)
+            .for_each(|(class, _)| *class = by);
     }
     classes
 }
 
 impl Population {
-    /// Draws the nodes as a run of `plan` does. There are none if they cannot be placed, which such a run reports.
-    pub fn of(plan: &Model) -> Self {
-        let machines = place(plan).ok().and_then(|population| Machines::place(plan, population).ok());
+    /// Draws the nodes as a run of `model` does. There are none if they cannot be placed, which such a run reports.
+    pub fn of(model: &Model) -> Self {
+        let machines = place(model).ok().and_then(|population| Machines::place(model, population).ok());
         let nodes = machines.map_or_else(Vec::new, |machines| {
-            let stakes = machines.stakes(plan).into_iter().chain(std::iter::repeat(0));
-            let nodes = machines.placement.iter().zip(stakes).zip(machines.roles(plan));
+            let stakes = machines.stakes(model).into_iter().chain(std::iter::repeat(0));
+            let nodes = machines.placement.iter().zip(stakes).zip(machines.roles(model));
             let candidate = |((&(region, class), stake), roles): ((&(u16, u16), u64), Roles)| Candidate {
                 region: region.into(),
                 class: class.into(),
@@ -48,39 +56,39 @@ impl Population {
             };
             nodes.map(candidate).collect()
         });
-        Self { nodes, ..Self::empty(plan) }
+        Self { nodes, ..Self::empty(model) }
     }
 
     /// A population without nodes.
-    pub(super) fn empty(plan: &Model) -> Self {
-        Self { seed: plan.seed, labels: class_labels(&plan.nodes), nodes: Vec::new() }
+    pub(super) fn empty(model: &Model) -> Self {
+        Self { seed: model.seed, labels: class_labels(&model.nodes), nodes: Vec::new() }
     }
 
     /// Overwrites the region, hardware class and stake of the first nodes with those that a run has recorded.
     pub(super) fn with_nodes(mut self, recorded: &[(usize, usize, u64)]) -> Self {
         let blank = Candidate { region: 0, class: 0, stake: 0, roles: Roles::default() };
         self.nodes.resize(self.nodes.len().max(recorded.len()), blank);
-        for (node, own) in self.nodes.iter_mut().zip(recorded) {
-            (node.region, node.class, node.stake) = *own;
+        for (node, record) in self.nodes.iter_mut().zip(recorded) {
+            (node.region, node.class, node.stake) = *record;
         }
         self
     }
 
     /// By node: whether a scope selects it.
-    pub fn select(&self, of: Scope) -> Vec<bool> {
-        Selector::from(of).select(self.seed, &self.labels, &self.nodes)
+    pub fn select(&self, scope: Scope) -> Vec<bool> {
+        Selector::from(scope).select(self.seed, &self.labels, &self.nodes)
     }
 
     /// Whether a scope selects a node. Only a share needs a pass over all nodes.
-    pub fn contains(&self, of: Scope, node: u32) -> bool {
-        let selector = Selector::from(of);
-        self.nodes.get(node as usize).is_some_and(|own| selector.matches(&self.labels, node, own))
-            && (selector.share.is_none() || self.select(of)[node as usize])
+    pub fn contains(&self, scope: Scope, node: u32) -> bool {
+        let selector = Selector::from(scope);
+        self.nodes.get(node as usize).is_some_and(|candidate| selector.matches(&self.labels, node, candidate))
+            && (selector.share.is_none() || self.select(scope)[node as usize])
     }
 
     /// The region and the hardware class of a node.
     pub(crate) fn site(&self, node: u32) -> Option<(usize, usize)> {
-        self.nodes.get(node as usize).map(|own| (own.region, own.class))
+        self.nodes.get(node as usize).map(|candidate| (candidate.region, candidate.class))
     }
 
     /// How many of the `selected` nodes have a role, and how many nodes have it.
@@ -93,30 +101,30 @@ impl Population {
     pub(crate) fn share(&self, selected: &[bool], whole: Selector) -> f64 {
         let weights = whole.weights(&self.labels, &self.nodes).into_iter().map(|weight| weight as f64);
         let held =
-            weights.clone().zip(selected).fold(0.0, |sum, (own, is)| if *is { sum + own } else { sum });
+            weights.clone().zip(selected).fold(0.0, |sum, (weight, is)| if *is { sum + weight } else { sum });
         held / weights.sum::<f64>().max(1.0)
     }
 
     /// Why a change finds nothing to act on among the nodes that it selects.
-    pub(super) fn miss(&self, change: &Change, plan: &Model) -> Option<String> {
-        let of = change.scope().filter(|of| *of != Scope::All)?;
-        let selected = self.select(of);
+    pub(super) fn miss(&self, change: &Change, model: &Model) -> Option<String> {
+        let scope = change.scope().filter(|scope| *scope != Scope::All)?;
+        let selected = self.select(scope);
         let lacking = match change.unscoped() {
             Change::Partition { .. } if !selected.contains(&false) => {
                 "fewer than all nodes, so nothing is cut off"
             }
             Change::Partition { .. } if !selected.contains(&true) => "node, so nothing is cut off",
-            _ if matches!(Selector::from(of).share, Some((_, 0))) => return None,
+            _ if matches!(Selector::from(scope).share, Some((_, 0))) => return None,
             _ if !selected.contains(&true) => "node",
             Change::Load { .. } if self.with_role(Role::Rpc, &selected).0 == 0 => "RPC node, and so no users",
             _ => return None,
         };
-        Some(format!("{} selects no {lacking}", written_scope(of, plan).to_ron()))
+        Some(format!("{} selects no {lacking}", written_scope(scope, model).to_ron()))
     }
 
     /// A warning if a scope misses its share by more than a percentage point.
-    pub(super) fn inexact(&self, of: Scope, plan: &Model) -> Option<String> {
-        let (selector, selected) = (Selector::from(of), self.select(of));
+    pub(super) fn inexact(&self, scope: Scope, model: &Model) -> Option<String> {
+        let (selector, selected) = (Selector::from(scope), self.select(scope));
         let (measure, wanted_ppm) = selector.share?;
         let percent = 100.0 * self.share(&selected, selector);
         let whole = if measure == ShareOf::Nodes { "nodes" } else { "stake" };
@@ -127,38 +135,38 @@ impl Population {
                 if percent < wanted && most() == selected { "spares services" } else { "takes whole nodes" };
             format!(
                 "{} selects {percent:.1} % of the {whole}, because it {why}",
-                written_scope(of, plan).to_ron()
+                written_scope(scope, model).to_ron()
             )
         })
     }
 
     /// A warning about the roles that an outage hits without naming them.
-    fn roles_hit(&self, of: Scope, plan: &Model) -> Option<String> {
-        let selected = self.select(of);
-        let unnamed = Role::ALL.iter().filter(|role| Selector::from(of).role != Some(**role));
+    fn roles_hit(&self, scope: Scope, model: &Model) -> Option<String> {
+        let selected = self.select(scope);
+        let unnamed = Role::ALL.iter().filter(|role| Selector::from(scope).role != Some(**role));
         let hit: Vec<_> = unnamed
             .map(|role| (*role, self.with_role(*role, &selected)))
             .filter(|(_, (hit, _))| *hit > 0)
             .collect();
         // The RPC nodes of a chain's users have a warning of their own.
-        let mut beacons = plan.chains.iter().filter_map(|chain| chain.beacon.as_ref());
-        let is_told = plan.rollups.is_empty() && beacons.all(|own| own.blob_pool.is_none());
-        if hit.iter().all(|(role, _)| *role == Role::Rpc && is_told) {
+        let mut beacons = model.chains.iter().filter_map(|chain| chain.beacon.as_ref());
+        let has_rpc_warning = model.rollups.is_empty() && beacons.all(|beacon| beacon.blob_pool.is_none());
+        if hit.iter().all(|(role, _)| *role == Role::Rpc && has_rpc_warning) {
             return None;
         }
         let counts: Vec<_> =
             hit.iter().map(|(role, (hit, all))| format!("{hit} of {all} {}", role.plural())).collect();
-        Some(format!("the outage of {} includes {}", written_scope(of, plan).to_ron(), counts.join(", ")))
+        Some(format!("the outage of {} includes {}", written_scope(scope, model).to_ron(), counts.join(", ")))
     }
 
-    /// What a run says about its selectors. Its seed and its live changes may not be those of its scenario.
-    pub(super) fn warnings(&self, plan: &Model) -> Vec<String> {
+    /// A run's warnings about its selectors. Its seed and its live changes may differ from its scenario's.
+    pub(super) fn warnings(&self, model: &Model) -> Vec<String> {
         let mut warnings = SortedSet::new();
-        for change in plan.interventions.iter().map(|made| &made.change) {
-            let Some(of) = change.scope().filter(|of| *of != Scope::All) else { continue };
-            warnings.extend(self.miss(change, plan).or_else(|| self.inexact(of, plan)));
+        for change in model.interventions.iter().map(|made| &made.change) {
+            let Some(scope) = change.scope().filter(|scope| *scope != Scope::All) else { continue };
+            warnings.extend(self.miss(change, model).or_else(|| self.inexact(scope, model)));
             if matches!(change, Change::Kill { .. } | Change::Churn { .. }) {
-                warnings.extend(self.roles_hit(of, plan));
+                warnings.extend(self.roles_hit(scope, model));
             }
         }
         warnings.into_iter().collect()

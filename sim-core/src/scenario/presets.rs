@@ -47,11 +47,12 @@ pub fn named(name: &str) -> Option<Preset> {
 }
 
 impl Preset {
-    /// The scenario that runs it as it is. Its own text is none: that would be laid over the default preset.
+    /// The scenario that runs it unchanged. Its own text would not, because that would be laid over the default preset.
     pub fn scenario(&self) -> Shipped {
         static TEXTS: LazyLock<Vec<String>> =
-            LazyLock::new(|| all().map(|own| own.scenario_text()).collect());
-        let text = all().zip(TEXTS.iter()).find(|(own, _)| own == self).map_or(self.text, |(_, text)| text);
+            LazyLock::new(|| all().map(|preset| preset.scenario_text()).collect());
+        let text =
+            all().zip(TEXTS.iter()).find(|(preset, _)| preset == self).map_or(self.text, |(_, text)| text);
         Shipped { name: self.name, text }
     }
 
@@ -64,7 +65,7 @@ impl Preset {
         )
     }
 
-    /// What it is, from the comment at its head.
+    /// Its description, from its header comment.
     pub fn description(&self) -> String {
         super::reader::head_comment(self.text).join(" ")
     }

@@ -9,9 +9,9 @@ pub(super) use rlnc::Rlnc;
 
 /// If an extension is network coding: the chunks that a node needs of a message, and those that it sends.
 pub(super) fn coded_chunks(extension: &crate::kernel::ExtensionPlan) -> Option<[u32; 2]> {
-    let own =
+    let rlnc =
         (extension.name == "Rlnc").then(|| serde_json::from_value::<Rlnc>(extension.parameters.clone()).ok());
-    let [chunks, peers, per_peer] = own??.counts();
+    let [chunks, peers, per_peer] = rlnc??.counts();
     Some([chunks, peers * per_peer])
 }
 

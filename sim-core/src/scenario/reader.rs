@@ -7,7 +7,7 @@
 use super::presets::STARTER;
 use super::tree::{Entry, Node, Span, Value};
 
-/// Why a text is not a tree: where and what.
+/// A syntax error and its location.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReadError {
     /// Where reading stopped.
@@ -19,7 +19,7 @@ pub struct ReadError {
 /// Deepest nesting; a scenario needs 6, and a bound keeps hostile files from exhausting the stack.
 const MAX_DEPTH: u32 = 64;
 
-/// Longest text read, bytes; the largest honest scenario is a few kilobytes.
+/// Longest text read, bytes; the largest real scenario is a few kilobytes.
 pub const MAX_BYTES: usize = 4 << 20;
 
 /// Reads a whole text as one value.
@@ -76,8 +76,8 @@ fn whole(reader: &mut Reader<'_>) -> Read<Node> {
 /// are not the author's and left out.
 pub fn head_comment(text: &str) -> Vec<String> {
     let explained: Vec<String> = comment_lines(STARTER).chain(FORMER_STARTER).map(named_alike).collect();
-    let own = |line: &&str| line.is_empty() || !explained.contains(&named_alike(line));
-    let mut lines: Vec<String> = comment_lines(text).filter(own).map(str::to_owned).collect();
+    let is_by_author = |line: &&str| line.is_empty() || !explained.contains(&named_alike(line));
+    let mut lines: Vec<String> = comment_lines(text).filter(is_by_author).map(str::to_owned).collect();
     let written = |line: &String| !line.is_empty();
     lines.truncate(lines.iter().rposition(written).map_or(0, |last| last + 1));
     lines.drain(..lines.iter().position(written).unwrap_or(0));
@@ -93,7 +93,7 @@ fn comment_lines(text: &str) -> impl Iterator<Item = &str> {
         .map(str::trim)
 }
 
-/// The program has two names.
+/// Normalises the program's two names.
 fn named_alike(line: &str) -> String {
     line.replace("headless", "lightcone")
 }

@@ -1,7 +1,7 @@
 //! The extensions that this process has registered.
 //!
-//! The registry is global, so that the command line, the GUI and every function that reads a scenario or runs a plan can
-//! use it without a further argument. It only grows, and a plan names an entry with its version.
+//! The registry is global, so that the command line, the GUI and every function that reads a scenario or runs a model can
+//! use it without a further argument. It only grows, and a model names an entry with its version.
 
 use super::de::from_node;
 use super::error::ScenarioError;
@@ -54,9 +54,10 @@ static PROPOSALS: LazyLock<[Entry; 3]> = LazyLock::new(|| {
 
 /// All extensions: the proposals whose names a program has not taken, then its own in the order of their registration.
 pub(super) fn entries() -> Vec<Entry> {
-    let own = ENTRIES.read().unwrap_or_else(PoisonError::into_inner);
-    let is_free = |entry: &&Entry| own.iter().all(|own| (own.kind, own.name) != (entry.kind, entry.name));
-    PROPOSALS.iter().filter(is_free).chain(own.iter()).cloned().collect()
+    let registered = ENTRIES.read().unwrap_or_else(PoisonError::into_inner);
+    let is_free =
+        |entry: &&Entry| registered.iter().all(|other| (other.kind, other.name) != (entry.kind, entry.name));
+    PROPOSALS.iter().filter(is_free).chain(registered.iter()).cloned().collect()
 }
 
 /// The number of extensions that the program has registered.
@@ -170,28 +171,30 @@ pub fn register_workload<P: Parameters, W: Workload>(
     }))
 }
 
-fn instance<T: 'static>(kind: Kind, plan: &ExtensionPlan, nodes: u32) -> Result<T, String> {
-    let entry = entries().into_iter().find(|entry| entry.kind == kind && entry.name == plan.name);
+fn instance<T: 'static>(kind: Kind, extension: &ExtensionPlan, nodes: u32) -> Result<T, String> {
+    let entry = entries().into_iter().find(|entry| entry.kind == kind && entry.name == extension.name);
     match entry {
-        None => {
-            Err(format!("this program does not have {plan}; run the plan with the program that registers it"))
+        None => Err(format!(
+            "this program does not have {extension}; run the plan with the program that registers it"
+        )),
+        Some(entry) if entry.version != extension.version => {
+            Err(format!("the plan needs {extension}, and this program has version {}", entry.version))
         }
-        Some(entry) if entry.version != plan.version => {
-            Err(format!("the plan needs {plan}, and this program has version {}", entry.version))
+        Some(entry) => {
+            Ok(*(entry.make)(&extension.parameters, nodes)?.downcast().expect("the type of its kind"))
         }
-        Some(entry) => Ok(*(entry.make)(&plan.parameters, nodes)?.downcast().expect("the type of its kind")),
     }
 }
 
 /// A consensus protocol at this many nodes, and its timeout in ns.
-pub(crate) fn consensus(plan: &ExtensionPlan, nodes: u32) -> Result<(ExternalConsensus, u64), String> {
-    instance(Kind::Consensus, plan, nodes)
+pub(crate) fn consensus(extension: &ExtensionPlan, nodes: u32) -> Result<(ExternalConsensus, u64), String> {
+    instance(Kind::Consensus, extension, nodes)
 }
 
-pub(crate) fn dissemination(plan: &ExtensionPlan, nodes: u32) -> Result<ExternalGossip, String> {
-    instance(Kind::Dissemination, plan, nodes)
+pub(crate) fn dissemination(extension: &ExtensionPlan, nodes: u32) -> Result<ExternalGossip, String> {
+    instance(Kind::Dissemination, extension, nodes)
 }
 
-pub(crate) fn workload(plan: &ExtensionPlan) -> Result<Arc<dyn Workload>, String> {
-    instance(Kind::Workload, plan, 0)
+pub(crate) fn workload(extension: &ExtensionPlan) -> Result<Arc<dyn Workload>, String> {
+    instance(Kind::Workload, extension, 0)
 }

@@ -100,8 +100,8 @@ pub(super) fn audited(
             ..context
         })
         .collect();
-    for own in &further {
-        chains.push(further_chain(own, &mut around)?);
+    for chain_context in &further {
+        chains.push(further_chain(chain_context, &mut around)?);
     }
     let mut names = BTreeSet::new();
     for (index, chain) in chains.iter().enumerate() {
@@ -119,7 +119,7 @@ pub(super) fn audited(
         &mut chains,
     )?;
     let interventions = Vec::new();
-    let mut plan = Model {
+    let mut model = Model {
         name: name.to_owned(),
         seed,
         run,
@@ -133,38 +133,44 @@ pub(super) fn audited(
         origin: None,
         host: Default::default(),
     };
-    economy.iter().try_for_each(|economy| economy::resolve(&context, economy, fleets, &mut plan))?;
-    blobs::check(&context, &plan.chains, &plan.nodes, &plan.network)?;
-    execution::check(&context, &plan.run, &plan.chains)?;
-    if let Some(own) = &spec.host {
-        plan.host = host::resolve(&context, own, &plan)?;
+    economy.iter().try_for_each(|economy| economy::resolve(&context, economy, fleets, &mut model))?;
+    blobs::check(&context, &model.chains, &model.nodes, &model.network)?;
+    execution::check(&context, &model.run, &model.chains)?;
+    if let Some(host_spec) = &spec.host {
+        model.host = host::resolve(&context, host_spec, &model)?;
     }
-    plan.interventions = interventions::resolve(&context, spec.interventions.as_deref(), &plan)?;
-    for (index, own) in std::iter::once(&first).chain(&further).enumerate() {
-        let spec =
-            if index == 0 { main.clone() } else { extensions::spec(own.tree, own.sources, &own.prefix)? };
-        plan.chains[index].path = super::sections::sidecars::resolve(own, &spec, &plan, &plan.chains[index])?;
-        super::sections::beacon::complete(own, &spec.chain, &mut plan, index)?;
+    model.interventions = interventions::resolve(&context, spec.interventions.as_deref(), &model)?;
+    for (index, chain_context) in std::iter::once(&first).chain(&further).enumerate() {
+        let spec = if index == 0 {
+            main.clone()
+        } else {
+            extensions::spec(chain_context.tree, chain_context.sources, &chain_context.prefix)?
+        };
+        model.chains[index].path =
+            super::sections::sidecars::resolve(chain_context, &spec, &model, &model.chains[index])?;
+        super::sections::beacon::complete(chain_context, &spec.chain, &mut model, index)?;
         super::sections::validation::resolve(
-            own,
+            chain_context,
             spec.chain.validation.as_deref().unwrap_or_default(),
-            &mut plan,
+            &mut model,
             index,
         )?;
     }
-    gossip::check(&context, &plan)?;
-    building::check(&context, &plan)?;
-    for (index, (own, chain)) in std::iter::once(&first).chain(&further).zip(&plan.chains).enumerate() {
-        let fleets: &[_] = if index == 0 { &plan.rollups } else { &[] };
-        chain::warnings(own, Subject { plan: &plan, chain, fleets });
+    gossip::check(&context, &model)?;
+    building::check(&context, &model)?;
+    for (index, (chain_context, chain)) in
+        std::iter::once(&first).chain(&further).zip(&model.chains).enumerate()
+    {
+        let fleets: &[_] = if index == 0 { &model.rollups } else { &[] };
+        chain::warnings(chain_context, Subject { plan: &model, chain, fleets });
     }
-    let of_further: Vec<_> = further.iter().map(|own| own.warnings.take()).collect();
+    let of_further: Vec<_> = further.iter().map(|chain_context| chain_context.warnings.take()).collect();
     let further_trees: Vec<_> = further.iter().map(|chain| chain.tree).collect();
     let of_chains = super::warnings::chains::of_all(tree, &of_first.take(), &further_trees, &of_further);
     warnings.borrow_mut().extend(of_chains);
-    metrics::warnings(&context, &plan);
-    super::warnings::look_over(&context, &plan);
-    Ok((plan, warnings.take()))
+    metrics::warnings(&context, &model);
+    super::warnings::look_over(&context, &model);
+    Ok((model, warnings.take()))
 }
 
 /// The keys of a further chain: the top-level values with the entry's own laid over them.
@@ -216,7 +222,7 @@ impl Spec {
     }
 }
 
-/// What every step of resolving needs: the tree for places, the library for names, a bin for warnings.
+/// What every step of resolving needs: the tree for locations, the library for names, and a list of warnings.
 pub(super) struct Context<'a> {
     pub tree: &'a Node,
     pub sources: &'a Sources,
@@ -243,12 +249,12 @@ impl Context<'_> {
         error
     }
 
-    /// Something of the library that could not be had.
-    pub fn missing(&self, path: &str, found: &str, missing: Missing) -> ScenarioError {
+    /// An error about something that the library could not load.
+    pub fn missing(&self, path: &str, written: &str, missing: Missing) -> ScenarioError {
         let mut error = self.error(path, missing.problem);
         if !missing.allowed.is_empty() {
             // `FILE#NAME`: the names are those in the file.
-            error = error.allowed(found.rsplit('#').next().unwrap_or(found), missing.allowed);
+            error = error.allowed(written.rsplit('#').next().unwrap_or(written), missing.allowed);
         }
         match missing.help {
             Some(help) => error.help(help),
@@ -262,7 +268,7 @@ impl Context<'_> {
         self.warnings.borrow_mut().push(Warning { place, path: self.full(path), message: message.into() });
     }
 
-    /// Whether somebody wrote this value for this scenario, rather than a preset.
+    /// Whether this value comes from the scenario, rather than a preset.
     pub fn written(&self, path: &str) -> bool {
         self.tree
             .find(path)
@@ -279,7 +285,7 @@ impl Context<'_> {
         de::from_node(self.sources.in_preset(path)?, self.sources, path).ok()
     }
 
-    /// A value that the preset gives and nobody may unset.
+    /// A required value, which the preset provides.
     pub fn given<T>(&self, path: &str, value: Option<T>) -> Result<T, ScenarioError> {
         value.ok_or_else(|| self.error(path, "a value is needed here"))
     }

@@ -5,41 +5,41 @@ use super::tokens::{is_blank, token};
 use crate::scenario::model::Model;
 use std::ops::Range;
 
-/// The text of a scenario file with `plan`'s interventions in place of its own. A run of the result repeats
-/// the live run that `plan` was taken from. Entries that say the same stay as they are written, comments
+/// The text of a scenario file with `model`'s interventions in place of its own. A run of the result repeats
+/// the live run that `model` was taken from. Unchanged entries stay as they are written, comments
 /// included. `None` if the text is not a scenario in RON, `(...)`.
-pub fn with_interventions(text: &str, plan: &Model) -> Option<String> {
+pub fn with_interventions(text: &str, model: &Model) -> Option<String> {
     let layout = Layout::of(text)?;
     let (range, new) = match layout.value {
         Some(range) => {
-            let list = list_like(&text[range.clone()], plan);
+            let list = list_like(&text[range.clone()], model);
             (range, list)
         }
         None => {
             let comma = if layout.needs_comma { "," } else { "" };
-            let list = intervention::to_ron(plan);
-            // Before whatever comment stands between the last field and the end.
+            let list = intervention::to_ron(model);
+            // Insert before any comment between the last field and the end.
             (layout.fields_end..layout.fields_end, format!("{comma}\n  interventions: {list},"))
         }
     };
     Some(format!("{}{new}{}", &text[..range.start], &text[range.end..]))
 }
 
-/// Where the value of `interventions` stands in a scenario's text, as byte offsets; `None` if there is none, or
+/// The byte range of the value of `interventions` in a scenario's text; `None` if there is none, or
 /// if the text is not a scenario in RON.
 pub fn interventions_at(text: &str) -> Option<Range<usize>> {
     Layout::of(text)?.value
 }
 
-/// `plan`'s interventions as a list; those that `written` has are copied from it.
-fn list_like(written: &str, plan: &Model) -> String {
+/// `model`'s interventions as a list; those that `written` has are copied from it.
+fn list_like(written: &str, model: &Model) -> String {
     let (mut old, rest) = entries(written);
-    if old.is_empty() || plan.interventions.is_empty() {
-        return intervention::to_ron(plan);
+    if old.is_empty() || model.interventions.is_empty() {
+        return intervention::to_ron(model);
     }
     let mut list = "[".to_owned();
-    for made in &plan.interventions {
-        let new = made.to_ron(plan);
+    for made in &model.interventions {
+        let new = made.to_ron(model);
         let essence = essence(&new);
         let kept = old.iter().position(|e| e.essence == essence).map(|at| old.remove(at));
         let (text, remark) = kept.map_or((new, String::new()), |e| (e.text, e.remark));
@@ -64,9 +64,9 @@ struct Entry {
 
 /// The entries of a list `[...]`, and the comments after the last.
 fn entries(list: &str) -> (Vec<Entry>, String) {
-    let (mut found, mut depth, mut at) = (Vec::<Entry>::new(), 0_usize, 0);
-    // Where the entry begins, and where what it says ends.
-    let (mut from, mut said) = (1, 1);
+    let (mut parsed, mut depth, mut at) = (Vec::<Entry>::new(), 0_usize, 0);
+    // Where the entry begins, and where its last token ends.
+    let (mut from, mut tokens_end) = (1, 1);
     while at < list.len() {
         let end = at + token(&list[at..]);
         let piece = &list[at..end];
@@ -77,30 +77,30 @@ fn entries(list: &str) -> (Vec<Entry>, String) {
         }
         let closes = depth == 0 && piece == "]";
         if closes || depth == 1 && piece == "," {
-            let essence = essence(&list[from..said.max(from)]);
+            let essence = essence(&list[from..tokens_end.max(from)]);
             if essence.is_empty() {
-                return (found, list[from..at].trim().to_owned());
+                return (parsed, list[from..at].trim().to_owned());
             }
-            let text = list[from..said].trim().to_owned();
-            found.push(Entry { text, remark: list[said..at].trim().to_owned(), essence });
-            (from, said) = (end, end);
+            let text = list[from..tokens_end].trim().to_owned();
+            parsed.push(Entry { text, remark: list[tokens_end..at].trim().to_owned(), essence });
+            (from, tokens_end) = (end, end);
         } else if piece.starts_with("//")
-            && let Some(before) = found.last_mut()
+            && let Some(before) = parsed.last_mut()
             && before.remark.is_empty()
             && list[from..at].chars().all(|c| c == ' ' || c == '\t')
         {
-            // After the comma, on the same line: it speaks of the entry before.
+            // A comment after the comma, on the same line, belongs to the previous entry.
             before.remark = piece.trim_end().to_owned();
-            (from, said) = (end, end);
+            (from, tokens_end) = (end, end);
         } else if !is_blank(piece) && depth > 0 && at > 0 {
-            said = end;
+            tokens_end = end;
         }
         at = end;
     }
-    (found, String::new())
+    (parsed, String::new())
 }
 
-/// What a text says: its tokens without blanks and comments.
+/// A text's tokens without blanks and comments.
 fn essence(text: &str) -> String {
     let (mut essence, mut at) = (String::new(), 0);
     while at < text.len() {

@@ -1,7 +1,7 @@
-//! Which values of two plans differ, by their keys in scenario files and as one writes them there.
+//! Which values of two models differ, by their keys and in the syntax of scenario files.
 //!
 //! Whatever can change a result is compared: the values of [`written`], then what a file only names (tables of latencies,
-//! costs of execution, connections), then the plans themselves.
+//! costs of execution, connections), then the models themselves.
 
 use super::inputs::{Changed, changed};
 use super::plan::{CostProfile, TopologyPlan};
@@ -13,58 +13,58 @@ use crate::kernel::encode;
 use crate::scenario::model::Model;
 use serde_json::Value as Json;
 
-/// Numbers in a list that is told in full; longer ones are counted.
+/// The longest list that is shown in full; longer ones are counted.
 const LISTED: usize = 8;
-/// Longest value that is told in full, characters.
+/// Longest value that is shown in full, characters.
 const VALUE_MAX: usize = 100;
-/// What stands for a value that is not there.
+/// The placeholder for an absent value.
 const ABSENT: &str = "not given";
 
-/// What differs between two plans: keys that `--set` takes, in the format's order, with the values as one writes them
-/// there (`not given` for one that is not there). The name of an arm decides nothing and is left out.
+/// The differences between two models: keys that `--set` takes, in the format's order, with the values in its
+/// syntax (`not given` for an absent one). The name of an arm has no effect and is left out.
 pub fn different_settings(a: &Model, b: &Model) -> Vec<Changed> {
-    let mut found = Vec::new();
-    walk("", Some(&written(a)), Some(&written(b)), &mut found);
-    inherited(&mut found);
-    fleet_executions(a, b, &mut found);
-    tables(a, b, &mut found);
-    if found.is_empty() {
+    let mut changes = Vec::new();
+    walk("", Some(&written(a)), Some(&written(b)), &mut changes);
+    inherited(&mut changes);
+    fleet_executions(a, b, &mut changes);
+    tables(a, b, &mut changes);
+    if changes.is_empty() {
         // Without appeals, an origin changes nothing that happens.
-        let [a, b] = [a, b].map(|plan| {
-            let mut plan = plan.clone();
-            plan.origin = plan.origin.take().filter(|_| plan.has_appeal());
-            plan
+        let [a, b] = [a, b].map(|model| {
+            let mut model = model.clone();
+            model.origin = model.origin.take().filter(|_| model.has_appeal());
+            model
         });
         // No scenario file makes a pair that differs now; a program or an arm may.
         if a != (Model { name: a.name.clone(), ..b.clone() }) {
-            found = changed(&a, &b);
+            changes = changed(&a, &b);
         }
     }
-    found
+    changes
 }
 
-/// A fleet's `execution` is written only where it differs from the L1's, but a change is told by its values.
-fn fleet_executions(a: &Model, b: &Model, found: &mut Vec<Changed>) {
+/// A fleet's `execution` is written only where it differs from the L1's, but a change is reported by its values.
+fn fleet_executions(a: &Model, b: &Model, changes: &mut Vec<Changed>) {
     for (index, (a, b)) in a.rollups.iter().zip(&b.rollups).enumerate() {
         let path = format!("rollups.{index}.execution");
-        if found.extract_if(.., |change| change.path.starts_with(&path)).count() > 0 {
+        if changes.extract_if(.., |change| change.path.starts_with(&path)).count() > 0 {
             let [a, b] =
                 [a, b].map(|fleet| crate::scenario::sections::rollups::written_execution(fleet, None));
-            walk(&path, a.as_ref(), b.as_ref(), found);
+            walk(&path, a.as_ref(), b.as_ref(), changes);
         }
     }
 }
 
-/// Further chains start from the values of the first: a change there is told once.
-fn inherited(found: &mut Vec<Changed>) {
-    let first: Vec<Changed> = found.iter().filter(|c| !c.path.starts_with("chains.")).cloned().collect();
-    found.retain(|c| {
-        let own = c.path.strip_prefix("chains.").and_then(|rest| rest.split_once('.'));
-        own.is_none_or(|(_, key)| !first.iter().any(|f| f.path == key && f.a == c.a && f.b == c.b))
+/// Further chains start from the values of the first: a change there is reported once.
+fn inherited(changes: &mut Vec<Changed>) {
+    let first: Vec<Changed> = changes.iter().filter(|c| !c.path.starts_with("chains.")).cloned().collect();
+    changes.retain(|c| {
+        let in_chain = c.path.strip_prefix("chains.").and_then(|rest| rest.split_once('.'));
+        in_chain.is_none_or(|(_, key)| !first.iter().any(|f| f.path == key && f.a == c.a && f.b == c.b))
     });
 }
 
-fn walk(path: &str, a: Option<&Node>, b: Option<&Node>, found: &mut Vec<Changed>) {
+fn walk(path: &str, a: Option<&Node>, b: Option<&Node>, changes: &mut Vec<Changed>) {
     let is_unset =
         |node: Option<&Node>| node.is_none_or(|node| node.value == Value::Variant("None".to_owned(), None));
     if a == b || is_unset(a) && is_unset(b) {
@@ -75,21 +75,21 @@ fn walk(path: &str, a: Option<&Node>, b: Option<&Node>, found: &mut Vec<Changed>
         (Some(Value::Map(x)), Some(Value::Map(y))) => {
             for entry in x {
                 let other = y.iter().find(|other| other.key == entry.key);
-                walk(&below(&entry.key), Some(&entry.value), other.map(|other| &other.value), found);
+                walk(&below(&entry.key), Some(&entry.value), other.map(|other| &other.value), changes);
             }
             for entry in y.iter().filter(|entry| x.iter().all(|other| other.key != entry.key)) {
-                walk(&below(&entry.key), None, Some(&entry.value), found);
+                walk(&below(&entry.key), None, Some(&entry.value), changes);
             }
         }
         // Paths step through the names of choices.
         (Some(Value::Variant(x, Some(a))), Some(Value::Variant(y, Some(b))))
             if x == y && has_fields(a, b) =>
         {
-            walk(path, Some(a), Some(b), found);
+            walk(path, Some(a), Some(b), changes);
         }
         (Some(Value::List(x)), Some(Value::List(y))) if x.iter().chain(y).all(is_group) => {
             for n in 0..x.len().max(y.len()) {
-                walk(&below(&n.to_string()), x.get(n), y.get(n), found);
+                walk(&below(&n.to_string()), x.get(n), y.get(n), changes);
             }
         }
         (Some(Value::List(x)), Some(Value::List(y))) if x.len() == y.len() && x.len() > LISTED => {
@@ -99,11 +99,11 @@ fn walk(path: &str, a: Option<&Node>, b: Option<&Node>, found: &mut Vec<Changed>
                 "{} of {} entries differ, the first: {}",
                 pairs().count(),
                 x.len(),
-                told(first.map(|pair| pair.0))
+                shown_value(first.map(|pair| pair.0))
             );
-            found.push(Changed { path: path.to_owned(), a, b: told(first.map(|pair| pair.1)) });
+            changes.push(Changed { path: path.to_owned(), a, b: shown_value(first.map(|pair| pair.1)) });
         }
-        _ => found.push(Changed { path: path.to_owned(), a: told(a), b: told(b) }),
+        _ => changes.push(Changed { path: path.to_owned(), a: shown_value(a), b: shown_value(b) }),
     }
 }
 
@@ -124,8 +124,8 @@ fn is_group(node: &Node) -> bool {
     }
 }
 
-/// A value as one writes it after `--set KEY=`.
-fn told(value: Option<&Node>) -> String {
+/// A value as it is written after `--set KEY=`.
+fn shown_value(value: Option<&Node>) -> String {
     let text = match value.map(|node| (&node.value, node)) {
         None => return ABSENT.to_owned(),
         Some((Value::Text(text), _)) => text.clone(),
@@ -139,10 +139,10 @@ fn told(value: Option<&Node>) -> String {
 }
 
 /// Tables of the same name whose contents differ.
-fn tables(a: &Model, b: &Model, found: &mut Vec<Changed>) {
+fn tables(a: &Model, b: &Model, changes: &mut Vec<Changed>) {
     let mut differ = |path: String, name: &str, [x, y]: [String; 2]| {
         let said = |what: String| format!("`{}` with {what}", shorten(name));
-        found.push(Changed { path, a: said(x), b: said(y) });
+        changes.push(Changed { path, a: said(x), b: said(y) });
     };
     let (x, y) = (&a.network.latency, &b.network.latency);
     if x.name == y.name && (x.regions != y.regions || x.one_way_ns != y.one_way_ns) {
@@ -186,7 +186,7 @@ fn latencies(a: &Model, b: &Model) -> [String; 2] {
     [x, y].map(|table| format!("{} regions", table.regions.len()))
 }
 
-/// The first price that two profiles give differently, as their files write it.
+/// The first cost in which two profiles differ, as their files write it.
 fn costs(x: &CostProfile, y: &CostProfile) -> [String; 2] {
     let prices = |profile: &CostProfile| -> Vec<(String, Json)> {
         let Ok(Json::Object(fields)) = encode::json_value(profile) else { return Vec::new() };

@@ -1,7 +1,7 @@
-//! The scenarios and sweeps that come with the program, compiled in: they are there wherever it is started.
+//! The built-in scenarios and sweeps. They are compiled in, so they are available in any folder.
 //!
-//! Their names are taken wherever a file is. What somebody writes is looked for in this order: the file itself, the file
-//! with the ending `.ron` or `.json`, what comes with the program under that name, with or without `.ron`, and a preset of that name.
+//! Their names are accepted wherever a file is. The lookup order is: the file itself, the file
+//! with the extension `.ron` or `.json`, the built-in file of that name, with or without `.ron`, and a preset of that name.
 
 use super::error::{Place, ScenarioError, closest};
 use super::{presets, reader, template};
@@ -11,12 +11,12 @@ use std::path::{Path, PathBuf};
 
 include!(concat!(env!("OUT_DIR"), "/shipped.rs"));
 
-/// Endings of scenario files.
+/// Extensions of scenario files.
 const ENDINGS: [&str; 2] = ["ron", "json"];
-/// Files of a folder that are looked at for a name like the one that was written.
-const LOOKED_AT: usize = 1_000;
+/// The most files of a folder that are searched for a similar name.
+const SEARCHED_MAX: usize = 1_000;
 
-/// A scenario or a sweep that comes with the program.
+/// A built-in scenario or sweep.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shipped {
     /// Its name.
@@ -36,15 +36,15 @@ impl Shipped {
         Kind::Scenario.named(name)
     }
 
-    /// Its text as a file of somebody's own: a sweep names a scenario of the program instead of a file beside it.
+    /// Its text for a user's copy: a sweep names a built-in scenario instead of a neighbouring file.
     pub fn copy(self) -> String {
-        let own = |line: &str| {
+        let with_shipped_name = |line: &str| {
             let written = line.strip_prefix("  scenario: \"../")?.strip_suffix(".ron\",")?;
             Some(format!("  scenario: \"{written}\","))
         };
         self.text
             .lines()
-            .flat_map(|line| [own(line).unwrap_or_else(|| line.to_owned()), "\n".to_owned()])
+            .flat_map(|line| [with_shipped_name(line).unwrap_or_else(|| line.to_owned()), "\n".to_owned()])
             .collect()
     }
 
@@ -53,7 +53,7 @@ impl Shipped {
         let comment = reader::head_comment(self.text);
         let mut lines = comment.iter().skip_while(|line| !line.starts_with("Question:"));
         let mut question = lines.next()?.strip_prefix("Question:")?.trim().to_owned();
-        // It goes on in the next line until it ends as questions do.
+        // The question continues on the next line until its question mark.
         for line in lines.take_while(|line| !line.contains(": ")) {
             if question.ends_with('?') {
                 break;
@@ -89,22 +89,23 @@ impl Topic {
 
     /// Its scenarios.
     pub fn scenarios(self) -> Vec<Shipped> {
-        let topic = |own: &Shipped| {
-            let file = reader::read(own.text, 0).ok()?;
+        let topic = |scenario: &Shipped| {
+            let file = reader::read(scenario.text, 0).ok()?;
             Some(match file.get("base").and_then(|base| base.as_text()) {
-                _ if Self::LEADING.contains(&own.name) => Self::FIRST,
+                _ if Self::LEADING.contains(&scenario.name) => Self::FIRST,
                 _ if file.get("rollups").or(file.get("economy")).is_some() => Self::ROLLUPS,
                 Some(base) if base.starts_with("mainnet") => Self::MAINNET,
                 _ => Self::CHAINS,
             })
         };
-        let mut scenarios: Vec<Shipped> = Shipped::all().filter(|own| topic(own) == Some(self)).collect();
-        scenarios.cold_sort_by_key(|own| Self::LEADING.iter().position(|name| *name == own.name));
+        let mut scenarios: Vec<Shipped> =
+            Shipped::all().filter(|scenario| topic(scenario) == Some(self)).collect();
+        scenarios.cold_sort_by_key(|scenario| Self::LEADING.iter().position(|name| *name == scenario.name));
         scenarios
     }
 }
 
-/// What is asked for by a path or a name.
+/// The kind of file that a path or a name refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// A scenario.
@@ -114,7 +115,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// Those that come with the program, by name.
+    /// The built-in files of this kind, by name.
     pub fn shipped(self) -> &'static [Shipped] {
         match self {
             Self::Scenario => SCENARIOS,
@@ -122,12 +123,12 @@ impl Kind {
         }
     }
 
-    /// The one of a name.
+    /// The built-in file with this name.
     pub fn named(self, name: &str) -> Option<Shipped> {
         self.shipped().iter().find(|shipped| shipped.name == name).copied()
     }
 
-    /// What comes with the program under a name as written, with or without `.ron`.
+    /// The built-in file with a name as written, with or without `.ron`.
     fn written(self, written: &Path) -> Option<Shipped> {
         let name = written.to_str()?;
         self.named(name.strip_suffix(".ron").unwrap_or(name))
@@ -141,14 +142,14 @@ impl Kind {
     }
 }
 
-/// A scenario or sweep that was asked for.
+/// A scenario or sweep that a lookup has found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Found {
-    /// The file, or the name of what comes with the program.
+    /// The file's path, or the built-in name.
     pub path: PathBuf,
     /// Its text.
     pub text: String,
-    /// It comes with the program.
+    /// Whether it is built in.
     pub is_shipped: bool,
 }
 
@@ -188,16 +189,16 @@ fn of_preset(kind: Kind, written: &Path) -> Option<Found> {
     Some(presets::named(written.to_str()?).filter(|_| kind == Kind::Scenario)?.scenario().into())
 }
 
-/// The scenario that a sweep of the program names by its path: it comes with the program as well.
+/// The scenario that a built-in sweep names by its path, which is built in as well.
 ///
 /// # Errors
-/// It does not.
+/// It is not built in.
 pub fn beside(written: &Path) -> Result<Found, ScenarioError> {
     let shipped = Shipped::named(&without_ending(written));
     shipped.map(Found::from).ok_or_else(|| absent(Kind::Scenario, written, written))
 }
 
-/// What to tell if `written` is taken as a path although something of that name comes with the program.
+/// A notice if `written` is taken as a path although a built-in file has that name.
 pub fn shadowed(kind: Kind, written: &Path) -> Option<String> {
     shadowed_from(Path::new(""), kind, written)
 }
@@ -210,7 +211,7 @@ pub fn shadowed_from(folder: &Path, kind: Kind, written: &Path) -> Option<String
     Some(format!("the file `{path}` is used, not the {kind} `{name}` that comes with lightcone"))
 }
 
-/// The file that a path stands for, with an ending added if it has none. Pipes and devices are files as well.
+/// The file that a path refers to, with an extension added if it has none. Pipes and devices count as files.
 fn file(path: &Path) -> Option<PathBuf> {
     let is_file = |path: &Path| path.exists() && !path.is_dir();
     if is_file(path) {
@@ -226,7 +227,7 @@ fn file(path: &Path) -> Option<PathBuf> {
     ENDINGS.into_iter().map(ended).find(|path| is_file(path))
 }
 
-/// There is neither a file nor a name.
+/// The error if neither a file nor a name matches.
 fn absent(kind: Kind, path: &Path, written: &Path) -> ScenarioError {
     let place = Place::whole(path.display().to_string());
     let word = kind.word();
@@ -242,12 +243,12 @@ fn absent(kind: Kind, path: &Path, written: &Path) -> ScenarioError {
         let verb = if other == Kind::Sweep { "sweep run" } else { "run" };
         return error.help(format!("it is a {}: `lightcone {verb} {stem}`", other.word()));
     }
-    // The one that comes with the program by name, a file by its path.
+    // Built-in ones are listed by name, files by path.
     let mut known: Vec<(String, String)> =
         kind.shipped().iter().map(|shipped| (shipped.name.to_owned(), shipped.name.to_owned())).collect();
     let folder = path.parent().unwrap_or(Path::new(""));
     let shown = if folder.as_os_str().is_empty() { Path::new(".") } else { folder };
-    let entries = std::fs::read_dir(shown).into_iter().flatten().flatten().take(LOOKED_AT);
+    let entries = std::fs::read_dir(shown).into_iter().flatten().flatten().take(SEARCHED_MAX);
     let mut files: Vec<PathBuf> = entries.map(|entry| folder.join(entry.file_name())).collect();
     files.retain(|file| file.extension().and_then(OsStr::to_str).is_some_and(|e| ENDINGS.contains(&e)));
     files.cold_sort();
@@ -259,7 +260,7 @@ fn absent(kind: Kind, path: &Path, written: &Path) -> ScenarioError {
         .help("`lightcone list` shows the scenarios and sweeps that come with it")
 }
 
-/// A file's name without the ending of a scenario.
+/// A file's name without a scenario extension.
 fn without_ending(path: &Path) -> String {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let cut = ENDINGS.iter().find_map(|ending| name.strip_suffix(ending)?.strip_suffix('.'));
@@ -287,14 +288,14 @@ mod tests {
     #[test]
     fn a_name_stands_for_what_comes_with_the_program_with_or_without_its_ending() {
         let folder = tempfile::tempdir().expect("a folder");
-        let found = |kind, written: &str| find_from(folder.path(), kind, Path::new(written));
+        let look_up = |kind, written: &str| find_from(folder.path(), kind, Path::new(written));
         for written in ["quickstart", "quickstart.ron"] {
-            let found = found(Kind::Scenario, written).expect("it is shipped");
-            assert!(found.is_shipped && found.path == Path::new("quickstart"), "{found:?}");
+            let file = look_up(Kind::Scenario, written).expect("it is shipped");
+            assert!(file.is_shipped && file.path == Path::new("quickstart"), "{file:?}");
         }
-        assert!(found(Kind::Sweep, "mesh-degree").expect("it is shipped").text.contains("axes"));
+        assert!(look_up(Kind::Sweep, "mesh-degree").expect("it is shipped").text.contains("axes"));
         for written in ["quickstart.json", "./quickstart", "Quickstart", "", "quickstart.ron.ron"] {
-            assert!(found(Kind::Scenario, written).is_err(), "{written}");
+            assert!(look_up(Kind::Scenario, written).is_err(), "{written}");
         }
     }
 
@@ -311,14 +312,14 @@ mod tests {
     #[test]
     fn a_file_wins_over_a_shipped_name_and_a_folder_does_not() {
         let folder = tempfile::tempdir().expect("a folder");
-        let found =
+        let look_up =
             |written: &str| find_from(folder.path(), Kind::Scenario, Path::new(written)).expect("there");
         std::fs::create_dir(folder.path().join("quickstart")).expect("made");
-        assert!(found("quickstart").is_shipped);
+        assert!(look_up("quickstart").is_shipped);
         std::fs::write(folder.path().join("quickstart.ron"), "mine").expect("written");
-        assert_eq!((found("quickstart").text.as_str(), found("quickstart").is_shipped), ("mine", false));
+        assert_eq!((look_up("quickstart").text.as_str(), look_up("quickstart").is_shipped), ("mine", false));
         std::fs::write(folder.path().join("other.json"), "{}").expect("written");
-        assert_eq!(found("other").path, folder.path().join("other.json"));
+        assert_eq!(look_up("other").path, folder.path().join("other.json"));
     }
 
     #[test]
@@ -333,8 +334,11 @@ mod tests {
             assert!(message.contains("there is no such file"), "{message}");
             assert!(message.contains("did you mean `quickstart`?"), "{message}");
         }
-        let own = refused(Kind::Scenario, "my chian.ron");
-        assert!(own.contains("did you mean `") && own.contains("my chain.ron`?"), "{own}");
+        let typo_message = refused(Kind::Scenario, "my chian.ron");
+        assert!(
+            typo_message.contains("did you mean `") && typo_message.contains("my chain.ron`?"),
+            "{typo_message}"
+        );
         assert!(refused(Kind::Scenario, "mesh-degree").contains("`lightcone sweep run mesh-degree`"));
         assert!(refused(Kind::Sweep, "quickstart").contains("it is a scenario: `lightcone run quickstart`"));
         assert!(!refused(Kind::Scenario, "zzz").contains("did you mean"));

@@ -1,4 +1,4 @@
-//! A scenario laid over its preset and not yet resolved: what changes by path are made to, once or many times.
+//! A scenario merged over its preset and not yet resolved, to which overrides by path are applied.
 
 use super::error::{Place, ScenarioError, Warning};
 use super::library::Library;
@@ -10,7 +10,7 @@ use super::{Changes, answer, merge, presets, reader, resolve, sections, shipped}
 use crate::scenario::model::Model;
 use std::path::Path;
 
-/// A scenario as a tree, every preset filled in. Cheap to resolve again and again with other values.
+/// A scenario as a tree, every preset filled in. Cheap to resolve repeatedly with other values.
 #[derive(Clone, Debug)]
 pub struct Template {
     pub(super) tree: Node,
@@ -28,10 +28,10 @@ impl Template {
     /// Reads a scenario file; `sources` may already hold the texts that later changes come from.
     ///
     /// # Errors
-    /// Anything wrong with the file's form, with its place; see [`ScenarioError`].
+    /// The file is malformed; see [`ScenarioError`] for the location.
     pub fn load(path: &Path, sources: Sources) -> Result<Self, ScenarioError> {
-        let found = shipped::find(shipped::Kind::Scenario, path)?;
-        Self::parse(&found.text, &found.path, &Library::of(&found.path), sources)
+        let file = shipped::find(shipped::Kind::Scenario, path)?;
+        Self::parse(&file.text, &file.path, &Library::of(&file.path), sources)
     }
 
     /// As [`Template::load`], from a text.
@@ -61,27 +61,27 @@ impl Template {
         Ok(Self { tree, sources, compare, preset, comment, library: library.clone() })
     }
 
-    /// Makes a change written as `path=value`; `option` is what messages call it.
+    /// Applies a change written as `path=value`; `option` is what messages call it.
     ///
     /// # Errors
-    /// The change is malformed or has nowhere to go.
+    /// The change is malformed or its path is invalid.
     pub fn set(&mut self, option: &str, text: &str) -> Result<(), ScenarioError> {
         let change = Override::argument(option, text, &mut self.sources)?;
         change.apply(&mut self.tree, &self.sources)
     }
 
-    /// Makes a change for good.
+    /// Applies a change permanently.
     ///
     /// # Errors
-    /// The change has nowhere to go.
+    /// The change's path is invalid.
     pub fn change(&mut self, change: &Override) -> Result<(), ScenarioError> {
         change.apply(&mut self.tree, &self.sources)
     }
 
-    /// Makes the changes that come from outside for good; returns the arms that the scenario is compared with then.
+    /// Applies external changes permanently; returns the arms that the scenario is then compared with.
     ///
     /// # Errors
-    /// A change is malformed or has nowhere to go; two arms have one name.
+    /// A change is malformed or its path is invalid; two arms have the same name.
     pub fn change_from_outside(&mut self, changes: &Changes) -> Result<Vec<Arm>, ScenarioError> {
         for text in changes.seed.map(|seed| format!("seed={seed}")).iter().chain(&changes.set) {
             let change = Override::argument("--set", text, &mut self.sources)?;
@@ -104,10 +104,10 @@ impl Template {
         Ok(arms)
     }
 
-    /// Name of the metric that the scenario is about, if it names one.
+    /// Name of the scenario's main metric, if it names one.
     ///
     /// # Errors
-    /// It is no metric.
+    /// The name is not a metric.
     pub fn answer(&self) -> Result<Option<&'static str>, ScenarioError> {
         answer::of(&self.tree, &self.sources)
     }
@@ -120,10 +120,10 @@ impl Template {
         sections::metrics::resolve(&self.tree, &self.sources)
     }
 
-    /// What stands at a dotted path after some changes, if anything does.
+    /// The value at a dotted path after some changes, if there is one.
     ///
     /// # Errors
-    /// A change has nowhere to go.
+    /// A change's path is invalid.
     pub fn value(&self, path: &str, changes: &[Override]) -> Result<Option<Node>, ScenarioError> {
         let mut tree = self.tree.clone();
         for change in changes {
@@ -132,10 +132,10 @@ impl Template {
         Ok(tree.find(path).cloned())
     }
 
-    /// The plan with further changes, called `name`, and what to check before trusting it.
+    /// The model with further changes, called `name`, and its warnings.
     ///
     /// # Errors
-    /// Anything wrong with the values or with what they name, with its place.
+    /// A value, or something that it names, is invalid; with its location.
     pub fn resolve(&self, name: &str, changes: &[Override]) -> Result<(Model, Vec<Warning>), ScenarioError> {
         let mut tree = self.tree.clone();
         for change in changes {
@@ -153,15 +153,20 @@ impl Template {
         Ok((model, warnings))
     }
 
-    /// The keys of the preset from which this scenario takes the effect, each with the reason. They draw no warning, because nobody
-    /// wrote them for it.
+    /// The preset's keys that have no effect in this scenario, each with the reason. They draw no warning, because the scenario
+    /// does not set them.
     ///
     /// # Errors
     /// As [`Template::resolve`].
     pub fn dormant_keys(&self) -> Result<Vec<Warning>, ScenarioError> {
-        let denials = |own: &Self, audits_preset: bool| {
-            let (_, mut all) =
-                resolve::audited("base", &own.tree, &own.sources, &own.library, audits_preset)?;
+        let denials = |template: &Self, audits_preset: bool| {
+            let (_, mut all) = resolve::audited(
+                "base",
+                &template.tree,
+                &template.sources,
+                &template.library,
+                audits_preset,
+            )?;
             all.retain(|warning| warning.kind() == super::WarningKind::NoEffect);
             Ok::<_, ScenarioError>(all)
         };
@@ -169,10 +174,10 @@ impl Template {
         let preset = Self::parse(&text, Path::new(&self.preset), &self.library, Sources::default())?;
         let (of_preset, warned) = (denials(&preset, true)?, denials(self, false)?);
         let mut dormant = denials(self, true)?;
-        dormant.retain(|own| warned.iter().all(|other| other.path != own.path));
+        dormant.retain(|warning| warned.iter().all(|other| other.path != warning.path));
         // With another reason, values that would matter in the preset may no longer do so.
-        dormant.retain(|own| {
-            of_preset.iter().all(|other| (&other.path, &other.message) != (&own.path, &own.message))
+        dormant.retain(|warning| {
+            of_preset.iter().all(|other| (&other.path, &other.message) != (&warning.path, &warning.message))
         });
         Ok(dormant)
     }

@@ -1,4 +1,4 @@
-//! Reading a text that a person wrote or saved: scenarios, sweeps and every table they name.
+//! Reading users' text files: scenarios, sweeps and every table they name.
 
 use flate2::read::MultiGzDecoder;
 use parallel_evm::text::{self, NotText};
@@ -7,22 +7,22 @@ use std::io::{self, ErrorKind, Read};
 use std::path::Path;
 use thiserror::Error;
 
-/// Why there is no text. The message does not name the file.
+/// Why a text file cannot be read. The message does not name the file.
 #[derive(Debug, Error)]
 pub enum TextFileError {
-    /// Nothing has this name.
+    /// The file does not exist.
     #[error("there is no such file")]
     Absent,
     /// A folder, a pipe, a device.
     #[error("it is {0}, not a file")]
     NotAFile(&'static str),
-    /// Longer than anything it can be.
+    /// It exceeds the size limit.
     #[error("the file is too long: over {0} MiB")]
     TooLong(u64),
     /// Another encoding, or no text at all.
     #[error(transparent)]
     NotText(#[from] NotText),
-    /// The system said no.
+    /// The operating system reported an error.
     #[error("the file cannot be read: {0}")]
     Unreadable(String),
 }
@@ -37,7 +37,7 @@ impl From<io::Error> for TextFileError {
     }
 }
 
-/// The text of a file of at most so many bytes, without its byte-order mark.
+/// The text of a file of at most `most_bytes`, without its byte-order mark.
 ///
 /// # Errors
 /// See [`TextFileError`].
@@ -72,7 +72,7 @@ pub(super) fn decompressed(content: Vec<u8>, most_bytes: u64) -> Result<String, 
 
 /// The contents of a file of at most `most_bytes`.
 pub(super) fn bytes(path: &Path, most_bytes: u64) -> Result<Vec<u8>, TextFileError> {
-    // Asked before it is opened: opening a pipe would wait for a writer.
+    // Checked before opening, because opening a pipe would wait for a writer.
     let about = fs::metadata(path)?;
     if !about.is_file() {
         return Err(TextFileError::NotAFile(if about.is_dir() { "a folder" } else { "a device or pipe" }));

@@ -1,5 +1,5 @@
-//! A scenario's text cut into tokens, whether it can be read or not: for writing into it and for showing it in
-//! colours.
+//! The tokens of a scenario's text, even a malformed one: for editing and for syntax
+//! highlighting.
 
 /// Whether a token is blanks or a comment.
 pub fn is_blank(piece: &str) -> bool {

@@ -92,8 +92,8 @@ impl Node {
         let mut rest = path;
         while !rest.is_empty() {
             // A key may itself contain dots (a file name), so try the longest first.
-            let found = cuts(rest).find_map(|cut| node.get(&rest[..cut]).map(|next| (next, cut)));
-            let Some((next, cut)) = found else { break };
+            let step = cuts(rest).find_map(|cut| node.get(&rest[..cut]).map(|next| (next, cut)));
+            let Some((next, cut)) = step else { break };
             node = next;
             rest = rest[cut..].trim_start_matches('.');
         }
@@ -105,7 +105,7 @@ impl Node {
         path.split('.').try_fold(self, |node, key| node.get(key))
     }
 
-    /// What kind of thing this is, for messages.
+    /// A description of this kind of value, for messages.
     pub fn describe(&self) -> String {
         match &self.value {
             Value::Null => "nothing".into(),
@@ -172,7 +172,7 @@ pub(super) fn starts_upper(name: &str) -> bool {
     name.starts_with(|c: char| c.is_ascii_uppercase())
 }
 
-/// A text cut to what a message can bear.
+/// A text truncated for a message.
 pub(super) fn shorten(text: &str) -> String {
     const KEEP: usize = 60;
     if text.chars().count() <= KEEP {
@@ -197,12 +197,12 @@ struct Source {
     kind: SourceKind,
 }
 
-/// What a source is.
+/// The kind of a source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SourceKind {
     /// The scenario file.
     File,
-    /// A built-in preset: its values are defaults, nobody wrote them into this scenario.
+    /// A built-in preset: its values are defaults, which this scenario does not set.
     Preset,
     /// A command-line argument.
     Argument,
@@ -241,7 +241,7 @@ impl Sources {
             && line.chars().nth(node.span.column.saturating_sub(1) as usize) == Some('(')
     }
 
-    /// A span made readable.
+    /// The readable location of a span.
     pub fn place(&self, span: Span) -> Place {
         let Some(source) = self.list.get(usize::from(span.source)) else { return Place::default() };
         if source.kind == SourceKind::Argument || span.line == 0 {

@@ -1,4 +1,4 @@
-//! Quantities as people write them, read exactly into integers.
+//! Human-readable quantities, parsed exactly into integers.
 //!
 //! `"2.5 Mbit/s"` becomes 2,500,000 bit/s by integer arithmetic; a value that is not a whole number of the
 //! smallest unit is refused instead of rounded. A bare number is refused where a unit is needed.
@@ -99,20 +99,20 @@ impl Dimension {
 
     /// Reads a quantity, exactly.
     pub fn parse(&self, text: &str) -> Result<u64, UnitError> {
-        let found = || super::tree::shorten(text.trim());
+        let excerpt = || super::tree::shorten(text.trim());
         let trimmed = text.trim();
         let (negative, unsigned) = match trimmed.strip_prefix('-') {
             Some(rest) => (true, rest),
             None => (false, trimmed),
         };
-        let malformed = || UnitError::Malformed { found: found(), what: self.what, example: self.example };
+        let malformed = || UnitError::Malformed { found: excerpt(), what: self.what, example: self.example };
         let (number, unit) = split(unsigned).ok_or_else(malformed)?;
         let scale = self.scale(unit, text)?;
         let (mantissa, decimals) = decimal(number).ok_or_else(malformed)?;
         if negative && mantissa != Some(0) {
-            return Err(UnitError::Negative(found()));
+            return Err(UnitError::Negative(excerpt()));
         }
-        let too_large = || UnitError::TooLarge(found());
+        let too_large = || UnitError::TooLarge(excerpt());
         let scaled = mantissa.and_then(|m| m.checked_mul(u128::from(scale))).ok_or_else(too_large)?;
         let exact = match u32::try_from(decimals) {
             Ok(places) => {
@@ -120,7 +120,7 @@ impl Dimension {
                 match divisor {
                     Some(d) if scaled % d == 0 => Some(scaled / d),
                     _ if scaled == 0 => Some(0),
-                    _ => return Err(UnitError::Inexact { found: found(), step: self.step }),
+                    _ => return Err(UnitError::Inexact { found: excerpt(), step: self.step }),
                 }
             }
             Err(_) => {
@@ -374,7 +374,7 @@ static TX_RATE: Dimension = Dimension {
     bare: None,
 };
 quantity! {
-    /// Transactions a second, thousandths.
+    /// Transactions per second, thousandths.
     TxRate, TX_RATE, "string", "Transactions per second: a number and tx/s or ktx/s, such as \"2500 tx/s\"."
 }
 

@@ -1,6 +1,6 @@
 //! Parameters that have no effect, arms that change nothing: what to check before trusting a result.
 //!
-//! Each section has its own rules, which look at one plan or one chain. `chains` and `arms` combine their warnings.
+//! Each section has its own rules, which look at one model or one chain. `chains` and `arms` combine their warnings.
 
 pub(super) mod arms;
 pub(super) mod chains;
@@ -17,19 +17,19 @@ use super::sections::{economy, gossip, host, network, nodes, rollups};
 use super::tree::{Entry, Node, Value};
 use crate::scenario::model::{ChainModel, FleetModel, Model};
 
-/// Adds the warnings about one resolved plan, apart from those about the keys of its chains.
-pub(super) fn look_over(context: &Context<'_>, plan: &Model) {
-    run(context, plan);
-    nodes::warnings(context, plan);
-    gossip::warnings(context, plan);
-    network::warnings(context, plan);
-    host::warnings(context, plan);
-    rollups::warnings(context, plan);
-    economy::warnings(context, plan);
-    contradictions::look_over(context, plan);
+/// Adds the warnings about one resolved model, apart from those about the keys of its chains.
+pub(super) fn look_over(context: &Context<'_>, model: &Model) {
+    run(context, model);
+    nodes::warnings(context, model);
+    gossip::warnings(context, model);
+    network::warnings(context, model);
+    host::warnings(context, model);
+    rollups::warnings(context, model);
+    economy::warnings(context, model);
+    contradictions::look_over(context, model);
 }
 
-/// Says that a value has no effect, if somebody wrote it for this scenario. The first reason for a key is enough.
+/// Warns that a value has no effect, if the scenario sets it. The first reason for a key is enough.
 pub(super) fn if_written(context: &Context<'_>, path: &str, why: &str) {
     let is_known = denies(&context.warnings.borrow(), &context.full(path));
     let is_audited = context.audits_preset
@@ -38,18 +38,18 @@ pub(super) fn if_written(context: &Context<'_>, path: &str, why: &str) {
         context.warn(path, WarningKind::NoEffect.message(why));
     } else if !is_known && let Some(group) = context.tree.find(path) {
         // `--set` writes single keys into a group of the preset.
-        fields(group).iter().for_each(|own| if_written(context, &format!("{path}.{}", own.key), why));
+        fields(group).iter().for_each(|field| if_written(context, &format!("{path}.{}", field.key), why));
     }
 }
 
-/// Says that no run comes to use these values, if somebody wrote one of them for this scenario. They may still show in a table.
+/// Warns that no run uses these values, if the scenario sets one of them. They may still show in a table.
 pub(super) fn if_unreached(context: &Context<'_>, path: &str, why: &str) {
     if has_written(context, path) && !denies(&context.warnings.borrow(), &context.full(path)) {
         context.warn(path, WarningKind::Unreachable.message(why));
     }
 }
 
-/// Says why a value hardly matters, if somebody wrote it for this scenario.
+/// Warns that a value hardly matters, if the scenario sets it.
 pub(super) fn if_minor(context: &Context<'_>, path: &str, why: &str) {
     if context.written(path) && !denies(&context.warnings.borrow(), &context.full(path)) {
         context.warn(path, why);
@@ -64,7 +64,7 @@ fn fields(group: &Node) -> &[Entry] {
     }
 }
 
-/// Whether somebody wrote this key, or one inside it.
+/// Whether the scenario sets this key, or one inside it.
 pub(super) fn has_written(context: &Context<'_>, path: &str) -> bool {
     let inner = context.tree.find(path).map_or(&[][..], fields);
     context.written(path) || inner.iter().any(|entry| has_written(context, &format!("{path}.{}", entry.key)))
@@ -74,28 +74,30 @@ pub(super) fn has_written(context: &Context<'_>, path: &str) -> bool {
 fn denies(warnings: &[Warning], path: &str) -> bool {
     let is_within =
         |outer: &str| path.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
-    warnings.iter().any(|own| own.kind() == WarningKind::NoEffect && is_within(&own.path))
+    warnings.iter().any(|warning| warning.kind() == WarningKind::NoEffect && is_within(&warning.path))
 }
 
-fn run(context: &Context<'_>, plan: &Model) {
-    if plan.run.warm_up > plan.run.blocks {
-        let message =
-            format!("{} warm-up blocks are discarded to measure only {}", plan.run.warm_up, plan.run.blocks);
+fn run(context: &Context<'_>, model: &Model) {
+    if model.run.warm_up > model.run.blocks {
+        let message = format!(
+            "{} warm-up blocks are discarded to measure only {}",
+            model.run.warm_up, model.run.blocks
+        );
         context.warn("run.warm_up", message);
     }
-    if plan.run.partitions > plan.nodes.count {
+    if model.run.partitions > model.nodes.count {
         context.warn("run.partitions", "there are more partitions than nodes");
     }
-    if plan.run.partitions > 1 && plan.network.links.shares_both_ends() {
+    if model.run.partitions > 1 && model.network.links.shares_both_ends() {
         let why = "`network.links: MaxMin` always runs in one partition; use `FairShare` or `Fifo`";
         if_written(context, "run.partitions", why);
     }
-    if let Some(why) = plan.needs_one_partition().filter(|_| plan.run.partitions > 1) {
+    if let Some(why) = model.needs_one_partition().filter(|_| model.run.partitions > 1) {
         if_written(context, "run.partitions", &format!("{why} at once, which needs one partition"));
     }
 }
 
-/// One chain of a plan, for the rules about its keys.
+/// One chain of a model, for the rules about its keys.
 #[derive(Clone, Copy)]
 pub(super) struct Subject<'a> {
     pub plan: &'a Model,
@@ -105,7 +107,7 @@ pub(super) struct Subject<'a> {
 }
 
 impl Subject<'_> {
-    /// No block holds a transaction.
+    /// Whether no block holds a transaction.
     pub fn is_empty(&self) -> bool {
         matches!(self.chain.workload, WorkloadPlan::Empty) && self.fleets.is_empty()
     }

@@ -1,7 +1,7 @@
-//! A plan as a scenario file says it: the way back from [`super::plan`] to the keys and units of [`super::spec`].
+//! A model in scenario syntax: the way back from [`super::plan`] to the keys and units of [`super::spec`].
 //!
-//! Whatever tells a person something of a plan (what differs between two, what an arm changes) reads this tree and not
-//! the plan, whose names are the program's own. Resolved again, the tree gives the same plan: a test holds that for the
+//! Whatever describes a model to a user (how two differ, what an arm changes) reads this tree and not
+//! the model, whose names are internal. Resolved again, the tree gives the same model: a test checks that for the
 //! shipped scenarios, and another that every key of the format is found here.
 //!
 //! Tables that a file only names (latencies, costs of execution, connections) are named here too.
@@ -18,38 +18,39 @@ use super::tree::Node;
 use crate::scenario::model::{FleetModel, Model};
 use group::{Group, text, whole};
 
-/// A `Fill` workload as a file has it.
+/// A `Fill` workload in scenario syntax.
 pub(crate) fn fill(kind: FillPlan) -> String {
     workload::written(&WorkloadPlan::Fill(kind), None).to_ron()
 }
 
-/// Every value of a plan by its key, in the order of [`super::spec`]. The name of an arm is not among them.
-pub fn written(plan: &Model) -> Node {
+/// Every value of a model by its key, in the order of [`super::spec`]. The name of an arm is not among them.
+pub fn written(model: &Model) -> Node {
     let run = Group::default()
-        .with("blocks", whole(plan.run.blocks))
-        .with("warm_up", whole(plan.run.warm_up))
-        .with("partitions", whole(plan.run.partitions));
-    let latency = &plan.network.latency;
+        .with("blocks", whole(model.run.blocks))
+        .with("warm_up", whole(model.run.warm_up))
+        .with("partitions", whole(model.run.partitions));
+    let latency = &model.network.latency;
     let mut root = Group::default()
-        .with("seed", whole(plan.seed))
+        .with("seed", whole(model.seed))
         .with("run", run.node())
-        .with("nodes", nodes::written(&plan.nodes, latency))
-        .with("network", network::written(&plan.network, &plan.nodes))
-        .with("host", host::written(plan));
-    let fleet = |fleet: &FleetModel| rollups::written(fleet, plan);
-    let mut chains = plan.chains.iter();
+        .with("nodes", nodes::written(&model.nodes, latency))
+        .with("network", network::written(&model.network, &model.nodes))
+        .with("host", host::written(model));
+    let fleet = |fleet: &FleetModel| rollups::written(fleet, model);
+    let mut chains = model.chains.iter();
     if let Some(main) = chains.next() {
-        root = chain::written(root, main, plan);
+        root = chain::written(root, main, model);
     }
-    let further =
-        chains.map(|own| chain::written(Group::default().with("name", text(&own.name)), own, plan).node());
+    let further = chains.map(|further_chain| {
+        chain::written(Group::default().with("name", text(&further_chain.name)), further_chain, model).node()
+    });
     root.listed("chains", further.collect())
-        .listed("rollups", plan.rollups.iter().map(fleet).collect())
-        .maybe("economy", economy::written(plan))
+        .listed("rollups", model.rollups.iter().map(fleet).collect())
+        .maybe("economy", economy::written(model))
         .listed(
             "interventions",
-            plan.interventions.iter().map(|made| interventions::written(made, plan)).collect(),
+            model.interventions.iter().map(|made| interventions::written(made, model)).collect(),
         )
-        .listed("metrics", plan.metrics.iter().map(metrics::written).collect())
+        .listed("metrics", model.metrics.iter().map(metrics::written).collect())
         .node()
 }

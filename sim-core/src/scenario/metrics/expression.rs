@@ -59,9 +59,9 @@ impl Type {
 
 impl Operation {
     /// The types of its operands and of its result, given the types of the operands that were `found`.
-    fn signature(self, found: &[Type]) -> (Vec<Type>, Type) {
+    fn signature(self, actual: &[Type]) -> (Vec<Type>, Type) {
         use Type::{Bool, Number};
-        let like = |at: usize| found.get(at).copied().unwrap_or(Number);
+        let like = |at: usize| actual.get(at).copied().unwrap_or(Number);
         match self {
             Self::Add | Self::Subtract | Self::Multiply | Self::Divide | Self::Remainder => {
                 (vec![Number; 2], Number)
@@ -86,9 +86,9 @@ impl Expression {
             return Err(format!("the expression is longer than {LENGTH_MAX} characters").into());
         }
         let tree = evalexpr::build_operator_tree(&normalised(text)?).map_err(|error| error.to_string())?;
-        let (expression, found) = Self::checked(&tree, columns, 0)?;
-        let help = match (found, expected) {
-            _ if found == expected => return Ok(expression),
+        let (expression, actual) = Self::checked(&tree, columns, 0)?;
+        let help = match (actual, expected) {
+            _ if actual == expected => return Ok(expression),
             (Type::Bool, Type::Number) => {
                 Some("`statistic: Share` takes a condition, and `if(CONDITION, 1, 0)` is a number")
             }
@@ -97,7 +97,7 @@ impl Expression {
             }
             _ => None,
         };
-        let text = format!("found {}, expected {}", found.name(), expected.name());
+        let text = format!("found {}, expected {}", actual.name(), expected.name());
         Err(Problem { text, suggestion: None, help: help.map(str::to_owned) })
     }
 
@@ -123,17 +123,18 @@ impl Expression {
             (operator, operands) => (operation(operator)?, operands),
         };
         let operands = operands.iter().map(|operand| Self::checked(operand, columns, depth + 1));
-        let (operands, found): (Vec<Self>, Vec<Type>) = operands.collect::<Result<_, _>>()?;
-        let (expected, result) = operation.signature(&found);
-        if found != expected {
-            let listed =
-                |types: &[Type]| types.iter().map(|own| own.name()).collect::<Vec<_>>().join(" and ");
+        let (operands, actual): (Vec<Self>, Vec<Type>) = operands.collect::<Result<_, _>>()?;
+        let (expected, result) = operation.signature(&actual);
+        if actual != expected {
+            let listed = |types: &[Type]| {
+                types.iter().map(|operand_type| operand_type.name()).collect::<Vec<_>>().join(" and ")
+            };
             let name = node.operator().to_string();
             return Err(format!(
                 "`{}` takes {}, but is given {}",
                 name.trim(),
                 listed(&expected),
-                listed(&found)
+                listed(&actual)
             )
             .into());
         }
@@ -175,8 +176,10 @@ impl Expression {
         match self {
             Self::Column(index) => Some(columns.used[*index].unit).filter(|unit| *unit != "-"),
             Self::Apply(Operation::Multiply | Operation::Divide, _) => None,
-            Self::Apply(Operation::If, operands) => operands[1..].iter().find_map(|own| own.unit(columns)),
-            Self::Apply(_, operands) => operands.iter().find_map(|own| own.unit(columns)),
+            Self::Apply(Operation::If, operands) => {
+                operands[1..].iter().find_map(|operand| operand.unit(columns))
+            }
+            Self::Apply(_, operands) => operands.iter().find_map(|operand| operand.unit(columns)),
             _ => None,
         }
     }
@@ -185,7 +188,7 @@ impl Expression {
     pub fn reads(&self, is_wanted: &dyn Fn(usize) -> bool) -> bool {
         match self {
             Self::Column(index) => is_wanted(*index),
-            Self::Apply(_, operands) => operands.iter().any(|own| own.reads(is_wanted)),
+            Self::Apply(_, operands) => operands.iter().any(|operand| operand.reads(is_wanted)),
             _ => false,
         }
     }
@@ -215,8 +218,8 @@ fn without_parentheses(mut node: &Node) -> &Node {
 }
 
 fn function(name: &str) -> Result<Operation, Problem> {
-    let found = FUNCTIONS.iter().find(|(known, _)| *known == name);
-    found.map(|(_, operation)| *operation).ok_or_else(|| {
+    let function = FUNCTIONS.iter().find(|(known, _)| *known == name);
+    function.map(|(_, operation)| *operation).ok_or_else(|| {
         let names = FUNCTIONS.map(|(known, _)| known.to_owned());
         Problem {
             text: format!("there is no function `{}`", shorten(name)),

@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
-/// Ethereum's parameters: the heartbeats at which an item is announced, D_lazy, and the least size for IDONTWANT.
+/// Ethereum's parameters: the heartbeats at which an item is announced, D_lazy, and the minimum size for IDONTWANT.
 const ANNOUNCEMENTS: u32 = 3;
 const LAZY: usize = 6;
 const IDONTWANT_BYTES: u64 = 1_024;
@@ -163,7 +163,7 @@ impl MeshGossip {
         item.send_item(peers);
     }
 
-    /// Awaits a transfer from a peer before asking anybody else.
+    /// Awaits a transfer from a peer before asking any other.
     fn await_transfer(&self, item: &mut Item<'_>, peer: NodeId) {
         let rate = self.rates.get(&peer).copied().unwrap_or(FIRST_RATE);
         let estimate_ns = (SLACK * item.bytes() as f64 / rate) as u64 + SLACK_NS;
@@ -283,7 +283,7 @@ impl DisseminationProtocol for MeshGossip {
             Message::Request => item.state().requests.push(from),
             Message::IDontWant => {
                 item.state().holders.push(from);
-                // A peer that was told IMRECEIVING sends nothing unasked.
+                // A peer that received IMRECEIVING sends nothing unrequested.
                 if !item.state().preambles.is_empty() {
                     self.offer(item, from);
                 }

@@ -134,8 +134,8 @@ impl State {
     /// Keeps a vector if it is independent of the earlier ones.
     fn add(&mut self, mut vector: Vec<u64>) -> bool {
         for (leading, row) in &self.rows {
-            let (own, other) = (row[*leading], vector[*leading]);
-            vector.iter_mut().zip(row).for_each(|(a, b)| *a = (*a * own + (PRIME - other) * b) % PRIME);
+            let (pivot, other) = (row[*leading], vector[*leading]);
+            vector.iter_mut().zip(row).for_each(|(a, b)| *a = (*a * pivot + (PRIME - other) * b) % PRIME);
         }
         let leading = vector.iter().position(|value| *value != 0);
         self.rows.extend(leading.map(|leading| (leading, vector)));
@@ -146,7 +146,7 @@ impl State {
 type Item<'a> = ItemContext<'a, State, Timer, Message>;
 
 impl Coder {
-    /// Gives the node's core more work, in ns per megabyte. Returns how long from now it is done.
+    /// Queues work on the node's core, in ns per megabyte. Returns the time until it is done.
     fn work(&mut self, item: &Item<'_>, per_megabyte_ns: u64) -> u64 {
         let work_ns = (u128::from(per_megabyte_ns) * u128::from(item.bytes()) / 1_000_000) as u64;
         self.busy_until_ns = self.busy_until_ns.max(item.now_ns()) + work_ns;

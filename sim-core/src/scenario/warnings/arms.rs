@@ -16,7 +16,7 @@ const NAMED_MAX: usize = 3;
 
 /// The base or an arm, resolved.
 pub(in crate::scenario) struct Run {
-    pub plan: Model,
+    pub model: Model,
     pub tree: Node,
     pub warnings: Vec<Warning>,
 }
@@ -27,11 +27,11 @@ pub(in crate::scenario) fn of_all(base: &Run, arms: &[Run]) -> Vec<Warning> {
     // Two runs may give different reasons why one value has no effect.
     let is_same = |a: &Warning, b: &Warning| {
         a == b
-            || [a, b].iter().all(|own| own.kind() == WarningKind::NoEffect)
+            || [a, b].iter().all(|warning| warning.kind() == WarningKind::NoEffect)
                 && (&a.place, &a.path) == (&b.place, &b.path)
     };
     let (mut seen, mut kept): (Vec<&Warning>, _) = (Vec::new(), Vec::new());
-    for (first, warning) in runs().flat_map(|run| run.warnings.iter().map(move |own| (run, own))) {
+    for (first, warning) in runs().flat_map(|run| run.warnings.iter().map(move |warning| (run, warning))) {
         if seen.iter().any(|known| is_same(known, warning)) {
             continue;
         }
@@ -48,9 +48,9 @@ pub(in crate::scenario) fn of_all(base: &Run, arms: &[Run]) -> Vec<Warning> {
         if warning.kind() == WarningKind::NoEffect && runs().any(is_needed) {
             continue;
         }
-        let holds = |run: &Run| run.warnings.iter().any(|own| is_same(own, warning));
+        let holds = |run: &Run| run.warnings.iter().any(|other| is_same(other, warning));
         let names: Vec<&str> =
-            arms.iter().filter(|arm| holds(arm)).map(|arm| arm.plan.name.as_str()).collect();
+            arms.iter().filter(|arm| holds(arm)).map(|arm| arm.model.name.as_str()).collect();
         let mut named = warning.clone();
         if !runs().all(holds) {
             named.message += &format!(" (in {})", listed(holds(base), &names));
@@ -71,32 +71,37 @@ fn listed(with_base: bool, arms: &[&str]) -> String {
     if with_base { format!("the base and {arms}") } else { arms }
 }
 
-/// The warnings about an arm next to its base.
-pub(in crate::scenario) fn of_pair(base: &Model, plan: &Model, arm: &Arm, sources: &Sources) -> Vec<Warning> {
+/// The warnings from comparing an arm with its base.
+pub(in crate::scenario) fn of_pair(
+    base: &Model,
+    model: &Model,
+    arm: &Arm,
+    sources: &Sources,
+) -> Vec<Warning> {
     let mut messages = Vec::new();
-    if (Model { name: base.name.clone(), ..plan.clone() }) == *base {
+    if (Model { name: base.name.clone(), ..model.clone() }) == *base {
         messages.push("this arm is the same as the base".to_owned());
     }
-    if plan.seed != base.seed {
+    if model.seed != base.seed {
         messages.push("this arm has another seed, so it is not paired with the base".to_owned());
     }
-    if plan.fits_appeal()
+    if model.fits_appeal()
         && base.fits_appeal()
         && arm.changes.iter().any(|change| change.path.ends_with(".users"))
     {
         messages.push("the appeals stay fitted to the base's shares, so this arm's `users` are only where the solver starts".to_owned());
     }
     let change = |path: &str| arm.changes.iter().find(|change| change.path == path);
-    if change("network.latency").is_some_and(|own| is_scale(&own.value))
+    if change("network.latency").is_some_and(|latency| is_scale(&latency.value))
         && change("network.latency_scale").is_some()
     {
         let text = "this arm scales the latency by `network.latency` and by `network.latency_scale`; only the later one counts";
         messages.push(text.to_owned());
     }
     let scales = [
-        ("network.bandwidth", base.network.bandwidth_scale_ppm, plan.network.bandwidth_scale_ppm),
-        ("network.latency", base.network.latency_scale_ppm, plan.network.latency_scale_ppm),
-        ("execution.speed", base.chains[0].execution.speed_ppm, plan.chains[0].execution.speed_ppm),
+        ("network.bandwidth", base.network.bandwidth_scale_ppm, model.network.bandwidth_scale_ppm),
+        ("network.latency", base.network.latency_scale_ppm, model.network.latency_scale_ppm),
+        ("execution.speed", base.chains[0].execution.speed_ppm, model.chains[0].execution.speed_ppm),
     ];
     for (what, before, after) in scales {
         if before != 1_000_000 && before != after {

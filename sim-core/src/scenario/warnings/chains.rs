@@ -1,4 +1,4 @@
-//! The warnings of a plan's chains. Further chains inherit the keys of the first, so a value at the top level has no effect only
+//! The warnings of a model's chains. Further chains inherit the keys of the first, so a value at the top level has no effect only
 //! if it has none on every chain that uses it.
 
 use super::{WarningKind, denies};
@@ -16,19 +16,19 @@ pub(in crate::scenario) fn of_all(
     let place = |tree: &Node, key: &str| tree.find(key).map(|node| node.span);
     let inherits = |index: usize, key: &str| place(further_trees[index], key) == place(tree, key);
     let is_needed = |key: &str| {
-        let uses = |(index, own): (usize, &Vec<Warning>)| {
-            inherits(index, key) && !denies(own, &format!("{}.{key}", prefix(index)))
+        let uses = |(index, warnings): (usize, &Vec<Warning>)| {
+            inherits(index, key) && !denies(warnings, &format!("{}.{key}", prefix(index)))
         };
         further.iter().enumerate().any(uses)
     };
     let is_idle = |warning: &Warning| warning.kind() == WarningKind::NoEffect;
     let mut kept: Vec<Warning> =
-        first.iter().filter(|own| !is_idle(own) || !is_needed(&own.path)).cloned().collect();
-    for (index, own) in further.iter().enumerate() {
-        for warning in own {
+        first.iter().filter(|warning| !is_idle(warning) || !is_needed(&warning.path)).cloned().collect();
+    for (index, warnings) in further.iter().enumerate() {
+        for warning in warnings {
             let key = warning.path.get(prefix(index).len() + 1..).unwrap_or_default();
             let is_repeated = first.iter().any(|known| known.path == key && known.message == warning.message);
-            // If the first chain has no use for a value, what the others say of it is all that there is to say.
+            // If the first chain does not use a value, only the other chains' warnings about it apply.
             let at_top = Warning { path: key.to_owned(), ..warning.clone() };
             if !inherits(index, key) {
                 kept.push(warning.clone());

@@ -1,4 +1,4 @@
-//! What the faults of a scenario do together: how much they take offline, and which of them reach nobody.
+//! The combined effect of a scenario's faults: how much they take offline, and which of them affect no node.
 
 use super::WarningKind;
 use crate::scenario::downtime::Downtime;
@@ -10,31 +10,31 @@ use std::cell::LazyCell;
 const ALL_STAKE: Scope = Scope::Stake { share_ppm: 1_000_000 };
 
 /// The largest share of the nodes, or of the stake, that `Kill` holds offline at one time while others are online.
-pub(in crate::scenario) fn largest_share(plan: &Model, of_stake: bool) -> f64 {
-    let population = LazyCell::new(|| Population::of(plan));
+pub(in crate::scenario) fn largest_share(model: &Model, of_stake: bool) -> f64 {
+    let population = LazyCell::new(|| Population::of(model));
     let whole = if of_stake { ALL_STAKE } else { Scope::Nodes { share_ppm: 1_000_000 } };
     let (mut downtime, mut largest) = (Downtime::default(), 0.0_f64);
-    let instants = plan.interventions.chunk_by(|a, b| a.at_ns == b.at_ns);
-    for instant in instants.filter(|instant| instant[0].at_ns < plan.latest_end_ns()) {
+    let instants = model.interventions.chunk_by(|a, b| a.at_ns == b.at_ns);
+    for instant in instants.filter(|instant| instant[0].at_ns < model.latest_end_ns()) {
         let mut count = 0;
         for made in instant {
-            let (Change::Kill { of } | Change::Restore { of }) = made.change else { continue };
-            let selected = population.select(of);
-            downtime.change(plan.seed, made.at_ns, &made.change, &selected);
+            let (Change::Kill { of: scope } | Change::Restore { of: scope }) = made.change else { continue };
+            let selected = population.select(scope);
+            downtime.change(model.seed, made.at_ns, &made.change, &selected);
             count = selected.len() as u32;
         }
         if count > 0 {
             let down: Vec<bool> = (0..count).map(|node| downtime.is_killed(node)).collect();
             largest = Some(population.share(&down, whole.into()))
-                .filter(|own| *own < 1.0)
-                .map_or(largest, |own| own.max(largest));
+                .filter(|share| *share < 1.0)
+                .map_or(largest, |share| share.max(largest));
         }
     }
     largest
 }
 
 fn has_share(change: &Change) -> bool {
-    change.scope().is_some_and(|of| Selector::from(of).share.is_some())
+    change.scope().is_some_and(|scope| Selector::from(scope).share.is_some())
 }
 
 fn numbers(selected: &[bool]) -> impl Iterator<Item = u32> + Clone {
@@ -46,21 +46,22 @@ const DISJOINT: &str =
 
 /// The changes of a list, by position, that other faults keep from acting as they are written, each with the reason.
 pub(in crate::scenario) fn hindered(
-    plan: &Model,
+    model: &Model,
     population: &LazyCell<Population, impl FnOnce() -> Population>,
     list: &[Intervention],
 ) -> Vec<(usize, String)> {
-    let (mut downtime, mut found) = (Downtime::default(), Vec::new());
+    let (mut downtime, mut warnings) = (Downtime::default(), Vec::new());
     // By node that never returns: since when it is down in ns, and whether a share took it.
     let mut dead: Vec<Option<(u64, bool)>> = Vec::new();
     for (place, made) in list.iter().enumerate().filter(|(_, made)| Downtime::concerns(&made.change)) {
         let selected = population.select(made.change.scope().unwrap_or(Scope::All));
         let (nodes, before) = (numbers(&selected), downtime.clone());
-        downtime.change(plan.seed, made.at_ns, &made.change, &selected);
+        downtime.change(model.seed, made.at_ns, &made.change, &selected);
         dead.resize(selected.len(), None);
         for node in nodes.clone() {
-            let own = &mut dead[node as usize];
-            *own = own.or(Some((made.at_ns, has_share(&made.change)))).filter(|_| downtime.is_killed(node));
+            let death = &mut dead[node as usize];
+            *death =
+                death.or(Some((made.at_ns, has_share(&made.change)))).filter(|_| downtime.is_killed(node));
         }
         let any = |is: &dyn Fn(u32) -> bool| nodes.clone().any(is);
         let why = match made.change {
@@ -69,12 +70,12 @@ pub(in crate::scenario) fn hindered(
             }
             // It would still hold them after the `Restore` of another `Kill`.
             Change::Kill { .. }
-                if list[place..].iter().any(|own| matches!(own.change, Change::Restore { .. })) =>
+                if list[place..].iter().any(|later| matches!(later.change, Change::Restore { .. })) =>
             {
                 "these nodes are down already"
             }
             Change::Kill { .. } => {
-                found.push((place, WarningKind::NoEffect.message("these nodes are down already")));
+                warnings.push((place, WarningKind::NoEffect.message("these nodes are down already")));
                 continue;
             }
             Change::Restore { .. } if any(&|node| downtime.is_killed(node)) => {
@@ -89,25 +90,25 @@ pub(in crate::scenario) fn hindered(
             }
             _ => continue,
         };
-        found.push((place, why.to_owned()));
+        warnings.push((place, why.to_owned()));
     }
     for (place, made) in list.iter().enumerate() {
         let change = &made.change;
         let is_of_outage = matches!(change, Change::Kill { .. } | Change::Restore { .. });
-        let Some(of) = change.scope().filter(|_| !is_of_outage) else { continue };
+        let Some(scope) = change.scope().filter(|_| !is_of_outage) else { continue };
         if dead.is_empty() && !matches!(change, Change::Behave { .. } | Change::Churn { .. }) {
             continue;
         }
-        let selected = population.select(of);
+        let selected = population.select(scope);
         let why = on_dead_nodes(made, &selected, &dead)
             .or_else(|| replaced(made, &selected, &list[place + 1..], population))
-            .or_else(|| idle_behaviour(change, &selected, plan, population).map(str::to_owned));
-        found.extend(why.map(|why| (place, why)));
+            .or_else(|| idle_behaviour(change, &selected, model, population).map(str::to_owned));
+        warnings.extend(why.map(|why| (place, why)));
     }
-    found
+    warnings
 }
 
-/// Why a change misses its nodes, if they are down for good.
+/// Why a change misses its nodes, if they are down permanently.
 fn on_dead_nodes(made: &Intervention, selected: &[bool], dead: &[Option<(u64, bool)>]) -> Option<String> {
     let hit =
         numbers(selected).filter_map(|node| *dead.get(node as usize)?).filter(|(ns, _)| *ns <= made.at_ns);
@@ -154,48 +155,54 @@ fn replaced(
 fn idle_behaviour(
     change: &Change,
     selected: &[bool],
-    plan: &Model,
+    model: &Model,
     population: &Population,
 ) -> Option<&'static str> {
-    let Change::Behave { of, behaviour: own } = *change else { return None };
-    let mut payloads = plan.chains.iter().filter_map(|chain| chain.consensus.slots()?.payload.as_ref());
-    let is_of_validators =
-        own.skips_proposals || own.skips_votes || own.vote_delay_ns + own.publication_delay_ns > 0;
-    let mut protocols = plan.network.protocols.iter().map(|(_, own)| own).chain([&plan.network.gossip]);
-    Some(match Selector::from(of).role {
-        _ if !selected.contains(&true) || own == Default::default() => return None,
+    let Change::Behave { of: scope, behaviour } = *change else { return None };
+    let mut payloads = model.chains.iter().filter_map(|chain| chain.consensus.slots()?.payload.as_ref());
+    let is_of_validators = behaviour.skips_proposals
+        || behaviour.skips_votes
+        || behaviour.vote_delay_ns + behaviour.publication_delay_ns > 0;
+    let mut protocols =
+        model.network.protocols.iter().map(|(_, protocol)| protocol).chain([&model.network.gossip]);
+    Some(match Selector::from(scope).role {
+        _ if !selected.contains(&true) || behaviour == Default::default() => return None,
         Some(Role::Follower) => "followers have no behaviours, and follow their rollups as before",
-        _ if own.dropped_ppm > 0 && !plan.rollups.is_empty() => {
+        _ if behaviour.dropped_ppm > 0 && !model.rollups.is_empty() => {
             "`drops` concerns only the L1's messages, including batches; packet loss also delays those within rollups"
         }
-        Some(Role::Sequencer) if own.skips_votes || own.skips_forwarding || own.vote_delay_ns > 0 => {
+        Some(Role::Sequencer)
+            if behaviour.skips_votes || behaviour.skips_forwarding || behaviour.vote_delay_ns > 0 =>
+        {
             "`votes`, `votes_late` and `forwards` concern only the L1, and not how these nodes sequence"
         }
         Some(Role::Sequencer) => return None,
         _ if is_of_validators && population.share(selected, ALL_STAKE.into()) == 0.0 => {
             "these nodes have no stake, so they neither propose nor vote"
         }
-        Some(Role::Builder | Role::Relay) if own.skips_proposals || own.publication_delay_ns > 0 => {
+        Some(Role::Builder | Role::Relay)
+            if behaviour.skips_proposals || behaviour.publication_delay_ns > 0 =>
+        {
             "it concerns only the blocks that these nodes propose as validators, not those that they build or relay; use `Kill` or `drops`"
         }
-        _ if own.withheld_ppm > 0
+        _ if behaviour.withheld_ppm > 0
             && payloads.all(|payload| payload.builders > 0)
             && population.with_role(Role::Builder, selected).0 == 0 =>
         {
             "only builders withhold payloads, and it selects none; use `Where(role: Builder)`"
         }
-        _ if own.censored_ppm > 0
+        _ if behaviour.censored_ppm > 0
             && population.with_role(Role::Builder, &vec![true; selected.len()]).0 > 0
             && population.with_role(Role::Builder, selected).0 == 0 =>
         {
             "it selects no builder, so it censors only in the blocks that proposers build themselves, if there are any; use \
              `Where(role: Builder)`"
         }
-        _ if own.skips_forwarding && protocols.all(|own| *own == GossipPlan::Direct) => {
+        _ if behaviour.skips_forwarding && protocols.all(|protocol| *protocol == GossipPlan::Direct) => {
             "`forwards: false` changes nothing, because nobody forwards under `Direct`"
         }
-        _ if (own.skips_proposals || own.censored_ppm + own.publication_delay_ns > 0)
-            && plan.rollups.iter().any(|fleet| !fleet.is_based())
+        _ if (behaviour.skips_proposals || behaviour.censored_ppm + behaviour.publication_delay_ns > 0)
+            && model.rollups.iter().any(|fleet| !fleet.is_based())
             && population.with_role(Role::Sequencer, selected).0 > 0 =>
         {
             "the sequencers among these nodes sequence as before; `Where(role: Sequencer)` changes that"

@@ -1,4 +1,4 @@
-//! A plan as a whole scenario file.
+//! A model as a whole scenario file.
 
 use super::written;
 use crate::scenario::model::Model;
@@ -7,30 +7,30 @@ use crate::scenario::{merge, presets, reader};
 
 /// Longest line that is not broken, characters.
 const WIDTH: usize = 110;
-/// Fields whose keys are names that people give: in braces and quotes.
+/// Fields whose keys are user-chosen names: in braces and quotes.
 const NAMED: [&str; 3] = ["regions", "hardware", "mix"];
 
-/// The keys are names that people give, or cannot stand without quotes.
+/// Whether the keys are user-chosen names, or need quotes.
 fn is_named(key: &str, entries: &[Entry]) -> bool {
     let is_plain = |entry: &Entry| entry.key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
     NAMED.contains(&key) || !entries.iter().all(is_plain)
 }
 
-/// The text of a scenario that asks for this very run, every value given. Tables and files are named as the plan names
-/// them; where they came from a file of one's own, it must lie beside the scenario.
-pub fn file(plan: &Model) -> String {
-    file_without(plan, &[])
+/// The text of a scenario that reproduces this run, with every value given. Tables and files are named as the model names
+/// them; a user's file must be in the scenario's folder.
+pub fn file(model: &Model) -> String {
+    file_without(model, &[])
 }
 
 /// The same without some keys, which are given by their paths.
-pub(crate) fn file_without(plan: &Model, paths: &[&str]) -> String {
-    let mut tree = written(plan);
+pub(crate) fn file_without(model: &Model, paths: &[&str]) -> String {
+    let mut tree = written(model);
     disinherit(&mut tree);
     // An intervention needs all of its keys.
     paths.iter().filter(|path| !path.starts_with("interventions.")).for_each(|path| remove(&mut tree, path));
     let Value::Map(entries) = tree.value else { return String::new() };
     let mut text = "(\n  version: 1,\n".to_owned();
-    if plan.inherits_appeal() {
+    if model.inherits_appeal() {
         text +=
             "  // This run kept the appeals of its base. As a file of its own, it would fit them again.\n";
     }

@@ -4,7 +4,7 @@ use crate::scenario::tree::{Entry, Node, Span, Value};
 use crate::scenario::units::Real;
 use std::fmt::Display;
 
-/// Fields being gathered.
+/// A builder for a group of fields.
 #[derive(Default)]
 pub(in crate::scenario) struct Group(Vec<Entry>);
 
